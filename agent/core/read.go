@@ -155,7 +155,7 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 		if err != nil {
 			return err
 		}
-		if !linked || sh.Scope != shadow.InScope || sh.Detached { // not synced, but it may have come back
+		if !linked || sh.State() != shadow.Synced { // not synced, but it may have come back
 			if before.Attempts >= queue.MaxUnlinkedReads {
 				return links.ForgetUnlinked(t, e.System, e.Key)
 			}

@@ -233,7 +233,7 @@ func (p *planner) synced(tx store.Tx, record crdt.RecordID) (*shadow.Record, err
 	if err != nil {
 		return nil, err
 	}
-	if !linked || sh.Detached || sh.Scope != shadow.InScope {
+	if !linked || sh.State() != shadow.Synced {
 		return nil, nil
 	}
 	_, held, err := holds.Get(tx, p.config.System, record, "")

@@ -163,7 +163,7 @@ func (f *final) alone(d *desk, fine map[string]bool) {
 			if err != nil {
 				return err
 			}
-			if ended := ok && sh.Scope == shadow.DeletedElsewhere && f.deleted[id]; !ended && id != f.follower && f.apart != (place{d, key}) {
+			if ended := ok && sh.State().IsDeletedElsewhere() && f.deleted[id]; !ended && id != f.follower && f.apart != (place{d, key}) {
 				continue
 			}
 			rec, _ := d.sys.Get(key)

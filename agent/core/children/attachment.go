@@ -325,7 +325,7 @@ func LocateAttachment(tx store.Tx, cfg *model.Config, entry crdt.Key, sum [32]by
 		}
 		if sh, linked, err := shadow.Get(tx, system, id); err != nil {
 			return at, false, err
-		} else if hasLink && linked && link.Key != "" && sh.Scope != shadow.Restricted {
+		} else if hasLink && linked && link.Key != "" && !sh.State().IsRestricted() {
 			key, err := links.CurrentKey(t, system, sh)
 			return AttachmentLocation{system, key, link.Key, rule.BytesMax()}, err == nil, err
 		}

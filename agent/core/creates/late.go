@@ -185,7 +185,7 @@ func removeDuplicate(t *txn.Txn, rc *record.Context, d *duplicate) error {
 		reason = "the connector cannot delete records"
 	case d.Deleted:
 		reason = "it is still there after the agent deleted it"
-	case sh == nil || sh.Detached || sh.Created == d.CreatedMillis:
+	case sh == nil || sh.State().IsDetached() || sh.Created == d.CreatedMillis:
 		reason = "it may be the only copy here"
 	case editedByUser(rc, d.Create):
 		reason = "a user has worked on it"

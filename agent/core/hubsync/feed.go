@@ -17,7 +17,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/outbox"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -333,12 +332,12 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, changed bool
 		t.MarkShadowDirty(system, sh)
 		return conflicts.EnqueueIfConflicted(t, system, sh, key)
 	}
-	if key.Field == crdt.FieldLifecycle && sh.Scope == shadow.InScope {
+	if key.Field == crdt.FieldLifecycle && !sh.State().IsPaused() {
 		if held, err := lifecycleNeedsRead(t, system, r); err != nil || !held {
 			return err
 		}
 	}
-	if key.Field != crdt.FieldLifecycle && sh.Scope != shadow.InScope {
+	if key.Field != crdt.FieldLifecycle && sh.State().IsPaused() {
 		return nil
 	}
 	return queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))

@@ -205,7 +205,7 @@ func enqueueSweepRead(t *txn.Txn, system string, key connectors.Key) error {
 	if err != nil {
 		return err
 	}
-	if sh, err := t.LoadShadow(system, id); err != nil || sh != nil && (sh.Detached || sh.Scope != shadow.InScope) {
+	if sh, err := t.LoadShadow(system, id); err != nil || sh != nil && sh.State() != shadow.Synced {
 		return err
 	}
 	if k, queued, err := queue.Load(t, system, queue.KeyItem(key)); err != nil || queued && k.Revision == "" {

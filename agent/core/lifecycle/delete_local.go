@@ -1,7 +1,6 @@
 package lifecycle
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -24,135 +23,88 @@ import (
 // never be readable.
 const maxUnreadWait = time.Hour
 
-// deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so,
-// it holds the delete and schedules another read.
-func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
-	if len(rc.Pact.Key) == 0 {
-		return false, nil
-	}
-	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
-	if err != nil || h.Code == model.BrakeDeleteOut.Code() { // the wait is already over
-		return false, err
-	}
-	stale := max(rc.Sys.Capabilities.MaxStaleness, t.Config.MinAmbiguousWaitOrDefault())
-	if h.Code != holds.CodeMaybeMoved || h.SinceMillis > t.Now { // or the clock stepped back
-		return true, errors.Join(holds.CloseWithCode(t, rc.System, rc.Shadow.ID, holds.CodeMaybeMoved), holds.Open(t, holds.Hold{
-			System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: holds.CodeMaybeMoved, Outgoing: true, Quiet: true,
-			Message: "the record was deleted here; that travels unless the next listing shows it under another key",
-		}), queue.RetryLater(t, rc.System, queue.KeyItem(rc.Shadow.Key), 0, stale))
-	}
-	if done, err := pollListingProcessed(t, rc.System, h.SinceMillis+stale.Milliseconds()); err != nil || !done {
-		return true, errors.Join(err, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Shadow.Key), t.Attempts, 0))
-	}
-	return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
-}
-
-// pollListingProcessed reports whether a listing that started at or after sinceMillis is complete
-// and all its unlinked records have been read. Thousands of deletes may call it, so it caches the
-// result and scans the queue at most once per minimum backoff.
-func pollListingProcessed(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
-	st, err := queue.LoadSystemState(t.Tx, system)
-	since := func(from, at int64) bool { return from <= at && at <= t.Now }
-	switch {
-	case err != nil || !since(sinceMillis, st.ListedMillis):
-		return false, err
-	case since(sinceMillis, st.ProcessedMillis) || t.Now-sinceMillis > maxUnreadWait.Milliseconds():
-		return true, nil
-	case since(t.Now-t.Config.MinRetryDelay().Milliseconds(), st.CheckedMillis):
-		return false, nil
-	}
-	unread, err := queue.HasUnreadUnlinked(t, system)
-	return !unread, errors.Join(err, queue.UpdateSystemState(t, system, func(st *queue.SystemState) {
-		if st.CheckedMillis = t.Now; !unread {
-			st.ProcessedMillis = st.ListedMillis
-		}
-	}))
-}
-
-// MarkPresent withdraws the absence report and closes the holds of a record that was missing or
-// deleted and can be read again.
-func MarkPresent(t *txn.Txn, rc *record.Context) error {
-	if !rc.Shadow.Detached {
-		if err := links.ReportPresent(t, rc); err != nil {
-			return err
-		}
-	}
-	h, ok, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
-	if err != nil || !ok && !rc.Shadow.Detached {
-		return err
-	}
-	if err := intents.Resume(t, rc.System, rc.Shadow); err != nil {
-		return err
-	}
-	at := model.Millis(rc.Rec.Updated)
-	rc.Restored = rc.Shadow.Detached && (at == 0 || at >= rc.Shadow.Updated) // otherwise the read is stale
-	if rc.Restored {
-		if err := links.ReportPresent(t, rc); err != nil {
-			return err
-		}
-	}
-	if h.Code == holds.CodeMaybeMoved { // undeleted, or a stale read; read again, since no listing repeats the delete
-		return errors.Join(holds.Close(t, rc.System, rc.Shadow.ID, ""), queue.RetryLater(t, rc.System, queue.KeyItem(rc.Shadow.Key), 0, rc.Sys.Capabilities.MaxStaleness))
-	}
-	if slices.Contains([]string{holds.CodeNotFound, holds.CodeMergedHere, holds.CodeDenied, holds.CodeDeletedHere, holds.CodeRecordOversize, holds.CodeUnrecognized, model.BrakeDeleteOut.Code()}, h.Code) {
-		return holds.Close(t, rc.System, rc.Shadow.ID, "")
-	}
-	return nil
-}
-
 // CaptureDelete handles a record that the system reports as deleted. It emits the delete if the
 // pact permits that, and opens a hold otherwise.
 func CaptureDelete(t *txn.Txn, rc *record.Context) error {
 	if err := cleanUpAfterDelete(t, rc); err != nil {
 		return err
 	}
-	if rc.Shadow.Detached || rc.Shadow.Scope != shadow.InScope {
+	if rc.Shadow.State() != shadow.Synced {
 		return nil
 	}
-	rc.Shadow.Updated = model.Millis(rc.Rec.Updated)
+	rc.Shadow.Updated, rc.Shadow.Revision = model.Millis(rc.Rec.Updated), rc.Rec.Revision
+	t.MarkShadowDirty(rc.System, rc.Shadow)
 	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
 	if err != nil {
 		return err
 	}
-	rc.Shadow.Revision = rc.Rec.Revision
-	t.MarkShadowDirty(rc.System, rc.Shadow)
-	if key, ok, err := links.FindReplacement(t, rc.System, rc.Pact, rc.Shadow.ID); err != nil {
-		return err
-	} else if ok { // the record moved to another local key
-		rc.Shadow.Detached = true
-		return errors.Join(holds.CloseWithCode(t, rc.System, rc.Shadow.ID, holds.CodeMaybeMoved), queue.EnqueueNow(t, rc.System, queue.KeyItem(key)))
-	}
-	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
-		rc.Shadow.Detached = true
-		return errors.Join(holds.CloseWithCode(t, rc.System, rc.Shadow.ID, model.BrakeDeleteOut.Code()),
-			holds.CloseWithCode(t, rc.System, rc.Shadow.ID, holds.CodeMaybeMoved), brakes.DropPass(t, rc.System, rc.Shadow.ID, ""))
-	}
-	if held, err := holdLateDelete(t, rc); err != nil || held {
+	newKey, moved, err := links.FindReplacement(t, rc.System, rc.Pact, rc.Shadow.ID)
+	if err != nil {
 		return err
 	}
-	granted := rc.Pact.MayDelete(t.Config.Site)
-	if granted {
-		if waits, err := deferDeleteIfMoving(t, rc); err != nil || waits {
+	if moved {
+		if err := detach(t, rc, holds.CodeMaybeMoved); err != nil {
 			return err
 		}
-		if stopped, err := brakes.Apply(t, model.BrakeDeleteOut, holds.Hold{
-			System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Outgoing: true, Version: life.Op.ID(),
-			Message: "more records were deleted here within an hour than the brake lets travel",
-		}); err != nil || stopped {
-			return err
-		}
+		return queue.EnqueueNow(t, rc.System, queue.KeyItem(newKey))
 	}
-	rc.Shadow.Detached = true
-	if !granted {
-		if err := links.ReportAbsent(t, rc.System, rc.Shadow.ID, links.Absence{}); err != nil {
+	if IsDeleted(&life) {
+		if err := detach(t, rc, model.BrakeDeleteOut.Code(), holds.CodeMaybeMoved); err != nil {
 			return err
 		}
-		return holds.Open(t, holds.Hold{
-			System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: holds.CodeDeletedHere, Outgoing: true,
-			Message: "the record was deleted here; the pact does not let that travel",
-		})
+		return brakes.DropPass(t, rc.System, rc.Shadow.ID, "")
 	}
-	return emitDelete(t, rc, &life)
+	if held, err := holdDelete(t, rc, &life); err != nil || held {
+		return err
+	}
+	if err := detach(t, rc); err != nil {
+		return err
+	}
+	if rc.Pact.MayDelete(t.Config.Site) {
+		return emitDelete(t, rc, &life)
+	}
+	if err := links.ReportAbsent(t, rc.System, rc.Shadow.ID); err != nil {
+		return err
+	}
+	return holds.Open(t, rc.OutgoingHold(holds.CodeDeletedHere,
+		"the record was deleted here, but the pact does not let this site delete; the other sites keep their copies"))
+}
+
+// IsDeleted reports whether a lifecycle register marks its record as deleted. An unreadable value
+// counts as deleted.
+func IsDeleted(life *crdt.Register) bool {
+	l, err := crdt.DecodeLifecycle(life.Op.Value)
+	return err != nil || l.Deleted
+}
+
+// detach completes a local deletion, and closes the record's hold if it has one of the codes.
+func detach(t *txn.Txn, rc *record.Context, codes ...string) error {
+	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnLocalDelete); err != nil {
+		return err
+	}
+	return closeRecordHold(t, rc, codes...)
+}
+
+// closeRecordHold closes the hold of the whole record if it has one of the codes.
+func closeRecordHold(t *txn.Txn, rc *record.Context, codes ...string) error {
+	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
+	if err != nil || !slices.Contains(codes, h.Code) {
+		return err
+	}
+	return holds.Close(t, rc.System, rc.Shadow.ID, "")
+}
+
+// holdDelete opens a hold if a local deletion must not be processed yet, and reports whether it did.
+func holdDelete(t *txn.Txn, rc *record.Context, life *crdt.Register) (bool, error) {
+	if held, err := holdLateDelete(t, rc); err != nil || held || !rc.Pact.MayDelete(t.Config.Site) {
+		return held, err
+	}
+	if held, err := deferDeleteIfMoving(t, rc); err != nil || held {
+		return held, err
+	}
+	h := rc.OutgoingHold("", "more records were deleted here within an hour than the brake allows")
+	h.Version = life.Op.ID()
+	return brakes.Apply(t, model.BrakeDeleteOut, h)
 }
 
 // emitDelete emits a record's delete, with the version of each field that the system had.
@@ -161,14 +113,9 @@ func emitDelete(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
 	if err != nil {
 		return err
 	}
-	version, err := t.ShadowVersionOf(life)
-	if err != nil {
-		return err
-	}
-	_, _, err = ops.Emit(t, ops.Spec{
+	_, err = record.Overwrite(t, life, ops.Spec{
 		Key: rc.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{Deleted: true, Seen: seen}.Value(), System: rc.System,
-		Base: version.Base(), Above: life.Op.Stamp, Ahead: rc.ClockAhead,
-		When: model.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit},
+		Ahead: rc.ClockAhead, When: model.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit},
 	})
 	return err
 }
@@ -190,11 +137,7 @@ func cleanUpAfterDelete(t *txn.Txn, rc *record.Context) error {
 	if err != nil {
 		return err
 	}
-	h, ok, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
-	if err != nil || !ok || h.Code != holds.CodeNotFound && h.Code != holds.CodeDenied && h.Code != holds.CodeRecordOversize {
-		return err
-	}
-	return holds.Close(t, rc.System, rc.Shadow.ID, "")
+	return closeRecordHold(t, rc, holds.CodeNotFound, holds.CodeDenied, holds.CodeRecordOversize)
 }
 
 // holdLateDelete keeps the deletion of a record that was restored at another site from being
@@ -204,10 +147,114 @@ func holdLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	suspect := slices.ContainsFunc(writes, func(in *intents.Intent) bool {
+		return in.Kind == connectors.WriteDelete && !record.UnconfirmedExpired(t, rc, in)
+	})
 	return brakes.HoldUnrecognized(t, holds.Hold{
 		System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key,
 		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not exported",
-	}, slices.ContainsFunc(writes, func(in *intents.Intent) bool {
-		return in.Kind == connectors.WriteDelete && !record.UnconfirmedExpired(t, rc, in)
-	}))
+	}, suspect)
+}
+
+// deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so,
+// it holds the delete and schedules another read.
+func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
+	if len(rc.Pact.Key) == 0 {
+		return false, nil
+	}
+	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
+	if err != nil || h.Code == model.BrakeDeleteOut.Code() { // the wait is already over
+		return false, err
+	}
+	stale := max(rc.Sys.Capabilities.MaxStaleness, t.Config.MinAmbiguousWaitOrDefault())
+	if h.Code != holds.CodeMaybeMoved || h.SinceMillis > t.Now { // or the clock stepped back
+		if err := closeRecordHold(t, rc, holds.CodeMaybeMoved); err != nil { // restarts the wait
+			return false, err
+		}
+		h = rc.OutgoingHold(holds.CodeMaybeMoved, "the record was deleted here; the deletion is sent unless the next listing shows the record under another key")
+		h.Quiet = true
+		if err := holds.Open(t, h); err != nil {
+			return false, err
+		}
+		return true, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Shadow.Key), 0, stale)
+	}
+	done, err := pollListingProcessed(t, rc.System, h.SinceMillis+stale.Milliseconds())
+	if err != nil {
+		return false, err
+	}
+	if !done {
+		return true, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Shadow.Key), t.Attempts, 0)
+	}
+	return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
+}
+
+// pollListingProcessed reports whether a listing that started at or after sinceMillis is complete
+// and all its unlinked records have been read. Thousands of deletes may call it, so it caches the
+// result and scans the queue at most once per minimum backoff.
+func pollListingProcessed(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
+	st, err := queue.LoadSystemState(t.Tx, system)
+	since := func(from, at int64) bool { return from <= at && at <= t.Now }
+	switch {
+	case err != nil || !since(sinceMillis, st.ListedMillis):
+		return false, err
+	case since(sinceMillis, st.ProcessedMillis) || t.Now-sinceMillis > maxUnreadWait.Milliseconds():
+		return true, nil
+	case since(t.Now-t.Config.MinRetryDelay().Milliseconds(), st.CheckedMillis):
+		return false, nil
+	}
+	unread, err := queue.HasUnreadUnlinked(t, system)
+	if err != nil {
+		return false, err
+	}
+	return !unread, queue.UpdateSystemState(t, system, func(st *queue.SystemState) {
+		if st.CheckedMillis = t.Now; !unread {
+			st.ProcessedMillis = st.ListedMillis
+		}
+	})
+}
+
+// SkipLocalDelete keeps the held deletion h from being sent, at an operator's request. The record
+// stays live in the pact and is no longer synced here.
+func SkipLocalDelete(t *txn.Txn, h *holds.Hold) error {
+	sh, err := t.LoadShadow(h.System, h.Record)
+	if err != nil {
+		return err
+	}
+	if sh != nil {
+		if err := record.Transition(t, h.System, sh, shadow.OnDeleteSkipped); err != nil {
+			return err
+		}
+		if err := links.ReportAbsent(t, h.System, sh.ID); err != nil {
+			return err
+		}
+	}
+	return holds.Close(t, h.System, h.Record, h.Field)
+}
+
+// MarkPresent withdraws the absence report and closes the holds of a record that was missing or
+// deleted and can be read again. stale reports that the read predates the record's deletion, and
+// must be ignored. Otherwise a detached record was restored by a user, and [Reconcile] reattaches it.
+func MarkPresent(t *txn.Txn, rc *record.Context) (stale bool, err error) {
+	detached, updated := rc.Shadow.State().IsDetached(), model.Millis(rc.Rec.Updated)
+	stale = detached && updated != 0 && updated < rc.Shadow.Updated
+	if !stale {
+		if err := links.ReportPresent(t, rc); err != nil {
+			return false, err
+		}
+	}
+	h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
+	if err != nil || !held && !detached {
+		return false, err
+	}
+	if err := intents.Resume(t, rc.System, rc.Shadow); err != nil {
+		return false, err
+	}
+	if err := closeRecordHold(t, rc, holds.CodeMaybeMoved, holds.CodeNotFound, holds.CodeMergedHere, holds.CodeDenied,
+		holds.CodeDeletedHere, holds.CodeRecordOversize, holds.CodeUnrecognized, model.BrakeDeleteOut.Code()); err != nil {
+		return false, err
+	}
+	if h.Code == holds.CodeMaybeMoved { // undeleted, or a stale read; read again, since no listing repeats the delete
+		return stale, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Shadow.Key), 0, rc.Sys.Capabilities.MaxStaleness)
+	}
+	return stale, nil
 }

@@ -1,7 +1,6 @@
 package lifecycle
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/brakes"
@@ -21,57 +20,86 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// ApplyRemoteDelete handles a linked record that is deleted in the pact.
-func ApplyRemoteDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, l *crdt.Lifecycle) error {
-	if rc.Shadow.Detached && !rc.Restored {
-		return nil
+// Reconcile brings the existence of a local record in line with its lifecycle register, and reports
+// whether the record is live, so that its fields may be written. The record must have been read
+// and must not be paused. reentered is set if it came back into scope with this read.
+func Reconcile(t *txn.Txn, rc *record.Context, reentered bool) (live bool, err error) {
+	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
+	if err != nil {
+		return false, err
 	}
-	rc.Shadow.Detached = false
-	t.MarkShadowDirty(rc.System, rc.Shadow)
-	if rc.Restored && t.IsOwnAuthor(life.Op.Author) {
-		return EmitUndelete(t, rc, life)
+	if life.IsZero() { // only partly shared before the outbox was lost
+		if err := EmitCreated(t, rc, &life); err != nil {
+			return false, err
+		}
+		return false, queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key))
 	}
+	l, invalid := crdt.DecodeLifecycle(life.Op.Value)
+	deleted := invalid == nil && l.Deleted
+	if deleted && (rc.Pact.CheckFeedOp(&life.Op) != "" || len(rc.Debounced) > 0) { // debounced edits are emitted first
+		return false, nil
+	}
+	undeleted := rc.Shadow.State() == shadow.Detached
+	if undeleted {
+		if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnLocalUndelete); err != nil {
+			return false, err
+		}
+	}
+	switch {
+	case !deleted:
+		return true, closeRecordHold(t, rc, holds.CodeDeletedElsewhere)
+	case undeleted && t.IsOwnAuthor(life.Op.Author):
+		return false, EmitUndelete(t, rc, &life)
+	}
+	return false, applyRemoteDelete(t, rc, &life, &l, undeleted || reentered)
+}
+
+// applyRemoteDelete applies the delete policy to a record that is deleted in the pact, or opens a
+// hold. returned is set if the record was restored here, or came back into scope, with this read.
+func applyRemoteDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, l *crdt.Lifecycle, returned bool) error {
 	if life.Origin.IsZero() {
 		return nil // deleted in another system of this agent; wait for the hub
 	}
 	h := holds.Hold{System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: holds.CodeDeletedElsewhere, Version: life.Op.ID()}
-	if old, held, err := holds.Load(t, rc.System, rc.Shadow.ID, ""); err != nil || held && old.Code == h.Code && old.Version == h.Version {
+	old, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
+	if err != nil || old.Code == h.Code && old.Version == h.Version {
 		return err // already held
 	}
-	var err error
-	switch policy := &rc.Sys.OnDelete; {
-	case policy.NeedsOperator():
-		h.Message = "the other side deleted this record; nothing is deleted here"
-	case policy.Delete && !rc.Sys.Capabilities.Deletes:
-		h.Message = "the other side deleted this record, and this system cannot delete"
-	default:
-		h.Message, err = reasonToHoldDelete(t, rc, life, l)
+	reason, err := reasonToHoldDelete(t, rc, life, l, returned)
+	if err != nil {
+		return err
 	}
-	if err != nil || h.Message != "" {
-		return errors.Join(err, holds.Open(t, h))
+	if reason == "" {
+		return applyDeletePolicy(t, rc, life)
 	}
-	return applyDeletePolicy(t, rc, life)
+	h.Message = "another site deleted this record" + reason
+	return holds.Open(t, h)
 }
 
-// reasonToHoldDelete returns why an operator must decide on a remote delete, or "" if the delete
-// policy can be applied. A delete must not destroy a change that its author had not seen.
-func reasonToHoldDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, l *crdt.Lifecycle) (string, error) {
-	if rc.Restored || rc.Reentered {
-		return "the other side deleted this record, and it came back here since", nil
+// reasonToHoldDelete returns why an operator must decide on a remote delete, as the end of a
+// sentence, or "" if the delete policy can be applied. A delete must not destroy a change that its
+// author had not seen.
+func reasonToHoldDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, l *crdt.Lifecycle, returned bool) (string, error) {
+	switch policy := &rc.Sys.OnDelete; {
+	case policy.NeedsOperator():
+		return "; the local copy stays until an operator decides", nil
+	case policy.Delete && !rc.Sys.Capabilities.Deletes:
+		return ", but this system cannot delete records", nil
+	case returned:
+		return ", but it was restored or came back into scope here since", nil
 	}
-	unseen, err := hasEditUnseenByDelete(t, rc, life, l)
-	if err != nil || unseen {
-		return "the other side deleted this record without having seen an edit that was made since", err
+	if unseen, err := hasEditUnseenByDelete(t, rc, life, l); err != nil || unseen {
+		return " before it received a later edit", err
 	}
 	if losing, err := hasLosingLocalEdit(t, rc); err != nil || losing {
-		return "the other side deleted this record without having seen an edit made here, which lost to a newer one", err
+		return " without having seen an edit made here, which lost a conflict", err
 	}
 	held := false
 	if err := record.ForEachRecordHold(t, rc, func(h *holds.Hold) error { held = held || h.Outgoing; return nil }); err != nil || held {
-		return "the other side deleted this record, and an edit that was made here waits for a person", err
+		return ", but an edit made here is still held", err
 	}
 	if rc.Sys.OnDelete.Delete && changedSinceDelete(t, rc, life) {
-		return "the other side deleted this record, and it was changed here since", nil
+		return ", but it was changed here since", nil
 	}
 	return "", nil
 }
@@ -97,31 +125,33 @@ func hasEditUnseenByDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, 
 			return true, err
 		}
 	}
-	children, err := inbox.Children(t.Tx, rc.Pact.Name, rc.Shadow.ID)
-	for _, child := range children {
+	entries, err := inbox.Children(t.Tx, rc.Pact.Name, rc.Shadow.ID)
+	if err != nil {
+		return false, err
+	}
+	for _, child := range entries {
 		for i := range rc.Pact.Fields {
-			if err != nil || !rc.Pact.Fields[i].Type.IsCollection() {
+			if !rc.Pact.Fields[i].Type.IsCollection() {
 				continue
 			}
-			var r crdt.Register
-			r, err = t.DesiredRegister(rc.ChildKey(rc.Pact.Fields[i].Name, child, pact.FieldEntry))
-			if !r.IsZero() && !feed.Lineage.Covers(life.Origin, r.Origin) {
+			r, err := t.DesiredRegister(rc.ChildKey(rc.Pact.Fields[i].Name, child, pact.FieldEntry))
+			if err != nil || !r.IsZero() && !feed.Lineage.Covers(life.Origin, r.Origin) {
 				return true, err
 			}
 		}
 	}
-	return false, err
+	return false, nil
 }
 
 // hasLosingLocalEdit reports whether a local edit lost a conflict that is still open, or is in the
 // outbox and superseded by another version.
 func hasLosingLocalEdit(t *txn.Txn, rc *record.Context) (bool, error) {
-	ops, err := t.PendingOpsOf(rc.Key(""))
+	pending, err := t.PendingOpsOf(rc.Key(""))
 	if err != nil {
 		return false, err
 	}
-	for i := range ops {
-		if r, err := t.DesiredRegister(ops[i].Key); err != nil || !r.Op.Key.Field.Reserved() && r.Op.ID() != ops[i].ID() {
+	for i := range pending {
+		if r, err := t.DesiredRegister(pending[i].Key); err != nil || !r.Op.Key.Field.Reserved() && r.Op.ID() != pending[i].ID() {
 			return true, err
 		}
 	}
@@ -175,7 +205,7 @@ func applyDeletePolicy(t *txn.Txn, rc *record.Context, life *crdt.Register) erro
 	}
 	writes := model.ChangedValues(policy.Set, rc.Rec.Fields)
 	if !policy.Delete && len(writes) == 0 {
-		return suspendRecordSync(t, rc, shadow.DeletedElsewhere, policy.Set)
+		return keepDeletedRecord(t, rc, policy.Set)
 	}
 	version, err := t.ShadowVersionOf(life)
 	if err != nil {
@@ -192,6 +222,21 @@ func applyDeletePolicy(t *txn.Txn, rc *record.Context, life *crdt.Register) erro
 	return intents.StartWrite(t, rc.System, in, w)
 }
 
+// keepDeletedRecord pauses a record after the delete policy was applied to it. written holds the
+// local fields that the policy set; they must not count as edits.
+func keepDeletedRecord(t *txn.Txn, rc *record.Context, written model.Tuple) error {
+	for _, f := range rc.Sys.Binding.Fields() {
+		locals := rc.Sys.Binding.Locals(f)
+		wrote := slices.ContainsFunc(locals, func(name string) bool { _, ok := written[name]; return ok })
+		if observed, complete := model.TupleOf(rc.Rec.Fields, locals); wrote && complete {
+			rc.Shadow.Fields[f] = shadow.Field{Observed: observed} // no version: resuming writes the pact's value
+		}
+	}
+	record.SaveRevisionOnly(t, rc)
+	rc.JournalField(t, "", journal.DeletedElsewhere, crdt.OpID{}, "")
+	return pause(t, rc, shadow.OnRemoteDelete)
+}
+
 // hasDeleteComment reports whether a record has the comment for this delete although a rebuilt or
 // stale store has no entry link for it.
 func hasDeleteComment(t *txn.Txn, rc *record.Context, life *crdt.Register) bool {
@@ -206,11 +251,13 @@ func hasDeleteComment(t *txn.Txn, rc *record.Context, life *crdt.Register) bool 
 func ConfirmDeleteWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.Intent, error) {
 	writes := in.Fields[crdt.FieldLifecycle].Writes
 	if in.Kind == connectors.WriteUpdate {
-		err := intents.Delete(t, rc.System, in)
-		if in.State == intents.StateDone || len(model.ChangedValues(writes, rc.Rec.Fields)) == 0 {
-			err = errors.Join(err, suspendRecordSync(t, rc, shadow.DeletedElsewhere, writes))
+		if err := intents.Delete(t, rc.System, in); err != nil {
+			return nil, err
 		}
-		return nil, err
+		if in.State == intents.StateDone || len(model.ChangedValues(writes, rc.Rec.Fields)) == 0 {
+			return nil, keepDeletedRecord(t, rc, writes)
+		}
+		return nil, nil
 	}
 	if err := intents.ClampTime(t, rc.System, in); err != nil {
 		return nil, err
@@ -221,8 +268,8 @@ func ConfirmDeleteWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*in
 	return nil, intents.Abandon(t, rc.System, in)
 }
 
-// ConfirmOwnDelete handles a missing record if the agent was deleting it, and reports whether it
-// was.
+// ConfirmOwnDelete detaches a synced record that a read did not find if the agent was deleting it,
+// and reports whether it was.
 func ConfirmOwnDelete(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 	in, err := intents.Load(t, system, id)
 	if err != nil || in == nil || in.Kind != connectors.WriteDelete {
@@ -232,37 +279,52 @@ func ConfirmOwnDelete(t *txn.Txn, system string, id crdt.RecordID) (bool, error)
 	if err != nil || sh == nil || in.AwaitsDriver() {
 		return true, err
 	}
-	sh.Detached = true
-	t.MarkShadowDirty(system, sh)
+	if err := record.Transition(t, system, sh, shadow.OnLocalDelete); err != nil {
+		return true, err
+	}
 	t.AddJournalLine(t.Config.Systems[system].Binding.Pact(), id, journal.Line{Kind: journal.DeletedElsewhere, System: system, Op: in.Fields[crdt.FieldLifecycle].Version.ID})
-	return true, errors.Join(intents.Delete(t, system, in), holds.Close(t, system, id, ""), brakes.DropPass(t, system, id, ""))
+	if err := intents.Delete(t, system, in); err != nil {
+		return true, err
+	}
+	if err := holds.Close(t, system, id, ""); err != nil {
+		return true, err
+	}
+	return true, brakes.DropPass(t, system, id, "")
+}
+
+// EmitCreated marks a shared record as live since the creation of its local record. life is the
+// previous version of its lifecycle register, if any.
+func EmitCreated(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
+	_, err := emitLive(t, rc, life, model.EditTime{At: rc.Rec.Created, Class: crdt.EvidenceHistory})
+	return err
 }
 
 // EmitUndelete marks a record as live again after users here deleted and then restored it.
 func EmitUndelete(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
-	version, err := t.ShadowVersionOf(life)
-	if err != nil {
-		return err
-	}
-	_, ok, err := ops.Emit(t, ops.Spec{
-		Key: rc.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), System: rc.System, Ahead: rc.ClockAhead,
-		Base: version.Base(), Above: life.Op.Stamp, When: model.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit},
-	})
+	ok, err := emitLive(t, rc, life, model.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit})
 	if err != nil || !ok {
 		return err
 	}
-	return errors.Join(queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID), queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key)))
+	if err := queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID); err != nil {
+		return err
+	}
+	return queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key))
+}
+
+func emitLive(t *txn.Txn, rc *record.Context, life *crdt.Register, when model.EditTime) (ok bool, err error) {
+	return record.Overwrite(t, life, ops.Spec{
+		Key: rc.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), System: rc.System, Ahead: rc.ClockAhead, When: when,
+	})
 }
 
 // KeepLocalRecord keeps the local copy of a record that was deleted elsewhere, and stops syncing
-// it.
+// it, at the request of an operator who skipped the hold h.
 func KeepLocalRecord(t *txn.Txn, h *holds.Hold) error {
 	sh, err := t.LoadShadow(h.System, h.Record)
 	if err != nil || sh == nil {
 		return err
 	}
-	sh.Scope = shadow.DeletedElsewhere
-	t.MarkShadowDirty(h.System, sh)
-	rc := &record.Context{System: h.System, Sys: t.Config.Systems[h.System], Pact: t.PactOf(h.System), Shadow: sh}
-	return closeHoldsOfSuspended(t, rc)
+	rc := record.NewContext(t, h.System)
+	rc.Shadow = sh
+	return pause(t, rc, shadow.OnRemoteDelete)
 }

@@ -1,7 +1,6 @@
 package lifecycle
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/brakes"
@@ -16,62 +15,85 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// A RestoreResult is the outcome of [DetectRestore].
+type RestoreResult uint8
+
+// The values of RestoreResult.
+const (
+	RestoreNone     RestoreResult = iota // the read can be synced as usual
+	RestorePending                       // the read must not be synced: the record is held, or is read again
+	RestoreAccepted                      // an operator accepted the older state, which counts as an edit
+)
+
 // DetectRestore holds a record that is in an older state than at the last read, as after its system
-// was restored from a backup. It reports whether syncing must stop for this read. The old values
-// are not edits, and a write would be based on state that no longer exists. The hold closes by
-// itself if the record matches its shadow again, as it does after a stale read from a replica.
-func DetectRestore(t *txn.Txn, rc *record.Context) (bool, error) {
-	h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
-	if err != nil {
-		return false, err
+// was restored from a backup. The old values are not edits, and a write would be based on state that
+// no longer exists. The hold closes by itself if the record matches its shadow again, as it does
+// after a stale read from a replica. Paused records are not checked.
+func DetectRestore(t *txn.Txn, rc *record.Context) (RestoreResult, error) {
+	if rc.Shadow.State().IsPaused() {
+		return RestoreNone, nil
 	}
-	held = held && (h.Code == model.BrakeRestored.Code() || h.Code == holds.CodeReplaced)
 	if record.IsReplacedRecord(rc) {
-		return true, holds.Open(t, holds.Hold{
-			System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: holds.CodeReplaced, Outgoing: true,
-			Message: "another record stands under this key now; nothing travels from it or to it",
-		})
+		return RestorePending, holds.Open(t, rc.OutgoingHold(holds.CodeReplaced,
+			"this key now belongs to a different record; nothing is sent or received"))
 	}
+	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
+	if err != nil {
+		return RestoreNone, err
+	}
+	held := h.Code == model.BrakeRestored.Code() || h.Code == holds.CodeReplaced
 	if !held && !record.IsOlderThanShadow(rc) {
 		if released, err := hasRestorePass(t, rc); err != nil || !released {
-			return false, err
+			return RestoreNone, err
 		}
 	}
-	if differ, err := children.CollectionsDiffer(t, rc); err != nil {
-		return false, err
-	} else if !differ && !rc.Rec.Deleted && !record.DiffersFromShadow(t, rc) {
-		return false, clearRestoreState(t, rc, held)
+	differ, err := children.CollectionsDiffer(t, rc)
+	if err != nil {
+		return RestoreNone, err
 	}
-	if res, ok, err := holds.ResolutionOf(t.Tx, &h); err != nil {
-		return false, err
-	} else if held && ok && res.Skip {
-		return discardRestoredState(t, rc)
+	if !differ && !rc.Rec.Deleted && !record.DiffersFromShadow(rc) {
+		return RestoreNone, clearRestoreState(t, rc, held)
 	}
+	skipped, err := holds.IsSkipped(t.Tx, &h)
+	if err != nil {
+		return RestoreNone, err
+	}
+	if !held || !skipped {
+		return applyRestoreBrake(t, rc, held)
+	}
+	if more, err := discardRestoredState(t, rc); err != nil || more {
+		return RestorePending, err
+	}
+	return RestoreNone, nil
+}
+
+// applyRestoreBrake holds a restored record, or accepts its state if an operator released it. held
+// is set if the record has the hold already.
+func applyRestoreBrake(t *txn.Txn, rc *record.Context, held bool) (RestoreResult, error) {
 	pass, released, err := brakes.PassOf(t, rc.System, rc.Shadow.ID, "")
 	if err != nil {
-		return false, err
+		return RestorePending, err
 	}
-	stopped, err := brakes.Apply(t, model.BrakeRestored, holds.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Outgoing: true,
-		Message: "the system shows an older state of this record than before, as after a restored backup",
-	})
-	if err != nil {
-		return false, err
+	stopped, err := brakes.Apply(t, model.BrakeRestored,
+		rc.OutgoingHold("", "the system shows an older state of this record than before, as after a restored backup"))
+	switch {
+	case err != nil || stopped && held:
+		return RestorePending, err
+	case stopped: // read again, in case this read was only stale
+		stale := max(rc.Sys.Capabilities.MaxStaleness, t.Config.MinRetryDelay())
+		return RestorePending, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Now+stale.Milliseconds())
 	}
-	if !stopped {
-		more, err := children.RelinkEntries(t, rc, false)
-		if !more {
-			rc.Released, rc.Shadow.HistoryID = true, model.LastMark(rc.Rec.History)
-		} else if released { // keep the pass for the next batch
-			err = errors.Join(err, brakes.GrantPass(t, pass.Kind, &holds.Hold{System: rc.System, Record: rc.Shadow.ID, Version: pass.Version}))
-		}
-		return more, err
+	more, err := children.RelinkEntries(t, rc, false)
+	switch {
+	case err != nil:
+		return RestorePending, err
+	case more && released: // keep the pass for the next batch
+		return RestorePending, brakes.GrantPass(t, pass.Kind, &holds.Hold{System: rc.System, Record: rc.Shadow.ID, Version: pass.Version})
+	case more:
+		return RestorePending, nil
 	}
-	if held {
-		return true, nil
-	}
-	stale := max(rc.Sys.Capabilities.MaxStaleness, t.Config.MinRetryDelay())
-	return true, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Now+stale.Milliseconds())
+	rc.Shadow.HistoryID = model.LastMark(rc.Rec.History)
+	return RestoreAccepted, nil
 }
 
 // hasRestorePass reports whether an operator released a restored record. A later edit may hide the
@@ -133,12 +155,9 @@ func HoldReusedKey(t *txn.Txn, rc *record.Context) (bool, error) {
 		return held, nil // the deleted record may be the other one
 	}
 	changed := rc.Shadow.KeySpace != "" && rc.Rec.KeySpace != "" && rc.Shadow.KeySpace != rc.Rec.KeySpace
-	if changed && !sameNaturalKey(rc) && record.DiffersFromShadow(t, rc) {
-		return true, holds.Open(t, holds.Hold{
-			System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: holds.CodeKeyReused, Outgoing: true,
-			Message: "the table was truncated or rebuilt, and this key has other values now; " +
-				"run entente holds retry if it is the same record, or else entente record unlink",
-		})
+	if changed && !sameNaturalKey(rc) && record.DiffersFromShadow(rc) {
+		return true, holds.Open(t, rc.OutgoingHold(holds.CodeKeyReused, "the table was truncated or rebuilt, and this key has other values now; "+
+			"run entente holds retry if it is the same record, or else entente record unlink"))
 	}
 	if rc.Shadow.KeySpace != rc.Rec.KeySpace {
 		rc.Shadow.KeySpace = rc.Rec.KeySpace

@@ -17,7 +17,7 @@ func HoldRestrictedUnlinked(t *txn.Txn, rc *record.Context) error {
 	})
 }
 
-// CloseRestrictedUnlinked closes that hold if it no longer applies.
+// CloseRestrictedUnlinked closes the hold of [HoldRestrictedUnlinked] if it no longer applies.
 func CloseRestrictedUnlinked(t *txn.Txn, rc *record.Context) error {
 	if rc.IsRestricted() && !rc.Rec.Deleted {
 		if matches, _ := rc.Sys.Binding.InScope(rc.Rec.Fields); matches {
@@ -27,34 +27,32 @@ func CloseRestrictedUnlinked(t *txn.Txn, rc *record.Context) error {
 	return holds.CloseWithCode(t, rc.System, t.RecordID(rc.System, rc.Rec.Key), holds.CodeRestricted)
 }
 
-// ApplyRestriction pauses or resumes a linked record, and reports whether it is paused.
-func ApplyRestriction(t *txn.Txn, rc *record.Context) (paused bool, err error) {
-	wasPaused := rc.Shadow.Scope == shadow.Restricted
+// ApplyRestriction pauses a linked record that is restricted, or resumes one that no longer is. It
+// reports whether the restriction forbids syncing this read.
+func ApplyRestriction(t *txn.Txn, rc *record.Context) (restricted bool, err error) {
+	state := rc.Shadow.State()
 	switch {
-	case rc.Rec.Deleted && (wasPaused || rc.IsRestricted() && rc.Shadow.Scope == shadow.InScope):
-		rc.Shadow.Scope = shadow.Restricted // the deletion stays here too
-		if err := record.SaveRevisionOnly(t, rc); err != nil {
-			return true, err
-		}
-		return true, holds.CloseWithCode(t, rc.System, rc.Shadow.ID, holds.CodeRestricted)
-	case rc.Rec.Deleted:
+	case !rc.IsRestricted() && !state.IsRestricted():
 		return false, nil
-	case rc.IsRestricted():
-		return true, pauseRestricted(t, rc)
-	case wasPaused:
+	case state.IsPaused() && !state.IsRestricted(): // it is not synced anyway, and cannot resume while it is restricted
+		if !rc.Rec.Deleted {
+			record.SaveRevisionOnly(t, rc)
+		}
+		return !rc.Rec.Deleted, nil
+	case !rc.IsRestricted() && !rc.Rec.Deleted:
 		return false, resumeRestricted(t, rc)
 	}
-	return false, nil
+	return true, pauseRestricted(t, rc)
 }
 
 func pauseRestricted(t *txn.Txn, rc *record.Context) error {
-	if err := record.SaveRevisionOnly(t, rc); err != nil {
+	record.SaveRevisionOnly(t, rc)
+	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnRestricted); err != nil {
 		return err
 	}
-	if rc.Shadow.Scope != shadow.InScope && rc.Shadow.Scope != shadow.Restricted {
-		return nil // it is not synced anyway, and cannot return while it is restricted
+	if rc.Rec.Deleted { // the deletion is not sent either
+		return closeRecordHold(t, rc, holds.CodeRestricted)
 	}
-	rc.Shadow.Scope = shadow.Restricted
 	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
 	if err != nil {
 		return err
@@ -71,20 +69,18 @@ func pauseRestricted(t *txn.Txn, rc *record.Context) error {
 	if old.Code == model.BrakeRestored.Code() {
 		return nil // a later read could not detect the restore again
 	}
-	// Unlike the hold of a record that was never shared, this one asks for attention: the
+	// Unlike the hold of a record that was never shared, this one alerts, because the
 	// partners' edits wait, and a default security level would stop every copy unnoticed.
-	return holds.Open(t, holds.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: holds.CodeRestricted, Outgoing: true,
-		Message: "the record is restricted in its system; nothing is sent or received " +
-			"until the restriction is lifted or the binding sets share_restricted",
-	})
+	return holds.Open(t, rc.OutgoingHold(holds.CodeRestricted, "the record is restricted in its system; nothing is sent or received "+
+		"until the restriction is lifted or the binding sets share_restricted"))
 }
 
 func resumeRestricted(t *txn.Txn, rc *record.Context) error {
-	rc.Shadow.Scope = shadow.InScope
-	t.MarkShadowDirty(rc.System, rc.Shadow)
+	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnUnrestricted); err != nil {
+		return err
+	}
 	if err := intents.Resume(t, rc.System, rc.Shadow); err != nil {
 		return err
 	}
-	return holds.CloseWithCode(t, rc.System, rc.Shadow.ID, holds.CodeRestricted)
+	return closeRecordHold(t, rc, holds.CodeRestricted)
 }

@@ -1,13 +1,10 @@
 package lifecycle
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -15,43 +12,62 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// UpdateScope suspends or resumes the syncing of a local record that still exists, and reports
-// whether it is suspended. A record is suspended while it is outside the binding's match, and after
-// the delete policy was applied to it. in is the open write, or nil.
-func UpdateScope(t *txn.Txn, rc *record.Context, in *intents.Intent) (bool, error) {
+// A ScopeResult is the outcome of [UpdateScope].
+type ScopeResult uint8
+
+// The values of ScopeResult.
+const (
+	Excluded  ScopeResult = iota // this read must not be synced
+	Included                     // this read is synced
+	Reentered                    // like Included, but the record was out of scope until this read
+)
+
+// UpdateScope pauses or resumes a local record that exists and is not restricted. A record is
+// paused while it is outside the binding's match, and from the time that the delete policy was
+// applied to it until it is undeleted. in is the open write, or nil.
+func UpdateScope(t *txn.Txn, rc *record.Context, in *intents.Intent) (ScopeResult, error) {
 	matches, problem := rc.Sys.Binding.InScope(rc.Rec.Fields)
-	switch rc.Shadow.Scope {
-	case shadow.DeletedElsewhere:
+	switch state := rc.Shadow.State(); {
+	case state.IsDeletedElsewhere():
 		life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
 		if err != nil {
-			return true, err
+			return Excluded, err
 		}
-		if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
-			return true, record.SaveRevisionOnly(t, rc)
+		if IsDeleted(&life) {
+			record.SaveRevisionOnly(t, rc)
+			return Excluded, nil
 		}
-		return false, resumeRecordSync(t, rc)
-	case shadow.OutOfScope:
+		return Included, resume(t, rc, shadow.OnRemoteUndelete)
+	case state.IsOutOfScope():
 		if problem != nil || !matches {
-			return true, record.SaveRevisionOnly(t, rc)
+			record.SaveRevisionOnly(t, rc)
+			return Excluded, nil
 		}
-		rc.Reentered = true
-		return false, errors.Join(resumeRecordSync(t, rc), links.Emit(t, rc.System, rc.Shadow.ID, rc.Rec.Key))
+		if err := resume(t, rc, shadow.OnEnteredScope); err != nil {
+			return Excluded, err
+		}
+		return Reentered, links.Emit(t, rc.System, rc.Shadow.ID, rc.Rec.Key)
 	}
 	if err := recoverWasInScope(t, rc); err != nil {
-		return true, err
+		return Excluded, err
 	}
 	switch {
 	case problem != nil || matches == rc.Shadow.Matched:
-		return false, nil
+		return Included, nil
 	case matches || rc.Sys.KeepOutOfScope:
 		rc.Shadow.Matched = matches
 		t.MarkShadowDirty(rc.System, rc.Shadow)
-		return false, nil
+		return Included, nil
 	case in != nil:
-		return true, nil // confirm the open write first, and emit nothing meanwhile
+		return Excluded, nil // confirm the open write first, and emit nothing meanwhile
 	}
 	rc.Shadow.Matched = false
-	return true, errors.Join(suspendRecordSync(t, rc, shadow.OutOfScope, nil), links.EmitNullLink(t, rc))
+	record.SaveRevisionOnly(t, rc)
+	rc.JournalField(t, "", journal.LeftScope, crdt.OpID{}, "")
+	if err := pause(t, rc, shadow.OnLeftScope); err != nil {
+		return Excluded, err
+	}
+	return Excluded, links.EmitNullLink(t, rc)
 }
 
 // recoverWasInScope restores the Matched flag in the shadow of a rebuilt store. A record that a
@@ -65,50 +81,37 @@ func recoverWasInScope(t *txn.Txn, rc *record.Context) error {
 	return err
 }
 
-// suspendRecordSync stops syncing a record. The shadow is kept, so that edits on both sides can be
-// detected when syncing resumes. written holds the local fields that the agent has just set; they
-// must not count as edits.
-func suspendRecordSync(t *txn.Txn, rc *record.Context, reason shadow.Scope, written model.Tuple) error {
-	rc.Shadow.Scope, rc.Shadow.Revision = reason, record.ReliableRevision(t, rc)
-	for _, f := range rc.Sys.Binding.Fields() {
-		for _, name := range rc.Sys.Binding.Locals(f) {
-			if _, wrote := written[name]; !wrote {
-				continue
-			}
-			if observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f)); complete {
-				rc.Shadow.Fields[f] = shadow.Field{Observed: observed} // no version: resuming writes the pact's value
-			}
-		}
+// pause applies OnLeftScope or OnRemoteDelete, and closes the record's holds. They are opened again
+// on resuming if they still apply. The hold of an ambiguous counter cannot be rediscovered, and stays
+// while the record is out of scope: the difference would be taken for a delta.
+func pause(t *txn.Txn, rc *record.Context, trigger shadow.Trigger) error {
+	if err := record.Transition(t, rc.System, rc.Shadow, trigger); err != nil {
+		return err
 	}
-	t.MarkShadowDirty(rc.System, rc.Shadow)
-	kind := journal.LeftScope
-	if reason == shadow.DeletedElsewhere {
-		kind = journal.DeletedElsewhere
-	}
-	rc.JournalField(t, "", kind, crdt.OpID{}, "")
-	return closeHoldsOfSuspended(t, rc)
-}
-
-// closeHoldsOfSuspended closes the holds of a suspended record. They are opened again on resuming
-// if they still apply. The hold of an ambiguous counter cannot be rediscovered, and stays while the
-// record is out of scope: the difference would be taken for a delta.
-func closeHoldsOfSuspended(t *txn.Txn, rc *record.Context) error {
 	err := record.ForEachRecordHold(t, rc, func(h *holds.Hold) error {
 		if h.Code == holds.CodeCounterAmbiguous {
-			if rc.Shadow.Scope == shadow.OutOfScope {
+			if trigger == shadow.OnLeftScope {
 				return nil
 			}
 			delete(rc.Shadow.Fields, h.Field) // forces an initial sync if the record is undeleted
 		}
 		return holds.Close(t, h.System, h.Record, h.Field)
 	})
-	return errors.Join(err, brakes.DropPass(t, rc.System, rc.Shadow.ID, ""), links.StopSyncing(t, rc.System, rc.Shadow.ID))
+	if err != nil {
+		return err
+	}
+	if err := brakes.DropPass(t, rc.System, rc.Shadow.ID, ""); err != nil {
+		return err
+	}
+	return links.StopSyncing(t, rc.System, rc.Shadow.ID)
 }
 
-// resumeRecordSync resumes syncing as if the record had merely not been read for a while.
-func resumeRecordSync(t *txn.Txn, rc *record.Context) error {
-	rc.Shadow.Scope, rc.Shadow.Matched = shadow.InScope, true
-	t.MarkShadowDirty(rc.System, rc.Shadow)
+// resume ends a pause. Syncing continues as if the record had merely not been read for a while.
+func resume(t *txn.Txn, rc *record.Context, trigger shadow.Trigger) error {
+	if err := record.Transition(t, rc.System, rc.Shadow, trigger); err != nil {
+		return err
+	}
+	rc.Shadow.Matched = true
 	rc.JournalField(t, "", journal.ReenteredScope, crdt.OpID{}, "")
 	return links.OpenAbsenceHolds(t, rc.System, rc.Shadow.ID)
 }

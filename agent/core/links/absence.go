@@ -18,14 +18,14 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Absence is the value of a crdt.AbsenceField. It contains no local keys.
-type Absence struct {
+// absence is the value of a crdt.AbsenceField. It contains no local keys.
+type absence struct {
 	merged bool
 	// survivor is the record that now receives the entries, or zero if there is none.
 	survivor crdt.RecordID
 }
 
-func (a Absence) value() value.Value {
+func (a absence) value() value.Value {
 	parts := model.Tuple{"merged": value.Bool(a.merged)}
 	if !a.survivor.IsZero() {
 		parts["survivor"] = value.Bytes(a.survivor[:])
@@ -34,7 +34,7 @@ func (a Absence) value() value.Value {
 }
 
 // decodeAbsence reports false if r is unwritten, null or unreadable.
-func decodeAbsence(r *crdt.Register) (a Absence, absent bool) {
+func decodeAbsence(r *crdt.Register) (a absence, absent bool) {
 	v, err := crdt.OpenPlain(r.Op.Value)
 	if err != nil || v.Kind() != value.KindMap {
 		return a, false
@@ -52,7 +52,7 @@ func decodeAbsence(r *crdt.Register) (a Absence, absent bool) {
 // the record, because its entries go to the record that it was merged into.
 func HoldAbsent(t *txn.Txn, system string, sh *shadow.Record, fault *model.Fault) (poll bool, err error) {
 	h := holds.Hold{System: system, Record: sh.ID, Key: sh.Key, Code: holds.CodeNotFound, Outgoing: true, Message: fault.Message}
-	a := Absence{merged: fault.MergedInto != ""}
+	a := absence{merged: fault.MergedInto != ""}
 	switch {
 	case fault.Class == connectors.ClassDenied:
 		h.Code = holds.CodeDenied
@@ -69,11 +69,15 @@ func HoldAbsent(t *txn.Txn, system string, sh *shadow.Record, fault *model.Fault
 	if err := holds.Open(t, h); err != nil {
 		return false, err
 	}
-	return a.survivor.IsZero(), ReportAbsent(t, system, sh.ID, a)
+	return a.survivor.IsZero(), reportAbsence(t, system, sh.ID, a)
 }
 
 // ReportAbsent reports to the other sites that a record's edits no longer reach a system.
-func ReportAbsent(t *txn.Txn, system string, id crdt.RecordID, a Absence) error {
+func ReportAbsent(t *txn.Txn, system string, id crdt.RecordID) error {
+	return reportAbsence(t, system, id, absence{})
+}
+
+func reportAbsence(t *txn.Txn, system string, id crdt.RecordID, a absence) error {
 	if err := rereadMergedInto(t, system, id); err != nil {
 		return err
 	}
@@ -204,7 +208,7 @@ func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field
 }
 
 // isSynced reports whether sh, which may be nil, is a link over which edits are synced.
-func isSynced(sh *shadow.Record) bool { return sh != nil && !sh.Detached && sh.Scope == shadow.InScope }
+func isSynced(sh *shadow.Record) bool { return sh != nil && sh.State() == shadow.Synced }
 
 // HoldWriteNotFound holds a record whose create or update failed with ClassNotFound.
 func HoldWriteNotFound(t *txn.Txn, e event.Written, in *intents.Intent) error {

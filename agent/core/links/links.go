@@ -73,7 +73,7 @@ func EmitLinkValue(t *txn.Txn, system string, id crdt.RecordID, link value.Value
 // record is created again.
 func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
 	sh, err := t.LoadShadow(system, id)
-	if err != nil || sh == nil || !sh.Detached {
+	if err != nil || sh == nil || !sh.State().IsDetached() {
 		return err
 	}
 	return unlinkRecord(t, system, sh)

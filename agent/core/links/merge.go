@@ -178,7 +178,7 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 
 // matchedOnce reports whether a local record is shared only while it is in scope. The flag moves
 // with the local record when it is relinked, so that the next read detects that it left the scope.
-func matchedOnce(sh *shadow.Record) bool { return sh.Matched || sh.Scope == shadow.OutOfScope }
+func matchedOnce(sh *shadow.Record) bool { return sh.Matched || sh.State().IsOutOfScope() }
 
 // EnqueueIfMerged enqueues a newly linked record if it is a merge source. Its create may have been
 // open when the merge arrived.

@@ -72,7 +72,9 @@ func InheritLink(t *txn.Txn, rc *record.Context, old *shadow.Record) (moved bool
 	if rc.Shadow, err = resumeLink(t, rc.System, old.ID, rc.Rec.Key); err != nil {
 		return false, err
 	}
-	rc.Shadow.Detached, rc.Shadow.Scope = false, shadow.InScope
+	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnInherited); err != nil {
+		return false, err
+	}
 	if moved {
 		return true, nil
 	}
@@ -95,7 +97,6 @@ func InheritLink(t *txn.Txn, rc *record.Context, old *shadow.Record) (moved bool
 // record. An empty field clears nothing at other sites, a different counter value is held instead
 // of sent as a delta, and any System.OnInitialSync other than newest applies.
 func ResetRecreatedShadow(t *txn.Txn, rc *record.Context, revived bool) error {
-	rc.Recreated = true
 	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
 	if err = errors.Join(err, sets.Expand(t, rc, rc.Shadow.ID)); err != nil {
 		return err

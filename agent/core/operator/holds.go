@@ -54,7 +54,7 @@ func resolveHold(t *txn.Txn, h *holds.Hold, e event.ResolveHoldCommand) error {
 	ofEntry := h.Field != "" && (kind == model.BrakeDeleteOut || kind == model.BrakeRestored) // only the hold keeps the deletion of an entry from being sent
 	switch {
 	case e.Skip && kind == model.BrakeDeleteOut && !ofEntry:
-		return detachRecord(t, h)
+		return lifecycle.SkipLocalDelete(t, h)
 	case e.Skip && (kind == model.BrakeDeleteIn || h.Code == holds.CodeDeletedElsewhere):
 		return lifecycle.KeepLocalRecord(t, h)
 	}
@@ -74,23 +74,6 @@ func resolveHold(t *txn.Txn, h *holds.Hold, e event.ResolveHoldCommand) error {
 		return err
 	}
 	return queue.EnqueueNow(t, h.System, queue.KeyItem(sh.Key))
-}
-
-// detachRecord keeps a local deletion from being sent. The record stays live in the pact and is no
-// longer synced here.
-func detachRecord(t *txn.Txn, h *holds.Hold) error {
-	sh, err := t.LoadShadow(h.System, h.Record)
-	if err != nil {
-		return err
-	}
-	if sh != nil {
-		sh.Detached = true
-		t.MarkShadowDirty(h.System, sh)
-		if err := links.ReportAbsent(t, h.System, sh.ID, links.Absence{}); err != nil {
-			return err
-		}
-	}
-	return holds.Close(t, h.System, h.Record, h.Field)
 }
 
 // resetBackoffOfHold resets the backoff of everything that a hold may be waiting for:

@@ -69,6 +69,7 @@ func linkAsReplacement(t *txn.Txn, rc *record.Context, id crdt.RecordID, old *sh
 			return errors.Join(err, links.IndexUnlinked(t, rc, false))
 		}
 		if moved, err = links.InheritLink(t, rc, old); err == nil && !moved {
+			rc.Recreated = true
 			err = links.ResetRecreatedShadow(t, rc, revived)
 		}
 	case revived:

@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"errors"
 	"maps"
 
 	"github.com/entente-sync/entente/agent/core/children"
@@ -11,11 +10,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -26,105 +23,17 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// reconcileRecord brings a local record in line with its registers. It adopts the versions that the
-// record already has, and starts at most one write for the rest.
-func reconcileRecord(t *txn.Txn, rc *record.Context) error {
-	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
-	if err != nil {
-		return err
-	}
-	if life.IsZero() { // only partly shared before the outbox was lost
-		_, _, err := ops.Emit(t, ops.Spec{
-			Key: rc.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), System: rc.System, Ahead: rc.ClockAhead,
-			When: model.EditTime{At: rc.Rec.Created, Class: crdt.EvidenceHistory},
-		})
-		return errors.Join(err, queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key)))
-	}
-	if l, err := crdt.DecodeLifecycle(life.Op.Value); err == nil && l.Deleted {
-		if rc.Pact.CheckFeedOp(&life.Op) != "" || len(rc.Debounced) > 0 { // debounced edits are emitted first
-			return nil
-		}
-		return lifecycle.ApplyRemoteDelete(t, rc, &life, &l)
-	}
-	if rc.Restored {
-		rc.Shadow.Detached = false
-		t.MarkShadowDirty(rc.System, rc.Shadow)
-	}
-	if h, ok, err := holds.Load(t, rc.System, rc.Shadow.ID, ""); err != nil {
-		return err
-	} else if ok && h.Code == holds.CodeDeletedElsewhere { // undeleted
-		if err := holds.Close(t, rc.System, rc.Shadow.ID, ""); err != nil {
-			return err
-		}
-	}
-	if err := conflicts.ApplyPolicies(t, rc); err != nil {
-		return err
-	}
-	if opened, err := children.WriteEntriesFirst(t, rc); err != nil || opened {
-		return err
-	}
-	in := &intents.Intent{
-		Kind: connectors.WriteUpdate, Record: rc.Shadow.ID, Key: rc.Rec.Key,
-		Revision: rc.Rec.Revision, Mark: model.LastMark(rc.Rec.History), Fields: map[crdt.Field]intents.Field{},
-	}
-	writes := model.Tuple{}
-	for _, f := range rc.Sys.Binding.Fields() {
-		w, ok, err := fields.KindOf(rc.Pact, f).Plan(t, rc, f)
-		if err != nil {
-			return err
-		}
-		if !ok || rc.Shadow.SplitWrites && len(in.Fields) > 0 {
-			continue
-		}
-		in.Fields[f] = w
-		maps.Copy(writes, w.Writes)
-	}
-	if len(in.Fields) == 0 {
-		if rc.Shadow.SplitWrites {
-			rc.Shadow.SplitWrites = false
-			t.MarkShadowDirty(rc.System, rc.Shadow)
-		}
-		return children.Reconcile(t, rc)
-	}
-	w := connectors.Write{Kind: connectors.WriteUpdate, Key: rc.Rec.Key, Fields: writes}
-	if rc.Sys.Capabilities.Conditional {
-		w.IfRevision = rc.Rec.Revision
-	}
-	wholeSet, wholeNumber := sets.Collapse(rc, &w), counters.ConvertToDeltas(rc, &w)
-	if (wholeSet || wholeNumber) && w.IfRevision == "" { // without a revision, replacing a set or counter could lose an edit
-		return queue.RetryLater(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Attempts, 0)
-	}
-	return intents.StartUnguardedWrite(t, rc.System, in, w, fields.UnguardedFields(rc, &w))
-}
-
-// syncRecord confirms a linked record's pending write, captures local edits, then applies remote
-// changes. Capture comes first so that no edit is overwritten.
+// syncRecord syncs one read of a linked record. It confirms the agent's last write, captures local
+// edits, and then applies remote changes. Confirming comes first so that the agent's own write is not
+// taken for an edit, and capture precedes the next write so that no edit is overwritten.
 func syncRecord(t *txn.Txn, rc *record.Context) error {
-	if left, err := shadow.DropLeftoverEntries(t.Tx, rc.System, rc.Shadow.ID); err != nil || left {
-		return errors.Join(err, queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key)))
-	}
-	record.SaveNumber(t, rc)
-	if paused, err := lifecycle.ApplyRestriction(t, rc); err != nil || paused {
+	if usable, err := screenRead(t, rc); err != nil || !usable {
 		return err
-	}
-	if err := sets.Expand(t, rc, rc.Shadow.ID); err != nil {
-		return err
-	}
-	if held, err := lifecycle.HoldReusedKey(t, rc); err != nil || held {
-		return err
-	}
-	if err := fields.ForgetRecreatedFields(t, rc); err != nil {
-		return err
-	}
-	if rc.Shadow.Scope == shadow.InScope {
-		if restored, err := lifecycle.DetectRestore(t, rc); err != nil || restored {
-			return err
-		}
 	}
 	if rc.Rec.Deleted {
 		return lifecycle.CaptureDelete(t, rc)
 	}
-	if err := lifecycle.MarkPresent(t, rc); err != nil || rc.Shadow.Detached && !rc.Restored {
+	if stale, err := lifecycle.MarkPresent(t, rc); err != nil || stale {
 		return err
 	}
 	if err := discardStaleShadow(t, rc); err != nil {
@@ -133,62 +42,111 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if err := refs.WakeReferrers(t, rc); err != nil {
 		return err
 	}
+	before := maps.Clone(rc.Shadow.Fields)
+
+	open, forceCheckpoint, err := confirmWrites(t, rc)
+	if err != nil {
+		return err
+	}
+	scope, err := lifecycle.UpdateScope(t, rc, open)
+	if err != nil || scope == lifecycle.Excluded {
+		return err
+	}
+	if err := captureEdits(t, rc, open); err != nil {
+		return err
+	}
+	if open == nil { // one write at a time
+		if err := applyRemoteChanges(t, rc, scope == lifecycle.Reentered); err != nil {
+			return err
+		}
+	}
+
+	if err := publishHolds(t, rc); err != nil {
+		return err
+	}
+	return saveCheckpoint(t, rc, before, forceCheckpoint)
+}
+
+// screenRead prepares a read for comparison with the shadow, and reports whether it may be synced.
+// It may not if the record is restricted, may be another record than the linked one, or was restored
+// from a backup.
+func screenRead(t *txn.Txn, rc *record.Context) (usable bool, err error) {
+	leftover, err := shadow.DropLeftoverEntries(t.Tx, rc.System, rc.Shadow.ID)
+	if err != nil {
+		return false, err
+	}
+	if leftover { // an earlier link's entries are deleted in batches
+		return false, queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key))
+	}
+	record.SaveNumber(t, rc)
+	if restricted, err := lifecycle.ApplyRestriction(t, rc); err != nil || restricted {
+		return false, err
+	}
+	if err := sets.Expand(t, rc, rc.Shadow.ID); err != nil {
+		return false, err
+	}
+	if held, err := lifecycle.HoldReusedKey(t, rc); err != nil || held {
+		return false, err
+	}
+	if err := fields.ForgetRecreatedFields(t, rc); err != nil {
+		return false, err
+	}
+	restore, err := lifecycle.DetectRestore(t, rc)
+	if err != nil {
+		return false, err
+	}
+	rc.Released = restore == lifecycle.RestoreAccepted
+	return restore != lifecycle.RestorePending, nil
+}
+
+// discardStaleShadow drops a record's field shadows, and its open field write, if they date from
+// before the store was restored from a backup. A lost, a damaged and a stale store then recover in
+// the same way: the record has a link but no shadow (generation 0), and each field that differs from
+// the pact is decided by the record's checkpoint and the system's history.
+func discardStaleShadow(t *txn.Txn, rc *record.Context) error {
+	if rc.Shadow.Generation == 0 || rc.Shadow.Generation >= t.Self.Generation {
+		return nil
+	}
+	fields.ForgetStale(rc)
+	rc.Shadow.Generation = 0
+	t.MarkShadowDirty(rc.System, rc.Shadow)
 	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
 	if err != nil {
 		return err
 	}
-	before, wroteEntry := maps.Clone(rc.Shadow.Fields), needsCheckpoint(rc, in)
-	if rc.Unconfirmed, err = intents.UnconfirmedWrites(t, rc.System, rc.Shadow.ID); err != nil {
+	if in != nil && !in.AwaitsDriver() && !in.IsEntryWrite() && !in.AppliesDelete() {
+		if err := intents.Delete(t, rc.System, in); err != nil {
+			return err
+		}
+	}
+	if err := children.UnlinkMissingCopies(t, rc); err != nil {
 		return err
+	}
+	return sets.Expand(t, rc, rc.Shadow.ID)
+}
+
+// confirmWrites finds out which of the agent's writes the read shows. It returns the write that
+// stays open, or nil, and whether a completed write requires a checkpoint.
+func confirmWrites(t *txn.Txn, rc *record.Context) (open *intents.Intent, forceCheckpoint bool, err error) {
+	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
+	if err != nil {
+		return nil, false, err
+	}
+	if rc.Unconfirmed, err = intents.UnconfirmedWrites(t, rc.System, rc.Shadow.ID); err != nil {
+		return nil, false, err
 	}
 	if err := fields.DetectLateUpdates(t, rc, in); err != nil {
-		return err
+		return nil, false, err
 	}
 	if err := fields.ReplayForgottenWrites(t, rc, in); err != nil {
-		return err
+		return nil, false, err
 	}
-	if in != nil && !in.AwaitsDriver() {
-		if in, err = confirmWrite(t, rc, in); err != nil {
-			return err
-		}
+	if in == nil || in.AwaitsDriver() {
+		return in, false, nil
 	}
-	if outOfScope, err := lifecycle.UpdateScope(t, rc, in); err != nil || outOfScope {
-		return err
-	}
-	if err := fields.Rebind(t, rc, in); err != nil {
-		return err
-	}
-	if err := publishNumber(t, rc); err != nil {
-		return err
-	}
-	if err := fields.Capture(t, rc, in); err != nil {
-		return err
-	}
-	if err := fields.DiscardSkippedEdits(t, rc, in); err != nil {
-		return err
-	}
-	if err := children.Capture(t, rc, in); err != nil {
-		return err
-	}
-	if err := record.ExpireUnconfirmed(t, rc); err != nil {
-		return err
-	}
-	rc.Shadow.Revision, rc.Shadow.Updated = record.ReliableRevision(t, rc), model.Millis(rc.Rec.Updated)
-	rc.Shadow.HistoryID, rc.Shadow.Generation, rc.Shadow.Created = model.LastMark(rc.Rec.History), t.Self.Generation, model.Millis(rc.Rec.Created)
-	t.MarkShadowDirty(rc.System, rc.Shadow)
-	if in == nil { // one write at a time
-		deleting, err := children.RemoveDuplicateEntry(t, rc)
-		if err == nil && !deleting {
-			err = reconcileRecord(t, rc)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if err := publishHolds(t, rc); err != nil {
-		return err
-	}
-	return saveCheckpoint(t, rc, before, wroteEntry && in == nil)
+	forceCheckpoint = needsCheckpoint(rc, in)
+	open, err = confirmWrite(t, rc, in)
+	return open, forceCheckpoint && open == nil, err
 }
 
 // confirmWrite determines the outcome of a write from the record's current state. It returns the
@@ -223,4 +181,91 @@ func confirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.
 		t.AddEffect(effect.Notice{Kind: effect.NoticeUpdated, System: rc.System, Pact: rc.Pact.Name, Record: rc.Shadow.ID})
 	}
 	return nil, intents.Delete(t, rc.System, in)
+}
+
+// captureEdits emits ops for the local edits of fields and entries, and advances the shadow to this
+// read. open is the open write, or nil.
+func captureEdits(t *txn.Txn, rc *record.Context, open *intents.Intent) error {
+	if err := fields.Rebind(t, rc, open); err != nil {
+		return err
+	}
+	if err := publishNumber(t, rc); err != nil {
+		return err
+	}
+	if err := fields.Capture(t, rc, open); err != nil {
+		return err
+	}
+	if err := fields.DiscardSkippedEdits(t, rc, open); err != nil {
+		return err
+	}
+	if err := children.Capture(t, rc, open); err != nil {
+		return err
+	}
+	if err := record.ExpireUnconfirmed(t, rc); err != nil {
+		return err
+	}
+	sh := rc.Shadow
+	sh.Revision, sh.HistoryID = record.ReliableRevision(t, rc), model.LastMark(rc.Rec.History)
+	sh.Created, sh.Updated = model.Millis(rc.Rec.Created), model.Millis(rc.Rec.Updated)
+	sh.Generation = t.Self.Generation
+	t.MarkShadowDirty(rc.System, sh)
+	return nil
+}
+
+// applyRemoteChanges brings a local record in line with its registers, by starting at most one
+// write. reentered is set if the record came back into scope with this read.
+func applyRemoteChanges(t *txn.Txn, rc *record.Context, reentered bool) error {
+	if started, err := children.RemoveDuplicateEntry(t, rc); err != nil || started {
+		return err
+	}
+	if live, err := lifecycle.Reconcile(t, rc, reentered); err != nil || !live {
+		return err
+	}
+	if err := conflicts.ApplyPolicies(t, rc); err != nil {
+		return err
+	}
+	if started, err := children.WriteEntriesFirst(t, rc); err != nil || started {
+		return err
+	}
+	if outdated, err := writeFields(t, rc); err != nil || outdated {
+		return err
+	}
+	return children.Reconcile(t, rc)
+}
+
+// writeFields adopts the versions that the record already has, and starts or schedules one update
+// for the other fields. It reports whether there were any.
+func writeFields(t *txn.Txn, rc *record.Context) (outdated bool, err error) {
+	in := &intents.Intent{
+		Kind: connectors.WriteUpdate, Record: rc.Shadow.ID, Key: rc.Rec.Key,
+		Revision: rc.Rec.Revision, Mark: model.LastMark(rc.Rec.History), Fields: map[crdt.Field]intents.Field{},
+	}
+	writes := model.Tuple{}
+	for _, f := range rc.Sys.Binding.Fields() {
+		w, ok, err := fields.KindOf(rc.Pact, f).Plan(t, rc, f)
+		if err != nil {
+			return false, err
+		}
+		if !ok || rc.Shadow.SplitWrites && len(in.Fields) > 0 {
+			continue
+		}
+		in.Fields[f] = w
+		maps.Copy(writes, w.Writes)
+	}
+	if len(in.Fields) == 0 {
+		if rc.Shadow.SplitWrites {
+			rc.Shadow.SplitWrites = false
+			t.MarkShadowDirty(rc.System, rc.Shadow)
+		}
+		return false, nil
+	}
+	w := connectors.Write{Kind: connectors.WriteUpdate, Key: rc.Rec.Key, Fields: writes}
+	if rc.Sys.Capabilities.Conditional {
+		w.IfRevision = rc.Rec.Revision
+	}
+	wholeSet, wholeNumber := sets.Collapse(rc, &w), counters.ConvertToDeltas(rc, &w)
+	if (wholeSet || wholeNumber) && w.IfRevision == "" { // without a revision, replacing a set or counter could lose an edit
+		return true, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Attempts, 0)
+	}
+	return true, intents.StartUnguardedWrite(t, rc.System, in, w, fields.UnguardedFields(rc, &w))
 }

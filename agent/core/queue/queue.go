@@ -170,6 +170,11 @@ func Put(t *txn.Txn, system string, it Item, old *State, k *State) error {
 // EnqueueNow queues an item as due now, unless it is backing off.
 func EnqueueNow(t *txn.Txn, system string, it Item) error { return EnqueueAt(t, system, it, t.Now) }
 
+// EnqueueSoon queues an item for after the minimum retry delay. It does not count as an attempt.
+func EnqueueSoon(t *txn.Txn, system string, it Item) error {
+	return EnqueueAt(t, system, it, t.Now+t.Config.MinRetryDelay().Milliseconds())
+}
+
 // EnqueueAt queues an item for dueMillis, unless it is backing off or due earlier.
 func EnqueueAt(t *txn.Txn, system string, it Item, dueMillis int64) error {
 	return EnqueueItem(t, system, it, dueMillis, false, CauseOther)

@@ -11,16 +11,20 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// OutgoingHold returns a hold that keeps the changes of the whole linked record from being sent.
+func (rc *Context) OutgoingHold(code, message string) holds.Hold {
+	return holds.Hold{System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: code, Message: message, Outgoing: true}
+}
+
 // HoldLocalEdit opens the hold of a local edit. It also blocks incoming writes to the field.
 func HoldLocalEdit(t *txn.Txn, rc *Context, f crdt.Field, code, message string, quiet bool) error {
 	if _, known := rc.Shadow.Fields[f]; !known && f.IsPart() { // without a shadow, the hold would outlive the element
 		rc.Shadow.Fields[f] = shadow.Field{}
 		t.MarkShadowDirty(rc.System, rc.Shadow)
 	}
-	return holds.Open(t, holds.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key,
-		Code: code, Message: message, Outgoing: true, Quiet: quiet,
-	})
+	h := rc.OutgoingHold(code, message)
+	h.Field, h.Quiet = f, quiet
+	return holds.Open(t, h)
 }
 
 // ForEachRecordHold calls fn for each hold of a record.

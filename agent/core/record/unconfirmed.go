@@ -1,7 +1,6 @@
 package record
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -41,11 +40,12 @@ func UnconfirmedExpired(t *txn.Txn, rc *Context, late *intents.Intent) bool {
 // ExpireUnconfirmed deletes the unconfirmed writes of a record that can no longer take
 // effect. It runs after capture, so that an agent that was stopped for long still sees them once.
 func ExpireUnconfirmed(t *txn.Txn, rc *Context) error {
-	var errs []error
 	for _, late := range rc.Unconfirmed {
 		if UnconfirmedExpired(t, rc, late) || rc.conditionFails(late) {
-			errs = append(errs, DropUnconfirmed(t, rc, late))
+			if err := DropUnconfirmed(t, rc, late); err != nil {
+				return err
+			}
 		}
 	}
-	return errors.Join(errs...)
+	return nil
 }

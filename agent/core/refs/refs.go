@@ -251,7 +251,7 @@ func HoldUnmappableEdit(t *txn.Txn, rc *record.Context, f crdt.Field, p *model.P
 // IsLocalRecordGone reports whether a linked local record is known to be deleted or missing.
 func IsLocalRecordGone(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	h, ok, err := holds.Load(t, system, sh.ID, "")
-	return sh.Detached || ok && (h.Code == holds.CodeNotFound || h.Code == holds.CodeMaybeMoved), err
+	return sh.State().IsDetached() || ok && (h.Code == holds.CodeNotFound || h.Code == holds.CodeMaybeMoved), err
 }
 
 // pausedAsRestricted reports whether a local record is linked and paused.
@@ -264,7 +264,7 @@ func pausedAsRestricted(t *txn.Txn, system string, key connectors.Key) (bool, er
 		return false, nil
 	}
 	sh, err := t.LoadShadow(system, id)
-	return sh != nil && sh.Scope == shadow.Restricted, err
+	return sh != nil && sh.State().IsRestricted(), err
 }
 
 // MarkUnlinked stores that a local record was explicitly unlinked from the shared record id, and

@@ -80,7 +80,7 @@ func (s *Service) SyncRecord(ctx context.Context, req *adminv1.SyncRecordRequest
 			break
 		}
 	}
-	if resp.State == adminv1.SyncRecordResponse_STATE_SHARED && before != nil && before.Scope == shadow.InScope {
+	if resp.State == adminv1.SyncRecordResponse_STATE_SHARED && before != nil && !before.State().IsPaused() {
 		resp.State = adminv1.SyncRecordResponse_STATE_REFRESHED
 	}
 	return resp, s.env.Store.View(func(tx store.Tx) error { return s.addHoldsAndCopies(tx, system, rec.Key, resp) })
@@ -114,7 +114,7 @@ func setObstacle(tx store.Tx, system *service.System, b *binding.Binding, rec *c
 		resp.Cause = adminv1.SyncRecordResponse_CAUSE_PAUSED
 	case b.IsRestricted(rec):
 		resp.Cause = adminv1.SyncRecordResponse_CAUSE_RESTRICTED
-	case sh != nil && sh.Scope != shadow.OutOfScope:
+	case sh != nil && !sh.State().IsOutOfScope():
 	case sh == nil && unlinked:
 		resp.Cause = adminv1.SyncRecordResponse_CAUSE_UNLINKED
 	case problem != nil:
@@ -155,9 +155,9 @@ func (s *Service) setProgress(tx store.Tx, system *service.System, key connector
 		resp.State, resp.Cause = pending, adminv1.SyncRecordResponse_CAUSE_IN_PROGRESS
 	case sh == nil:
 		resp.State, resp.Cause = notShared, adminv1.SyncRecordResponse_CAUSE_HELD
-	case sh.Detached || sh.Scope == shadow.DeletedElsewhere:
+	case sh.State().IsDetached() || sh.State().IsDeletedElsewhere():
 		resp.State, resp.Cause = notShared, adminv1.SyncRecordResponse_CAUSE_DELETED
-	case sh.Scope != shadow.InScope:
+	case sh.State().IsPaused():
 		resp.State, resp.Cause = notShared, adminv1.SyncRecordResponse_CAUSE_OUT_OF_SCOPE
 	default:
 		resp.State, resp.Cause = adminv1.SyncRecordResponse_STATE_SHARED, adminv1.SyncRecordResponse_CAUSE_UNSPECIFIED

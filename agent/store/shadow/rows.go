@@ -35,7 +35,7 @@ func decodeLink(d *table.Decoder, m *agentv1.Link) link {
 func encodeRecord(r *Record) *agentv1.Shadow {
 	m := &agentv1.Shadow{
 		Record: r.ID[:], Key: string(r.Key), Number: r.Number, Revision: r.Revision, HistoryId: r.HistoryID,
-		UpdatedMillis: r.Updated, CreatedMillis: r.Created, Generation: r.Generation, Detached: r.Detached, Scope: uint32(r.Scope),
+		UpdatedMillis: r.Updated, CreatedMillis: r.Created, Generation: r.Generation, State: uint32(r.state),
 		Matched: r.Matched, SplitWrites: r.SplitWrites, Binding: r.Binding, KeySpace: r.KeySpace, FieldSerial: int64(r.FieldSerial),
 		Fields: make([]*agentv1.ShadowField, 0, len(r.Fields)),
 	}
@@ -49,9 +49,12 @@ func encodeRecord(r *Record) *agentv1.Shadow {
 func decodeRecord(d *table.Decoder, m *agentv1.Shadow) *Record {
 	r := &Record{
 		ID: d.ID(m.Record), Key: connectors.Key(m.Key), Number: m.Number, Revision: m.Revision, HistoryID: m.HistoryId,
-		Updated: m.UpdatedMillis, Created: m.CreatedMillis, Generation: m.Generation, Detached: m.Detached, Scope: Scope(m.Scope),
+		Updated: m.UpdatedMillis, Created: m.CreatedMillis, Generation: m.Generation, state: State(m.State),
 		Matched: m.Matched, SplitWrites: m.SplitWrites, Binding: m.Binding, KeySpace: m.KeySpace, FieldSerial: int(m.FieldSerial),
 		Fields: make(map[crdt.Field]Field, len(m.Fields)),
+	}
+	if m.State >= uint32(numStates) {
+		d.Fail("unknown lifecycle state")
 	}
 	for _, f := range m.Fields {
 		r.Fields[crdt.Field(f.Name)] = decodeField(d, f)

@@ -1,7 +1,3 @@
-// Package shadow stores the last synced state of each local record: the link between the shared
-// record and its local key and, for each field, the observed local values and the register version
-// that they represent. The agent detects local edits by comparing a fresh read with the shadow. The
-// functions operate on a [store.Tx] and make no sync decisions.
 package shadow
 
 import (
@@ -61,18 +57,6 @@ type Debounce struct {
 	BeforeMillis, UpdatedMillis int64
 }
 
-// Scope is whether an existing local record is synced, and if not, why.
-type Scope uint8
-
-// Values of Scope.
-const (
-	InScope          Scope = 0 // the record is synced
-	OutOfScope       Scope = 1 // the record no longer matches the binding
-	DeletedElsewhere Scope = 2 // another site's delete was applied here
-	// Restricted means that the system restricts the record and the binding does not share such records.
-	Restricted Scope = 3
-)
-
 // Record is the link between a shared record and a local key, with its shadow.
 type Record struct {
 	ID        crdt.RecordID
@@ -85,9 +69,7 @@ type Record struct {
 	// Generation is lower than the agent's generation if the store was restored from a backup; the
 	// shadow is then discarded at the next read. It is 0 while the shadow is being rebuilt.
 	Generation uint64
-	// Detached means that the local record is deleted.
-	Detached bool
-	Scope    Scope
+	state      State
 	// Matched reports whether the local record matched the binding when it was last read.
 	Matched bool
 	// SplitWrites means that the system rejected a write of several fields without naming the
@@ -121,12 +103,9 @@ func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok
 	return l.record, ok, err
 }
 
-// inactive reports whether syncing of the record has stopped.
-func (r *Record) inactive() bool { return r.Detached || r.Scope != InScope }
-
 // Put stores a record's shadow and both directions of its link.
 func Put(tx store.Tx, system string, r *Record) error {
-	if err := setLink(tx, system, r.Key, &link{record: r.ID, inactive: r.inactive()}); err != nil {
+	if err := setLink(tx, system, r.Key, &link{record: r.ID, inactive: r.state != Synced}); err != nil {
 		return err
 	}
 	return records.At(system, table.ID(r.ID)).Put(tx, r)

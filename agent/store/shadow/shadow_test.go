@@ -14,7 +14,7 @@ import (
 
 func sample() *Record {
 	return &Record{
-		ID: crdt.RecordID{1, 2}, Key: "12", Revision: "r1", HistoryID: "7", Updated: -5, Created: 8, Generation: 2, SplitWrites: true, Binding: 9, Scope: OutOfScope, Matched: true,
+		ID: crdt.RecordID{1, 2}, Key: "12", Revision: "r1", HistoryID: "7", Updated: -5, Created: 8, Generation: 2, SplitWrites: true, Binding: 9, state: OutOfScope, Matched: true,
 		Fields: map[crdt.Field]Field{
 			"title": {
 				Observed: map[string]value.Value{"subject": value.Text("a"), "empty": value.Null()},
@@ -32,7 +32,7 @@ func sample() *Record {
 
 func TestRowsRoundTrip(t *testing.T) {
 	r := sample()
-	r.Number, r.KeySpace, r.FieldSerial, r.Detached = "INC12", "space", 3, true
+	r.Number, r.KeySpace, r.FieldSerial, r.state = "INC12", "space", 3, DetachedOutOfScope
 	r.Fields["status"] = Field{
 		Transition: &Transition{Target: r.Fields["title"].Version.ID, Visited: []value.Value{value.Text("new")}, Via: value.Int(2)},
 		Debounce:   &Debounce{Digest: "\xff", SeenMillis: 3, BeforeMillis: 1, UpdatedMillis: 2},
@@ -81,7 +81,7 @@ func (noScanTx) Scan(_, _ []byte, _ func(_, _ []byte) error) error { return erro
 
 func TestCountTracksLinks(t *testing.T) {
 	type linkCount struct{ linked, inactive int }
-	a, b := &Record{ID: crdt.RecordID{1}, Key: "a"}, &Record{ID: crdt.RecordID{2}, Key: "b", Scope: OutOfScope}
+	a, b := &Record{ID: crdt.RecordID{1}, Key: "a"}, &Record{ID: crdt.RecordID{2}, Key: "b", state: OutOfScope}
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		after := func(what string, did error, want linkCount) {
 			linked, detached, err := Count(noScanTx{tx}, "tracker")
@@ -92,7 +92,7 @@ func TestCountTracksLinks(t *testing.T) {
 		after("a link", Put(tx, "tracker", a), linkCount{1, 0})
 		after("the same", Put(tx, "tracker", a), linkCount{1, 0})
 		after("an inactive link", Put(tx, "tracker", b), linkCount{2, 1})
-		a.Detached = true
+		a.state = Detached
 		after("detached", Put(tx, "tracker", a), linkCount{2, 2})
 		after("unlinked twice", errors.Join(Unlink(tx, "tracker", b), Unlink(tx, "tracker", b)), linkCount{1, 1})
 		return nil

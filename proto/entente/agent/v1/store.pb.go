@@ -689,14 +689,13 @@ type Shadow struct {
 	UpdatedMillis int64                  `protobuf:"varint,6,opt,name=updated_millis,json=updatedMillis" json:"updated_millis,omitempty"` // on the system's clock
 	CreatedMillis int64                  `protobuf:"varint,7,opt,name=created_millis,json=createdMillis" json:"created_millis,omitempty"` // on the system's clock
 	Generation    uint64                 `protobuf:"varint,8,opt,name=generation" json:"generation,omitempty"`                            // Identity.generation when the shadow was built
-	Detached      bool                   `protobuf:"varint,9,opt,name=detached" json:"detached,omitempty"`                                // the local record is deleted
-	Scope         uint32                 `protobuf:"varint,10,opt,name=scope" json:"scope,omitempty"`                                     // 0 in scope, 1 out of scope, 2 deleted elsewhere, 3 restricted
-	Matched       bool                   `protobuf:"varint,11,opt,name=matched" json:"matched,omitempty"`                                 // the record matched the binding when it was last read
-	SplitWrites   bool                   `protobuf:"varint,12,opt,name=split_writes,json=splitWrites" json:"split_writes,omitempty"`      // fields are written one at a time
-	Binding       uint32                 `protobuf:"varint,13,opt,name=binding" json:"binding,omitempty"`                                 // binding revision with which the fields were last compared
-	KeySpace      string                 `protobuf:"bytes,14,opt,name=key_space,json=keySpace" json:"key_space,omitempty"`                // as last accepted; empty accepts any
-	FieldSerial   int64                  `protobuf:"varint,15,opt,name=field_serial,json=fieldSerial" json:"field_serial,omitempty"`      // highest field serial as last read
-	Fields        []*ShadowField         `protobuf:"bytes,16,rep,name=fields" json:"fields,omitempty"`                                    // sorted by name
+	State         uint32                 `protobuf:"varint,9,opt,name=state" json:"state,omitempty"`                                      // lifecycle state: a shadow.State
+	Matched       bool                   `protobuf:"varint,10,opt,name=matched" json:"matched,omitempty"`                                 // the record matched the binding when it was last read
+	SplitWrites   bool                   `protobuf:"varint,11,opt,name=split_writes,json=splitWrites" json:"split_writes,omitempty"`      // fields are written one at a time
+	Binding       uint32                 `protobuf:"varint,12,opt,name=binding" json:"binding,omitempty"`                                 // binding revision with which the fields were last compared
+	KeySpace      string                 `protobuf:"bytes,13,opt,name=key_space,json=keySpace" json:"key_space,omitempty"`                // as last accepted; empty accepts any
+	FieldSerial   int64                  `protobuf:"varint,14,opt,name=field_serial,json=fieldSerial" json:"field_serial,omitempty"`      // highest field serial as last read
+	Fields        []*ShadowField         `protobuf:"bytes,15,rep,name=fields" json:"fields,omitempty"`                                    // sorted by name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -787,16 +786,9 @@ func (x *Shadow) GetGeneration() uint64 {
 	return 0
 }
 
-func (x *Shadow) GetDetached() bool {
+func (x *Shadow) GetState() uint32 {
 	if x != nil {
-		return x.Detached
-	}
-	return false
-}
-
-func (x *Shadow) GetScope() uint32 {
-	if x != nil {
-		return x.Scope
+		return x.State
 	}
 	return 0
 }
@@ -2038,7 +2030,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\fOutboxAuthor\x12%\n" +
 	"\x0efirst_position\x18\x01 \x01(\x04R\rfirstPosition\",\n" +
 	"\fOutboxWindow\x12\x1c\n" +
-	"\tpositions\x18\x01 \x01(\x04R\tpositions\"\xf3\x03\n" +
+	"\tpositions\x18\x01 \x01(\x04R\tpositions\"\xd7\x03\n" +
 	"\x06Shadow\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\tR\brevision\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\fR\x06record\x12\x10\n" +
@@ -2050,16 +2042,15 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x0ecreated_millis\x18\a \x01(\x03R\rcreatedMillis\x12\x1e\n" +
 	"\n" +
 	"generation\x18\b \x01(\x04R\n" +
-	"generation\x12\x1a\n" +
-	"\bdetached\x18\t \x01(\bR\bdetached\x12\x14\n" +
-	"\x05scope\x18\n" +
-	" \x01(\rR\x05scope\x12\x18\n" +
-	"\amatched\x18\v \x01(\bR\amatched\x12!\n" +
-	"\fsplit_writes\x18\f \x01(\bR\vsplitWrites\x12\x18\n" +
-	"\abinding\x18\r \x01(\rR\abinding\x12\x1b\n" +
-	"\tkey_space\x18\x0e \x01(\tR\bkeySpace\x12!\n" +
-	"\ffield_serial\x18\x0f \x01(\x03R\vfieldSerial\x125\n" +
-	"\x06fields\x18\x10 \x03(\v2\x1d.entente.agent.v1.ShadowFieldR\x06fields\",\n" +
+	"generation\x12\x14\n" +
+	"\x05state\x18\t \x01(\rR\x05state\x12\x18\n" +
+	"\amatched\x18\n" +
+	" \x01(\bR\amatched\x12!\n" +
+	"\fsplit_writes\x18\v \x01(\bR\vsplitWrites\x12\x18\n" +
+	"\abinding\x18\f \x01(\rR\abinding\x12\x1b\n" +
+	"\tkey_space\x18\r \x01(\tR\bkeySpace\x12!\n" +
+	"\ffield_serial\x18\x0e \x01(\x03R\vfieldSerial\x125\n" +
+	"\x06fields\x18\x0f \x03(\v2\x1d.entente.agent.v1.ShadowFieldR\x06fields\",\n" +
 	"\x0eShadowRevision\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\tR\brevision\"\xa7\x03\n" +
 	"\vShadowField\x12\x12\n" +

@@ -1,0 +1,105 @@
+package record
+
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// maxRevisionGranularity is the coarsest resolution assumed for timestamps used as revisions.
+const maxRevisionGranularity = time.Minute
+
+// Transition applies a lifecycle trigger to a shadow and marks the shadow for saving.
+func Transition(t *txn.Txn, system string, sh *shadow.Record, trigger shadow.Trigger) error {
+	t.MarkShadowDirty(system, sh)
+	return sh.Apply(trigger)
+}
+
+// SetShadowField records that the observed local values represent version.
+func SetShadowField(t *txn.Txn, rc *Context, f crdt.Field, observed model.Tuple, version shadow.Version) {
+	sh := rc.Shadow.Fields[f]
+	if version.ID != sh.Version.ID {
+		sh.Transition = nil
+	}
+	sh.Debounce = nil
+	sh.Observed, sh.Version = observed, version
+	rc.Shadow.Fields[f] = sh
+	t.MarkShadowDirty(rc.System, rc.Shadow)
+}
+
+// AdoptRegister records that the observed local values represent the version in r.
+func AdoptRegister(t *txn.Txn, rc *Context, f crdt.Field, observed model.Tuple, r *crdt.Register) error {
+	version, err := t.ShadowVersionOf(r)
+	if err != nil {
+		return err
+	}
+	if rc.Shadow.Fields[f].Version.ID != version.ID {
+		rc.JournalField(t, f, journal.Unchanged, version.ID, "")
+	}
+	SetShadowField(t, rc, f, observed, version)
+	return nil
+}
+
+// SaveNumber stores the number of a linked record in its shadow. A read without a number,
+// such as that of a deleted record, keeps the last one.
+func SaveNumber(t *txn.Txn, rc *Context) {
+	if rc.Rec.Number != "" && rc.Rec.Number != rc.Shadow.Number {
+		rc.Shadow.Number = rc.Rec.Number
+		t.MarkShadowDirty(rc.System, rc.Shadow)
+	}
+}
+
+// SaveRevisionOnly records that a paused record was read, without capturing it.
+func SaveRevisionOnly(t *txn.Txn, rc *Context) {
+	rc.Shadow.Revision = ReliableRevision(t, rc)
+	t.MarkShadowDirty(rc.System, rc.Shadow)
+}
+
+// ReliableRevision returns the record's revision, or "" if a later change could have the same one.
+// That is the case for a recent timestamp with coarse resolution.
+func ReliableRevision(t *txn.Txn, rc *Context) string {
+	c := &rc.Sys.Capabilities
+	exact := c.ExactRevisions || c.Conditional || c.WriteRevision
+	if age := t.SystemNow(rc.ClockAhead) - model.Millis(rc.Rec.Updated); !exact && age < maxRevisionGranularity.Milliseconds() {
+		return ""
+	}
+	return rc.Rec.Revision
+}
+
+// IsReplacedRecord reports whether a record's creation time differs from that in its shadow.
+func IsReplacedRecord(rc *Context) bool {
+	created := model.Millis(rc.Rec.Created)
+	return created != 0 && rc.Shadow.Created != 0 && created != rc.Shadow.Created
+}
+
+// IsOlderThanShadow reports whether a record's update time went back, or its history lacks the last
+// captured entry.
+func IsOlderThanShadow(rc *Context) bool {
+	if at := model.Millis(rc.Rec.Updated); at != 0 && at < rc.Shadow.Updated {
+		return true
+	}
+	if rc.Rec.Deleted && len(rc.Rec.History) == 0 {
+		return false // a tombstone has no history
+	}
+	return rc.Sys.Capabilities.History && rc.Shadow.HistoryID != "" &&
+		!slices.ContainsFunc(rc.Rec.History, func(c connectors.Change) bool { return c.ID == rc.Shadow.HistoryID })
+}
+
+// DiffersFromShadow reports whether any mapped field differs from its shadow.
+func DiffersFromShadow(rc *Context) bool {
+	for f, old := range rc.Shadow.Fields { // order does not matter
+		if old.Observed == nil {
+			continue
+		}
+		if observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f)); complete && !model.EqualTuple(observed, old.Observed) {
+			return true
+		}
+	}
+	return false
+}
