@@ -18,8 +18,6 @@ import (
 // files holds the pact and bindings of the sandbox demo.
 //
 //go:embed files
-//
-//go:embed files
 var files embed.FS
 
 const (
