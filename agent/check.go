@@ -27,7 +27,7 @@ const MaxClockSkew = time.Minute
 
 // CheckResult is the result of Check for one system or hub node.
 type CheckResult struct {
-	Subject string   `json:"what"`            // "system tracker", "hub a.example:7443"
+	Subject string   `json:"subject"`         // "system tracker", "hub a.example:7443"
 	OK      bool     `json:"ok"`              // the agent can sync with it
 	Message string   `json:"message"`         // one line
 	Next    string   `json:"next,omitempty"`  // the next step, if not OK
@@ -71,14 +71,14 @@ func checkSystem(ctx context.Context, c *Config, s *System) CheckResult {
 		return out.withError(err)
 	}
 	out.Notes = append(out.Notes, checkNotes(s)...)
-	facts := []string{"answers"}
+	facts := []string{"reachable"}
 	if source, ok := s.Object.(connectors.Source); ok {
 		page, err := source.Scan(ctx, connectors.Query{Limit: 1, KeysOnly: true})
 		if err != nil {
 			return out.withError(err)
 		}
 		if len(page.Items) == 0 && !page.More {
-			facts = append(facts, "shows no record in this scope")
+			facts = append(facts, "has no records in this scope")
 		}
 	} else if _, called := s.Object.(connectors.Checker); !called {
 		facts = []string{"was not called, because it cannot be tested without a write"}
@@ -93,13 +93,13 @@ func checkSystem(ctx context.Context, c *Config, s *System) CheckResult {
 	}
 	out.OK, out.Message = len(yamlfile.Errors(out.Findings)) == 0, strings.Join(facts, ", ")
 	if !out.OK {
-		out.Next = "mend the binding where it is named"
+		out.Next = "correct the binding at the positions shown"
 	}
 	if clock, ok := s.Object.(connectors.Clocked); ok {
 		if ahead, known := clock.ClockOffset(); known {
 			out.ClockAhead = &ahead
 			if ahead.Abs() > MaxClockSkew {
-				out.Notes = append(out.Notes, fmt.Sprintf("its clock is %s off ours; edit times are corrected by that", ahead.Round(time.Second)))
+				out.Notes = append(out.Notes, fmt.Sprintf("its clock differs from this machine's by %s; edit times are adjusted accordingly", ahead.Round(time.Second)))
 			}
 		}
 	}
@@ -156,10 +156,10 @@ func unguardedFields(s *System) (fields []string) {
 func capabilityNotes(site crdt.Site, s *System) []string {
 	var out []string
 	if !s.capabilities().Correlation {
-		out = append(out, "its records carry no key of ours: use an account that only the agent of "+string(site)+" works with")
+		out = append(out, "the system cannot store a correlation key, so use an account that only the agent of "+string(site)+" uses")
 	}
 	if !s.capabilities().DeleteEvidence {
-		out = append(out, "it shows no deletions: a deleted record is reported, and never deleted elsewhere")
+		out = append(out, "the system does not report deletions, so a missing record opens a hold and is never deleted at other sites")
 	}
 	return out
 }
@@ -172,13 +172,13 @@ func (out CheckResult) withError(err error) CheckResult {
 		return out
 	}
 	out.Next = cmp.Or(e.Hint, map[connectors.Class]string{
-		connectors.ClassUnavailable:     "look at the address, the network, and whether the system runs",
+		connectors.ClassUnavailable:     "check the URL and the network, and that the system is running",
 		connectors.ClassDenied:          "give the account the permissions to read and write in this scope",
 		connectors.ClassUnauthenticated: "check the connection's auth settings and the content of its secret file",
-		connectors.ClassThrottled:       "wait, or lower the system's rate in the agent's file",
-		connectors.ClassNotFound:        "look at the scope in the binding: the system does not know it, or hides it from the account",
+		connectors.ClassThrottled:       "wait, or lower the connection's rate in the agent's configuration",
+		connectors.ClassNotFound:        "check system.scope in the binding; it does not exist, or the account cannot see it",
 		connectors.ClassInvalid:         "check system.scope in the binding, and the connection's options in the agent's file",
-		connectors.ClassMalformed:       "look whether the address is the one of the API, and not of a login page or a proxy",
+		connectors.ClassMalformed:       "check that the URL points to the API, and not to a login page or proxy",
 	}[e.Class])
 	return out
 }
@@ -189,7 +189,7 @@ func checkNode(ctx context.Context, c *Config, address string) CheckResult {
 	out := CheckResult{Subject: "hub " + address}
 	conn, err := c.Dial(address)
 	if err != nil {
-		out.Message, out.Next = err.Error(), "look at the address"
+		out.Message, out.Next = err.Error(), "check the address"
 		return out
 	}
 	defer conn.Close()
@@ -202,11 +202,11 @@ func checkNode(ctx context.Context, c *Config, address string) CheckResult {
 		out.Message, out.Next = err.Error(), handshakeHint(err)
 		return out
 	}
-	out.OK, out.Message = true, fmt.Sprintf("answers, protocol %d", cmp.Or(response.Protocol, wire.Protocol))
+	out.OK, out.Message = true, fmt.Sprintf("reachable, protocol %d", cmp.Or(response.Protocol, wire.Protocol))
 	ahead := time.UnixMilli(response.TimeMillis).Sub(c.now())
 	out.ClockAhead = &ahead
 	if ahead.Abs() > MaxClockSkew {
-		out.Notes = append(out.Notes, fmt.Sprintf("its clock is %s off ours: set ours by NTP", ahead.Round(time.Second)))
+		out.Notes = append(out.Notes, fmt.Sprintf("its clock differs from this machine's by %s; enable NTP", ahead.Round(time.Second)))
 	}
 	var problems, hints []string
 	for _, p := range response.Pacts {
@@ -219,7 +219,7 @@ func checkNode(ctx context.Context, c *Config, address string) CheckResult {
 		}
 	}
 	if len(problems) > 0 {
-		out.OK, out.Message = false, "answers, but "+strings.Join(problems, "; ")
+		out.OK, out.Message = false, "reachable, but "+strings.Join(problems, "; ")
 		out.Next = strings.Join(slices.Compact(hints), "; ")
 	}
 	if slices.ContainsFunc(c.Connections, func(conn Connection) bool { return conn.Webhook != nil && conn.Webhook.Relay }) {

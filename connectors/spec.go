@@ -16,7 +16,7 @@ type Spec struct {
 	Name string
 	// Title is the product's name: "Jira".
 	Title string
-	// Summary is one sentence for "entente connector list".
+	// Summary is one sentence for "entente connector ls".
 	Summary string
 	// TestedAgainst states what the connector was tested against: a real server,
 	// or a simulator and recordings.

@@ -134,8 +134,8 @@ func (s Shapes) Describe(kind, doc string, root any) *Schema {
 	out := s.Struct(root)
 	out.Draft, out.Title, out.Description = draft, kind, doc
 	out.Properties = append(Properties{
-		{"apiVersion", &Schema{Const: APIVersion, Description: "which language the file is written in"}},
-		{"kind", &Schema{Const: kind, Description: "what the file is"}},
+		{"apiVersion", &Schema{Const: APIVersion, Description: "version of the file format"}},
+		{"kind", &Schema{Const: kind, Description: "type of the file"}},
 	}, out.Properties...)
 	out.Required = append([]string{"apiVersion", "kind"}, out.Required...)
 	return out

@@ -37,7 +37,7 @@ func TestWriteABinding(t *testing.T) {
 		"--new-pact":   "until grep -qs http system.log; do sleep 0.1; done",
 		"--system ops": "until grep -qs Ctrl-C jira.log; do sleep 0.1; done",
 	},
-		`acme-tracker\.yaml binds 7 of 7 fields`, `2 documents: 0 errors`, `priority +Urgent +urgent +stays`, `comments \S+ stays at home: it is internal`, `status +- +- +Closed`, `: 0 failed`,
+		`acme-tracker\.yaml binds 7 of 7 fields`, `2 documents: 0 errors`, `priority +Urgent +urgent +unchanged`, `comments \S+ is not sent: it is internal`, `status +- +- +Closed`, `: 0 failed`,
 		`wrote the ready binding to acme-ops\.yaml`, `wrote the ready binding to acme-support\.yaml\nthe system differs`, `"status" has no value "To Do"`,
 	)
 }

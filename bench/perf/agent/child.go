@@ -95,7 +95,7 @@ func work(dir string) error {
 		return err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	go cmdutil.TendMemory(ctx) // as entente agent run does
+	go cmdutil.TuneMemory(ctx) // as entente agent run does
 	ended := make(chan error, 1)
 	go func() { ended <- s.agent.Run(ctx) }()
 	err = s.serve()

@@ -130,9 +130,9 @@ func TestReadyBindingsFitSimulators(t *testing.T) {
 			for _, f := range slices.Concat(b.CheckSchema(schema), b.CheckWrites(caps)) {
 				t.Error(f)
 			}
-			for _, log := range b.Logs() {
-				if !caps.Collections[log.Collection()].Add {
-					t.Errorf("%s are bound, but cannot be added", log.Collection())
+			for _, rule := range b.Logs() {
+				if !caps.Collections[rule.Collection()].Add {
+					t.Errorf("%s are bound, but cannot be added", rule.Collection())
 				}
 			}
 		})

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -22,9 +21,11 @@ func newCheck() *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "check",
-		Short: "Ask an agent's systems and hub whether it could work with them",
-		Long: "Check reads an agent's file and asks every system and every node of the hub: does it answer, is the account let in,\n" +
-			"has it the fields that the binding names. It changes nothing. Exit code 2: a binding does not fit; 3: something\ndoes not answer, a permission is missing, or the hub does not have the agent's pacts.",
+		Short: "Check that an agent can sync with its systems and hub",
+		Long: "Check that each system and hub node in an agent's configuration is reachable and accepts the credentials, that\n" +
+			"the systems have the fields and permissions that the bindings need, and that the hub has the agent's pacts.\n" +
+			"Nothing is changed, and the agent need not be running.\n" +
+			"The exit code is 2 if only a binding does not match its system, and 3 for any other failure.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			specs, err := all.Specs()
@@ -37,7 +38,7 @@ func newCheck() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return sayChecked(c, agent.Check(c.Context(), &loaded.Config))
+			return reportCheck(c, agent.Check(c.Context(), &loaded.Config))
 		},
 	}
 	cmdutil.AddAgentFileFlag(c, &file)
@@ -45,49 +46,32 @@ func newCheck() *cobra.Command {
 	return c
 }
 
-func sayChecked(c *cobra.Command, all []agent.CheckResult) error {
-	var result error
-	bad := 0
-	for _, one := range all {
-		switch {
-		case one.OK:
-			continue
-		case len(yamlfile.Errors(one.Findings)) == 0:
-			result = render.Exit(render.ExitEnvironment)
-		case result == nil:
-			result = render.Exit(render.ExitInvalid)
+func reportCheck(c *cobra.Command, results []agent.CheckResult) error {
+	passed, exit := 0, render.ExitInvalid
+	for _, r := range results {
+		if r.OK {
+			passed++
+		} else if len(yamlfile.Errors(r.Findings)) == 0 {
+			exit = render.ExitEnvironment
 		}
-		bad++
 	}
-	summary := fmt.Sprintf("%d of %d can be worked with", len(all)-bad, len(all))
-	var err error
-	if render.Structured(c) {
-		err = render.Print(c, render.Result{OK: bad == 0, Summary: summary, Result: all})
-	} else {
-		err = writeChecked(c.OutOrStdout(), all, summary)
-	}
-	return errors.Join(err, result)
-}
-
-func writeChecked(w io.Writer, all []agent.CheckResult, summary string) error {
-	good, wrong, arrow := "ok", "x", "->"
-	if render.IsTerminal(w) {
-		good, wrong, arrow = "✓", "✗", "→"
-	}
-	for _, one := range all {
-		mark := wrong
-		if one.OK {
-			mark = good
+	summary := fmt.Sprintf("%d of %d checks passed", passed, len(results))
+	return render.Report(c, render.Result{OK: passed == len(results), Summary: summary, Result: results}, exit, func(w io.Writer) error {
+		ok, failed, arrow := render.Marks(w)
+		for _, r := range results {
+			mark := failed
+			if r.OK {
+				mark = ok
+			}
+			fmt.Fprintf(w, "%s %s   %s\n", mark, r.Subject, render.Printable(r.Message))
+			for _, note := range slices.Concat(r.Warnings, r.Notes) {
+				fmt.Fprintf(w, "  ! %s\n", note)
+			}
+			if r.Next != "" {
+				fmt.Fprintf(w, "  %s %s\n", arrow, r.Next)
+			}
+			render.Findings(w, r.Findings)
 		}
-		fmt.Fprintf(w, "%s %s   %s\n", mark, one.Subject, one.Message)
-		for _, note := range slices.Concat(one.Warnings, one.Notes) {
-			fmt.Fprintf(w, "  ! %s\n", note)
-		}
-		if one.Next != "" {
-			fmt.Fprintf(w, "  %s %s\n", arrow, one.Next)
-		}
-		render.Findings(w, one.Findings)
-	}
-	_, err := fmt.Fprintln(w, summary)
-	return err
+		return nil
+	})
 }

@@ -15,9 +15,9 @@ func newCompletion() *cobra.Command {
 	}
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish|powershell",
-		Short: "Print what makes a shell complete commands, flags and names",
-		Long: "Print what makes a shell complete commands, flags, and the names of contexts, systems and pacts; the latter are asked of\n" +
-			"the agent. Load it in your shell's profile.",
+		Short: "Print a shell completion script",
+		Long: "Print a script that completes commands, flags, and the names of contexts, systems and pacts. Load it in your\n" +
+			"shell's profile, for example with: source <(entente completion bash).",
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: cmdutil.SortedKeys(shells),
 		RunE:      func(c *cobra.Command, args []string) error { return shells[args[0]](c) },

@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,12 +27,14 @@ func newConfigShow() *cobra.Command {
 	var file string
 	var origin bool
 	c := &cobra.Command{
-		Use:   "show [-f FILE]",
-		Short: "Print the settings that count, and where each comes from",
-		Long:  "Print the settings that count: what the file says, what the environment says instead, and the defaults. Secrets are ***.\nNothing that the file names is read.",
-		Args:  cobra.NoArgs,
+		Use:   "show",
+		Short: "Print the effective settings of an agent or hub node",
+		Long: "Print the effective settings of an agent or hub node. Environment variables override the file\n" +
+			"(ENTENTE_HUB_ADDRESSES sets hub.addresses), and the file overrides the defaults. Secrets are shown as ***. No\n" +
+			"other file is read.",
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			file, err := examined(file)
+			file, err := findConfig(file)
 			if err != nil {
 				return err
 			}
@@ -43,8 +48,8 @@ func newConfigShow() *cobra.Command {
 			return writeSettings(c.OutOrStdout(), all, origin || render.Wide(c))
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "the configuration (default: "+cmdutil.AgentFile+" or "+cmdutil.HubFile+")")
-	c.Flags().BoolVar(&origin, "origin", false, "say where each setting comes from")
+	addConfigFlag(c, &file)
+	c.Flags().BoolVar(&origin, "origin", false, "also show where each setting comes from")
 	render.AddOutputFlag(c)
 	return c
 }
@@ -67,4 +72,23 @@ func writeSettings(w io.Writer, all []config.Setting, origin bool) error {
 		}
 	}
 	return t.Flush()
+}
+
+func addConfigFlag(c *cobra.Command, file *string) {
+	c.Flags().StringVarP(file, "file", "f", "", "configuration file of an agent or hub node, or its directory (default: the working directory)")
+}
+
+// findConfig returns path if it is a file. If it is a directory or empty, findConfig
+// looks in that or the working directory for agent.yaml, then hub.yaml.
+func findConfig(path string) (string, error) {
+	dir := cmp.Or(path, ".")
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return path, nil // the loader reports a missing file
+	}
+	for _, name := range []string{cmdutil.AgentFile, cmdutil.HubFile} {
+		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			return filepath.Join(dir, name), nil
+		}
+	}
+	return "", render.Usagef("found neither %s nor %s in %q; select a file with -f FILE", cmdutil.AgentFile, cmdutil.HubFile, dir)
 }

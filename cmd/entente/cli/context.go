@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,15 +19,15 @@ import (
 )
 
 func newContext() *cobra.Command {
-	c := cmdutil.NewGroup("context", "Name the agents and hubs that you talk to",
-		"A context is a name for the admin sockets of agents and of a hub's node, so that nobody types paths. Commands use the context\n"+
-			"that --context names, else "+config.ContextEnv+", else the one that was selected; --socket comes before all of them,\n"+
-			"and a "+cmdutil.HubFile+" in the current directory before a selected one.")
+	c := cmdutil.NewGroup("context", "Save and select the agents and hubs to connect to",
+		"A context is a saved set of admin sockets, of agents and of a hub node. Commands choose their target from the\n"+
+			"first of: a flag (--agent, -f, --socket or --context), the variable ENTENTE_CONTEXT, an agent.yaml or hub.yaml\n"+
+			"in the working directory, and the selected context.")
 	c.AddCommand(newContextAdd(), newContextList(), newContextSelect(), newContextPrevious(), newContextEdit(), newContextValidate(), newContextRemove())
 	return c
 }
 
-// changeContexts reads the contexts, lets change do its work, and writes them.
+// changeContexts loads the contexts file, calls change, and saves it.
 func changeContexts(change func(*config.Contexts) error) error {
 	path, all, err := cmdutil.LoadContexts()
 	if err != nil {
@@ -43,29 +44,29 @@ func newContextAdd() *cobra.Command {
 	var hub string
 	c := &cobra.Command{
 		Use:   "add NAME",
-		Short: "Give a place a name, or another meaning to a name",
-		Long:  "Give a place a name, or another meaning to a name. A place is an admin socket, or the configuration that says where that is.\nThe first context is selected at once.",
+		Short: "Add or replace a context",
+		Long:  "Add a context, or replace the one with that name. The first context that you add is selected.",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			var place config.Context
+			var target config.Context
 			for _, path := range agents {
-				socket, err := socketAt(path, config.AgentSocket)
+				socket, err := socketAt(path, cmdutil.AgentSocket)
 				if err != nil {
 					return err
 				}
-				place.Agents = append(place.Agents, socket)
+				target.Agents = append(target.Agents, socket)
 			}
 			if hub != "" {
 				var err error
-				if place.Hub, err = socketAt(hub, config.HubSocket); err != nil {
+				if target.Hub, err = socketAt(hub, config.HubSocket); err != nil {
 					return err
 				}
 			}
 			if len(agents) == 0 && hub == "" {
-				return render.Usagef("say what it names: --agent PATH or --hub PATH")
+				return render.Usagef("a context needs --agent PATH or --hub PATH")
 			}
 			err := changeContexts(func(all *config.Contexts) error {
-				all.Contexts[args[0]] = place
+				all.Contexts[args[0]] = target
 				if len(all.Contexts) == 1 {
 					all.Selected = args[0]
 				}
@@ -74,27 +75,28 @@ func newContextAdd() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return render.Done(c, "context "+args[0]+" is known", "entente context select "+args[0], place)
+			return render.Done(c, "saved context "+args[0], "entente context select "+args[0], target)
 		},
 	}
-	c.Flags().StringArrayVar(&agents, "agent", nil, "an agent's admin socket or configuration (repeatable)")
-	c.Flags().StringVar(&hub, "hub", "", "a hub node's admin socket or configuration")
+	c.Flags().StringArrayVar(&agents, "agent", nil, "an agent's admin socket, configuration file or directory; may be repeated")
+	c.Flags().StringVar(&hub, "hub", "", "a hub node's admin socket or configuration file")
 	render.AddOutputFlag(c)
 	return c
 }
 
-// socketAt returns the admin socket that a path is, or whose configuration it is.
-func socketAt(path string, socket func(file string) (string, error)) (string, error) {
-	if strings.HasSuffix(path, ".yaml") || strings.HasSuffix(path, ".yml") {
-		var err error
-		if path, err = socket(path); err != nil {
+// socketAt returns the absolute path of an admin socket, given the socket itself, a
+// configuration file or a directory.
+func socketAt(path string, socketOf func(path string) (string, error)) (string, error) {
+	info, err := os.Stat(path)
+	if ext := filepath.Ext(path); ext == ".yaml" || ext == ".yml" || err == nil && info.IsDir() {
+		if path, err = socketOf(path); err != nil {
 			return "", err
 		}
 	}
 	return filepath.Abs(path)
 }
 
-// contextRow is one context as a list shows it.
+// contextRow is one row of "context ls".
 type contextRow struct {
 	Name     string `json:"name"`
 	Selected bool   `json:"selected"`
@@ -104,8 +106,8 @@ type contextRow struct {
 func newContextList() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "ls",
-		Short: "List the places that have names",
-		Long:  "List the places that have names. A star marks the one that is used.",
+		Short: "List the saved contexts",
+		Long:  "List the saved contexts. An asterisk marks the selected one.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			_, all, err := cmdutil.LoadContexts()
@@ -133,8 +135,9 @@ func newContextList() *cobra.Command {
 	return c
 }
 
-// newContextVerb is a verb that changes which contexts are known or used.
-func newContextVerb(use, short, long, did string, args cobra.PositionalArgs, change func(all *config.Contexts, args []string) (string, error)) *cobra.Command {
+// newContextVerb returns a command that modifies the contexts file. change returns the
+// name of the affected context, and done is the past tense of the verb.
+func newContextVerb(use, short, long, done string, args cobra.PositionalArgs, change func(all *config.Contexts, args []string) (string, error)) *cobra.Command {
 	c := &cobra.Command{
 		Use: use, Short: short, Long: long, Args: args,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -146,7 +149,7 @@ func newContextVerb(use, short, long, did string, args cobra.PositionalArgs, cha
 			if err != nil {
 				return err
 			}
-			return render.Done(c, "context "+name+" is "+did, "entente context ls", nil)
+			return render.Done(c, done+" context "+name, "entente context ls", nil)
 		},
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return cmdutil.ContextNames(), cobra.ShellCompDirectiveNoFileComp
@@ -157,15 +160,15 @@ func newContextVerb(use, short, long, did string, args cobra.PositionalArgs, cha
 }
 
 func newContextSelect() *cobra.Command {
-	return newContextVerb("select NAME", "Use a context from now on", "Use a context from now on, wherever a command names no other.",
-		"used now", cobra.ExactArgs(1), func(all *config.Contexts, args []string) (string, error) { return args[0], all.Select(args[0]) })
+	return newContextVerb("select NAME", "Select the default context", "Select the context that commands use by default.",
+		"selected", cobra.ExactArgs(1), func(all *config.Contexts, args []string) (string, error) { return args[0], all.Select(args[0]) })
 }
 
 func newContextPrevious() *cobra.Command {
-	return newContextVerb("previous", "Go back to the context that was used before", "Go back to the context that was used before; twice, and nothing has changed.",
-		"used now", cobra.NoArgs, func(all *config.Contexts, _ []string) (string, error) {
+	return newContextVerb("previous", "Select the previous context", "Select the previous context. Repeat the command to switch back.",
+		"selected", cobra.NoArgs, func(all *config.Contexts, _ []string) (string, error) {
 			if all.Previous == "" {
-				return "", render.Usagef("no other context was used before")
+				return "", render.Usagef("there is no previous context")
 			}
 			name := all.Previous
 			return name, all.Select(name)
@@ -173,15 +176,15 @@ func newContextPrevious() *cobra.Command {
 }
 
 func newContextRemove() *cobra.Command {
-	return newContextVerb("remove NAME", "Forget a context", "Forget a context. What it names is not touched.",
-		"forgotten", cobra.ExactArgs(1), func(all *config.Contexts, args []string) (string, error) { return args[0], all.Remove(args[0]) })
+	return newContextVerb("remove NAME", "Remove a context", "Remove a context. Its agents and hub are not affected.",
+		"removed", cobra.ExactArgs(1), func(all *config.Contexts, args []string) (string, error) { return args[0], all.Remove(args[0]) })
 }
 
 func newContextEdit() *cobra.Command {
 	return &cobra.Command{
 		Use:   "edit",
-		Short: "Open the file of contexts in your editor",
-		Long:  "Open the file of contexts in the editor that VISUAL or EDITOR names, and read it afterwards. Mistakes are named by line and column.",
+		Short: "Edit the contexts file",
+		Long:  "Open the contexts file in the editor set by VISUAL or EDITOR, and validate it afterward.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			editor := strings.Fields(os.Getenv("VISUAL"))
@@ -189,7 +192,7 @@ func newContextEdit() *cobra.Command {
 				editor = strings.Fields(os.Getenv("EDITOR"))
 			}
 			if len(editor) == 0 {
-				return render.Usagef("neither VISUAL nor EDITOR names an editor; entente context add needs none")
+				return render.Usagef("neither VISUAL nor EDITOR is set; set one, or use entente context add")
 			}
 			path, err := config.ContextsFile()
 			if err != nil {
@@ -212,10 +215,10 @@ func newContextEdit() *cobra.Command {
 	}
 }
 
-// reached says whether somebody answers at one socket of a context.
-type reached struct {
+// socketCheck is the result of calling one socket of a context.
+type socketCheck struct {
 	Context string `json:"context"`
-	What    string `json:"what"` // agent or hub
+	Kind    string `json:"kind"` // agent or hub
 	Socket  string `json:"socket"`
 	OK      bool   `json:"ok"`
 	Message string `json:"message,omitempty"`
@@ -224,56 +227,49 @@ type reached struct {
 func newContextValidate() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "validate",
-		Short: "Say whether somebody answers at every place that has a name",
-		Long:  "Read the file of contexts, and ask at every socket that it names. Exit code 2: the file has mistakes; 3: somebody does not answer.",
-		Args:  cobra.NoArgs,
+		Short: "Check that the sockets of all contexts respond",
+		Long: "Check that an agent or hub node responds on each socket of each context. The exit code is 2 if the contexts\n" +
+			"file is invalid, and 3 if a socket does not respond.",
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			_, all, err := cmdutil.LoadContexts()
 			if err != nil {
 				return err
 			}
-			rows, silent := []reached{}, 0
-			ask := func(name, what, socket string, err error) {
-				r := reached{Context: name, What: what, Socket: socket, OK: err == nil}
+			rows, failed := []socketCheck{}, 0
+			record := func(name, kind, socket string, err error) {
+				r := socketCheck{Context: name, Kind: kind, Socket: socket, OK: err == nil}
 				if err != nil {
 					r.Message = err.Error()
-					silent++
+					failed++
 				}
 				rows = append(rows, r)
 			}
 			for _, name := range cmdutil.SortedKeys(all.Contexts) {
-				place := all.Contexts[name]
-				for _, socket := range place.Agents {
+				target := all.Contexts[name]
+				for _, socket := range target.Agents {
 					_, err := agentadmin.NewClient(socket).Status(c.Context())
-					ask(name, "agent", socket, err)
+					record(name, "agent", socket, err)
 				}
-				if place.Hub != "" {
-					_, err := hubadmin.NewClient(place.Hub).Members(c.Context())
-					ask(name, "hub", place.Hub, err)
+				if target.Hub != "" {
+					_, err := hubadmin.NewClient(target.Hub).Members(c.Context())
+					record(name, "hub", target.Hub, err)
 				}
 			}
-			return sayReached(c, rows, silent)
+			return reportSockets(c, rows, failed)
 		},
 	}
 	render.AddOutputFlag(c)
 	return c
 }
 
-func sayReached(c *cobra.Command, rows []reached, silent int) error {
-	summary := fmt.Sprintf("%d of %d answer", len(rows)-silent, len(rows))
-	var err error
-	if render.Structured(c) {
-		err = render.Print(c, render.Result{OK: silent == 0, Summary: summary, Result: rows})
-	} else {
-		t := render.NewTable(c.OutOrStdout(), "CONTEXT", "WHAT", "ANSWERS", "SOCKET", "MESSAGE")
+func reportSockets(c *cobra.Command, rows []socketCheck, failed int) error {
+	result := render.Result{OK: failed == 0, Summary: fmt.Sprintf("%d of %d sockets respond", len(rows)-failed, len(rows)), Result: rows}
+	return render.Report(c, result, render.ExitEnvironment, func(w io.Writer) error {
+		t := render.NewTable(w, "CONTEXT", "KIND", "RESPONDS", "SOCKET", "MESSAGE")
 		for _, r := range rows {
-			t.Row(r.Context, r.What, render.YesNo(r.OK), r.Socket, render.OrDash(render.OneLine(r.Message)))
+			t.Row(r.Context, r.Kind, render.YesNo(r.OK), r.Socket, render.OrDash(r.Message))
 		}
-		fmt.Fprintln(t, summary)
-		err = t.Flush()
-	}
-	if err == nil && silent > 0 {
-		err = render.Exit(render.ExitEnvironment)
-	}
-	return err
+		return t.Flush()
+	})
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/entente-sync/entente/connectors/all/simulators"
 )
 
-// devFlags are the words of `entente dev`.
+// devFlags holds the flags of "entente dev".
 type devFlags struct {
 	config  dev.Config
 	check   bool
@@ -72,19 +72,19 @@ func newDev() *cobra.Command {
 	}
 	flags := c.Flags()
 	flags.StringSliceVar(&f.systems, "systems", nil, "simulators for Acme and Globex: two of "+strings.Join(simulators.Names(), ", ")+"; the second may be slack")
-	flags.StringVar(&f.config.Dir, "dir", "", "empty directory for the state, kept afterwards (default: a temporary one)")
+	flags.StringVar(&f.config.Dir, "dir", "", "empty directory for the state, kept afterward (default: a temporary one)")
 	flags.DurationVar(&f.config.Poll, "poll", 250*time.Millisecond, "time between polls of a ticket system")
-	flags.IntVar(&f.config.Ports.Tracker, "tracker-port", 0, "port of Acme's system (0: a free one)")
-	flags.IntVar(&f.config.Ports.Desk, "desk-port", 0, "port of Globex's system (0: a free one)")
-	flags.IntVar(&f.config.Ports.Hub, "hub-port", 0, "port of the hub (0: a free one)")
-	flags.IntVar(&f.config.Ports.Metrics, "metrics-port", 0, "port of /metrics (0: a free one)")
-	flags.BoolVar(&f.check, "once", false, "check the round trip, print a JSON report and exit with 0 or 1")
+	flags.IntVar(&f.config.Ports.Tracker, "tracker-port", 0, "port of Acme's system (default: any free port)")
+	flags.IntVar(&f.config.Ports.Desk, "desk-port", 0, "port of Globex's system (default: any free port)")
+	flags.IntVar(&f.config.Ports.Hub, "hub-port", 0, "port of the hub (default: any free port)")
+	flags.IntVar(&f.config.Ports.Metrics, "metrics-port", 0, "port of /metrics (default: any free port)")
+	flags.BoolVar(&f.check, "once", false, "run a self-check, print a JSON report, and exit with 0 or 1")
 	logs.Add(c, "error")
 	c.AddCommand(newDevSystem())
 	return c
 }
 
-// runDev works until it is told to stop.
+// runDev runs the demo until it is interrupted.
 func runDev(c *cobra.Command, f *devFlags) error {
 	w, err := f.open(c, cmdutil.DevSocketDir())
 	if err != nil {
@@ -93,7 +93,7 @@ func runDev(c *cobra.Command, f *devFlags) error {
 	group, ctx := errgroup.WithContext(c.Context())
 	group.Go(func() error { return w.Run(ctx) })
 	group.Go(func() error {
-		if !w.WaitForAgents(ctx) { // what it says to try must work at once
+		if !w.WaitForAgents(ctx) { // the suggested commands must work immediately
 			return nil
 		}
 		return w.Describe(c.OutOrStdout())
@@ -101,7 +101,7 @@ func runDev(c *cobra.Command, f *devFlags) error {
 	return errors.Join(group.Wait(), w.Close())
 }
 
-// checkDev makes the round trip in a world of its own, beside any that runs.
+// checkDev runs the self-check. It uses its own sockets, so it works while another demo runs.
 func checkDev(c *cobra.Command, f *devFlags) error {
 	sockets, err := os.MkdirTemp("", "entente-check-*")
 	if err != nil {
@@ -134,7 +134,7 @@ func checkDev(c *cobra.Command, f *devFlags) error {
 	return nil
 }
 
-// devError tells usage and environment apart.
+// devError gives the errors of package dev their exit codes.
 func devError(err error) error {
 	switch {
 	case errors.Is(err, dev.ErrNotEmpty):

@@ -14,9 +14,10 @@ import (
 func newExplain() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "explain [CODE]",
-		Short: "Say what a code means, who can act, and whether data is at risk",
-		Long:  "Explain knows every code that entente prints (value.unmapped, hub.disk_low). It needs no agent and no\nnetwork. Without a code it lists all.",
-		Args:  cobra.MaximumNArgs(1),
+		Short: "Explain an error code",
+		Long: "Explain an error or hold code: what it means, who can fix it, whether it is retried, what happens to the data,\n" +
+			"and what to do next. Without CODE, list all codes. This command works offline.",
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			all, err := codes.All()
 			if err != nil {
@@ -45,11 +46,11 @@ func newExplain() *cobra.Command {
 	return c
 }
 
-func writeEntries(w io.Writer, all []codes.Entry, whole bool) error {
+func writeEntries(w io.Writer, all []codes.Entry, detailed bool) error {
 	var b strings.Builder
 	for _, e := range all {
-		if !whole {
-			fmt.Fprintf(&b, "%-26s %s\n", e.Code, e.Meaning)
+		if !detailed {
+			fmt.Fprintf(&b, "%-28s %s\n", e.Code, e.Meaning)
 			continue
 		}
 		fmt.Fprintf(&b, "%s\n\n%s\n\n  who can act  %s\n  retried      %s\n  data         %s\n  next         %s\n", e.Code, e.Meaning, e.Who, e.Retried, e.Data, e.Next)

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	waitMax = 60 * time.Second
-	token   = "token-of-the-account"
+	waitTimeout = 60 * time.Second
+	token       = "token-of-the-account"
 
 	hubText = `apiVersion: entente/v1
 kind: Hub
@@ -44,8 +44,8 @@ connections:
 `
 )
 
-// TestFromFiles runs a hub and two agents as administrators do: certificates
-// and configuration files, one command each. An agent that was away catches up.
+// TestFromFiles runs a hub and two agents from certificates and configuration files, as an
+// administrator would. A restarted agent catches up.
 func TestFromFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -54,9 +54,9 @@ func TestFromFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	certs := filepath.Join(dir, "certs")
-	for _, words := range [][]string{{"init"}, {"node", "n1", "127.0.0.1"}, {"agent", "acme", "main"}, {"agent", "globex", "main"}} {
-		if code := Run(t.Context(), append([]string{"hub", "cert", "--dir", certs}, words...), quiet()); code != render.ExitDone {
-			t.Fatalf("cert %v: exit code %d", words, code)
+	for _, args := range [][]string{{"init"}, {"node", "n1", "127.0.0.1"}, {"agent", "acme", "main"}, {"agent", "globex", "main"}} {
+		if code := Run(t.Context(), append([]string{"hub", "cert", "--dir", certs}, args...), quiet()); code != render.ExitDone {
+			t.Fatalf("cert %v: exit code %d", args, code)
 		}
 	}
 	write(t, filepath.Join(dir, "token"), token+"\n")
@@ -74,9 +74,9 @@ func TestFromFiles(t *testing.T) {
 	start(t, quiet(), "agent", "run", "-f", filepath.Join(dir, "globex.yaml"))
 
 	first := tracker.Seed("ana@acme.example", fields("title", "from the tracker"))
-	eventually(t, "a ticket at the desk", func() bool { return desk.shows("subject", "from the tracker", 1) })
+	eventually(t, "copy of the ticket", func() bool { return desk.has("subject", "from the tracker", 1) })
 	for _, site := range []string{"acme", "globex"} {
-		eventually(t, site+" to be ready", func() bool {
+		eventually(t, "ready status of "+site, func() bool {
 			st, err := admin.NewClient(filepath.Join(dir, site, "admin.sock")).Status(t.Context())
 			return err == nil && st.Ready && st.Systems[0].Linked == 1
 		})
@@ -88,17 +88,17 @@ func TestFromFiles(t *testing.T) {
 	}
 	desk.Seed("kim@globex.example", fields("subject", "from the desk"))
 	start(t, quiet(), "agent", "run", "-f", filepath.Join(dir, "acme.yaml"))
-	eventually(t, "what happened meanwhile", func() bool {
-		return tracker.shows("title", "from the desk", 2) && desk.shows("status", "closed", 2)
+	eventually(t, "sync of the edits made during the restart", func() bool {
+		return tracker.has("title", "from the desk", 2) && desk.has("status", "closed", 2)
 	})
 	for _, s := range []*ticketSystem{tracker, desk} {
-		if vain := s.System().Counts().Vain; len(vain) > 0 {
-			t.Errorf("%s: writes that changed nothing: %v", s.name, vain)
+		if redundant := s.System().Counts().Vain; len(redundant) > 0 {
+			t.Errorf("%s: writes that changed nothing: %v", s.name, redundant)
 		}
 	}
 }
 
-// start runs a command until the test or stop ends it, which must be graceful.
+// start runs a command until stop is called or the test ends. The command must then exit with 0.
 func start(t *testing.T, streams Streams, args ...string) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -121,7 +121,7 @@ func start(t *testing.T, streams Streams, args ...string) (stop func()) {
 
 func quiet() Streams { return Streams{Out: io.Discard, Err: io.Discard} }
 
-// hubAddress reads where the hub listens from its log, and goes on reading.
+// hubAddress returns the hub's listen address from its log, and keeps draining the log.
 func hubAddress(t *testing.T, log io.Reader) string {
 	t.Helper()
 	found := make(chan string, 1)
@@ -136,8 +136,8 @@ func hubAddress(t *testing.T, log io.Reader) string {
 	select {
 	case address := <-found:
 		return address
-	case <-time.After(waitMax):
-		t.Fatal("the hub does not run")
+	case <-time.After(waitTimeout):
+		t.Fatal("the hub did not start")
 		return ""
 	}
 }
@@ -154,8 +154,8 @@ func system(t *testing.T, v sandbox.Vocabulary) *ticketSystem {
 	return &ticketSystem{s, v.Name, server.URL}
 }
 
-// shows reports whether one of its n tickets has that text in a field.
-func (s *ticketSystem) shows(field, text string, n int) bool {
+// has reports whether the system has n tickets, one of which has text in field.
+func (s *ticketSystem) has(field, text string, n int) bool {
 	keys := s.System().Keys()
 	found := false
 	for _, k := range keys {
@@ -178,9 +178,9 @@ func write(t *testing.T, path, text string) {
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(waitMax); !ok(); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); !ok(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("no %s within %s", what, waitMax)
+			t.Fatalf("no %s within %s", what, waitTimeout)
 		}
 	}
 }

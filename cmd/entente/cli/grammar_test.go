@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -19,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
-// commands returns every command that people see.
+// commands returns all visible commands.
 func commands(t *testing.T) (all []*cobra.Command) {
 	t.Helper()
 	var walk func(*cobra.Command)
@@ -39,20 +38,19 @@ func commands(t *testing.T) (all []*cobra.Command) {
 	return all
 }
 
-// Every command says in a line what it does, then in more words, with an example and
-// its exit codes.
+// Every command has a one-line summary, a longer description, an example and the exit codes.
 func TestHelp(t *testing.T) {
 	short := regexp.MustCompile(`^[A-Z][^\n]{9,98}[^\n.]$`)
 	for _, c := range commands(t) {
 		at := c.CommandPath()
 		if !short.MatchString(c.Short) {
-			t.Errorf("%s: the short help is no line that begins with a capital and has no full stop: %q", at, c.Short)
+			t.Errorf("%s: Short must be one capitalized line without a period: %q", at, c.Short)
 		}
 		if len(c.Long) <= len(c.Short) || !strings.HasSuffix(c.Long, ".") {
-			t.Errorf("%s: the long help says no more than the short one, or ends without a full stop: %q", at, c.Long)
+			t.Errorf("%s: Long must be longer than Short and end with a period: %q", at, c.Long)
 		}
 		for line := range strings.Lines(c.Long) {
-			if len(line) > 160 {
+			if len(line) > 130 {
 				t.Errorf("%s: a line of the long help has %d characters", at, len(line))
 			}
 		}
@@ -69,11 +67,10 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// Every example can be typed: its words and flags are there.
-func TestExamplesCanBeTyped(t *testing.T) {
+func TestExamplesParse(t *testing.T) {
 	for line := range strings.Lines(exampleLines) {
 		root := newRoot(Streams{In: strings.NewReader(""), Out: io.Discard, Err: io.Discard})
-		c, args, err := root.Find(words(line)[1:])
+		c, args, err := root.Find(splitArgs(line)[1:])
 		if err == nil {
 			err = c.ParseFlags(args)
 		}
@@ -89,40 +86,39 @@ func TestExamplesCanBeTyped(t *testing.T) {
 	}
 }
 
-// words splits a line as a shell does.
-func words(line string) (out []string) {
+// splitArgs splits a command line at spaces, except in single quotes.
+func splitArgs(line string) (out []string) {
 	for _, m := range regexp.MustCompile(`'([^']*)'|(\S+)`).FindAllStringSubmatch(line, -1) {
 		out = append(out, m[1]+m[2])
 	}
 	return out
 }
 
-// reserved are flags that mean one thing everywhere, as docs/cli.md says.
+// reserved maps the common flags of docs/cli.md to their shorthand and type.
 var reserved = map[string]string{
 	"json": "bool", "output": "o string", "yes": "y bool", "dry-run": "n bool", "file": "f string", "force": "bool", "strict": "bool", "context": "string",
 	"reason": "string", "all": "bool", "since": "string", "until": "string", "plan": "string", "rate": "int",
 }
 
-// A flag means one thing everywhere, has words of its own, and does not repeat the
-// name of its command.
+// A flag has the same type everywhere, has a help text, and does not repeat its command's name.
 func TestFlags(t *testing.T) {
 	kinds := map[string]string{}
 	for _, c := range commands(t) {
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			at := c.CommandPath() + " --" + f.Name
-			kind := strings.TrimSpace(f.Shorthand + " " + strings.TrimSuffix(f.Value.Type(), "Array")) // given once or often
+			kind := strings.TrimSpace(f.Shorthand + " " + strings.TrimSuffix(f.Value.Type(), "Array")) // ignore whether it is repeatable
 			if want, ok := reserved[f.Name]; ok && kind != want {
 				t.Errorf("%s is %q, and elsewhere %q", at, kind, want)
 			}
 			if at == "entente config fmt --check" || at == "entente --version" {
-				return // what formatters call it everywhere; doctor's says what to look at
+				return // conventional names that other commands use differently
 			}
 			if had, ok := kinds[f.Name]; ok && had != kind {
 				t.Errorf("%s is %q, and elsewhere %q", at, kind, had)
 			}
 			kinds[f.Name] = kind
 			if f.Usage == "" || strings.HasSuffix(f.Usage, ".") {
-				t.Errorf("%s: the help is empty or ends with a full stop: %q", at, f.Usage)
+				t.Errorf("%s: the help is empty or ends with a period: %q", at, f.Usage)
 			}
 			if slices.Contains(strings.Split(f.Name, "-"), c.Name()) {
 				t.Errorf("%s repeats the name of its command", at)
@@ -131,18 +127,18 @@ func TestFlags(t *testing.T) {
 	}
 }
 
-// What lists or shows something has all forms; what can fail says so in JSON.
+// Every command that prints a result supports all output formats.
 func TestOutputs(t *testing.T) {
-	silent := []string{ // they run, draw, or make files; there is nothing to print for programs
-		"agent login", "agent run", "hub run", "dev", "dev system", "completion", "context edit", "hub cert init", "hub cert node", "hub cert agent", "hub init", "hub join", "hub token create", "binding show",
+	textOnly := []string{ // servers, interactive commands, and commands that write files
+		"agent login", "agent run", "hub run", "dev", "dev system", "completion", "context edit", "hub cert init", "hub cert node", "hub cert agent", "hub init", "hub join", "binding show",
 	}
 	for _, c := range commands(t) {
 		name := strings.TrimPrefix(c.CommandPath(), "entente ")
 		if c.HasAvailableSubCommands() && c.Flags().Lookup("json") == nil {
 			continue // a group
 		}
-		if has := c.Flags().Lookup("json") != nil; has == slices.Contains(silent, name) {
-			t.Errorf("%s: --json is there: %v", name, has)
+		if has := c.Flags().Lookup("json") != nil; has == slices.Contains(textOnly, name) {
+			t.Errorf("%s: has --json = %v", name, has)
 		} else if !has {
 			continue
 		}
@@ -152,20 +148,20 @@ func TestOutputs(t *testing.T) {
 			}
 		}
 		if err := errors.Join(c.Flags().Set("output", "xml"), render.CheckOutputFlag(c)); err == nil {
-			t.Errorf("%s prints XML", name)
+			t.Errorf("%s accepts -o xml", name)
 		}
 	}
 }
 
-// Whatever talks to an agent or a node says in one form that nobody answers, with the
-// exit code of an environment that is not there.
+// Every command that calls an admin socket reports a missing server in the same JSON form, with
+// exit code 3.
 func TestFailuresInJSON(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
 	t.Chdir(t.TempDir())
-	asked := 0
+	tested := 0
 	for line := range strings.Lines(exampleLines) {
-		args := words(line)[1:]
+		args := splitArgs(line)[1:]
 		root := newRoot(Streams{In: strings.NewReader(""), Out: io.Discard, Err: io.Discard})
 		c, _, err := root.Find(args)
 		if err != nil {
@@ -174,7 +170,7 @@ func TestFailuresInJSON(t *testing.T) {
 		if c.Flags().Lookup("socket") == nil || c.Flags().Lookup("json") == nil || strings.Contains(line, "--socket") || strings.Contains(line, "-f ") || strings.Contains(line, "-o ") || strings.Contains(line, "--recipients") {
 			continue
 		}
-		asked++
+		tested++
 		var out, errs bytes.Buffer
 		args = append(args, "--json", "--socket", "nobody.sock")
 		if c.Flags().Lookup("yes") != nil {
@@ -188,27 +184,24 @@ func TestFailuresInJSON(t *testing.T) {
 		}
 		if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != render.ExitEnvironment || errs.Len() > 0 || got.Command != c.CommandPath() ||
 			got.OK == nil || *got.OK || got.Summary == "" || got.Error == nil || got.Error.Code != "admin.not_running" || got.Error.Next == "" {
-			t.Errorf("%s ends with %d and says %s %s(%v)", strings.Join(args, " "), code, out.String(), errs.String(), err)
+			t.Errorf("%s: exit code %d, output %s %s(%v)", strings.Join(args, " "), code, out.String(), errs.String(), err)
 		}
 	}
-	if asked < 30 {
-		t.Errorf("only %d commands were asked", asked)
+	if tested < 30 {
+		t.Errorf("only %d commands were tested", tested)
 	}
 }
 
-// A mistyped word names the one that is near.
-func TestMeantVerb(t *testing.T) {
+func TestUnknownCommandGetsSuggestion(t *testing.T) {
 	for args, want := range map[string]string{
 		"statsu": `did you mean "status"?`, "hub membres": `did you mean "members"?`, "version -o jsn": `did you mean "json"?`,
+		"trace OPS-1": `did you mean "entente record trace"?`, "apply -f x": `did you mean "entente binding apply"?`,
 	} {
 		var errs bytes.Buffer
 		code := Run(t.Context(), strings.Fields(args), Streams{In: strings.NewReader(""), Out: io.Discard, Err: &errs})
 		if code != render.ExitInvalid || !strings.Contains(errs.String(), want) {
-			t.Errorf("%s ends with %d: %s", args, code, errs.String())
+			t.Errorf("%s: exit code %d: %s", args, code, errs.String())
 		}
-	}
-	if got := fmt.Sprint(words("a 'b c' d")); got != "[a b c d]" || len(words("a 'b c' d")) != 3 {
-		t.Error(got)
 	}
 }
 
@@ -226,7 +219,7 @@ func TestEveryCommandIsInAScript(t *testing.T) {
 	typed := string(bytes.Join(regexp.MustCompile(`(?m)^(exec|exits|await) .*`).FindAll(scripts, -1), []byte(" "))) + " "
 	for _, c := range commands(t) {
 		if !strings.Contains(typed, c.CommandPath()+" ") {
-			t.Errorf("no script types %s", c.CommandPath())
+			t.Errorf("no script runs %s", c.CommandPath())
 		}
 	}
 }

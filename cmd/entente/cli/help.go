@@ -7,8 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// exampleLines are commands as people type them; each stands in the help of the command
-// that it calls.
+// exampleLines has one example per line. Each appears in the help of the command that it runs.
 //
 //go:embed examples.txt
 var exampleLines string
@@ -18,7 +17,7 @@ const exitCodes = `
 Exit codes: 0 success; 1 failure; 2 invalid usage, file or request; 3 unreachable or access denied
 `
 
-// addHelp gives every command its examples, and what its exit code says.
+// addHelp adds the examples and the list of exit codes to the help of every command.
 func addHelp(root *cobra.Command) {
 	// "entente help" works, but only --help is advertised.
 	root.SetHelpCommandGroupID("Other")
@@ -26,28 +25,28 @@ func addHelp(root *cobra.Command) {
 	root.SetUsageTemplate(strings.TrimRight(usage, "\n") + "\n" + exitCodes)
 	for line := range strings.Lines(exampleLines) {
 		c, _, err := root.Find(strings.Fields(line)[1:])
-		cobra.CheckErr(err) // a test types them all
+		cobra.CheckErr(err) // a test checks every example
 		if c.Example != "" {
 			c.Example += "\n"
 		}
 		c.Example += "  " + strings.TrimSpace(line)
 	}
-	// A group shows what is below it.
 	for _, c := range root.Commands() {
 		groupExamples(c)
 	}
 }
 
+// groupExamples gives a command without examples the first one of each subcommand.
 func groupExamples(c *cobra.Command) {
-	var below []string
+	var examples []string
 	for _, sub := range c.Commands() {
 		groupExamples(sub)
 		if !sub.Hidden {
 			first, _, _ := strings.Cut(sub.Example, "\n")
-			below = append(below, first)
+			examples = append(examples, first)
 		}
 	}
 	if c.Example == "" {
-		c.Example = strings.Join(below, "\n")
+		c.Example = strings.Join(examples, "\n")
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/porttest"
 )
 
-// person fills in a form of a sandbox's pages: person URL WHO KEY FIELD=VALUE...
+// person edits a ticket through a sandbox's web form: person URL WHO KEY FIELD=VALUE...
 func person(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 4 {
 		ts.Fatalf("usage: person URL WHO KEY FIELD=VALUE...")
@@ -32,11 +32,11 @@ func person(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		ts.Fatalf("the form was answered with HTTP %d", resp.StatusCode)
+		ts.Fatalf("the form returned HTTP %d", resp.StatusCode)
 	}
 }
 
-// newcomers writes tickets in a sandbox's pages: newcomers URL WHO N
+// newcomers creates N tickets through a sandbox's web form: newcomers URL WHO N
 func newcomers(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
 		ts.Fatalf("usage: newcomers URL WHO N")
@@ -48,30 +48,29 @@ func newcomers(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Check(err)
 		resp.Body.Close()
 		if resp.StatusCode != http.StatusOK {
-			ts.Fatalf("the form was answered with HTTP %d", resp.StatusCode)
+			ts.Fatalf("the form returned HTTP %d", resp.StatusCode)
 		}
 	}
 }
 
-// ticket finds a ticket by its title: ticket VAR URL TITLE
+// ticket stores the key of the ticket with a title in a variable: ticket VAR URL TITLE
 func ticket(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
 		ts.Fatalf("usage: ticket VAR URL TITLE")
 	}
 	m := regexp.MustCompile(`href="/tickets/([^"]+)">` + regexp.QuoteMeta(args[2])).FindStringSubmatch(page(ts, args[1]))
 	if m == nil {
-		ts.Fatalf("no ticket is called %q", args[2])
+		ts.Fatalf("no ticket has the title %q", args[2])
 	}
 	ts.Setenv(args[0], m[1])
 }
 
-// shown waits until a page shows a text, or with ! fails at once if it does:
-// shown URL TEXT
+// shown waits until a page contains a text. With !, it fails if the page does now: shown URL TEXT
 func shown(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) != 2 {
 		ts.Fatalf("usage: [!] shown URL TEXT")
 	}
-	for deadline := time.Now().Add(awaitMax); strings.Contains(page(ts, args[0]), args[1]) == neg; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(awaitTimeout); strings.Contains(page(ts, args[0]), args[1]) == neg; time.Sleep(50 * time.Millisecond) {
 		if neg || time.Now().After(deadline) {
 			ts.Fatalf("%s shows %q: %v", args[0], args[1], !neg)
 		}
@@ -87,7 +86,7 @@ func page(ts *testscript.TestScript, address string) string {
 	return string(b)
 }
 
-// poke makes agents list now: poke SOCKET...
+// poke makes agents poll their systems now: poke SOCKET...
 func poke(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) == 0 {
 		ts.Fatalf("usage: poke SOCKET...")
@@ -97,43 +96,43 @@ func poke(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// rest waits until all that the agents of a dev know of has crossed: rest. They are asked
-// one after another, so that only two equal rounds prove it. An edit that was not listed
-// yet is unknown to them: await something of it first.
+// rest waits until the agents of "entente dev" have synced everything: rest. The agents are queried
+// one after the other, so two identical rounds are required. An edit that no agent has polled yet
+// is not covered; await one of its effects first.
 func rest(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) > 0 {
 		ts.Fatalf("usage: rest")
 	}
 	var head uint64
-	deadline := time.Now().Add(awaitMax)
-	for calm := 0; calm < 4; {
-		site := []string{"acme", "globex"}[calm%2]
+	deadline := time.Now().Add(awaitTimeout)
+	for idle := 0; idle < 4; {
+		site := []string{"acme", "globex"}[idle%2]
 		s, err := admin.NewClient(filepath.Join(ts.Getenv("SOCKETS"), site+".sock")).Status(context.Background())
 		if err == nil && s.Ready && s.Pacts[0].Outbox == 0 && s.Systems[0].PendingReads+s.Systems[0].PendingWrites == 0 &&
-			s.Pacts[0].Cursor == s.Pacts[0].Head && (calm == 0 || head == s.Pacts[0].Head) {
-			calm, head = calm+1, s.Pacts[0].Head
+			s.Pacts[0].Cursor == s.Pacts[0].Head && (idle == 0 || head == s.Pacts[0].Head) {
+			idle, head = idle+1, s.Pacts[0].Head
 			continue
 		}
-		if calm = 0; time.Now().After(deadline) {
-			ts.Fatalf("no rest within %s: %+v (%v)", awaitMax, s, err)
+		if idle = 0; time.Now().After(deadline) {
+			ts.Fatalf("the agents are not idle after %s: %+v (%v)", awaitTimeout, s, err)
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
 }
 
-// grab keeps what the last command printed: grab VAR REGEXP, with one group
+// grab stores the first group of a match in the last command's output: grab VAR REGEXP
 func grab(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: grab VAR REGEXP")
 	}
 	m := regexp.MustCompile(args[1]).FindStringSubmatch(ts.ReadFile("stdout"))
 	if len(m) != 2 {
-		ts.Fatalf("nothing that matches %q", args[1])
+		ts.Fatalf("no match for %q", args[1])
 	}
 	ts.Setenv(args[0], m[1])
 }
 
-// freePorts names ports on loopback that nobody else gets.
+// freePorts reserves a loopback port for each of the named variables.
 func freePorts(env *testscript.Env, names ...string) error {
 	addresses, err := porttest.Reserve(len(names))
 	for i, address := range addresses {

@@ -1,11 +1,15 @@
-// Package cli is the command line: it parses words, calls the packages that do
-// the work, and turns errors into exit codes. It holds no logic of its own.
+// Package cli assembles the entente command and runs it. Most commands are in the
+// subpackages agentcmd, hubcmd and authoring, and all print through package render.
+// To add a command, put it under its noun and give it a line in examples.txt.
 package cli
 
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -22,8 +26,8 @@ type Streams struct {
 	Out, Err io.Writer
 }
 
-// Run executes one command line and returns its exit code. A graceful stop
-// through ctx is success.
+// Run executes one command line and returns its exit code. Canceling ctx
+// stops a server gracefully, which counts as success.
 func Run(ctx context.Context, args []string, streams Streams) int {
 	root := newRoot(streams)
 	root.SetArgs(args)
@@ -52,15 +56,18 @@ func newRoot(streams Streams) *cobra.Command {
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)
 	root.SetErr(streams.Err)
-	root.CompletionOptions.DisableDefaultCmd = true // there is one with an example
+	root.CompletionOptions.DisableDefaultCmd = true // replaced by newCompletion
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		// A mistyped verb has none of the flags behind it.
-		return render.Usagef("%w%s", err, meantVerb(c, c.Flags().Args()))
+		// An unknown subcommand makes its flags unknown too.
+		if args := c.Flags().Args(); c.HasAvailableSubCommands() && len(args) > 0 {
+			err = fmt.Errorf("unknown command %q for %q%s", args[0], c.CommandPath(), suggestCommand(c, args))
+		}
+		return render.Usagef("%w; see %s --help", err, c.CommandPath())
 	})
 	addCommands(root)
 	addHelp(root)
 	agentcmd.CompleteNames(root)
-	markUsage(root)
+	markUsageErrors(root)
 	return root
 }
 
@@ -88,16 +95,25 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 	}
 }
 
-// meantVerb names the verb that a mistyped one is near to.
-func meantVerb(c *cobra.Command, args []string) string {
+// suggestCommand returns a hint for an unknown subcommand of c: a command of that name
+// under another noun, or one with a similar name.
+func suggestCommand(c *cobra.Command, args []string) string {
 	if !c.HasAvailableSubCommands() || len(args) == 0 {
 		return ""
 	}
-	var verbs []string
+	var verbs, nested []string
 	for _, sub := range c.Commands() {
 		if sub.IsAvailableCommand() {
 			verbs = append(verbs, sub.Name())
 		}
+		for _, verb := range sub.Commands() {
+			if verb.Name() == args[0] {
+				nested = append(nested, strconv.Quote(verb.CommandPath()))
+			}
+		}
+	}
+	if len(nested) > 0 {
+		return "; did you mean " + strings.Join(nested, " or ") + "?"
 	}
 	if hint := yamlfile.DidYouMean(args[0], verbs); hint != "" {
 		return "; " + hint
@@ -105,9 +121,9 @@ func meantVerb(c *cobra.Command, args []string) string {
 	return ""
 }
 
-// markUsage makes wrong arguments and missing flags of every command an error of
-// usage, which is printed as --output says.
-func markUsage(c *cobra.Command) {
+// markUsageErrors makes c and its subcommands report invalid arguments and flags as
+// usage errors.
+func markUsageErrors(c *cobra.Command) {
 	if check := c.Args; check != nil {
 		c.Args = func(c *cobra.Command, args []string) error {
 			err := render.CheckOutputFlag(c)
@@ -118,12 +134,12 @@ func markUsage(c *cobra.Command) {
 				err = errors.Join(c.ValidateRequiredFlags(), c.ValidateFlagGroups())
 			}
 			if err != nil {
-				return render.Usagef("%w%s; see %s --help", err, meantVerb(c, args), c.CommandPath())
+				return render.Usagef("%w%s; see %s --help", err, suggestCommand(c, args), c.CommandPath())
 			}
 			return nil
 		}
 	}
 	for _, sub := range c.Commands() {
-		markUsage(sub)
+		markUsageErrors(sub)
 	}
 }

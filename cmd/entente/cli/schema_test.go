@@ -9,31 +9,33 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
-// TestSchemas pins what editors read.
+// TestSchemas compares the JSON Schemas with their golden files.
 func TestSchemas(t *testing.T) {
-	for _, kind := range []string{"agent", "pact", "binding", "people", "test"} {
+	for _, kind := range []string{"agent", "hub", "pact", "binding", "people", "test"} {
 		golden(t, "testdata/schema/"+kind+".json", "", "config", "schema", kind, "--json")
 	}
 }
 
-// TestReference: the page that lists every key is what the program says of itself.
+// TestReference checks that docs/reference.md is up to date.
 func TestReference(t *testing.T) {
-	golden(t, "../../../docs/reference.md", `# Every key of every file
+	golden(t, "../../../docs/reference.md", strings.ReplaceAll(`# Configuration reference
 
-What people write: an agent's file, pacts, bindings, tables of people, and cases. This page is made from the types that read the files
-(`+"`entente config schema`"+`); [examples](examples/README.md) show the keys at work, and an editor completes them with the schema
-that `+"`entente config schema binding --json`"+` prints.
+This page lists every key of every file: agent and hub configurations, bindings, pacts, people tables and binding tests.
+See the [examples](examples/README.md) for complete files. For completion in an editor, use the JSON Schema from
+'entente config schema KIND --json'.
 
-`, "config", "schema")
+<!-- Generated from the doc tags of the Go types. Do not edit; run make generate. -->
+
+`, "'", "`"), "config", "schema")
 }
 
-// golden compares a file with what a command prints under a heading; -update
-// rewrites it.
+// golden compares a file with heading followed by a command's output. With -update it
+// rewrites the file.
 func golden(t *testing.T, file, heading string, args ...string) {
 	t.Helper()
-	var out, complaints bytes.Buffer
-	if code := Run(t.Context(), args, Streams{Out: &out, Err: &complaints}); code != render.ExitDone {
-		t.Fatalf("entente %s: %d: %s", strings.Join(args, " "), code, complaints.String())
+	var out, stderr bytes.Buffer
+	if code := Run(t.Context(), args, Streams{Out: &out, Err: &stderr}); code != render.ExitDone {
+		t.Fatalf("entente %s: %d: %s", strings.Join(args, " "), code, stderr.String())
 	}
 	got := heading + out.String()
 	if *update {
@@ -42,6 +44,6 @@ func golden(t *testing.T, file, heading string, args ...string) {
 		}
 	}
 	if want, err := os.ReadFile(file); err != nil || got != string(want) {
-		t.Errorf("%s is not what entente %s prints: go test ./cmd/entente/cli -run %s -update (%v)", file, strings.Join(args, " "), t.Name(), err)
+		t.Errorf("%s differs from the output of entente %s; run go test ./cmd/entente/cli -run %s -update (%v)", file, strings.Join(args, " "), t.Name(), err)
 	}
 }

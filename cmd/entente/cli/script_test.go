@@ -17,7 +17,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden parts of the scripts")
 
-// TestMain lets scripts run this program as a command of its own.
+// TestMain makes the test binary available to scripts as "entente".
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){
 		"entente": func() {
@@ -54,12 +54,12 @@ func runScripts(t *testing.T, background bool) {
 		UpdateScripts:       *update,
 		RequireExplicitExec: true,
 		Setup: func(env *testscript.Env) error {
-			// Sockets must have short paths, and no script may meet a running dev.
+			// Socket paths must be short, and scripts must not see the user's "entente dev".
 			sockets, err := os.MkdirTemp("", "e-*")
 			if err != nil {
 				return err
 			}
-			env.Defer(func() { _ = os.RemoveAll(sockets) }) // nothing depends on it
+			env.Defer(func() { _ = os.RemoveAll(sockets) }) // best effort
 			env.Setenv("XDG_RUNTIME_DIR", sockets)
 			env.Setenv("SOCKETS", filepath.Join(sockets, fmt.Sprintf("entente-dev-%d", os.Getuid())))
 			return freePorts(env, "TRACKER", "DESK")

@@ -10,17 +10,17 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// awaitMax bounds one await.
-const awaitMax = 60 * time.Second
+// awaitTimeout limits each script command that waits.
+const awaitTimeout = 60 * time.Second
 
-// exits runs a command that must end with that code: exits CODE COMMAND ARG...
+// exits runs a command and checks its exit code: exits CODE COMMAND ARG...
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exits CODE COMMAND ARG...")
 	}
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	if got := codeOf(ts.Exec(args[1], args[2:]...)); got != want {
+	if got := exitCodeOf(ts.Exec(args[1], args[2:]...)); got != want {
 		ts.Fatalf("exit code %d, want %d", got, want)
 	}
 }
@@ -32,20 +32,20 @@ func await(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	want, err := regexp.Compile("(?s)" + args[0])
 	ts.Check(err)
-	deadline := time.Now().Add(awaitMax)
+	deadline := time.Now().Add(awaitTimeout)
 	for {
 		err := ts.Exec(args[1], args[2:]...)
 		if err == nil && want.MatchString(ts.ReadFile("stdout")) {
 			return
 		}
 		if time.Now().After(deadline) {
-			ts.Fatalf("nothing that matches %q within %s", args[0], awaitMax)
+			ts.Fatalf("no match for %q within %s", args[0], awaitTimeout)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
 }
 
-func codeOf(err error) int {
+func exitCodeOf(err error) int {
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {
 		return exit.ExitCode()

@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// version is what this program calls itself.
+// version describes this build.
 type version struct {
 	Version  string `json:"version"`
 	Commit   string `json:"commit,omitempty"`
@@ -49,8 +49,8 @@ func readVersion() version {
 func newVersion() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "version",
-		Short: "Say which version this is",
-		Long:  "Say which version this is, and which protocol it speaks. Agents and hubs work with those of one version before and after.",
+		Short: "Print the version",
+		Long:  "Print the version of this program and of its sync protocol.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			v := readVersion()

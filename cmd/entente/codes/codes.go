@@ -1,5 +1,5 @@
-// Package codes is the catalogue of codes: what each means, who can act, whether
-// it is tried again, and whether data is at risk.
+// Package codes is the catalog of error and hold codes that "entente explain" prints.
+// To add a code, add a line to codes.txt. A test fails if a code is missing or unused.
 package codes
 
 import (
@@ -17,30 +17,30 @@ import (
 //go:embed codes.txt
 var text string
 
-// Entry is what is known of one code.
+// Entry explains one code.
 type Entry struct {
 	Code    string `json:"code"`
 	Meaning string `json:"meaning"`
-	Who     string `json:"who"`     // can act
-	Retried string `json:"retried"` // whether it is
-	Data    string `json:"data"`    // what becomes of it
-	Next    string `json:"next"`    // what to do now
+	Who     string `json:"who"`     // the party that can fix the cause
+	Retried string `json:"retried"` // whether the operation is retried
+	Data    string `json:"data"`    // the effect on the data
+	Next    string `json:"next"`    // the next step
 }
 
-// All returns every entry, sorted by code. The table is part of the program, so an
-// error means that the program is broken.
+// All returns every entry, sorted by code. An error means that the embedded
+// catalog is malformed.
 func All() ([]Entry, error) {
 	out, err := parse(text)
 	if err != nil {
 		return nil, err
 	}
 	for _, d := range wire.Reasons() {
-		out = append(out, answer(d))
+		out = append(out, fromReason(d))
 	}
 	for _, a := range backup.Codes() {
 		out = append(out, Entry{
-			Code: string(a.Code), Meaning: "A backup was not made, read or restored.", Who: "the hub's operator",
-			Retried: "not tried again", Data: "what stood there before stands there still", Next: sentence(a.Next),
+			Code: string(a.Code), Meaning: "A backup could not be created, read or restored, or a recovery failed.", Who: "the hub's operator",
+			Retried: "no", Data: "existing data is unchanged", Next: sentence(a.Next),
 		})
 	}
 	slices.SortFunc(out, func(a, b Entry) int { return strings.Compare(a.Code, b.Code) })
@@ -52,13 +52,13 @@ func parse(text string) ([]Entry, error) {
 	var group []string
 	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimSpace(line)
-		inner, opens := strings.CutPrefix(line, "[")
+		inner, isGroup := strings.CutPrefix(line, "[")
 		parts := strings.Split(strings.TrimSuffix(inner, "]"), " | ")
 		switch {
 		case line == "" || line[0] == '#':
-		case len(parts) != 3 || !opens && group == nil:
+		case len(parts) != 3 || !isGroup && group == nil:
 			return nil, fmt.Errorf("codes.txt:%d: want three parts", i+1)
-		case opens:
+		case isGroup:
 			group = parts
 		default:
 			out = append(out, Entry{Code: parts[0], Meaning: parts[1], Who: group[0], Retried: group[1], Data: group[2], Next: parts[2]})
@@ -67,17 +67,17 @@ func parse(text string) ([]Entry, error) {
 	return out, nil
 }
 
-// answer says of a hub's reason what its table says.
-func answer(d wire.Description) Entry {
+// fromReason converts the description of an error that a hub returns.
+func fromReason(d wire.Description) Entry {
 	e := Entry{
-		Code: string(d.Reason), Meaning: d.Text, Who: "you, or the hub's operator", Retried: "not tried again",
+		Code: string(d.Reason), Meaning: d.Text, Who: "you, or the hub's operator", Retried: "no",
 		Data: "nothing changed", Next: "entente status",
 	}
 	if d.Retryable {
-		e.Who, e.Retried, e.Next = "us", "tried again by itself", "Nothing, unless it lasts: entente status"
+		e.Who, e.Retried, e.Next = "no one", "yes, automatically", "If it persists, run: entente status"
 	}
-	if fate := d.Disposition.Text(); fate != "" {
-		e.Data = fate
+	if effect := d.Disposition.Text(); effect != "" {
+		e.Data = effect
 	}
 	if d.Disposition == wire.DispositionHold {
 		e.Who, e.Next = "you and your partner", "entente holds show --code "+e.Code
@@ -110,5 +110,5 @@ func Lookup(code string) (Entry, error) {
 			return e, nil
 		}
 	}
-	return Entry{}, fmt.Errorf("no code is called %q; %s", code, yamlfile.DidYouMean(code, Names()))
+	return Entry{}, fmt.Errorf("unknown code %q; %s", code, yamlfile.DidYouMean(code, Names()))
 }

@@ -24,14 +24,14 @@ var (
 	composed = regexp.MustCompile(`"([a-z_]+\.)" ?\+|Prefix += "([a-z_]+\.)"`)
 )
 
-// suffixes tells, for each prefix, where the source declares what can follow it.
+// suffixes gives, for each prefix, the directory and pattern of the suffix declarations.
 var suffixes = map[string]struct{ dir, pattern string }{
 	"system.":  {"connectors", `Class[A-Z]\w* +Class = "(\w+)"`},
 	"brake.":   {"agent/core", `Brake[A-Z]\w* +BrakeKind = "(\w+)"`},
 	"webhook.": {"agent/driver/webhook", `rejection\{(?:cause: )?"(\w+)"`},
 }
 
-func TestExplainKnowsEveryCode(t *testing.T) {
+func TestEveryCodeIsExplained(t *testing.T) {
 	all, err := codes.All()
 	if err != nil {
 		t.Fatal(err)
@@ -96,7 +96,7 @@ func search(t *testing.T, pattern *regexp.Regexp, dirs ...string) map[string]str
 			if err == nil && d.IsDir() && strings.HasSuffix(path, "test") {
 				return fs.SkipDir
 			}
-			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasSuffix(path, ".pb.go") {
 				return err
 			}
 			source, err := os.ReadFile(path)

@@ -38,31 +38,31 @@ const minSpoolBytes = 1 << 20
 
 type agentFile struct {
 	Metadata struct {
-		Site crdt.Site      `yaml:"site,required" doc:"site that the agent works for"`
-		Name crdt.AgentName `yaml:"name,required" doc:"name of the agent, as its certificate has it"`
-	} `yaml:"metadata,required" doc:"who the agent is"`
-	Dir string `yaml:"dir,required" doc:"directory of its store"`
+		Site crdt.Site      `yaml:"site,required" doc:"the site that this agent belongs to"`
+		Name crdt.AgentName `yaml:"name,required" doc:"name of the agent; must match its certificate"`
+	} `yaml:"metadata,required" doc:"identity of the agent"`
+	Dir string `yaml:"dir,required" doc:"data directory"`
 	Hub struct {
-		Addresses []string `yaml:"addresses,required" doc:"nodes of the hub, HOST:PORT; any of them will do"`
-		TLS       tlsFiles `yaml:"tls,required" doc:"by what the two know each other"`
-	} `yaml:"hub,required" doc:"where the hub is"`
-	Admin       string                    `yaml:"admin" doc:"unix socket for commands; admin.sock in dir without it"`
-	RecoveryKey string                    `yaml:"recovery_key" doc:"file by which a lost store is rebuilt; the agent writes it, keep a copy elsewhere"`
-	JournalDays int                       `yaml:"journal_days" doc:"days for which the road of each edit is remembered; 30 without it"`
-	SpoolBytes  int64                     `yaml:"spool_bytes" doc:"bytes of people's files that may wait on disk; 1 GiB without it"`
-	Metrics     string                    `yaml:"metrics" doc:"HOST:PORT for /metrics, /healthz and /readyz; nowhere without it"`
+		Addresses []string `yaml:"addresses,required" doc:"HOST:PORT of each hub node; the agent connects to any that is available"`
+		TLS       tlsFiles `yaml:"tls,required" doc:"client certificate and CA for the hub connection"`
+	} `yaml:"hub,required" doc:"connection to the hub"`
+	Admin       string                    `yaml:"admin" doc:"path of the admin socket; default admin.sock in dir"`
+	RecoveryKey string                    `yaml:"recovery_key" doc:"file with the key that is needed to rebuild a lost store; the agent creates it, and you should back it up"`
+	JournalDays int                       `yaml:"journal_days" doc:"days of edit history to keep for entente record trace; default 30"`
+	SpoolBytes  int64                     `yaml:"spool_bytes" doc:"disk space for attachments in transit; default 1 GiB"`
+	Metrics     string                    `yaml:"metrics" doc:"HOST:PORT for /metrics, /healthz and /readyz; default none"`
 	Webhooks    *webhooksFile             `yaml:"webhooks" doc:"listener for the webhooks of the connections; default none"`
-	Pacts       []string                  `yaml:"pacts,required" doc:"files of the pacts"`
-	Bindings    []string                  `yaml:"bindings,required" doc:"files of the bindings"`
+	Pacts       []string                  `yaml:"pacts,required" doc:"paths of the pact files"`
+	Bindings    []string                  `yaml:"bindings,required" doc:"paths of the binding files"`
 	Connections map[string]connectionFile `yaml:"connections,required" doc:"accounts on business systems, by name; several bindings may share one"`
 
-	Notifications *notificationsFile `yaml:"notifications" doc:"where administrators are told about holds, brakes and paused connections; see docs/notifications.md"`
+	Notifications *notificationsFile `yaml:"notifications" doc:"where to notify administrators of holds, brakes and paused connections; see docs/notifications.md"`
 }
 
 // AgentSchema returns the JSON Schema of an agent's file, including the options of
 // each connector.
 func AgentSchema(specs map[string]connectors.Spec) *yamlfile.Schema {
-	s := connectionShapes(specs).Describe(KindAgent, "one agent: its site, its hub and its connections", agentFile{})
+	s := connectionShapes(specs).Describe(KindAgent, "the configuration of an agent, usually agent.yaml", agentFile{})
 	connection := s.Properties.Get("connections").Others
 	for _, name := range sortedKeys(specs) {
 		connection.AllOf = append(connection.AllOf, &yamlfile.Schema{
@@ -125,7 +125,7 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 	if who, err := identityOf(pair); err != nil {
 		r.doc.Fail("config.tls", "/hub/tls/cert", "", "%v", err)
 	} else if who != self {
-		r.doc.Fail("config.tls", "/hub/tls/cert", "", "is for %s, but this is %s", who, self)
+		r.doc.Fail("config.tls", "/hub/tls/cert", "", "the certificate is for %s, but metadata names %s", who, self)
 	}
 	if err := r.err(); err != nil {
 		return nil, err
@@ -203,7 +203,7 @@ func (r *reader) bindings(paths []string, pacts []*pact.Pact) map[string]binding
 		}
 		if other, duplicate := out[b.System()]; duplicate {
 			r.doc.Fail("config.duplicate", at, "give each binding its own system.name, and share a connection with system.connection",
-				"system %s has a binding already (%s)", b.System(), other.binding.Name())
+				"system %s already has a binding (%s)", b.System(), other.binding.Name())
 		}
 		out[b.System()] = bindingRef{b, at}
 	}

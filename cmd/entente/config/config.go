@@ -102,7 +102,7 @@ func (r *reader) pacts(at string, paths []string) []*pact.Pact {
 			continue
 		}
 		if names[one.Name] {
-			r.doc.Fail("config.duplicate", place, "", "pact %s is given twice", one.Name)
+			r.doc.Fail("config.duplicate", place, "", "pact %s is listed twice", one.Name)
 		}
 		names[one.Name] = true
 		out = append(out, one)
@@ -116,15 +116,15 @@ func (r *reader) address(at, address string) {
 		return
 	}
 	if _, port, err := net.SplitHostPort(address); err != nil || port == "" {
-		r.doc.Fail("config.address", at, "write HOST:PORT", "%q is no address", address)
+		r.doc.Fail("config.address", at, "write HOST:PORT", "%q is not a valid address", address)
 	}
 }
 
 // tlsFiles holds the paths of a certificate, its key and the trusted CA.
 type tlsFiles struct {
-	Cert string `yaml:"cert,required" doc:"file of the own certificate"`
-	Key  string `yaml:"key,required" doc:"file of its key"`
-	CA   string `yaml:"ca,required" doc:"file of the authority that is trusted"`
+	Cert string `yaml:"cert,required" doc:"PEM file with the certificate; a renewal applies without a restart"`
+	Key  string `yaml:"key,required" doc:"PEM file with the certificate's private key"`
+	CA   string `yaml:"ca,required" doc:"PEM file with the hub's CA certificate"`
 }
 
 // load returns the key pair and the CA certificate.
@@ -157,7 +157,7 @@ func identityOf(pair authority.Pair) (identity.Identity, error) {
 // secretFile refers to a file that holds a credential. Secrets never appear in the configuration
 // itself or in the environment.
 type secretFile struct {
-	File string `yaml:"file,required" doc:"file that holds the secret, readable by its owner alone"`
+	File string `yaml:"file,required" doc:"file with the secret; it should be readable only by its owner"`
 }
 
 func (s secretFile) load(r *reader, at string) connectors.Secret {
@@ -182,7 +182,7 @@ func readSecret(path string) (string, error) {
 	}
 	text := strings.TrimRight(string(src), "\r\n")
 	if text == "" || len(text) > maxSecretBytes {
-		return "", fmt.Errorf("holds %d bytes, want 1 to %d", len(text), maxSecretBytes)
+		return "", fmt.Errorf("contains %d bytes, want 1 to %d", len(text), maxSecretBytes)
 	}
 	return text, nil
 }

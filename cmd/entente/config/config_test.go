@@ -33,7 +33,7 @@ const canary = "canary-4711"
 
 type testOptions struct {
 	B    string `yaml:"b" doc:"any text"`
-	Mode string `yaml:"mode" enum:"logical,poll" doc:"one of two words"`
+	Mode string `yaml:"mode" enum:"logical,poll" doc:"an enum"`
 }
 
 type testScope struct {
@@ -115,7 +115,7 @@ func TestFindings(t *testing.T) {
 			unpack(t, a)
 			got := load(t)
 			if strings.Contains(got, canary) {
-				t.Errorf("a secret shows:\n%s", got)
+				t.Errorf("the error reveals a secret:\n%s", got)
 			}
 			if *update {
 				a.Files = append(a.Files, txtar.File{Name: "findings", Data: []byte(got)})
@@ -123,7 +123,7 @@ func TestFindings(t *testing.T) {
 					t.Fatal(err)
 				}
 			} else if got != want {
-				t.Errorf("found\n%swant\n%s", got, want)
+				t.Errorf("got\n%swant\n%s", got, want)
 			}
 		})
 	}
@@ -142,7 +142,7 @@ func load(t *testing.T) string {
 		return ""
 	}
 	if !errors.Is(err, config.ErrInvalid) {
-		t.Errorf("not marked as a mistake in a file: %v", err)
+		t.Errorf("error does not wrap ErrInvalid: %v", err)
 	}
 	return err.Error() + "\n"
 }
@@ -185,7 +185,7 @@ func TestLoadAgent(t *testing.T) {
 		t.Errorf("the connector was given %+v", given)
 	}
 	if text := fmt.Sprintf("%+v %#v", given, given); strings.Contains(text, canary) {
-		t.Error("the settings show the credential")
+		t.Error("formatting the Env reveals the secret")
 	}
 	conn, err := c.Dial(c.Hub[0])
 	if err != nil {
@@ -220,11 +220,11 @@ func TestLoadHub(t *testing.T) {
 	taken := *h
 	taken.Agents = h.Config.AgentListener.Addr().String()
 	if err := taken.Listen(); err == nil || !strings.Contains(err.Error(), "listen for agents") {
-		t.Errorf("a taken address: %v", err)
+		t.Errorf("Listen on an address in use: %v", err)
 	}
 	taken.Agents, taken.Nodes = "127.0.0.1:0", h.Config.NodeListener.Addr().String()
 	if err := taken.Listen(); err == nil || !strings.Contains(err.Error(), "listen for nodes") {
-		t.Errorf("a taken address: %v", err)
+		t.Errorf("Listen on an address in use: %v", err)
 	}
 	if err := errors.Join(h.Config.AgentListener.Close(), h.Config.NodeListener.Close()); err != nil {
 		t.Error(err)
@@ -243,7 +243,7 @@ func TestCertificatesAreReloaded(t *testing.T) {
 			t.Fatal(err)
 		}
 		if shown, err := settings.GetClientCertificate(nil); err != nil || shown.Leaf.Equal(old) {
-			t.Errorf("%s is not read again: %v", file, err)
+			t.Errorf("%s was not reloaded: %v", file, err)
 		}
 	}
 	synctest.Test(t, func(t *testing.T) { // file reads take no fake time

@@ -21,7 +21,7 @@ import (
 )
 
 type connectionFile struct {
-	Connector string        `yaml:"connector,required" as:"connector" doc:"connector to use; see entente connector list"`
+	Connector string        `yaml:"connector,required" as:"connector" doc:"connector to use; see entente connector ls"`
 	URL       string        `yaml:"url,required" doc:"base address of the system, without credentials"`
 	Auth      *authFile     `yaml:"auth" doc:"credentials of the account that the agent uses"`
 	Options   yamlfile.Node `yaml:"options" as:"options" doc:"settings of the connector; see its page in docs/connectors"`
@@ -45,7 +45,7 @@ type connectionFile struct {
 }
 
 type authFile struct {
-	Method     connectors.AuthMethod `yaml:"method" as:"auth_method" doc:"authentication method; default: the first that entente connector list shows for the connector"`
+	Method     connectors.AuthMethod `yaml:"method" as:"auth_method" doc:"authentication method; default: the first that entente connector ls shows for the connector"`
 	Username   string                `yaml:"username" doc:"user name for basic; subject for oauth2_jwt_bearer"`
 	ClientID   string                `yaml:"client_id" doc:"OAuth client id, JWT issuer, or id of the app"`
 	SecretFile string                `yaml:"secret_file" doc:"file with the token, password, client secret or private key; changes apply without a restart"`

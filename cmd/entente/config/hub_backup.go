@@ -16,26 +16,24 @@ import (
 // backupFile is the backup section: the encryption of backups, and the schedule and destination of
 // automatic ones.
 type backupFile struct {
-	// Recipients are age public keys. Unencrypted backups need an explicit Plain.
-	Recipients []string      `yaml:"recipients"`
-	Plain      bool          `yaml:"plain"`
-	Every      time.Duration `yaml:"every"`
+	Recipients []string      `yaml:"recipients" doc:"age public keys for which backups are encrypted"`
+	Plain      bool          `yaml:"plain" doc:"write unencrypted backups; excludes recipients"`
+	Every      time.Duration `yaml:"every" doc:"interval of automatic backups; default none"`
 	Keep       struct {
-		Count int           `yaml:"count"`
-		Age   time.Duration `yaml:"age"`
-	} `yaml:"keep"`
-	// To is a directory, or s3://BUCKET/PREFIX.
-	To string  `yaml:"to"`
-	S3 *s3File `yaml:"s3"`
+		Count int           `yaml:"count" doc:"keep this many of the newest backups"`
+		Age   time.Duration `yaml:"age" doc:"also keep all backups younger than this"`
+	} `yaml:"keep" doc:"retention of automatic backups; default: keep all"`
+	To string  `yaml:"to" doc:"a directory that all nodes share, or s3://BUCKET/PREFIX"`
+	S3 *s3File `yaml:"s3" doc:"settings for an S3 destination"`
 }
 
 type s3File struct {
-	Endpoint  string     `yaml:"endpoint"`
-	Region    string     `yaml:"region,required"`
-	PathStyle bool       `yaml:"path_style"`
-	AccessKey secretFile `yaml:"access_key,required"`
-	SecretKey secretFile `yaml:"secret_key,required"`
-	CA        string     `yaml:"ca"`
+	Endpoint  string     `yaml:"endpoint" doc:"URL of an S3-compatible service; default AWS"`
+	Region    string     `yaml:"region,required" doc:"region of the bucket"`
+	PathStyle bool       `yaml:"path_style" doc:"put the bucket name in the URL's path instead of its host name"`
+	AccessKey secretFile `yaml:"access_key,required" doc:"access key ID"`
+	SecretKey secretFile `yaml:"secret_key,required" doc:"secret access key"`
+	CA        string     `yaml:"ca" doc:"PEM file with the CA of the endpoint's certificate"`
 }
 
 // Limits of a backup schedule.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/proto/identity"
@@ -19,36 +20,36 @@ import (
 const KindHub = "Hub"
 
 type hubFile struct {
-	Dir    string   `yaml:"dir,required"`
-	TLS    tlsFiles `yaml:"tls,required"`
+	Dir    string   `yaml:"dir,required" doc:"data directory"`
+	TLS    tlsFiles `yaml:"tls,required" doc:"the node's certificate and the hub's CA"`
 	Listen struct {
-		Agents string `yaml:"agents,required"`
-		Nodes  string `yaml:"nodes"`
-	} `yaml:"listen,required"`
-	Peers     map[string]peerFile `yaml:"peers"`
-	Join      []string            `yaml:"join"`
-	Advertise *peerFile           `yaml:"advertise"`
-	Authority *authorityFile      `yaml:"authority"`
-	Admin     string              `yaml:"admin"`
-	Metrics   string              `yaml:"metrics"`
-	Pacts     []string            `yaml:"pacts,required"`
-	Limits    limitsFile          `yaml:"limits"`
-	Timing    timingFile          `yaml:"timing"`
-	Storage   storageFile         `yaml:"storage"`
-	Backup    backupFile          `yaml:"backup"`
+		Agents string `yaml:"agents,required" doc:"HOST:PORT on which agents connect"`
+		Nodes  string `yaml:"nodes" doc:"HOST:PORT on which other nodes connect; required for more than one node"`
+	} `yaml:"listen,required" doc:"addresses to listen on"`
+	Peers     map[string]peerFile `yaml:"peers" doc:"all founding nodes by name, including this one; must be the same on each; default: a single node"`
+	Join      []string            `yaml:"join" doc:"node addresses of an existing hub to join, instead of peers; written by entente hub join"`
+	Advertise *peerFile           `yaml:"advertise" doc:"addresses at which others reach this node; default: its entry in peers"`
+	Authority *authorityFile      `yaml:"authority" doc:"the hub's CA, on a node that enrolls new nodes"`
+	Admin     string              `yaml:"admin" doc:"path of the admin socket; default admin.sock in dir"`
+	Metrics   string              `yaml:"metrics" doc:"HOST:PORT for /metrics, /healthz and /readyz; default none"`
+	Pacts     []string            `yaml:"pacts,required" doc:"paths of pact files; each is activated if it is newer than the hub's version"`
+	Limits    limitsFile          `yaml:"limits" doc:"rate and queue limits; entente config show prints the defaults"`
+	Timing    timingFile          `yaml:"timing" doc:"timeouts and intervals; the defaults suit ordinary disks and networks"`
+	Storage   storageFile         `yaml:"storage" doc:"sizes on disk and in memory; entente config show prints the defaults"`
+	Backup    backupFile          `yaml:"backup" doc:"backup encryption and schedule; see docs/backup.md"`
 
-	WebhookRelay *webhookRelayFile `yaml:"webhook_relay"`
+	WebhookRelay *webhookRelayFile `yaml:"webhook_relay" doc:"receive webhooks on behalf of agents; see docs/webhooks.md"`
 }
 
 type peerFile struct {
-	Agents string `yaml:"agents,required"`
-	Nodes  string `yaml:"nodes,required"`
+	Agents string `yaml:"agents,required" doc:"HOST:PORT at which agents reach the node"`
+	Nodes  string `yaml:"nodes,required" doc:"HOST:PORT at which other nodes reach the node"`
 }
 
 // authorityFile names the hub's certificate authority, on a node that enrolls new nodes.
 type authorityFile struct {
-	Cert string `yaml:"cert,required"`
-	Key  string `yaml:"key,required"`
+	Cert string `yaml:"cert,required" doc:"PEM file with the CA certificate"`
+	Key  string `yaml:"key,required" doc:"PEM file with the CA's private key"`
 }
 
 // load reads the authority's certificate and key.
@@ -64,6 +65,11 @@ func (f *authorityFile) load(r *reader) (*authority.Authority, error) {
 		return nil, r.err()
 	}
 	return ca, nil
+}
+
+// HubSchema returns the JSON Schema of a hub node's config file.
+func HubSchema() *yamlfile.Schema {
+	return yamlfile.Shapes{}.Describe(KindHub, "the configuration of a hub node, usually hub.yaml", hubFile{})
 }
 
 // Hub is the loaded config file of a hub node.

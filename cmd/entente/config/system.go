@@ -139,7 +139,7 @@ func parseAgent(path string) (*reader, error) {
 	applyEnv(doc, reflect.TypeFor[agentFile]())
 	r := &reader{doc: doc, dir: filepath.Dir(path)}
 	if doc.Kind() != KindAgent {
-		doc.Fail("yaml.header", "/kind", "name an agent's file", "kind is %q", doc.Kind())
+		doc.Fail("yaml.header", "/kind", "use an agent's configuration file", "kind is %q", doc.Kind())
 		return nil, r.err()
 	}
 	return r, nil
@@ -189,5 +189,5 @@ func (s *System) Pact(name string) (*pact.Pact, string, error) {
 		}
 		known = append(known, string(p.Name))
 	}
-	return nil, "", fmt.Errorf("%w: the agent's file names no pact %q; %s", ErrInvalid, name, yamlfile.DidYouMean(name, known))
+	return nil, "", fmt.Errorf("%w: the agent's configuration has no pact %q; %s", ErrInvalid, name, yamlfile.DidYouMean(name, known))
 }

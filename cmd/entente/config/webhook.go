@@ -22,9 +22,9 @@ type webhooksFile struct {
 
 // webhookRelayFile is the hub's webhook_relay key.
 type webhookRelayFile struct {
-	Listen    string         `yaml:"listen,required"`
-	PublicURL string         `yaml:"public_url,required"`
-	TLS       *serverTLSFile `yaml:"tls"`
+	Listen    string         `yaml:"listen,required" doc:"HOST:PORT on which the node receives webhooks"`
+	PublicURL string         `yaml:"public_url,required" doc:"base URL at which vendors reach the listener"`
+	TLS       *serverTLSFile `yaml:"tls" doc:"certificate for HTTPS; default plain HTTP, for use behind a reverse proxy"`
 }
 
 type serverTLSFile struct {

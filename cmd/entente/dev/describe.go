@@ -9,7 +9,7 @@ import (
 // Describe prints what is running and what to try.
 func (w *SandboxDemo) Describe(out io.Writer) error {
 	a, g := w.Sides[0], w.Sides[1]
-	_, err := fmt.Fprintf(out, `Two companies, a hub between them, all in this process.
+	_, err := fmt.Fprintf(out, `Two companies are syncing tickets through a hub, all in this process.
 
   %-7s %s %s
   %-7s %s %s
@@ -17,19 +17,19 @@ func (w *SandboxDemo) Describe(out io.Writer) error {
   metrics %s
   admin   %s
           %s
-  files   %s: the pact and both bindings, to read
+  files   %s (the pact and both bindings)
           %s
 
 Three things to try:
   1. Change the status of a ticket at %s: it changes at %s within a second.
-  2. Write a comment at %s, then one marked internal: only the first one crosses.
+  2. Write a comment at %s, then one marked internal: only the first one is synced.
   3. Set a priority to Urgent at %s, which its binding does not map: that field is
-     held, the rest flows. In another terminal: entente holds; entente status
+     held while the others sync. In another terminal, run "entente holds" and "entente status".
 
-People's API, as %s:
+Call the ticket API as %s:
   curl -H 'Authorization: Bearer %s' '%s/api/v1/tickets?limit=5'
 
-Ctrl-C stops it.
+Press Ctrl-C to stop.
 `,
 		a.name, a.system, a.URL, g.name, g.system, g.URL, w.HubAddress, w.Metrics, a.Socket, g.Socket,
 		filepath.Join(w.Dir, pactFile), filepath.Join(w.Dir, a.bindingFile)+" "+filepath.Join(w.Dir, g.bindingFile),

@@ -88,4 +88,4 @@ func stateDir(given string) (dir string, release func() error, err error) {
 
 // ErrNotEmpty is wrapped if Config.Dir is not empty. The simulated systems start empty, so agent
 // state from an earlier run would not match them.
-var ErrNotEmpty = errors.New("the directory for the state is not empty")
+var ErrNotEmpty = errors.New("the state directory is not empty")

@@ -137,7 +137,7 @@ func (h *host) openSockets() error {
 	for _, site := range sites {
 		path := h.socket(site)
 		if conn, err := net.DialTimeout("unix", path, time.Second); err == nil {
-			return errors.Join(fmt.Errorf("%w; its agent answers at %s", ErrRunning, path), conn.Close())
+			return errors.Join(fmt.Errorf("%w; its agent is listening on %s", ErrRunning, path), conn.Close())
 		}
 	}
 	h.onClose(func() error {

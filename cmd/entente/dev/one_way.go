@@ -123,7 +123,7 @@ Press Ctrl-C to stop.
 	return err
 }
 
-// Check edits tickets as a person, and after each edit waits until the sink shows
+// Check edits tickets as a user, and after each edit waits until the sink shows
 // exactly the expected messages. The OneWay must be running.
 func (o *OneWay) Check(ctx context.Context) Report {
 	report := runSteps(ctx, o, []step[*OneWay]{
@@ -131,7 +131,7 @@ func (o *OneWay) Check(ctx context.Context) Report {
 		{"create", (*OneWay).checkCreate},
 		{"edits", (*OneWay).checkEdits},
 		{"comments", (*OneWay).checkComments},
-		{"rest", (*OneWay).checkQuiet},
+		{"idle", (*OneWay).checkQuiet},
 	})
 	report.Simulators = []string{o.source.server.Definition.Name, o.sink.server.Definition.Name}
 	return report
@@ -184,7 +184,7 @@ func (o *OneWay) checkQuiet(ctx context.Context) (string, error) {
 	case <-time.After(quietPeriod):
 	}
 	if writes, calls := o.source.server.Counts().ByKind[simkit.KindWrite], o.sink.server.Counts().ByPattern; writes > 0 || len(calls) > 0 {
-		return "", fmt.Errorf("at rest, %s got %d writes and %s the calls %v", o.source, writes, o.sink, calls)
+		return "", fmt.Errorf("while idle, %s got %d writes and %s the calls %v", o.source, writes, o.sink, calls)
 	}
 	return fmt.Sprintf("no duplicates, no holds, and no call to %s within %s", o.sink, quietPeriod), o.converge(ctx)
 }

@@ -21,9 +21,9 @@ type pairCheck struct {
 	created [2]*expectedTicket
 }
 
-// Check edits tickets as a person on both sides. After each edit it waits until both
+// Check edits tickets as a user on both sides. After each edit it waits until both
 // systems show exactly the expected tickets, fields and comments. The Pair must be
-// running, and nobody else may use it. Check stops at the first failed step.
+// running, and must not be used otherwise. Check stops at the first failed step.
 func (p *Pair) Check(ctx context.Context) Report {
 	report := runSteps(ctx, &pairCheck{Pair: p, expected: slices.Clone(p.seeded)}, []step[*pairCheck]{
 		{"initial sync", (*pairCheck).initialSync},
@@ -36,7 +36,7 @@ func (p *Pair) Check(ctx context.Context) Report {
 		{"internal comments", (*pairCheck).addInternalComments},
 		{"partner links", (*pairCheck).checkLinks},
 		{"webhook delivery", (*pairCheck).awaitDeliveries},
-		{"rest", (*pairCheck).checkQuiet},
+		{"idle", (*pairCheck).checkQuiet},
 	})
 	report.Simulators = []string{p.sides[0].server.Definition.Name, p.sides[1].server.Definition.Name}
 	return report
@@ -269,7 +269,7 @@ func (c *pairCheck) checkQuiet(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if after := c.calls(simkit.KindWrite); after != before {
-		return "", fmt.Errorf("writes at rest: the counts grew from %v to %v", before, after)
+		return "", fmt.Errorf("writes while idle: the counts grew from %v to %v", before, after)
 	}
 	return fmt.Sprintf("no duplicates, no holds, and no write within %s after %d + %d writes", quietPeriod, before[0], before[1]), nil
 }

@@ -113,7 +113,7 @@ func (c *checker) fieldsAt(p keyPair, side int) map[string]string {
 // waitUntil polls both systems until problem returns "". On timeout, the error includes the last
 // problem.
 func (c *checker) waitUntil(ctx context.Context, problem func() string) error {
-	last := "never looked"
+	last := "the systems did not respond"
 	for {
 		for _, u := range c.users {
 			if err := u.refresh(ctx); err != nil {
@@ -135,7 +135,7 @@ func (c *checker) waitUntil(ctx context.Context, problem func() string) error {
 
 func (c *checker) explainTimeout(ctx context.Context, last string, err error) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fmt.Errorf("too late: %s", last)
+		return fmt.Errorf("timed out: %s", last)
 	}
 	return err
 }
@@ -200,7 +200,7 @@ func (c *checker) waitForHold(ctx context.Context, side int, key, field, code st
 				return ""
 			}
 		}
-		return fmt.Sprintf("%s holds nothing of ticket %s with code %s", c.demo.Sides[side].name, key, code)
+		return fmt.Sprintf("%s has no hold on ticket %s with code %s", c.demo.Sides[side].name, key, code)
 	})
 	return held, err
 }
@@ -260,22 +260,22 @@ func commentDiff(from, to ticket) string {
 				copies++
 				if !original.Internal && (candidate.Author.Name != syncAccount || !strings.HasSuffix(candidate.Body, "\n\n"+original.Body) ||
 					!strings.Contains(candidate.Body, original.Author.Name)) {
-					return fmt.Sprintf("a comment crossed without its byline: %q", candidate.Body)
+					return fmt.Sprintf("a comment was copied without its byline: %q", candidate.Body)
 				}
 			}
 		}
 		switch {
 		case original.Internal && copies > 0:
-			return "an internal comment crossed"
+			return "an internal comment was copied"
 		case !original.Internal && copies != 1:
-			return fmt.Sprintf("a comment is shown %d times at the other side", copies)
+			return fmt.Sprintf("a comment appears %d times on the other side", copies)
 		}
 		if !original.Internal {
 			public++
 		}
 	}
 	if written := slices.DeleteFunc(slices.Clone(to.Comments), func(k comment) bool { return k.Author.Name != syncAccount }); len(written) != public {
-		return fmt.Sprintf("%d comments for %d", len(written), public)
+		return fmt.Sprintf("%d copied comments, want %d", len(written), public)
 	}
 	return ""
 }

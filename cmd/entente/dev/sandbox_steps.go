@@ -23,7 +23,7 @@ func steps() []step[*checker] {
 		{"comment", (*checker).comments},
 		{"delete refused by the pact", (*checker).deleteRefused},
 		{"value without a mapping", (*checker).unmapped},
-		{"rest", (*checker).checkQuiet},
+		{"idle", (*checker).checkQuiet},
 	}
 }
 
@@ -51,7 +51,7 @@ func (c *checker) create(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if got := c.fieldsAt(out, 1); got["status"] != "in_progress" || got["priority"] != "high" || got["assignee"] != ben {
-		return "", fmt.Errorf("equal, but not as made: %v", got)
+		return "", fmt.Errorf("the copy has unexpected values: %v", got)
 	}
 	back, err := c.createAndWait(ctx, 1, fieldMap{"subject": "check: made at Globex", "priority": "4", "status": "on-hold"})
 	return fmt.Sprintf("tracker %s is desk %s, desk %s is tracker %s", out[0], out[1], back[1], back[0]), err
@@ -115,7 +115,7 @@ func (c *checker) editSame(ctx context.Context) (string, error) {
 					return c.findConflict(record, titles[1-side])
 				}
 			}
-			return fmt.Sprintf("both show %q, which nobody wrote last", winner)
+			return fmt.Sprintf("both show %q, which is neither of the two edits", winner)
 		})
 		cancel()
 		if err == nil {
@@ -184,7 +184,7 @@ func (c *checker) comments(ctx context.Context) (string, error) {
 		}
 		return commentDiff(b, a)
 	})
-	return "one public comment each way, with byline; the internal ones stayed", err
+	return "one public comment each way, with byline; the internal ones were not copied", err
 }
 
 // deleteRefused checks that a deletion that the pact does not allow opens a hold and leaves the
@@ -239,7 +239,7 @@ func (c *checker) unmapped(ctx context.Context) (string, error) {
 		}
 		return c.fieldDiff(p)
 	})
-	return fmt.Sprintf("the status flowed while the priority was held (%s); mended, it flowed, too", held.Message), err
+	return fmt.Sprintf("the status synced while the priority was held (%s); the corrected priority synced too", held.Message), err
 }
 
 // checkQuiet checks that the systems are equal, that the agents write nothing while nobody edits,
@@ -260,7 +260,7 @@ func (c *checker) checkQuiet(ctx context.Context) (string, error) {
 	case <-timer.C:
 	}
 	if after := c.writes(); after != before {
-		return "", fmt.Errorf("writes at rest: %v became %v within %s", before, after, quietPeriod)
+		return "", fmt.Errorf("writes while idle: %v became %v within %s", before, after, quietPeriod)
 	}
 	for _, s := range c.demo.Sides {
 		if redundant := s.Sandbox.System().Counts().Vain; len(redundant) > 0 {

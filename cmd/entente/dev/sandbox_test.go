@@ -148,7 +148,7 @@ func TestOpenRejectsUsedDirectories(t *testing.T) {
 	}
 	w := startDemo(t, 0)
 	if !w.WaitForAgents(t.Context()) {
-		t.Fatal("the agents do not answer")
+		t.Fatal("the agents did not start")
 	}
 	if _, err := Open(t.Context(), Config{Sockets: w.cfg.Sockets}); !errors.Is(err, ErrRunning) {
 		t.Errorf("the same sockets: %v", err)
@@ -169,12 +169,12 @@ func TestCommentDiff(t *testing.T) {
 		want  string
 	}{
 		"good":       {[]comment{person(kim, "own", false), good}, ""},
-		"missing":    {nil, "shown 0 times"},
-		"twice":      {[]comment{good, good}, "shown 2 times"},
+		"missing":    {nil, "appears 0 times"},
+		"twice":      {[]comment{good, good}, "appears 2 times"},
 		"no byline":  {[]comment{person(syncAccount, "hello", false)}, "byline"},
 		"wrong name": {[]comment{person(syncAccount, "ben (acme):\n\nhello", false)}, "byline"},
 		"internal":   {[]comment{good, person(syncAccount, "ana:\n\nsecret", false)}, "internal"},
-		"extra":      {[]comment{good, person(syncAccount, "ana:\n\nother", false)}, "2 comments for 1"},
+		"extra":      {[]comment{good, person(syncAccount, "ana:\n\nother", false)}, "2 copied comments, want 1"},
 	} {
 		if got := commentDiff(from, ticket{Comments: c.there}); c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -193,7 +193,7 @@ func TestSystemDiff(t *testing.T) {
 		want  string
 	}{
 		"good":     {[]ticket{peer, deleted}, ""},
-		"no twin":  {[]ticket{deleted}, "Globex has no ticket"},
+		"no copy":  {[]ticket{deleted}, "Globex has no ticket"},
 		"twice":    {[]ticket{peer, other}, "twice"},
 		"differs":  {[]ticket{other}, `status: "new" at Acme, "resolved" at Globex`},
 		"unmapped": {[]ticket{{Key: "7", Fields: map[string]text{"subject": "t", "status": "odd", "priority": "4"}}}, "unmapped: odd"},

@@ -61,7 +61,7 @@ func acmeSeeds() []seed {
 	return []seed{
 		{
 			"Checkout fails for cards with a 19-digit number", "The payment form cuts the number after 16 digits.\n\nSeen with two Globex customers.", "In Progress", "High", ana,
-			[]seedComment{publicComment("Reproduced on staging with a test card."), internalComment("Root cause is our own regular expression. Say nothing about it before the fix is out.")},
+			[]seedComment{publicComment("Reproduced on staging with a test card."), internalComment("Root cause is our own regular expression. Do not mention it before the fix is out.")},
 		},
 		{
 			"Export of invoices is slow for more than 5000 rows", "Takes about 4 minutes; a time-out follows at 5.", "New", "Normal", ben,
@@ -99,7 +99,7 @@ func globexSeeds() []seed {
 			"Report e-mail arrives twice every night", "Since the maintenance on Sunday.", "open", "2", kim,
 			[]seedComment{publicComment("Two copies, one minute apart.")},
 		},
-		{"Please reset the second factor of Mrs. Novák", "New telephone.", "solved", "3", gil, []seedComment{publicComment("Done, she is in again.")}},
+		{"Please reset the second factor of Mrs. Novák", "New phone.", "solved", "3", gil, []seedComment{publicComment("Done, she can log in again.")}},
 		{
 			"The status page says green while the shop is down", "Between 9:12 and 9:40.", "open", "1", kim,
 			[]seedComment{publicComment("Three customers called."), internalComment("Ask Acme before we answer in public.")},
@@ -107,7 +107,7 @@ func globexSeeds() []seed {
 		{"Need access to the archive of 2019", "", "on-hold", "4", "", nil},
 		{"Shop shows prices without tax for Austria", "All products, since this morning.", "pending", "1", kim, nil},
 		{
-			"Mobile app closes when a photo is attached", "Version 7.3, only on older telephones.", "open", "3", gil,
+			"Mobile app closes when a photo is attached", "Version 7.3, only on older phones.", "open", "3", gil,
 			[]seedComment{publicComment("Works with photos below 5 MB.")},
 		},
 		{"Question about the retention of chat logs", "The customer asks for 30 days instead of 90.", "closed", "4", gil, nil},

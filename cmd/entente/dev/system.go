@@ -35,7 +35,7 @@ func OpenSystem(site, address string, token connectors.Secret) (*System, error) 
 			Company: c.name, Vocabulary: c.vocabulary, Token: token, People: c.users,
 		}))
 	}
-	return nil, fmt.Errorf("%w: there are acme's and globex's, not %q", ErrSystem, site)
+	return nil, fmt.Errorf("%w: %q is neither acme nor globex", ErrSystem, site)
 }
 
 func listenOnLoopback(address string, handler http.Handler) (*System, error) {

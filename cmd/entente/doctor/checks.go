@@ -28,7 +28,7 @@ const minFreeBytes = 256 << 20
 // checkAgent runs the checks for an agent.
 func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 	if d.wants("tls") {
-		d.checkExpiry("agent "+string(a.Config.Site)+"/"+string(a.Config.Name), a.TLS.Certificates[0].Leaf, whoHub, "ask for another: entente hub cert agent")
+		d.checkExpiry("agent "+string(a.Config.Site)+"/"+string(a.Config.Name), a.TLS.Certificates[0].Leaf, whoHub, "issue a new one: entente hub cert agent")
 	}
 	for _, address := range a.Config.Hub {
 		d.checkEndpoint(ctx, &endpoint{subject: "hub " + address, address: address, who: whoHub, proxied: true, roots: a.TLS.RootCAs})
@@ -36,7 +36,7 @@ func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 	for _, s := range a.Config.Systems {
 		at, err := url.Parse(a.URLs[s.Name])
 		if err != nil || at.Host == "" {
-			d.add("net", "system "+s.Name, Skipped, whoUser, "entente agent check", "its address is for its connector alone to read")
+			d.add("net", "system "+s.Name, Skipped, whoUser, "entente agent check", "its URL has no host to test")
 			continue
 		}
 		d.checkEndpoint(ctx, &endpoint{subject: "system " + s.Name, address: hostPort(at), who: whoSystem, plain: at.Scheme == "http"})
@@ -84,13 +84,13 @@ func (d *doctor) reportPeers(all []agent.CheckResult) {
 func (d *doctor) checkClock(result *agent.CheckResult) {
 	switch ahead := result.ClockAhead; {
 	case ahead == nil:
-		d.add("clock", result.Subject, Skipped, whoUser, "entente doctor --check net,creds", "does not tell its time")
+		d.add("clock", result.Subject, Skipped, whoUser, "entente doctor --check net,creds", "did not report its time")
 	case ahead.Abs() <= agent.MaxClockSkew:
-		d.add("clock", result.Subject, OK, "", "", "is %s off ours", ahead.Abs().Round(time.Millisecond))
+		d.add("clock", result.Subject, OK, "", "", "differs by %s", ahead.Abs().Round(time.Millisecond))
 	case strings.HasPrefix(result.Subject, "hub "):
-		d.add("clock", result.Subject, Failed, whoUser, "set this machine's clock by a time service", "is %s off ours: the hub refuses edits that are stamped ahead of its time", ahead.Abs().Round(time.Second))
+		d.add("clock", result.Subject, Failed, whoUser, "enable NTP on this machine", "differs by %s; the hub rejects edits with timestamps in its future", ahead.Abs().Round(time.Second))
 	default:
-		d.add("clock", result.Subject, Warning, whoSystem, "set its clock by a time service", "is %s off ours; edit times are corrected by that", ahead.Abs().Round(time.Second))
+		d.add("clock", result.Subject, Warning, whoSystem, "enable NTP on the system's server", "differs by %s; edit times are adjusted accordingly", ahead.Abs().Round(time.Second))
 	}
 }
 
@@ -101,25 +101,25 @@ func (d *doctor) checkAgentStore(ctx context.Context, c *agent.Config) {
 	format, err := store.FormatOf(dir)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		d.add("store", dir, OK, "", "", "is not there yet: the first start makes it")
+		d.add("store", dir, OK, "", "", "does not exist yet; the agent creates it when it starts")
 	case errors.Is(err, store.ErrNewer):
-		d.add("store", dir, Failed, whoUser, "start the newer version again", "%v", err)
+		d.add("store", dir, Failed, whoUser, "run the newer version of entente", "%v", err)
 	case err != nil:
-		d.add("store", dir, Failed, whoUser, "give the agent's user the right to it; if it is damaged, start on an empty directory with its recovery_key", "%v", err)
+		d.add("store", dir, Failed, whoUser, "check its permissions; if it is damaged, start the agent with an empty directory and its recovery_key", "%v", err)
 	default:
 		d.add("store", dir, OK, "", "", "has format %d", format)
 	}
 	d.checkFreeSpace(c.Dir)
 	if _, err := admin.NewClient(c.Admin).Status(ctx); err != nil {
 		if pid := store.OwnerPID(dir); pid != 0 {
-			d.add("store", dir, Warning, whoUser, fmt.Sprintf("if process %d is an agent, look at its log; else one crashed, and the next start mends that", pid),
-				"nobody answers at %s, and process %d has not closed it", c.Admin, pid)
+			d.add("store", dir, Warning, whoUser, fmt.Sprintf("if process %d is an agent, check its log; otherwise the agent crashed and recovers at its next start", pid),
+				"no agent responds on %s, but process %d has not closed the store", c.Admin, pid)
 			return
 		}
-		d.add("store", dir, OK, "", "", "nobody has it open: the agent does not run")
+		d.add("store", dir, OK, "", "", "is not in use; the agent is not running")
 		return
 	}
-	d.add("store", dir, OK, "", "", "is open in the agent, which runs")
+	d.add("store", dir, OK, "", "", "is in use by the running agent")
 }
 
 // checkRunningAgent reports the problems of the agent's process, if it is running. The process may
@@ -157,24 +157,24 @@ func (d *doctor) checkFreeSpace(dir string) {
 	free, total, err := atomicfile.Space(dir)
 	switch {
 	case err != nil:
-		d.add("store", dir, Failed, whoUser, "look at the path and its rights", "%v", err)
+		d.add("store", dir, Failed, whoUser, "check the path and its permissions", "%v", err)
 	case total == 0:
-		d.add("store", dir, Skipped, whoUser, "look at the free space yourself", "this system does not tell its free space")
+		d.add("store", dir, Skipped, whoUser, "check the free space manually", "free space cannot be determined on this platform")
 	case free < minFreeBytes:
-		d.add("store", dir, Failed, whoUser, "free some space, or move dir to a larger volume", "%d MiB are free, want %d", free>>20, minFreeBytes>>20)
+		d.add("store", dir, Failed, whoUser, "free some space, or move dir to a larger volume", "only %d MiB free; at least %d MiB are needed", free>>20, minFreeBytes>>20)
 	default:
-		d.add("store", dir, OK, "", "", "%d MiB of %d are free", free>>20, total>>20)
+		d.add("store", dir, OK, "", "", "%d MiB of %d MiB free", free>>20, total>>20)
 	}
 }
 
 // checkHubNode runs the checks for a hub node.
 func (d *doctor) checkHubNode(ctx context.Context, h *config.Hub) {
 	if d.wants("tls") {
-		d.checkExpiry("this node", h.Config.TLS.Certificates[0].Leaf, whoHub, "issue another: entente hub cert node")
+		d.checkExpiry("this node", h.Config.TLS.Certificates[0].Leaf, whoHub, "issue a new one: entente hub cert node")
 	}
 	self, err := identity.FromCertificate(h.Config.TLS.Certificates[0].Leaf)
 	if err != nil {
-		d.add("tls", "this node", Failed, whoHub, "issue another: entente hub cert node", "%v", err)
+		d.add("tls", "this node", Failed, whoHub, "issue a new one: entente hub cert node", "%v", err)
 	}
 	for _, p := range h.Config.Peers {
 		if node, ok := self.(identity.Node); ok && node.Name == p.Name {
@@ -189,15 +189,15 @@ func (d *doctor) checkHubNode(ctx context.Context, h *config.Hub) {
 	if d.wants("store") {
 		d.checkFreeSpace(h.Config.Dir)
 		if err != nil {
-			d.add("store", h.Config.Dir, OK, "", "", "nobody answers at %s: the node does not run; entente hub recover --dry-run says what it holds", h.Config.AdminSocket)
+			d.add("store", h.Config.Dir, OK, "", "", "is not in use; no node responds on %s", h.Config.AdminSocket)
 		} else {
-			d.add("store", h.Config.Dir, OK, "", "", "is open in the node, which runs")
+			d.add("store", h.Config.Dir, OK, "", "", "is in use by the running node")
 		}
 	}
 	if d.wants("clock") {
-		d.add("clock", "this node", Skipped, whoUser, "run a time service on every node", "nodes do not ask each other for the time; agents compare theirs with the leader's")
+		d.add("clock", "this node", Skipped, whoUser, "enable NTP on every node", "node clocks are not compared; run doctor on an agent to compare its clock with the hub's")
 	}
 	if err == nil && members.Leader == "" {
-		d.add("net", "hub", Failed, whoHub, "start the other nodes: entente hub members", "no leader is known: the hub takes nothing")
+		d.add("net", "hub", Failed, whoHub, "start the other nodes: entente hub members", "the hub has no leader and rejects writes")
 	}
 }

@@ -5,7 +5,6 @@ package doctor
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -39,15 +38,15 @@ const (
 // Values of Finding.Who.
 const (
 	whoUser    = "you"
-	whoNetwork = "your network people"
+	whoNetwork = "your network team"
 	whoHub     = "the hub's operator"
-	whoSystem  = "who administers the system"
+	whoSystem  = "the system's administrator"
 )
 
 // Finding is the result of one check of one subject.
 type Finding struct {
 	Check   string `json:"check"`
-	Subject string `json:"what"`
+	Subject string `json:"subject"`
 	State   State  `json:"state"`
 	Message string `json:"message"`
 	Next    string `json:"next,omitempty"` // the remedy; empty if the state is OK
@@ -88,7 +87,7 @@ func Run(ctx context.Context, file string, o Options) []Finding {
 	d := &doctor{Options: o}
 	src, err := os.ReadFile(file)
 	if err != nil {
-		d.add("config", file, Failed, whoUser, "name the configuration with -f FILE", "cannot be read: %v", err)
+		d.add("config", file, Failed, whoUser, "select the configuration with -f FILE", "cannot be read: %v", err)
 		return d.findings
 	}
 	log, metrics := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
@@ -111,32 +110,14 @@ func Run(ctx context.Context, file string, o Options) []Finding {
 // not, all other checks are recorded as skipped.
 func (d *doctor) reportConfig(file string, err error) bool {
 	if err == nil {
-		d.add("config", file, OK, "", "", "is complete, and so are the files that it names")
+		d.add("config", file, OK, "", "", "is valid, as are the files that it refers to")
 		return true
 	}
-	if !errors.Is(err, config.ErrInvalid) {
-		d.add("config", file, Failed, whoUser, "look at the message", "%v", err)
-	} else {
-		d.add("config", file, Failed, whoUser, "mend each place that is named", "%v", err)
-	}
+	d.add("config", file, Failed, whoUser, "correct the errors above", "%v", err)
 	for _, check := range Checks {
 		if d.wants(check) {
-			d.add(check, file, Skipped, whoUser, "mend the configuration first", "not looked at")
+			d.add(check, file, Skipped, whoUser, "correct the configuration first", "skipped")
 		}
 	}
 	return false
-}
-
-// Worst returns the state that decides: failed before warning before ok.
-func Worst(all []Finding) State {
-	worst := OK
-	for _, f := range all {
-		switch {
-		case f.State == Failed:
-			return Failed
-		case f.State == Warning:
-			worst = Warning
-		}
-	}
-	return worst
 }

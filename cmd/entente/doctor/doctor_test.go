@@ -103,11 +103,11 @@ func TestCheckTLS(t *testing.T) {
 		who     string
 		message string
 	}{
-		"good":      {here, ca.Pool(), 0, OK, "", `issued by "CN=Entente hub", is valid until`},
-		"ends soon": {here, ca.Pool(), year - 10*24*time.Hour, Warning, whoHub, "ends on"},
-		"ended":     {here, ca.Pool(), year + 10*24*time.Hour, Failed, whoHub, "is valid from"},
-		"opened":    {here, other.Pool(), 0, Failed, whoNetwork, `issued by "CN=Entente hub", which is not trusted`},
-		"a name":    {elsewhere, other.Pool(), 0, Failed, whoHub, "not for 127.0.0.1"},
+		"good":        {here, ca.Pool(), 0, OK, "", `issued by "CN=Entente hub", is valid until`},
+		"expiring":    {here, ca.Pool(), year - 10*24*time.Hour, Warning, whoHub, "expires on"},
+		"expired":     {here, ca.Pool(), year + 10*24*time.Hour, Failed, whoHub, "is valid from"},
+		"intercepted": {here, other.Pool(), 0, Failed, whoNetwork, `issued by "CN=Entente hub", which is not trusted`},
+		"wrong name":  {elsewhere, other.Pool(), 0, Failed, whoHub, "not valid for 127.0.0.1"},
 	} {
 		d := &doctor{Options: Options{Checks: []string{"tls"}, Now: func() time.Time { return time.Now().Add(c.later) }}}
 		d.checkEndpoint(t.Context(), &endpoint{subject: "hub", address: c.address, who: whoHub, roots: c.trust})
@@ -129,7 +129,7 @@ func TestProxy(t *testing.T) {
 	}
 	_, err = dial(t.Context(), address, startProxy(t, "another"))
 	if err == nil || !strings.Contains(err.Error(), "407") || strings.Contains(err.Error(), "canary") {
-		t.Errorf("a wrong password: %v", err)
+		t.Errorf("dial with a wrong password: %v", err)
 	}
 	through := startProxy(t, "x")
 	d := &doctor{Options: Options{Now: time.Now}}
@@ -137,12 +137,12 @@ func TestProxy(t *testing.T) {
 	d.checkProxy(&endpoint{subject: "system"}, through, nil)
 	if d.findings[0].State != OK || d.findings[1].State != Warning || strings.Contains(d.findings[0].Message+d.findings[1].Message, "canary") ||
 		!strings.Contains(d.findings[0].Message, through.Host) {
-		t.Errorf("said %+v", d.findings)
+		t.Errorf("findings = %+v", d.findings)
 	}
 }
 
 func TestUnreachableEndpointFailsWithNextStep(t *testing.T) {
-	for address, want := range map[string]string{"127.0.0.1:1": "no connection", "nowhere.invalid:443": "has no address", "no port": "is no address"} {
+	for address, want := range map[string]string{"127.0.0.1:1": "cannot connect", "nowhere.invalid:443": "cannot resolve", "no port": "is not a valid address"} {
 		d := &doctor{Options: Options{Now: time.Now}}
 		d.checkEndpoint(context.Background(), &endpoint{subject: "hub", address: address, who: whoHub})
 		last := d.findings[len(d.findings)-1]

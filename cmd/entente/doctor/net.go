@@ -32,7 +32,7 @@ type endpoint struct {
 func (d *doctor) checkEndpoint(ctx context.Context, e *endpoint) {
 	host, _, err := net.SplitHostPort(e.address)
 	if err != nil {
-		d.add("net", e.subject, Failed, whoUser, "write HOST:PORT", "%q is no address", e.address)
+		d.add("net", e.subject, Failed, whoUser, "write HOST:PORT", "%q is not a valid address", e.address)
 		return
 	}
 	proxy, err := proxyFor(e.address)
@@ -53,15 +53,15 @@ func (d *doctor) checkEndpoint(ctx context.Context, e *endpoint) {
 	conn, err := dial(ctx, e.address, proxy)
 	if err != nil {
 		if d.wants("net") {
-			d.add("net", e.subject, Failed, whoNetwork, "let this machine reach "+e.address+", if "+e.who+" says that it runs", "no connection: %v", err)
+			d.add("net", e.subject, Failed, whoNetwork, "confirm with "+e.who+" that it is running, and allow connections to "+e.address, "cannot connect: %v", err)
 		} else {
-			d.add("tls", e.subject, Skipped, whoNetwork, "entente doctor --check net", "no connection")
+			d.add("tls", e.subject, Skipped, whoNetwork, "entente doctor --check net", "cannot connect")
 		}
 		return
 	}
 	defer conn.Close()
 	if d.wants("net") {
-		d.add("net", e.subject, OK, "", "", "answers at %s", e.address)
+		d.add("net", e.subject, OK, "", "", "accepts connections on %s", e.address)
 	}
 	if d.wants("tls") {
 		d.checkTLS(ctx, e, host, conn)
@@ -74,10 +74,10 @@ func (d *doctor) checkDNS(ctx context.Context, subject, host string) bool {
 	}
 	found, err := net.DefaultResolver.LookupHost(ctx, host)
 	if err != nil {
-		d.add("net", subject, Failed, whoNetwork, "make the name known to this machine's DNS, or mend it in the file", "the name %s has no address: %v", host, err)
+		d.add("net", subject, Failed, whoNetwork, "add the name to DNS, or correct it in the configuration", "cannot resolve %s: %v", host, err)
 		return false
 	}
-	d.add("net", subject, OK, "", "", "%s is %s", host, found[0])
+	d.add("net", subject, OK, "", "", "%s resolves to %s", host, found[0])
 	return true
 }
 
@@ -89,13 +89,13 @@ func proxyFor(address string) (*url.URL, error) {
 func (d *doctor) checkProxy(e *endpoint, proxy *url.URL, err error) {
 	switch {
 	case err != nil:
-		d.add("proxy", e.subject, Failed, whoUser, "mend HTTPS_PROXY", "the environment's proxy cannot be read") // err may contain a password
+		d.add("proxy", e.subject, Failed, whoUser, "correct HTTPS_PROXY", "the proxy URL in the environment is invalid") // err may contain a password
 	case proxy == nil:
-		d.add("proxy", e.subject, OK, "", "", "is dialled directly")
+		d.add("proxy", e.subject, OK, "", "", "is reached directly")
 	case e.proxied:
 		d.add("proxy", e.subject, OK, "", "", "is reached through %s://%s", proxy.Scheme, proxy.Host)
 	default:
-		d.add("proxy", e.subject, Warning, whoNetwork, "let this machine reach it without a proxy", "is dialled directly, though the environment names a proxy for it")
+		d.add("proxy", e.subject, Warning, whoNetwork, "allow direct connections to it", "is reached directly, although the environment sets a proxy for it")
 	}
 }
 
@@ -148,7 +148,7 @@ func tunnel(ctx context.Context, conn net.Conn, address string, user *url.Userin
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("it does not connect to %s: %s", address, response.Status)
+		return fmt.Errorf("CONNECT %s: %s", address, response.Status)
 	}
 	return nil
 }
@@ -158,15 +158,15 @@ func tunnel(ctx context.Context, conn net.Conn, address string, user *url.Userin
 func (d *doctor) checkTLS(ctx context.Context, e *endpoint, host string, conn net.Conn) {
 	if e.plain {
 		if ip := net.ParseIP(host); host == "localhost" || ip != nil && ip.IsLoopback() {
-			d.add("tls", e.subject, OK, "", "", "stays on this machine")
+			d.add("tls", e.subject, OK, "", "", "uses plain HTTP on loopback")
 			return
 		}
-		d.add("tls", e.subject, Warning, whoSystem, "use its https address", "what is said to it, the credential too, can be read on the way")
+		d.add("tls", e.subject, Warning, whoSystem, "use its https address", "uses plain HTTP, so data and credentials are not encrypted")
 		return
 	}
-	client := tls.Client(conn, &tls.Config{ServerName: host, InsecureSkipVerify: true, NextProtos: []string{"h2", "http/1.1"}}) //nolint:gosec // it is verified below, and nothing is said
+	client := tls.Client(conn, &tls.Config{ServerName: host, InsecureSkipVerify: true, NextProtos: []string{"h2", "http/1.1"}}) //nolint:gosec // verified below; no data is sent
 	if err := client.HandshakeContext(ctx); err != nil {
-		d.add("tls", e.subject, Failed, e.who, "look whether that is the right port", "no TLS there: %v", err)
+		d.add("tls", e.subject, Failed, e.who, "check the port", "TLS handshake failed: %v", err)
 		return
 	}
 	chain := client.ConnectionState().PeerCertificates
@@ -181,11 +181,11 @@ func (d *doctor) checkTLS(ctx context.Context, e *endpoint, host string, conn ne
 	case err == nil:
 		d.checkExpiry(e.subject, leaf, e.who, "renew it")
 	case errors.As(err, &name):
-		d.add("tls", e.subject, Failed, e.who, "issue it for "+host+", or use a name that it has", "the certificate is not for %s", host)
+		d.add("tls", e.subject, Failed, e.who, "issue it for "+host+", or connect by a name in the certificate", "the certificate is not valid for %s", host)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		d.add("tls", e.subject, Failed, e.who, "renew it, and look at this machine's clock", "the certificate is valid from %s to %s", formatDate(leaf.NotBefore), formatDate(leaf.NotAfter))
+		d.add("tls", e.subject, Failed, e.who, "renew it, and check this machine's clock", "the certificate is valid from %s to %s", formatDate(leaf.NotBefore), formatDate(leaf.NotAfter))
 	default:
-		d.add("tls", e.subject, Failed, whoNetwork, "if they inspect TLS, let this address pass unopened; else trust what "+e.who+" issues",
+		d.add("tls", e.subject, Failed, whoNetwork, "exempt this address from TLS inspection, or get the CA certificate from "+e.who,
 			"the certificate was issued by %q, which is not trusted", leaf.Issuer.String())
 	}
 }
@@ -195,9 +195,9 @@ func (d *doctor) checkExpiry(subject string, cert *x509.Certificate, who, next s
 	left, soon := cert.NotAfter.Sub(d.Now()), min(expiryWarning, cert.NotAfter.Sub(cert.NotBefore)/3)
 	switch {
 	case left <= 0:
-		d.add("tls", subject, Failed, who, next, "the certificate ended on %s", formatDate(cert.NotAfter))
+		d.add("tls", subject, Failed, who, next, "the certificate expired on %s", formatDate(cert.NotAfter))
 	case left < soon:
-		d.add("tls", subject, Warning, who, next, "the certificate ends on %s", formatDate(cert.NotAfter))
+		d.add("tls", subject, Warning, who, next, "the certificate expires on %s", formatDate(cert.NotAfter))
 	default:
 		d.add("tls", subject, OK, "", "", "the certificate, issued by %q, is valid until %s", cert.Issuer.String(), formatDate(cert.NotAfter))
 	}

@@ -53,7 +53,7 @@ func (w *Workspace) checkSavedSchema(s source, b *binding.Binding) []yamlfile.Fi
 	}
 	return []yamlfile.Finding{{
 		Code: "lint.schema", File: s.file, Line: 1 + bytes.Count(s.src[:at[2]], []byte("\n")), Column: 1 + at[2] - at[0], Warning: true,
-		Message:    "the system's fields are not compared: " + err.Error(),
-		Suggestion: "save them: entente config schema binding --json --from " + fromArgument(b) + " > " + name,
+		Message:    "cannot compare the binding with the system's saved fields: " + err.Error(),
+		Suggestion: "save them again: entente config schema binding --json --from " + fromArgument(b) + " > " + name,
 	}}
 }

@@ -91,7 +91,7 @@ func TestDocsMatchSchemas(t *testing.T) {
 		validated[s.kind]++
 	}
 	if validated[pactfile.Kind] < 6 || validated[binding.Kind] < 12 {
-		t.Errorf("too little was judged: %v", validated)
+		t.Errorf("too few documents were validated: %v", validated)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestSchemasRejectWhatLintRejects(t *testing.T) {
 		}
 		doc, _ := yamlfile.Parse(f.File, sources[at].src)
 		if all[sources[at].kind].Validate(untyped(doc.Root())) == nil {
-			t.Errorf("the schema has nothing against %s", f.Error())
+			t.Errorf("the schema accepts a file with the error %s", f.Error())
 		}
 		refused[f.Code] = true
 	}

@@ -142,7 +142,7 @@ func (w *walker) addDocument(s source, explicit bool) {
 		suggestion := yamlfile.DidYouMean(s.kind, lintedKinds())
 		for _, k := range serverKinds() {
 			if s.kind == k {
-				suggestion = "the program that runs with this file reads it"
+				suggestion = "check it with entente doctor -f FILE"
 			}
 		}
 		findings = []yamlfile.Finding{doc.Finding("lint.kind", "/kind", suggestion, "a file of kind %q is not linted", s.kind)}

@@ -27,7 +27,7 @@ func newAgentRun() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			go cmdutil.TendMemory(c.Context())
+			go cmdutil.TuneMemory(c.Context())
 			specs, err := all.Specs()
 			if err != nil {
 				return err

@@ -30,24 +30,24 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// systemMax bounds what a command asks a system by itself.
-const systemMax = 30 * time.Second
+// systemTimeout limits a command's direct calls to a system.
+const systemTimeout = 30 * time.Second
 
-// openSystem opens one system of an agent's file, for commands that need no agent.
+// openSystem opens one system of an agent's file, for commands that work without a running agent.
 func openSystem(file string, part config.Part) (*config.System, error) {
 	specs, err := all.Specs()
 	if err != nil {
 		return nil, err
 	}
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) && file == cmdutil.AgentFile {
-		return nil, render.Usagef("there is no %s in this directory; name the agent's configuration with --agent", file)
+		return nil, render.Usagef("there is no %s in this directory; select the agent's configuration with --agent", file)
 	}
 	return config.OpenSystem(file, part, config.Runtime{
 		Specs: specs, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(), Software: cmdutil.Software(),
 	})
 }
 
-// initFlags are those of binding init.
+// initFlags holds the flags of "binding init".
 type initFlags struct {
 	agent, from, system, pact, newPact, partner, file string
 	force                                             bool
@@ -66,22 +66,22 @@ func newBindingInit() *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
 	cmdutil.AddAgentFlag(c, &f.agent)
-	c.Flags().StringVar(&f.from, "from", "", "the connection and its scope: jira:OPS")
+	c.Flags().StringVar(&f.from, "from", "", "connection and scope, such as jira:OPS")
 	c.Flags().StringVar(&f.system, "system", "", "name of the synced system, if several bindings share the connection (default CONNECTION)")
-	c.Flags().StringVar(&f.pact, "pact", "", "the pact: its name, if the agent's file has it, or its file")
-	c.Flags().StringVar(&f.newPact, "new-pact", "", "propose a pact too, and write it to this file")
-	c.Flags().StringVar(&f.partner, "partner", "partner", "with --new-pact: the partner's site")
-	c.Flags().StringVarP(&f.file, "file", "f", "", "where to write the binding; - prints it (default SITE-SYSTEM.yaml)")
-	c.Flags().BoolVar(&f.force, "force", false, "write over a file that exists")
+	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of a pact in the agent's configuration")
+	c.Flags().StringVar(&f.newPact, "new-pact", "", "also generate a pact and write it to this file")
+	c.Flags().StringVar(&f.partner, "partner", "partner", "with --new-pact, the name of the partner's site")
+	c.Flags().StringVarP(&f.file, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml)")
+	c.Flags().BoolVar(&f.force, "force", false, "overwrite existing files")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "from")
 	return c
 }
 
-// drafted is the result of binding init in JSON.
-type drafted struct {
+// initResult is the structured output of "binding init".
+type initResult struct {
 	File string `json:"file"`
-	Pact string `json:"pact"` // its file
+	Pact string `json:"pact"` // path of the pact file
 	// Ready means that the binding is the connector's ready binding for a built-in pact.
 	Ready bool `json:"ready,omitempty"`
 	scaffold.Draft
@@ -89,14 +89,14 @@ type drafted struct {
 
 func (f *initFlags) run(c *cobra.Command) error {
 	if (f.pact == "") == (f.newPact == "") {
-		return render.Usagef("name a pact with --pact, or have one proposed with --new-pact FILE")
+		return render.Usagef("specify either --pact PACT or --new-pact FILE")
 	}
 	s, err := openSystem(f.agent, config.ParsePart(f.from))
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	schema, schemaErr := fieldsOf(c.Context(), s)
+	schema, schemaErr := discoverFields(c.Context(), s)
 	// A write-only system has no fields to match, but may have a ready binding.
 	if _, readable := s.Object.(connectors.Source); schemaErr != nil && (readable || f.newPact != "") {
 		return schemaErr
@@ -108,19 +108,19 @@ func (f *initFlags) run(c *cobra.Command) error {
 	if f.file == "" {
 		f.file = subject.Name() + ".yaml"
 	}
-	agreed, proposed, err := f.agreed(s, &subject)
+	p, proposed, err := f.loadPact(s, &subject)
 	if err != nil {
 		return err
 	}
-	if !agreed.IsMember(s.Site) {
-		return render.Usagef("site %s is no member of pact %s", s.Site, agreed.Name)
+	if !p.IsMember(s.Site) {
+		return render.Usagef("site %s is not a member of pact %s", s.Site, p.Name)
 	}
-	out := drafted{File: f.file, Pact: f.pact}
-	if out.Draft, out.Ready = readyBinding(f.file, s, &subject, agreed); !out.Ready {
+	out := initResult{File: f.file, Pact: f.pact}
+	if out.Draft, out.Ready = readyBinding(f.file, s, &subject, p); !out.Ready {
 		if schemaErr != nil {
 			return schemaErr
 		}
-		out.Draft = scaffold.New(&subject, agreed)
+		out.Draft = scaffold.New(&subject, p)
 	}
 	files := map[string][]byte{}
 	if proposed != nil {
@@ -142,7 +142,7 @@ func (f *initFlags) run(c *cobra.Command) error {
 	if out.Ready {
 		return f.reportReady(c, &out)
 	}
-	return f.say(c, &out)
+	return f.report(c, &out)
 }
 
 // readyBinding returns the connector's ready binding for p, if there is one. Its
@@ -168,7 +168,7 @@ func readyBinding(file string, s *config.System, subject *scaffold.Subject, p *p
 	return out, true
 }
 
-func (f *initFlags) reportReady(c *cobra.Command, out *drafted) error {
+func (f *initFlags) reportReady(c *cobra.Command, out *initResult) error {
 	var summary strings.Builder
 	fmt.Fprintf(&summary, "wrote the ready binding to %s\n", out.File)
 	var unbound []string
@@ -180,7 +180,7 @@ func (f *initFlags) reportReady(c *cobra.Command, out *drafted) error {
 	if len(unbound) > 0 {
 		fmt.Fprintf(&summary, "not synced with this system: %s\n", strings.Join(unbound, ", "))
 	}
-	next := "entente agent check -f " + f.agent
+	next := "entente agent check -f " + render.Quote(f.agent)
 	if len(out.Faults) > 0 {
 		summary.WriteString("the system differs from the product's defaults:\n")
 		render.Findings(&summary, out.Faults)
@@ -189,27 +189,27 @@ func (f *initFlags) reportReady(c *cobra.Command, out *drafted) error {
 	return render.Done(c, strings.TrimSpace(summary.String()), next, out)
 }
 
-// fieldsOf asks a system for its fields.
-func fieldsOf(ctx context.Context, s *config.System) (connectors.Schema, error) {
+// discoverFields discovers a system's fields.
+func discoverFields(ctx context.Context, s *config.System) (connectors.Schema, error) {
 	d, ok := s.Object.(connectors.Discoverer)
 	if !ok {
-		return connectors.Schema{}, render.Usagef("%s cannot say which fields it has: write the binding by hand", s.Spec.Name)
+		return connectors.Schema{}, render.Usagef("%s cannot list its fields; write the binding by hand", s.Spec.Name)
 	}
-	ctx, cancel := context.WithTimeout(ctx, systemMax)
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
 	schema, err := d.Discover(ctx)
 	if err != nil {
 		return schema, render.EnvironmentError(err)
 	}
 	if len(schema.Fields) == 0 {
-		return schema, render.EnvironmentError(fmt.Errorf("%s shows no field to this account", s.Name))
+		return schema, render.EnvironmentError(fmt.Errorf("%s returned no fields for this account", s.Name))
 	}
 	return schema, nil
 }
 
-// agreed returns the pact that is bound, with its text if that is a new one, and
-// notes its file.
-func (f *initFlags) agreed(s *config.System, subject *scaffold.Subject) (p *pact.Pact, proposed []byte, err error) {
+// loadPact returns the pact to bind and sets f.pact to its path. With --new-pact, it
+// generates the pact and also returns its text.
+func (f *initFlags) loadPact(s *config.System, subject *scaffold.Subject) (p *pact.Pact, proposed []byte, err error) {
 	if f.newPact == "" {
 		p, f.pact, err = s.Pact(f.pact)
 		return p, nil, err
@@ -217,7 +217,7 @@ func (f *initFlags) agreed(s *config.System, subject *scaffold.Subject) (p *pact
 	f.pact = f.newPact
 	name, err := crdt.ParsePact(strings.TrimSuffix(filepath.Base(f.pact), filepath.Ext(f.pact)))
 	if err != nil {
-		return nil, nil, render.Usagef("--new-pact: the file's name is the pact's: %w", err)
+		return nil, nil, render.Usagef("--new-pact: the file name must be a valid pact name: %w", err)
 	}
 	proposed = scaffold.NewPact(name, subject, crdt.Site(f.partner))
 	p, findings := pactfile.Load(f.pact, proposed)
@@ -231,7 +231,7 @@ func (f *initFlags) agreed(s *config.System, subject *scaffold.Subject) (p *pact
 func writeNewFiles(files map[string][]byte, force bool) error {
 	for _, name := range cmdutil.SortedKeys(files) {
 		if _, err := os.Stat(name); !force && !errors.Is(err, fs.ErrNotExist) {
-			return render.Usagef("%s exists: name another file with -f, or write over it with --force", name)
+			return render.Usagef("%s exists; choose another file with -f, or overwrite it with --force", name)
 		}
 	}
 	for _, name := range cmdutil.SortedKeys(files) {
@@ -242,7 +242,7 @@ func writeNewFiles(files map[string][]byte, force bool) error {
 	return nil
 }
 
-func (f *initFlags) say(c *cobra.Command, out *drafted) error {
+func (f *initFlags) report(c *cobra.Command, out *initResult) error {
 	sure := 0
 	var open strings.Builder
 	for _, m := range out.Matches {
@@ -257,12 +257,12 @@ func (f *initFlags) say(c *cobra.Command, out *drafted) error {
 		fmt.Fprintf(&open, "\n! %s%s: %s", m.Field, wants, m.Reason)
 	}
 	for _, name := range out.Needed {
-		fmt.Fprintf(&open, "\n! the system creates no record without %q: state it under on_create", name)
+		fmt.Fprintf(&open, "\n! the system requires %q in new records; set it under on_create", name)
 	}
 	summary := fmt.Sprintf("%s binds %d of %s%s", out.File, sure, render.Count(len(out.Matches), "field"), open.String())
 	next := "entente config lint " + out.File + " " + out.Pact
 	if open.Len() > 0 {
-		next = "read the lines with " + scaffold.Unsure + ", then " + next
+		next = "review the lines marked " + scaffold.Unsure + ", then " + next
 	}
 	return render.Done(c, summary, next, out)
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// tryFlags are those of binding try.
+// tryFlags holds the flags of "binding try".
 type tryFlags struct {
 	file, agent, record, receive string
 	pacts                        []string
@@ -31,74 +31,76 @@ func newBindingTry() *cobra.Command {
 	var f tryFlags
 	c := &cobra.Command{
 		Use:   "try -f FILE [RECORD]",
-		Short: "Take one record through a draft, there and back, and write nothing",
-		Long: "Try shows what a draft makes of one record: each field as the system shows it, as the pact would have it, and what\n" +
-			"would be written back, with the rule's place; and what would be held or stay at home, and why. RECORD is a key in\n" +
-			"the system, which --agent's file names; --record reads the fields from a file instead, as under local in a test.\n" +
-			"Exit code 2: something is held or refused, or the draft does not fit the system.",
+		Short: "Show how a binding maps one record, without writing",
+		Long: "Map one record to the pact and back, without writing anything. For each field, show the local value, the\n" +
+			"shared value, the value that would be written back, and the rule's position. Also show what would be held or\n" +
+			"not sent, and why.\n" +
+			"RECORD is the key of a record in the system. With --record, the fields come from a YAML file instead, in the\n" +
+			"format of local in a test case.\n" +
+			"The exit code is 2 if a value is held or rejected, or the binding does not match the system.",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args) },
 	}
-	c.Flags().StringVarP(&f.file, "file", "f", "", "the draft")
+	c.Flags().StringVarP(&f.file, "file", "f", "", "the binding file")
 	cmdutil.AddAgentFlag(c, &f.agent)
-	c.Flags().StringVar(&f.record, "record", "", "a file with the record's fields")
-	c.Flags().StringVar(&f.receive, "receive", "", "what arrives from the partner instead: 'status: closed'")
-	c.Flags().StringArrayVar(&f.pacts, "pact-file", nil, "the pact's file, if it lies neither beside the draft nor in ../pacts")
+	c.Flags().StringVar(&f.record, "record", "", "YAML file with the record's local fields")
+	c.Flags().StringVar(&f.receive, "receive", "", "simulate these incoming pact values, such as 'status: closed'")
+	c.Flags().StringArrayVar(&f.pacts, "pact-file", nil, "pact file, if it is neither in the binding's directory nor in ../pacts")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "file")
 	return c
 }
 
-// tried is the result of binding try in JSON.
-type tried struct {
-	Record  string       `json:"record"`
-	Enters  bool         `json:"enters"`
-	Problem string       `json:"problem,omitempty"` // why nobody knows whether it enters
-	Fields  []triedField `json:"fields"`
-	Entries []triedEntry `json:"entries"`
-	Unbound []string     `json:"unbound"`
-	// Restricted means that the record stays out because its system restricts it.
+// tryResult is the structured output of "binding try".
+type tryResult struct {
+	Record  string     `json:"record"`
+	Matches bool       `json:"matches"`
+	Problem string     `json:"problem,omitempty"` // set if the match expression failed
+	Fields  []tryField `json:"fields"`
+	Entries []tryEntry `json:"entries"`
+	Unbound []string   `json:"unbound"`
+	// Restricted means that the record is not shared because its system restricts it.
 	Restricted bool `json:"restricted,omitempty"`
-	// Findings compare the draft with the fields that the system has now.
+	// Findings are mismatches between the binding and the system's current fields.
 	Findings []yamlfile.Finding `json:"findings"`
 }
 
-type triedField struct {
+type tryField struct {
 	Field     string             `json:"field"`
 	Rule      string             `json:"rule"`
 	Direction binding.Direction  `json:"direction"`
-	Shown     map[string]*string `json:"shown"`
+	Local     map[string]*string `json:"local"`
 	Pact      *string            `json:"pact"`
 	Held      *yamlfile.Finding  `json:"held,omitempty"`
 	Arriving  *string            `json:"arriving,omitempty"`
-	Writes    map[string]*string `json:"writes"` // null: nothing arrives
-	Fresh     map[string]*string `json:"fresh"`  // what a new record would get
+	Writes    map[string]*string `json:"writes"`    // null if no value is received
+	OnCreate  map[string]*string `json:"on_create"` // the values for a new record
 	Refused   *yamlfile.Finding  `json:"refused,omitempty"`
 }
 
-type triedEntry struct {
-	Field  string `json:"field"`
-	Entry  string `json:"entry"`
-	Leaves bool   `json:"leaves"`
-	Why    string `json:"why,omitempty"`
+type tryEntry struct {
+	Field string `json:"field"`
+	Entry string `json:"entry"`
+	Sent  bool   `json:"sent"`
+	Why   string `json:"why,omitempty"`
 }
 
 func (f *tryFlags) run(c *cobra.Command, args []string) error {
 	if (len(args) == 1) == (f.record != "") {
-		return render.Usagef("name a record of the system, or a file with --record")
+		return render.Usagef("specify either RECORD or --record FILE")
 	}
 	w, err := workspace.Open(append([]string{f.file}, f.pacts...), workspace.Options{})
 	if err != nil {
 		return render.UsageError(err)
 	}
 	if broken := yamlfile.Errors(w.Findings()); len(broken) > 0 {
-		return linted{Documents: w.Documents, Errors: len(broken), Findings: broken}.say(c, false)
+		return lintResult{Documents: w.Documents, Errors: len(broken), Findings: broken}.report(c, false)
 	}
 	if len(w.Bindings) != 1 {
-		return render.Usagef("%s holds %s, want one", f.file, render.Count(len(w.Bindings), "binding"))
+		return render.Usagef("%s contains %s, want one", f.file, render.Count(len(w.Bindings), "binding"))
 	}
 	b := w.Bindings[0]
-	var out tried
+	var out tryResult
 	var record connectors.Record
 	if f.record != "" {
 		record.Key = connectors.Key(f.record)
@@ -109,25 +111,16 @@ func (f *tryFlags) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := f.take(&out, b, b.WithNumberAndURL(&record)); err != nil {
+	if err := f.mapRecord(&out, b, b.WithNumberAndURL(&record)); err != nil {
 		return err
 	}
-	ok, summary := out.ok(), "nothing was written"
-	if render.Structured(c) {
-		err = render.Print(c, render.Result{OK: ok, Summary: summary, Result: out})
-	} else {
-		writeTried(c.OutOrStdout(), b, &out)
-		_, err = fmt.Fprintln(c.OutOrStdout(), summary)
-	}
-	if err == nil && !ok {
-		return render.Exit(render.ExitInvalid)
-	}
-	return err
+	result := render.Result{OK: out.ok(), Summary: "nothing was written", Result: out}
+	return render.Report(c, result, render.ExitInvalid, func(w io.Writer) error { return writeTryResult(w, b, &out) })
 }
 
-// ok reports whether everything crosses, and the draft fits what the system has.
-func (t *tried) ok() bool {
-	held := slices.ContainsFunc(t.Fields, func(f triedField) bool { return f.Held != nil || f.Refused != nil })
+// ok reports whether nothing is held or rejected and the binding matches the system.
+func (t *tryResult) ok() bool {
+	held := slices.ContainsFunc(t.Fields, func(f tryField) bool { return f.Held != nil || f.Refused != nil })
 	return !held && t.Problem == "" && len(yamlfile.Errors(t.Findings)) == 0
 }
 
@@ -144,14 +137,14 @@ func readRecord(file string) (map[string]value.Value, error) {
 }
 
 // readLive reads a record from its system. It returns b with the system's text formats
-// and limits, and adds to out where b does not fit the system.
-func (f *tryFlags) readLive(ctx context.Context, b *binding.Binding, key connectors.Key, out *tried) (connectors.Record, *binding.Binding, error) {
+// and limits, and adds mismatches with the system to out.
+func (f *tryFlags) readLive(ctx context.Context, b *binding.Binding, key connectors.Key, out *tryResult) (connectors.Record, *binding.Binding, error) {
 	s, err := openSystem(f.agent, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()})
 	if err != nil {
 		return connectors.Record{}, nil, err
 	}
 	defer s.Close()
-	ctx, cancel := context.WithTimeout(ctx, systemMax)
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
 	source, ok := s.Object.(connectors.Source)
 	if !ok {
@@ -173,22 +166,22 @@ func (f *tryFlags) readLive(ctx context.Context, b *binding.Binding, key connect
 	return record, b.ForSystem(schema, s.Object.Capabilities()), nil
 }
 
-// take fills out with what the binding makes of the record.
-func (f *tryFlags) take(out *tried, b *binding.Binding, record *connectors.Record) error {
+// mapRecord maps a record with b and stores the result in out.
+func (f *tryFlags) mapRecord(out *tryResult, b *binding.Binding, record *connectors.Record) error {
 	arriving, findings := b.ReadArriving("--receive", []byte(f.receive))
 	if f.receive != "" && len(findings) > 0 {
 		return render.UsageError(yamlfile.Err(findings))
 	}
-	out.Record, out.Fields, out.Entries, out.Unbound = string(record.Key), []triedField{}, []triedEntry{}, []string{}
-	enters, p := b.Enters(record.Fields)
+	out.Record, out.Fields, out.Entries, out.Unbound = string(record.Key), []tryField{}, []tryEntry{}, []string{}
+	matches, p := b.Enters(record.Fields)
 	out.Restricted = b.IsRestricted(record)
-	if out.Enters = enters && !out.Restricted; p != nil {
+	if out.Matches = matches && !out.Restricted; p != nil {
 		out.Problem = p.Error()
 	}
 	for _, t := range b.Try(record.Fields, arriving) {
-		one := triedField{
-			Field: string(t.Field), Rule: t.Rule, Direction: t.Direction, Shown: textsOf(t.Shown), Held: t.Held,
-			Arriving: textOf(t.Arriving), Writes: textsOf(t.Writes), Fresh: textsOf(t.Fresh), Refused: t.Refused,
+		one := tryField{
+			Field: string(t.Field), Rule: t.Rule, Direction: t.Direction, Local: textsOf(t.Shown), Held: t.Held,
+			Arriving: textOf(t.Arriving), Writes: textsOf(t.Writes), OnCreate: textsOf(t.Fresh), Refused: t.Refused,
 		}
 		if t.Held == nil {
 			one.Pact = textOf(t.Pact)
@@ -200,8 +193,8 @@ func (f *tryFlags) take(out *tried, b *binding.Binding, record *connectors.Recor
 	}
 	for _, rule := range b.Logs() {
 		for _, e := range record.Children[rule.Collection()] {
-			leaves, why := rule.Try(e)
-			out.Entries = append(out.Entries, triedEntry{string(rule.Field()), e.Key, leaves, why})
+			sent, why := rule.Try(e)
+			out.Entries = append(out.Entries, tryEntry{string(rule.Field()), e.Key, sent, why})
 		}
 	}
 	for _, name := range b.Unbound() {
@@ -210,7 +203,7 @@ func (f *tryFlags) take(out *tried, b *binding.Binding, record *connectors.Recor
 	return nil
 }
 
-// textOf is a value for people and scripts; nil is an empty field.
+// textOf returns v as text, or nil for an empty field.
 func textOf(v value.Value) *string {
 	text := v.String()
 	switch v.Kind() {
@@ -230,45 +223,48 @@ func textsOf(m map[string]value.Value) map[string]*string {
 	return out
 }
 
-func writeTried(w io.Writer, b *binding.Binding, out *tried) {
-	says := "enters the pact"
+func writeTryResult(w io.Writer, b *binding.Binding, out *tryResult) error {
+	outcome := "would be shared"
 	switch {
 	case out.Restricted:
-		says = "stays out: it is restricted in its system, and the binding does not set share_restricted"
+		outcome = "is not shared: it is restricted in its system, and the binding does not set share_restricted"
 	case out.Problem != "":
-		says = "is held whole: " + out.Problem
-	case !out.Enters:
-		says = "stays out: match keeps it, and nothing below would happen"
+		outcome = "is held: " + out.Problem
+	case !out.Matches:
+		outcome = "is not shared: match excludes it, so the mapping below does not apply"
 	}
-	fmt.Fprintf(w, "record %s of %s %s\n", render.Printable(out.Record), b.System(), says)
-	t := render.NewTable(w, "FIELD", "SHOWS", "PACT", "WRITTEN BACK", "RULE")
-	var faults []yamlfile.Finding
+	fmt.Fprintf(w, "record %s of %s %s\n", render.Printable(out.Record), b.System(), outcome)
+	t := render.NewTable(w, "FIELD", "LOCAL", "PACT", "WRITTEN BACK", "RULE")
+	var problems []yamlfile.Finding
 	for i := range out.Fields {
 		f := &out.Fields[i]
-		t.Row(f.Field, cellsOf(f.Shown), f.there(), f.back(), f.Rule)
-		for _, fault := range []*yamlfile.Finding{f.Held, f.Refused} {
-			if fault != nil {
-				faults = append(faults, *fault)
+		t.Row(f.Field, cellsOf(f.Local), f.pactCell(), f.writtenCell(), f.Rule)
+		for _, problem := range []*yamlfile.Finding{f.Held, f.Refused} {
+			if problem != nil {
+				problems = append(problems, *problem)
 			}
 		}
 	}
-	_ = t.Flush() // to a terminal
-	render.Findings(w, yamlfile.Sort(faults))
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	render.Findings(w, yamlfile.Sort(problems))
 	render.Findings(w, out.Findings)
 	for _, e := range out.Entries {
-		if e.Leaves {
-			fmt.Fprintf(w, "%s %s leaves\n", e.Field, render.Printable(e.Entry))
+		if e.Sent {
+			fmt.Fprintf(w, "%s %s is sent\n", e.Field, render.Printable(e.Entry))
 		} else {
-			fmt.Fprintf(w, "%s %s stays at home: %s\n", e.Field, render.Printable(e.Entry), e.Why)
+			fmt.Fprintf(w, "%s %s is not sent: %s\n", e.Field, render.Printable(e.Entry), e.Why)
 		}
 	}
 	if len(out.Unbound) > 0 {
 		fmt.Fprintf(w, "not bound: %s\n", strings.Join(out.Unbound, ", "))
 	}
+	return nil
 }
 
-// there says what becomes of the field on its way to the pact.
-func (f *triedField) there() string {
+// pactCell returns the PACT column: the value that is sent.
+func (f *tryField) pactCell() string {
 	switch {
 	case f.Direction == binding.Receive:
 		return "(not sent)"
@@ -278,24 +274,24 @@ func (f *triedField) there() string {
 	return render.Clip(f.Pact)
 }
 
-// back says what the system gets when the field comes from the pact.
-func (f *triedField) back() string {
+// writtenCell returns the WRITTEN BACK column: the effect of receiving the field.
+func (f *tryField) writtenCell() string {
 	switch {
 	case f.Direction == binding.Send:
 		return "(not received)"
 	case f.Refused != nil:
-		return "(refused)"
+		return "(rejected)"
 	case f.Writes == nil:
 		return "-"
 	case len(f.Writes) > 0:
 		return cellsOf(f.Writes)
-	case len(f.Fresh) > 0 && !maps.EqualFunc(f.Fresh, f.Shown, func(a, b *string) bool { return render.Clip(a) == render.Clip(b) }):
-		return "stays (a new record: " + cellsOf(f.Fresh) + ")"
+	case len(f.OnCreate) > 0 && !maps.EqualFunc(f.OnCreate, f.Local, func(a, b *string) bool { return render.Clip(a) == render.Clip(b) }):
+		return "unchanged (new record: " + cellsOf(f.OnCreate) + ")"
 	}
-	return "stays"
+	return "unchanged"
 }
 
-// cellsOf shows one value by itself, several with their names.
+// cellsOf formats a single value alone, and several as NAME=VALUE.
 func cellsOf(m map[string]*string) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(m)) {

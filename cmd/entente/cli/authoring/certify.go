@@ -2,7 +2,6 @@ package authoring
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -96,7 +95,7 @@ func (f *certifyFlags) run(c *cobra.Command, part config.Part) error {
 		d.Skip = map[string]string{"delete-evidence": "deletions may be reported only by webhooks, which this command does not receive"}
 	}
 
-	schema, err := fieldsOf(c.Context(), &config.System{Name: part.Connection, Spec: conn.Spec, Object: object})
+	schema, err := discoverFields(c.Context(), &config.System{Name: part.Connection, Spec: conn.Spec, Object: object})
 	if err != nil {
 		return err
 	}
@@ -111,8 +110,11 @@ func (f *certifyFlags) run(c *cobra.Command, part config.Part) error {
 	if !f.dryRun {
 		err = f.certify(c, d, &out)
 	}
-	if render.Structured(c) && (err == nil || !out.OK) {
-		return errors.Join(err, render.Print(c, out))
+	if err == nil && render.Structured(c) {
+		err = render.Print(c, out)
+	}
+	if err == nil && !out.OK {
+		return render.Exit(render.ExitFailed)
 	}
 	return err
 }
@@ -131,9 +133,7 @@ func (f *certifyFlags) certify(c *cobra.Command, d conformance.Driver, out *cert
 	}
 	fmt.Fprintf(w, "\n%d passed, %d failed, %d skipped. %s.\n",
 		out.Count(conformance.Passed), out.Count(conformance.Failed), out.Count(conformance.Skipped), records)
-	if out.OK = out.Count(conformance.Failed) == 0; !out.OK {
-		return render.Exit(render.ExitFailed)
-	}
+	out.OK = out.Count(conformance.Failed) == 0
 	return nil
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/options"
 )
 
-// connectorInfo is one entry of entente connector list. No list is nil.
+// connectorInfo is one entry of entente connector ls. No list is nil.
 type connectorInfo struct {
 	Name    string   `json:"name"`
 	Title   string   `json:"title"`
@@ -38,9 +38,8 @@ type connectorInfo struct {
 
 func newConnectorList() *cobra.Command {
 	c := &cobra.Command{
-		Use:     "list [NAME]",
-		Aliases: []string{"ls"},
-		Short:   "List the connectors, their settings, and what they were tested against",
+		Use:   "ls [NAME]",
+		Short: "List the connectors, their settings, and what they were tested against",
 		Long: "List the connectors with their objects, authentication methods, settings and ready bindings, and what each was tested against.\n" +
 			"With NAME, show one connector and explain its settings. The JSON form includes the JSON Schemas of the settings.",
 		Args: cobra.MaximumNArgs(1),

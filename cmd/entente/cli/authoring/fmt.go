@@ -13,10 +13,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// reformatted is the result of fmt in JSON.
-type reformatted struct {
+// fmtResult is the structured output of "config fmt".
+type fmtResult struct {
 	Documents int                `json:"documents"`
-	Changed   []string           `json:"changed"` // with --check: would be
+	Changed   []string           `json:"changed"` // with --check, the files that would change
 	Findings  []yamlfile.Finding `json:"findings"`
 }
 
@@ -24,10 +24,11 @@ func newFmt() *cobra.Command {
 	var check bool
 	c := &cobra.Command{
 		Use:   "fmt PATH...",
-		Short: "Lay out pacts, bindings and people tables in the one way",
-		Long: "Fmt rewrites files, and those in directories and below DIR/..., so that their differences are differences of meaning: keys in\n" +
-			"the order of the reference, two spaces a level, comments where they were. It changes no value. With - it reads a text and\n" +
-			"prints it. Exit code 1: with --check, a file is laid out otherwise; 2: a file cannot be read.",
+		Short: "Format pacts, bindings and people tables",
+		Long: "Rewrite files in the standard format: keys in the order of the reference, and two spaces of indentation.\n" +
+			"Values and comments are preserved. Directories are searched recursively. With -, format standard input to\n" +
+			"standard output.\n" +
+			"The exit code is 1 if --check finds an unformatted file, and 2 if a file is invalid.",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if slices.Equal(args, []string{"-"}) {
@@ -37,7 +38,7 @@ func newFmt() *cobra.Command {
 			if err != nil {
 				return render.UsageError(err)
 			}
-			out := reformatted{Documents: len(files), Changed: []string{}, Findings: append([]yamlfile.Finding{}, findings...)}
+			out := fmtResult{Documents: len(files), Changed: []string{}, Findings: append([]yamlfile.Finding{}, findings...)}
 			for _, f := range files {
 				if !f.Changed {
 					continue
@@ -50,15 +51,15 @@ func newFmt() *cobra.Command {
 					return render.EnvironmentError(err)
 				}
 			}
-			return out.say(c, check)
+			return out.report(c, check)
 		},
 	}
 	render.AddOutputFlag(c)
-	c.Flags().BoolVar(&check, "check", false, "write nothing; fail if a file is laid out otherwise")
+	c.Flags().BoolVar(&check, "check", false, "list unformatted files and fail, instead of rewriting them")
 	return c
 }
 
-// formatStream is for editors: a text in, a text out.
+// formatStream formats standard input to standard output, for use by editors.
 func formatStream(c *cobra.Command) error {
 	src, err := io.ReadAll(io.LimitReader(c.InOrStdin(), yamlfile.BytesMax+1))
 	if err != nil {
@@ -73,29 +74,25 @@ func formatStream(c *cobra.Command) error {
 	return err
 }
 
-func (r reformatted) say(c *cobra.Command, check bool) error {
-	did := "laid out anew"
+func (r fmtResult) report(c *cobra.Command, check bool) error {
+	outcome := "fmtResult"
 	if check {
-		did = "to be laid out anew: entente config fmt PATH"
+		outcome = "not formatted"
 	}
-	summary := fmt.Sprintf("%s, %d %s", render.Count(r.Documents, "document"), len(r.Changed), did)
-	var err error
-	if render.Structured(c) {
-		err = render.Print(c, render.Result{OK: len(r.Findings) == 0 && (!check || len(r.Changed) == 0), Summary: summary, Result: r})
-	} else {
+	result := render.Result{
+		OK:      len(r.Findings) == 0 && (!check || len(r.Changed) == 0),
+		Summary: fmt.Sprintf("%s, %d %s", render.Count(r.Documents, "document"), len(r.Changed), outcome),
+		Result:  r,
+	}
+	exit := render.ExitFailed
+	if len(r.Findings) > 0 {
+		exit = render.ExitInvalid
+	}
+	return render.Report(c, result, exit, func(w io.Writer) error {
 		for _, file := range r.Changed {
-			fmt.Fprintln(c.OutOrStdout(), file)
+			fmt.Fprintln(w, file)
 		}
-		render.Findings(c.OutOrStdout(), r.Findings)
-		_, err = fmt.Fprintln(c.OutOrStdout(), summary)
-	}
-	switch {
-	case err != nil:
-		return err
-	case len(r.Findings) > 0:
-		return render.Exit(render.ExitInvalid)
-	case check && len(r.Changed) > 0:
-		return render.Exit(render.ExitFailed)
-	}
-	return nil
+		render.Findings(w, r.Findings)
+		return nil
+	})
 }

@@ -2,6 +2,7 @@ package authoring
 
 import (
 	"fmt"
+	"io"
 
 	"github.com/spf13/cobra"
 
@@ -10,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/workspace"
 )
 
-// linted is the result of lint in JSON.
-type linted struct {
+// lintResult is the structured output of "config lint".
+type lintResult struct {
 	Documents int                `json:"documents"`
 	Errors    int                `json:"errors"`
 	Warnings  int                `json:"warnings"`
@@ -22,11 +23,10 @@ func newLint() *cobra.Command {
 	var strict, offline, fix bool
 	c := &cobra.Command{
 		Use:   "lint PATH...",
-		Short: "Judge pacts, bindings and people tables by themselves",
-		Long: "Lint reads files, directories, and DIR/... for all below; YAML blocks in Markdown too.\n" +
-			"It reads no network and no credential, and writes nothing without --fix. That corrects misspelt keys\n" +
-			"and words of the language and how values are written, where nothing else can be meant; what a file says is yours to change.\n" +
-			"Exit code 2: something is wrong.",
+		Short: "Validate pacts, bindings and people tables offline",
+		Long: "Validate pacts, bindings and people tables, including YAML blocks in Markdown files. Directories are searched\n" +
+			"recursively. No network or credentials are needed, and no file is changed without --fix.\n" +
+			"The exit code is 2 if there are errors.",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			w, err := workspace.Open(args, workspace.Options{NoSchema: offline})
@@ -34,33 +34,32 @@ func newLint() *cobra.Command {
 				return render.UsageError(err)
 			}
 			if fix {
-				if w, err = mended(w, args, workspace.Options{NoSchema: offline}); err != nil {
+				if w, err = applyFixes(w, args, workspace.Options{NoSchema: offline}); err != nil {
 					return err
 				}
 			}
-			out := linted{Documents: w.Documents, Findings: w.Findings()}
+			out := lintResult{Documents: w.Documents, Findings: w.Findings()}
 			out.Warnings = len(yamlfile.Warnings(out.Findings))
 			out.Errors = len(out.Findings) - out.Warnings
-			return out.say(c, out.Errors == 0 && (!strict || out.Warnings == 0))
+			return out.report(c, out.Errors == 0 && (!strict || out.Warnings == 0))
 		},
 	}
 	render.AddOutputFlag(c)
-	c.Flags().BoolVar(&strict, "strict", false, "warnings count as errors")
-	c.Flags().BoolVar(&fix, "fix", false, "correct what can only be a slip of the pen, then tell what is left")
-	c.Flags().BoolVar(&offline, "offline", false, "do not read schemas that were discovered before")
+	c.Flags().BoolVar(&strict, "strict", false, "treat warnings as errors")
+	c.Flags().BoolVar(&fix, "fix", false, "correct unambiguous typos and syntax errors in place, and report the remaining problems")
+	c.Flags().BoolVar(&offline, "offline", false, "do not compare bindings with saved schemas of their systems")
 	return c
 }
 
-// mended makes the safe edits that findings propose and looks again, since one may uncover
-// the next.
-func mended(w *workspace.Workspace, paths []string, opts workspace.Options) (*workspace.Workspace, error) {
-	const roundsMax = 20
-	for range roundsMax {
-		made, err := workspace.ApplyFixes(w.Findings())
+// applyFixes applies safe fixes and lints again, repeatedly, because one fix may reveal another.
+func applyFixes(w *workspace.Workspace, paths []string, opts workspace.Options) (*workspace.Workspace, error) {
+	const maxRounds = 20
+	for range maxRounds {
+		applied, err := workspace.ApplyFixes(w.Findings())
 		if err != nil {
 			return nil, render.EnvironmentError(err)
 		}
-		if made == 0 {
+		if applied == 0 {
 			break
 		}
 		if w, err = workspace.Open(paths, opts); err != nil {
@@ -70,23 +69,13 @@ func mended(w *workspace.Workspace, paths []string, opts workspace.Options) (*wo
 	return w, nil
 }
 
-func (l linted) say(c *cobra.Command, ok bool) error {
+func (l lintResult) report(c *cobra.Command, ok bool) error {
+	if l.Findings == nil {
+		l.Findings = []yamlfile.Finding{}
+	}
 	summary := fmt.Sprintf("%s: %s, %s", render.Count(l.Documents, "document"), render.Count(l.Errors, "error"), render.Count(l.Warnings, "warning"))
-	var err error
-	if render.Structured(c) {
-		if l.Findings == nil {
-			l.Findings = []yamlfile.Finding{}
-		}
-		err = render.Print(c, render.Result{OK: ok, Summary: summary, Result: l})
-	} else {
-		render.Findings(c.OutOrStdout(), l.Findings)
-		_, err = fmt.Fprintln(c.OutOrStdout(), summary)
-	}
-	switch {
-	case err != nil:
-		return err
-	case !ok:
-		return render.Exit(render.ExitInvalid)
-	}
-	return nil
+	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: l}, render.ExitInvalid, func(w io.Writer) error {
+		render.Findings(w, l.Findings)
+		return nil
+	})
 }

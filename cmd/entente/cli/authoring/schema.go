@@ -19,9 +19,10 @@ import (
 	"github.com/entente-sync/entente/connectors/all"
 )
 
-// schemaOf describes each kind of file that people write, by the word for it.
+// schemaOf maps each KIND argument to the function that builds its schema.
 var schemaOf = map[string]func(binding.Around) (*yamlfile.Schema, error){
 	"agent":   agentSchema,
+	"hub":     func(binding.Around) (*yamlfile.Schema, error) { return config.HubSchema(), nil },
 	"pact":    func(binding.Around) (*yamlfile.Schema, error) { return pactfile.Schema(), nil },
 	"binding": bindingSchema,
 	"people":  func(binding.Around) (*yamlfile.Schema, error) { return binding.PeopleSchema(), nil },
@@ -49,26 +50,27 @@ func newSchema() *cobra.Command {
 	kinds := cmdutil.SortedKeys(schemaOf)
 	c := &cobra.Command{
 		Use:   "schema [KIND]",
-		Short: "Describe the keys of a file, for people or, as JSON Schema, for editors",
-		Long: "KIND is " + strings.Join(kinds, ", ") + ". An editor completes and checks a file that names its schema in the first line:\n" +
+		Short: "Print the reference or JSON Schema of a kind of file",
+		Long: "Print the keys of a kind of file as Markdown, or with --json as a JSON Schema.\n" +
+			"KIND is one of " + strings.Join(kinds, ", ") + ". For completion in an editor, start a file with:\n" +
 			"  # yaml-language-server: $schema=./binding.json\n" +
-			"With --pact the schema of a binding has the pact's fields and values; with --from it has the fields and options that\n" +
-			"the system has now, and entente config lint compares with those as well. Only that asks the system; nothing is written.",
+			"With --pact, a binding's schema includes the pact's fields and values. With --from, it includes the system's\n" +
+			"current fields and options, which entente config lint then also checks. Only --from connects to a system.",
 		Args:      cobra.MaximumNArgs(1),
 		ValidArgs: kinds,
 		RunE: func(c *cobra.Command, args []string) error {
 			binds := slices.Equal(args, []string{"binding"})
 			switch {
 			case len(args) == 0 && render.Structured(c):
-				return render.UsageError(errors.New("name a kind: " + strings.Join(kinds, ", ")))
+				return render.UsageError(errors.New("specify a kind: " + strings.Join(kinds, ", ")))
 			case len(args) == 1 && schemaOf[args[0]] == nil:
-				return render.Usagef("no file is called %q; %s", args[0], yamlfile.DidYouMean(args[0], kinds))
+				return render.Usagef("unknown kind %q; %s", args[0], yamlfile.DidYouMean(args[0], kinds))
 			case !binds && (from != "" || pactName != ""):
-				return render.Usagef("--from and --pact are for the schema of a binding")
+				return render.Usagef("--from and --pact apply only to the kind binding")
 			case len(args) == 0:
 				args = kinds
 			}
-			around, err := surroundings(c.Context(), configFile, from, pactName)
+			around, err := loadBindingContext(c.Context(), configFile, from, pactName)
 			if err != nil {
 				return err
 			}
@@ -76,8 +78,8 @@ func newSchema() *cobra.Command {
 		},
 	}
 	cmdutil.AddAgentFlag(c, &configFile)
-	c.Flags().StringVar(&from, "from", "", "the system, and which part of it: tracker:shop")
-	c.Flags().StringVar(&pactName, "pact", "", "the pact: its file, or its name, if the agent's file has it")
+	c.Flags().StringVar(&from, "from", "", "connection and scope whose fields to include, such as jira:OPS")
+	c.Flags().StringVar(&pactName, "pact", "", "pact file, or the name of a pact in the agent's configuration")
 	render.AddOutputFlag(c)
 	return c
 }
@@ -101,8 +103,8 @@ func writeSchemas(c *cobra.Command, kinds []string, around binding.Around) error
 	return nil
 }
 
-// surroundings reads what is known around a binding.
-func surroundings(ctx context.Context, configFile, from, pactName string) (binding.Around, error) {
+// loadBindingContext loads the connectors, system fields and pact for a binding's schema.
+func loadBindingContext(ctx context.Context, configFile, from, pactName string) (binding.Around, error) {
 	specs, err := all.Specs()
 	if err != nil {
 		return binding.Around{}, err
@@ -113,7 +115,7 @@ func surroundings(ctx context.Context, configFile, from, pactName string) (bindi
 		if s, err = openSystem(configFile, config.ParsePart(from)); err != nil {
 			return out, err
 		}
-		schema, err := fieldsOf(ctx, s)
+		schema, err := discoverFields(ctx, s)
 		if err != nil {
 			return out, err
 		}

@@ -16,12 +16,13 @@ import (
 
 func newTest() *cobra.Command {
 	var junit string
-	var untested bool
+	var allRows bool
 	c := &cobra.Command{
 		Use:   "test PATH...",
-		Short: "Run the cases of bindings, and the round trips that every binding must survive",
-		Long: "Cases stand in a binding under tests, or in a file of kind " + binding.KindTest + " (NAME_test.yaml).\n" +
-			"Nothing is read but the files. Exit code 1: a case failed; 2: a file has errors.",
+		Short: "Run the test cases of bindings offline",
+		Long: "Run the test cases of bindings, and check that mapped values survive a round trip. Cases are listed under\n" +
+			"tests in a binding, or in a NAME_test.yaml file of kind BindingTest. No network or credentials are needed.\n" +
+			"The exit code is 1 if a case fails, and 2 if a file is invalid.",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			w, err := workspace.Open(args, workspace.Options{NoSchema: true})
@@ -29,7 +30,7 @@ func newTest() *cobra.Command {
 				return render.UsageError(err)
 			}
 			if broken := yamlfile.Errors(w.Findings()); len(broken) > 0 {
-				return linted{Documents: w.Documents, Errors: len(broken), Findings: broken}.say(c, false)
+				return lintResult{Documents: w.Documents, Errors: len(broken), Findings: broken}.report(c, false)
 			}
 			report := w.Test()
 			if junit != "" {
@@ -41,30 +42,23 @@ func newTest() *cobra.Command {
 					return render.EnvironmentError(err)
 				}
 			}
-			return sayReport(c, untested, report)
+			return reportTests(c, allRows, report)
 		},
 	}
 	render.AddOutputFlag(c)
-	c.Flags().StringVar(&junit, "junit", "", "also write the results as JUnit's XML to this file")
-	c.Flags().BoolVar(&untested, "all-rows", false, "a row that no case uses counts as a failure")
+	c.Flags().StringVar(&junit, "junit", "", "also write the results to this file as JUnit XML")
+	c.Flags().BoolVar(&allRows, "all-rows", false, "fail if a row of a mapping table is not covered by any case")
 	return c
 }
 
-func sayReport(c *cobra.Command, allRows bool, r workspace.Report) error {
+func reportTests(c *cobra.Command, allRows bool, r workspace.Report) error {
 	ok := r.Failed == 0 && (!allRows || r.Untested == 0)
 	summary := fmt.Sprintf("%s of %s: %d failed; %d of %s used by a case",
 		render.Count(r.Cases, "case"), render.Count(len(r.Bindings), "binding"), r.Failed, r.Rows-r.Untested, render.Count(r.Rows, "table row"))
-	var err error
-	if render.Structured(c) {
-		err = render.Print(c, render.Result{OK: ok, Summary: summary, Result: r})
-	} else {
-		writeReport(c.OutOrStdout(), r)
-		_, err = fmt.Fprintln(c.OutOrStdout(), summary)
-	}
-	if err == nil && !ok {
-		err = render.Exit(render.ExitFailed)
-	}
-	return err
+	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: r}, render.ExitFailed, func(w io.Writer) error {
+		writeReport(w, r)
+		return nil
+	})
 }
 
 func writeReport(w io.Writer, r workspace.Report) {
@@ -83,7 +77,7 @@ func writeReport(w io.Writer, r workspace.Report) {
 	}
 }
 
-// writeFailure prints a case that failed, as a difference of fields.
+// writeFailure prints a failed case with the expected and actual field values.
 func writeFailure(w io.Writer, result binding.Result) {
 	fmt.Fprintf(w, "FAIL %s   %s:%d\n", result.Name, result.File, result.Line)
 	for _, f := range result.Failures {

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
-// LogFlags choose how a service logs. Field values and secrets are never logged,
+// LogFlags are the logging flags of a server. Field values and secrets are never logged,
 // at any level.
 type LogFlags struct {
 	level  string

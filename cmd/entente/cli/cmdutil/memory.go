@@ -8,46 +8,42 @@ import (
 	"time"
 )
 
-// Most of a hub's memory holds no pointers, so collecting it often costs little: with
-// half a million registers and more, garbage of two fifths takes a fifth less memory
-// than Go's default, for no processor time that could be told from noise. A large hub
-// makes no more garbage in a second than a small one, and needs no more room for it.
+// Most of a hub's memory contains no pointers, so frequent collections are cheap. With 500,000
+// registers or more, GOGC=40 uses 20% less memory than Go's default, at no measurable CPU cost. The
+// allocation rate does not grow with the heap, so the headroom is also capped in bytes.
 const (
-	garbagePercent  = 40 // of what lives
-	garbageBytesMax = 128 << 20
-	garbageLeast    = 10 // percent
-	tendEvery       = 10 * time.Second
+	maxGCPercent     = 40
+	maxHeadroomBytes = 128 << 20
+	minGCPercent     = 10
+	tuneInterval     = 10 * time.Second
 )
 
-// memory keeps a process as small as what lives in it: the garbage collector's room
-// follows the heap, and what is free goes back to the system while little happens.
-// GOGC overrules the first.
-type memory struct {
-	percent  int // in force; 0: GOGC's
-	made     uint64
-	returned uint64 // made, when memory went back
-	samples  []metrics.Sample
+// memoryTuner adjusts the GC percentage to the live heap, unless GOGC is set, and returns free
+// memory to the operating system when the process is idle.
+type memoryTuner struct {
+	percent            int // current GC percentage; 0 if GOGC is set
+	allocated          uint64
+	allocatedAtRelease uint64 // allocated, as of the last release to the OS
+	samples            []metrics.Sample
 }
 
-// TendMemory looks after the memory of this process until ctx ends: it takes no more
-// than what lives in it needs, and gives back what is free while little happens.
-func TendMemory(ctx context.Context) { newMemory().tend(ctx, tendEvery) }
+// TuneMemory keeps the memory use of this process close to its live heap, until ctx is done.
+func TuneMemory(ctx context.Context) { newMemoryTuner().run(ctx, tuneInterval) }
 
-func newMemory() *memory {
-	m := &memory{samples: []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}}
+func newMemoryTuner() *memoryTuner {
+	m := &memoryTuner{samples: []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}}
 	if os.Getenv("GOGC") == "" {
-		m.percent = garbagePercent
+		m.percent = maxGCPercent
 		debug.SetGCPercent(m.percent)
 	}
 	return m
 }
 
-// tend looks after the memory until ctx ends.
-func (m *memory) tend(ctx context.Context, every time.Duration) {
-	tick := time.NewTicker(every)
+func (m *memoryTuner) run(ctx context.Context, interval time.Duration) {
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
-		m.look()
+		m.adjust()
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -56,32 +52,32 @@ func (m *memory) tend(ctx context.Context, every time.Duration) {
 	}
 }
 
-func (m *memory) look() {
+func (m *memoryTuner) adjust() {
 	metrics.Read(m.samples)
-	live, made := m.samples[0].Value.Uint64(), m.samples[1].Value.Uint64()
-	if percent := garbageOf(live); m.percent != 0 && m.percent != percent {
+	live, allocated := m.samples[0].Value.Uint64(), m.samples[1].Value.Uint64()
+	if percent := gcPercent(live); m.percent != 0 && m.percent != percent {
 		m.percent = percent
 		debug.SetGCPercent(percent)
 	}
-	if idle(live, made-m.made, made-m.returned) {
+	if shouldRelease(live, allocated-m.allocated, allocated-m.allocatedAtRelease) {
 		debug.FreeOSMemory()
-		m.returned = made
+		m.allocatedAtRelease = allocated
 	}
-	m.made = made
+	m.allocated = allocated
 }
 
-// garbageOf returns how many percent of garbage may lie beside what lives.
-func garbageOf(live uint64) int {
+// gcPercent returns the GC percentage for a live heap of the given size.
+func gcPercent(live uint64) int {
 	if live == 0 {
-		return garbagePercent
+		return maxGCPercent
 	}
-	return int(min(max(garbageBytesMax*100/live, garbageLeast), garbagePercent))
+	return int(min(max(maxHeadroomBytes*100/live, minGCPercent), maxGCPercent))
 }
 
-// idle reports whether a full collection is cheap beside what happens and may free
-// something: lately says how many bytes were allocated since the look before, and
-// since how many since memory went back.
-func idle(live, lately, since uint64) bool {
+// shouldRelease reports whether the process is nearly idle and a full collection may free memory.
+// recent is the number of bytes allocated since the previous adjustment, and sinceRelease the
+// number since the last release.
+func shouldRelease(live, recent, sinceRelease uint64) bool {
 	const worthwhile = 1 << 20
-	return lately < live/4 && since >= worthwhile
+	return recent < live/4 && sinceRelease >= worthwhile
 }

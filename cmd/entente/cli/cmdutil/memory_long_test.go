@@ -8,23 +8,22 @@ import (
 	"testing"
 )
 
-// What was needed once goes back to the system when little happens.
-func TestMemoryGoesBack(t *testing.T) {
+func TestIdleProcessReleasesMemory(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	const size = 64 << 20
-	live, once := make([]byte, size), make([]byte, size)
-	runtime.KeepAlive(once)
+	live, garbage := make([]byte, size), make([]byte, size)
+	runtime.KeepAlive(garbage)
 	runtime.GC()
-	m := newMemory()
-	m.look() // much was made since the process began
-	if m.returned != 0 {
-		t.Error("memory went back in the midst of work")
+	m := newMemoryTuner()
+	m.adjust() // the process has just allocated a lot
+	if m.allocatedAtRelease != 0 {
+		t.Error("memory was released while the process was busy")
 	}
-	m.look()
+	m.adjust()
 	runtime.KeepAlive(live)
 	var now runtime.MemStats
 	runtime.ReadMemStats(&now)
-	if free := now.HeapIdle - now.HeapReleased; m.returned == 0 || free > size/4 {
-		t.Errorf("%d bytes are free and were not given back", free)
+	if free := now.HeapIdle - now.HeapReleased; m.allocatedAtRelease == 0 || free > size/4 {
+		t.Errorf("%d bytes are free but were not released", free)
 	}
 }

@@ -4,25 +4,25 @@ import (
 	"testing"
 )
 
-func TestGarbageOf(t *testing.T) {
+func TestGCPercent(t *testing.T) {
 	for _, c := range []struct {
 		live uint64
 		want int
 	}{{0, 40}, {30 << 20, 40}, {320 << 20, 40}, {640 << 20, 20}, {64 << 30, 10}} {
-		if got := garbageOf(c.live); got != c.want {
+		if got := gcPercent(c.live); got != c.want {
 			t.Errorf("%d MiB live: %d %%, want %d", c.live>>20, got, c.want)
 		}
 	}
 }
 
-func TestIdle(t *testing.T) {
+func TestShouldRelease(t *testing.T) {
 	const live = 400 << 20
 	for _, c := range []struct {
-		lately, since uint64
-		want          bool
+		recent, sinceRelease uint64
+		want                 bool
 	}{{1 << 20, 200 << 20, true}, {150 << 20, 200 << 20, false}, {1000, 1000, false}} {
-		if got := idle(live, c.lately, c.since); got != c.want {
-			t.Errorf("%d bytes lately, %d since memory went back: %v", c.lately, c.since, got)
+		if got := shouldRelease(live, c.recent, c.sinceRelease); got != c.want {
+			t.Errorf("shouldRelease(live, %d, %d) = %v", c.recent, c.sinceRelease, got)
 		}
 	}
 }

@@ -41,7 +41,7 @@ that its state differs from the other nodes', it prints the cause and exits.`,
 			if err != nil {
 				return err
 			}
-			go cmdutil.TendMemory(c.Context())
+			go cmdutil.TuneMemory(c.Context())
 			loaded, err := config.LoadHub(file, log, cmdutil.NewRegistry())
 			if err != nil {
 				return err

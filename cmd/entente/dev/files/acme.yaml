@@ -1,11 +1,11 @@
-# Acme's private binding: how its tracker's words become the pact's. Globex
-# never sees this file.
+# Acme's private binding: it maps its tracker's fields and values to the pact's.
+# Globex never sees this file.
 apiVersion: entente/v1
 kind: Binding
 metadata: {name: acme-tracker}
 pact: tickets@1
 system: {name: tracker, connector: sandbox}
-brakes: {create_out: 40}                # more new tickets in an hour wait for a person's word
+brakes: {create_out: 40}                # more than 40 new tickets in an hour need approval
 fields:
   title: title                          # short form: same type, both ways
   description: description
@@ -21,11 +21,11 @@ fields:
   priority:
     field: priority
     map: {high: High, normal: Normal, low: Low}
-    unmapped: hold                      # the tracker's "Urgent" means nothing to Globex: the field waits, the rest flows
+    unmapped: hold                      # "Urgent" is not mapped: that field is held, and the others sync
   assignee: {field: assignee, match_by: email, unmapped: keep}
   parent: parent
-  comments: {field: comments}           # internal ones stay home unless a send: expression says otherwise
+  comments: {field: comments}           # internal comments are not sent, unless a send: expression selects them
 tests:
-  - name: our words become the pact's
+  - name: local values map to pact values
     local:  {title: t, description: null, status: On Hold, priority: High, assignee: null}
     expect: {sent: {status: on_hold, priority: high}}

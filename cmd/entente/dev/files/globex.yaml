@@ -1,5 +1,5 @@
-# Globex's private binding: its desk has other fields, other words, and numbers
-# for priorities. Acme never sees this file.
+# Globex's private binding: its help desk has different field names and values, and
+# numeric priorities. Acme never sees this file.
 apiVersion: entente/v1
 kind: Binding
 metadata: {name: globex-desk}

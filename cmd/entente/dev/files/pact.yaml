@@ -1,18 +1,18 @@
-# The pact: what Acme and Globex agreed to share. Both sides, and the hub, hold
-# this same text; a change needs a new version that every member accepts.
+# The pact: the fields that Acme and Globex share. Both sites and the hub have
+# identical copies; a change needs a new version that every member accepts.
 apiVersion: entente/v1
 kind: Pact
 metadata: {name: tickets, version: 1}
 members: [acme, globex]
 record: ticket
-delete: {grant: []}                     # nobody's delete travels
-merge: {grant: [globex]}                # who may say that two tickets are one: entente record merge
-limits: {history_days: 30}              # the hub remembers what was replaced: entente record trace --as-of
+delete: {grant: []}                     # no site's deletions are synced
+merge: {grant: [globex]}                # sites that may merge duplicates with entente record merge
+limits: {history_days: 30}              # the hub keeps replaced values for entente record trace --as-of
 fields:
   title:       {type: text, max: 255, required: true}
-  description: {type: richtext, conflict: merge}   # two edits at once become one text
+  description: {type: richtext, conflict: merge}   # concurrent edits are merged
   status:      {type: enum, values: [new, in_progress, on_hold, resolved, closed]}
-  priority:    {type: enum, values: [high, normal, low], conflict: ask}   # the side that lost decides
+  priority:    {type: enum, values: [high, normal, low], conflict: ask}   # the site whose edit lost resolves the conflict
   assignee:    {type: person, share: [email]}
-  parent:      {type: ref}             # the ticket that this one is a part of, by its own number on each side
+  parent:      {type: ref}             # the parent ticket; each system shows its own number for it
   comments:    {type: collection<comment>}

@@ -15,12 +15,13 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/workspace"
 )
 
-// good are the files of testdata/broken without mistakes: a pact and its binding.
-var good = []string{"tickets.yaml", "acme.yaml"}
+// validFiles are the pact and binding in testdata/broken that have no error.
+var validFiles = []string{"tickets.yaml", "acme.yaml"}
 
-// TestBroken: every other file of testdata/broken has one mistake that people make. Lint finds that one, at its place, and says what to do. Where that is an
-// edit, the edit mends the file.
-func TestBroken(t *testing.T) {
+// TestLintFindsEachMistake lints testdata/broken, where every other file has one common mistake.
+// Each must yield exactly one finding with a suggestion, and its fix, if any, must make the file
+// valid.
+func TestLintFindsEachMistake(t *testing.T) {
 	const dir, golden = "testdata/broken", "testdata/broken.golden"
 	var out bytes.Buffer
 	if code := Run(t.Context(), []string{"config", "lint", dir}, Streams{Out: &out, Err: &out}); code != render.ExitInvalid {
@@ -39,12 +40,12 @@ func TestBroken(t *testing.T) {
 		t.Fatal(err)
 	}
 	found := map[string][]yamlfile.Finding{}
-	for _, f := range judge(t, dir) {
+	for _, f := range lint(t, dir) {
 		found[f.File] = append(found[f.File], f)
 	}
 	edits := 0
 	for _, file := range files {
-		if slices.Contains(good, filepath.Base(file)) {
+		if slices.Contains(validFiles, filepath.Base(file)) {
 			continue
 		}
 		if len(found[file]) != 1 {
@@ -53,33 +54,32 @@ func TestBroken(t *testing.T) {
 		}
 		f := found[file][0]
 		if f.Suggestion == "" {
-			t.Errorf("%s: does not say what to do", f.Error())
+			t.Errorf("%s: no suggestion", f.Error())
 		}
 		if f.Fix != (yamlfile.Fix{}) {
 			edits++
-			mends(t, dir, f)
+			checkFix(t, dir, f)
 		} else if strings.HasPrefix(f.Suggestion, "did you mean") {
-			t.Errorf("%s: a word to put there, but no edit", f.Error())
+			t.Errorf("%s: a spelling suggestion without a fix", f.Error())
 		}
 	}
 	if len(files) < 80 || edits < 45 {
-		t.Errorf("%d files, %d of them with an edit", len(files), edits)
+		t.Errorf("%d files, %d of them with a fix", len(files), edits)
 	}
 }
 
-// TestFix: lint --fix leaves what has no safe edit, and nothing new. The golden file has
-// each line that it changes; a file that is not named there stays as it is, whatever would
-// have to be guessed.
-func TestFix(t *testing.T) {
+// TestLintFix checks that --fix resolves exactly the findings with a safe fix and causes no new
+// ones. The golden file lists every changed line.
+func TestLintFix(t *testing.T) {
 	copied := t.TempDir()
 	if err := os.CopyFS(copied, os.DirFS("testdata/broken")); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.CopyFS(copied, os.DirFS("testdata/mend")); err != nil {
+	if err := os.CopyFS(copied, os.DirFS("testdata/fix")); err != nil {
 		t.Fatal(err)
 	}
 	want := map[string]bool{}
-	for _, f := range judge(t, copied) {
+	for _, f := range lint(t, copied) {
 		if !f.Fix.Safe {
 			want[f.Error()] = true
 		}
@@ -87,8 +87,8 @@ func TestFix(t *testing.T) {
 	if code := Run(t.Context(), []string{"config", "lint", "--fix", copied}, Streams{Out: io.Discard, Err: io.Discard}); code != render.ExitInvalid {
 		t.Errorf("exit code %d", code)
 	}
-	const golden = "testdata/mend.golden"
-	got := changedLines(t, copied, "testdata/broken", "testdata/mend")
+	const golden = "testdata/fix.golden"
+	got := changedLines(t, copied, "testdata/broken", "testdata/fix")
 	if *update {
 		if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
@@ -97,10 +97,10 @@ func TestFix(t *testing.T) {
 	if want, err := os.ReadFile(golden); err != nil || got != string(want) {
 		t.Errorf("%v\ngot\n%s", err, got)
 	}
-	left := judge(t, copied)
+	left := lint(t, copied)
 	for _, f := range left {
 		if !want[f.Error()] {
-			t.Errorf("is left or new: %s", f.Error())
+			t.Errorf("unexpected finding after --fix: %s", f.Error())
 		}
 	}
 	if len(left) != len(want) {
@@ -108,7 +108,7 @@ func TestFix(t *testing.T) {
 	}
 }
 
-// changedLines lists what differs between the files of two places, by file and line.
+// changedLines lists the lines that differ between the files in dirs and their copies.
 func changedLines(t *testing.T, copied string, dirs ...string) string {
 	t.Helper()
 	var out strings.Builder
@@ -118,17 +118,17 @@ func changedLines(t *testing.T, copied string, dirs ...string) string {
 			t.Fatal(files, err)
 		}
 		for _, file := range files {
-			was, err := os.ReadFile(file)
+			oldText, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
-			is, err := os.ReadFile(filepath.Join(copied, filepath.Base(file)))
+			newText, err := os.ReadFile(filepath.Join(copied, filepath.Base(file)))
 			if err != nil {
 				t.Fatal(err)
 			}
-			before, after := strings.Split(string(was), "\n"), strings.Split(string(is), "\n")
+			before, after := strings.Split(string(oldText), "\n"), strings.Split(string(newText), "\n")
 			if len(before) != len(after) {
-				t.Errorf("%s: lines went or came:\n%s", file, is)
+				t.Errorf("%s: the number of lines changed:\n%s", file, newText)
 				continue
 			}
 			for i := range before {
@@ -141,9 +141,8 @@ func changedLines(t *testing.T, copied string, dirs ...string) string {
 	return out.String()
 }
 
-// mends makes the edit of a finding in a copy of the directory and wants the file
-// without findings.
-func mends(t *testing.T, dir string, f yamlfile.Finding) {
+// checkFix applies a finding's fix in a copy of dir and checks that the file is then valid.
+func checkFix(t *testing.T, dir string, f yamlfile.Finding) {
 	t.Helper()
 	copied := t.TempDir()
 	if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
@@ -153,21 +152,21 @@ func mends(t *testing.T, dir string, f yamlfile.Finding) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mended, ok := f.Fix.Apply(src)
+	fixed, ok := f.Fix.Apply(src)
 	if !ok {
 		t.Errorf("%s: %+v does not apply", f.Error(), f.Fix)
 		return
 	}
 	file := filepath.Join(copied, filepath.Base(f.File))
-	if err := os.WriteFile(file, mended, 0o644); err != nil {
+	if err := os.WriteFile(file, fixed, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	for _, left := range judge(t, file, filepath.Join(copied, good[1])) {
+	for _, left := range lint(t, file, filepath.Join(copied, validFiles[1])) {
 		t.Errorf("%s\n%+v leaves %s", f.Error(), f.Fix, left.Error())
 	}
 }
 
-func judge(t *testing.T, paths ...string) []yamlfile.Finding {
+func lint(t *testing.T, paths ...string) []yamlfile.Finding {
 	t.Helper()
 	w, err := workspace.Open(paths, workspace.Options{})
 	if err != nil {

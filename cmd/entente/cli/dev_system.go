@@ -19,7 +19,7 @@ func newDevSystem() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "system --connector NAME | acme|globex --token-file FILE",
 		Short: "Run one simulated ticket system, for an agent in another process",
-		Long: "Run an empty ticket system on loopback, with an API for agents and a web page. It forgets everything when it stops.\n" +
+		Long: "Run an empty ticket system on loopback, with an API for agents and a web page. Its data is lost when it stops.\n" +
 			"With --connector, it is a simulator of that vendor's API, and its credentials and connection settings are printed.\n" +
 			"With acme or globex, it is that company's sandbox from entente dev, which accepts the token in --token-file.",
 		Args: cobra.MaximumNArgs(1),
