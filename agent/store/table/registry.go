@@ -80,8 +80,7 @@ var (
 	DefendedEdits = define[agentv1.DefendedEdit]('C', "defended edits", system, record, field)
 
 	// agent/core/loops
-	SyncLoops      = define[agentv1.SyncLoop]('E', "sync loops", system, record, field)
-	MismatchCounts = define[agentv1.MismatchCount]('T', "mismatch counts", system, record, field)
+	SyncLoops = define[agentv1.SyncLoop]('E', "sync loops", system, record, field)
 
 	// agent/core/links
 	RefRewrites   = define[agentv1.RefRewrite]('R', "reference rewrites", pact, record)

@@ -2156,10 +2156,8 @@ func (x *Pause) GetNotice() string {
 type SyncLoop struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Count         uint64                 `protobuf:"varint,1,opt,name=count" json:"count,omitempty"`
-	Written       uint64                 `protobuf:"fixed64,2,opt,name=written" json:"written,omitempty"`                                 // stamp of the version that was written
-	Checksum      uint64                 `protobuf:"varint,3,opt,name=checksum" json:"checksum,omitempty"`                                // of the letters of the reaction
-	ChecksumDelta uint64                 `protobuf:"varint,4,opt,name=checksum_delta,json=checksumDelta" json:"checksum_delta,omitempty"` // change of checksum since the previous reaction
-	HeldDigest    string                 `protobuf:"bytes,5,opt,name=held_digest,json=heldDigest" json:"held_digest,omitempty"`           // digest of the reaction if it is held
+	Written       uint64                 `protobuf:"fixed64,2,opt,name=written" json:"written,omitempty"`                       // stamp of the version that was written
+	HeldDigest    string                 `protobuf:"bytes,3,opt,name=held_digest,json=heldDigest" json:"held_digest,omitempty"` // digest of the reaction if it is held
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2208,79 +2206,11 @@ func (x *SyncLoop) GetWritten() uint64 {
 	return 0
 }
 
-func (x *SyncLoop) GetChecksum() uint64 {
-	if x != nil {
-		return x.Checksum
-	}
-	return 0
-}
-
-func (x *SyncLoop) GetChecksumDelta() uint64 {
-	if x != nil {
-		return x.ChecksumDelta
-	}
-	return 0
-}
-
 func (x *SyncLoop) GetHeldDigest() string {
 	if x != nil {
 		return x.HeldDigest
 	}
 	return ""
-}
-
-// MismatchCount counts the read-backs of a field that differ from the written value without
-// evidence of a user's edit.
-type MismatchCount struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	SinceMillis   int64                  `protobuf:"varint,1,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // time of the first
-	Count         uint64                 `protobuf:"varint,2,opt,name=count" json:"count,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *MismatchCount) Reset() {
-	*x = MismatchCount{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *MismatchCount) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*MismatchCount) ProtoMessage() {}
-
-func (x *MismatchCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use MismatchCount.ProtoReflect.Descriptor instead.
-func (*MismatchCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
-}
-
-func (x *MismatchCount) GetSinceMillis() int64 {
-	if x != nil {
-		return x.SinceMillis
-	}
-	return 0
-}
-
-func (x *MismatchCount) GetCount() uint64 {
-	if x != nil {
-		return x.Count
-	}
-	return 0
 }
 
 var File_entente_agent_v1_core_proto protoreflect.FileDescriptor
@@ -2484,17 +2414,12 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\funtil_millis\x18\x02 \x01(\x03R\vuntilMillis\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06notice\x18\x05 \x01(\tR\x06notice\"\x9e\x01\n" +
+	"\x06notice\x18\x05 \x01(\tR\x06notice\"[\n" +
 	"\bSyncLoop\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x04R\x05count\x12\x18\n" +
-	"\awritten\x18\x02 \x01(\x06R\awritten\x12\x1a\n" +
-	"\bchecksum\x18\x03 \x01(\x04R\bchecksum\x12%\n" +
-	"\x0echecksum_delta\x18\x04 \x01(\x04R\rchecksumDelta\x12\x1f\n" +
-	"\vheld_digest\x18\x05 \x01(\tR\n" +
-	"heldDigest\"H\n" +
-	"\rMismatchCount\x12!\n" +
-	"\fsince_millis\x18\x01 \x01(\x03R\vsinceMillis\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\x04R\x05countBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\awritten\x18\x02 \x01(\x06R\awritten\x12\x1f\n" +
+	"\vheld_digest\x18\x03 \x01(\tR\n" +
+	"heldDigestBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_entente_agent_v1_core_proto_rawDescOnce sync.Once
@@ -2508,7 +2433,7 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),      // 0: entente.agent.v1.Identity
 	(*SystemState)(nil),   // 1: entente.agent.v1.SystemState
@@ -2536,29 +2461,28 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Sweep)(nil),         // 23: entente.agent.v1.Sweep
 	(*Pause)(nil),         // 24: entente.agent.v1.Pause
 	(*SyncLoop)(nil),      // 25: entente.agent.v1.SyncLoop
-	(*MismatchCount)(nil), // 26: entente.agent.v1.MismatchCount
-	(*OpID)(nil),          // 27: entente.agent.v1.OpID
-	(*LocalValue)(nil),    // 28: entente.agent.v1.LocalValue
-	(*Version)(nil),       // 29: entente.agent.v1.Version
-	(*Base)(nil),          // 30: entente.agent.v1.Base
-	(*Position)(nil),      // 31: entente.agent.v1.Position
+	(*OpID)(nil),          // 26: entente.agent.v1.OpID
+	(*LocalValue)(nil),    // 27: entente.agent.v1.LocalValue
+	(*Version)(nil),       // 28: entente.agent.v1.Version
+	(*Base)(nil),          // 29: entente.agent.v1.Base
+	(*Position)(nil),      // 30: entente.agent.v1.Position
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
-	27, // 0: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
-	27, // 1: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
-	27, // 2: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
+	26, // 0: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	26, // 1: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
+	26, // 2: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
 	10, // 3: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
 	11, // 4: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
-	27, // 5: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	28, // 6: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
-	28, // 7: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
-	29, // 8: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
+	26, // 5: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
+	27, // 6: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
+	27, // 7: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
+	28, // 8: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
 	9,  // 9: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	27, // 10: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	30, // 11: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	26, // 10: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	29, // 11: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
 	16, // 12: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	27, // 13: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	31, // 14: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	26, // 13: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	30, // 14: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
 	20, // 15: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
 	21, // 16: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
 	17, // [17:17] is the sub-list for method output_type
@@ -2580,7 +2504,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   27,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
