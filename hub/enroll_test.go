@@ -71,14 +71,14 @@ func TestInvalidTokensAreRejectedAlike(t *testing.T) {
 	c := startWithAuthority(t, 3, wall.Now)
 	good := createToken(t, c, "n4", time.Hour)
 	expired := createToken(t, c, "n5", time.Second)
-	at := c.Leader()
+	leader := c.Leader()
 	try := func(with enroll.Token) string {
-		_, err := enroll.Enroll(t.Context(), at.NodeAddress(), enrollRequest(t, with))
+		_, err := enroll.Enroll(t.Context(), leader.NodeAddress(), enrollRequest(t, with))
 		return adminrpc.CodeOf(err)
 	}
-	awaitAnnouncements(t, at)
+	awaitAnnouncements(t, leader)
 	wall.add(2 * time.Second)
-	before := at.Hub().State().Membership()
+	before := leader.Hub().State().Membership()
 	for name, change := range map[string]func(*enroll.Token){
 		"expired":        func(t *enroll.Token) { *t = expired },
 		"another name":   func(t *enroll.Token) { t.Node = "n6" },
@@ -92,7 +92,7 @@ func TestInvalidTokensAreRejectedAlike(t *testing.T) {
 			t.Errorf("%s: %q", name, code)
 		}
 	}
-	if after := at.Hub().State().Membership(); !reflect.DeepEqual(before.Nodes, after.Nodes) {
+	if after := leader.Hub().State().Membership(); !reflect.DeepEqual(before.Nodes, after.Nodes) {
 		t.Errorf("nodes changed from %+v to %+v", before.Nodes, after.Nodes)
 	}
 	if code := try(good); code != "" {
@@ -136,13 +136,13 @@ func TestEnrollCanBeRetriedWithSameKey(t *testing.T) {
 	c := startWithAuthority(t, 3, time.Now)
 	token := createToken(t, c, "n4", time.Hour)
 	req := enrollRequest(t, token)
-	at := c.Leader().NodeAddress()
+	address := c.Leader().NodeAddress()
 	for range 2 {
-		if _, err := enroll.Enroll(t.Context(), at, req); err != nil {
+		if _, err := enroll.Enroll(t.Context(), address, req); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := enroll.Enroll(t.Context(), at, enrollRequest(t, token)); adminrpc.CodeOf(err) != "token.invalid" {
+	if _, err := enroll.Enroll(t.Context(), address, enrollRequest(t, token)); adminrpc.CodeOf(err) != "token.invalid" {
 		t.Fatalf("another key: %v", err)
 	}
 }
@@ -212,11 +212,11 @@ func TestRemoveNodeThatHasNotJoined(t *testing.T) {
 // own connection.
 func TestAnonymousRequestsAreRateLimited(t *testing.T) {
 	c := startWithAuthority(t, 3, time.Now)
-	at := c.Leader().NodeAddress()
+	address := c.Leader().NodeAddress()
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(c.Authority().CertPEM())
 	client := http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return transport.DialEnroll(ctx, at, c.ID(), roots)
+		return transport.DialEnroll(ctx, address, c.ID(), roots)
 	}}}
 	request := func() *http.Response {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://hub/unknown", http.NoBody)

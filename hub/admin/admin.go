@@ -71,6 +71,7 @@ func convertDigests(digests []command.PactDigest) []*adminv1.HubPactDigest {
 const chunkBytes = 256 << 10
 
 func (s *stateService) StreamBackup(ctx context.Context, _ *adminv1.StreamBackupRequest, stream *connect.ServerStream[adminv1.StreamBackupResponse]) error {
+	s.backups.Log.Info("sending a backup", "caller", adminrpc.CallerFrom(ctx).String())
 	w := bufio.NewWriterSize(chunkWriter{stream}, chunkBytes)
 	err := s.backups.Stream(ctx, w)
 	if e, ok := errors.AsType[*backup.Error](err); ok {

@@ -72,8 +72,8 @@ func readRecipients(node *nodeFlags, file string, plain bool) ([]byte, error) {
 		return nil, nil
 	case file != "":
 		return readFlagFile(file)
-	case node.socket != "":
-		return nil, render.Usagef("with --socket, add --recipients FILE or --plain")
+	case node.socket != "" || node.context.Name != "":
+		return nil, render.Usagef("without a config file, add --recipients FILE or --plain")
 	}
 	path := cmp.Or(node.file, cmdutil.HubFile)
 	keys, plain, err := config.HubRecipients(path)
@@ -170,7 +170,7 @@ the changes that the backup lacks.
 
 The backup must belong to the hub in the node's certificate, unless you pass --new-cluster.`,
 	}
-	addStoppedNodeFlag(c, &configFile)
+	addConfigFlag(c, &configFile)
 	c.Flags().BoolVar(&newCluster, "new-cluster", false, "start a separate hub from a copy of another hub's data")
 	return withBackupFile(c, func(file *os.File, identities []backup.Identity) error {
 		cfg, err := loadStoppedNode(configFile)
@@ -187,7 +187,7 @@ The backup must belong to the hub in the node's certificate, unless you pass --n
 		}
 		summary += "This node is now the only member. Start it, then let the other nodes join with empty directories."
 		return render.Done(c, summary, runCommand(configFile), map[string]any{
-			"dir": cfg.Dir, "epoch": r.NewEpoch.String(), "oldEpoch": r.Epoch.String(), "index": r.NewIndex, "pacts": newPactViews(r.Pacts),
+			"dir": cfg.Dir, "epoch": r.NewEpoch.String(), "old_epoch": r.Epoch.String(), "index": r.NewIndex, "pacts": newPactViews(r.Pacts),
 		})
 	})
 }

@@ -29,7 +29,7 @@ func newRun() *cobra.Command {
 	var file string
 	var logs cmdutil.LogFlags
 	c := &cobra.Command{
-		Use:   "run -f FILE",
+		Use:   "run",
 		Short: "Run a hub node",
 		Long: `Run a hub node in the foreground until it receives SIGINT or SIGTERM.
 
@@ -72,8 +72,7 @@ that its state differs from the other nodes', it prints the cause and exits.`,
 			})
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "the node's config file")
-	cmdutil.RequireFlag(c, "file")
+	addConfigFlag(c, &file)
 	logs.Add(c, "info")
 	return c
 }

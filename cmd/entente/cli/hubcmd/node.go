@@ -66,8 +66,8 @@ func (f *nodeFlags) socketPath() (string, error) {
 	return "", render.Usagef("no node selected, and no %s in this directory: add -f FILE or --socket PATH", cmdutil.HubFile)
 }
 
-// addStoppedNodeFlag adds -f to a command that works on a stopped node's directory.
-func addStoppedNodeFlag(c *cobra.Command, file *string) {
+// addConfigFlag adds -f to a command that opens the node's directory itself.
+func addConfigFlag(c *cobra.Command, file *string) {
 	c.Flags().StringVarP(file, "file", "f", cmdutil.HubFile, "the node's config file")
 	render.MarkSelector(c, "hub", "file", "file")
 }

@@ -41,7 +41,7 @@ with --dry-run. If a recovery is interrupted, run the same command again.`,
 			return render.Show(c, view, func(w io.Writer) error { return view.write(w, file) })
 		},
 	}
-	addStoppedNodeFlag(c, &file)
+	addConfigFlag(c, &file)
 	c.Flags().StringVar(&request.ConfirmHubID, "lose-others", "", "the hub ID, to confirm that the other nodes are permanently lost")
 	c.Flags().StringVar(&request.Reason, "reason", "", "reason for the recovery, which the hub stores")
 	c.Flags().BoolVarP(&request.DryRun, "dry-run", "n", false, "only show what the node's directory contains")
@@ -53,18 +53,18 @@ with --dry-run. If a recovery is interrupted, run the same command again.`,
 type recoveryView struct {
 	Dir            string     `json:"dir"`
 	Hub            string     `json:"hub"`
-	DryRun         bool       `json:"dryRun"`
+	DryRun         bool       `json:"dry_run"`
 	Resumed        bool       `json:"resumed"`
 	Members        []string   `json:"members"`
-	OldEpoch       string     `json:"oldEpoch,omitempty"`
-	CommittedIndex uint64     `json:"committedIndex"`
-	LastIndex      uint64     `json:"lastIndex"`
-	LastTerm       uint64     `json:"lastTerm"`
-	EntriesInDoubt int        `json:"entriesInDoubt"`
+	OldEpoch       string     `json:"old_epoch,omitempty"`
+	CommittedIndex uint64     `json:"committed_index"`
+	LastIndex      uint64     `json:"last_index"`
+	LastTerm       uint64     `json:"last_term"`
+	EntriesInDoubt int        `json:"entries_in_doubt"`
 	Pacts          []pactView `json:"pacts"`
 	Epoch          string     `json:"epoch,omitempty"`
 	Index          uint64     `json:"index,omitempty"`
-	ArchiveDir     string     `json:"archiveDir,omitempty"`
+	ArchiveDir     string     `json:"archive_dir,omitempty"`
 }
 
 func newRecoveryView(dir string, dryRun bool, r *backup.RecoverResult) *recoveryView {
