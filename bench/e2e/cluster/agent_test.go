@@ -24,7 +24,7 @@ func TestOperateAgent(t *testing.T) {
 		`title of record \w+ has the lost value again`, `nothing more was done`, `title +resolved`, `acme: 1 fields are put back`, `in force as version 2`, `in force as version 3`, `tracker +title +edited `, `acme: title of record \w+ \(tracker:2\) is "Export is slow \(Acme\)"`, `value\.unmapped +priority +out +2 +2`,
 		`2 holds fit; nothing was done`, `2 holds are tried again`, `1 hold is skipped`, `a dry run of the backfill of tracker begins`,
 		`the job of tracker is paused`, `the job of tracker is cancelled`, `the resync of tracker begins`, `paused: tracker`, `acme: tracker is paused since .*: new fields in the tracker`,
-		`acme +tracker +tickets +runs +0\.0 +0\.0 `, `3 of 3 answer`, `context acme is used now`,
+		`acme +tracker +tickets +runs +0\.0 +0\.0 `, `3 of 3 sockets respond`, `selected context acme`,
 		`ENTENTE (OK|WARNING|CRITICAL) - `, `\d+ would have gone otherwise`, `draft.yaml is stopped`, `tracker is paused: this is all`,
 		`acme +tracker +resync +done +1/1 `,
 	)
