@@ -122,7 +122,7 @@ func (a *Admission) Admit(ctx context.Context, agent identity.Agent, b wire.Batc
 		p.reject(0, reason, retry)
 		return p
 	}
-	complete := command.Publish{
+	whole := command.Publish{
 		Site: agent.Site, Agent: agent.Name, Pact: b.Pact, Epoch: b.Epoch, After: b.After, Ops: b.Ops,
 	}
 	route, err := a.route(ctx, quotaKey{b.Pact, agent.Site}, bytes)
@@ -132,7 +132,7 @@ func (a *Admission) Admit(ctx context.Context, agent identity.Agent, b wire.Batc
 	}
 	defer route.release()
 	from := 0
-	for _, c := range complete.Split(route.maxBytes) {
+	for _, c := range whole.Split(route.maxBytes) {
 		if !p.propose(route, c, from) {
 			return p
 		}

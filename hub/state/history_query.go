@@ -89,20 +89,20 @@ func (m *Machine) history(q *HistoryQuery) (HistoryPage, error) {
 }
 
 // fillPage appends the versions starting at from to out, within the limits of the query.
-func (l *timeline) fillPage(r *reader, q *HistoryQuery, from crdt.Offset, out *HistoryPage) error {
+func (tl *timeline) fillPage(r *reader, q *HistoryQuery, from crdt.Offset, out *HistoryPage) error {
 	bytes := 0
-	return l.each(r, from, func(k *HistoryVersion) (bool, error) {
-		if q.To > 0 && k.Millis > q.To {
+	return tl.each(r, from, func(hv *HistoryVersion) (bool, error) {
+		if q.To > 0 && hv.Millis > q.To {
 			return false, nil
 		}
 		n := len(out.Versions)
-		if n > 0 && (n >= q.Limit || bytes+len(k.op) > q.MaxBytes) {
+		if n > 0 && (n >= q.Limit || bytes+len(hv.op) > q.MaxBytes) {
 			out.Next = out.Versions[n-1].Offset
 			return false, nil
 		}
-		bytes += len(k.op)
-		k.op = slices.Clone(k.op)
-		v, err := l.decode(k)
+		bytes += len(hv.op)
+		hv.op = slices.Clone(hv.op)
+		v, err := tl.decode(hv)
 		if err == nil {
 			out.Versions = append(out.Versions, v)
 		}
@@ -226,7 +226,9 @@ func (m *Machine) timelines(pact crdt.Pact, from int64, pick func(p *pactState) 
 	out := &timelines{HistoryBounds: bounds, reader: m.reader(pact)}
 	for _, key := range pick(p) {
 		if row := p.table.Locate(&key).Row; row != 0 {
-			out.registers = append(out.registers, timeline{key: key, start: p.history.head + 1, pending: p.history.pending(row), current: p.table.Ref(row)})
+			out.registers = append(out.registers, timeline{
+				key: key, start: p.history.head + 1, pending: p.history.pending(row), current: p.table.Ref(row),
+			})
 		}
 	}
 	return out, nil
@@ -248,16 +250,16 @@ func (h *history) pending(row table.RowID) (out []historyEntry) {
 }
 
 // each calls visit with the versions starting at from, ascending, until visit returns false.
-func (l *timeline) each(r *reader, from crdt.Offset, visit func(k *HistoryVersion) (bool, error)) error {
+func (tl *timeline) each(r *reader, from crdt.Offset, visit func(hv *HistoryVersion) (bool, error)) error {
 	stopped := false
-	from = max(from, l.start)
-	if r.source != nil && (len(l.pending) == 0 || from < l.pending[0].offset) {
-		err := r.source.ScanHistory(&l.key, from, r.index, func(message []byte) (bool, error) {
-			k, err := DecodeHistoryVersion(message)
+	from = max(from, tl.start)
+	if r.source != nil && (len(tl.pending) == 0 || from < tl.pending[0].offset) {
+		err := r.source.ScanHistory(&tl.key, from, r.index, func(message []byte) (bool, error) {
+			hv, err := DecodeHistoryVersion(message)
 			if err != nil {
 				return false, err
 			}
-			more, err := visit(&k)
+			more, err := visit(&hv)
 			stopped = !more
 			return more, err
 		})
@@ -265,15 +267,15 @@ func (l *timeline) each(r *reader, from crdt.Offset, visit func(k *HistoryVersio
 			return err
 		}
 	}
-	for i := 0; i < len(l.pending) && !stopped; i++ {
-		if l.pending[i].offset < from {
+	for i := 0; i < len(tl.pending) && !stopped; i++ {
+		if tl.pending[i].offset < from {
 			continue
 		}
-		k, err := DecodeHistoryVersion(l.pending[i].append(nil))
+		hv, err := DecodeHistoryVersion(tl.pending[i].append(nil))
 		if err != nil {
 			return err
 		}
-		more, err := visit(&k)
+		more, err := visit(&hv)
 		if err != nil || !more {
 			return err
 		}
@@ -282,10 +284,10 @@ func (l *timeline) each(r *reader, from crdt.Offset, visit func(k *HistoryVersio
 }
 
 // first returns the first version at or after an offset.
-func (l *timeline) first(r *reader, offset crdt.Offset) (found HistoryVersion, ok bool, err error) {
-	err = l.each(r, offset, func(k *HistoryVersion) (bool, error) {
-		found, ok = *k, true
-		found.op = slices.Clone(k.op)
+func (tl *timeline) first(r *reader, offset crdt.Offset) (found HistoryVersion, ok bool, err error) {
+	err = tl.each(r, offset, func(hv *HistoryVersion) (bool, error) {
+		found, ok = *hv, true
+		found.op = slices.Clone(hv.op)
 		return false, nil
 	})
 	return found, ok, err
@@ -293,22 +295,22 @@ func (l *timeline) first(r *reader, offset crdt.Offset) (found HistoryVersion, o
 
 // last returns the newest version that became current no later than millis. Time increases with
 // offset, so it uses binary search.
-func (l *timeline) last(r *reader, millis int64) (best HistoryVersion, ok bool, err error) {
-	if n := len(l.pending); n > 0 && l.pending[n-1].millis <= millis {
-		best, err := DecodeHistoryVersion(l.pending[n-1].append(nil))
+func (tl *timeline) last(r *reader, millis int64) (best HistoryVersion, ok bool, err error) {
+	if n := len(tl.pending); n > 0 && tl.pending[n-1].millis <= millis {
+		best, err := DecodeHistoryVersion(tl.pending[n-1].append(nil))
 		return best, true, err
 	}
-	lo, hi := l.start, l.current.Offset+1
+	lo, hi := tl.start, tl.current.Offset+1
 	for lo < hi {
 		mid := lo + (hi-lo)/2
-		k, found, err := l.first(r, mid)
+		hv, found, err := tl.first(r, mid)
 		switch {
 		case err != nil:
 			return best, false, err
-		case !found, k.Millis > millis:
+		case !found, hv.Millis > millis:
 			hi = mid
 		default:
-			best, ok, lo = k, true, k.Offset+1
+			best, ok, lo = hv, true, hv.Offset+1
 		}
 	}
 	return best, ok, nil
@@ -318,21 +320,21 @@ func (l *timeline) last(r *reader, millis int64) (best HistoryVersion, ok bool, 
 var errUnknown = errors.New("version predates the history")
 
 // asOf returns the version that was current at a time, which must not be before the horizon.
-func (l *timeline) asOf(r *reader, millis int64) (v TimedVersion, found bool, err error) {
-	k, ok, err := l.last(r, millis)
+func (tl *timeline) asOf(r *reader, millis int64) (v TimedVersion, found bool, err error) {
+	hv, ok, err := tl.last(r, millis)
 	if err != nil {
 		return v, false, err
 	}
 	if ok {
-		v, err = l.decode(&k)
+		v, err = tl.decode(&hv)
 		return v, true, err
 	}
-	first, ok, err := l.first(r, 1)
+	first, ok, err := tl.first(r, 1)
 	switch {
 	case err != nil:
 		return v, false, err
 	case !ok:
-		v, err = l.readCurrent(r)
+		v, err = tl.readCurrent(r)
 		return v, true, err
 	case first.Replaced != 0:
 		return v, false, errUnknown
@@ -341,29 +343,29 @@ func (l *timeline) asOf(r *reader, millis int64) (v TimedVersion, found bool, er
 }
 
 // unchanged reports whether the register has not been written since the history started.
-func (l *timeline) unchanged(r *reader) (bool, error) {
-	_, ok, err := l.first(r, 1)
+func (tl *timeline) unchanged(r *reader) (bool, error) {
+	_, ok, err := tl.first(r, 1)
 	return !ok, err
 }
 
 // readCurrent reads the current version of a register that is unchanged.
-func (l *timeline) readCurrent(r *reader) (v TimedVersion, err error) {
-	stored, err := r.readRegister(l.current)
+func (tl *timeline) readCurrent(r *reader) (v TimedVersion, err error) {
+	stored, err := r.readRegister(tl.current)
 	if err != nil {
 		return v, err
 	}
 	return TimedVersion{StoredRegister: *stored}, nil
 }
 
-// decode decodes k and verifies that it belongs to this register.
-func (l *timeline) decode(k *HistoryVersion) (v TimedVersion, err error) {
-	if err := k.DecodeOp(&v.Register.Op, nil); err != nil {
+// decode decodes hv and verifies that it belongs to this register.
+func (tl *timeline) decode(hv *HistoryVersion) (v TimedVersion, err error) {
+	if err := hv.DecodeOp(&v.Register.Op, nil); err != nil {
 		return v, err
 	}
-	if v.Register.Op.Key != l.key {
-		return v, fmt.Errorf("%w: history version at offset %d belongs to another register", ErrDamaged, k.Offset)
+	if v.Register.Op.Key != tl.key {
+		return v, fmt.Errorf("%w: history version at offset %d belongs to another register", ErrDamaged, hv.Offset)
 	}
-	v.Register.Digest, v.Register.Origin, v.Offset = sha256.Sum256(k.op), k.origin, k.Offset
-	v.Millis, v.Replaced = k.Millis, k.Replaced
+	v.Register.Digest, v.Register.Origin, v.Offset = sha256.Sum256(hv.op), hv.origin, hv.Offset
+	v.Millis, v.Replaced = hv.Millis, hv.Replaced
 	return v, nil
 }

@@ -54,7 +54,10 @@ type replicaAuthor struct {
 
 const replicaRegisters = 1_000_000
 
-var replicaFields = [8]crdt.Field{"alpha", "bravo", "delta", "gamma", "kappa", "omega", "sigma", "theta"}
+var (
+	replicaAgents = [4]crdt.AgentName{"a", "b", "c", "d"}
+	replicaFields = [8]crdt.Field{"alpha", "bravo", "delta", "gamma", "kappa", "omega", "sigma", "theta"}
+)
 
 func newReplicaBench(b *testing.B) *replicaBench {
 	b.Helper()
@@ -74,7 +77,7 @@ func newReplicaBench(b *testing.B) *replicaBench {
 func (r *replicaBench) next() []byte {
 	i := r.turn
 	r.turn = (i + 1) % len(r.authors)
-	w, a := &r.authors[i], author("acme", uint64(i+1))
+	w, a := &r.authors[i], crdt.Author{Site: "acme", Agent: replicaAgents[i], Incarnation: 1}
 	c := &command.Publish{Site: a.Site, Agent: a.Agent, Pact: tickets, Epoch: epochOne, Ops: make([]crdt.Op, benchOps)}
 	if w.seq > 0 {
 		c.After = crdt.OpID{Author: a, Seq: w.seq}

@@ -212,7 +212,7 @@ type compacted struct {
 // compact removes the dead entries from data, a page that starts at first. It sorts dead in place.
 func compact(data []byte, first crdt.Offset, dead []uint32) (compacted, error) {
 	t := compacted{dropped: len(dead)}
-	deadSet := newDeadSet(dead)
+	set := newDeadSet(dead)
 	var runs [][]byte // parts of data to keep
 	size, begin := 0, 0
 	cut := func(end int) {
@@ -227,7 +227,7 @@ func compact(data []byte, first crdt.Offset, dead []uint32) (compacted, error) {
 		if err != nil {
 			return t, err
 		}
-		if deadSet.skipTo(uint32(e.Offset - first)) {
+		if set.skipTo(uint32(e.Offset - first)) {
 			cut(at)
 			begin = len(data) - len(next)
 		}
