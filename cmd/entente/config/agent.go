@@ -78,8 +78,8 @@ type Agent struct {
 	Config agent.Config
 	// Metrics is the listen address of /metrics, /healthz and /readyz, or "" for none.
 	Metrics string
-	// URLs maps system names to their base URLs.
-	URLs map[string]string
+	// Envs holds the settings of each connection, by name.
+	Envs map[string]connectors.Env
 	// TLS is the client configuration that Config.Dial uses for the hub.
 	TLS *tls.Config
 	// Notifications has no destinations if the file configures none.
@@ -117,7 +117,7 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 	bindings := r.bindings(in.Bindings, pacts)
 	webhooks := in.Webhooks.load(r)
 	notifications := in.notifications(r)
-	systems, connections := r.systems(&in, bindings, rt)
+	systems, connections, envs := r.systems(&in, bindings, rt)
 	if err := r.err(); err != nil {
 		return nil, err
 	}
@@ -136,11 +136,7 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 		return nil, r.err()
 	}
 	in.Hub.TLS.renew(r, peer, rt.Log)
-	urls := map[string]string{}
-	for _, s := range systems {
-		urls[s.Name] = in.Connections[s.Connection].URL
-	}
-	out := &Agent{Metrics: in.Metrics, URLs: urls, TLS: peer, Notifications: notifications, Config: agent.Config{
+	out := &Agent{Metrics: in.Metrics, Envs: envs, TLS: peer, Notifications: notifications, Config: agent.Config{
 		Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.path(in.Dir),
 		Hub: in.Hub.Addresses, Dial: Dialer(peer), Pacts: pacts, Systems: systems, Connections: connections,
 		Admin: in.socket(r), JournalKeep: time.Duration(in.JournalDays) * 24 * time.Hour, SpoolBytes: in.SpoolBytes, Software: rt.Software, Log: rt.Log, Metrics: rt.Metrics,
@@ -211,7 +207,8 @@ func (r *reader) bindings(paths []string, pacts []*pact.Pact) map[string]binding
 }
 
 // systems opens each connection, and an object of it for each of its bindings.
-func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runtime) (systems []agent.System, connections []agent.Connection) {
+func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runtime) (systems []agent.System, connections []agent.Connection, envs map[string]connectors.Env) {
+	envs = map[string]connectors.Env{}
 	bindingsValid := len(r.findings) == 0
 	for _, name := range sortedKeys(in.Connections) {
 		c := r.openConnection(name, in.Connections[name], in.Dir, rt)
@@ -230,6 +227,7 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 			r.doc.Fail("config.unbound", yamlfile.Join("/connections", name), "add a binding with system.connection: "+name, "no binding uses this connection")
 		}
 		if c != nil {
+			envs[name] = c.env
 			connections = append(connections, agent.Connection{
 				Name: name, Connection: c.conn, Secret: c.env.Auth.Secret, Webhook: r.webhookSettings(c, in.Webhooks, systems),
 			})
@@ -242,7 +240,7 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 				"binding %s uses the connection %q, which is not defined", b.binding.Name(), b.binding.Connection())
 		}
 	}
-	return systems, connections
+	return systems, connections, envs
 }
 
 // system opens the object of one binding. c is nil if the connection is invalid.

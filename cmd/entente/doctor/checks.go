@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/connectors"
 	hubadmin "github.com/entente-sync/entente/hub/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
@@ -34,12 +35,7 @@ func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 		d.checkEndpoint(ctx, &endpoint{subject: "hub " + address, address: address, who: whoHub, proxied: true, roots: a.TLS.RootCAs})
 	}
 	for _, s := range a.Config.Systems {
-		at, err := url.Parse(a.URLs[s.Name])
-		if err != nil || at.Host == "" {
-			d.add("net", "system "+s.Name, Skipped, whoUser, "entente agent check", "its URL has no host to test")
-			continue
-		}
-		d.checkEndpoint(ctx, &endpoint{subject: "system " + s.Name, address: hostPort(at), who: whoSystem, plain: at.Scheme == "http"})
+		d.checkSystemEndpoint(ctx, "system "+s.Name, a.Envs[s.Connection])
 	}
 	if d.wants("clock") || d.wants("creds") {
 		d.reportPeers(agent.Check(ctx, &a.Config))
@@ -50,6 +46,21 @@ func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 	if d.wants("sync") {
 		d.checkRunningAgent(ctx, a.Config.Admin)
 	}
+}
+
+// checkSystemEndpoint checks the path to a system, with its connection's proxy and CA.
+func (d *doctor) checkSystemEndpoint(ctx context.Context, subject string, env connectors.Env) {
+	u, err := url.Parse(env.URL)
+	proxy := env.Network.Proxy
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || proxy != nil && proxy.Scheme != "http" {
+		d.add("net", subject, Skipped, whoUser, "entente agent check", "only the connector can test this kind of URL or proxy")
+		return
+	}
+	e := &endpoint{subject: subject, address: hostPort(u), who: whoSystem, plain: u.Scheme == "http", proxied: true, proxy: proxy}
+	if env.Network.TLS != nil {
+		e.roots = env.Network.TLS.RootCAs
+	}
+	d.checkEndpoint(ctx, e)
 }
 
 // reportPeers records the results of agent.Check.

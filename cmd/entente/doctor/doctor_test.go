@@ -9,10 +9,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
@@ -134,7 +138,7 @@ func TestProxy(t *testing.T) {
 	through := startProxy(t, "x")
 	d := &doctor{Options: Options{Now: time.Now}}
 	d.checkProxy(&endpoint{subject: "hub", proxied: true}, through, nil)
-	d.checkProxy(&endpoint{subject: "system"}, through, nil)
+	d.checkProxy(&endpoint{subject: "node"}, through, nil)
 	if d.findings[0].State != OK || d.findings[1].State != Warning || strings.Contains(d.findings[0].Message+d.findings[1].Message, "canary") ||
 		!strings.Contains(d.findings[0].Message, through.Host) {
 		t.Errorf("findings = %+v", d.findings)
@@ -149,5 +153,51 @@ func TestUnreachableEndpointFailsWithNextStep(t *testing.T) {
 		if last.State != Failed || last.Next == "" || !strings.Contains(last.Message, want) {
 			t.Errorf("%s: %+v", address, d.findings)
 		}
+	}
+}
+
+// checkSystem runs checks for an agent with one connection and returns the findings
+// about its system. The connection may refer to ca.crt.
+func checkSystem(t *testing.T, ca *authority.Authority, connection string, checks ...string) []Finding {
+	t.Helper()
+	pair, err := ca.Issue(identity.Agent{Site: "acme", Name: "main"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(t.TempDir())
+	const header = "apiVersion: entente/v1\n"
+	for name, text := range map[string]string{
+		"ca.crt": string(ca.CertPEM()), "a.crt": string(pair.CertPEM), "a.key": string(pair.KeyPEM),
+		"pact.yaml":    header + "kind: Pact\nmetadata: {name: p, version: 1}\nmembers: [acme, globex]\nrecord: ticket\nfields: {title: {type: text}}",
+		"binding.yaml": header + "kind: Binding\nmetadata: {name: b}\npact: p@1\nsystem: {name: desk}\nfields: {title: title}",
+		"agent.yaml": header + "kind: Agent\nmetadata: {site: acme, name: main}\ndir: data\npacts: [pact.yaml]\nbindings: [binding.yaml]\n" +
+			"hub: {addresses: ['127.0.0.1:1'], tls: {cert: a.crt, key: a.key, ca: ca.crt}}\nconnections: {desk: {connector: memory, " + connection + "}}",
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	specs := map[string]connectors.Spec{"memory": memory.New(memory.Config{}).Spec()}
+	findings := Run(t.Context(), "agent.yaml", Options{Checks: checks, Specs: specs})
+	if findings[0].State != OK {
+		t.Fatal(findings[0].Message)
+	}
+	return slices.DeleteFunc(findings, func(f Finding) bool { return f.Subject != "system desk" })
+}
+
+func TestSystemIsCheckedWithItsProxyAndCA(t *testing.T) {
+	address, ca := startTLSServer(t, "127.0.0.1")
+	proxy := startProxy(t, "canary-4711")
+	got := checkSystem(t, ca, "url: 'https://"+address+"', ca: ca.crt, proxy: '"+proxy.String()+"'", "proxy", "tls")
+	if len(got) != 2 || !strings.Contains(got[0].Message, proxy.Host) || got[1].State != OK {
+		t.Errorf("findings = %+v", got)
+	}
+}
+
+// A database negotiates TLS in its own protocol, so only its connector can test it.
+func TestNonHTTPSystemIsSkipped(t *testing.T) {
+	_, ca := startTLSServer(t, "127.0.0.1")
+	if got := checkSystem(t, ca, "url: 'postgres://127.0.0.1/db'", "net", "tls"); len(got) != 1 || got[0].State != Skipped {
+		t.Errorf("findings = %+v", got)
 	}
 }

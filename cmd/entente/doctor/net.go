@@ -20,10 +20,11 @@ const expiryWarning = 30 * 24 * time.Hour
 
 // endpoint is an address that the agent or hub node connects to.
 type endpoint struct {
-	subject, address string // address is HOST:PORT
-	who              string // the party that operates it
-	proxied          bool   // connections use the proxy from the environment
-	plain            bool   // connections do not use TLS
+	subject, address string   // address is HOST:PORT
+	who              string   // the party that operates it
+	proxied          bool     // connections may use a proxy
+	proxy            *url.URL // overrides the proxy from the environment
+	plain            bool     // connections do not use TLS
 	roots            *x509.CertPool
 }
 
@@ -35,7 +36,7 @@ func (d *doctor) checkEndpoint(ctx context.Context, e *endpoint) {
 		d.add("net", e.subject, Failed, whoUser, "write HOST:PORT", "%q is not a valid address", e.address)
 		return
 	}
-	proxy, err := proxyFor(e.address)
+	proxy, err := e.findProxy()
 	if d.wants("proxy") {
 		d.checkProxy(e, proxy, err)
 	}
@@ -81,9 +82,16 @@ func (d *doctor) checkDNS(ctx context.Context, subject, host string) bool {
 	return true
 }
 
-// proxyFor returns the environment's proxy for an address, or nil.
-func proxyFor(address string) (*url.URL, error) {
-	return http.ProxyFromEnvironment(&http.Request{URL: &url.URL{Scheme: "https", Host: address}})
+// findProxy returns the proxy that is configured for the endpoint, or nil.
+func (e *endpoint) findProxy() (*url.URL, error) {
+	if e.proxy != nil {
+		return e.proxy, nil
+	}
+	u := &url.URL{Scheme: "https", Host: e.address}
+	if e.plain {
+		u.Scheme = "http"
+	}
+	return http.ProxyFromEnvironment(&http.Request{URL: u})
 }
 
 func (d *doctor) checkProxy(e *endpoint, proxy *url.URL, err error) {
