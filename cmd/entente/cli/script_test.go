@@ -65,8 +65,8 @@ func runScripts(t *testing.T, background bool) {
 			return freePorts(env, "TRACKER", "DESK")
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"exits": exits, "await": await, "grab": grab, "poke": poke, "person": person, "newcomers": newcomers, "ticket": ticket, "shown": shown,
-			"rest": rest, "paste": paste,
+			"exits": exits, "await": await, "capture": capture, "poll_now": pollNow, "edit_ticket": editTicket, "create_tickets": createTickets, "find_ticket": findTicket, "page_contains": pageContains,
+			"wait_idle": waitIdle, "paste": paste,
 		},
 	})
 }

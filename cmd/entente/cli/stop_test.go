@@ -33,7 +33,7 @@ func (e endlessJob) ListJobs(context.Context, *adminv1.ListJobsRequest) (*adminv
 	return &adminv1.ListJobsResponse{Jobs: runningJob}, nil
 }
 
-func TestInterruptedWaitSaysThatTheJobGoesOn(t *testing.T) {
+func TestInterruptedWaitLeavesJobRunning(t *testing.T) {
 	dir, err := os.MkdirTemp("", "e-*") // a socket's path must be short
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +62,7 @@ func TestInterruptedWaitSaysThatTheJobGoesOn(t *testing.T) {
 	}
 }
 
-func TestTimeoutIsOfTheEnvironment(t *testing.T) {
+func TestTimeoutIsAnEnvironmentError(t *testing.T) {
 	ctx, cancel := context.WithDeadline(t.Context(), time.Unix(0, 0))
 	defer cancel()
 	for _, words := range []string{"record link 1 2", "record unlink 1", "record merge 1 2", "holds retry --all", "backfill resync desk"} {

@@ -18,10 +18,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/porttest"
 )
 
-// person edits a ticket through a sandbox's web form: person URL WHO KEY FIELD=VALUE...
-func person(ts *testscript.TestScript, neg bool, args []string) {
+// editTicket edits a ticket through a sandbox's web form: edit_ticket URL WHO KEY FIELD=VALUE...
+func editTicket(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 4 {
-		ts.Fatalf("usage: person URL WHO KEY FIELD=VALUE...")
+		ts.Fatalf("usage: edit_ticket URL WHO KEY FIELD=VALUE...")
 	}
 	form := url.Values{"as": {args[1]}}
 	for _, pair := range args[3:] {
@@ -36,10 +36,10 @@ func person(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// newcomers creates N tickets through a sandbox's web form: newcomers URL WHO N
-func newcomers(ts *testscript.TestScript, neg bool, args []string) {
+// createTickets creates N tickets through a sandbox's web form: create_tickets URL WHO N
+func createTickets(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
-		ts.Fatalf("usage: newcomers URL WHO N")
+		ts.Fatalf("usage: create_tickets URL WHO N")
 	}
 	n, err := strconv.Atoi(args[2])
 	ts.Check(err)
@@ -53,31 +53,31 @@ func newcomers(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// ticket stores the key of the ticket with a title in a variable: ticket VAR URL TITLE
-func ticket(ts *testscript.TestScript, neg bool, args []string) {
+// findTicket stores the key of the ticket with a title in a variable: find_ticket VAR URL TITLE
+func findTicket(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
-		ts.Fatalf("usage: ticket VAR URL TITLE")
+		ts.Fatalf("usage: find_ticket VAR URL TITLE")
 	}
-	m := regexp.MustCompile(`href="/tickets/([^"]+)">` + regexp.QuoteMeta(args[2])).FindStringSubmatch(page(ts, args[1]))
+	m := regexp.MustCompile(`href="/tickets/([^"]+)">` + regexp.QuoteMeta(args[2])).FindStringSubmatch(fetchPage(ts, args[1]))
 	if m == nil {
 		ts.Fatalf("no ticket has the title %q", args[2])
 	}
 	ts.Setenv(args[0], m[1])
 }
 
-// shown waits until a page contains a text. With !, it fails if the page does now: shown URL TEXT
-func shown(ts *testscript.TestScript, neg bool, args []string) {
+// pageContains waits until a page contains a text. With !, it fails if the page does now: page_contains URL TEXT
+func pageContains(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) != 2 {
-		ts.Fatalf("usage: [!] shown URL TEXT")
+		ts.Fatalf("usage: [!] page_contains URL TEXT")
 	}
-	for deadline := time.Now().Add(awaitTimeout); strings.Contains(page(ts, args[0]), args[1]) == neg; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(awaitTimeout); strings.Contains(fetchPage(ts, args[0]), args[1]) == neg; time.Sleep(50 * time.Millisecond) {
 		if neg || time.Now().After(deadline) {
 			ts.Fatalf("%s shows %q: %v", args[0], args[1], !neg)
 		}
 	}
 }
 
-func page(ts *testscript.TestScript, address string) string {
+func fetchPage(ts *testscript.TestScript, address string) string {
 	resp, err := http.Get(address)
 	ts.Check(err)
 	defer resp.Body.Close()
@@ -86,22 +86,22 @@ func page(ts *testscript.TestScript, address string) string {
 	return string(b)
 }
 
-// poke makes agents poll their systems now: poke SOCKET...
-func poke(ts *testscript.TestScript, neg bool, args []string) {
+// pollNow makes agents poll their systems now: poll_now SOCKET...
+func pollNow(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) == 0 {
-		ts.Fatalf("usage: poke SOCKET...")
+		ts.Fatalf("usage: poll_now SOCKET...")
 	}
 	for _, path := range args {
 		ts.Check(admin.NewClient(path).Poll(context.Background()))
 	}
 }
 
-// rest waits until the agents of "entente dev" have synced everything: rest. The agents are queried
+// waitIdle waits until the agents of "entente dev" have synced everything: wait_idle. The agents are queried
 // one after the other, so two identical rounds are required. An edit that no agent has polled yet
 // is not covered; await one of its effects first.
-func rest(ts *testscript.TestScript, neg bool, args []string) {
+func waitIdle(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) > 0 {
-		ts.Fatalf("usage: rest")
+		ts.Fatalf("usage: wait_idle")
 	}
 	var head uint64
 	deadline := time.Now().Add(awaitTimeout)
@@ -120,10 +120,10 @@ func rest(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// grab stores the first group of a match in the last command's output: grab VAR REGEXP
-func grab(ts *testscript.TestScript, neg bool, args []string) {
+// capture stores the first group of a match in the last command's output: capture VAR REGEXP
+func capture(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
-		ts.Fatalf("usage: grab VAR REGEXP")
+		ts.Fatalf("usage: capture VAR REGEXP")
 	}
 	m := regexp.MustCompile(args[1]).FindStringSubmatch(ts.ReadFile("stdout"))
 	if len(m) != 2 {
