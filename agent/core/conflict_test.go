@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -16,7 +17,19 @@ import (
 )
 
 func (s *site) conflicts(all bool) (out []conflicts.Conflict) {
-	s.view(func(tx store.Tx) (err error) { out, err = conflicts.List(tx, "ops", all); return err })
+	s.view(func(tx store.Tx) error {
+		add := func(r crdt.Register) error {
+			c, ok, err := conflicts.Decode(tx, &r)
+			if ok {
+				out = append(out, c)
+			}
+			return err
+		}
+		if !all {
+			return inbox.ScanConflicts(tx, "ops", add)
+		}
+		return inbox.Scan(tx, "ops", nil, func(_ []byte, r crdt.Register) error { return add(r) })
+	})
 	return out
 }
 

@@ -77,7 +77,7 @@ func dropDefendedEdit(t *txn.Txn, system string, record crdt.RecordID, f crdt.Fi
 // RecordDefendedEdit stores op, an edit just emitted on base, if the field's conflict policy needs
 // it.
 func RecordDefendedEdit(t *txn.Txn, rc *record.Context, field *pact.Field, op crdt.OpID, base shadow.Version) error {
-	if field.Conflict == "" || field.Conflict == pact.PolicyNewest {
+	if newestWins(field) {
 		return nil
 	}
 	next := &defendedEdit{Op: op}

@@ -1,7 +1,6 @@
 package conflicts
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -33,15 +32,17 @@ const maxTextMerges = 3
 
 // Receive enqueues a record when a conflict that this agent's edit lost opens or closes.
 func Receive(t *txn.Txn, r *crdt.Register) error {
-	l, err := crdt.DecodeConflict(&r.Op)
+	c, err := crdt.DecodeConflict(&r.Op)
 	p := t.Config.Pacts[r.Op.Key.Pact]
-	if err != nil || p == nil || r.Op.Key.Type != p.Record || !t.IsOwnAuthor(l.Loser.Author) {
+	if err != nil || p == nil || r.Op.Key.Type != p.Record || !t.IsOwnAuthor(c.Loser.Author) {
 		return nil
 	}
-	if field, ok := p.Field(l.Loser.Key.Field); ok && newestWins(field) && l.State != crdt.ConflictOpen { // ApplyPolicies closes the holds of other policies
-		err = closeConflictHolds(t, &l.Loser)
+	if field, ok := p.Field(c.Loser.Key.Field); ok && newestWins(field) && c.State != crdt.ConflictOpen { // ApplyPolicies closes the holds of other policies
+		if err := closeConflictHolds(t, &c.Loser); err != nil {
+			return err
+		}
 	}
-	return errors.Join(err, queue.EnqueueInAllSystems(t, r.Op.Key))
+	return queue.EnqueueInAllSystems(t, r.Op.Key)
 }
 
 // EnqueueIfConflicted enqueues a read of a record that has open conflicts. Call it when a version's
@@ -58,7 +59,7 @@ func EnqueueIfConflicted(t *txn.Txn, system string, sh *shadow.Record, key crdt.
 func newestWins(f *pact.Field) bool { return f.Conflict == "" || f.Conflict == pact.PolicyNewest }
 
 // ApplyPolicies applies the pact's policies to the open conflicts that this agent's edits
-// lost. The hub knows nothing of policies: each resolution is an ordinary op.
+// lost. The hub does not apply policies; each resolution is an ordinary op.
 func ApplyPolicies(t *txn.Txn, rc *record.Context) error {
 	open, err := inbox.ConflictsOf(t.Tx, rc.Key(crdt.FieldLifecycle))
 	if err != nil {
@@ -119,9 +120,11 @@ func applyConflictPolicy(t *txn.Txn, rc *record.Context, c *Conflict) error {
 	if err != nil || held && h.Outgoing && !holds.IsConflict(&h) {
 		return err
 	}
-	if concurrent, err := isConcurrentCreate(t, rc, &c.Loser, &cur.Op); err != nil {
+	concurrent, err := isConcurrentCreate(t, rc, &c.Loser, &cur.Op)
+	if err != nil {
 		return err
-	} else if concurrent {
+	}
+	if concurrent {
 		return resolveConcurrentCreate(t, rc, c, mine)
 	}
 	if !isDefended || restates {
@@ -133,7 +136,7 @@ func applyConflictPolicy(t *txn.Txn, rc *record.Context, c *Conflict) error {
 	case prefers && preferred == t.Config.Site && cur.Op.Author.Site != preferred:
 		return emitPreferred(t, rc, c, mine, c.Loser.Base.Origin)
 	case field.Conflict == pact.PolicyAsk:
-		return holdConflict(t, rc, c, holds.CodeConflictAsk, "an edit made elsewhere at the same time is newer; a person decides which one stands")
+		return holdConflict(t, rc, c, holds.CodeConflictAsk, "a concurrent edit at another site is newer; restore the local edit or skip the hold")
 	case mergesText(field):
 		return mergeText(t, rc, c, defended, mine.AsText(), theirs.AsText())
 	case field.Conflict == pact.PolicyMerge:
@@ -171,14 +174,14 @@ func emitPreferred(t *txn.Txn, rc *record.Context, c *Conflict, mine value.Value
 // their common ancestor is unknown or the changes overlap.
 func mergeText(t *txn.Txn, rc *record.Context, c *Conflict, defended *defendedEdit, mine, theirs string) error {
 	if defended.Merges >= maxTextMerges {
-		return holdConflict(t, rc, c, holds.CodeConflictMerge, fmt.Sprintf("the text was merged %d times, and others go on writing it", defended.Merges))
+		return holdConflict(t, rc, c, holds.CodeConflictMerge, fmt.Sprintf("the text was merged %d times, and other sites keep editing it", defended.Merges))
 	}
 	base, ok, err := findCommonAncestor(t, defended, &c.Current)
 	if err != nil {
 		return err
 	}
 	if !ok {
-		return holdConflict(t, rc, c, holds.CodeConflictMerge, "both sides changed the text, and the one that both began with is not known here")
+		return holdConflict(t, rc, c, holds.CodeConflictMerge, "both sides changed the text, and their common base version is unknown")
 	}
 	merged, overlaps := threeway.Merge(base, mine, theirs)
 	if len(overlaps) > 0 { // a system may have changed line endings and whitespace throughout
@@ -193,7 +196,7 @@ func mergeText(t *txn.Txn, rc *record.Context, c *Conflict, defended *defendedEd
 	val := value.Text(merged)
 	field, _ := rc.Pact.Field(c.Loser.Key.Field)
 	if err := pact.CheckValue(field, val); err != nil {
-		return holdConflict(t, rc, c, holds.CodeConflictMerge, "the merged text does not fit: "+err.Error())
+		return holdConflict(t, rc, c, holds.CodeConflictMerge, "the pact does not allow the merged text: "+err.Error())
 	}
 	op, ok, err := ops.Emit(t, ops.Spec{
 		Key: c.Loser.Key, Value: val, System: rc.System, When: model.EditTime{Class: crdt.EvidenceCommit}, Code: reasonMerged,
@@ -253,7 +256,13 @@ func finishConflict(t *txn.Txn, rc *record.Context, c *Conflict, next *defendedE
 	if err == nil && held && holds.IsConflict(&h) {
 		err = holds.Close(t, rc.System, rc.Shadow.ID, f)
 	}
-	return errors.Join(err, putDefendedEdit(t, rc.System, rc.Shadow.ID, f, next), queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID))
+	if err != nil {
+		return err
+	}
+	if err := putDefendedEdit(t, rc.System, rc.Shadow.ID, f, next); err != nil {
+		return err
+	}
+	return queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID)
 }
 
 // Concede gives up the local edit behind a conflict hold. The current version is accepted
@@ -277,7 +286,13 @@ func Concede(t *txn.Txn, h *holds.Hold) (busy bool, err error) {
 	default:
 		err = dropDefendedEdit(t, h.System, h.Record, h.Field)
 	}
-	return false, errors.Join(err, holds.Close(t, h.System, h.Record, h.Field), queue.EnqueueNow(t, h.System, queue.KeyItem(sh.Key)))
+	if err != nil {
+		return false, err
+	}
+	if err := holds.Close(t, h.System, h.Record, h.Field); err != nil {
+		return false, err
+	}
+	return false, queue.EnqueueNow(t, h.System, queue.KeyItem(sh.Key))
 }
 
 // CloseIfAgreed closes the conflict of a field in which a user has entered the winning value.
@@ -300,7 +315,7 @@ func CloseIfAgreed(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 // a remote version. That requires that neither has a base and both predate the local link, so that
 // neither author can have seen the other.
 func isConcurrentCreate(t *txn.Txn, rc *record.Context, mine, theirs *crdt.Op) (bool, error) {
-	if len(rc.Pact.Key) == 0 || rc.Sys.OnInitialSync == "" || rc.Sys.OnInitialSync == model.InitialSyncNewest || mine.Key.Field.IsPart() || model.IsCounter(rc.Pact, mine.Key.Field) ||
+	if len(rc.Pact.Key) == 0 || rc.Sys.OnInitialSync == "" || rc.Sys.OnInitialSync == model.InitialSyncNewest || mine.Key.Field.IsPart() ||
 		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || rc.Shadow.Fields[mine.Key.Field].Version.ID != mine.ID() {
 		return false, nil
 	}
@@ -314,7 +329,7 @@ func resolveConcurrentCreate(t *txn.Txn, rc *record.Context, c *Conflict, mine v
 	case model.InitialSyncLocal:
 		return emitPreferred(t, rc, c, mine, c.Current.Origin)
 	case model.InitialSyncHold:
-		return holdConflict(t, rc, c, holds.CodeConflictAsk, "both sides had a value when they first met; a person decides which one stands")
+		return holdConflict(t, rc, c, holds.CodeConflictAsk, "both sides created the record with different values; restore the local value or skip the hold")
 	default:
 		return restateWinner(t, rc, c, &defendedEdit{})
 	}

@@ -126,7 +126,7 @@ func captureOverwritten(t *txn.Txn, rc *record.Context, f crdt.Field, trace mode
 	if problem != nil && problem.Code == holds.CodeRefUnresolved && b.Sends(f) {
 		return holds.Open(t, holds.Hold{
 			System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: holds.CodeRefOverwritten,
-			Message: "somebody set a link here to a record that is not shared (yet), and a write from elsewhere replaced it: set it again if it is to stand",
+			Message: "a change from another site overwrote a local reference to a record that is not shared; set the reference again to keep it",
 		})
 	}
 	if problem != nil || !b.Sends(f) {

@@ -34,7 +34,7 @@ func holdNotWriter(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 func applyOutgoingBrake(t *txn.Txn, rc *record.Context, f crdt.Field) (stopped bool, err error) {
 	return brakes.Apply(t, model.BrakeChangeOut, holds.Hold{
 		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Outgoing: true,
-		Message: "more fields were changed here within an hour than the brake lets travel",
+		Message: "local edits exceeded the brake's hourly limit",
 	})
 }
 

@@ -35,7 +35,7 @@ func (scalar) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observed
 	case rules.InitialEmitUnbased:
 		return captureEdit(t, rc, f, observed, val, editBase{}, when)
 	case rules.InitialHold:
-		return record.HoldLocalEdit(t, rc, f, codeInitialMismatch, "both sides had a value when they first met", false)
+		return record.HoldLocalEdit(t, rc, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip the hold to use the pact's value", false)
 	}
 	record.SetShadowField(t, rc, f, observed, shadow.Version{}) // Plan writes the pact's value, if any
 	return closeCaptureHold(t, rc, f, false)
@@ -62,7 +62,7 @@ func (element) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observe
 	case rules.InitialUseLocal:
 		return captureEditOn(t, rc, f, observed, val, &want, when)
 	case rules.InitialHold:
-		return record.HoldLocalEdit(t, rc, f, codeInitialMismatch, "both sides had a set when they first met, and one lacks this element", false)
+		return record.HoldLocalEdit(t, rc, f, codeInitialMismatch, "only one side's set has this element at initial sync; make the sets equal, or skip the hold to use the pact's set", false)
 	case rules.InitialRemove:
 		_, _, err = emitEdit(t, rc, f, crdt.Absent(), editBase{}, when)
 	case rules.InitialNothing:

@@ -36,7 +36,7 @@ func holdDroppedPerson(t *txn.Txn, rc *record.Context, in *intents.Intent, f crd
 	}
 	return holds.Open(t, holds.Hold{
 		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: "system.invalid", Version: in.Fields[f].Version.ID,
-		Message: "the system took the write and does not show this person: it may have no such account",
+		Message: "the system accepted the write but did not store the person; check that the account exists",
 	})
 }
 

@@ -135,7 +135,7 @@ func incomingValue(rc *record.Context, r *crdt.Register) (value.Value, *model.Pr
 func admitWrite(t *txn.Txn, rc *record.Context, f crdt.Field, observed, changed model.Tuple, r *crdt.Register) (w intents.Field, ok bool, err error) {
 	stopped, err := brakes.Apply(t, model.BrakeChangeIn, holds.Hold{
 		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Version: r.Op.ID(),
-		Message: "more fields were to be changed here within an hour than the brake allows",
+		Message: "incoming edits exceeded the brake's hourly limit",
 	})
 	if err != nil || stopped {
 		return w, false, err

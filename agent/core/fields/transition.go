@@ -87,7 +87,7 @@ func holdStuckTransition(t *txn.Txn, rc *record.Context, f crdt.Field, w intents
 	rc.Shadow.Fields[f] = sh
 	return holds.Open(t, holds.Hold{
 		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: holds.CodeStuck, Version: w.Version.ID,
-		Message: "the system took a transition, and shows an earlier status of the way again",
+		Message: "the system accepted a transition but returned to an earlier status; check its workflow rules",
 	})
 }
 

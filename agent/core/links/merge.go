@@ -35,7 +35,7 @@ func SyncMergeState(t *txn.Txn, p *pact.Pact, source crdt.RecordID, isNew bool) 
 		if err := relinkToMergeTarget(t, system, source, target); err != nil {
 			return err
 		}
-		more, err := refs.WakePending(t, system, "r"+string(source[:]))
+		more, err := refs.WakeByID(t, system, source)
 		if err == nil && more { // nothing else would wake the remaining references
 			err = startRefRewrite(t, p, source)
 		}

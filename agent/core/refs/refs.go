@@ -1,3 +1,14 @@
+// Package refs translates references between records.
+//
+// A reference field identifies another record: by ID in the pact, and by local key in a system.
+// Bindings know only local keys. [WrapBinding] translates between the two, so that other code treats
+// a reference like any value and the shadow keeps what the system returned.
+//
+// A reference whose target is not shared, or has no local record, holds only its field. The record
+// never waits, so two records that refer to each other are created first and updated later. Each
+// unresolved reference is stored, and [WakeReferrers] enqueues its record once the target is synced.
+//
+// The package owns table.PendingRefs and table.UnlinkMarks.
 package refs
 
 import (
@@ -18,27 +29,19 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// A reference field identifies another record: by ID in the pact, and by local key in a system.
-// Bindings know only local keys. refBinding translates between the two, so that other code treats a
-// reference like any value and the shadow keeps what the system returned.
-//
-// A reference whose target is not shared, or has no local record, holds only its field. The record
-// never waits, so two records that refer to each other are created first and updated later. Each
-// unresolved reference is stored, and its record is read again once the target is synced.
-
 // maxRefWakeups limits the referring records that one step enqueues for one target.
 const maxRefWakeups = 1000
 
 // refBinding wraps a Binding and translates references between local keys and record IDs.
 type refBinding struct {
 	model.Binding
-	s      *txn.Txn
+	txn    *txn.Txn
 	pact   *pact.Pact
 	system string
 	record crdt.RecordID // the referring record
 }
 
-// WrapBinding wraps v's binding in a refBinding if it maps references. id is the ID that v's
+// WrapBinding wraps the binding of rc in a refBinding if it maps references. id is the ID that the
 // record has or will have.
 func WrapBinding(t *txn.Txn, rc *record.Context, id crdt.RecordID) {
 	if _, wrapped := rc.Sys.Binding.(*refBinding); wrapped {
@@ -49,27 +52,27 @@ func WrapBinding(t *txn.Txn, rc *record.Context, id crdt.RecordID) {
 		return ok && field.Type.IsRef()
 	})
 	if rc.HasRefs {
-		rc.Sys.Binding = &refBinding{Binding: rc.Sys.Binding, s: t, pact: rc.Pact, system: rc.System, record: id}
+		rc.Sys.Binding = &refBinding{Binding: rc.Sys.Binding, txn: t, pact: rc.Pact, system: rc.System, record: id}
 	}
 }
 
 // Get implements Binding.
-func (p *refBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
-	v, problem := p.Binding.Get(f, local)
+func (b *refBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
+	v, problem := b.Binding.Get(f, local)
 	if problem != nil || v.IsNull() {
 		return v, problem
 	}
-	field, ok := p.pact.Field(f)
+	field, ok := b.pact.Field(f)
 	switch {
 	case !ok || !field.Type.IsRef():
 		return v, nil
 	case field.Type == pact.TypeRef:
-		id, problem := p.resolveKey(connectors.Key(v.AsText()))
+		id, problem := b.resolveKey(connectors.Key(v.AsText()))
 		return value.Bytes(id[:]), problem
 	}
 	var ids []value.Value
 	for _, key := range model.TextsOf(v) {
-		id, problem := p.resolveKey(connectors.Key(key))
+		id, problem := b.resolveKey(connectors.Key(key))
 		if problem != nil {
 			return value.Null(), problem
 		}
@@ -79,72 +82,72 @@ func (p *refBinding) Get(f crdt.Field, local map[string]value.Value) (value.Valu
 }
 
 // Put implements Binding.
-func (p *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
-	field, ok := p.pact.Field(f)
+func (b *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+	field, ok := b.pact.Field(f)
 	if !ok || !field.Type.IsRef() || v.IsNull() {
-		return p.Binding.Put(f, v, local)
+		return b.Binding.Put(f, v, local)
 	}
 	if field.Type == pact.TypeRef {
-		key, problem := p.resolveID(crdt.RecordID(v.AsBytes()))
+		key, problem := b.resolveID(crdt.RecordID(v.AsBytes()))
 		if problem != nil {
 			return nil, problem
 		}
-		return p.Binding.Put(f, value.Text(string(key)), local)
+		return b.Binding.Put(f, value.Text(string(key)), local)
 	}
 	var keys []value.Value
 	for _, text := range model.TextsOf(v) {
 		id, _ := crdt.ParseRecordID(text) // the pact has validated it
-		key, problem := p.resolveID(id)
+		key, problem := b.resolveID(id)
 		if problem != nil {
 			return nil, problem
 		}
 		keys = append(keys, value.Text(string(key)))
 	}
-	return p.Binding.Put(f, value.List(keys...), local)
+	return b.Binding.Put(f, value.List(keys...), local)
 }
 
 // Merge implements Merger if the wrapped binding does, and otherwise calls Get.
-func (p *refBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
-	if field, ok := p.pact.Field(f); ok && !field.Type.IsRef() {
-		if m, ok := p.Binding.(model.Merger); ok {
+func (b *refBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
+	if field, ok := b.pact.Field(f); ok && !field.Type.IsRef() {
+		if m, ok := b.Binding.(model.Merger); ok {
 			return m.Merge(f, had, before, after)
 		}
 	}
-	return p.Get(f, after)
+	return b.Get(f, after)
 }
 
 // resolveKey returns the record ID for a local key, or stores the reference as pending.
-func (p *refBinding) resolveKey(key connectors.Key) (crdt.RecordID, *model.Problem) {
-	id, err := refTargetOf(p.s, p.pact, p.system, key)
+func (b *refBinding) resolveKey(key connectors.Key) (crdt.RecordID, *model.Problem) {
+	id, err := refTargetOf(b.txn, b.pact, b.system, key)
 	if err == nil {
 		var paused bool
-		if paused, err = pausedAsRestricted(p.s, p.system, key); paused {
+		if paused, err = pausedAsRestricted(b.txn, b.system, key); paused {
 			id = crdt.RecordID{}
 		}
 	}
 	if err == nil && id.IsZero() {
-		err = addPendingRef(p.s, p.system, "k"+string(key), p.record)
+		err = addPendingRef(b.txn, b.system, keyTarget(key), b.record)
 	}
-	p.s.RefErr = errors.Join(p.s.RefErr, err)
+	b.txn.RefErr = errors.Join(b.txn.RefErr, err)
 	if id.IsZero() {
-		return id, &model.Problem{Code: holds.CodeRefUnresolved, Message: "the link names a record of this system that is not shared (yet)", Keep: true}
+		return id, &model.Problem{Code: holds.CodeRefUnresolved, Message: "the field refers to a local record that is not shared", Keep: true}
 	}
 	return id, nil
 }
 
 // resolveID returns the local key for a record ID, or stores the reference as pending.
-func (p *refBinding) resolveID(id crdt.RecordID) (connectors.Key, *model.Problem) {
-	mergeTarget, _, err := p.s.MergeTargetOf(p.pact, id)
+func (b *refBinding) resolveID(id crdt.RecordID) (connectors.Key, *model.Problem) {
+	mergeTarget, _, err := b.txn.MergeTargetOf(b.pact, id)
 	if !mergeTarget.IsZero() {
 		id = mergeTarget
 	}
-	key, keyErr := liveKeyOf(p.s, p.system, id)
+	key, keyErr := liveKeyOf(b.txn, b.system, id)
 	if err = errors.Join(err, keyErr); err == nil && key == "" {
-		err = addPendingRef(p.s, p.system, "r"+string(id[:]), p.record)
+		err = addPendingRef(b.txn, b.system, idTarget(id), b.record)
 	}
-	p.s.RefErr = errors.Join(p.s.RefErr, err)
+	b.txn.RefErr = errors.Join(b.txn.RefErr, err)
 	if key == "" {
-		return "", &model.Problem{Code: holds.CodeRefUnresolved, Message: "the link names a record of the pact that is not here (yet)", Keep: true}
+		return "", &model.Problem{Code: holds.CodeRefUnresolved, Message: "the field refers to a shared record that does not exist in this system", Keep: true}
 	}
 	return key, nil
 }
@@ -177,8 +180,11 @@ func liveKeyOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, err
 	return sh.Key, nil
 }
 
-// addPendingRef stores that record has a reference that waits for target, which is "r" plus an ID
-// or "k" plus a local key.
+// idTarget and keyTarget encode the target of a pending reference.
+func idTarget(id crdt.RecordID) string    { return "r" + string(id[:]) }
+func keyTarget(key connectors.Key) string { return "k" + string(key) }
+
+// addPendingRef stores that record has a reference that waits for target.
 func addPendingRef(t *txn.Txn, system, target string, record crdt.RecordID) error {
 	row := table.PendingRefs.At(system, target, table.ID(record))
 	if known, err := row.Exists(t.Tx); err != nil || known {
@@ -187,9 +193,9 @@ func addPendingRef(t *txn.Txn, system, target string, record crdt.RecordID) erro
 	return row.Put(t.Tx, nil)
 }
 
-// WakePending enqueues up to maxRefWakeups records whose references wait for target. more
+// wakePending enqueues up to maxRefWakeups records whose references wait for target. more
 // reports whether others remain.
-func WakePending(t *txn.Txn, system, target string) (more bool, err error) {
+func wakePending(t *txn.Txn, system, target string) (more bool, err error) {
 	woken := 0
 	err = table.PendingRefs.Range(system, target).Keys(t.Tx, func(key table.Key) error {
 		if more = woken == maxRefWakeups; more {
@@ -211,20 +217,29 @@ func WakePending(t *txn.Txn, system, target string) (more bool, err error) {
 	return more, err
 }
 
-// WakeReferrers enqueues the records whose references wait for v's record, by key or by ID.
+// WakeByID enqueues records whose references wait for the shared record id. more reports whether
+// others remain for a later call.
+func WakeByID(t *txn.Txn, system string, id crdt.RecordID) (more bool, err error) {
+	return wakePending(t, system, idTarget(id))
+}
+
+// WakeReferrers enqueues the records whose references wait for the record in rc, by key or by ID.
 func WakeReferrers(t *txn.Txn, rc *record.Context) error {
 	if !rc.HasRefs {
 		return nil
 	}
-	byKey, err := WakePending(t, rc.System, "k"+string(rc.Shadow.Key))
+	byKey, err := wakePending(t, rc.System, keyTarget(rc.Shadow.Key))
 	if err != nil {
 		return err
 	}
-	byID, err := WakePending(t, rc.System, "r"+string(rc.Shadow.ID[:]))
-	if err == nil && (byKey || byID) {
-		err = queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Shadow.Key))
+	byID, err := WakeByID(t, rc.System, rc.Shadow.ID)
+	if err != nil {
+		return err
 	}
-	return err
+	if byKey || byID { // the next read wakes the rest
+		return queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Shadow.Key))
+	}
+	return nil
 }
 
 // HoldUnmappableEdit holds a local edit that the binding cannot map. The hold of an unresolved
@@ -241,11 +256,11 @@ func HoldUnmappableEdit(t *txn.Txn, rc *record.Context, f crdt.Field, p *model.P
 	seen := rc.Shadow.Fields[f].Version
 	if want.IsZero() || want.Op.ID() == seen.ID || txn.IsOlderThan(&want, seen.Stamp, seen.ID.Author) {
 		if previous, ok := txn.ReadableValue(rc.Pact, &want); ok && !previous.IsNull() && !f.IsPart() {
-			return record.HoldLocalEdit(t, rc, f, p.Code, p.Message+", so the other sites still have the previous link", false)
+			return record.HoldLocalEdit(t, rc, f, p.Code, p.Message+", so the other sites still have the previous reference", false)
 		}
 		return record.HoldLocalEdit(t, rc, f, p.Code, p.Message, p.Keep)
 	}
-	return record.HoldLocalEdit(t, rc, f, p.Code, p.Message+", and a newer value from elsewhere waits behind it", false)
+	return record.HoldLocalEdit(t, rc, f, p.Code, p.Message+", which blocks a newer value from another site", false)
 }
 
 // IsLocalRecordGone reports whether a linked local record is known to be deleted or missing.

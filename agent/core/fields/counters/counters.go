@@ -103,7 +103,7 @@ func HoldAmbiguous(t *txn.Txn, rc *record.Context, f crdt.Field, version crdt.Op
 	rc.Shadow.Fields[f] = sh
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 	return record.HoldLocalEdit(t, rc, f, holds.CodeCounterAmbiguous,
-		"nobody knows which movements this number has; release it once it is right, and it counts as a stocktake", false)
+		"it is unknown which changes this number includes; correct it and retry the hold to make it the new total, or skip the hold to use the pact's total", false)
 }
 
 // ConvertToDeltas replaces the counters in an update with deltas where the system accepts those. It

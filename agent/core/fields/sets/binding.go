@@ -52,34 +52,34 @@ type setElement struct {
 	problem   *model.Problem // why the binding cannot convert it
 }
 
-func (u *expandedBinding) Fields() []crdt.Field { return u.fields }
+func (b *expandedBinding) Fields() []crdt.Field { return b.fields }
 
-func (u *expandedBinding) Locals(f crdt.Field) []string {
-	if e := u.elements[f]; e != nil {
+func (b *expandedBinding) Locals(f crdt.Field) []string {
+	if e := b.elements[f]; e != nil {
 		return e.locals
 	}
-	return u.Binding.Locals(f)
+	return b.Binding.Locals(f)
 }
 
-func (u *expandedBinding) Sends(f crdt.Field) bool {
-	if e := u.elements[f]; e != nil {
+func (b *expandedBinding) Sends(f crdt.Field) bool {
+	if e := b.elements[f]; e != nil {
 		f = e.set.name
 	}
-	return u.Binding.Sends(f)
+	return b.Binding.Sends(f)
 }
 
-func (u *expandedBinding) Receives(f crdt.Field) bool {
-	if e := u.elements[f]; e != nil {
-		return e.set.writable && u.Binding.Receives(e.set.name)
+func (b *expandedBinding) Receives(f crdt.Field) bool {
+	if e := b.elements[f]; e != nil {
+		return e.set.writable && b.Binding.Receives(e.set.name)
 	}
-	return u.Binding.Receives(f)
+	return b.Binding.Receives(f)
 }
 
-func (u *expandedBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
-	e := u.elements[f]
+func (b *expandedBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
+	e := b.elements[f]
 	switch {
 	case e == nil:
-		return u.Binding.Get(f, local)
+		return b.Binding.Get(f, local)
 	case local[string(f)].IsNull():
 		return crdt.Absent(), nil
 	case e.problem != nil:
@@ -89,15 +89,15 @@ func (u *expandedBinding) Get(f crdt.Field, local map[string]value.Value) (value
 	return crdt.Present(text), nil
 }
 
-func (u *expandedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
-	e := u.elements[f]
+func (b *expandedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+	e := b.elements[f]
 	if e == nil {
-		return u.Binding.Put(f, v, local)
+		return b.Binding.Put(f, v, local)
 	}
 	if v.IsNull() {
 		return model.Tuple{string(f): v}, nil
 	}
-	form, problem := u.localFormOf(e.set, v.AsText())
+	form, problem := b.localFormOf(e.set, v.AsText())
 	if problem != nil || form == "" { // private elements are not written
 		return nil, problem
 	}
@@ -105,16 +105,16 @@ func (u *expandedBinding) Put(f crdt.Field, v value.Value, local map[string]valu
 }
 
 // Merge implements Merger by delegating to the wrapped binding where possible.
-func (u *expandedBinding) Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
-	if m, ok := u.Binding.(model.Merger); ok && u.elements[f] == nil {
+func (b *expandedBinding) Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
+	if m, ok := b.Binding.(model.Merger); ok && b.elements[f] == nil {
 		return m.Merge(f, base, before, after)
 	}
-	return u.Get(f, after)
+	return b.Get(f, after)
 }
 
 // localFormOf returns the item to write for an element, or "" if the element is not written.
-func (u *expandedBinding) localFormOf(s *boundSet, text string) (string, *model.Problem) {
-	writes, problem := u.Binding.Put(s.name, value.List(value.Text(text)), nil)
+func (b *expandedBinding) localFormOf(s *boundSet, text string) (string, *model.Problem) {
+	writes, problem := b.Binding.Put(s.name, value.List(value.Text(text)), nil)
 	forms := model.TextsOf(writes[s.local])
 	if problem != nil || len(forms) == 0 {
 		return "", problem
@@ -122,27 +122,27 @@ func (u *expandedBinding) localFormOf(s *boundSet, text string) (string, *model.
 	return forms[0], nil
 }
 
-func (u *expandedBinding) ensureElement(f crdt.Field) *setElement {
+func (b *expandedBinding) ensureElement(f crdt.Field) *setElement {
 	name, ok := f.ElementOf()
-	set := u.sets[name]
+	set := b.sets[name]
 	if !ok || set == nil {
 		return nil
 	}
-	e := u.elements[f]
+	e := b.elements[f]
 	if e == nil {
 		e = &setElement{set: set, locals: []string{string(f)}}
-		u.elements[f] = e
+		b.elements[f] = e
 	}
 	return e
 }
 
 // addShadowElements adds the elements that the shadow has.
-func (u *expandedBinding) addShadowElements(rc *record.Context) {
+func (b *expandedBinding) addShadowElements(rc *record.Context) {
 	if rc.Shadow == nil {
 		return
 	}
 	for _, f := range slices.Sorted(maps.Keys(rc.Shadow.Fields)) {
-		if e := u.ensureElement(f); e != nil {
+		if e := b.ensureElement(f); e != nil {
 			e.set.synced = e.set.synced || !rc.Recreated
 			text, items := DecodeElementValue(rc.Shadow.Fields[f].Observed[string(f)])
 			if e.oldItems = append(e.oldItems, items...); e.text == "" {
@@ -153,15 +153,15 @@ func (u *expandedBinding) addShadowElements(rc *record.Context) {
 }
 
 // addObservedElements adds the elements for the observed items, and fills boundSet.owner.
-func (u *expandedBinding) addObservedElements(rc *record.Context) {
-	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
-		set := u.sets[name]
+func (b *expandedBinding) addObservedElements(rc *record.Context) {
+	for _, name := range slices.Sorted(maps.Keys(b.sets)) {
+		set := b.sets[name]
 		if len(set.items) > maxSetElements {
 			set.items, set.observed = nil, false
 			continue
 		}
 		for _, item := range set.items {
-			val, problem := u.Binding.Get(name, model.Tuple{set.local: value.List(value.Text(item))})
+			val, problem := b.Binding.Get(name, model.Tuple{set.local: value.List(value.Text(item))})
 			text := item
 			if problem == nil {
 				read := model.TextsOf(val)
@@ -171,7 +171,7 @@ func (u *expandedBinding) addObservedElements(rc *record.Context) {
 				text = read[0]
 			}
 			f := crdt.ElementField(rc.Pact.Name, name, text)
-			e := u.ensureElement(f)
+			e := b.ensureElement(f)
 			e.text, e.problem = text, problem
 			set.owner[item] = f
 		}
@@ -187,11 +187,11 @@ func (u *expandedBinding) addObservedElements(rc *record.Context) {
 //   - An absent element gets the unassigned items that were its items before, or are its
 //     respellings.
 //   - An absent element that got none gets the unassigned items that convert to it.
-func (u *expandedBinding) matchItems(normalizes []string) {
+func (b *expandedBinding) matchItems(normalizes []string) {
 	assigned, loose := map[string]bool{}, map[string]bool{}
 	assign := func(present bool, matches func(f crdt.Field, e *setElement, item string) bool, mark map[string]bool) {
-		for _, f := range u.fields {
-			e := u.elements[f]
+		for _, f := range b.fields {
+			e := b.elements[f]
 			if e == nil || e.present != present || len(e.items) > 0 {
 				continue
 			}
@@ -206,7 +206,7 @@ func (u *expandedBinding) matchItems(normalizes []string) {
 	unassigned := func(e *setElement, item string) bool { return !assigned[e.set.local+"\x00"+item] }
 	hadItem := func(_ crdt.Field, e *setElement, item string) bool { return slices.Contains(e.oldItems, item) }
 	assign(true, func(f crdt.Field, e *setElement, item string) bool {
-		return e.isOwnItem(f, item) || hadItem(f, e, item) && !u.isReassigned(e, item)
+		return e.isOwnItem(f, item) || hadItem(f, e, item) && !b.isReassigned(e, item)
 	}, assigned)
 	respelled := func(_ crdt.Field, e *setElement, item string) bool {
 		known := e.written || slices.Contains(normalizes, e.set.local) && unassigned(e, item)
@@ -230,29 +230,29 @@ func (e *setElement) isOwnItem(f crdt.Field, item string) bool {
 
 // isReassigned reports whether a former item of the reference e now belongs only to another
 // element, because e has an item of its own.
-func (u *expandedBinding) isReassigned(e *setElement, item string) bool {
-	return e.set.refs && slices.Contains(e.set.items, e.localForm) && u.isItemNeeded(e.set, item)
+func (b *expandedBinding) isReassigned(e *setElement, item string) bool {
+	return e.set.refs && slices.Contains(e.set.items, e.localForm) && b.isItemNeeded(e.set, item)
 }
 
 // isItemNeeded reports whether an item is the own item of any present element.
-func (u *expandedBinding) isItemNeeded(set *boundSet, item string) bool {
-	if e := u.elements[set.owner[item]]; e != nil && e.present {
+func (b *expandedBinding) isItemNeeded(set *boundSet, item string) bool {
+	if e := b.elements[set.owner[item]]; e != nil && e.present {
 		return true
 	}
-	return slices.ContainsFunc(u.fields, func(f crdt.Field) bool {
-		e := u.elements[f]
+	return slices.ContainsFunc(b.fields, func(f crdt.Field) bool {
+		e := b.elements[f]
 		return e != nil && e.set == set && e.present && e.localForm == item
 	})
 }
 
 // OutdatedItems returns the items of a reference element that point to another record, one that
 // was merged with the target when they were written.
-func OutdatedItems(b model.Binding, f crdt.Field) []string {
-	u, ok := b.(*expandedBinding)
+func OutdatedItems(binding model.Binding, f crdt.Field) []string {
+	b, ok := binding.(*expandedBinding)
 	if !ok {
 		return nil
 	}
-	e := u.elements[f]
+	e := b.elements[f]
 	if e == nil || !e.set.refs || !e.present {
 		return nil
 	}
@@ -274,16 +274,16 @@ func sameIgnoringCaseAndSpace(a, b string) bool {
 }
 
 // expandRecord returns the record and the system with one field for each element.
-func (u *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.Record, model.System) {
-	rec, sys := *u.rec, u.sys
+func (b *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.Record, model.System) {
+	rec, sys := *b.rec, b.sys
 	rec.Fields = maps.Clone(rec.Fields)
 	if rec.Fields == nil {
 		rec.Fields = model.Tuple{}
 	}
 	c.HistoryFields = slices.Clone(c.HistoryFields)
 	recorded := map[string][]crdt.Field{}
-	for _, f := range u.fields {
-		e := u.elements[f]
+	for _, f := range b.fields {
+		e := b.elements[f]
 		if e == nil {
 			continue
 		}
@@ -295,10 +295,10 @@ func (u *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.R
 			c.HistoryFields = append(c.HistoryFields, string(f))
 		}
 	}
-	rec.History = make([]connectors.Change, 0, len(u.rec.History))
-	for _, h := range u.rec.History {
+	rec.History = make([]connectors.Change, 0, len(b.rec.History))
+	for _, h := range b.rec.History {
 		for _, f := range recorded[h.Field] {
-			e := u.elements[f]
+			e := b.elements[f]
 			change := h
 			change.ID, change.Field = "", string(f) // the change of the whole set follows and keeps the ID
 			change.Old, change.New = e.valueIn(h.Old), e.valueIn(h.New)
@@ -308,7 +308,7 @@ func (u *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.R
 		}
 		rec.History = append(rec.History, h)
 	}
-	sys.Binding, sys.Capabilities = u, c
+	sys.Binding, sys.Capabilities = b, c
 	return &rec, sys
 }
 

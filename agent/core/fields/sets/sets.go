@@ -31,43 +31,43 @@ const maxSetElements = 1000
 // Expand gives rc a field for each set element of the record id, if the binding has sets. It may
 // be called again after the shadow has changed.
 func Expand(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
-	if u, expanded := rc.Sys.Binding.(*expandedBinding); expanded {
-		rc.Sys, rc.Rec = u.sys, u.rec
+	if b, expanded := rc.Sys.Binding.(*expandedBinding); expanded {
+		rc.Sys, rc.Rec = b.sys, b.rec
 	}
 	refs.WrapBinding(t, rc, id)
-	u := &expandedBinding{Binding: rc.Sys.Binding, sys: rc.Sys, rec: rc.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
+	b := &expandedBinding{Binding: rc.Sys.Binding, sys: rc.Sys, rec: rc.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
 	for _, f := range rc.Sys.Binding.Fields() {
 		field, ok := rc.Pact.Field(f)
 		if !ok || !field.Type.IsSet() {
-			u.fields = append(u.fields, f)
+			b.fields = append(b.fields, f)
 			continue
 		}
-		local := u.Binding.Locals(f)[0]
+		local := b.Binding.Locals(f)[0]
 		observed, complete := rc.Rec.Fields[local]
-		u.sets[f] = &boundSet{
+		b.sets[f] = &boundSet{
 			name: f, local: local, items: model.TextsOf(observed), observed: complete, refs: field.Type.IsRef(), owner: map[string]crdt.Field{},
 			writable: rc.Sys.Capabilities.Conditional || slices.Contains(rc.Sys.Capabilities.Deltas, local),
 			synced:   syncedBefore(rc),
 		}
 	}
-	if len(u.sets) == 0 {
+	if len(b.sets) == 0 {
 		return nil
 	}
-	if err := addSharedElements(t, u, rc, id); err != nil {
+	if err := addSharedElements(t, b, rc, id); err != nil {
 		return err
 	}
-	if err := addIntentElements(t, u, rc, id); err != nil {
+	if err := addIntentElements(t, b, rc, id); err != nil {
 		return err
 	}
-	if err := recoverRespellings(t, u, rc); err != nil {
+	if err := recoverRespellings(t, b, rc); err != nil {
 		return err
 	}
-	u.addShadowElements(rc)
-	u.addObservedElements(rc)
-	u.fields = append(u.fields, slices.Sorted(maps.Keys(u.elements))...)
-	u.matchItems(rc.Sys.Capabilities.Normalizes)
-	slices.Sort(u.fields)
-	rc.Rec, rc.Sys = u.expandRecord(rc.Sys.Capabilities)
+	b.addShadowElements(rc)
+	b.addObservedElements(rc)
+	b.fields = append(b.fields, slices.Sorted(maps.Keys(b.elements))...)
+	b.matchItems(rc.Sys.Capabilities.Normalizes)
+	slices.Sort(b.fields)
+	rc.Rec, rc.Sys = b.expandRecord(rc.Sys.Capabilities)
 	return nil
 }
 
@@ -78,29 +78,29 @@ func syncedBefore(rc *record.Context) bool {
 }
 
 // addSharedElements adds the elements that have a register, including removed ones.
-func addSharedElements(t *txn.Txn, u *expandedBinding, rc *record.Context, id crdt.RecordID) error {
+func addSharedElements(t *txn.Txn, b *expandedBinding, rc *record.Context, id crdt.RecordID) error {
 	parts, err := t.PartRegisters(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id})
 	for i := range parts {
-		e := u.ensureElement(parts[i].Op.Key.Field)
+		e := b.ensureElement(parts[i].Op.Key.Field)
 		if e == nil {
 			continue
 		}
 		if val, ok := txn.ReadableValue(rc.Pact, &parts[i]); ok && !val.IsNull() {
 			e.text, e.present, e.set.present = val.AsText(), true, true
-			e.localForm, _ = u.localFormOf(e.set, e.text)
+			e.localForm, _ = b.localFormOf(e.set, e.text)
 		}
 	}
 	return err
 }
 
 // addIntentElements adds the elements of the open intent.
-func addIntentElements(t *txn.Txn, u *expandedBinding, rc *record.Context, id crdt.RecordID) error {
+func addIntentElements(t *txn.Txn, b *expandedBinding, rc *record.Context, id crdt.RecordID) error {
 	in, err := intents.Load(t, rc.System, id)
 	if err != nil || in == nil {
 		return err
 	}
 	for _, f := range intents.SortedFields(in.Fields) {
-		if e := u.ensureElement(f); e != nil {
+		if e := b.ensureElement(f); e != nil {
 			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
 			e.written = in.State == intents.StateDone || in.Kind == connectors.WriteCreate
 			if text, forms := DecodeElementValue(in.Fields[f].Writes[string(f)]); !e.present && len(forms) > 0 { // removed since
@@ -117,13 +117,13 @@ func addIntentElements(t *txn.Txn, u *expandedBinding, rc *record.Context, id cr
 // otherwise into the whole set. replaces reports that a whole set is written, so the write must be
 // conditional on the revision.
 func Collapse(rc *record.Context, w *connectors.Write) (replaces bool) {
-	u, ok := rc.Sys.Binding.(*expandedBinding)
+	b, ok := rc.Sys.Binding.(*expandedBinding)
 	if !ok {
 		return false
 	}
 	changed := map[string]*connectors.Delta{}
 	for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
-		e := u.elements[crdt.Field(name)]
+		e := b.elements[crdt.Field(name)]
 		if e == nil {
 			continue
 		}
@@ -134,8 +134,8 @@ func Collapse(rc *record.Context, w *connectors.Write) (replaces bool) {
 		}
 		if _, forms := DecodeElementValue(w.Fields[name]); len(forms) > 0 {
 			d.Add = append(d.Add, forms...)
-			for _, observed := range OutdatedItems(u, crdt.Field(name)) {
-				if !u.isItemNeeded(e.set, observed) {
+			for _, observed := range OutdatedItems(b, crdt.Field(name)) {
+				if !b.isItemNeeded(e.set, observed) {
 					d.Remove = append(d.Remove, observed)
 				}
 			}
@@ -146,14 +146,14 @@ func Collapse(rc *record.Context, w *connectors.Write) (replaces bool) {
 	}
 	for _, local := range slices.Sorted(maps.Keys(changed)) {
 		d := changed[local]
-		if w.Kind == connectors.WriteUpdate && slices.Contains(u.sys.Capabilities.Deltas, local) {
+		if w.Kind == connectors.WriteUpdate && slices.Contains(b.sys.Capabilities.Deltas, local) {
 			if w.Deltas == nil {
 				w.Deltas = map[string]connectors.Delta{}
 			}
 			w.Deltas[local] = *d
 			continue
 		}
-		w.Fields[local], replaces = d.Apply(u.rec.Fields[local]), true
+		w.Fields[local], replaces = d.Apply(b.rec.Fields[local]), true
 	}
 	return replaces
 }
@@ -161,17 +161,17 @@ func Collapse(rc *record.Context, w *connectors.Write) (replaces bool) {
 // HoldOversize holds each set that is too large, and closes the hold of one that no
 // longer is.
 func HoldOversize(t *txn.Txn, rc *record.Context) error {
-	u, ok := rc.Sys.Binding.(*expandedBinding)
+	b, ok := rc.Sys.Binding.(*expandedBinding)
 	if !ok {
 		return nil
 	}
-	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
+	for _, name := range slices.Sorted(maps.Keys(b.sets)) {
 		h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, name)
-		switch tooLarge := len(model.TextsOf(u.rec.Fields[u.sets[name].local])) > maxSetElements; {
+		switch tooLarge := len(model.TextsOf(b.rec.Fields[b.sets[name].local])) > maxSetElements; {
 		case err != nil:
 			return err
 		case tooLarge:
-			err = record.HoldLocalEdit(t, rc, name, holds.CodeSetOversize, fmt.Sprintf("the system shows more than %d elements", maxSetElements), false)
+			err = record.HoldLocalEdit(t, rc, name, holds.CodeSetOversize, fmt.Sprintf("the local set has more than %d elements; remove some to sync it", maxSetElements), false)
 		case held && h.Code == holds.CodeSetOversize:
 			err = holds.Close(t, rc.System, rc.Shadow.ID, name)
 		}
@@ -184,7 +184,7 @@ func HoldOversize(t *txn.Txn, rc *record.Context) error {
 
 // recoverRespellings restores, for a rebuilt record, which local set items are normalized forms of
 // shared elements. Otherwise an element that was removed elsewhere would look like a new one.
-func recoverRespellings(t *txn.Txn, u *expandedBinding, rc *record.Context) error {
+func recoverRespellings(t *txn.Txn, b *expandedBinding, rc *record.Context) error {
 	if rc.Shadow == nil || rc.Shadow.Generation != 0 {
 		return nil
 	}
@@ -192,12 +192,12 @@ func recoverRespellings(t *txn.Txn, u *expandedBinding, rc *record.Context) erro
 	if err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
-		for _, observed := range u.sets[name].items {
+	for _, name := range slices.Sorted(maps.Keys(b.sets)) {
+		for _, observed := range b.sets[name].items {
 			local := checkpoint.ShortHash(string(name) + "/" + observed)
 			for _, r := range saved.Respelled {
 				if r.Local == local {
-					e := u.ensureElement(crdt.ElementField(rc.Pact.Name, name, r.Text))
+					e := b.ensureElement(crdt.ElementField(rc.Pact.Name, name, r.Text))
 					e.text, e.oldItems = r.Text, append(e.oldItems, observed)
 				}
 			}
@@ -214,11 +214,11 @@ type State struct {
 
 // StateOf returns the state of the set of an element that [Expand] added to rc.
 func StateOf(rc *record.Context, element crdt.Field) State {
-	u, ok := rc.Sys.Binding.(*expandedBinding)
+	b, ok := rc.Sys.Binding.(*expandedBinding)
 	if !ok {
 		return State{}
 	}
-	set := u.elements[element].set
+	set := b.elements[element].set
 	return State{BothFilled: set.present && len(set.items) > 0, Synced: set.synced}
 }
 

@@ -1,0 +1,121 @@
+package conflicts
+
+import (
+	"bytes"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// HandleRestore emits the losing value of a conflict as a new edit, and reports the result to the
+// operator.
+func HandleRestore(t *txn.Txn, e event.RestoreCommand) error {
+	result, err := restoreLosingEdit(t, e)
+	if err != nil {
+		return err
+	}
+	t.AddEffect(result)
+	return nil
+}
+
+func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, error) {
+	refuse := func(code, message string) (effect.CommandResult, error) {
+		return effect.CommandResult{Refusal: effect.Refusal{Code: code, Message: message, Temporary: code == effect.RefusedBusy}}, nil
+	}
+	p := t.Config.Pacts[e.Pact]
+	systems := t.SystemsOf(e.Pact)
+	if p == nil || len(systems) == 0 {
+		return refuse(effect.RefusedUnknown, "this agent does not serve the pact")
+	}
+	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
+	c, found, err := findConflictByLoser(t, key, e.Op)
+	switch {
+	case err != nil:
+		return effect.CommandResult{}, err
+	case !found:
+		return refuse(effect.RefusedUnknown, "this field has no conflict that the given op lost")
+	case c.State == crdt.ConflictResolved && c.Current.Op.ID() == c.Resolver.ID && bytes.Equal(c.Current.Op.Value, c.Loser.Value):
+		return effect.CommandResult{AlreadyDone: true, Op: c.Resolver.ID}, nil
+	case c.State == crdt.ConflictResolved:
+		return refuse(effect.RefusedResolved, "the conflict is already resolved by a later edit: "+c.Resolver.ID.String())
+	}
+	val, refusal, err := ValidateRestoredValue(t, p, c.Loser.Key, c.Loser.Value)
+	if err != nil || refusal.Code != "" {
+		return effect.CommandResult{Refusal: refusal}, err
+	}
+	if c.Restoring {
+		return pendingRestoreResult(t, key, e.Op)
+	}
+	feed, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	// The op names the loser as its predecessor, so it can cover the current version only by its
+	// origin. A version has an origin only once it has appeared in the feed.
+	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
+		return refuse(effect.RefusedBusy, "the field's current version has not been synced with the hub yet; try again shortly")
+	}
+	op, ok, err := ops.Emit(t, ops.Spec{
+		Key: key, Value: val, System: systems[0], When: model.EditTime{Class: crdt.EvidenceCommit},
+		Base: crdt.Base{Pred: e.Op, Origin: c.Current.Origin}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),
+	})
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	if !ok {
+		return refuse("stamp.exhausted", "the field's current version has the highest possible stamp")
+	}
+	t.AddEffect(effect.Notice{Kind: effect.NoticeRestored, Pact: e.Pact, Record: e.Record, Field: e.Field})
+	return effect.CommandResult{Op: op.ID}, queue.EnqueueInOtherSystems(t, "", e.Pact, e.Record)
+}
+
+// pendingRestoreResult returns the result for a restore whose op is in the outbox already.
+func pendingRestoreResult(t *txn.Txn, key crdt.Key, loser crdt.OpID) (effect.CommandResult, error) {
+	pending, err := outbox.Pending(t.Tx, key)
+	result := effect.CommandResult{AlreadyDone: true}
+	for i := range pending {
+		if pending[i].Op.Base.Pred == loser {
+			result.Op = pending[i].Op.ID()
+		}
+	}
+	return result, err
+}
+
+// ValidateRestoredValue decodes a value that an operator wants to put back. It returns a Refusal
+// unless this site may write the value to the field now.
+func ValidateRestoredValue(t *txn.Txn, p *pact.Pact, key crdt.Key, envelope []byte) (v value.Value, r effect.Refusal, err error) {
+	refuse := func(code, message string) (value.Value, effect.Refusal, error) {
+		return value.Value{}, effect.Refusal{Code: code, Message: message}, nil
+	}
+	field, ok := p.FieldForRegister(key.Field)
+	if !ok {
+		return refuse(effect.RefusedKind, "this is not the value of a field; compare the record at both sites")
+	}
+	if !field.MayWrite(t.Config.Site) {
+		return refuse(pact.ReasonWriter, "the pact does not let this site write the field")
+	}
+	lifecycle, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
+	if err != nil {
+		return v, r, err
+	}
+	if l, err := crdt.DecodeLifecycle(lifecycle.Op.Value); err != nil || l.Deleted {
+		return refuse(effect.RefusedDeleted, "the record is deleted in the pact")
+	}
+	v, err = crdt.OpenPlain(envelope)
+	if err != nil {
+		return refuse(effect.RefusedValue, "this agent cannot decode the value")
+	}
+	if err := pact.CheckRegister(field, key, v); err != nil {
+		return refuse(pact.ReasonValue, "the pact no longer allows the value")
+	}
+	return v, r, nil
+}
