@@ -3,6 +3,7 @@ package fields
 import (
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
@@ -89,4 +90,37 @@ func captureEditOn(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 		return err
 	}
 	return captureEdit(t, rc, f, observed, val, editBase{version: version}, when)
+}
+
+// ReplaceVersion replaces a version in the shadows, defended edits and intents that refer to it.
+func ReplaceVersion(t *txn.Txn, key crdt.Key, from crdt.OpID, to shadow.Version) error {
+	for _, system := range t.SystemsOf(key.Pact) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err != nil {
+			return err
+		}
+		if sh != nil && sh.Fields[key.Field].Version.ID == from {
+			f := sh.Fields[key.Field]
+			f.Version = to
+			sh.Fields[key.Field] = f
+			t.MarkShadowDirty(system, sh)
+		}
+		if err := conflicts.ReplaceDefendedOp(t, system, key, from, to.ID); err != nil {
+			return err
+		}
+		in, err := intents.Load(t, system, key.Record)
+		if err != nil {
+			return err
+		}
+		if in == nil || in.Fields[key.Field].Version.ID != from {
+			continue
+		}
+		f := in.Fields[key.Field]
+		f.Version = to
+		in.Fields[key.Field] = f
+		if err := intents.Save(t, system, in); err != nil {
+			return err
+		}
+	}
+	return nil
 }

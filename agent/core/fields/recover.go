@@ -40,15 +40,15 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 		if known {
 			mark = saved.Mark
 		}
-		h := HistorySince(t, rc, locals, mark)
-		if h.Wrote {
-			known, edited = true, h.Edited
-		} else if _, element := f.ElementOf(); element && !h.Edited {
+		h := historySince(t, rc, locals, mark)
+		if h.wrote {
+			known, edited = true, h.edited
+		} else if _, element := f.ElementOf(); element && !h.edited {
 			edited = false // only the system's normalized form of it was forgotten
 		}
 		for i := range h.later {
 			// The state at the checkpoint is known by its version, not by its value.
-			if i > 0 || h.Wrote || !known {
+			if i > 0 || h.wrote || !known {
 				sawWant = sawWant || MapsTo(rc, f, model.InitialValues(h.later[i:], locals, observed), want)
 			}
 		}
@@ -110,9 +110,9 @@ func ReplayForgottenWrites(t *txn.Txn, rc *record.Context, open *intents.Intent)
 		if sh.Observed == nil || !complete || isWriting(open, f) || !KindOf(rc.Pact, f).Versioned() || !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
 			continue
 		}
-		h := HistorySince(t, rc, locals, rc.Shadow.HistoryID)
+		h := historySince(t, rc, locals, rc.Shadow.HistoryID)
 		written := model.InitialValues(h.later, locals, observed)
-		if !h.Wrote || h.created || len(h.later) == 0 || model.EqualTuple(written, sh.Observed) {
+		if !h.wrote || h.created || len(h.later) == 0 || model.EqualTuple(written, sh.Observed) {
 			continue
 		}
 		want, err := t.DesiredRegister(rc.Key(f))
@@ -130,37 +130,44 @@ func ReplayForgottenWrites(t *txn.Txn, rc *record.Context, open *intents.Intent)
 	return nil
 }
 
+// IsOwnWrite reports whether the history shows that the agent set locals, and they were not
+// edited since.
+func IsOwnWrite(t *txn.Txn, rc *record.Context, locals []string) bool {
+	h := historySince(t, rc, locals, "")
+	return h.wrote && !h.edited
+}
+
 // fieldHistory summarizes the history of one field.
 type fieldHistory struct {
-	Wrote   bool // the agent's account set the field
+	wrote   bool // the agent's account set the field
 	created bool // it did so only by creating the record
 	wroteAt time.Time
 	// later holds the changes after that write, or all changes if there was none.
 	later []connectors.Change
-	// Edited is set if one of them is more than an automation's reaction to the write.
-	Edited bool
+	// edited is set if one of them is more than an automation's reaction to the write.
+	edited bool
 }
 
-// HistorySince summarizes the changes of locals after the history entry mark. If mark is
+// historySince summarizes the changes of locals after the history entry mark. If mark is
 // empty or unknown, it begins with the record's creation.
-func HistorySince(t *txn.Txn, rc *record.Context, locals []string, mark string) fieldHistory {
+func historySince(t *txn.Txn, rc *record.Context, locals []string, mark string) fieldHistory {
 	start := 0
 	if mark != "" {
 		start = 1 + slices.IndexFunc(rc.Rec.History, func(c connectors.Change) bool { return c.ID == mark })
 	}
 	var h fieldHistory
 	if start == 0 && rc.Rec.CreatedBy.Self {
-		h = fieldHistory{Wrote: true, created: true, wroteAt: rc.Rec.Created}
+		h = fieldHistory{wrote: true, created: true, wroteAt: rc.Rec.Created}
 	}
 	for i, c := range rc.Rec.History[start:] {
 		switch {
 		case !slices.Contains(locals, c.Field):
 		case c.Actor.Self:
-			h = fieldHistory{Wrote: true, wroteAt: c.At}
+			h = fieldHistory{wrote: true, wroteAt: c.At}
 		default:
-			reaction := h.Wrote && c.Actor.Automation && c.At.Sub(h.wroteAt) <= t.Config.EchoWindowOrDefault() &&
+			reaction := h.wrote && c.Actor.Automation && c.At.Sub(h.wroteAt) <= t.Config.EchoWindowOrDefault() &&
 				(model.NormalizeText(c.Old).Equal(model.NormalizeText(c.New)) || model.FollowsOwnWrite(rc.Rec, start+i))
-			h.later, h.Edited = append(h.later, c), h.Edited || !reaction
+			h.later, h.edited = append(h.later, c), h.edited || !reaction
 		}
 	}
 	return h

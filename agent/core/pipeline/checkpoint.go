@@ -144,7 +144,7 @@ func historyExplains(t *txn.Txn, rc *record.Context, f crdt.Field, changed bool)
 	if !fields.KindOf(rc.Pact, f).Versioned() {
 		return true, nil // counters are recovered from their sum
 	}
-	if h := fields.HistorySince(t, rc, locals, ""); !h.Wrote || h.Edited {
+	if !fields.IsOwnWrite(t, rc, locals) {
 		return false, nil
 	}
 	if !changed {

@@ -138,11 +138,12 @@ func (b *refBinding) resolveKey(key connectors.Key) (crdt.RecordID, *model.Probl
 // resolveID returns the local key for a record ID, or stores the reference as pending.
 func (b *refBinding) resolveID(id crdt.RecordID) (connectors.Key, *model.Problem) {
 	mergeTarget, _, err := b.txn.MergeTargetOf(b.pact, id)
+	b.txn.RefErr = errors.Join(b.txn.RefErr, err)
 	if !mergeTarget.IsZero() {
 		id = mergeTarget
 	}
-	key, keyErr := liveKeyOf(b.txn, b.system, id)
-	if err = errors.Join(err, keyErr); err == nil && key == "" {
+	key, err := liveKeyOf(b.txn, b.system, id)
+	if err == nil && key == "" {
 		err = addPendingRef(b.txn, b.system, idTarget(id), b.record)
 	}
 	b.txn.RefErr = errors.Join(b.txn.RefErr, err)

@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -37,9 +36,12 @@ type State struct {
 func Load(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) (c State, problem *model.Problem, err error) {
 	c.Shares = map[crdt.Author]int64{}
 	parts, err := t.PartRegisters(crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
+	if err != nil {
+		return c, nil, err
+	}
 	for i := range parts {
 		r := &parts[i]
-		if !strings.HasPrefix(string(r.Op.Key.Field), string(f)+"/") {
+		if !isPartOf(r, f) {
 			continue
 		}
 		val, code, message := txn.CheckRegister(p, r)
@@ -63,6 +65,11 @@ func Load(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) (c State, pr
 	return c, problem, err
 }
 
+// isPartOf reports whether r is the baseline or a share of the counter f.
+func isPartOf(r *crdt.Register, f crdt.Field) bool {
+	return strings.HasPrefix(string(r.Op.Key.Field), string(f)+"/")
+}
+
 // Total returns the value of a counter. ok is false if it is unknown.
 func Total(tx store.Tx, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, ok bool, err error) {
 	c, problem, err := Load(&txn.Txn{Tx: tx}, p, id, f)
@@ -73,13 +80,13 @@ func Total(tx store.Tx, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, 
 // writes here add up to a different amount.
 func Lags(t *txn.Txn, rc *record.Context, f crdt.Field, c *State, observed model.Tuple) bool {
 	locals := rc.Sys.Binding.Locals(f)
-	unwritten, moved := int64(0), false
+	unwritten, changed := int64(0), false
 	for author, delta := range c.Shares { // order does not matter
 		if !t.IsOwnAuthor(author) {
-			unwritten, moved = unwritten+delta, true
+			unwritten, changed = unwritten+delta, true
 		}
 	}
-	if !moved || !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+	if !changed || !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
 		return false
 	}
 	if !t.IsOwnAuthor(c.BaselineRegister.Op.Author) {
@@ -140,15 +147,20 @@ func AddSeen(t *txn.Txn, rc *record.Context, f crdt.Field, seen map[crdt.Field]c
 		return err
 	}
 	parts, err := t.PartRegisters(rc.Key(f))
-	for i := 0; err == nil && i < len(parts); i++ {
-		if !strings.HasPrefix(string(parts[i].Op.Key.Field), string(f)+"/") {
+	if err != nil {
+		return err
+	}
+	for i := range parts {
+		if !isPartOf(&parts[i], f) {
 			continue
 		}
-		var version shadow.Version
-		version, err = t.ShadowVersionOf(&parts[i])
+		version, err := t.ShadowVersionOf(&parts[i])
+		if err != nil {
+			return err
+		}
 		seen[parts[i].Op.Key.Field] = version.Base()
 	}
-	return err
+	return nil
 }
 
 // MoveToOwnShare converts a refused op on the share of an earlier incarnation to an op that adds
