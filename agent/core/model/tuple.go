@@ -2,7 +2,6 @@ package model
 
 import (
 	"crypto/sha256"
-	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -149,7 +148,12 @@ func ChangedValues(writes, observed map[string]value.Value) Tuple {
 func Digest(values Tuple) string {
 	b := append(make([]byte, 0, 64), 1)
 	b = protowire.AppendVarint(b, uint64(len(values)))
-	for _, name := range slices.Sorted(maps.Keys(values)) {
+	names := make([]string, 0, len(values))
+	for name := range values {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	for _, name := range names {
 		b = protowire.AppendBytes(protowire.AppendString(b, name), table.EncodeValue(values[name]))
 	}
 	sum := sha256.Sum256(b)

@@ -107,9 +107,9 @@ func LoadCounterLedger(tx store.Tx, cfg *model.Config, share crdt.Key) (*Counter
 	}); err != nil {
 		return nil, err
 	}
-	parts, err := inbox.PartsOf(tx, share)
-	for i := range parts {
-		op := &parts[i].Op
+	registers, err := inbox.OfRecord(tx, share)
+	for i := range registers {
+		op := &registers[i].Op
 		if of, author, ok := op.Key.Field.ShareOf(); ok && of == counter && l.isOwn(author) && !l.emitted[op.ID()] {
 			l.gap = max(l.gap, author.Incarnation)
 		}

@@ -46,25 +46,28 @@ func CheckRegister(p *pact.Pact, r *crdt.Register) (v value.Value, code, message
 // PartRegisters returns the registers of a record's set elements and counter parts, including
 // pending ops, sorted by name.
 func (t *Txn) PartRegisters(key crdt.Key) ([]crdt.Register, error) {
-	known, err := inbox.PartsOf(t.Tx, key)
+	names, err := inbox.PartsOf(t.Tx, key)
 	if err != nil {
 		return nil, err
 	}
-	names, err := outbox.PartsOf(t.Tx, key)
-	for i := range known {
-		names = append(names, known[i].Op.Key.Field)
+	pending, err := t.PendingOpsOf(key.Sibling(""))
+	if err != nil {
+		return nil, err
+	}
+	for i := range pending {
+		if name := pending[i].Key.Field; name.IsPart() {
+			names = append(names, name)
+		}
 	}
 	slices.Sort(names)
-	var out []crdt.Register
-	for _, f := range slices.Compact(names) {
-		if err != nil {
+	names = slices.Compact(names)
+	out := make([]crdt.Register, len(names))
+	for i, name := range names {
+		if out[i], err = t.DesiredRegister(key.Sibling(name)); err != nil {
 			return nil, err
 		}
-		var r crdt.Register
-		r, err = t.DesiredRegister(key.Sibling(f))
-		out = append(out, r)
 	}
-	return out, err
+	return out, nil
 }
 
 // FillVersionOrigin sets the origin of a version if the feed has delivered it since.

@@ -121,15 +121,16 @@ func OfRecord(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
 	return registers.Range(keyParts(key)[:3]...).List(tx)
 }
 
-// PartsOf returns the registers of key's record that are set elements or counter parts, in
-// unspecified order.
-func PartsOf(tx store.Tx, key crdt.Key) (out []crdt.Register, err error) {
-	isPart := func(k table.Key) bool { return crdt.Field(k.Text(3)).IsPart() }
-	err = registers.Range(keyParts(key)[:3]...).Filter(tx, isPart, func(_ table.Key, r crdt.Register) error {
-		out = append(out, r)
+// PartsOf returns the names of the registers of key's record that are set elements or counter
+// parts, in unspecified order.
+func PartsOf(tx store.Tx, key crdt.Key) (names []crdt.Field, err error) {
+	err = registers.Range(keyParts(key)[:3]...).Keys(tx, func(k table.Key) error {
+		if name := crdt.Field(k.Text(3)); name.IsPart() {
+			names = append(names, name)
+		}
 		return nil
 	})
-	return out, err
+	return names, err
 }
 
 // Scan calls fn for each register of a pact, starting at the store key from (nil for the first),

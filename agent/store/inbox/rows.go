@@ -1,6 +1,8 @@
 package inbox
 
 import (
+	"crypto/sha256"
+
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
@@ -21,7 +23,8 @@ func encodeRegister(r crdt.Register) *agentv1.Register {
 }
 
 func decodeRegister(d *table.Decoder, m *agentv1.Register) crdt.Register {
-	return crdt.NewRegister(d.Op(m.Op), crdt.Position{Epoch: crdt.Epoch(m.OriginEpoch), Offset: crdt.Offset(m.OriginOffset)})
+	origin := crdt.Position{Epoch: crdt.Epoch(m.OriginEpoch), Offset: crdt.Offset(m.OriginOffset)}
+	return crdt.Register{Op: d.Op(m.Op), Digest: sha256.Sum256(m.Op), Origin: origin} // Op.Digest would encode the op again
 }
 
 func encodeFeed(f Feed) *agentv1.Feed {

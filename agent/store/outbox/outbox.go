@@ -167,18 +167,6 @@ func updateRecordIndex(tx store.Tx, key crdt.Key, at uint64, present bool) error
 	return row.Put(tx, window)
 }
 
-// PartsOf returns the names of the set elements and counter parts of key's record that have
-// entries. The result may contain duplicates.
-func PartsOf(tx store.Tx, key crdt.Key) (out []crdt.Field, err error) {
-	all, err := PendingOf(tx, key)
-	for i := range all {
-		if name := all[i].Op.Key.Field; name.IsPart() {
-			out = append(out, name)
-		}
-	}
-	return out, err
-}
-
 // Unacked returns at most max unacknowledged entries, starting at position from (0 for the first).
 func Unacked(tx store.Tx, pact crdt.Pact, from uint64, max int) ([]Entry, error) {
 	var out []Entry

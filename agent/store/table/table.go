@@ -15,6 +15,7 @@ package table
 import (
 	"errors"
 	"fmt"
+	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -34,20 +35,27 @@ type Table[R any] struct {
 	missing func() R // the result for a row that does not exist
 }
 
-// Convert returns a view of t whose rows have the domain type R.
+// Convert returns a view of t whose rows have the domain type R. decode may keep the fields of its
+// message but not the message itself, which is reused.
 func Convert[R any, M proto.Message](t *Table[M], encode func(R) M, decode func(*Decoder, M) R) *Table[R] {
+	type scratch struct {
+		message M
+		decoder Decoder
+	}
+	pool := sync.Pool{New: func() any { return &scratch{message: t.missing()} }}
 	return &Table[R]{
 		layout:  t.layout,
 		encode:  func(row R) proto.Message { return encode(row) },
 		missing: func() (zero R) { return zero },
 		decode: func(b []byte) (row R, err error) {
-			m, err := t.decode(b)
-			if err != nil {
-				return row, err
+			s := pool.Get().(*scratch)
+			if err = unmarshal(b, s.message); err == nil {
+				row = decode(&s.decoder, s.message)
+				err, s.decoder.err = s.decoder.err, nil
 			}
-			var d Decoder
-			row = decode(&d, m)
-			return row, d.err
+			proto.Reset(s.message)
+			pool.Put(s)
+			return row, err
 		},
 	}
 }
