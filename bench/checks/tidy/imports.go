@@ -68,6 +68,8 @@ func Homes() []Home {
 	return []Home{
 		{Module + "/proto/entente/sync", []string{"proto/entente", "proto/wire"}},
 		{Module + "/bench", []string{"bench"}},
+		{Module + "/proto/entente/agent", []string{"proto/entente", "agent/store", "agent/core", "agent/notes", "agent/driver/mirror"}},
+		{Module + "/agent/store/table", []string{"agent/store", "agent/core", "agent/notes", "agent/driver/mirror"}},
 		{"github.com/hashicorp/raft", []string{"hub/replica", "bench/perf/hub/nodes"}},
 		{"github.com/hashicorp/raft-wal", []string{"hub/replica/raftlog"}},
 		{"github.com/dgraph-io/badger/v4", []string{"hub/store", "agent/store", "proto/platform/badgerdir"}},

@@ -1,0 +1,16 @@
+package conflicts
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/store/table/tabletest"
+	"github.com/entente-sync/entente/crdt"
+)
+
+func TestRowsRoundTrip(t *testing.T) {
+	op := crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 3}, Seq: 9}
+	tabletest.Check(t, defendedEdits, defendedEdit{
+		Op: op, Merges: 1, Restates: crdt.Base{Pred: op, Origin: crdt.Position{Epoch: 1, Offset: 2}},
+		Ancestors: []ancestorText{{ID: op, Origin: crdt.Position{Epoch: 3, Offset: 4}, Text: "text"}},
+	})
+}

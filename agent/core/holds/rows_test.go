@@ -1,0 +1,17 @@
+package holds
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/store/table/tabletest"
+	"github.com/entente-sync/entente/crdt"
+)
+
+func TestRowsRoundTrip(t *testing.T) {
+	op := crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 3}, Seq: 9}
+	tabletest.Check(t, holdTable, Hold{
+		System: "tracker", Record: crdt.RecordID{1}, Field: "title", Key: "12", Number: "INC12", Code: "code", Message: "message",
+		SinceMillis: 1, Outgoing: true, Quiet: true, Version: op,
+	})
+	tabletest.Check(t, resolutions, Resolution{Skip: true, AtMillis: 1, By: "ana", Reason: "reason", Code: "code", Version: op})
+}

@@ -1,0 +1,14 @@
+package txn
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/table/tabletest"
+)
+
+func TestRowsRoundTrip(t *testing.T) {
+	tabletest.Check(t, table.Convert(table.Identity, encodeIdentity, decodeIdentity), identity{
+		Seed: [32]byte{1}, Incarnation: 2, Generation: 3, AheadMillis: -4, NextIntent: 5, Leased: 6, Superseded: 7, LeaseRefused: 8,
+	})
+}
