@@ -17,27 +17,52 @@ import (
 	"github.com/entente-sync/entente/bench/testbin"
 )
 
-// TestOperateAgent types docs/operate-agent.md.
+// TestOperateAgent runs docs/operate-agent.md. Between its blocks, the test waits and
+// sets the variables that a reader would copy from the output.
 func TestOperateAgent(t *testing.T) {
 	t.Parallel()
-	typePage(t, "operate-agent.md", []string{"7801", "7802"},
-		`title of record \w+ has the lost value again`, `nothing more was done`, `title +resolved`, `acme: 1 fields are put back`, `in force as version 2`, `in force as version 3`, `tracker +title +edited `, `acme: title of record \w+ \(tracker:2\) is "Export is slow \(Acme\)"`, `value\.unmapped +priority +out +2 +2`,
-		`2 holds fit; nothing was done`, `2 holds are tried again`, `1 hold is skipped`, `a dry run of the backfill of tracker begins`,
-		`the job of tracker is paused`, `the job of tracker is cancelled`, `the resync of tracker begins`, `paused: tracker`, `acme: tracker is paused since .*: new fields in the tracker`,
-		`acme +tracker +tickets +runs +0\.0 +0\.0 `, `3 of 3 sockets respond`, `selected context acme`,
-		`ENTENTE (OK|WARNING|CRITICAL) - `, `\d+ would have gone otherwise`, `draft.yaml is stopped`, `tracker is paused: this is all`,
-		`acme +tracker +resync +done +1/1 `,
+	const helpers = `
+		await() { for _ in $(seq 1200); do [ "$("${@:3}" 2>&1 | grep -c "$2")" -ge $1 ] && return; sleep 0.1; done; echo "timeout: $*"; return 1; }
+		idle() { await 2 'connected .* 0  *0  *[0-9]*$' entente status; }
+		rebound() { await 1 'rebind *done' entente backfill status tracker; }
+		value() { "${@:2}" --json --socket $ACME | sed -n 's/.*"'$1'": "\(.*\)".*/\1/p' | head -1; }
+	`
+	runPage(t, "operate-agent.md", []string{"7801", "7802"}, map[string]string{
+		"entente explain":    helpers,
+		"monitor --count":    "await 2 'connected .* 20  *0  *0  *0$' entente status",
+		"tickets/$THEIRS":    `THEIRS=$(curl -sf http://localhost:7802/ | sed -n 's|.*/tickets/\([0-9]*\)">Export of invoices.*|\1|p')`,
+		"conflicts show":     "await 2 ' open ' entente conflicts ls; idle",
+		"conflicts restore":  "OP=$(value op entente conflicts ls)",
+		"conflicts ls --all": "await 2 ' resolved ' entente conflicts ls --all; idle",
+		"undo ls":            "HASH=$(value hash entente record undo --site acme --since 1h --record T-2 --field title)",
+		"binding show":       "idle",
+		"binding apply":      "HASH=$(value hash entente binding plan -f new.yaml)",
+		"binding rollback":   "rebound",
+		"new.yaml --since":   "rebound",
+		"holds ack":          "await 2 value.unmapped entente holds show",
+		"holds skip":         "idle; await 1 value.unmapped entente holds show",
+		"seq 40":             `await 1 '^\[\]$' entente holds ls --json`,
+		"--notice":           `await 1 '^\[\]$' entente brakes ls --json`,
+		"resync tickets":     "idle",
+	},
+		`acme +tracker +tickets +running +0\.0 +0\.0 `, `ENTENTE (OK|WARNING|CRITICAL) - `,
+		`restored title of record T-2`, `tracker +title +edited `, `acme: title of record \w+ \(tracker:T-2\) is "Export is slow \(Acme\)"`,
+		`acme: reverted 1 field`, `applied as version 2`, `applied as version 3`, `\d+ with a different result`, `tracker is paused, so the plan shows`,
+		`value\.unmapped +priority +out +2 +2`, `would retry 2 holds`, `retried 2 holds`, `skipped 1 hold`, `discarded 10 changes`,
+		`paused: tracker`, `system tracker is paused since .*: new fields in the tracker`,
+		`backfill +done \(dry run\)`, `the backfill of tracker is paused`, `the backfill of tracker is canceled`, `acme +tracker +resync +done +1/1 `,
+		`3 of 3`, `context acme`, `"kind": ?"KIND_RESYNC"`,
 	)
 }
 
-// TestWriteABinding types docs/write-a-binding.md.
+// TestWriteABinding runs docs/write-a-binding.md.
 func TestWriteABinding(t *testing.T) {
 	t.Parallel()
-	typePageWith(t, "write-a-binding.md", []string{"7811", "7812"}, map[string]string{
+	runPage(t, "write-a-binding.md", []string{"7811", "7812"}, map[string]string{
 		"--new-pact":   "until grep -qs http system.log; do sleep 0.1; done",
 		"--system ops": "until grep -qs Ctrl-C jira.log; do sleep 0.1; done",
 	},
-		`acme-tracker\.yaml binds 7 of 7 fields`, `2 documents: 0 errors`, `priority +Urgent +urgent +unchanged`, `comments \S+ is not sent: it is internal`, `status +- +- +Closed`, `: 0 failed`,
+		`acme-tracker\.yaml binds 7 of 7 fields`, `2 documents: 0 errors`, `priority +Urgent +urgent +stays`, `comments \S+ stays at home: it is internal`, `status +- +- +Closed`, `: 0 failed`,
 		`wrote the ready binding to acme-ops\.yaml`, `wrote the ready binding to acme-support\.yaml\nthe system differs`, `"status" has no value "To Do"`,
 	)
 }
@@ -51,7 +76,7 @@ func TestQuickstart(t *testing.T) {
 		ready() { entente status --json --socket data/$1/admin.sock 2>/dev/null | grep -q '"ready": true'; }
 		shows() { curl -sf $1/_sim/tickets.json | grep -q "$2"; }
 	`
-	typePageWith(t, "quickstart.md", []string{"7801", "7802", "7443"}, map[string]string{
+	runPage(t, "quickstart.md", []string{"7801", "7802", "7443"}, map[string]string{
 		"entente dev system":  helpers,
 		"entente pact init":   "await grep -qs Ctrl-C jira.log; await grep -qs Ctrl-C github.log; cat jira.log",
 		"entente agent check": "await entente agent check -f acme.yaml > /dev/null",
@@ -71,16 +96,10 @@ func TestQuickstart(t *testing.T) {
 	)
 }
 
-// typePage types a page of the documentation line by line; only the ports are this
-// test's own. What it prints must match every one of wants.
-func typePage(t *testing.T, name string, ports []string, wants ...string) {
-	t.Helper()
-	typePageWith(t, name, ports, nil, wants...)
-}
-
-// typePageWith is like typePage, but runs each value of before ahead of the block
-// that contains its key. That keeps a test's waiting out of the page.
-func typePageWith(t *testing.T, name string, ports []string, before map[string]string, wants ...string) {
+// runPage runs the shell blocks of a documentation page, with free ports in place of
+// ports. The output must match all of wants. Each value of before runs ahead of the
+// first block that contains its key, which keeps the test's waiting out of the page.
+func runPage(t *testing.T, name string, ports []string, before map[string]string, wants ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 	defer cancel()

@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/proto/adminhttp"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -29,7 +27,6 @@ const (
 const (
 	codeUsage       = "cli.usage"
 	codeConfig      = "config.invalid"
-	codeNotRunning  = "admin.not_running"
 	codeEnvironment = "cli.environment"
 	codeFailed      = "cli.failed"
 )
@@ -73,7 +70,6 @@ func ExitIfFound(c *cobra.Command, found bool) error {
 func ExitCode(err error) int {
 	var coded *codedError
 	var remote *wire.Error
-	var rejected *adminhttp.Error
 	var backupErr *backup.Error
 	var admin *adminrpc.Error
 	switch {
@@ -83,14 +79,10 @@ func ExitCode(err error) int {
 		return ExitInvalid
 	case errors.As(err, &coded):
 		return coded.exit
-	case errors.As(err, &remote), errors.Is(err, adminhttp.ErrNobody), errors.Is(err, adminrpc.ErrNotRunning):
+	case errors.As(err, &remote):
 		return ExitEnvironment
 	case errors.As(err, &admin):
 		return exitCodeForStatus(admin.Status)
-	case errors.As(err, &rejected) && rejected.Status == http.StatusServiceUnavailable:
-		return ExitEnvironment
-	case rejected != nil && rejected.Status < http.StatusInternalServerError:
-		return ExitInvalid
 	case errors.As(err, &backupErr) && backupErr.IsUsageError():
 		return ExitInvalid
 	case errors.Is(err, context.DeadlineExceeded):
@@ -116,13 +108,8 @@ func Error(c *cobra.Command, err error) int {
 		return ExitCode(err)
 	}
 	message := err.Error()
-	if rejected, ok := errors.AsType[*adminhttp.Error](err); ok {
-		// The server does not know the flags by which the user selected it.
-		original := rejected.Error()
-		rejected.Next = Commands(c, rejected.Next)
-		message = strings.Replace(message, original, rejected.Error(), 1)
-	}
 	if admin, ok := errors.AsType[*adminrpc.Error](err); ok {
+		// The server does not know the flags by which the user selected it.
 		original := admin.Error()
 		admin.Hint = Commands(c, admin.Hint)
 		message = strings.Replace(message, original, admin.Error(), 1)
@@ -147,20 +134,15 @@ type errorInfo struct {
 func describe(c *cobra.Command, err error) errorInfo {
 	out := errorInfo{Code: codeFailed, Message: err.Error()}
 	var admin *adminrpc.Error
-	var rejected *adminhttp.Error
 	var backupErr *backup.Error
 	var remote *wire.Error
 	switch {
-	case errors.As(err, &rejected):
-		out = errorInfo{rejected.Code, rejected.Message, rejected.Next}
 	case errors.As(err, &admin):
 		out = errorInfo{admin.Code, admin.Message, admin.Hint}
 	case errors.As(err, &backupErr):
 		out.Code, out.Message, out.Next = string(backupErr.Code), backupErr.Err.Error(), backup.NextStep(backupErr.Code)
 	case errors.As(err, &remote):
 		out.Code = string(remote.Reason)
-	case errors.Is(err, adminhttp.ErrNobody), errors.Is(err, adminrpc.ErrNotRunning):
-		out.Code, out.Next = codeNotRunning, "start the agent or hub node, or select one that is running"
 	case errors.Is(err, config.ErrInvalid):
 		out.Code, out.Next = codeConfig, "correct the file"
 	case ExitCode(err) == ExitInvalid:
