@@ -39,7 +39,7 @@ var ErrNotRunning = errors.New("not running")
 // Error is the failure of an admin call. It is equal on the server and the client.
 type Error struct {
 	Status  Status `json:"-"`
-	Code    string `json:"code"`           // stable and dotted, such as "hold.not_found"
+	Code    string `json:"code"`           // stable and dotted, such as "hold.unknown"
 	Message string `json:"message"`        // what failed
 	Hint    string `json:"hint,omitempty"` // what the caller can do next
 }

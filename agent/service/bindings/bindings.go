@@ -4,11 +4,10 @@ package bindings
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
@@ -102,7 +101,7 @@ func (s *Service) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) 
 		r.sequence = last.sequence + 1
 	}
 	r.plan = &adminv1.Plan{
-		Id: strings.ToLower(rand.Text()[:8]), Site: string(s.env.Site), System: system.Name, Pact: string(system.Pact.Name), State: adminv1.Plan_STATE_RUNNING,
+		Id: fmt.Sprintf("%08x", rand.Uint32()), Site: string(s.env.Site), System: system.Name, Pact: string(system.Pact.Name), State: adminv1.Plan_STATE_RUNNING,
 		ActiveRevision: service.Revision(r.active.Revision()), CandidateRevision: service.Revision(candidate.Revision()),
 		Sample: req.Sample, Changed: binding.Difference(r.active, candidate), Started: timestamppb.New(s.env.Now()),
 	}

@@ -51,7 +51,7 @@ func TestOperateAgent(t *testing.T) {
 		`value\.unmapped +priority +out +2 +2`, `would retry 2 holds`, `retried 2 holds`, `skipped 1 hold`, `discarded 10 changes`,
 		`paused: tracker`, `system tracker is paused since .*: new fields in the tracker`,
 		`backfill +done \(dry run\)`, `the backfill of tracker is paused`, `the backfill of tracker is canceled`, `acme +tracker +resync +done +1/1 `,
-		`3 of 3`, `context acme`, `"kind": ?"KIND_RESYNC"`,
+		`3 of 3 sockets respond`, `selected context acme`, `"kind": ?"KIND_RESYNC"`,
 	)
 }
 
@@ -62,7 +62,7 @@ func TestWriteABinding(t *testing.T) {
 		"--new-pact":   "until grep -qs http system.log; do sleep 0.1; done",
 		"--system ops": "until grep -qs Ctrl-C jira.log; do sleep 0.1; done",
 	},
-		`acme-tracker\.yaml binds 7 of 7 fields`, `2 documents: 0 errors`, `priority +Urgent +urgent +stays`, `comments \S+ stays at home: it is internal`, `status +- +- +Closed`, `: 0 failed`,
+		`acme-tracker\.yaml binds 7 of 7 fields`, `2 documents: 0 errors`, `priority +Urgent +urgent +unchanged`, `comments \S+ is not sent: it is internal`, `status +- +- +Closed`, `: 0 failed`,
 		`wrote the ready binding to acme-ops\.yaml`, `wrote the ready binding to acme-support\.yaml\nthe system differs`, `"status" has no value "To Do"`,
 	)
 }

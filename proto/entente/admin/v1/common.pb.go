@@ -31,7 +31,7 @@ const (
 // ErrorDetail is attached to every error that the admin API returns.
 type ErrorDetail struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A stable code such as "hold.not_found". `entente explain CODE` describes it.
+	// A stable code such as "hold.unknown". `entente explain CODE` describes it.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	// What failed.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
