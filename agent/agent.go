@@ -227,7 +227,7 @@ func (a *Agent) dispatch(eff effect.Effect) {
 		a.metrics.Count(e)
 		if s := a.systems[e.System]; s != nil {
 			s.count(e.Kind)
-			s.Notes.Notice(e)
+			s.Notes.HandleNotice(e)
 		}
 		logNotice(a.config.Log, e)
 	case effect.Read:
@@ -267,7 +267,7 @@ func (a *Agent) dispatch(eff effect.Effect) {
 func (a *Agent) onCommit(e event.Event) {
 	if batch, ok := e.(event.FeedBatch); ok {
 		for _, s := range a.systems {
-			s.Notes.Fed(&batch)
+			s.Notes.HandleFeedBatch(&batch)
 		}
 	}
 }

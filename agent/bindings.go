@@ -148,8 +148,8 @@ func (a *Agent) coreConfig(candidate *binding.Binding) *model.Config {
 		out.Systems[name] = model.System{
 			Capabilities: s.Capabilities(), Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
 			SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(), SchemaPending: schema == nil,
-			Binding: bound.Adapt(b), Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnMeet(c.Site)), OnDelete: model.DeletePolicy(b.OnDelete()),
-			KeepOutOfScope: b.KeepsLeavers(), ShareNumber: b.SharesNumber(), ShareHolds: b.SharesHolds(), Manual: b.Manual(),
+			Binding: bound.Adapt(b), Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: model.DeletePolicy(b.OnDelete()),
+			KeepOutOfScope: b.KeepsOutOfScope(), ShareNumber: b.SharesNumber(), ShareHolds: b.SharesHolds(), Manual: b.Manual(),
 		}
 	}
 	return out

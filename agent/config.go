@@ -134,7 +134,7 @@ func (s *System) checkRoles() error {
 	_, readable := s.Object.(connectors.Source)
 	_, writable := s.Object.(connectors.Sink)
 	b := s.Binding
-	receives := slices.ContainsFunc(b.Fields(), b.Receives) || slices.ContainsFunc(b.Logs(), binding.LogRule.Receives)
+	receives := slices.ContainsFunc(b.Fields(), b.Receives) || slices.ContainsFunc(b.CollectionRules(), binding.CollectionRule.Receives)
 	switch {
 	case !readable && !writable:
 		return fmt.Errorf("system %s can neither be read nor written", s.Name)

@@ -60,42 +60,42 @@ func (p *Problem) Error() string {
 
 // Codes of problems.
 const (
-	CodeUnmapped   = "value.unmapped"     // no table row or no person for it
-	CodeType       = "value.type"         // the kind of value does not fit
-	CodeInvalid    = "value.invalid"      // the pact's field does not allow it
-	CodeNotShown   = "value.not_returned" // the system did not show the field; means nothing
-	CodeExpression = "value.expression"   // an expression failed
-	CodeNoPath     = "value.no_path"      // the workflow does not lead there
-	CodeTooComplex = "value.too_complex"  // a text exceeds the limits of package markup
-	CodeSize       = "value.size"         // too much for an expression
+	CodeUnmapped    = "value.unmapped"     // no table row or no person for it
+	CodeType        = "value.type"         // the kind of value does not fit
+	CodeInvalid     = "value.invalid"      // the pact's field does not allow it
+	CodeNotReturned = "value.not_returned" // the system did not show the field; means nothing
+	CodeExpression  = "value.expression"   // an expression failed
+	CodeNoPath      = "value.no_path"      // the workflow does not lead there
+	CodeTooComplex  = "value.too_complex"  // a text exceeds the limits of package markup
+	CodeSize        = "value.size"         // too much for an expression
 )
 
 // Binding is one compiled mapping.
 type Binding struct {
-	doc         *yamlfile.Document
-	source      []byte
-	name        string
-	revision    uint32
-	pact        *pact.Pact
-	system      systemFile
-	scope       map[string]string
-	meet        string
-	match       *program
-	onLeave     string
-	onDelete    OnDelete
-	onCreate    map[string]value.Value
-	brakes      map[string]int
-	fields      map[crdt.Field]*rule
-	names       []crdt.Field // sorted keys of fields
-	logs        []LogRule    // in order of the file
-	tests       []testCase
-	selection   connectors.Selection
-	shareNumber bool
-	shareHolds  bool
-	writeOnly   bool
-	manual      bool
-	notes       Notes
-	refers      bool // a rule reads the record's number or URL
+	doc             *yamlfile.Document
+	source          []byte
+	name            string
+	revision        uint32
+	pact            *pact.Pact
+	system          systemFile
+	scope           map[string]string
+	onInitialSync   string
+	match           *Program
+	onOutOfScope    string
+	onDelete        OnDelete
+	onCreate        map[string]value.Value
+	brakes          map[string]int
+	fields          map[crdt.Field]*Rule
+	names           []crdt.Field     // sorted keys of fields
+	collections     []CollectionRule // in order of the file
+	tests           []testCase
+	selection       connectors.Selection
+	shareNumber     bool
+	shareHolds      bool
+	writeOnly       bool
+	manual          bool
+	notes           Notes
+	usesNumberOrURL bool // a rule reads the record's number or URL
 
 	shareRestricted   bool
 	matchesRestricted bool // match reads localRestricted
@@ -140,15 +140,15 @@ func (b *Binding) Finding(code, path, suggestion, message string) Finding {
 	return b.doc.Finding(code, path, suggestion, "%s", message)
 }
 
-// OnMeet says what settles two filled fields that were never compared, for an
+// OnInitialSync says what settles two filled fields that were never compared, for an
 // agent of the given site: "newest" (the default, as the merge does), "local",
 // "pact" or "hold". "prefer <site>" is local at that site and pact elsewhere.
-func (b *Binding) OnMeet(site crdt.Site) string {
-	switch b.meet {
-	case "", meetNewest:
-		return meetNewest
-	case meetHold:
-		return meetHold
+func (b *Binding) OnInitialSync(site crdt.Site) string {
+	switch b.onInitialSync {
+	case "", initialSyncNewest:
+		return initialSyncNewest
+	case initialSyncHold:
+		return initialSyncHold
 	case preferPrefix + string(site):
 		return "local"
 	}
@@ -162,7 +162,7 @@ func (b *Binding) Fields() []crdt.Field { return b.names }
 // read-only. Fields that rows set besides (with) are not among them.
 func (b *Binding) Locals(f crdt.Field) []string {
 	if r := b.fields[f]; r != nil {
-		return r.locals
+		return r.Locals
 	}
 	return nil
 }
@@ -170,32 +170,32 @@ func (b *Binding) Locals(f crdt.Field) []string {
 // Sends reports whether local edits of f travel.
 func (b *Binding) Sends(f crdt.Field) bool {
 	r := b.fields[f]
-	return r != nil && r.direction != Receive
+	return r != nil && r.Direction != Receive
 }
 
 // Receives reports whether f is written to the system.
 func (b *Binding) Receives(f crdt.Field) bool {
 	r := b.fields[f]
-	return r != nil && r.direction != Send
+	return r != nil && r.Direction != Send
 }
 
-// Rule returns where the rule of f stands: file:line:column; "" if f is not mapped.
-func (b *Binding) Rule(f crdt.Field) string {
+// RulePosition returns where the rule of f stands: file:line:column; "" if f is not mapped.
+func (b *Binding) RulePosition(f crdt.Field) string {
 	path := "/fields/" + string(f)
-	if b.fields[f] == nil && !slices.ContainsFunc(b.logs, func(r LogRule) bool { return r.field == f }) {
+	if b.fields[f] == nil && !slices.ContainsFunc(b.collections, func(r CollectionRule) bool { return r.Name == f }) {
 		return ""
 	}
 	at := b.doc.At(path)
 	return fmt.Sprintf("%s:%d:%d", b.doc.File, at.Line, at.Column)
 }
 
-// Enters reports whether a local record belongs to the pact, by match; true
+// InScope reports whether a local record belongs to the pact, by match; true
 // without one.
-func (b *Binding) Enters(local map[string]value.Value) (bool, *Problem) {
+func (b *Binding) InScope(local map[string]value.Value) (bool, *Problem) {
 	if b.match == nil {
 		return true, nil
 	}
-	v, p := b.match.eval(plainFields(b.matchInput(local)))
+	v, p := b.match.Eval(PlainFields(b.matchInput(local)))
 	switch {
 	case p != nil:
 		return false, p
@@ -213,8 +213,8 @@ func (b *Binding) OnCreate() map[string]value.Value { return maps.Clone(b.onCrea
 // defaults. Read-only.
 func (b *Binding) Brakes() map[string]int { return b.brakes }
 
-// Logs returns the rules for the pact's logs, one for each local log; read-only.
-func (b *Binding) Logs() []LogRule { return b.logs }
+// CollectionRules returns the rules for the pact's logs, one for each local log; read-only.
+func (b *Binding) CollectionRules() []CollectionRule { return b.collections }
 
 // Get reads the value of field f from what the system shows. With a problem the
 // field is held.
@@ -223,7 +223,7 @@ func (b *Binding) Get(f crdt.Field, local map[string]value.Value) (value.Value, 
 	if r == nil {
 		return value.Null(), &Problem{Code: CodeUnmapped, Field: f, Message: "the binding does not map this field", Keep: true}
 	}
-	v, p := r.get(local)
+	v, p := r.Get(local)
 	return v, r.blame(p)
 }
 
@@ -237,7 +237,7 @@ func (b *Binding) Put(f crdt.Field, v value.Value, local map[string]value.Value)
 	if r == nil {
 		return nil, &Problem{Code: CodeUnmapped, Field: f, Message: "the binding does not map this field", Keep: true}
 	}
-	writes, p := r.put(v, local)
+	writes, p := r.Put(v, local)
 	return writes, r.blame(p)
 }
 
@@ -248,7 +248,7 @@ func (b *Binding) Equivalent(f crdt.Field, v value.Value, local map[string]value
 	if r == nil {
 		return false
 	}
-	writes, p := r.put(v, local)
+	writes, p := r.Put(v, local)
 	return p == nil && len(writes) == 0
 }
 
@@ -256,7 +256,7 @@ func (b *Binding) finding(code, path, suggestion, format string, args ...any) Fi
 	return b.doc.Finding(code, path, suggestion, format, args...)
 }
 
-func (b *Binding) addField(f crdt.Field, r *rule) {
+func (b *Binding) addField(f crdt.Field, r *Rule) {
 	b.fields[f] = r
 	b.names = append(b.names, f)
 	slices.Sort(b.names)

@@ -78,13 +78,13 @@ func TestAccessors(t *testing.T) {
 	if b.Sends("impact_note") || !b.Receives("impact_note") || !b.Sends("title") || b.Sends("none") || len(b.Locals("priority")) != 2 {
 		t.Error("directions or locals")
 	}
-	if b.OnMeet("acme") != "local" || b.OnMeet("globex") != "pact" || load(t, "fields: {title: a}").OnMeet("acme") != "newest" {
+	if b.OnInitialSync("acme") != "local" || b.OnInitialSync("globex") != "pact" || load(t, "fields: {title: a}").OnInitialSync("acme") != "newest" {
 		t.Error("on_initial_sync")
 	}
 	if got := b.OnCreate()["tracker"]; !got.Equal(value.Text("Incident")) {
 		t.Errorf("on_create: %s", got)
 	}
-	if findings := b.RunTests(); len(findings) > 0 {
+	if findings := b.TestFindings(); len(findings) > 0 {
 		t.Error(yamlfile.Err(findings))
 	}
 }
@@ -140,7 +140,7 @@ func TestProblems(t *testing.T) {
 			}
 		}
 	}
-	if _, p := b.Get("title", locals{}); p == nil || p.Code != binding.CodeNotShown || !p.Keep {
+	if _, p := b.Get("title", locals{}); p == nil || p.Code != binding.CodeNotReturned || !p.Keep {
 		t.Errorf("not shown: %+v", p)
 	}
 	if _, p := b.Put("status", value.Text("invented"), shown()); p == nil || p.Code != binding.CodeInvalid {
@@ -156,19 +156,19 @@ func TestProblems(t *testing.T) {
 
 func TestEnters(t *testing.T) {
 	b := sample(t)
-	if in, p := b.Enters(shown()); !in || p != nil {
+	if in, p := b.InScope(shown()); !in || p != nil {
 		t.Errorf("%v %v", in, p)
 	}
-	if in, p := b.Enters(locals{"labels": value.List()}); in || p != nil {
+	if in, p := b.InScope(locals{"labels": value.List()}); in || p != nil {
 		t.Errorf("%v %v", in, p)
 	}
-	if in, p := b.Enters(locals{}); in || p == nil || p.Code != binding.CodeExpression {
+	if in, p := b.InScope(locals{}); in || p == nil || p.Code != binding.CodeExpression {
 		t.Errorf("%v %v", in, p)
 	}
 }
 
 func TestComments(t *testing.T) {
-	rule := sample(t).Logs()[0]
+	rule := sample(t).CollectionRules()[0]
 	if rule.Field() != "comments" || !rule.Receives() {
 		t.Fatal("no rule")
 	}
@@ -187,16 +187,16 @@ func TestComments(t *testing.T) {
 	if got := rule.Body("Ann", "acme", time.Time{}, "hi"); got != "**Ann** (acme):\n\nhi" {
 		t.Errorf("%q", got)
 	}
-	careless := load(t, "fields: {comments: {field: c, send: 'true'}}").Logs()[0]
-	sends := func(r binding.LogRule, c connectors.Entry) bool {
+	careless := load(t, "fields: {comments: {field: c, send: 'true'}}").CollectionRules()[0]
+	sends := func(r binding.CollectionRule, c connectors.Entry) bool {
 		ok, p := r.Sends(c)
 		return ok && p == nil
 	}
 	if sends(careless, connectors.Entry{Internal: true}) || !sends(careless, connectors.Entry{}) {
 		t.Error("an expression that ignores it.internal let an internal comment out")
 	}
-	stated := load(t, "fields: {comments: {field: c, send: 'it.internal || true'}}").Logs()[0]
-	if !sends(stated, connectors.Entry{Internal: true}) {
+	isSet := load(t, "fields: {comments: {field: c, send: 'it.internal || true'}}").CollectionRules()[0]
+	if !sends(isSet, connectors.Entry{Internal: true}) {
 		t.Error("internal comments stay although the binding says so")
 	}
 	if got := careless.Body("Ann", "acme", time.Time{}, "hi"); got != "Ann (acme):\n\nhi" {
@@ -215,7 +215,7 @@ func TestUndecidedComment(t *testing.T) {
 		{`dyn(it.body)`, "hello", binding.CodeExpression},
 		{`it.body != ""`, strings.Repeat("x", 65<<10), binding.CodeSize},
 	} {
-		rule := load(t, "fields: {comments: {field: c, send: '"+c.send+"'}}").Logs()[0]
+		rule := load(t, "fields: {comments: {field: c, send: '"+c.send+"'}}").CollectionRules()[0]
 		if sends, p := rule.Sends(connectors.Entry{Body: c.body}); sends || p == nil || p.Code != c.code || strings.Contains(p.Message, "hello") {
 			t.Errorf("%s: %v %+v", c.send, sends, p)
 		}
@@ -259,7 +259,7 @@ tests:
   - {name: four, local: {a: x}, expect: {matches: false}}
 `)
 	var got []string
-	for _, f := range b.RunTests() {
+	for _, f := range b.TestFindings() {
 		got = append(got, f.Error())
 	}
 	want := []string{
@@ -444,6 +444,6 @@ func FuzzLoad(f *testing.F) {
 				}
 			}
 		}
-		b.RunTests()
+		b.TestFindings()
 	})
 }

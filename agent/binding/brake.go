@@ -9,10 +9,10 @@ import (
 // brakeKinds are the brakes that have a limit.
 var brakeKinds = []string{"change_in", "change_out", "create_in", "create_out", "delete_in", "delete_out"}
 
-// brakeMax bounds a limit; more says noLimit.
+// maxBrakeLimit bounds a limit; more says noLimit.
 const (
-	brakeMax = 1_000_000_000
-	noLimit  = "none"
+	maxBrakeLimit = 1_000_000_000
+	noLimit       = "none"
 )
 
 // brakeDoc says what a kind counts: VERB_WAY.
@@ -51,7 +51,7 @@ func (l *loader) brakes(n yamlfile.Node) {
 				continue
 			}
 		case int64:
-			if limit > 0 && limit <= brakeMax {
+			if limit > 0 && limit <= maxBrakeLimit {
 				l.b.brakes[e.Key] = int(limit)
 				continue
 			}

@@ -12,23 +12,23 @@ import (
 // testCase is one entry of tests: what the system shows, what arrives, and what
 // is to come of it.
 type testCase struct {
-	name    string
-	doc     *yamlfile.Document
-	path    string // in doc
-	line    int
-	column  int
-	local   map[string]value.Value
-	receive map[crdt.Field]value.Value
-	sent    map[crdt.Field]value.Value // nil: not asked
-	writes  map[string]value.Value     // nil: not asked
-	steps   map[string][]string        // by field of the pact
-	enters  *bool
-	entry   connectors.Entry
-	log     LogRule // of entry
-	leaves  *bool
+	name       string
+	doc        *yamlfile.Document
+	path       string // in doc
+	line       int
+	column     int
+	local      map[string]value.Value
+	receive    map[crdt.Field]value.Value
+	sent       map[crdt.Field]value.Value // nil: not asked
+	writes     map[string]value.Value     // nil: not asked
+	steps      map[string][]string        // by field of the pact
+	matches    *bool
+	entry      connectors.Entry
+	collection CollectionRule // of entry
+	entrySent  *bool
 }
 
-type caseFile struct {
+type testCaseFile struct {
 	Name    string        `yaml:"name,required" doc:"what the case shows"`
 	Local   yamlfile.Node `yaml:"local" as:"shown" doc:"what the system shows: local field, value"`
 	Receive yamlfile.Node `yaml:"receive" as:"shared" doc:"what arrives from elsewhere: field of the pact, value"`
@@ -44,10 +44,10 @@ type caseFile struct {
 
 // entryFile is an entry of one of the record's logs: a comment, a file.
 type entryFile struct {
-	Log      crdt.Field `yaml:"collection,required" doc:"field of the pact that the log is"`
-	Body     string     `yaml:"body" doc:"text of a comment or worklog"`
-	Internal bool       `yaml:"internal" doc:"whether only the system's own people see it"`
-	Author   struct {
+	Collection crdt.Field `yaml:"collection,required" doc:"field of the pact that the log is"`
+	Body       string     `yaml:"body" doc:"text of a comment or worklog"`
+	Internal   bool       `yaml:"internal" doc:"whether only the system's own people see it"`
+	Author     struct {
 		Name  string `yaml:"name" doc:"as the system shows it"`
 		Email string `yaml:"email" doc:"e-mail address"`
 	} `yaml:"author" doc:"who wrote it"`
@@ -64,20 +64,20 @@ func (l *loader) tests(n yamlfile.Node) []testCase {
 		n.Want(yamlfile.List)
 	}
 	for _, item := range n.Items() {
-		var in caseFile
+		var in testCaseFile
 		if !item.Decode(&in) {
 			continue
 		}
 		at := item.Position()
 		c := testCase{
-			name: in.Name, doc: l.doc, path: item.Path, line: at.Line, column: at.Column, local: l.values(in.Local), enters: in.Expect.Enters,
+			name: in.Name, doc: l.doc, path: item.Path, line: at.Line, column: at.Column, local: l.values(in.Local), matches: in.Expect.Enters,
 			receive: l.pactValues(in.Receive), sent: l.pactValues(in.Expect.Sent), steps: l.statuses(in.Expect.Steps),
 		}
 		if in.Expect.Writes.Shape() != yamlfile.Absent {
 			c.writes = l.values(in.Expect.Writes)
 		}
 		l.entry(item, &in, &c)
-		if c.sent == nil && c.writes == nil && c.enters == nil && c.leaves == nil && len(c.steps) == 0 {
+		if c.sent == nil && c.writes == nil && c.matches == nil && c.entrySent == nil && len(c.steps) == 0 {
 			item.Fail("binding.test", "state under expect what is sent, what it writes, whether it enters, or whether the entry leaves", "the case expects nothing")
 		}
 		out = append(out, c)
@@ -86,25 +86,25 @@ func (l *loader) tests(n yamlfile.Node) []testCase {
 }
 
 // entry reads what a case says of one entry of a log.
-func (l *loader) entry(item yamlfile.Node, in *caseFile, c *testCase) {
+func (l *loader) entry(item yamlfile.Node, in *testCaseFile, c *testCase) {
 	if (in.Entry == nil) != (in.Expect.Leaves == nil) {
 		item.Fail("binding.test", "state both", "an entry and whether it leaves belong together")
 	}
-	if c.leaves = in.Expect.Leaves; in.Entry == nil {
+	if c.entrySent = in.Expect.Leaves; in.Entry == nil {
 		return
 	}
 	e := in.Entry
-	at := slices.IndexFunc(l.b.logs, func(r LogRule) bool { return r.field == e.Log })
+	at := slices.IndexFunc(l.b.collections, func(r CollectionRule) bool { return r.Name == e.Collection })
 	if at < 0 {
 		var known []string
-		for _, r := range l.b.logs {
-			known = append(known, string(r.field))
+		for _, r := range l.b.collections {
+			known = append(known, string(r.Name))
 		}
 		n, _ := item.Get("entry")
-		n.Fail("binding.unknown_field", yamlfile.DidYouMean(string(e.Log), known), "the binding maps no log %q", e.Log)
+		n.Fail("binding.unknown_field", yamlfile.DidYouMean(string(e.Collection), known), "the binding maps no log %q", e.Collection)
 		return
 	}
-	c.log = l.b.logs[at]
+	c.collection = l.b.collections[at]
 	c.entry = connectors.Entry{
 		Body: e.Body, Internal: e.Internal, Name: e.Name, Media: e.Media, Bytes: e.Bytes,
 		Author: connectors.Actor{Person: connectors.Person{Name: e.Author.Name, Email: e.Author.Email}},
@@ -124,16 +124,16 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 			at.FailKey("binding.unknown_field", yamlfile.DidYouMean(name, l.fieldNames()), "pact %s has no field %q", l.pact.Name, name)
 			continue
 		}
-		if _, stated := l.doc.Get("/fields/" + name); l.b.fields[f.Name] == nil {
-			if !stated { // otherwise its rule has a finding
+		if _, isSet := l.doc.Get("/fields/" + name); l.b.fields[f.Name] == nil {
+			if !isSet { // otherwise its rule has a finding
 				at.FailKey("binding.unknown_field", "map it under fields, or leave it out of the case", "the binding does not map %s", name)
 			}
 			continue
 		}
-		fit, p := coerce(f.Type, v)
+		fit, p := Coerce(f.Type, v)
 		if p != nil {
 			at.Fail("binding.test", p.Suggestion, "%s: %s", name, p.Message)
-		} else if err := allowed(l.b.fields[f.Name].check, f, fit); err != nil {
+		} else if err := CheckValue(l.b.fields[f.Name].Checker, f, fit); err != nil {
 			at.Fail("binding.test", valueHint(f, at), "%s", err)
 		}
 		out[f.Name] = fit
@@ -149,9 +149,9 @@ type testFile struct {
 	Tests   yamlfile.Node `yaml:"tests,required" as:"tests" doc:"cases, as in a binding's file"`
 }
 
-// TestSubject returns the name of the binding that a file of cases is for, ""
+// TestedBinding returns the name of the binding that a file of cases is for, ""
 // if it names none.
-func TestSubject(name string, src []byte) string {
+func TestedBinding(name string, src []byte) string {
 	var in testFile
 	_, _ = yamlfile.Load(name, src, KindTest, &in) // its faults are WithTests's to report
 	return in.Binding

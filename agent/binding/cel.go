@@ -17,45 +17,45 @@ import (
 // Limits of one evaluation. CEL's cost is about time, its memory limit counts
 // elements; what goes in and out is bounded here.
 const (
-	celBytesMax   = 64 << 10 // of input, of output
-	celCostMax    = 1_000_000
-	celMemoryMax  = 4 << 20
-	celSourceMax  = 4096
-	celOutputName = "64 KiB"
+	MaxBytes        = 64 << 10 // of input, of output
+	maxCost         = 1_000_000
+	maxMemory       = 4 << 20
+	maxSourceLength = 4096
+	maxBytesText    = "64 KiB"
 )
 
-// program is one compiled expression over `it`. Safe for concurrent use.
-type program struct {
-	what  string // "read", "match": for messages
-	run   cel.Program
-	ast   *celast.AST
-	gives *cel.Type
+// Program is one compiled expression over `it`. Safe for concurrent use.
+type Program struct {
+	key      string // "read", "match": for messages
+	compiled cel.Program
+	ast      *celast.AST
+	output   *cel.Type
 }
 
-// compiler holds the environments of a binding's expressions: the standard
+// Compiler holds the environments of a binding's expressions: the standard
 // functions, strings and optional values, with `it` of one type or another. There
 // is no clock in them.
-type compiler struct {
+type Compiler struct {
 	base *cel.Env
 	env  map[string]*cel.Env // by the type of it
 }
 
-func newCompiler() (compiler, error) {
+func NewCompiler() (Compiler, error) {
 	env, err := cel.NewEnv(
 		cel.OptionalTypes(),
 		ext.Strings(ext.StringsVersion(4)),
-		cel.ParserExpressionSizeLimit(celSourceMax),
+		cel.ParserExpressionSizeLimit(maxSourceLength),
 		cel.ParserRecursionLimit(64),
 		cel.RegexProgramSizeLimit(4096),
 	)
 	if err != nil {
-		return compiler{}, fmt.Errorf("CEL environment: %w", err)
+		return Compiler{}, fmt.Errorf("CEL environment: %w", err)
 	}
-	return compiler{env, map[string]*cel.Env{}}, nil
+	return Compiler{env, map[string]*cel.Env{}}, nil
 }
 
-// over returns the environment in which `it` has that type.
-func (c compiler) over(it *cel.Type) (*cel.Env, error) {
+// envFor returns the environment in which `it` has that type.
+func (c Compiler) envFor(it *cel.Type) (*cel.Env, error) {
 	if env, ok := c.env[it.String()]; ok {
 		return env, nil
 	}
@@ -67,156 +67,156 @@ func (c compiler) over(it *cel.Type) (*cel.Env, error) {
 	return env, nil
 }
 
-// itParts is the type of an `it` that has named parts.
-func itParts() *cel.Type { return cel.MapType(cel.StringType, cel.DynType) }
+// mapType is the type of an `it` that has named parts.
+func mapType() *cel.Type { return cel.MapType(cel.StringType, cel.DynType) }
 
 // compile reports every fault of the expression at n to its document, with the
 // place inside it, and returns nil then. it is what the expression sees, want are
 // the types that it may give, none for any; dyn passes and is checked when it runs.
-func (c compiler) compile(n yamlfile.Node, what string, it *cel.Type, want ...*cel.Type) *program {
+func (c Compiler) compile(n yamlfile.Node, key string, it *cel.Type, want ...*cel.Type) *Program {
 	source, ok := n.Text()
 	if !ok {
-		n.Fail("binding.expression", "write a CEL expression, in quotes", "%s is %s, want a CEL expression", what, n.Shape())
+		n.Fail("binding.expression", "write a CEL expression, in quotes", "%s is %s, want a CEL expression", key, n.Shape())
 		return nil
 	}
-	env, err := c.over(it)
+	env, err := c.envFor(it)
 	if err != nil {
-		n.Fail("binding.expression", "", "%s: %s", what, err)
+		n.Fail("binding.expression", "", "%s: %s", key, err)
 		return nil
 	}
 	ast, issues := env.Compile(source)
 	if issues.Err() != nil {
 		for _, e := range issues.Errors() {
-			understood(source, e.Location.Line(), e.Location.Column(), e.Message, it.Kind() == types.MapKind).refuse(n, what)
+			explainCompileError(source, e.Location.Line(), e.Location.Column(), e.Message, it.Kind() == types.MapKind).report(n, key)
 			if strings.HasPrefix(e.Message, "Syntax error") {
 				break // what follows follows from it
 			}
 		}
 		return nil
 	}
-	if got := ast.OutputType(); !oneOf(got, want) {
-		n.Fail("binding.expression", wanted(want), "%s gives %s, want %s", what, got, names(want))
+	if got := ast.OutputType(); !assignable(got, want) {
+		n.Fail("binding.expression", typeSuggestion(want), "%s gives %s, want %s", key, got, typeNames(want))
 		return nil
 	}
-	p, err := newProgram(env, ast, what)
+	p, err := newProgram(env, ast, key)
 	if err != nil {
-		n.Fail("binding.expression", "", "%s: %s", what, err)
+		n.Fail("binding.expression", "", "%s: %s", key, err)
 		return nil
 	}
-	if steps, err := env.EstimateCost(ast, usual{}); err == nil && steps.Max > celCostMax {
+	if steps, err := env.EstimateCost(ast, costEstimator{}); err == nil && steps.Max > maxCost {
 		n.Warn("binding.expensive", "use a table, or fewer loops", "%s: on ordinary values (texts of %d bytes, lists of %d) it may cost %d steps, limit %d: %s",
-			what, usualText, usualList, steps.Max, celCostMax, p.why())
+			key, typicalTextBytes, typicalListLength, steps.Max, maxCost, p.costReason())
 	}
 	return p
 }
 
-// wanted says how an expression comes to give such a type.
-func wanted(types []*cel.Type) string {
+// typeSuggestion says how an expression comes to give such a type.
+func typeSuggestion(types []*cel.Type) string {
 	if len(types) == 1 && types[0].Kind() == cel.BoolKind {
 		return "say what must hold, such as it.NAME == VALUE"
 	}
 	return "convert with string(), int(), double(), timestamp()"
 }
 
-func newProgram(env *cel.Env, ast *cel.Ast, what string) (*program, error) {
-	run, err := env.Program(ast, cel.CostLimit(celCostMax), cel.MemoryLimit(celMemoryMax), cel.CustomDecoratorV2(sortMaps))
+func newProgram(env *cel.Env, ast *cel.Ast, key string) (*Program, error) {
+	run, err := env.Program(ast, cel.CostLimit(maxCost), cel.MemoryLimit(maxMemory), cel.CustomDecoratorV2(sortMaps))
 	if err != nil {
 		return nil, err
 	}
-	return &program{what: what, run: run, ast: ast.NativeRep(), gives: ast.OutputType()}, nil
+	return &Program{key: key, compiled: run, ast: ast.NativeRep(), output: ast.OutputType()}, nil
 }
 
-// usual estimates costs on ordinary values.
-type usual struct{}
+// costEstimator estimates costs on ordinary values.
+type costEstimator struct{}
 
 // EstimateSize implements cost.Estimator.
-func (usual) EstimateSize(e cost.AstNode) *cost.SizeEstimate {
+func (costEstimator) EstimateSize(e cost.AstNode) *cost.SizeEstimate {
 	switch e.Type().Kind() {
 	case types.ListKind, types.MapKind:
-		return &cost.SizeEstimate{Max: usualList}
+		return &cost.SizeEstimate{Max: typicalListLength}
 	case types.StringKind, types.BytesKind, types.DynKind:
-		return &cost.SizeEstimate{Max: usualText}
+		return &cost.SizeEstimate{Max: typicalTextBytes}
 	}
 	return nil
 }
 
 // EstimateCallCost implements cost.Estimator.
-func (usual) EstimateCallCost(string, string, *cost.AstNode, []cost.AstNode) *cost.CallEstimate {
+func (costEstimator) EstimateCallCost(string, string, *cost.AstNode, []cost.AstNode) *cost.CallEstimate {
 	return nil
 }
 
-// selects reports whether the expression looks at a part of that name.
-func (p *program) selects(name string) bool {
+// Mentions reports whether the expression looks at a part of that name.
+func (p *Program) Mentions(name string) bool {
 	return len(celast.MatchDescendants(celast.NavigateAST(p.ast), func(e celast.NavigableExpr) bool {
 		return e.Kind() == celast.SelectKind && e.AsSelect().FieldName() == name ||
 			e.Kind() == celast.LiteralKind && e.AsLiteral() == types.String(name)
 	})) > 0
 }
 
-// eval runs the program on it.
-func (p *program) eval(it value.Value) (value.Value, *Problem) {
+// Eval runs the program on it.
+func (p *Program) Eval(it value.Value) (value.Value, *Problem) {
 	size := sizeOf(it)
-	if size > celBytesMax {
-		return value.Null(), &Problem{Code: CodeSize, Message: fmt.Sprintf("%s: the input has %d bytes, limit %d", p.what, size, celBytesMax)}
+	if size > MaxBytes {
+		return value.Null(), &Problem{Code: CodeSize, Message: fmt.Sprintf("%s: the input has %d bytes, limit %d", p.key, size, MaxBytes)}
 	}
-	out, _, err := p.run.Eval(map[string]any{"it": toCEL(it)})
+	out, _, err := p.compiled.Eval(map[string]any{"it": toCEL(it)})
 	if err != nil {
-		return value.Null(), p.failed(err, size)
+		return value.Null(), p.explain(err, size)
 	}
 	v, err := fromCEL(out, 0)
 	if err != nil {
-		return value.Null(), p.failed(err, size)
+		return value.Null(), p.explain(err, size)
 	}
-	if n := sizeOf(v); n > celBytesMax {
-		return value.Null(), &Problem{Code: CodeSize, Message: fmt.Sprintf("%s: the result has %d bytes, limit %d", p.what, n, celBytesMax)}
+	if n := sizeOf(v); n > MaxBytes {
+		return value.Null(), &Problem{Code: CodeSize, Message: fmt.Sprintf("%s: the result has %d bytes, limit %d", p.key, n, MaxBytes)}
 	}
 	return v, nil
 }
 
-// evalExact is eval where the result is kept: a decimal that a double cannot
+// EvalExact is eval where the result is kept: a decimal that a double cannot
 // hold is a problem instead of being rounded.
-func (p *program) evalExact(it value.Value) (value.Value, *Problem) {
-	if !exact(it) {
+func (p *Program) EvalExact(it value.Value) (value.Value, *Problem) {
+	if !survivesDouble(it) {
 		return value.Null(), &Problem{
-			Code: CodeExpression, Message: p.what + ": the number has more digits than an expression keeps",
+			Code: CodeExpression, Message: p.key + ": the number has more digits than an expression keeps",
 			Suggestion: "map the field without an expression",
 		}
 	}
-	return p.eval(it)
+	return p.Eval(it)
 }
 
-func exact(v value.Value) bool {
+func survivesDouble(v value.Value) bool {
 	if v.Kind() == value.KindDecimal {
 		back, err := fromCEL(toCEL(v), 0)
 		return err == nil && back.Equal(v)
 	}
 	for i := range v.Len() {
-		if !exact(v.At(i)) {
+		if !survivesDouble(v.At(i)) {
 			return false
 		}
 	}
 	return true
 }
 
-// failed explains an error. CEL's own messages may quote values, so only the
+// explain explains an error. CEL's own messages may quote values, so only the
 // known kinds are repeated.
-func (p *program) failed(err error, size int) *Problem {
+func (p *Program) explain(err error, size int) *Problem {
 	text := err.Error()
 	out := &Problem{
-		Code: CodeExpression, Message: p.what + ": the expression failed on this value",
+		Code: CodeExpression, Message: p.key + ": the expression failed on this value",
 		Suggestion: "try it on the record's value; guard missing parts with has()",
 	}
 	switch {
 	case strings.Contains(text, "cost limit"):
-		out.Message = fmt.Sprintf("%s: the expression costs more than %d steps on an input of %d bytes", p.what, celCostMax, size)
-		out.Suggestion = p.why() + "; use a table or a simpler expression"
+		out.Message = fmt.Sprintf("%s: the expression costs more than %d steps on an input of %d bytes", p.key, maxCost, size)
+		out.Suggestion = p.costReason() + "; use a table or a simpler expression"
 	case strings.Contains(text, "memory limit"):
-		out.Message = fmt.Sprintf("%s: the expression builds more than it may hold on an input of %d bytes", p.what, size)
-		out.Suggestion = "it may return at most " + celOutputName
+		out.Message = fmt.Sprintf("%s: the expression builds more than it may hold on an input of %d bytes", p.key, size)
+		out.Suggestion = "it may return at most " + maxBytesText
 	case strings.HasPrefix(text, "no such key"):
-		out.Message = p.what + ": the expression reads a part that is not there"
+		out.Message = p.key + ": the expression reads a part that is not there"
 	case strings.HasPrefix(text, "no such overload"):
-		out.Message = p.what + ": the expression mixes types"
+		out.Message = p.key + ": the expression mixes types"
 		out.Suggestion = "convert with string(), int(), double()"
 	}
 	return out

@@ -70,9 +70,9 @@ func writeTypes(k connectors.FieldKind) []*cel.Type {
 	return nil
 }
 
-// oneOf reports whether got is one of want, an optional of it, or not known
+// assignable reports whether got is one of want, an optional of it, or not known
 // before the expression runs. An empty want is any type.
-func oneOf(got *cel.Type, want []*cel.Type) bool {
+func assignable(got *cel.Type, want []*cel.Type) bool {
 	if got.Kind() == types.OpaqueKind && got.TypeName() == "optional_type" && len(got.Parameters()) == 1 {
 		got = got.Parameters()[0]
 	}
@@ -80,7 +80,7 @@ func oneOf(got *cel.Type, want []*cel.Type) bool {
 		slices.ContainsFunc(want, func(t *cel.Type) bool { return t.Kind() == got.Kind() })
 }
 
-func names(ts []*cel.Type) string {
+func typeNames(ts []*cel.Type) string {
 	parts := make([]string, len(ts))
 	for i, t := range ts {
 		parts[i] = t.String()
@@ -88,35 +88,35 @@ func names(ts []*cel.Type) string {
 	return strings.Join(parts, " or ")
 }
 
-// part is a place where an expression looks at it.NAME.
-type part struct {
-	name         string
-	line, column int // as cel counts: from 1, from 0
+// Member is a place where an expression looks at it.NAME.
+type Member struct {
+	Name         string
+	Line, Column int // as cel counts: from 1, from 0
 }
 
-// parts lists the parts of it that the expression names.
-func (p *program) parts() []part {
-	var out []part
+// Members lists the parts of it that the expression names.
+func (p *Program) Members() []Member {
+	var out []Member
 	for _, e := range celast.MatchDescendants(celast.NavigateAST(p.ast), func(e celast.NavigableExpr) bool {
 		return e.Kind() == celast.SelectKind && e.AsSelect().Operand().Kind() == celast.IdentKind && e.AsSelect().Operand().AsIdent() == "it"
 	}) {
 		at := p.ast.SourceInfo().GetStartLocation(e.ID()) // of the dot
-		out = append(out, part{e.AsSelect().FieldName(), at.Line(), at.Column() + 1})
+		out = append(out, Member{e.AsSelect().FieldName(), at.Line(), at.Column() + 1})
 	}
 	return out
 }
 
-// sees reports parts of it that an expression of this kind never has; ok is
+// CheckMembers reports parts of it that an expression of this kind never has; ok is
 // false then.
-func (p *program) sees(n yamlfile.Node, known ...string) (ok bool) {
+func (p *Program) CheckMembers(n yamlfile.Node, known ...string) (ok bool) {
 	if p == nil {
 		return false
 	}
 	ok = true
-	for _, part := range p.parts() {
-		if !slices.Contains(known, part.name) {
-			n.FailAt(n.Inner(part.line, part.column), "binding.expression", yamlfile.DidYouMean(part.name, known),
-				"%s: it has no part %q", p.what, part.name)
+	for _, part := range p.Members() {
+		if !slices.Contains(known, part.Name) {
+			n.FailAt(n.InnerPosition(part.Line, part.Column), "binding.expression", yamlfile.DidYouMean(part.Name, known),
+				"%s: it has no part %q", p.key, part.Name)
 			ok = false
 		}
 	}
@@ -126,11 +126,11 @@ func (p *program) sees(n yamlfile.Node, known ...string) (ok bool) {
 // mistyped says what is wrong with an expression when the parts of it have these types.
 // Each may also be null.
 func mistyped(source string, parts map[string]*cel.Type) (messages []string) {
-	c, err := newCompiler()
+	c, err := NewCompiler()
 	if err != nil {
 		return []string{err.Error()}
 	}
-	declared := []cel.EnvOption{cel.Variable("it", itParts())}
+	declared := []cel.EnvOption{cel.Variable("it", mapType())}
 	for _, name := range slices.Sorted(maps.Keys(parts)) {
 		declared = append(declared, cel.Variable("it."+name, parts[name])) // the longest name counts
 	}
@@ -149,13 +149,13 @@ func mistyped(source string, parts map[string]*cel.Type) (messages []string) {
 
 // Ordinary sizes, for judging an expression before it meets a value.
 const (
-	usualList = 100
-	usualText = 4096
+	typicalListLength = 100
+	typicalTextBytes  = 4096
 )
 
-// why explains what makes an expression expensive: its loops and what stands in
+// costReason explains what makes an expression expensive: its loops and what stands in
 // them.
-func (p *program) why() string {
+func (p *Program) costReason() string {
 	root := celast.NavigateAST(p.ast)
 	deepest := 0
 	for _, e := range celast.MatchDescendants(root, celast.KindMatcher(celast.ComprehensionKind)) {

@@ -33,15 +33,15 @@ type mapLiteral struct{ interpreter.InterpretableV2 }
 
 // Exec implements interpreter.InterpretableV2.
 func (m mapLiteral) Exec(frame *interpreter.ExecutionFrame) ref.Val {
-	return sorted(m.InterpretableV2.Exec(frame))
+	return sortMap(m.InterpretableV2.Exec(frame))
 }
 
 // Eval implements interpreter.Interpretable.
 func (m mapLiteral) Eval(a interpreter.Activation) ref.Val {
-	return sorted(m.InterpretableV2.Eval(a))
+	return sortMap(m.InterpretableV2.Eval(a))
 }
 
-func sorted(v ref.Val) ref.Val {
+func sortMap(v ref.Val) ref.Val {
 	m, ok := v.(traits.Mapper)
 	if !ok {
 		return v

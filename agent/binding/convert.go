@@ -10,9 +10,9 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// canonical is the form in which pact values are compared: empty text is null,
+// Canonical is the form in which pact values are compared: empty text is null,
 // lines end with LF, whole decimals stay decimals. canonical(canonical(v)) = canonical(v).
-func canonical(v value.Value) value.Value {
+func Canonical(v value.Value) value.Value {
 	if v.Kind() != value.KindText {
 		return v
 	}
@@ -27,9 +27,9 @@ func canonical(v value.Value) value.Value {
 	return v
 }
 
-// coerce reads a local value as one of type t, without loss.
-func coerce(t pact.FieldType, v value.Value) (value.Value, *Problem) {
-	v = canonical(v)
+// Coerce reads a local value as one of type t, without loss.
+func Coerce(t pact.FieldType, v value.Value) (value.Value, *Problem) {
+	v = Canonical(v)
 	if v.IsNull() {
 		return v, nil
 	}
@@ -38,7 +38,7 @@ func coerce(t pact.FieldType, v value.Value) (value.Value, *Problem) {
 		return v, nil
 	case pact.TypeTextSet, pact.TypeRefSet:
 		if v.Kind() == value.KindList {
-			return setOf(texts(v)), nil
+			return SetOf(Texts(v)), nil
 		}
 	case pact.TypeText, pact.TypeRichText, pact.TypeEnum, pact.TypeRef:
 		if v.Kind() == value.KindText {
@@ -46,10 +46,10 @@ func coerce(t pact.FieldType, v value.Value) (value.Value, *Problem) {
 		}
 	case pact.TypePerson:
 		if v.Kind() == value.KindText {
-			return person(v.AsText())
+			return ParsePerson(v.AsText())
 		}
 	case pact.TypeNumber, pact.TypeCounter:
-		if n, ok := whole(v); ok {
+		if n, ok := asInt(v); ok {
 			return n, nil
 		}
 	case pact.TypeDecimal:
@@ -82,8 +82,8 @@ func coerce(t pact.FieldType, v value.Value) (value.Value, *Problem) {
 	return value.Null(), &Problem{Code: CodeType, Message: fmt.Sprintf("%s cannot be read as %s", v.Kind(), t)}
 }
 
-// person reads an e-mail address; what is none names nobody.
-func person(text string) (value.Value, *Problem) {
+// ParsePerson reads an e-mail address; what is none names nobody.
+func ParsePerson(text string) (value.Value, *Problem) {
 	text = strings.ToLower(strings.TrimSpace(text))
 	if at := strings.IndexByte(text, '@'); at < 1 || at == len(text)-1 {
 		return value.Null(), &Problem{Code: CodeUnmapped, Message: "the person has no e-mail address"}
@@ -91,8 +91,8 @@ func person(text string) (value.Value, *Problem) {
 	return value.Text(text), nil
 }
 
-// whole returns the integer that v is, written as an integer or as a decimal.
-func whole(v value.Value) (value.Value, bool) {
+// asInt returns the integer that v is, written as an integer or as a decimal.
+func asInt(v value.Value) (value.Value, bool) {
 	if v.Kind() == value.KindInt {
 		return v, true
 	}
@@ -103,13 +103,13 @@ func whole(v value.Value) (value.Value, bool) {
 	return value.Int(n), err == nil
 }
 
-// same compares local values: canonically, and numbers by what they are.
-func same(a, b value.Value) bool {
-	a, b = canonical(a), canonical(b)
+// SameLocal compares local values: canonically, and numbers by what they are.
+func SameLocal(a, b value.Value) bool {
+	a, b = Canonical(a), Canonical(b)
 	if a.Equal(b) {
 		return true
 	}
-	x, xOK := whole(a)
-	y, yOK := whole(b)
+	x, xOK := asInt(a)
+	y, yOK := asInt(b)
 	return xOK && yOK && x.Equal(y)
 }

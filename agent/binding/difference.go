@@ -9,11 +9,11 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
-// Difference lists the parts of two bindings' files that do not say the same, however
+// Diff lists the parts of two bindings' files that do not say the same, however
 // they are laid out: "match", "fields/status", sorted. What only is in one is among
 // them. Tests and metadata do not count.
-func Difference(a, b *Binding) []string {
-	in, other := parts(a), parts(b)
+func Diff(a, b *Binding) []string {
+	in, other := sections(a), sections(b)
 	out := []string{}
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		if other[name] != in[name] {
@@ -29,37 +29,37 @@ func Difference(a, b *Binding) []string {
 	return out
 }
 
-// parts returns the canonical text of each part of a binding's file.
-func parts(b *Binding) map[string]string {
+// sections returns the canonical text of each part of a binding's file.
+func sections(b *Binding) map[string]string {
 	out := map[string]string{}
 	for _, e := range b.doc.Root().Entries() {
 		switch e.Key {
 		case "metadata", "tests", "apiVersion", "kind":
 		case "fields":
 			for _, f := range e.Value.Entries() {
-				out["fields/"+f.Key] = laidOut(f.Value)
+				out["fields/"+f.Key] = canonicalText(f.Value)
 			}
 		default:
-			out[e.Key] = laidOut(e.Value)
+			out[e.Key] = canonicalText(e.Value)
 		}
 	}
 	return out
 }
 
-// laidOut writes what stands at n in one way.
-func laidOut(n yamlfile.Node) string {
+// canonicalText writes what stands at n in one way.
+func canonicalText(n yamlfile.Node) string {
 	var w strings.Builder
 	switch n.Shape() {
 	case yamlfile.Mapping:
 		entries := n.Entries()
 		slices.SortFunc(entries, func(a, b yamlfile.Entry) int { return strings.Compare(a.Key, b.Key) })
 		for _, e := range entries {
-			fmt.Fprintf(&w, "%q:%s,", e.Key, laidOut(e.Value))
+			fmt.Fprintf(&w, "%q:%s,", e.Key, canonicalText(e.Value))
 		}
 		return "{" + w.String() + "}"
 	case yamlfile.List:
 		for _, item := range n.Items() {
-			w.WriteString(laidOut(item) + ",")
+			w.WriteString(canonicalText(item) + ",")
 		}
 		return "[" + w.String() + "]"
 	}

@@ -34,7 +34,7 @@ type fieldFile struct {
 	// Of single values.
 	Via      string        `yaml:"via" as:"via" doc:"transition: a status is not set, but reached step by step along the workflow. Statuses on the way never travel"`
 	Workflow yamlfile.Node `yaml:"workflow" as:"statuses" doc:"local status: those that may follow it, for via. What the system itself tells of a status comes first"`
-	Settle   yamlfile.Node `yaml:"debounce" as:"debounce" doc:"how long a value must stand unchanged before it travels, 1s to 1h; a new record waits for it too"`
+	Debounce yamlfile.Node `yaml:"debounce" as:"debounce" doc:"how long a value must stand unchanged before it travels, 1s to 1h; a new record waits for it too"`
 	// Of the language, but not executed: refused, so that no file pretends.
 	Transform yamlfile.Node `yaml:"transform" as:"-"`
 }
@@ -46,7 +46,7 @@ const (
 	unmappedClear = "clear"
 )
 
-var unmappedWords = []string{unmappedHold, unmappedKeep, unmappedClear}
+var unmappedValues = []string{unmappedHold, unmappedKeep, unmappedClear}
 
 func (l *loader) fields(n yamlfile.Node) {
 	if !n.Want(yamlfile.Mapping) {
@@ -68,31 +68,31 @@ func (l *loader) fields(n yamlfile.Node) {
 		} else if !e.Value.Decode(&in) {
 			continue
 		}
-		if l.common(e.Value, f, &in) {
+		if l.checkCommon(e.Value, f, &in) {
 			l.field(e.Value, f, &in)
 		}
 	}
 }
 
-// common checks what all kinds of fields share.
-func (l *loader) common(n yamlfile.Node, f *pact.Field, in *fieldFile) bool {
+// checkCommon checks what all kinds of fields share.
+func (l *loader) checkCommon(n yamlfile.Node, f *pact.Field, in *fieldFile) bool {
 	if in.Transform.Shape() != yamlfile.Absent {
 		in.Transform.FailKey("binding.unsupported", "use map, or read and write; scripts are left out, since nothing here could bound their memory",
 			"transform is not available: no agent would do it")
-		in.Transform.FixedWithout()
+		in.Transform.FixByRemoving()
 	}
 	if (in.Field == "") == (len(in.Fields) == 0) {
 		n.Fail("binding.local_field", "state field: LOCAL_FIELD", "names no local field, or both field and fields")
 		return false
 	}
 	l.direction(n, f, in)
-	if in.Unmapped != "" && !slices.Contains(unmappedWords, in.Unmapped) {
-		l.doc.FailWord("binding.unmapped", n.Path+"/unmapped", in.Unmapped, unmappedWords, "unmapped is %q", in.Unmapped)
+	if in.Unmapped != "" && !slices.Contains(unmappedValues, in.Unmapped) {
+		l.doc.FailKeyword("binding.unmapped", n.Path+"/unmapped", in.Unmapped, unmappedValues, "unmapped is %q", in.Unmapped)
 	}
 	if in.Unmapped == unmappedClear && f.Required {
 		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", "hold or keep", "the pact requires a value: it cannot be cleared")
 		if word, ok := n.Get("unmapped"); ok {
-			word.FixedTo(unmappedHold)
+			word.FixByReplacing(unmappedHold)
 		}
 	}
 	return true
@@ -114,62 +114,62 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		if len(f.Writers) > 0 && len(f.Writers) < len(l.pact.Members) {
 			n.Fail("binding.one_writer", "state direction: send where the writer is you, otherwise direction: receive",
 				"the pact lets only %v write this field", f.Writers)
-			stating(n, "direction", string(Receive))
+			suggestKey(n, "direction", string(Receive))
 		}
 		in.Direction = Both
 		return
 	default:
-		l.doc.FailWord("binding.direction", path, string(in.Direction), directions, "direction is %q", in.Direction)
+		l.doc.FailKeyword("binding.direction", path, string(in.Direction), directions, "direction is %q", in.Direction)
 		return
 	}
 	if in.Direction != Both && len(f.Writers) == 0 {
 		l.doc.Fail("binding.one_writer", path, "name a writer in the pact, or let it travel both ways",
 			"the field is one-way here, but the pact lets every member write it")
 		if word, ok := n.Get("direction"); ok {
-			word.FixedTo(string(Both))
+			word.FixByReplacing(string(Both))
 		}
 	}
 }
 
-// stating gives the newest finding an edit: the rule at n also says key: word.
-func stating(n yamlfile.Node, key, word string) {
+// suggestKey gives the newest finding an edit: the rule at n also says key: word.
+func suggestKey(n yamlfile.Node, key, word string) {
 	if _, short := n.Text(); short {
 		local := n.Raw()
 		if strings.ContainsAny(local, ",[]{}") {
 			local = yamlfile.Quote(local)
 		}
-		n.FixedTo("{field: " + local + ", " + key + ": " + word + "}")
+		n.FixByReplacing("{field: " + local + ", " + key + ": " + word + "}")
 		return
 	}
-	n.FixedBy(key, word)
+	n.FixByAdding(key, word)
 }
 
 func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	if f.Type.IsCollection() {
-		l.log(n, f, in)
+		l.collection(n, f, in)
 		return
 	}
 	for _, only := range []yamlfile.Node{in.Send, in.Byline, in.Max} {
 		if only.Shape() != yamlfile.Absent {
 			only.Fail("binding.comments", "remove the key", "only a log has it")
-			only.FixedWithout()
+			only.FixByRemoving()
 		}
 	}
-	check, err := pact.NewChecker(spoken(f))
+	check, err := pact.NewChecker(withTextRefs(f))
 	if err != nil {
 		n.Fail("binding.pact", "", "%s", err)
 		return
 	}
-	r := &rule{
-		field: f, check: check, path: n.Path, direction: in.Direction, locals: in.Fields, zone: l.timeZone(n, f, in),
-		keep:  in.Unmapped == unmappedKeep || in.Unmapped == "" && f.Type == pact.TypePerson,
-		clear: in.Unmapped == unmappedClear,
+	r := &Rule{
+		Field: f, Checker: check, Path: n.Path, Direction: in.Direction, Locals: in.Fields, Zone: l.timeZone(n, f, in),
+		KeepUnmapped:  in.Unmapped == unmappedKeep || in.Unmapped == "" && f.Type == pact.TypePerson,
+		ClearUnmapped: in.Unmapped == unmappedClear,
 	}
 	if in.Field != "" {
-		r.locals = []string{in.Field}
+		r.Locals = []string{in.Field}
 	}
-	for i, name := range r.locals {
-		if name == "" || slices.Contains(r.locals[:i], name) {
+	for i, name := range r.Locals {
+		if name == "" || slices.Contains(r.Locals[:i], name) {
 			n.Fail("binding.local_field", "", "names local field %q twice or not at all", name)
 			return
 		}
@@ -177,17 +177,17 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	if (f.Type == pact.TypePerson) != (in.MatchBy == "email") {
 		n.Fail("binding.match_by", "state match_by: email for a person, and for nothing else", "a person is matched by email")
 		if f.Type == pact.TypePerson {
-			stating(n, "match_by", "email")
+			suggestKey(n, "match_by", "email")
 		}
 		return
 	}
-	if !l.people(r, in) || !l.empty(n, r, in) || !l.format(n, r, in) {
+	if !l.people(r, in) || !l.defaultValue(n, r, in) || !l.format(n, r, in) {
 		return
 	}
-	if !l.kind(n, r, in) {
+	if !l.checkType(n, r, in) {
 		return
 	}
-	mapped, computed := in.Map.Shape() != yamlfile.Absent, expressed(in)
+	mapped, computed := in.Map.Shape() != yamlfile.Absent, hasExpressions(in)
 	switch {
 	case mapped && computed:
 		in.Map.Fail("binding.map", "keep one of them", "map and read/write are both given")
@@ -196,72 +196,72 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		l.table(r, in)
 	case computed:
 		l.expressions(n, r, in)
-	case len(r.locals) > 1:
+	case len(r.Locals) > 1:
 		n.Fail("binding.local_field", "give a map, or read and write", "several local fields need a rule")
 	case f.Type == pact.TypeEnum:
-		r.table = identity(f, n.Path)
+		r.Table = identityTable(f, n.Path)
 	}
 	if in.With.Shape() != yamlfile.Absent {
-		r.with = l.with(f, in.With)
+		r.With = l.with(f, in.With)
 	}
 	l.via(n, r, in)
-	l.settle(r, in)
-	l.reference(n, r)
+	l.debounce(r, in)
+	l.checkNumberOrURL(n, r)
 	l.b.addField(f.Name, r)
 }
 
-// kind checks what only some types of fields have.
-func (l *loader) kind(n yamlfile.Node, r *rule, in *fieldFile) bool {
-	if r.field.Type.IsRef() && !l.link(n, in) {
+// checkType checks what only some types of fields have.
+func (l *loader) checkType(n yamlfile.Node, r *Rule, in *fieldFile) bool {
+	if r.Field.Type.IsRef() && !l.checkRef(n, in) {
 		return false
 	}
-	if r.field.Type.IsSet() {
+	if r.Field.Type.IsSet() {
 		return l.set(n, r, in)
 	}
 	if in.Except.Shape() != yamlfile.Absent {
 		in.Except.FailKey("binding.except", "remove the key", "only a set leaves elements out")
-		in.Except.FixedWithout()
+		in.Except.FixByRemoving()
 	}
-	if whole := r.field.Type == pact.TypeCounter || r.field.Type == pact.TypeJSON; whole && (in.Map.Shape() != yamlfile.Absent || expressed(in) ||
-		in.Default.Shape() != yamlfile.Absent || len(r.locals) > 1) {
-		n.Fail("binding.rule_not_allowed", "keep field and direction", "a %s is one local field, as it is", r.field.Type)
+	if whole := r.Field.Type == pact.TypeCounter || r.Field.Type == pact.TypeJSON; whole && (in.Map.Shape() != yamlfile.Absent || hasExpressions(in) ||
+		in.Default.Shape() != yamlfile.Absent || len(r.Locals) > 1) {
+		n.Fail("binding.rule_not_allowed", "keep field and direction", "a %s is one local field, as it is", r.Field.Type)
 		return false
 	}
 	return true
 }
 
 // people reads the table of a field of a person, here or in another file.
-func (l *loader) people(r *rule, in *fieldFile) bool {
+func (l *loader) people(r *Rule, in *fieldFile) bool {
 	path, isText := in.People.Text()
 	switch {
 	case in.People.Shape() == yamlfile.Absent:
 		return true
-	case r.field.Type != pact.TypePerson || in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent:
+	case r.Field.Type != pact.TypePerson || in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent:
 		in.People.FailKey("binding.people", "remove the key", "only a person without map, read and write has a table of people")
-		in.People.FixedWithout()
+		in.People.FixByRemoving()
 	case isText:
-		r.people = namedPeople(in.People, path, l.read)
+		r.People = namedPeople(in.People, path, l.read)
 	default:
-		r.people = readPeople(in.People)
+		r.People = readPeople(in.People)
 	}
-	return r.people != nil
+	return r.People != nil
 }
 
-// empty reads default: what an empty local field means.
-func (l *loader) empty(n yamlfile.Node, r *rule, in *fieldFile) bool {
+// defaultValue reads default: what an empty local field means.
+func (l *loader) defaultValue(n yamlfile.Node, r *Rule, in *fieldFile) bool {
 	if in.Default.Shape() == yamlfile.Absent {
 		return true
 	}
 	path := n.Path + "/default"
-	v, p := coerce(r.field.Type, l.value(in.Default))
+	v, p := Coerce(r.Field.Type, l.value(in.Default))
 	switch {
-	case r.direction == Receive:
+	case r.Direction == Receive:
 		l.doc.Fail("binding.default", path, "remove the key", "the field is not sent: nothing reads what is empty")
-		in.Default.FixedWithout()
-	case p != nil || v.IsNull() || r.check.Check(v) != nil:
-		l.doc.Fail("binding.default", path, valueHint(r.field, in.Default), "the pact's field %s does not allow this value", r.field.Name)
+		in.Default.FixByRemoving()
+	case p != nil || v.IsNull() || r.Checker.Check(v) != nil:
+		l.doc.Fail("binding.default", path, valueHint(r.Field, in.Default), "the pact's field %s does not allow this value", r.Field.Name)
 	default:
-		r.empty = v
+		r.Default = v
 		return true
 	}
 	return false
@@ -273,50 +273,50 @@ func valueHint(f *pact.Field, n yamlfile.Node) string {
 		return yamlfile.DidYouMean(text, f.Values)
 	}
 	if all := samples(f); len(all) > 0 {
-		return "write a " + string(f.Type) + ", such as " + labels(all[:1])
+		return "write a " + string(f.Type) + ", such as " + Labels(all[:1])
 	}
 	return "write a " + string(f.Type)
 }
 
-// identity is the table of an enum whose local labels are the pact's own.
-func identity(f *pact.Field, path string) *table {
-	var rows []row
+// identityTable is the table of an enum whose local labels are the pact's own.
+func identityTable(f *pact.Field, path string) *Table {
+	var rows []Row
 	for _, v := range f.Values {
-		rows = append(rows, row{value: value.Text(v), tuples: [][]value.Value{{value.Text(v)}}, path: path})
+		rows = append(rows, Row{Value: value.Text(v), Tuples: [][]value.Value{{value.Text(v)}}, Path: path})
 	}
-	return newTable(rows)
+	return NewTable(rows)
 }
 
-func (l *loader) expressions(n yamlfile.Node, r *rule, in *fieldFile) {
+func (l *loader) expressions(n yamlfile.Node, r *Rule, in *fieldFile) {
 	if in.Read.Shape() == yamlfile.Absent {
 		n.Fail("binding.expression", "add read: the agent compares what is shown before it writes", "write has no read")
 		return
 	}
-	r.read = l.compiler.compile(in.Read, "read", itParts(), readTypes(r.field.Type)...)
+	r.Read = l.compiler.compile(in.Read, "read", mapType(), readTypes(r.Field.Type)...)
 	switch {
 	case in.Write.Shape() != yamlfile.Absent:
-		r.write = l.compiler.compile(in.Write, "write", pactType(r.field.Type))
-	case r.direction != Send:
+		r.Write = l.compiler.compile(in.Write, "write", pactType(r.Field.Type))
+	case r.Direction != Send:
 		n.Fail("binding.expression", "add write, or state direction: send", "read has no write")
 	}
 }
 
-// table reads rows: value: cell, value: [cells], value: {write: cell}; with
+// table reads rows: value: cell, value: [rowSchema], value: {write: cell}; with
 // several local fields a cell is a list with one element for each.
-func (l *loader) table(r *rule, in *fieldFile) {
+func (l *loader) table(r *Rule, in *fieldFile) {
 	if !in.Map.Want(yamlfile.Mapping) {
 		return
 	}
-	var rows []row
+	var rows []Row
 	for _, e := range in.Map.Entries() {
-		v, ok := l.key(r.field, e)
+		v, ok := l.rowKey(r.Field, e)
 		if !ok {
 			continue
 		}
-		line := row{value: v, path: e.Value.Path}
+		row := Row{Value: v, Path: e.Value.Path}
 		cells := []yamlfile.Node{e.Value}
 		if write, special := e.Value.Get("write"); special {
-			line.writeOnly = true
+			row.WriteOnly = true
 			cells[0] = write
 			for _, other := range e.Value.Entries() {
 				if other.Key != "write" {
@@ -326,30 +326,30 @@ func (l *loader) table(r *rule, in *fieldFile) {
 		} else if e.Value.Shape() == yamlfile.List {
 			cells = e.Value.Items()
 		}
-		if len(r.locals) > 1 && len(cells) == len(r.locals) && !slices.ContainsFunc(cells, func(n yamlfile.Node) bool { return n.Shape() == yamlfile.List }) {
+		if len(r.Locals) > 1 && len(cells) == len(r.Locals) && !slices.ContainsFunc(cells, func(n yamlfile.Node) bool { return n.Shape() == yamlfile.List }) {
 			e.Value.Fail("binding.map", "write [[A, B]]: a list of ways to say it, each with one element for every local field",
-				"%s is said by %d local fields together", e.Key, len(r.locals))
-			e.Value.FixedTo("[" + e.Value.Raw() + "]")
+				"%s is said by %d local fields together", e.Key, len(r.Locals))
+			e.Value.FixByReplacing("[" + e.Value.Raw() + "]")
 			continue
 		}
 		for _, cell := range cells {
-			if tuple, ok := l.cell(cell, len(r.locals)); ok {
-				line.tuples = append(line.tuples, tuple)
+			if tuple, ok := l.cell(cell, len(r.Locals)); ok {
+				row.Tuples = append(row.Tuples, tuple)
 			}
 		}
-		if len(line.tuples) == 0 {
+		if len(row.Tuples) == 0 {
 			if len(cells) == 0 {
 				e.Value.Fail("binding.map", "", "the row is empty")
 			}
 			continue
 		}
-		rows = append(rows, line)
+		rows = append(rows, row)
 	}
-	r.table, r.spelled = newTable(rows), true
+	r.Table, r.ExplicitTable = NewTable(rows), true
 }
 
-// key reads a row's pact value by the field's type.
-func (l *loader) key(f *pact.Field, e yamlfile.Entry) (value.Value, bool) {
+// rowKey reads a row's pact value by the field's type.
+func (l *loader) rowKey(f *pact.Field, e yamlfile.Entry) (value.Value, bool) {
 	v := value.Text(e.Key)
 	switch f.Type {
 	case pact.TypeNumber:

@@ -18,27 +18,27 @@ import (
 )
 
 const (
-	meetNewest   = "newest"
-	meetHold     = "hold"
-	preferPrefix = "prefer "
+	initialSyncNewest = "newest"
+	initialSyncHold   = "hold"
+	preferPrefix      = "prefer "
 )
 
 type file struct {
 	Metadata struct {
 		Name string `yaml:"name,required" doc:"name of the binding, by which tests, traces and plans call it"`
 	} `yaml:"metadata,required" doc:"who the file is"`
-	Pact        string        `yaml:"pact,required" as:"pact" doc:"pact that it is for, with the version that its fields were checked against"`
-	System      systemFile    `yaml:"system,required" doc:"system that it is for"`
-	Match       yamlfile.Node `yaml:"match" as:"expression" doc:"which records are shared; it.NAME is a local field. Without it all are"`
-	OnLeave     string        `yaml:"on_out_of_scope" as:"on_out_of_scope" doc:"what becomes of a record that leaves the match: detach ends the sharing and deletes nothing (the default), keep goes on"`
-	OnDelete    yamlfile.Node `yaml:"on_delete" as:"on_delete" doc:"what becomes of a record that was deleted elsewhere, where the pact lets that travel: hold asks a person (the default), ignore, delete, or a mapping of what to comment and what to set"`
-	OnCreate    yamlfile.Node `yaml:"on_create" as:"locals" doc:"local fields that every new record gets besides the mapped ones"`
-	OnMeet      string        `yaml:"on_initial_sync" as:"on_initial_sync" doc:"who wins where two sides that were never compared differ: newest (the default), prefer SITE, or hold"`
-	ShareNumber bool          `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente record link --file needs them"`
-	ShareHolds  bool          `yaml:"share_holds" doc:"let the other members see which of their changes this system cannot apply, but not why, so that the editor gets a note; default false"`
-	Brakes      yamlfile.Node `yaml:"brakes" as:"brakes" doc:"how much may pass in an hour before a person is asked"`
-	Fields      yamlfile.Node `yaml:"fields,required" as:"fields" doc:"field of the pact: its local field, or a mapping that says more"`
-	Tests       yamlfile.Node `yaml:"tests" as:"tests" doc:"cases that entente binding test runs"`
+	Pact          string        `yaml:"pact,required" as:"pact" doc:"pact that it is for, with the version that its fields were checked against"`
+	System        systemFile    `yaml:"system,required" doc:"system that it is for"`
+	Match         yamlfile.Node `yaml:"match" as:"expression" doc:"which records are shared; it.NAME is a local field. Without it all are"`
+	OnOutOfScope  string        `yaml:"on_out_of_scope" as:"on_out_of_scope" doc:"what becomes of a record that leaves the match: detach ends the sharing and deletes nothing (the default), keep goes on"`
+	OnDelete      yamlfile.Node `yaml:"on_delete" as:"on_delete" doc:"what becomes of a record that was deleted elsewhere, where the pact lets that travel: hold asks a person (the default), ignore, delete, or a mapping of what to comment and what to set"`
+	OnCreate      yamlfile.Node `yaml:"on_create" as:"locals" doc:"local fields that every new record gets besides the mapped ones"`
+	OnInitialSync string        `yaml:"on_initial_sync" as:"on_initial_sync" doc:"who wins where two sides that were never compared differ: newest (the default), prefer SITE, or hold"`
+	ShareNumber   bool          `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente record link --file needs them"`
+	ShareHolds    bool          `yaml:"share_holds" doc:"let the other members see which of their changes this system cannot apply, but not why, so that the editor gets a note; default false"`
+	Brakes        yamlfile.Node `yaml:"brakes" as:"brakes" doc:"how much may pass in an hour before a person is asked"`
+	Fields        yamlfile.Node `yaml:"fields,required" as:"fields" doc:"field of the pact: its local field, or a mapping that says more"`
+	Tests         yamlfile.Node `yaml:"tests" as:"tests" doc:"cases that entente binding test runs"`
 
 	Manual bool  `yaml:"manual" doc:"share a local record only when entente record sync names it; from then on it stays in sync; default false"`
 	Notes  Notes `yaml:"notes" doc:"what the users of a ticket see of the sync: partner links, and notes about lost or held edits"`
@@ -69,7 +69,7 @@ type Sources struct {
 type loader struct {
 	read     func(path string) ([]byte, error)
 	doc      *yamlfile.Document
-	compiler compiler
+	compiler Compiler
 	pact     *pact.Pact
 	b        *Binding
 }
@@ -93,13 +93,13 @@ func LoadFrom(name string, src []byte, from Sources) (*Binding, []Finding) {
 	if len(findings) > 0 {
 		return nil, findings
 	}
-	c, err := newCompiler()
+	c, err := NewCompiler()
 	if err != nil {
 		doc.Fail("binding.expression", "", "", "%s", err)
 		return nil, doc.Findings()
 	}
 	l := &loader{doc: doc, compiler: c, read: from.Read, b: &Binding{
-		doc: doc, name: in.Metadata.Name, system: in.System, meet: in.OnMeet, fields: map[crdt.Field]*rule{},
+		doc: doc, name: in.Metadata.Name, system: in.System, onInitialSync: in.OnInitialSync, fields: map[crdt.Field]*Rule{},
 	}}
 	if c := in.System.Connector; c != "" && from.Connectors != nil && !slices.Contains(from.Connectors, c) {
 		doc.Fail("binding.connector", "/system/connector", yamlfile.DidYouMean(c, from.Connectors), "there is no connector %q", c)
@@ -161,18 +161,18 @@ func readScope(n yamlfile.Node) map[string]string {
 
 // choosePact reads "name" or "name@version".
 func (l *loader) choosePact(text string, pacts []*pact.Pact) bool {
-	name, version, stated := strings.Cut(text, "@")
+	name, version, isSet := strings.Cut(text, "@")
 	var known []string
 	for _, p := range pacts {
 		known = append(known, string(p.Name))
 		if string(p.Name) != name {
 			continue
 		}
-		if stated && version != strconv.FormatUint(uint64(p.Version), 10) {
+		if isSet && version != strconv.FormatUint(uint64(p.Version), 10) {
 			l.doc.Fail("binding.pact", "/pact", "check the fields against the new version, then state @"+
 				strconv.FormatUint(uint64(p.Version), 10), "the binding is for version %s of the pact, in force is %d", version, p.Version)
 			if n, ok := l.doc.Get("/pact"); ok {
-				n.FixedTo(name + "@" + strconv.FormatUint(uint64(p.Version), 10))
+				n.FixByReplacing(name + "@" + strconv.FormatUint(uint64(p.Version), 10))
 			}
 			return false
 		}
@@ -185,7 +185,7 @@ func (l *loader) choosePact(text string, pacts []*pact.Pact) bool {
 
 func (l *loader) header(in *file) {
 	if in.Match.Shape() != yamlfile.Absent {
-		l.b.match = l.compiler.compile(in.Match, "match", itParts(), cel.BoolType)
+		l.b.match = l.compiler.compile(in.Match, "match", mapType(), cel.BoolType)
 		source, _ := in.Match.Text()
 		l.b.matchesRestricted = strings.Contains(source, localRestricted)
 	}
@@ -193,22 +193,22 @@ func (l *loader) header(in *file) {
 	l.b.manual = in.Manual
 	l.b.shareRestricted = in.ShareRestricted
 	l.b.writeOnly = in.WriteOnly
-	l.leaving(in)
+	l.onOutOfScope(in)
 	l.onDelete(in.OnDelete)
 	l.b.onCreate = l.values(in.OnCreate)
 	l.brakes(in.Brakes)
-	site, prefers := strings.CutPrefix(in.OnMeet, preferPrefix)
+	site, prefers := strings.CutPrefix(in.OnInitialSync, preferPrefix)
 	switch {
-	case in.OnMeet == "", in.OnMeet == meetNewest, in.OnMeet == meetHold:
+	case in.OnInitialSync == "", in.OnInitialSync == initialSyncNewest, in.OnInitialSync == initialSyncHold:
 	case !prefers:
-		l.doc.Fail("binding.on_initial_sync", "/on_initial_sync", "newest, prefer <site>, or hold", "on_initial_sync is %q", in.OnMeet)
+		l.doc.Fail("binding.on_initial_sync", "/on_initial_sync", "newest, prefer <site>, or hold", "on_initial_sync is %q", in.OnInitialSync)
 	case !l.pact.IsMember(crdt.Site(site)):
 		var members []string
 		for _, m := range l.pact.Members {
 			members = append(members, string(m))
 		}
 		n, _ := l.doc.Get("/on_initial_sync")
-		n.FailAt(n.Inner(1, len(preferPrefix)), "binding.on_initial_sync", yamlfile.DidYouMean(site, members), "%q is no member of the pact", site)
+		n.FailAt(n.InnerPosition(1, len(preferPrefix)), "binding.on_initial_sync", yamlfile.DidYouMean(site, members), "%q is no member of the pact", site)
 	}
 }
 

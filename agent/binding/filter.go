@@ -18,15 +18,15 @@ var ErrFilter = errors.New("invalid filter")
 
 // Filter is a CEL expression over a local record (`it`) that gives a bool, as
 // `match` is, apart from any binding. Safe for concurrent use.
-type Filter struct{ program *program }
+type Filter struct{ program *Program }
 
 // NewFilter compiles a filter.
 func NewFilter(source string) (*Filter, error) {
-	c, err := newCompiler()
+	c, err := NewCompiler()
 	if err != nil {
 		return nil, err
 	}
-	env, err := c.over(itParts())
+	env, err := c.envFor(mapType())
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func NewFilter(source string) (*Filter, error) {
 		message, _, _ := strings.Cut(first.Message, "\n")
 		return nil, fmt.Errorf("%w: column %d: %s", ErrFilter, first.Location.Column()+1, message)
 	}
-	if got := ast.OutputType(); !oneOf(got, []*cel.Type{cel.BoolType}) {
+	if got := ast.OutputType(); !assignable(got, []*cel.Type{cel.BoolType}) {
 		return nil, fmt.Errorf("%w: gives %s, want bool", ErrFilter, got)
 	}
 	p, err := newProgram(env, ast, "filter")
@@ -50,19 +50,19 @@ func NewFilter(source string) (*Filter, error) {
 // would leave out every record. b is the binding that the records are read under.
 func (f *Filter) CheckSchema(b *Binding, schema connectors.Schema) error {
 	fields := schema.Fields
-	if b.refers {
-		fields = slices.Concat(fields, references)
+	if b.usesNumberOrURL {
+		fields = slices.Concat(fields, numberAndURLFields)
 	}
 	var names []string
 	for _, field := range fields {
 		names = append(names, field.Name)
 	}
-	for _, part := range f.program.parts() {
-		if slices.Contains(names, part.name) {
+	for _, part := range f.program.Members() {
+		if slices.Contains(names, part.Name) {
 			continue
 		}
-		err := fmt.Errorf("%w: column %d: the system has no field %q", ErrFilter, part.column+1, part.name)
-		if hint := yamlfile.DidYouMean(part.name, names); hint != "" {
+		err := fmt.Errorf("%w: column %d: the system has no field %q", ErrFilter, part.Column+1, part.Name)
+		if hint := yamlfile.DidYouMean(part.Name, names); hint != "" {
 			err = fmt.Errorf("%w; %s", err, hint)
 		}
 		return err
@@ -72,7 +72,7 @@ func (f *Filter) CheckSchema(b *Binding, schema connectors.Schema) error {
 
 // Passes reports whether a local record passes.
 func (f *Filter) Passes(local map[string]value.Value) (bool, *Problem) {
-	v, p := f.program.eval(plainFields(local))
+	v, p := f.program.Eval(PlainFields(local))
 	switch {
 	case p != nil:
 		return false, p

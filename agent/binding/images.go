@@ -26,17 +26,17 @@ func (b *Binding) ForAttachments(attachments []connectors.Entry) *Binding {
 		return b
 	}
 	out := *b
-	out.fields, out.logs = maps.Clone(b.fields), slices.Clone(b.logs)
+	out.fields, out.collections = maps.Clone(b.fields), slices.Clone(b.collections)
 	for name, r := range b.fields {
-		if r.field.Type == pact.TypeRichText {
+		if r.Field.Type == pact.TypeRichText {
 			linked := *r
 			linked.files = files
 			out.fields[name] = &linked
 		}
 	}
-	for i := range out.logs {
-		if out.logs[i].log == connectors.Comments {
-			out.logs[i].files = files
+	for i := range out.collections {
+		if out.collections[i].Local == connectors.Comments {
+			out.collections[i].files = files
 		}
 	}
 	return &out
@@ -51,16 +51,16 @@ func (b *Binding) LinkImages(f crdt.Field, v value.Value, local map[string]value
 		return nil
 	}
 	out := []value.Value{v}
-	if r.toMarkup(out, local) != nil || !r.files.DiffersOnlyInURLs(r.format, local[r.locals[0]].AsText(), out[0].AsText()) {
+	if r.toMarkup(out, local) != nil || !r.files.DiffersOnlyInURLs(r.Format, local[r.Locals[0]].AsText(), out[0].AsText()) {
 		return nil
 	}
-	return map[string]value.Value{r.locals[0]: out[0]}
+	return map[string]value.Value{r.Locals[0]: out[0]}
 }
 
 // ImageNames returns the names of the attachments that the CommonMark text of an entry
 // displays, if the system's format needs a URL for an image.
-func (r LogRule) ImageNames(text string) []string {
-	if r.log != connectors.Comments || !markup.NeedsImageURL(cmp.Or(r.override, r.format)) {
+func (r CollectionRule) ImageNames(text string) []string {
+	if r.Local != connectors.Comments || !markup.NeedsImageURL(cmp.Or(r.FormatOverride, r.format)) {
 		return nil
 	}
 	return markup.ImageNames(text)
@@ -68,6 +68,6 @@ func (r LogRule) ImageNames(text string) []string {
 
 // DiffersOnlyInURLs reports whether two bodies in the system's format differ, but only in
 // the URLs of the attachments that they display.
-func (r LogRule) DiffersOnlyInURLs(a, b string) bool {
-	return r.files.DiffersOnlyInURLs(cmp.Or(r.override, r.format), a, b)
+func (r CollectionRule) DiffersOnlyInURLs(a, b string) bool {
+	return r.files.DiffersOnlyInURLs(cmp.Or(r.FormatOverride, r.format), a, b)
 }

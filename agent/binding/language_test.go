@@ -26,7 +26,7 @@ func TestExamplesOfTheDesign(t *testing.T) {
 		if len(findings) > 0 {
 			t.Fatal(findings)
 		}
-		if failed := b.RunTests(); len(failed) > 0 || b.System() != name {
+		if failed := b.TestFindings(); len(failed) > 0 || b.System() != name {
 			t.Errorf("system %s: %v", b.System(), failed)
 		}
 	}
@@ -60,7 +60,7 @@ tests:
 		"no way":                  {from: 2, passed: 6, want: binding.CodeNoPath},
 	} {
 		rec := &connectors.Record{Fields: locals{"s": value.Int(c.from)}, Workflows: map[string]connectors.Workflow{"s": c.told}}
-		writes, p := b.Step("status", locals{"s": value.Int(7)}, rec, []value.Value{value.Int(c.passed)})
+		writes, p := b.NextTransition("status", locals{"s": value.Int(7)}, rec, []value.Value{value.Int(c.passed)})
 		got := fmt.Sprint(writes)
 		if p != nil {
 			got = p.Code
@@ -103,7 +103,7 @@ func TestReferences(t *testing.T) {
 }
 
 func TestIllegibleCommentIsHeld(t *testing.T) {
-	rule := load(t, "fields: {comments: {field: comments, format: adf}}").Logs()[0]
+	rule := load(t, "fields: {comments: {field: comments, format: adf}}").CollectionRules()[0]
 	if sends, p := rule.Sends(connectors.Entry{Body: "{no json"}); sends || p == nil {
 		t.Errorf("sends %t, %v", sends, p)
 	}

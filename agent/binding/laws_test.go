@@ -141,9 +141,9 @@ func TestCanonicalIsIdempotent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := drawText(t, "text")
 		once, _ := b.Get("description", locals{"description": value.Text(text)})
-		twice, _ := b.Get("description", locals{"description": once})
-		if !once.Equal(twice) {
-			t.Fatalf("%q: %s, then %s", text, once, twice)
+		duplicate, _ := b.Get("description", locals{"description": once})
+		if !once.Equal(duplicate) {
+			t.Fatalf("%q: %s, then %s", text, once, duplicate)
 		}
 	})
 }
@@ -172,8 +172,8 @@ func TestLinterAgreesWithNaiveTables(t *testing.T) {
 			}
 			rows[v] = cells
 		}
-		stated := rapid.Bool().Draw(t, "unmapped")
-		if stated {
+		isSet := rapid.Bool().Draw(t, "unmapped")
+		if isSet {
 			src.WriteString("    unmapped: hold\n")
 		}
 		readers := map[string]int{}
@@ -184,7 +184,7 @@ func TestLinterAgreesWithNaiveTables(t *testing.T) {
 				}
 			}
 		}
-		good := stated || len(rows) == len(status.Values)
+		good := isSet || len(rows) == len(status.Values)
 		for v, cells := range rows {
 			for _, c := range cells {
 				good = good && readers[c] == 1
@@ -260,10 +260,10 @@ func TestConcurrentUse(t *testing.T) {
 						}
 					}
 				}
-				if _, p := b.Enters(shown()); p != nil {
+				if _, p := b.InScope(shown()); p != nil {
 					t.Error(p)
 				}
-				b.RunTests()
+				b.TestFindings()
 			}
 		}()
 	}

@@ -7,11 +7,11 @@ import (
 
 // What a binding says of records that leave its match.
 const (
-	leaveDetach = "detach"
-	leaveKeep   = "keep"
+	outOfScopeDetach = "detach"
+	outOfScopeKeep   = "keep"
 )
 
-var leaveWords = []string{leaveDetach, leaveKeep}
+var outOfScopeValues = []string{outOfScopeDetach, outOfScopeKeep}
 
 // Words of on_delete.
 const (
@@ -20,7 +20,7 @@ const (
 	deleteDelete = "delete"
 )
 
-var deleteWords = []string{deleteHold, deleteIgnore, deleteDelete}
+var deleteValues = []string{deleteHold, deleteIgnore, deleteDelete}
 
 // onDeleteFile is on_delete as a mapping.
 type onDeleteFile struct {
@@ -40,20 +40,20 @@ type OnDelete struct {
 // OnDelete returns what becomes of records that were deleted elsewhere; read-only.
 func (b *Binding) OnDelete() OnDelete { return b.onDelete }
 
-// KeepsLeavers reports whether records that leave the match stay shared.
-func (b *Binding) KeepsLeavers() bool { return b.onLeave == leaveKeep }
+// KeepsOutOfScope reports whether records that leave the match stay shared.
+func (b *Binding) KeepsOutOfScope() bool { return b.onOutOfScope == outOfScopeKeep }
 
-func (l *loader) leaving(in *file) {
-	switch in.OnLeave {
-	case "", leaveDetach, leaveKeep:
+func (l *loader) onOutOfScope(in *file) {
+	switch in.OnOutOfScope {
+	case "", outOfScopeDetach, outOfScopeKeep:
 	default:
-		l.doc.Fail("binding.on_out_of_scope", "/on_out_of_scope", "detach, which deletes nothing, or keep to go on sharing it", "on_out_of_scope is %q", in.OnLeave)
+		l.doc.Fail("binding.on_out_of_scope", "/on_out_of_scope", "detach, which deletes nothing, or keep to go on sharing it", "on_out_of_scope is %q", in.OnOutOfScope)
 		return
 	}
-	if in.OnLeave != "" && in.Match.Shape() == yamlfile.Absent {
+	if in.OnOutOfScope != "" && in.Match.Shape() == yamlfile.Absent {
 		l.doc.Warn("binding.on_out_of_scope", "/on_out_of_scope", "remove the key, or state a match", "without match no record ever leaves")
 	}
-	l.b.onLeave = in.OnLeave
+	l.b.onOutOfScope = in.OnOutOfScope
 }
 
 // onDelete reads hold, ignore, delete, or a mapping of comment and set.

@@ -9,8 +9,8 @@ import (
 // this system that is, by its local key as text: only the agent knows which record of
 // the pact has which key here, and turns the one into the other.
 
-// spoken is f as a binding speaks of its values: the local keys of links are texts.
-func spoken(f *pact.Field) *pact.Field {
+// withTextRefs is f as a binding speaks of its values: the local keys of links are texts.
+func withTextRefs(f *pact.Field) *pact.Field {
 	out := *f
 	switch f.Type {
 	case pact.TypeRef:
@@ -23,8 +23,8 @@ func spoken(f *pact.Field) *pact.Field {
 	return &out
 }
 
-// link checks what a link cannot have.
-func (l *loader) link(n yamlfile.Node, in *fieldFile) bool {
+// checkRef checks what a link cannot have.
+func (l *loader) checkRef(n yamlfile.Node, in *fieldFile) bool {
 	if in.Map.Shape() == yamlfile.Absent && in.Default.Shape() == yamlfile.Absent && in.Except.Shape() == yamlfile.Absent && in.Unmapped == "" {
 		return true
 	}

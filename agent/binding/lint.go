@@ -12,109 +12,109 @@ import (
 func (l *loader) lint() {
 	fields, _ := l.doc.Get("/fields")
 	for _, f := range l.pact.Key {
-		if _, stated := fields.Get(string(f)); !stated && fields.Shape() == yamlfile.Mapping {
+		if _, isSet := fields.Get(string(f)); !isSet && fields.Shape() == yamlfile.Mapping {
 			l.doc.Fail("binding.key", "/fields", "map it: else every record would be made a second time",
 				"%s is part of the pact's natural key, and the binding does not map it", f)
 		}
 	}
-	writers := map[string]*rule{}
+	writers := map[string]*Rule{}
 	for _, name := range l.b.names {
 		r := l.b.fields[name]
-		if r.table != nil {
-			if !r.field.Type.IsSet() { // whose other elements have one name everywhere
-				l.total(r)
+		if r.Table != nil {
+			if !r.Field.Type.IsSet() { // whose other elements have one name everywhere
+				l.checkComplete(r)
 			}
-			l.unambiguous(r)
+			l.checkUnambiguous(r)
 		}
-		l.roundTrip(r)
-		if r.direction == Send {
+		l.checkRoundTrip(r)
+		if r.Direction == Send {
 			continue
 		}
-		for _, local := range r.locals {
-			if other, twice := writers[local]; twice {
-				l.doc.Fail("binding.local_field", r.path, "let one of them travel one way: direction: send",
-					"local field %q is also written by %s", local, other.field.Name)
+		for _, local := range r.Locals {
+			if other, duplicate := writers[local]; duplicate {
+				l.doc.Fail("binding.local_field", r.Path, "let one of them travel one way: direction: send",
+					"local field %q is also written by %s", local, other.Field.Name)
 			}
 			writers[local] = r
 		}
 	}
 }
 
-// total is law 4: each value of the pact is mapped, or unmapped is stated.
-func (l *loader) total(r *rule) {
-	if _, stated := l.doc.Get(r.path + "/unmapped"); stated || r.direction == Send {
+// checkComplete is law 4: each value of the pact is mapped, or unmapped is stated.
+func (l *loader) checkComplete(r *Rule) {
+	if _, isSet := l.doc.Get(r.Path + "/unmapped"); isSet || r.Direction == Send {
 		return
 	}
 	var missing []string
-	switch r.field.Type {
+	switch r.Field.Type {
 	case pact.TypeEnum:
-		for _, v := range r.field.Values {
-			if _, ok := r.table.write(value.Text(v)); !ok {
+		for _, v := range r.Field.Values {
+			if _, ok := r.Table.Write(value.Text(v)); !ok {
 				missing = append(missing, v)
 			}
 		}
 	case pact.TypeBool:
 		for _, v := range []bool{false, true} {
-			if _, ok := r.table.write(value.Bool(v)); !ok {
+			if _, ok := r.Table.Write(value.Bool(v)); !ok {
 				missing = append(missing, value.Bool(v).String())
 			}
 		}
 	default:
-		missing = append(missing, "every other "+string(r.field.Type))
+		missing = append(missing, "every other "+string(r.Field.Type))
 	}
 	if len(missing) > 0 {
-		l.doc.Fail("binding.partial_table", r.path+"/map", "add the rows, or state unmapped: hold or unmapped: keep",
+		l.doc.Fail("binding.partial_table", r.Path+"/map", "add the rows, or state unmapped: hold or unmapped: keep",
 			"no row for %s", strings.Join(missing, ", "))
-		if n, ok := l.doc.Get(r.path); ok {
-			n.FixedBy("unmapped", unmappedHold)
+		if n, ok := l.doc.Get(r.Path); ok {
+			n.FixByAdding("unmapped", unmappedHold)
 		}
 	}
 }
 
-// unambiguous: no tuple is read by two rows, and what a write-only row writes is
+// checkUnambiguous: no tuple is read by two rows, and what a write-only row writes is
 // read by another.
-func (l *loader) unambiguous(r *rule) {
-	for _, line := range r.table.rows {
-		for _, tuple := range line.tuples {
-			v, ok := r.table.read(tuple)
+func (l *loader) checkUnambiguous(r *Rule) {
+	for _, row := range r.Table.Rows {
+		for _, tuple := range row.Tuples {
+			v, ok := r.Table.Read(tuple)
 			switch {
-			case line.writeOnly && !ok:
-				l.doc.Fail("binding.write_only", line.path, "write it as a plain row", "nothing reads %s", labels(tuple))
-				if n, ok := l.doc.Get(line.path); ok {
+			case row.WriteOnly && !ok:
+				l.doc.Fail("binding.write_only", row.Path, "write it as a plain row", "nothing reads %s", Labels(tuple))
+				if n, ok := l.doc.Get(row.Path); ok {
 					write, _ := n.Get("write")
-					n.FixedTo(write.Raw())
+					n.FixByReplacing(write.Raw())
 				}
-			case !line.writeOnly && !v.Equal(line.value):
-				l.doc.Fail("binding.ambiguous", line.path, "mark one of the rows {write: ...}",
-					"%s already reads as %s", labels(tuple), labels([]value.Value{v}))
+			case !row.WriteOnly && !v.Equal(row.Value):
+				l.doc.Fail("binding.ambiguous", row.Path, "mark one of the rows {write: ...}",
+					"%s already reads as %s", Labels(tuple), Labels([]value.Value{v}))
 			}
 		}
 	}
 }
 
-// roundTrip is law 1: read(write(v)) == v, for every row of a table and for
+// checkRoundTrip is law 1: read(write(v)) == v, for every row of a table and for
 // samples of an expression.
-func (l *loader) roundTrip(r *rule) {
-	if r.read == nil || r.write == nil {
+func (l *loader) checkRoundTrip(r *Rule) {
+	if r.Read == nil || r.Write == nil {
 		return // tables by law 4 and unambiguous; plain conversions by construction
 	}
-	for _, v := range samples(r.field) {
-		if r.check.Check(v) != nil {
+	for _, v := range samples(r.Field) {
+		if r.Checker.Check(v) != nil {
 			continue
 		}
-		out, p := r.encode(v)
+		out, p := r.Encode(v)
 		if p != nil {
-			l.doc.Fail("binding.round_trip", r.path+"/write", "", "write fails on the sample %s: %s", labels([]value.Value{v}), p.Message)
+			l.doc.Fail("binding.round_trip", r.Path+"/write", "", "write fails on the sample %s: %s", Labels([]value.Value{v}), p.Message)
 			return
 		}
-		got, p := r.decode(out)
+		got, p := r.Decode(out)
 		if p != nil {
-			l.doc.Fail("binding.round_trip", r.path+"/read", "", "read fails on what write makes of the sample %s: %s", labels([]value.Value{v}), p.Message)
+			l.doc.Fail("binding.round_trip", r.Path+"/read", "", "read fails on what write makes of the sample %s: %s", Labels([]value.Value{v}), p.Message)
 			return
 		}
 		if !got.Equal(v) {
-			l.doc.Fail("binding.round_trip", r.path+"/read", "let read undo write for every value that the pact allows",
-				"read(write(v)) is %s for the sample v = %s", labels([]value.Value{got}), labels([]value.Value{v}))
+			l.doc.Fail("binding.round_trip", r.Path+"/read", "let read undo write for every value that the pact allows",
+				"read(write(v)) is %s for the sample v = %s", Labels([]value.Value{got}), Labels([]value.Value{v}))
 			return
 		}
 	}

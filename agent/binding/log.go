@@ -19,50 +19,50 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// LogRule says which entries of a log travel and how foreign ones are shown.
-type LogRule struct {
-	field     crdt.Field
-	log       connectors.Collection
-	direction Direction
-	send      *program // nil means every entry that is not internal
-	// internal: the send expression decides about internal comments too, since it
+// CollectionRule says which entries of a log travel and how foreign ones are shown.
+type CollectionRule struct {
+	Name      crdt.Field
+	Local     connectors.Collection
+	Direction Direction
+	Filter    *Program // nil means every entry that is not internal
+	// FilterInternal: the send expression decides about internal comments too, since it
 	// looks at it.internal and the pact's class allows them.
-	internal bool
-	byline   *program       // nil means "name (site, time):"
-	bytesMax int64          // of an attachment
-	zone     *time.Location // of the time in a byline
-	format   markup.Format  // in which the system's entries are written; "" if unknown
-	override markup.Format  // the format that the binding states, or ""
-	limit    limit
-	files    markup.Attachments // of one record; see ForAttachments
+	FilterInternal bool
+	Byline         *Program       // nil means "name (site, time):"
+	MaxBytes       int64          // of an attachment
+	Zone           *time.Location // of the time in a byline
+	format         markup.Format  // in which the system's entries are written; "" if unknown
+	FormatOverride markup.Format  // the format that the binding states, or ""
+	limit          limit
+	files          markup.Attachments // of one record; see ForAttachments
 }
 
 // Field returns the pact's log field.
-func (r LogRule) Field() crdt.Field { return r.field }
+func (r CollectionRule) Field() crdt.Field { return r.Name }
 
 // Log returns the system's log.
-func (r LogRule) Collection() connectors.Collection { return r.log }
+func (r CollectionRule) Collection() connectors.Collection { return r.Local }
 
 // BytesMax bounds an attachment, in either direction.
-func (r LogRule) BytesMax() int64 { return r.bytesMax }
+func (r CollectionRule) BytesMax() int64 { return r.MaxBytes }
 
 // Receives reports whether foreign entries are written to the system.
-func (r LogRule) Receives() bool { return r.direction != Send }
+func (r CollectionRule) Receives() bool { return r.Direction != Send }
 
 // Sends reports whether local entry c leaves. An internal one stays home unless the
 // binding's send expression looks at it.internal and says otherwise. With a problem
 // nobody knows: the entry stays home until somebody has looked.
-func (r LogRule) Sends(c connectors.Entry) (bool, *Problem) {
-	if r.direction == Receive || c.Internal && !r.internal {
+func (r CollectionRule) Sends(entry connectors.Entry) (bool, *Problem) {
+	if r.Direction == Receive || entry.Internal && !r.FilterInternal {
 		return false, nil
 	}
-	if r.send == nil {
-		return r.legible(c)
+	if r.Filter == nil {
+		return r.isConvertible(entry)
 	}
-	author := map[string]value.Value{"name": value.Text(c.Author.Name), "email": value.Text(c.Author.Email)}
-	v, p := r.send.eval(value.Map(map[string]value.Value{
-		"internal": value.Bool(c.Internal), "kind": value.Text(r.kindOf(c)), "body": value.Text(c.Body), "author": value.Map(author),
-		"name": value.Text(c.Name), "media": value.Text(c.Media), "bytes": value.Int(c.Bytes),
+	author := map[string]value.Value{"name": value.Text(entry.Author.Name), "email": value.Text(entry.Author.Email)}
+	v, p := r.Filter.Eval(value.Map(map[string]value.Value{
+		"internal": value.Bool(entry.Internal), "kind": value.Text(r.kindOf(entry)), "body": value.Text(entry.Body), "author": value.Map(author),
+		"name": value.Text(entry.Name), "media": value.Text(entry.Media), "bytes": value.Int(entry.Bytes),
 	}))
 	switch {
 	case p != nil:
@@ -72,25 +72,25 @@ func (r LogRule) Sends(c connectors.Entry) (bool, *Problem) {
 	case !v.AsBool():
 		return false, nil
 	}
-	return r.legible(c)
+	return r.isConvertible(entry)
 }
 
-// legible reports whether the body of an entry can be converted.
-func (r LogRule) legible(c connectors.Entry) (bool, *Problem) {
-	_, p := r.read(c.Body, c.Format)
+// isConvertible reports whether the body of an entry can be converted.
+func (r CollectionRule) isConvertible(entry connectors.Entry) (bool, *Problem) {
+	_, p := r.read(entry.Body, entry.Format)
 	return p == nil, p
 }
 
-func (r LogRule) read(body string, format connectors.TextFormat) (value.Value, *Problem) {
-	text := rule{field: &pact.Field{Type: pact.TypeRichText}, format: cmp.Or(r.override, markup.Format(format), r.format), files: r.files}
-	return text.fromMarkup(canonical(value.Text(body)))
+func (r CollectionRule) read(body string, format connectors.TextFormat) (value.Value, *Problem) {
+	text := Rule{Field: &pact.Field{Type: pact.TypeRichText}, Format: cmp.Or(r.FormatOverride, markup.Format(format), r.format), files: r.files}
+	return text.fromMarkup(Canonical(value.Text(body)))
 }
 
 // Text converts the body of a local entry to CommonMark. An empty format means the one in
 // which entries are written. A body in an unknown format is returned unchanged, and so is
 // one that cannot be converted, which Sends holds.
-func (r LogRule) Text(body string, format connectors.TextFormat) string {
-	if r.override == "" && format == "" && r.format == "" {
+func (r CollectionRule) Text(body string, format connectors.TextFormat) string {
+	if r.FormatOverride == "" && format == "" && r.format == "" {
 		return body
 	}
 	v, p := r.read(body, format)
@@ -102,13 +102,13 @@ func (r LogRule) Text(body string, format connectors.TextFormat) string {
 
 // kindOf is "work" for a worklog, "file" for an attachment, "note" for an internal comment, otherwise
 // "comment".
-func (r LogRule) kindOf(c connectors.Entry) string {
+func (r CollectionRule) kindOf(entry connectors.Entry) string {
 	switch {
-	case r.log == connectors.Worklogs:
+	case r.Local == connectors.Worklogs:
 		return "work"
-	case r.log == connectors.Attachments:
+	case r.Local == connectors.Attachments:
 		return "file"
-	case c.Internal:
+	case entry.Internal:
 		return "note"
 	}
 	return "comment"
@@ -122,14 +122,14 @@ const shortenedNotice = "(shortened)"
 // store no more. The same arguments always give the same result. The byline is CommonMark,
 // in which the author's name is escaped. at is zero if the time is unknown. Body returns ""
 // if the text exceeds the limits of package markup.
-func (r LogRule) Body(author string, site crdt.Site, at time.Time, body string) string {
-	format := cmp.Or(r.override, r.format)
+func (r CollectionRule) Body(author string, site crdt.Site, at time.Time, body string) string {
+	format := cmp.Or(r.FormatOverride, r.format)
 	if format != "" {
 		author = markup.Literal(author)
 	}
 	byline, separator := r.bylineOf(author, site, at), "\n\n"
 	switch {
-	case r.log == connectors.Worklogs:
+	case r.Local == connectors.Worklogs:
 		body, separator = strings.Join(strings.Fields(byline+" "+body), " "), " "
 	case byline != "":
 		body = byline + separator + body
@@ -141,30 +141,30 @@ func (r LogRule) Body(author string, site crdt.Site, at time.Time, body string) 
 	return notemark.Defuse(text) // or the copy of a comment that quotes a note would be taken for one
 }
 
-func (r LogRule) bylineOf(author string, site crdt.Site, at time.Time) string {
+func (r CollectionRule) bylineOf(author string, site crdt.Site, at time.Time) string {
 	when := ""
 	if at.Unix() > 0 {
-		when = at.In(r.zone).Format("2006-01-02 15:04 MST")
+		when = at.In(r.Zone).Format("2006-01-02 15:04 MST")
 	}
-	if r.byline != nil {
-		if v, p := r.byline.eval(bylineInput(author, site, when)); p == nil && v.Kind() == value.KindText {
+	if r.Byline != nil {
+		if v, p := r.Byline.Eval(BylineInput(author, site, when)); p == nil && v.Kind() == value.KindText {
 			return v.AsText()
 		}
 	}
-	if when == "" || r.log == connectors.Worklogs { // a worklog has a date of its own
+	if when == "" || r.Local == connectors.Worklogs { // a worklog has a date of its own
 		return author + " (" + string(site) + "):"
 	}
 	return author + " (" + string(site) + ", " + when + "):"
 }
 
-func bylineInput(author string, site crdt.Site, when string) value.Value {
+func BylineInput(author string, site crdt.Site, when string) value.Value {
 	return value.Map(map[string]value.Value{
 		"author": value.Map(map[string]value.Value{"name": value.Text(author)}), "site": value.Text(string(site)), "time": value.Text(when),
 	})
 }
 
-// LogOf is the system's log behind a field of the pact.
-func LogOf(t pact.FieldType) connectors.Collection {
+// CollectionOf is the system's log behind a field of the pact.
+func CollectionOf(t pact.FieldType) connectors.Collection {
 	switch t {
 	case pact.TypeWorklogs:
 		return connectors.Worklogs
@@ -174,23 +174,23 @@ func LogOf(t pact.FieldType) connectors.Collection {
 	return connectors.Comments
 }
 
-// fileBytesMax bounds an attachment where the binding states no max.
-const fileBytesMax = 100 << 20
+// defaultMaxAttachmentBytes bounds an attachment where the binding states no max.
+const defaultMaxAttachmentBytes = 100 << 20
 
-// sendParts are what a send expression sees of an entry.
-func sendParts(log connectors.Collection) []string {
-	if log == connectors.Attachments {
+// sendMembers are what a send expression sees of an entry.
+func sendMembers(collection connectors.Collection) []string {
+	if collection == connectors.Attachments {
 		return []string{"internal", "kind", "author", "name", "media", "bytes"}
 	}
 	return []string{"internal", "kind", "body", "author"}
 }
 
-// bytesMax reads max: a number of bytes, or of KiB, MiB or GiB.
-func (l *loader) bytesMax(rule *LogRule, in *fieldFile) {
+// maxBytes reads max: a number of bytes, or of KiB, MiB or GiB.
+func (l *loader) maxBytes(rule *CollectionRule, in *fieldFile) {
 	if in.Max.Shape() == yamlfile.Absent {
 		return
 	}
-	if rule.log != connectors.Attachments {
+	if rule.Local != connectors.Attachments {
 		in.Max.Fail("binding.comments", "remove the key", "only a log of attachments has it")
 		return
 	}
@@ -213,42 +213,42 @@ func (l *loader) bytesMax(rule *LogRule, in *fieldFile) {
 		in.Max.Fail("binding.max", "write 25 MiB", "%q is no size", text)
 		return
 	}
-	rule.bytesMax = n * unit
+	rule.MaxBytes = n * unit
 }
 
-func (l *loader) log(n yamlfile.Node, f *pact.Field, in *fieldFile) {
-	log := LogOf(f.Type)
+func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
+	collection := CollectionOf(f.Type)
 	for _, key := range []string{"map", "with", "read", "write", "default", "except", "people", "via", "workflow", "debounce"} {
-		if other, stated := n.Get(key); stated {
+		if other, isSet := n.Get(key); isSet {
 			other.Fail("binding.comments", "remove the key", "a log has no such rule")
 		}
 	}
 	if in.Field == "" {
-		n.Fail("binding.local_field", "state field: "+string(log), "%s are one local field", log)
+		n.Fail("binding.local_field", "state field: "+string(collection), "%s are one local field", collection)
 		return
 	}
-	if i := slices.IndexFunc(l.b.logs, func(r LogRule) bool { return r.log == log }); i >= 0 {
-		n.Fail("binding.comments", "keep one of them", "%s are bound twice: also to %s", log, l.b.logs[i].field)
+	if i := slices.IndexFunc(l.b.collections, func(r CollectionRule) bool { return r.Local == collection }); i >= 0 {
+		n.Fail("binding.comments", "keep one of them", "%s are bound twice: also to %s", collection, l.b.collections[i].Name)
 		return
 	}
-	text := &rule{field: f, locals: []string{in.Field}}
-	rule := LogRule{field: f.Name, log: log, direction: in.Direction, bytesMax: fileBytesMax, zone: l.timeZone(n, f, in)}
+	text := &Rule{Field: f, Locals: []string{in.Field}}
+	rule := CollectionRule{Name: f.Name, Local: collection, Direction: in.Direction, MaxBytes: defaultMaxAttachmentBytes, Zone: l.timeZone(n, f, in)}
 	if in.Format != "" && l.format(n, text, in) {
-		rule.override = text.override
+		rule.FormatOverride = text.FormatOverride
 	}
-	l.bytesMax(&rule, in)
+	l.maxBytes(&rule, in)
 	if in.Send.Shape() != yamlfile.Absent {
-		rule.send = l.compiler.compile(in.Send, "send", itParts(), cel.BoolType)
-		rule.internal = rule.send.sees(in.Send, sendParts(log)...) && (rule.send.selects("internal") || rule.send.selects("kind"))
-		rule.internal = rule.internal && f.Visibility != pact.VisibilityPublic
+		rule.Filter = l.compiler.compile(in.Send, "send", mapType(), cel.BoolType)
+		rule.FilterInternal = rule.Filter.CheckMembers(in.Send, sendMembers(collection)...) && (rule.Filter.Mentions("internal") || rule.Filter.Mentions("kind"))
+		rule.FilterInternal = rule.FilterInternal && f.Visibility != pact.VisibilityPublic
 	}
 	if in.Byline.Shape() != yamlfile.Absent {
-		rule.byline = l.compiler.compile(in.Byline, "byline", itParts(), cel.StringType)
-		if rule.byline.sees(in.Byline, "author", "site", "time") {
-			if v, p := rule.byline.eval(bylineInput("Ann", "acme", "2026-03-01 14:05 UTC")); p != nil || v.Kind() != value.KindText {
+		rule.Byline = l.compiler.compile(in.Byline, "byline", mapType(), cel.StringType)
+		if rule.Byline.CheckMembers(in.Byline, "author", "site", "time") {
+			if v, p := rule.Byline.Eval(BylineInput("Ann", "acme", "2026-03-01 14:05 UTC")); p != nil || v.Kind() != value.KindText {
 				in.Byline.Fail("binding.expression", "use it.author.name, it.site and it.time", "byline gives no text")
 			}
 		}
 	}
-	l.b.logs = append(l.b.logs, rule)
+	l.b.collections = append(l.b.collections, rule)
 }

@@ -20,7 +20,7 @@ func TestAttachments(t *testing.T) {
 	}
 	for max, want := range map[string]int64{"": 100 << 20, ", max: 25 MiB": 25 << 20, ", max: 4096": 4096, ", max: 2GiB": 2 << 30} {
 		b, findings := bind("files: {field: attachments" + max + "}")
-		if findings > 0 || b.Logs()[0].BytesMax() != want || b.Logs()[0].Collection() != connectors.Attachments {
+		if findings > 0 || b.CollectionRules()[0].BytesMax() != want || b.CollectionRules()[0].Collection() != connectors.Attachments {
 			t.Errorf("%q: %d findings, want a limit of %d", max, findings, want)
 		}
 	}
@@ -45,7 +45,7 @@ func TestAttachments(t *testing.T) {
 		{connectors.Entry{Name: "a.mp4", Media: "video/mp4"}, false},
 		{connectors.Entry{Name: "a.png", Media: "image/png", Internal: true}, false},
 	} {
-		if sends, problem := b.Logs()[0].Sends(c.file); sends != c.sends || problem != nil {
+		if sends, problem := b.CollectionRules()[0].Sends(c.file); sends != c.sends || problem != nil {
 			t.Errorf("%+v: %t, %v", c.file, sends, problem)
 		}
 	}

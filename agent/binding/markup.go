@@ -12,7 +12,7 @@ import (
 )
 
 // format reads the key that overrides the format that the connector reports.
-func (l *loader) format(n yamlfile.Node, r *rule, in *fieldFile) bool {
+func (l *loader) format(n yamlfile.Node, r *Rule, in *fieldFile) bool {
 	if in.Format == "" {
 		return true
 	}
@@ -22,77 +22,77 @@ func (l *loader) format(n yamlfile.Node, r *rule, in *fieldFile) bool {
 		known = append(known, string(f))
 	}
 	switch {
-	case r.field.Type != pact.TypeRichText && r.field.Type != pact.TypeComments:
-		l.doc.Fail("binding.format", path, "remove the key, or make the pact's field richtext", "%s has no markup", r.field.Type)
+	case r.Field.Type != pact.TypeRichText && r.Field.Type != pact.TypeComments:
+		l.doc.Fail("binding.format", path, "remove the key, or make the pact's field richtext", "%s has no markup", r.Field.Type)
 		if word, ok := n.Get("format"); ok {
-			word.FixedWithout()
+			word.FixByRemoving()
 		}
 	case !slices.Contains(known, in.Format):
-		l.doc.FailWord("binding.format", path, in.Format, known, "format %q is not known", in.Format)
-	case in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent || len(r.locals) != 1:
+		l.doc.FailKeyword("binding.format", path, in.Format, known, "format %q is not known", in.Format)
+	case in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent || len(r.Locals) != 1:
 		l.doc.Fail("binding.format", path, "keep one of them", "a text with markup stands in one field, without map and without read")
 	default:
-		r.format, r.override = markup.Format(in.Format), markup.Format(in.Format)
+		r.Format, r.FormatOverride = markup.Format(in.Format), markup.Format(in.Format)
 		return true
 	}
 	return false
 }
 
 // fromMarkup turns what the system shows into the pact's CommonMark.
-func (r *rule) fromMarkup(v value.Value) (value.Value, *Problem) {
-	if r.format == "" || v.IsNull() {
+func (r *Rule) fromMarkup(v value.Value) (value.Value, *Problem) {
+	if r.Format == "" || v.IsNull() {
 		return v, nil
 	}
-	text, err := r.files.Read(r.format, v.AsText())
-	if err == nil && r.field.Type == pact.TypeText {
+	text, err := r.files.Read(r.Format, v.AsText())
+	if err == nil && r.Field.Type == pact.TypeText {
 		text, err = markup.Write(markup.Plain, text, "")
 	}
 	if err != nil {
-		return value.Null(), textProblem("the text cannot be read as "+string(r.format), err)
+		return value.Null(), textProblem("the text cannot be read as "+string(r.Format), err)
 	}
-	return canonical(value.Text(text)), nil
+	return Canonical(value.Text(text)), nil
 }
 
 // textProblem describes an error of package markup.
-func textProblem(what string, err error) *Problem {
+func textProblem(prefix string, err error) *Problem {
 	if errors.Is(err, markup.ErrComplex) || errors.Is(err, markup.ErrSize) {
 		return &Problem{
-			Code: CodeTooComplex, Message: what + ": " + err.Error(),
+			Code: CodeTooComplex, Message: prefix + ": " + err.Error(),
 			Suggestion: "shorten or simplify the text where it was written, or attach it as a file",
 		}
 	}
 	return &Problem{
-		Code: CodeInvalid, Message: what + ": " + err.Error(),
+		Code: CodeInvalid, Message: prefix + ": " + err.Error(),
 		Suggestion: "correct the text; if the system uses another markup, set format in the binding",
 	}
 }
 
-// respelled is v as fromMarkup would say it.
-func (r *rule) respelled(v value.Value) value.Value {
-	if r.format == "" || v.IsNull() || r.field.Type == pact.TypeText {
+// canonicalMarkdown is v as fromMarkup would say it.
+func (r *Rule) canonicalMarkdown(v value.Value) value.Value {
+	if r.Format == "" || v.IsNull() || r.Field.Type == pact.TypeText {
 		return v
 	}
 	if text, err := markup.Canonical(v.AsText()); err == nil {
-		return canonical(value.Text(text))
+		return Canonical(value.Text(text))
 	}
 	return v
 }
 
 // toMarkup converts a pact's text to the system's format and shortens it to the system's
 // limit. Content that only this system understands is restored from local.
-func (r *rule) toMarkup(out []value.Value, local map[string]value.Value) *Problem {
-	if out[0].Kind() != value.KindText || r.format == "" && r.limit == (limit{}) {
+func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *Problem {
+	if out[0].Kind() != value.KindText || r.Format == "" && r.limit == (limit{}) {
 		return nil
 	}
 	text, err := out[0].AsText(), error(nil)
-	if r.format != "" && r.field.Type == pact.TypeText {
+	if r.Format != "" && r.Field.Type == pact.TypeText {
 		text, err = markup.Read(markup.Plain, text)
 	}
 	if err == nil {
-		text, err = r.limit.render(r.format, r.files, text, local[r.locals[0]].AsText(), "")
+		text, err = r.limit.render(r.Format, r.files, text, local[r.Locals[0]].AsText(), "")
 	}
 	if err != nil {
-		return textProblem("the text cannot be written as "+string(r.format), err)
+		return textProblem("the text cannot be written as "+string(r.Format), err)
 	}
 	out[0] = value.Text(text)
 	return nil
@@ -102,55 +102,55 @@ func (r *rule) toMarkup(out []value.Value, local map[string]value.Value) *Proble
 // before, and after is what it shows now. If the system shows less than had, because its
 // format cannot express all of it or it truncates it, the edit is applied to had. Otherwise
 // Merge is Get of after.
-func (b *Binding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
+func (b *Binding) Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
 	r := b.fields[f]
-	if r == nil || !r.isText() || had.Kind() != value.KindText {
+	if r == nil || !r.isText() || base.Kind() != value.KindText {
 		return b.Get(f, after)
 	}
-	v, p := r.merge(had.AsText(), before, r.keepPushedOut(had, before, after))
+	v, p := r.merge(base.AsText(), before, r.keepPushedOut(base, before, after))
 	if p != nil {
 		return value.Null(), r.blame(p)
 	}
-	if err := r.check.Check(v); err != nil {
+	if err := r.Checker.Check(v); err != nil {
 		return value.Null(), r.blame(&Problem{Code: CodeInvalid, Message: err.Error()})
 	}
 	return v, nil
 }
 
-func (r *rule) merge(had string, before, after map[string]value.Value) (value.Value, *Problem) {
-	if old, edited := before[r.locals[0]], after[r.locals[0]]; r.format == markup.Plain && edited.Kind() == value.KindText {
-		text, err := mergePlain(had, old.AsText(), edited.AsText())
+func (r *Rule) merge(base string, before, after map[string]value.Value) (value.Value, *Problem) {
+	if old, edited := before[r.Locals[0]], after[r.Locals[0]]; r.Format == markup.Plain && edited.Kind() == value.KindText {
+		text, err := mergePlain(base, old.AsText(), edited.AsText())
 		if err != nil {
 			return value.Null(), textProblem("the edit cannot be merged", err)
 		}
-		return canonical(value.Text(text)), nil
+		return Canonical(value.Text(text)), nil
 	}
-	edited, p := r.get(after)
+	edited, p := r.Get(after)
 	if p != nil {
 		return edited, p
 	}
-	old, _ := r.get(before) // null if it is unreadable, which restores nothing
-	if text, ok := restoreEnd(had, old.AsText(), edited.AsText()); ok {
-		return r.respelled(value.Text(text)), nil
+	old, _ := r.Get(before) // null if it is unreadable, which restores nothing
+	if text, ok := restoreEnd(base, old.AsText(), edited.AsText()); ok {
+		return r.canonicalMarkdown(value.Text(text)), nil
 	}
-	if r.format == "" || r.field.Type != pact.TypeRichText || edited.IsNull() || old.AsText() == had {
+	if r.Format == "" || r.Field.Type != pact.TypeRichText || edited.IsNull() || old.AsText() == base {
 		return edited, nil
 	}
-	text, err := r.files.MergeEdit(r.format, had, before[r.locals[0]].AsText(), after[r.locals[0]].AsText())
+	text, err := r.files.MergeEdit(r.Format, base, before[r.Locals[0]].AsText(), after[r.Locals[0]].AsText())
 	if err != nil {
 		return value.Null(), textProblem("the edit cannot be merged", err)
 	}
-	return canonical(value.Text(text)), nil
+	return Canonical(value.Text(text)), nil
 }
 
 // mergePlain applies an edit of a plain, possibly truncated, rendering to the rich text.
-func mergePlain(had, before, after string) (string, error) {
-	full, err := markup.Write(markup.Plain, had, "")
+func mergePlain(base, before, after string) (string, error) {
+	full, err := markup.Write(markup.Plain, base, "")
 	if err != nil {
 		return "", err
 	}
 	if restored, ok := restoreEnd(full, before, after); ok {
 		before, after = full, restored
 	}
-	return markup.Merge(had, before, after)
+	return markup.Merge(base, before, after)
 }

@@ -30,7 +30,7 @@ func (l *loader) notes(n Notes) {
 	n.Links = n.Links || n.LinkField != ""
 	l.b.notes = n
 	for _, name := range l.b.names {
-		if slices.Contains(l.b.fields[name].locals, n.LinkField) {
+		if slices.Contains(l.b.fields[name].Locals, n.LinkField) {
 			l.doc.Fail("binding.local_field", linkFieldPath, "use a field that only shows the links",
 				"local field %q is also bound to %s", n.LinkField, name)
 		}
@@ -42,7 +42,7 @@ func (c *schemaCheck) linkField() {
 	if name == "" {
 		return
 	}
-	switch f, ok := c.known(linkFieldPath, name); {
+	switch f, ok := c.lookUp(linkFieldPath, name); {
 	case !ok:
 	case f.ReadOnly:
 		c.fail("binding.read_only", linkFieldPath, "use a writable text field", "the system does not let %q be written", name)

@@ -12,8 +12,8 @@ import (
 // KindPeople is what a table of people states as its kind.
 const KindPeople = "People"
 
-// PeopleMax bounds the rows of a table of people.
-const PeopleMax = 100_000
+// maxPeople bounds the rows of a table of people.
+const maxPeople = 100_000
 
 type peopleFile struct {
 	People yamlfile.Node `yaml:"people,required" as:"table" doc:"person of the pact: who that is here; of several the first is written, all are read"`
@@ -23,7 +23,7 @@ type peopleFile struct {
 // e-mail, and the names that the system has for him. Whoever is not in it has the
 // same address everywhere.
 type People struct {
-	table *table
+	Table *Table
 }
 
 // LoadPeople reads one table; it is nil if there are findings.
@@ -45,20 +45,20 @@ func readPeople(n yamlfile.Node) *People {
 	if !n.Want(yamlfile.Mapping) {
 		return nil
 	}
-	var rows []row
+	var rows []Row
 	local := map[string]string{}
 	for i, e := range n.Entries() {
-		if i >= PeopleMax {
-			n.Fail("people.size", "", "more than %d people", PeopleMax)
+		if i >= maxPeople {
+			n.Fail("people.size", "", "more than %d people", maxPeople)
 			break
 		}
-		line := row{path: e.Value.Path}
-		who, p := person(e.Key)
+		row := Row{Path: e.Value.Path}
+		who, p := ParsePerson(e.Key)
 		if p != nil || who.AsText() != e.Key {
 			e.Value.FailKey("people.person", "write a lower-case e-mail address", "%q is no person of a pact", e.Key)
 			continue
 		}
-		line.value = who
+		row.Value = who
 		names := []yamlfile.Node{e.Value}
 		if e.Value.Shape() == yamlfile.List {
 			names = e.Value.Items()
@@ -70,26 +70,26 @@ func readPeople(n yamlfile.Node) *People {
 				continue
 			}
 			key := strings.ToLower(text)
-			if other, twice := local[key]; twice {
+			if other, duplicate := local[key]; duplicate {
 				name.Fail("people.duplicate", "remove one of them", "%q is also %s", text, other)
 				continue
 			}
 			local[key] = e.Key
-			line.tuples = append(line.tuples, []value.Value{value.Text(text)})
+			row.Tuples = append(row.Tuples, []value.Value{value.Text(text)})
 		}
-		if len(line.tuples) > 0 {
-			rows = append(rows, line)
+		if len(row.Tuples) > 0 {
+			rows = append(rows, row)
 		}
 	}
-	return newPeople(rows)
+	return NewPeople(rows)
 }
 
-func newPeople(rows []row) *People {
-	p := &People{table: &table{rows: rows, reads: map[string]value.Value{}, writes: map[string][]value.Value{}}}
+func NewPeople(rows []Row) *People {
+	p := &People{Table: &Table{Rows: rows, reads: map[string]value.Value{}, writes: map[string][]value.Value{}}}
 	for _, r := range rows {
-		p.table.writes[string(r.value.Canonical())] = r.tuples[0]
-		for _, tuple := range r.tuples {
-			p.table.reads[strings.ToLower(tuple[0].AsText())] = r.value
+		p.Table.writes[string(r.Value.Canonical())] = r.Tuples[0]
+		for _, tuple := range r.Tuples {
+			p.Table.reads[strings.ToLower(tuple[0].AsText())] = r.Value
 		}
 	}
 	return p
@@ -97,13 +97,13 @@ func newPeople(rows []row) *People {
 
 // read returns who a local name is, case ignored.
 func (p *People) read(name string) (value.Value, bool) {
-	v, ok := p.table.reads[strings.ToLower(strings.TrimSpace(name))]
+	v, ok := p.Table.reads[strings.ToLower(strings.TrimSpace(name))]
 	return v, ok
 }
 
 // write returns how the system names a person of the pact.
 func (p *People) write(v value.Value) (value.Value, bool) {
-	tuple, ok := p.table.write(v)
+	tuple, ok := p.Table.Write(v)
 	if !ok {
 		return value.Null(), false
 	}
@@ -114,15 +114,15 @@ func (p *People) write(v value.Value) (value.Value, bool) {
 func (p *People) inline() string {
 	var b strings.Builder
 	b.WriteByte('{')
-	for i, r := range p.table.rows {
-		names := make([]string, len(r.tuples))
-		for j, tuple := range r.tuples {
+	for i, r := range p.Table.Rows {
+		names := make([]string, len(r.Tuples))
+		for j, tuple := range r.Tuples {
 			names[j] = quote(tuple[0].AsText())
 		}
 		if i > 0 {
 			b.WriteString(", ")
 		}
-		fmt.Fprintf(&b, "%s: [%s]", quote(r.value.AsText()), strings.Join(names, ", "))
+		fmt.Fprintf(&b, "%s: [%s]", quote(r.Value.AsText()), strings.Join(names, ", "))
 	}
 	b.WriteByte('}')
 	return b.String()
@@ -154,7 +154,7 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 		if people == nil {
 			return src, doc.Findings()
 		}
-		if src, ok = n.Replacing(people.inline()).Apply(src); !ok {
+		if src, ok = n.Replacement(people.inline()).Apply(src); !ok {
 			n.Fail("binding.people", "write the path on one line", "the path cannot be read as it is written")
 			return src, doc.Findings()
 		}

@@ -17,23 +17,23 @@ const (
 	localURL    = "$url"
 )
 
-// references describes them as a system would.
-var references = []connectors.FieldSchema{
+// numberAndURLFields describes them as a system would.
+var numberAndURLFields = []connectors.FieldSchema{
 	{Name: localNumber, Label: "what people call the record", Kind: connectors.FieldText, ReadOnly: true},
 	{Name: localURL, Label: "the record's page", Kind: connectors.FieldText, ReadOnly: true},
 }
 
-func (r *rule) refers() bool {
-	return slices.Contains(r.locals, localNumber) || slices.Contains(r.locals, localURL)
+func (r *Rule) usesNumberOrURL() bool {
+	return slices.Contains(r.Locals, localNumber) || slices.Contains(r.Locals, localURL)
 }
 
-// reference checks a rule that reads the record's number or URL.
-func (l *loader) reference(n yamlfile.Node, r *rule) {
-	if !r.refers() {
+// checkNumberOrURL checks a rule that reads the record's number or URL.
+func (l *loader) checkNumberOrURL(n yamlfile.Node, r *Rule) {
+	if !r.usesNumberOrURL() {
 		return
 	}
-	l.b.refers = true
-	if r.direction != Send || len(r.field.Writers) != 1 {
+	l.b.usesNumberOrURL = true
+	if r.Direction != Send || len(r.Field.Writers) != 1 {
 		n.Fail("binding.number_or_url", "state direction: send, with this site as the one writer in the pact",
 			"a record's number and URL are its system's own: nobody else can write them")
 	}
@@ -42,18 +42,18 @@ func (l *loader) reference(n yamlfile.Node, r *rule) {
 // Refers reports whether f is made of the record's number or URL.
 func (b *Binding) UsesNumberOrURL(f crdt.Field) bool {
 	r := b.fields[f]
-	return r != nil && r.refers()
+	return r != nil && r.usesNumberOrURL()
 }
 
 // Referred returns rec with its number, URL and restriction among its fields, if the
 // binding reads them. rec is not changed.
 func (b *Binding) WithNumberAndURL(rec *connectors.Record) *connectors.Record {
-	if !b.refers && !b.matchesRestricted {
+	if !b.usesNumberOrURL && !b.matchesRestricted {
 		return rec
 	}
 	out := *rec
 	out.Fields = map[string]value.Value{
-		localNumber: value.Text(cmp.Or(rec.Number, string(rec.Key))), localURL: canonical(value.Text(rec.URL)),
+		localNumber: value.Text(cmp.Or(rec.Number, string(rec.Key))), localURL: Canonical(value.Text(rec.URL)),
 		localRestricted: value.Bool(rec.Restricted),
 	}
 	maps.Copy(out.Fields, rec.Fields)

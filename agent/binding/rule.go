@@ -12,100 +12,100 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// rule maps one field of the pact. Exactly one of table, expressions (read,
+// Rule maps one field of the pact. Exactly one of table, expressions (read,
 // write) and plain conversion is in force.
-type rule struct {
-	field     *pact.Field
-	check     pact.Checker
-	path      string // of the field in the file
-	locals    []string
-	direction Direction
-	keep      bool          // unmapped values ask nobody
-	clear     bool          // unmapped values are taken for none
-	empty     value.Value   // what empty local fields mean; null: nothing
-	format    markup.Format // of a text in the system, "" as it stands
-	override  markup.Format // the format that the binding states, or ""
-	limit     limit         // of the local field
-	localKind connectors.FieldKind
-	zone      *time.Location
-	people    *People // nil: everybody has one address
-	table     *table
-	spelled   bool            // the table stands in the file
-	except    map[string]bool // elements of a set that stay at home
-	read      *program
-	write     *program
-	with      map[string]map[string]value.Value // by pact value
-	walks     bool                              // via: transition
-	workflow  connectors.Workflow               // as the file states it
-	settle    time.Duration
-	files     markup.Attachments // of one record; see ForAttachments
+type Rule struct {
+	Field          *pact.Field
+	Checker        pact.Checker
+	Path           string // of the field in the file
+	Locals         []string
+	Direction      Direction
+	KeepUnmapped   bool          // unmapped values ask nobody
+	ClearUnmapped  bool          // unmapped values are taken for none
+	Default        value.Value   // what empty local fields mean; null: nothing
+	Format         markup.Format // of a text in the system, "" as it stands
+	FormatOverride markup.Format // the format that the binding states, or ""
+	limit          limit         // of the local field
+	localKind      connectors.FieldKind
+	Zone           *time.Location
+	People         *People // nil: everybody has one address
+	Table          *Table
+	ExplicitTable  bool            // the table stands in the file
+	Except         map[string]bool // elements of a set that stay at home
+	Read           *Program
+	Write          *Program
+	With           map[string]map[string]value.Value // by pact value
+	ViaTransition  bool                              // via: transition
+	Workflow       connectors.Workflow               // as the file states it
+	Debounce       time.Duration
+	files          markup.Attachments // of one record; see ForAttachments
 }
 
-func (r *rule) blame(p *Problem) *Problem {
+func (r *Rule) blame(p *Problem) *Problem {
 	if p == nil {
 		return nil
 	}
 	out := *p
-	out.Field = r.field.Name
-	if out.Local == "" && len(r.locals) == 1 {
-		out.Local = r.locals[0]
+	out.Field = r.Field.Name
+	if out.Local == "" && len(r.Locals) == 1 {
+		out.Local = r.Locals[0]
 	}
 	return &out
 }
 
-func (r *rule) get(local map[string]value.Value) (value.Value, *Problem) {
-	shown := make([]value.Value, 0, 4)
-	for _, name := range r.locals {
+func (r *Rule) Get(local map[string]value.Value) (value.Value, *Problem) {
+	current := make([]value.Value, 0, 4)
+	for _, name := range r.Locals {
 		v, ok := local[name]
 		if !ok {
 			return value.Null(), &Problem{
-				Code: CodeNotShown, Local: name, Keep: true,
+				Code: CodeNotReturned, Local: name, Keep: true,
 				Message: fmt.Sprintf("the system did not show %q", name),
 			}
 		}
-		shown = append(shown, v)
+		current = append(current, v)
 	}
-	if r.field.Type.IsSet() {
-		return r.getSet(shown[0])
+	if r.Field.Type.IsSet() {
+		return r.getSet(current[0])
 	}
-	v, p := r.decode(shown)
+	v, p := r.Decode(current)
 	if p != nil {
 		return value.Null(), p
 	}
-	if err := r.check.Check(v); err != nil {
+	if err := r.Checker.Check(v); err != nil {
 		return value.Null(), &Problem{Code: CodeInvalid, Message: err.Error()}
 	}
 	return v, nil
 }
 
-// decode turns what the local fields show into the pact's value.
-func (r *rule) decode(shown []value.Value) (value.Value, *Problem) {
-	for i := range shown {
-		r, shown[i] = r.forValue(shown[i])
+// Decode turns what the local fields show into the pact's value.
+func (r *Rule) Decode(current []value.Value) (value.Value, *Problem) {
+	for i := range current {
+		r, current[i] = r.forValue(current[i])
 	}
 	switch {
-	case r.table != nil:
-		if v, ok := r.table.read(shown); ok {
+	case r.Table != nil:
+		if v, ok := r.Table.Read(current); ok {
 			return v, nil
 		}
-		if allNull(shown) {
-			return r.empty, nil
+		if allNull(current) {
+			return r.Default, nil
 		}
-		return value.Null(), r.unmapped("no row of the table reads " + labels(shown))
-	case allNull(shown) && !r.empty.IsNull():
-		return r.empty, nil
-	case r.people != nil && shown[0].Kind() == value.KindText:
-		if v, ok := r.people.read(shown[0].AsText()); ok {
+		return value.Null(), r.unmapped("no row of the table reads " + Labels(current))
+	case allNull(current) && !r.Default.IsNull():
+		return r.Default, nil
+	case r.People != nil && current[0].Kind() == value.KindText:
+		if v, ok := r.People.read(current[0].AsText()); ok {
 			return v, nil
 		}
-	case r.read != nil:
-		v, p := r.read.evalExact(r.it(shown))
+	case r.Read != nil:
+		v, p := r.Read.EvalExact(r.readInput(current))
 		if p != nil {
 			return value.Null(), p
 		}
-		return coerce(r.field.Type, v)
+		return Coerce(r.Field.Type, v)
 	}
-	v, p := coerce(r.field.Type, r.dateOf(shown[0]))
+	v, p := Coerce(r.Field.Type, r.dateOf(current[0]))
 	if p != nil && p.Code == CodeUnmapped {
 		return v, r.unmapped(p.Message)
 	}
@@ -116,53 +116,53 @@ func (r *rule) decode(shown []value.Value) (value.Value, *Problem) {
 }
 
 // unmapped is nil where the binding takes such a value for none.
-func (r *rule) unmapped(message string) *Problem {
-	if r.clear {
+func (r *Rule) unmapped(message string) *Problem {
+	if r.ClearUnmapped {
 		return nil
 	}
-	p := &Problem{Code: CodeUnmapped, Message: message, Keep: r.keep}
-	if r.keep && r.field.Type == pact.TypePerson {
+	p := &Problem{Code: CodeUnmapped, Message: message, Keep: r.KeepUnmapped}
+	if r.KeepUnmapped && r.Field.Type == pact.TypePerson {
 		// Keeping the previous person elsewhere would assign the record to the wrong one.
-		p.Keep, p.Clear = !r.field.Required, !r.field.Required
+		p.Keep, p.Clear = !r.Field.Required, !r.Field.Required
 	}
-	if !r.keep {
+	if !r.KeepUnmapped {
 		p.Suggestion = "add a row, or state unmapped: keep"
 	}
 	return p
 }
 
-// it is what a read expression sees: {value: shown}, without the key where the
+// readInput is what a read expression sees: {value: shown}, without the key where the
 // field is empty; of several fields each under its name.
-func (r *rule) it(shown []value.Value) value.Value {
-	m := make(map[string]value.Value, len(shown))
-	for i, v := range shown {
+func (r *Rule) readInput(current []value.Value) value.Value {
+	m := make(map[string]value.Value, len(current))
+	for i, v := range current {
 		name := "value"
-		if len(shown) > 1 {
-			name = r.locals[i]
+		if len(current) > 1 {
+			name = r.Locals[i]
 		}
-		if v = canonical(v); !v.IsNull() {
+		if v = Canonical(v); !v.IsNull() {
 			m[name] = v
 		}
 	}
 	return value.Map(m)
 }
 
-// put says what to write: only what differs from local, and nothing where local
+// Put says what to write: only what differs from local, and nothing where local
 // already reads as v.
-func (r *rule) put(v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
-	if r.field.Type.IsSet() {
+func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
+	if r.Field.Type.IsSet() {
 		return r.putSet(v, local)
 	}
-	v = r.respelled(canonical(v))
-	if err := r.check.Check(v); err != nil {
+	v = r.canonicalMarkdown(Canonical(v))
+	if err := r.Checker.Check(v); err != nil {
 		return nil, &Problem{Code: CodeInvalid, Message: err.Error()}
 	}
-	if shown, p := r.get(local); p == nil && shown.Equal(v) {
+	if current, p := r.Get(local); p == nil && current.Equal(v) {
 		return map[string]value.Value{}, nil
 	}
-	out, p := r.encode(v)
+	out, p := r.Encode(v)
 	if p != nil && p.Clear {
-		out, p = make([]value.Value, len(r.locals)), nil
+		out, p = make([]value.Value, len(r.Locals)), nil
 	}
 	if p == nil {
 		p = r.toMarkup(out, local)
@@ -171,17 +171,17 @@ func (r *rule) put(v value.Value, local map[string]value.Value) (map[string]valu
 		return nil, p
 	}
 	writes := make(map[string]value.Value, len(out))
-	for i, name := range r.locals {
+	for i, name := range r.Locals {
 		if local == nil && out[i].IsNull() {
 			continue // a create has nothing to clear
 		}
-		if shown, ok := local[name]; !ok || !same(shown, out[i]) {
+		if current, ok := local[name]; !ok || !SameLocal(current, out[i]) {
 			writes[name] = out[i]
 		}
 	}
 	if len(writes) > 0 && v.Kind() == value.KindText {
-		for name, extra := range r.with[v.AsText()] {
-			if shown, ok := local[name]; !ok || !same(shown, extra) {
+		for name, extra := range r.With[v.AsText()] {
+			if current, ok := local[name]; !ok || !SameLocal(current, extra) {
 				writes[name] = extra
 			}
 		}
@@ -189,57 +189,57 @@ func (r *rule) put(v value.Value, local map[string]value.Value) (map[string]valu
 	return writes, nil
 }
 
-// encode turns a value of the pact into one for each local field. Null empties
+// Encode turns a value of the pact into one for each local field. Null empties
 // them, unless a row says otherwise; where a row reads empty fields as a value,
 // null is like a write-only row: the reading differs, and keep if equivalent and
 // the shadow absorb that.
-func (r *rule) encode(v value.Value) ([]value.Value, *Problem) {
+func (r *Rule) Encode(v value.Value) ([]value.Value, *Problem) {
 	switch {
-	case r.table != nil:
-		if out, ok := r.table.write(v); ok {
+	case r.Table != nil:
+		if out, ok := r.Table.Write(v); ok {
 			return out, nil
 		}
 		if v.IsNull() {
 			break
 		}
-		if p := r.unmapped(fmt.Sprintf("no row of the table writes %s", labels([]value.Value{v}))); p != nil {
+		if p := r.unmapped(fmt.Sprintf("no row of the table writes %s", Labels([]value.Value{v}))); p != nil {
 			return nil, p
 		}
 	case v.IsNull(): // absent stays absent
-	case r.people != nil:
-		return r.named(v)
-	case r.write != nil:
+	case r.People != nil:
+		return r.encodePerson(v)
+	case r.Write != nil:
 		return r.evalWrite(v)
 	default:
 		return []value.Value{r.timeOf(v)}, nil
 	}
-	return make([]value.Value, len(r.locals)), nil
+	return make([]value.Value, len(r.Locals)), nil
 }
 
-// named is how the system names a person. Whoever is not in the table has his
+// encodePerson is how the system names a person. Whoever is not in the table has his
 // own address, unless that is somebody else here.
-func (r *rule) named(v value.Value) ([]value.Value, *Problem) {
-	if name, ok := r.people.write(v); ok {
+func (r *Rule) encodePerson(v value.Value) ([]value.Value, *Problem) {
+	if name, ok := r.People.write(v); ok {
 		return []value.Value{name}, nil
 	}
-	if other, ok := r.people.read(v.AsText()); ok && !other.Equal(v) {
+	if other, ok := r.People.read(v.AsText()); ok && !other.Equal(v) {
 		return make([]value.Value, 1), r.unmapped("the table of people gives this person's address to somebody else")
 	}
 	return []value.Value{v}, nil
 }
 
-func (r *rule) evalWrite(v value.Value) ([]value.Value, *Problem) {
-	out, p := r.write.evalExact(v)
+func (r *Rule) evalWrite(v value.Value) ([]value.Value, *Problem) {
+	out, p := r.Write.EvalExact(v)
 	if p != nil {
 		return nil, p
 	}
-	if len(r.locals) == 1 {
+	if len(r.Locals) == 1 {
 		return []value.Value{out}, nil
 	}
-	if out.Kind() != value.KindList || out.Len() != len(r.locals) {
+	if out.Kind() != value.KindList || out.Len() != len(r.Locals) {
 		return nil, &Problem{
 			Code:    CodeExpression,
-			Message: fmt.Sprintf("write: gives %s, want a list of %d", out.Kind(), len(r.locals)),
+			Message: fmt.Sprintf("write: gives %s, want a list of %d", out.Kind(), len(r.Locals)),
 		}
 	}
 	list := make([]value.Value, out.Len())
@@ -250,11 +250,11 @@ func (r *rule) evalWrite(v value.Value) ([]value.Value, *Problem) {
 }
 
 func allNull(vs []value.Value) bool {
-	return !slices.ContainsFunc(vs, func(v value.Value) bool { return !canonical(v).IsNull() })
+	return !slices.ContainsFunc(vs, func(v value.Value) bool { return !Canonical(v).IsNull() })
 }
 
-// labels shows table cells for people; long ones are clipped.
-func labels(vs []value.Value) string {
+// Labels shows table cells for people; long ones are clipped.
+func Labels(vs []value.Value) string {
 	const bytesMax = 80
 	parts := make([]string, len(vs))
 	for i, v := range vs {

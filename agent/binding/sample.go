@@ -30,9 +30,9 @@ func samples(f *pact.Field) []value.Value {
 	case pact.TypeRef:
 		out = append(out, value.Text("1"), value.Text("4711"))
 	case pact.TypeRefSet:
-		out = append(out, setOf([]string{"1"}), setOf([]string{"2", "4711"}))
+		out = append(out, SetOf([]string{"1"}), SetOf([]string{"2", "4711"}))
 	case pact.TypeTextSet:
-		out = append(out, setOf([]string{"a"}), setOf([]string{"Alpha beta", "b"}))
+		out = append(out, SetOf([]string{"a"}), SetOf([]string{"Alpha beta", "b"}))
 	case pact.TypeJSON:
 		out = append(out, value.Int(1), value.Map(map[string]value.Value{"a": value.List(value.Bool(true), value.Null())}))
 	case pact.TypeNumber, pact.TypeCounter:
@@ -67,7 +67,7 @@ func patternSamples(pattern string) []value.Value {
 	for choice := range 8 {
 		var b strings.Builder
 		generate(&b, re, choice)
-		if s := b.String(); s != "" && !seen[s] && b.Len() < celBytesMax {
+		if s := b.String(); s != "" && !seen[s] && b.Len() < MaxBytes {
 			seen[s] = true
 			out = append(out, value.Text(s))
 		}
@@ -75,10 +75,10 @@ func patternSamples(pattern string) []value.Value {
 	return out
 }
 
-const sampleBytesMax = 1 << 10
+const maxSampleBytes = 1 << 10
 
 func generate(b *strings.Builder, re *syntax.Regexp, choice int) {
-	if b.Len() > sampleBytesMax {
+	if b.Len() > maxSampleBytes {
 		return
 	}
 	repeat := func(least, most int) {

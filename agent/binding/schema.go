@@ -23,12 +23,12 @@ func (b *Binding) CheckSchema(schema connectors.Schema) []Finding {
 		c.fields[f.Name] = f
 		c.names = append(c.names, f.Name)
 	}
-	if b.refers {
-		for _, f := range references {
+	if b.usesNumberOrURL {
+		for _, f := range numberAndURLFields {
 			c.fields[f.Name] = f
 		}
 	}
-	c.typed("/match", b.match)
+	c.checkExpression("/match", b.match)
 	c.linkField()
 	for _, name := range b.names {
 		c.rule(b.fields[name])
@@ -55,13 +55,13 @@ func (b *Binding) CheckWrites(c connectors.Capabilities) []Finding {
 	var out []Finding
 	for _, name := range b.names {
 		r := b.fields[name]
-		guarded := c.Conditional || slices.Contains(c.Deltas, r.locals[0])
-		if r.field.Type == pact.TypeCounter && c.History && (c.HistoryFields == nil || slices.Contains(c.HistoryFields, r.locals[0])) {
+		guarded := c.Conditional || slices.Contains(c.Deltas, r.Locals[0])
+		if r.Field.Type == pact.TypeCounter && c.History && (c.HistoryFields == nil || slices.Contains(c.HistoryFields, r.Locals[0])) {
 			guarded = true
 		}
-		if differs := r.field.Type.IsSet() || r.field.Type == pact.TypeCounter; differs && r.direction != Send && !guarded {
-			out = append(out, b.finding("binding.unsafe_write", r.path, "state direction: send, with this site as the writer in the pact",
-				"the system cannot write %q without running over what people change at the same moment", r.locals[0]))
+		if usesDeltas := r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter; usesDeltas && r.Direction != Send && !guarded {
+			out = append(out, b.finding("binding.unsafe_write", r.Path, "state direction: send, with this site as the writer in the pact",
+				"the system cannot write %q without running over what people change at the same moment", r.Locals[0]))
 		}
 	}
 	return yamlfile.Sort(out)
@@ -79,7 +79,7 @@ func (c *schemaCheck) fail(code, path, suggestion, format string, args ...any) {
 	c.out = append(c.out, c.b.finding(code, path, suggestion, format, args...))
 }
 
-func (c *schemaCheck) known(path, name string) (connectors.FieldSchema, bool) {
+func (c *schemaCheck) lookUp(path, name string) (connectors.FieldSchema, bool) {
 	f, ok := c.fields[name]
 	if !ok {
 		c.fail("binding.local_field", path, yamlfile.DidYouMean(name, c.names), "the system has no field %q", name)
@@ -87,40 +87,40 @@ func (c *schemaCheck) known(path, name string) (connectors.FieldSchema, bool) {
 	return f, ok
 }
 
-func (c *schemaCheck) rule(r *rule) {
-	path := r.path + "/field"
-	if len(r.locals) > 1 {
-		path = r.path + "/fields"
+func (c *schemaCheck) rule(r *Rule) {
+	path := r.Path + "/field"
+	if len(r.Locals) > 1 {
+		path = r.Path + "/fields"
 	}
-	for i, name := range r.locals {
-		f, ok := c.known(path, name)
+	for i, name := range r.Locals {
+		f, ok := c.lookUp(path, name)
 		if !ok {
 			continue
 		}
-		if r.direction != Send {
-			c.written[name] = !r.walks // a create leaves that out
+		if r.Direction != Send {
+			c.written[name] = !r.ViaTransition // a create leaves that out
 			c.workflow(r, f)
 			if f.ReadOnly {
 				c.fail("binding.read_only", path, "state direction: send", "the system does not let %q be written", name)
 			}
 		}
 		switch {
-		case r.table != nil && !r.field.Type.IsSet():
+		case r.Table != nil && !r.Field.Type.IsSet():
 			c.labels(r, i, f)
-		case r.read == nil && !Fits(r.field.Type, f.Kind) && !converts(r.field.Type, f.Kind):
-			c.fail("binding.kind", path, "give a map, or read and write", "%s of the pact does not fit %q, which is %s", r.field.Type, name, f.Kind)
-		case r.read != nil && len(r.locals) == 1:
-			c.expressions(r, f)
+		case r.Read == nil && !Compatible(r.Field.Type, f.Kind) && !convertible(r.Field.Type, f.Kind):
+			c.fail("binding.kind", path, "give a map, or read and write", "%s of the pact does not fit %q, which is %s", r.Field.Type, name, f.Kind)
+		case r.Read != nil && len(r.Locals) == 1:
+			c.checkReadWrite(r, f)
 		}
 	}
-	if len(r.locals) > 1 {
-		c.typed(r.path+"/read", r.read)
+	if len(r.Locals) > 1 {
+		c.checkExpression(r.Path+"/read", r.Read)
 	}
-	for _, label := range slices.Sorted(maps.Keys(r.with)) {
-		extras := r.with[label]
+	for _, label := range slices.Sorted(maps.Keys(r.With)) {
+		extras := r.With[label]
 		for _, name := range slices.Sorted(maps.Keys(extras)) {
-			at := yamlfile.Join(yamlfile.Join(r.path+"/with", label), name)
-			if f, ok := c.known(at, name); ok && f.ReadOnly {
+			at := yamlfile.Join(yamlfile.Join(r.Path+"/with", label), name)
+			if f, ok := c.lookUp(at, name); ok && f.ReadOnly {
 				c.fail("binding.read_only", at, "", "the system does not let %q be written", name)
 			}
 			c.label(at, c.fields[name], extras[name])
@@ -128,18 +128,18 @@ func (c *schemaCheck) rule(r *rule) {
 	}
 }
 
-// expressions compiles read anew with the type that the local field has, and asks
+// checkReadWrite compiles read anew with the type that the local field has, and asks
 // whether what write gives fits there.
-func (c *schemaCheck) expressions(r *rule, f connectors.FieldSchema) {
+func (c *schemaCheck) checkReadWrite(r *Rule, f connectors.FieldSchema) {
 	const convert = "convert with string(), int(), double(), timestamp()"
-	n, _ := c.b.doc.Get(r.path + "/read")
+	n, _ := c.b.doc.Get(r.Path + "/read")
 	source, _ := n.Text()
-	compiler, err := newCompiler()
+	compiler, err := NewCompiler()
 	if err != nil {
 		c.fail("binding.expression", n.Path, "", "read: %s", err)
 		return
 	}
-	env, err := compiler.over(cel.MapType(cel.StringType, localType(f.Kind)))
+	env, err := compiler.envFor(cel.MapType(cel.StringType, localType(f.Kind)))
 	if err != nil {
 		c.fail("binding.expression", n.Path, "", "read: %s", err)
 		return
@@ -150,34 +150,34 @@ func (c *schemaCheck) expressions(r *rule, f connectors.FieldSchema) {
 			c.fail("binding.expression", n.Path, convert, "read: %q is %s: %s", f.Name, f.Kind, message)
 		}
 	}
-	if r.write != nil && !oneOf(r.write.gives, writeTypes(f.Kind)) {
-		c.fail("binding.expression", r.path+"/write", convert, "write gives %s, but %q is %s", r.write.gives, f.Name, f.Kind)
+	if r.Write != nil && !assignable(r.Write.output, writeTypes(f.Kind)) {
+		c.fail("binding.expression", r.Path+"/write", convert, "write gives %s, but %q is %s", r.Write.output, f.Name, f.Kind)
 	}
 }
 
-// typed compiles anew an expression whose it.NAME are local fields, each with the type
+// checkExpression compiles anew an expression whose it.NAME are local fields, each with the type
 // that it has there. p may be nil.
-func (c *schemaCheck) typed(path string, p *program) {
+func (c *schemaCheck) checkExpression(path string, p *Program) {
 	if p == nil {
 		return
 	}
 	types := map[string]*cel.Type{}
-	for _, part := range p.parts() {
-		if types[part.name] == nil {
-			f, _ := c.known(path, part.name)
-			types[part.name] = localType(f.Kind)
+	for _, part := range p.Members() {
+		if types[part.Name] == nil {
+			f, _ := c.lookUp(path, part.Name)
+			types[part.Name] = localType(f.Kind)
 		}
 	}
 	n, _ := c.b.doc.Get(path)
 	source, _ := n.Text()
 	for _, message := range mistyped(source, types) {
-		c.fail("binding.expression", path, "compare with a value of the field's own type, or convert with string(), int()", "%s: %s", p.what, message)
+		c.fail("binding.expression", path, "compare with a value of the field's own type, or convert with string(), int()", "%s: %s", p.key, message)
 	}
 }
 
 func (c *schemaCheck) write(path, name string, v value.Value) {
 	at := yamlfile.Join(path, name)
-	f, ok := c.known(at, name)
+	f, ok := c.lookUp(at, name)
 	if !ok {
 		return
 	}
@@ -186,55 +186,55 @@ func (c *schemaCheck) write(path, name string, v value.Value) {
 }
 
 // labels checks column i of a table against the values of a local enum.
-func (c *schemaCheck) labels(r *rule, i int, f connectors.FieldSchema) {
+func (c *schemaCheck) labels(r *Rule, i int, f connectors.FieldSchema) {
 	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 {
 		return
 	}
-	for _, line := range r.table.rows {
-		for j, tuple := range line.tuples {
-			at := line.path
-			if deeper := at + "/" + strconv.Itoa(j); len(line.tuples) > 1 {
-				at = deeper
+	for _, row := range r.Table.Rows {
+		for j, tuple := range row.Tuples {
+			at := row.Path
+			if itemPath := at + "/" + strconv.Itoa(j); len(row.Tuples) > 1 {
+				at = itemPath
 			}
 			c.label(at, f, tuple[i])
 		}
 	}
-	if _, stated := c.b.doc.Get(r.path + "/unmapped"); stated || r.direction == Receive {
+	if _, isSet := c.b.doc.Get(r.Path + "/unmapped"); isSet || r.Direction == Receive {
 		return
 	}
 	for _, label := range f.Values {
-		if !r.table.mentions(i, label) {
-			c.fail("binding.unmapped_local", r.path, "add it to a row, or state unmapped: hold or unmapped: keep",
+		if !r.Table.HasLabel(i, label) {
+			c.fail("binding.unmapped_local", r.Path, "add it to a row, or state unmapped: hold or unmapped: keep",
 				"no row reads %q of %q", label, f.Name)
 		}
 	}
 }
 
 func (c *schemaCheck) label(path string, f connectors.FieldSchema, v value.Value) {
-	text := labelText(v)
+	text := LabelText(v)
 	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 || v.IsNull() || slices.Contains(f.Values, text) {
 		return
 	}
 	c.fail("binding.local_value", path, yamlfile.DidYouMean(text, f.Values), "%q has no value %q", f.Name, text)
 }
 
-// labelText is v as a schema lists it.
-func labelText(v value.Value) string {
+// LabelText is v as a schema lists it.
+func LabelText(v value.Value) string {
 	if v.Kind() == value.KindText {
 		return v.AsText()
 	}
 	return v.String()
 }
 
-// converts reports whether a local kind can be bound to a type that it only resembles.
+// convertible reports whether a local kind can be bound to a type that it only resembles.
 // Unlike with Fits, a drafted binding does not propose it.
-func converts(t pact.FieldType, k connectors.FieldKind) bool {
+func convertible(t pact.FieldType, k connectors.FieldKind) bool {
 	return t == pact.TypeDate && k == connectors.FieldTime ||
 		t == pact.TypePerson && k == connectors.FieldText || t == pact.TypeText && k == connectors.FieldPerson
 }
 
-// Fits reports whether a local field of that kind converts without a rule.
-func Fits(t pact.FieldType, k connectors.FieldKind) bool {
+// Compatible reports whether a local field of that kind converts without a rule.
+func Compatible(t pact.FieldType, k connectors.FieldKind) bool {
 	switch t {
 	case pact.TypeText, pact.TypeRichText, pact.TypeEnum:
 		return k == connectors.FieldText || k == connectors.FieldRichText || k == connectors.FieldEnum

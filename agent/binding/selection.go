@@ -16,25 +16,25 @@ func (b *Binding) Selection() connectors.Selection { return b.selection }
 
 func (b *Binding) findSelection() connectors.Selection {
 	sel := connectors.Selection{Collections: []connectors.Collection{connectors.Comments}}
-	for _, rule := range b.logs {
-		if !slices.Contains(sel.Collections, rule.log) {
-			sel.Collections = append(sel.Collections, rule.log)
+	for _, rule := range b.collections {
+		if !slices.Contains(sel.Collections, rule.Local) {
+			sel.Collections = append(sel.Collections, rule.Local)
 		}
 	}
 	fields := slices.AppendSeq(slices.Collect(maps.Keys(b.onCreate)), maps.Keys(b.onDelete.Set))
 	for _, r := range b.fields {
-		fields = append(fields, r.locals...)
-		for _, extras := range r.with {
+		fields = append(fields, r.Locals...)
+		for _, extras := range r.With {
 			fields = slices.AppendSeq(fields, maps.Keys(extras))
 		}
 	}
 	if b.match != nil {
-		parts := b.match.parts()
-		if b.match.usesOfIt() > len(parts) {
+		parts := b.match.Members()
+		if b.match.UsesOfIt() > len(parts) {
 			return sel
 		}
 		for _, part := range parts {
-			fields = append(fields, part.name)
+			fields = append(fields, part.Name)
 		}
 	}
 	fields = slices.DeleteFunc(fields, func(name string) bool { return name == localNumber || name == localURL })
@@ -43,8 +43,8 @@ func (b *Binding) findSelection() connectors.Selection {
 	return sel
 }
 
-// usesOfIt counts the occurrences of the variable it.
-func (p *program) usesOfIt() int {
+// UsesOfIt counts the occurrences of the variable it.
+func (p *Program) UsesOfIt() int {
 	return len(celast.MatchDescendants(celast.NavigateAST(p.ast), func(e celast.NavigableExpr) bool {
 		return e.Kind() == celast.IdentKind && e.AsIdent() == "it"
 	}))

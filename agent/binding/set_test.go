@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-const labels = `fields:
+const Labels = `fields:
   labels: {field: tags, except: [todev], map: {bug: [Defect, Fault], idea: {write: Wish}, wish: Wish}}
 `
 
@@ -31,7 +31,7 @@ func drawSet(t *rapid.T, label string, from ...string) []string {
 // TestSetLaws: what is shown is not written again, what is written reads as what
 // arrived, and what stays at home is neither read nor touched.
 func TestSetLaws(t *testing.T) {
-	b := load(t, labels)
+	b := load(t, Labels)
 	rapid.Check(t, func(t *rapid.T) {
 		local := locals{"tags": listOf(drawSet(t, "local", "Defect", "Fault", "Wish", "todev", " x ", "bug", "New one")...)}
 		v, problem := b.Get("labels", local)
@@ -50,17 +50,17 @@ func TestSetLaws(t *testing.T) {
 		if w, ok := writes["tags"]; ok {
 			after["tags"] = w
 		}
-		want := slices.DeleteFunc(texts(arrived), func(s string) bool { return s == "todev" })
+		want := slices.DeleteFunc(Texts(arrived), func(s string) bool { return s == "todev" })
 		if got, problem := b.Get("labels", after); problem != nil || !got.Equal(listOf(want...)) {
 			t.Fatalf("%s on %s is written as %v and reads as %s", arrived, local["tags"], writes, got)
 		}
-		if slices.Contains(texts(local["tags"]), "todev") != slices.Contains(texts(after["tags"]), "todev") {
+		if slices.Contains(Texts(local["tags"]), "todev") != slices.Contains(Texts(after["tags"]), "todev") {
 			t.Fatalf("%s on %s is written as %v", arrived, local["tags"], writes)
 		}
 	})
 }
 
-func texts(v value.Value) (out []string) {
+func Texts(v value.Value) (out []string) {
 	for i := range v.Len() {
 		out = append(out, v.At(i).AsText())
 	}
@@ -69,7 +69,7 @@ func texts(v value.Value) (out []string) {
 
 // TestCheckWrites: a set is written whole only under a condition.
 func TestCheckWrites(t *testing.T) {
-	b := load(t, labels)
+	b := load(t, Labels)
 	for _, tc := range []struct {
 		caps connectors.Capabilities
 		good bool
@@ -86,7 +86,7 @@ func TestCheckWrites(t *testing.T) {
 }
 
 func TestSetCases(t *testing.T) {
-	b := load(t, labels+`tests:
+	b := load(t, Labels+`tests:
   - name: a private label stays home
     local: {tags: [todev, Fault]}
     expect: {sent: {labels: [bug]}}

@@ -10,25 +10,25 @@ import (
 
 // Bounds of a settle time: systems tell whole seconds, and nobody types for hours.
 const (
-	settleMin = time.Second
-	settleMax = time.Hour
+	minDebounce = time.Second
+	maxDebounce = time.Hour
 )
 
-// settle reads how long a value must stand before it travels.
-func (l *loader) settle(r *rule, in *fieldFile) {
-	if in.Settle.Shape() == yamlfile.Absent {
+// debounce reads how long a value must stand before it travels.
+func (l *loader) debounce(r *Rule, in *fieldFile) {
+	if in.Debounce.Shape() == yamlfile.Absent {
 		return
 	}
-	text, _ := in.Settle.Text()
+	text, _ := in.Debounce.Text()
 	switch d, err := time.ParseDuration(text); {
-	case r.field.Type.IsSet() || r.field.Type == pact.TypeCounter || r.direction == Receive:
-		in.Settle.FailKey("binding.debounce", "remove the key", "only a single value that is sent can wait")
-		in.Settle.FixedWithout()
-	case err != nil || d < settleMin || d > settleMax:
-		in.Settle.Fail("binding.debounce", "write it with its unit, such as 30s or 2m", "want a time of 1s to 1h")
-		in.Settle.FixedTo("30s")
+	case r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter || r.Direction == Receive:
+		in.Debounce.FailKey("binding.debounce", "remove the key", "only a single value that is sent can wait")
+		in.Debounce.FixByRemoving()
+	case err != nil || d < minDebounce || d > maxDebounce:
+		in.Debounce.Fail("binding.debounce", "write it with its unit, such as 30s or 2m", "want a time of 1s to 1h")
+		in.Debounce.FixByReplacing("30s")
 	default:
-		r.settle = d
+		r.Debounce = d
 	}
 }
 
@@ -36,7 +36,7 @@ func (l *loader) settle(r *rule, in *fieldFile) {
 // if it travels at once.
 func (b *Binding) Debounce(f crdt.Field) time.Duration {
 	if r := b.fields[f]; r != nil {
-		return r.settle
+		return r.Debounce
 	}
 	return 0
 }

@@ -16,23 +16,23 @@ import (
 // with no stated format is neither converted nor shortened.
 func (b *Binding) ForSystem(schema connectors.Schema, caps connectors.Capabilities) *Binding {
 	out := *b
-	out.fields, out.logs = maps.Clone(b.fields), slices.Clone(b.logs)
+	out.fields, out.collections = maps.Clone(b.fields), slices.Clone(b.collections)
 	for name, r := range b.fields {
-		at := slices.IndexFunc(schema.Fields, func(f connectors.FieldSchema) bool { return f.Name == r.locals[0] })
-		if at >= 0 && len(r.locals) == 1 {
+		at := slices.IndexFunc(schema.Fields, func(f connectors.FieldSchema) bool { return f.Name == r.Locals[0] })
+		if at >= 0 && len(r.Locals) == 1 {
 			// A shortened key could identify another record.
-			out.fields[name] = r.forField(schema.Fields[at], slices.Contains(b.pact.Key, name))
+			out.fields[name] = r.ForField(schema.Fields[at], slices.Contains(b.pact.Key, name))
 		}
 	}
-	for i := range out.logs {
-		l := &out.logs[i]
-		c := caps.Collections[l.log]
+	for i := range out.collections {
+		l := &out.collections[i]
+		c := caps.Collections[l.Local]
 		l.format, l.limit = markup.Format(c.Format), limit{characters: c.MaxLength, bytes: c.MaxBytes}
 	}
 	return &out
 }
 
-func (r *rule) forField(f connectors.FieldSchema, isKey bool) *rule {
+func (r *Rule) ForField(f connectors.FieldSchema, isKey bool) *Rule {
 	out := *r
 	out.localKind = f.Kind
 	if r.isText() && !isKey {
@@ -43,32 +43,32 @@ func (r *rule) forField(f connectors.FieldSchema, isKey bool) *rule {
 		format = markup.Plain
 	}
 	switch {
-	case !r.isText() || r.read != nil:
-	case r.field.Type == pact.TypeRichText:
-		out.format = cmp.Or(r.override, format)
+	case !r.isText() || r.Read != nil:
+	case r.Field.Type == pact.TypeRichText:
+		out.Format = cmp.Or(r.FormatOverride, format)
 	case format == markup.ADF || format == markup.HTML: // the others can hold any text as typed
-		out.format = format
+		out.Format = format
 	}
 	return &out
 }
 
 // isText reports whether the rule maps a free text to one local field.
-func (r *rule) isText() bool {
-	return (r.field.Type == pact.TypeText || r.field.Type == pact.TypeRichText) && r.table == nil && len(r.locals) == 1
+func (r *Rule) isText() bool {
+	return (r.Field.Type == pact.TypeText || r.Field.Type == pact.TypeRichText) && r.Table == nil && len(r.Locals) == 1
 }
 
 // forValue returns the rule that reads v, and the text of v. They differ from r and v
 // only if v has a format of its own.
-func (r *rule) forValue(v value.Value) (*rule, value.Value) {
+func (r *Rule) forValue(v value.Value) (*Rule, value.Value) {
 	text, format, ok := connectors.SplitFormatted(v)
-	if !ok || r.field.Type == pact.TypeJSON {
+	if !ok || r.Field.Type == pact.TypeJSON {
 		return r, v
 	}
-	if !r.isText() || r.read != nil {
+	if !r.isText() || r.Read != nil {
 		return r, asPlain(v)
 	}
 	out := *r
-	out.format = cmp.Or(r.override, markup.Format(format))
+	out.Format = cmp.Or(r.FormatOverride, markup.Format(format))
 	return &out, value.Text(text)
 }
 
@@ -85,8 +85,8 @@ func asPlain(v value.Value) value.Value {
 	return value.Text(text)
 }
 
-// plainFields applies asPlain to the fields of a record.
-func plainFields(local map[string]value.Value) value.Value {
+// PlainFields applies asPlain to the fields of a record.
+func PlainFields(local map[string]value.Value) value.Value {
 	out := make(map[string]value.Value, len(local))
 	for name, v := range local {
 		out[name] = asPlain(v)

@@ -73,7 +73,7 @@ func TestFieldFormatComesFromTheSystem(t *testing.T) {
 }
 
 func TestCommentFormatBelongsToEachEntry(t *testing.T) {
-	rule := bindTo(t, "comments: comments", connectors.FieldSchema{}, connectors.CollectionCapabilities{Format: connectors.FormatPlain}).Logs()[0]
+	rule := bindTo(t, "comments: comments", connectors.FieldSchema{}, connectors.CollectionCapabilities{Format: connectors.FormatPlain}).CollectionRules()[0]
 	for format, c := range map[connectors.TextFormat][2]string{
 		connectors.FormatHTML:  {"<p>it <b>smokes</b></p>", "it smokes"},
 		connectors.FormatPlain: {"if a<b and <eth0> is down", "if a<b and <eth0> is down"},
@@ -91,7 +91,7 @@ func TestCommentAndBylineAreInert(t *testing.T) {
 		connectors.FormatWiki:     {" [~ada", "OPS-12"},
 	} {
 		const text = "see @ada #30 {{toc}} [[Plan]] [~ada] OPS-12"
-		rule := bindTo(t, "comments: comments", connectors.FieldSchema{}, connectors.CollectionCapabilities{Format: format}).Logs()[0]
+		rule := bindTo(t, "comments: comments", connectors.FieldSchema{}, connectors.CollectionCapabilities{Format: format}).CollectionRules()[0]
 		for _, source := range []connectors.TextFormat{connectors.FormatPlain, format} {
 			body := rule.Body(text, "a", time.Time{}, rule.Text(text, source))
 			for _, reference := range live {
@@ -110,7 +110,7 @@ func TestBylineHasAuthorAndTime(t *testing.T) {
 		"comments: {field: comments, time_zone: Europe/Berlin}":                 "Ann (a, 2026-03-02 00:05 CET):\n\nhi",
 		`comments: {field: comments, byline: 'it.time + " " + it.author.name'}`: "2026-03-01 23:05 UTC Ann\n\nhi",
 	} {
-		if got := bindField(t, fields, connectors.FieldSchema{}).Logs()[0].Body("Ann", "a", at, "hi"); got != want {
+		if got := bindField(t, fields, connectors.FieldSchema{}).CollectionRules()[0].Body("Ann", "a", at, "hi"); got != want {
 			t.Errorf("%s: got %q, want %q", fields, got, want)
 		}
 	}
@@ -144,8 +144,8 @@ func TestShortenedRichTextKeepsItsEndAfterAnEdit(t *testing.T) {
 		if got, p := b.Merge("description", value.Text(full), before, after); p != nil || got.AsText() != strings.Replace(full, "smokes", "burns", 1) {
 			t.Errorf("%s: Merge = %v, %v", format, got, p)
 		}
-		body := b.Logs()[0].Body("Ann", "a", time.Time{}, full)
-		if text := b.Logs()[0].Text(body, ""); utf8.RuneCountInString(body) > 900 || !strings.Contains(text, "smokes") || !strings.Contains(text, "shortened") {
+		body := b.CollectionRules()[0].Body("Ann", "a", time.Time{}, full)
+		if text := b.CollectionRules()[0].Text(body, ""); utf8.RuneCountInString(body) > 900 || !strings.Contains(text, "smokes") || !strings.Contains(text, "shortened") {
 			t.Errorf("%s: Body = %q", format, body)
 		}
 	}
@@ -186,7 +186,7 @@ func TestLimitInBytes(t *testing.T) {
 func TestCommentLimitInBytes(t *testing.T) {
 	caps := connectors.CollectionCapabilities{Format: connectors.FormatPlain, MaxLength: 4000, MaxBytes: 4000}
 	b := bindTo(t, "description: x, comments: comments", richText(caps.Format), caps)
-	body := b.Logs()[0].Body("Анна", "a", time.Time{}, strings.Repeat("я", 2500))
+	body := b.CollectionRules()[0].Body("Анна", "a", time.Time{}, strings.Repeat("я", 2500))
 	if len(body) > 4000 || len(body) < 3900 || !strings.Contains(body, "Анна") || !strings.HasSuffix(body, "(shortened)") {
 		t.Errorf("Body has %d bytes: %q", len(body), body)
 	}

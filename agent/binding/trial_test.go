@@ -21,18 +21,18 @@ func TestTry(t *testing.T) {
 	arriving := map[crdt.Field]value.Value{"effort": value.Text("many"), "hours": four}
 	got := map[crdt.Field]string{}
 	for _, one := range b.Try(local, arriving) {
-		line := fmt.Sprintf("%v -> %v -> %v", value.Map(one.Shown), one.Pact, value.Map(one.Writes))
+		row := fmt.Sprintf("%v -> %v -> %v", value.Map(one.Local), one.Sent, value.Map(one.Writes))
 		if one.Writes == nil {
-			line = fmt.Sprintf("%v -> %v", value.Map(one.Shown), one.Pact)
+			row = fmt.Sprintf("%v -> %v", value.Map(one.Local), one.Sent)
 		}
-		if one.Held != nil {
-			line += ", held: " + one.Held.Code
+		if one.SendHold != nil {
+			row += ", held: " + one.SendHold.Code
 		}
-		if one.Refused != nil {
-			line += ", refused: " + one.Refused.Code
+		if one.ReceiveHold != nil {
+			row += ", refused: " + one.ReceiveHold.Code
 		}
-		if got[one.Field] = line; !strings.HasPrefix(one.Rule, "acme.yaml:") {
-			t.Errorf("%s: no rule is named: %q", one.Field, one.Rule)
+		if got[one.Field] = row; !strings.HasPrefix(one.Position, "acme.yaml:") {
+			t.Errorf("%s: no rule is named: %q", one.Field, one.Position)
 		}
 	}
 	for field, want := range map[crdt.Field]string{
@@ -49,14 +49,14 @@ func TestTry(t *testing.T) {
 			t.Errorf("%s: got  %s\nwant %s", field, got[field], want)
 		}
 	}
-	if unbound := fmt.Sprint(b.Unbound()); unbound != "[labels]" {
+	if unbound := fmt.Sprint(b.UnmappedFields()); unbound != "[labels]" {
 		t.Errorf("unbound: %s", unbound)
 	}
 }
 
 // TestEntriesLeave: why an entry of a log stays at home.
 func TestEntriesLeave(t *testing.T) {
-	comments := sample(t).Logs()[0]
+	comments := sample(t).CollectionRules()[0]
 	for _, c := range []struct {
 		entry connectors.Entry
 		why   string
@@ -69,7 +69,7 @@ func TestEntriesLeave(t *testing.T) {
 			t.Errorf("%+v: leaves %t, because %q", c.entry, leaves, why)
 		}
 	}
-	plain := load(t, "fields: {title: a, comments: {field: comments}}").Logs()[0]
+	plain := load(t, "fields: {title: a, comments: {field: comments}}").CollectionRules()[0]
 	if leaves, why := plain.Try(connectors.Entry{Internal: true}); leaves || why != "it is internal" {
 		t.Errorf("leaves %t, because %q", leaves, why)
 	}
@@ -84,7 +84,7 @@ func TestCasesOfEntries(t *testing.T) {
 		"  - {name: a, entry: {collection: comments, body: secret}, expect: {entry_sent: true}}":  "got false, want true: send keeps it",
 		"  - {name: a, entry: {collection: comments, body: hi}, expect: {entry_sent: false}}":     "got true, want false: nothing keeps it",
 	} {
-		failed := load(t, fields+src).RunTests()
+		failed := load(t, fields+src).TestFindings()
 		if (want == "") != (len(failed) == 0) || want != "" && !strings.Contains(failed[0].Message, want) {
 			t.Errorf("%s: %v", src, failed)
 		}

@@ -31,12 +31,12 @@ func (l limit) allows(text string) bool { return l == limit{} || len(l.cut(text)
 // render writes CommonMark in a format, within the limit. A text that is too long loses
 // its end and gets the suffix instead. The source is cut, not the result, because half
 // of an HTML tag, an ADF document or an escape sequence is not safe to write.
-func (l limit) render(format markup.Format, files markup.Attachments, markdown, shown, suffix string) (string, error) {
+func (l limit) render(format markup.Format, files markup.Attachments, markdown, visible, suffix string) (string, error) {
 	write := func(source string) (string, error) {
 		if format == "" {
 			return source, nil
 		}
-		return files.Write(format, source, shown)
+		return files.Write(format, source, visible)
 	}
 	whole, err := write(markdown)
 	if err != nil || l.allows(whole) {
@@ -80,32 +80,32 @@ func (b *Binding) Shortened(f crdt.Field, v value.Value) (local map[string]value
 	}
 	unlimited := *r
 	unlimited.limit = limit{}
-	if whole, p := unlimited.put(v, nil); p != nil || r.limit.allows(whole[r.locals[0]].AsText()) {
+	if whole, p := unlimited.Put(v, nil); p != nil || r.limit.allows(whole[r.Locals[0]].AsText()) {
 		return nil, false
 	}
-	local, p := r.put(v, nil)
+	local, p := r.Put(v, nil)
 	return local, p == nil
 }
 
 // Truncated reports whether local shows the start of the text v, without its end.
 func (b *Binding) Truncated(f crdt.Field, v value.Value, local map[string]value.Value) bool {
 	r := b.fields[f]
-	return r != nil && r.isText() && r.truncated(v, local)
+	return r != nil && r.isText() && r.Truncated(v, local)
 }
 
-func (r *rule) truncated(v value.Value, local map[string]value.Value) bool {
-	shown, p := r.get(local)
+func (r *Rule) Truncated(v value.Value, local map[string]value.Value) bool {
+	visible, p := r.Get(local)
 	if p != nil {
 		return false
 	}
-	if r.format == markup.Plain {
+	if r.Format == markup.Plain {
 		text, err := markup.Write(markup.Plain, v.AsText(), "")
 		if err != nil {
 			return false
 		}
-		v, shown = value.Text(text), asPlain(local[r.locals[0]])
+		v, visible = value.Text(text), asPlain(local[r.Locals[0]])
 	}
-	_, ok := findCut(v.AsText(), shown.AsText())
+	_, ok := findCut(v.AsText(), visible.AsText())
 	return ok
 }
 
@@ -115,10 +115,10 @@ func (b *Binding) Clipped(f crdt.Field, local map[string]value.Value) (v value.V
 	if r == nil || !r.isText() {
 		return v, false
 	}
-	whole, p := r.decode([]value.Value{local[r.locals[0]]})
+	whole, p := r.Decode([]value.Value{local[r.Locals[0]]})
 	// Half of the largest value leaves room for its envelope.
-	v = value.Text(limit{characters: r.field.MaxLength, bytes: crdt.ValueBytesMax / 2}.cut(whole.AsText()))
-	return v, p == nil && !whole.IsNull() && !v.Equal(whole) && r.check.Check(v) == nil
+	v = value.Text(limit{characters: r.Field.MaxLength, bytes: crdt.ValueBytesMax / 2}.cut(whole.AsText()))
+	return v, p == nil && !whole.IsNull() && !v.Equal(whole) && r.Checker.Check(v) == nil
 }
 
 // cutPoint divides a full text into the part that a system shows and the rest.
@@ -134,17 +134,17 @@ const maxTrailerBytes = 32
 
 // findCut reports whether shown is the start of full. Only letters and digits are
 // compared, because a system that truncates may also change case, spaces and markup.
-func findCut(full, shown string) (cut cutPoint, ok bool) {
-	if rest, isPrefix := strings.CutPrefix(full, shown); isPrefix {
-		return cutPoint{rest: rest}, shown != "" && strings.TrimSpace(rest) != ""
+func findCut(full, visible string) (cut cutPoint, ok bool) {
+	if rest, isPrefix := strings.CutPrefix(full, visible); isPrefix {
+		return cutPoint{rest: rest}, visible != "" && strings.TrimSpace(rest) != ""
 	}
-	cut = cutPoint{rest: full, trailer: shown}
+	cut = cutPoint{rest: full, trailer: visible}
 	for {
-		rest, trailer := strings.TrimLeftFunc(cut.rest, isSign), strings.TrimLeftFunc(cut.trailer, isSign)
+		rest, trailer := strings.TrimLeftFunc(cut.rest, isSeparator), strings.TrimLeftFunc(cut.trailer, isSeparator)
 		a, sizeA := utf8.DecodeRuneInString(rest)
 		b, sizeB := utf8.DecodeRuneInString(trailer)
 		if rest == "" || trailer == "" || unicode.ToLower(a) != unicode.ToLower(b) {
-			matched := len(shown) - len(cut.trailer)
+			matched := len(visible) - len(cut.trailer)
 			isNotice := len(trailer) <= maxTrailerBytes && matched >= 4*len(trailer) && isBracketed(cut.trailer)
 			return cut, matched > 0 && len(rest) > len(trailer) && (trailer == "" || isNotice)
 		}
@@ -155,7 +155,7 @@ func findCut(full, shown string) (cut cutPoint, ok bool) {
 // isBracketed tells a notice that a system appends from an ending with other words.
 func isBracketed(trailer string) bool { return strings.ContainsAny(trailer, "[(<") }
 
-func isSign(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsNumber(c) }
+func isSeparator(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsNumber(c) }
 
 // restoreEnd applies an edit of a truncated text to the full text. before is the text
 // that the system showed for full, and after is the edited text. The end that the user
@@ -201,11 +201,11 @@ func pushedOut(before, after string) (end string, ok bool) {
 
 // keepPushedOut returns after with the end that a user's insertion pushed over the declared
 // limit, for a text that had fit.
-func (r *rule) keepPushedOut(had value.Value, before, after map[string]value.Value) map[string]value.Value {
-	name := r.locals[0]
+func (r *Rule) keepPushedOut(base value.Value, before, after map[string]value.Value) map[string]value.Value {
+	name := r.Locals[0]
 	old, edited := before[name].AsText(), after[name].AsText()
 	atLimit := !r.limit.allows(edited+"x") || r.limit.bytes > 0 && len(edited) > r.limit.bytes-utf8.UTFMax
-	if !atLimit || r.format != "" && r.format != markup.Plain || r.truncated(had, before) {
+	if !atLimit || r.Format != "" && r.Format != markup.Plain || r.Truncated(base, before) {
 		return after
 	}
 	end, _ := pushedOut(old, edited)
@@ -215,11 +215,11 @@ func (r *rule) keepPushedOut(had value.Value, before, after map[string]value.Val
 // joinRest appends rest to a text whose end was edited. It does not join two words, and
 // it completes a word that the cut divided.
 func joinRest(before, after, rest string) string {
-	if first, _ := utf8.DecodeRuneInString(rest); isSign(first) {
+	if first, _ := utf8.DecodeRuneInString(rest); isSeparator(first) {
 		return after + rest
 	}
 	const maxWordBytes = 32
-	if word := before[len(strings.TrimRightFunc(before, func(c rune) bool { return !isSign(c) })):]; len(word) <= maxWordBytes {
+	if word := before[len(strings.TrimRightFunc(before, func(c rune) bool { return !isSeparator(c) })):]; len(word) <= maxWordBytes {
 		rest = word + rest
 	}
 	return strings.TrimRight(after, " ") + " " + rest

@@ -26,19 +26,19 @@ func (l *loader) timeZone(n yamlfile.Node, f *pact.Field, in *fieldFile) *time.L
 }
 
 // dateOf converts a local time to the pact's date. It returns other values unchanged.
-func (r *rule) dateOf(v value.Value) value.Value {
-	if r.field.Type != pact.TypeDate || v.Kind() != value.KindTime {
+func (r *Rule) dateOf(v value.Value) value.Value {
+	if r.Field.Type != pact.TypeDate || v.Kind() != value.KindTime {
 		return v
 	}
-	return value.Date(v.AsTime().In(r.zone))
+	return value.Date(v.AsTime().In(r.Zone))
 }
 
 // timeOf converts a date for a local field that holds a time. It uses noon, which is on
 // the same day for users in most other zones.
-func (r *rule) timeOf(v value.Value) value.Value {
+func (r *Rule) timeOf(v value.Value) value.Value {
 	if r.localKind != connectors.FieldTime || v.Kind() != value.KindDate {
 		return v
 	}
 	year, month, day := v.AsTime().Date()
-	return value.Time(time.Date(year, month, day, 12, 0, 0, 0, r.zone))
+	return value.Time(time.Date(year, month, day, 12, 0, 0, 0, r.Zone))
 }

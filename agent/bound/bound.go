@@ -13,7 +13,7 @@ import (
 // Adapt returns b as a core.Binding.
 func Adapt(b *binding.Binding) model.Binding {
 	out := adapter{Binding: b}
-	for _, rule := range b.Logs() {
+	for _, rule := range b.CollectionRules() {
 		out.collections = append(out.collections, collectionAdapter{rule})
 	}
 	return out
@@ -41,7 +41,7 @@ func (b adapter) Put(f crdt.Field, v value.Value, local map[string]value.Value) 
 }
 
 func (b adapter) NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *model.Problem) {
-	writes, p := b.Binding.Step(f, goal, rec, passed)
+	writes, p := b.Binding.NextTransition(f, goal, rec, passed)
 	return writes, convertProblem(p)
 }
 
@@ -57,16 +57,16 @@ func (b adapter) ForAttachments(attachments []connectors.Entry) model.Binding {
 }
 
 func (b adapter) InScope(local map[string]value.Value) (bool, *model.Problem) {
-	in, p := b.Binding.Enters(local)
+	in, p := b.Binding.InScope(local)
 	return in, convertProblem(p)
 }
 
 func (b adapter) Collections() []model.CollectionRule { return b.collections }
 
-type collectionAdapter struct{ binding.LogRule }
+type collectionAdapter struct{ binding.CollectionRule }
 
 func (l collectionAdapter) Sends(e connectors.Entry) (bool, *model.Problem) {
-	sends, p := l.LogRule.Sends(e)
+	sends, p := l.CollectionRule.Sends(e)
 	return sends, convertProblem(p)
 }
 

@@ -74,7 +74,7 @@ func (p *planner) planConflicts(tx store.Tx, it item) (*task, error) {
 		t, err := p.ifPending(tx, &task{
 			record: sh.ID, key: sh.Key, subject: "lost/" + string(f), digest: digestOf(c.Loser.ID().String()),
 			cause: "lost/" + string(f), perHour: conflictNotesPerHour,
-			compose: func(*connectors.Record) (*note, error) { return lostNote(p.clash(c, edit.By)), nil },
+			compose: func(*connectors.Record) (*note, error) { return conflictNote(p.describeConflict(c, edit.By)), nil },
 		})
 		if err != nil {
 			return nil, err
@@ -121,9 +121,9 @@ func valueOf(op *crdt.Op) value.Value {
 	return v
 }
 
-func (p *planner) clash(c *conflicts.Conflict, by string) clash {
+func (p *planner) describeConflict(c *conflicts.Conflict, by string) conflictInfo {
 	f := c.Loser.Key.Field
-	return clash{
+	return conflictInfo{
 		op: c.Loser.ID(), field: p.label(f), by: by, partner: c.Current.Op.Author.Site,
 		ours: p.showShared(f, valueOf(&c.Loser)), theirs: p.showShared(f, valueOf(&c.Current.Op)),
 	}
@@ -167,7 +167,7 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 	case field.Type.IsCollection():
 		t.subject += "/" + h.Record.String()
 		t.compose = func(rec *connectors.Record) (*note, error) {
-			return p.heldEntryNote(&h, sh.ID, binding.LogOf(field.Type), why, rec)
+			return p.heldEntryNote(&h, sh.ID, binding.CollectionOf(field.Type), why, rec)
 		}
 	case field.Required && h.Code == binding.CodeInvalid:
 		shared := !sh.Fields[field.Name].Version.ID.IsZero()
@@ -187,7 +187,7 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 			return nil, nil
 		}
 		t.perHour = conflictNotesPerHour
-		t.compose = func(*connectors.Record) (*note, error) { return disputeNote(p.clash(&open[i], "")), nil }
+		t.compose = func(*connectors.Record) (*note, error) { return disputeNote(p.describeConflict(&open[i], "")), nil }
 	}
 	return p.ifPending(tx, t)
 }
@@ -199,10 +199,10 @@ func (p *planner) heldFieldNote(h *holds.Hold, f crdt.Field, why explanation, re
 	return heldNote(string(f), "The change to "+p.label(f), p.showLocal(f, rec.Fields), why)
 }
 
-func (p *planner) heldEntryNote(h *holds.Hold, parent crdt.RecordID, log connectors.Collection, why explanation, rec *connectors.Record) (*note, error) {
+func (p *planner) heldEntryNote(h *holds.Hold, parent crdt.RecordID, collection connectors.Collection, why explanation, rec *connectors.Record) (*note, error) {
 	i := -1
 	err := p.config.Store.View(func(tx store.Tx) (err error) {
-		i, err = children.HeldEntry(tx, h, parent, log, rec.Children[log])
+		i, err = children.HeldEntry(tx, h, parent, collection, rec.Children[collection])
 		return err
 	})
 	if err != nil {
@@ -211,16 +211,16 @@ func (p *planner) heldEntryNote(h *holds.Hold, parent crdt.RecordID, log connect
 	if i < 0 {
 		return nil, nil
 	}
-	e := &rec.Children[log][i]
+	e := &rec.Children[collection][i]
 	if e.Internal && !p.caps.Collections[connectors.Comments].Internal || p.isOld(max(e.At.UnixMilli(), e.Edited.UnixMilli(), 0)) {
 		return nil, nil // a public note must not quote an internal entry
 	}
 	noun, text := "comment", clip(plainText(e.Format, e.Body), maxExcerptLength)
-	switch log {
+	switch collection {
 	case connectors.Attachments:
 		noun, text = "file", e.Name
 	case connectors.Worklogs:
 		noun = "worklog"
 	}
-	return heldNote(string(log)+"/"+e.Key, "The "+noun+" below"+byline(e.Author.Name), text, why), nil
+	return heldNote(string(collection)+"/"+e.Key, "The "+noun+" below"+byline(e.Author.Name), text, why), nil
 }

@@ -81,8 +81,8 @@ func (w *Writer) signal() {
 	}
 }
 
-// Fed must be called after a slice of a feed is committed. It does not block.
-func (w *Writer) Fed(e *event.FeedBatch) {
+// HandleFeedBatch must be called after a slice of a feed is committed. It does not block.
+func (w *Writer) HandleFeedBatch(e *event.FeedBatch) {
 	if w == nil || e.Pact != w.config.Pact.Name {
 		return
 	}
@@ -103,8 +103,8 @@ func (w *Writer) Fed(e *event.FeedBatch) {
 	}
 }
 
-// Notice must be called with each notice of the core about the system. It does not block.
-func (w *Writer) Notice(n effect.Notice) {
+// HandleNotice must be called with each notice of the core about the system. It does not block.
+func (w *Writer) HandleNotice(n effect.Notice) {
 	if w == nil {
 		return
 	}
@@ -152,18 +152,18 @@ func (w *Writer) Pending() int {
 	return n
 }
 
-// take returns a batch of due items. Edits go first. Links wait while records are being
+// nextBatch returns a batch of due items. Edits go first. Links wait while records are being
 // created, except for one batch per maxYield.
-func (w *Writer) take() []item {
+func (w *Writer) nextBatch() []item {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := time.Now()
-	if items := takeDue(w.edits, now); len(items) > 0 {
+	if items := dueItems(w.edits, now); len(items) > 0 {
 		return items
 	}
 	if now.Sub(w.lastNewRecord) >= w.config.Delay {
 		w.yieldingSince = time.Time{}
-		return takeDue(w.links, now)
+		return dueItems(w.links, now)
 	}
 	if w.yieldingSince.IsZero() {
 		w.yieldingSince = now
@@ -172,10 +172,10 @@ func (w *Writer) take() []item {
 		return nil
 	}
 	w.yieldingSince = now
-	return takeDue(w.links, now)
+	return dueItems(w.links, now)
 }
 
-func takeDue(queue map[item]*queued, now time.Time) []item {
+func dueItems(queue map[item]*queued, now time.Time) []item {
 	var items []item
 	for it, q := range queue {
 		if len(items) == batchSize {

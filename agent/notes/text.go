@@ -123,15 +123,15 @@ func byline(name string) string {
 	return " by " + clip(strings.Join(strings.Fields(name), " "), maxExcerptLength)
 }
 
-// clash is a conflict in the users' terms.
-type clash struct {
+// conflictInfo is a conflict in the users' terms.
+type conflictInfo struct {
 	op           crdt.OpID // the edit that lost
 	field, by    string
 	partner      crdt.Site
 	ours, theirs string
 }
 
-func lostNote(c clash) *note {
+func conflictNote(c conflictInfo) *note {
 	partner := markup.Literal(string(c.partner))
 	return &note{notemark.New(notemark.Edit, c.op.String()), []block{
 		paragraph("**%s was replaced.** Someone at %s changed the same field before that change reached them, and their value was kept.",
@@ -142,7 +142,7 @@ func lostNote(c clash) *note {
 	}}
 }
 
-func disputeNote(c clash) *note {
+func disputeNote(c conflictInfo) *note {
 	partner := markup.Literal(string(c.partner))
 	return &note{notemark.New(notemark.Edit, c.op.String()), []block{
 		paragraph("**%s needs a decision.** Someone at %s changed it too, and the two tickets now differ.", markup.Literal(c.field), partner),
@@ -183,7 +183,7 @@ var (
 		"The partner's system has no matching value.",
 		"choose another value, or ask your administrator to add this one to the sync.",
 	}
-	unfit = explanation{
+	invalidValue = explanation{
 		"It is too long, or has a form that the sync does not accept.",
 		"shorten or correct it. It is then sent automatically. If it is correct, ask your administrator.",
 	}
@@ -213,8 +213,8 @@ var (
 // explanations has the holds that a user's edit causes, by code.
 var explanations = map[string]explanation{
 	"value.unmapped": unmapped,
-	"value.invalid":  unfit, "value.size": unfit, "value.too_complex": unfit, pact.ReasonValue: unfit,
-	"op.oversize": unfit, "set.oversize": unfit, "counter.overflow": unfit,
+	"value.invalid":  invalidValue, "value.size": invalidValue, "value.too_complex": invalidValue, pact.ReasonValue: invalidValue,
+	"op.oversize": invalidValue, "set.oversize": invalidValue, "counter.overflow": invalidValue,
 	codeFileSize: tooLarge,
 	"value.type": misconfigured, "value.expression": misconfigured, pact.ReasonField: misconfigured, pact.ReasonVersion: misconfigured,
 	pact.ReasonWriter:           readOnly,

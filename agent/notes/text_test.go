@@ -73,7 +73,7 @@ func FuzzPartnerText(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		text = strings.ToValidUTF8(text, "?") // as in every value.Text
-		notes := []*note{lostNote(clash{field: "Title", partner: "globex", ours: "ours", theirs: text})}
+		notes := []*note{conflictNote(conflictInfo{field: "Title", partner: "globex", ours: "ours", theirs: text})}
 		notes = append(notes, unappliedNote(&holds.Hold{Code: "system.invalid", Message: text}, "Title", "globex", text))
 		if link, ok := LinkOf(pipeline.Number{Site: "globex", System: "jira", Number: text, URL: "https://x.example/" + text}); ok {
 			notes = append(notes, linkNote([]connectors.Link{link}))

@@ -117,7 +117,7 @@ func (w *Writer) round(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	items := w.take()
+	items := w.nextBatch()
 	if len(items) == 0 {
 		return scanned, nil
 	}

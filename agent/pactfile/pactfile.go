@@ -80,7 +80,7 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 	}
 	slices.SortFunc(p.Fields, func(a, b pact.Field) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	for _, problem := range p.Problems() {
-		report(doc, p, problem)
+		reportProblem(doc, p, problem)
 	}
 	if findings = doc.Findings(); len(findings) > 0 {
 		return nil, findings
@@ -92,13 +92,13 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 // leaves it to the hub.
 func (l limits) limits(doc *yamlfile.Document) pact.Limits {
 	out := pact.Limits(l)
-	switch _, stated := doc.Get("/limits/history_days"); {
+	switch _, isSet := doc.Get("/limits/history_days"); {
 	case l.HistoryDays < 0:
 		out.HistoryDays = 0
 		doc.Fail("pact.invalid", "/limits/history_days", "0 keeps no history", "%d days", l.HistoryDays)
 		days, _ := doc.Get("/limits/history_days")
-		days.FixedTo("0")
-	case stated && l.HistoryDays == 0:
+		days.FixByReplacing("0")
+	case isSet && l.HistoryDays == 0:
 		out.HistoryDays = pact.HistoryNone
 	}
 	return out
@@ -113,7 +113,7 @@ func (f field) field(doc *yamlfile.Document, name string) pact.Field {
 	case single && listed:
 		doc.Fail("pact.writers", path+"/writer", "keep one of them", "writer and writers are both given")
 		one, _ := doc.Get(path + "/writer")
-		one.FixedWithout()
+		one.FixByRemoving()
 	case single:
 		writers = []crdt.Site{f.Writer}
 	case listed && len(writers) == 0:
@@ -123,7 +123,7 @@ func (f field) field(doc *yamlfile.Document, name string) pact.Field {
 		doc.Fail("pact.person", path, "state share: [email]",
 			"a person needs share: [email]: person tokens are not available yet, so what travels is the e-mail address")
 		person, _ := doc.Get(path)
-		person.FixedBy("share", "[email]")
+		person.FixByAdding("share", "[email]")
 	}
 	if f.Conflict == "" {
 		f.Conflict = pact.PolicyNewest

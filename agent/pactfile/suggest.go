@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// quoted is the word that a problem is about.
-var quoted = regexp.MustCompile(`"([^"]*)"`)
+// quotedValue is the word that a problem is about.
+var quotedValue = regexp.MustCompile(`"([^"]*)"`)
 
 // synonyms are what other languages call our types.
 var synonyms = map[string]pact.FieldType{
@@ -26,11 +26,11 @@ var synonyms = map[string]pact.FieldType{
 	"worklogs": pact.TypeWorklogs, "attachment": pact.TypeAttachments, "attachments": pact.TypeAttachments, "file": pact.TypeAttachments,
 }
 
-// report adds a finding for a problem of the pact, at the word that it is about,
+// reportProblem adds a finding for a problem of the pact, at the word that it is about,
 // with what to write instead.
-func report(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
+func reportProblem(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 	word := ""
-	if m := quoted.FindStringSubmatch(problem.Message); m != nil {
+	if m := quotedValue.FindStringSubmatch(problem.Message); m != nil {
 		word = m[1]
 	}
 	n, ok := doc.Get(problem.Path)
@@ -47,7 +47,7 @@ func report(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 	f, _ := p.Field(crdt.Field(name))
 	switch {
 	case !ok:
-		doc.Fail("pact.invalid", problem.Path, absent(part), "%s", problem.Message)
+		doc.Fail("pact.invalid", problem.Path, missingKeySuggestion(part), "%s", problem.Message)
 	case strings.Contains(problem.Message, "lower-case"):
 		simple := yamlfile.DidYouMean(word, []string{strings.ReplaceAll(strings.ToLower(word), " ", "_")})
 		if key, found := n.Get(word); found {
@@ -56,26 +56,26 @@ func report(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 		}
 		n.Fail("pact.invalid", simple, "%s", problem.Message)
 	case word == "" && !inField && problem.Path != "/key":
-		n.Fail("pact.invalid", plain[problem.Path], "%s", problem.Message)
+		n.Fail("pact.invalid", suggestionByPath[problem.Path], "%s", problem.Message)
 	case problem.Path == "/key":
 		reportKey(doc, p, n, problem.Message, word)
 	case !inField || part == "writers":
-		n.Fail("pact.invalid", yamlfile.DidYouMean(word, names(p.Members)), "%s", problem.Message)
+		n.Fail("pact.invalid", yamlfile.DidYouMean(word, siteNames(p.Members)), "%s", problem.Message)
 	case f != nil:
 		reportField(n, p, f, part, problem.Message)
 	}
 }
 
-// plain says what to do about problems that are about no word.
-var plain = map[string]string{
+// suggestionByPath says what to do about problems that are about no word.
+var suggestionByPath = map[string]string{
 	"/metadata/version": "write 1, and one more with each change",
 	"/members":          "name every site that takes part, yours too",
 	"/fields":           "name what is shared",
 	"/limits":           "write a number, or remove the key",
 }
 
-// absent says what to write where something is not there.
-func absent(part string) string {
+// missingKeySuggestion says what to write where something is not there.
+func missingKeySuggestion(part string) string {
 	if part == "values" {
 		return "list them: values: [new, closed]"
 	}
@@ -91,7 +91,7 @@ func reportKey(doc *yamlfile.Document, p *pact.Pact, n yamlfile.Node, message, w
 		}
 		n.Fail("pact.invalid", "state required: true for "+field, "%s may be empty", field)
 		rule, _ := doc.Get(yamlfile.Join("/fields", field))
-		rule.FixedBy("required", "true")
+		rule.FixByAdding("required", "true")
 		return
 	}
 	var fields []string
@@ -107,7 +107,7 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 	case "type":
 		if known, ok := synonyms[strings.ToLower(string(f.Type))]; ok {
 			n.Fail("pact.invalid", "here that is "+string(known), "%s", message)
-			n.FixedTo(string(known))
+			n.FixByReplacing(string(known))
 			return
 		}
 		var types []string
@@ -127,7 +127,7 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 		n.Fail("pact.invalid", "write one that fits, or remove the key", "%s", message)
 	case "conflict":
 		if site, prefers := f.Conflict.Preferred(); prefers {
-			n.FailAt(n.Inner(1, len("prefer ")), "pact.invalid", yamlfile.DidYouMean(string(site), names(p.Members)), "%s", message)
+			n.FailAt(n.InnerPosition(1, len("prefer ")), "pact.invalid", yamlfile.DidYouMean(string(site), siteNames(p.Members)), "%s", message)
 			return
 		}
 		n.Fail("pact.invalid", "newest, ask, merge, or prefer SITE", "%q settles no conflict", f.Conflict)
@@ -139,7 +139,7 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 		fallthrough
 	case "max", "withdraw", "share":
 		n.Fail("pact.invalid", "remove the key", "%s", message)
-		n.FixedWithout()
+		n.FixByRemoving()
 	case "visibility":
 		instead := "remove the key"
 		if f.Type.HasVisibility() {
@@ -153,7 +153,7 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 	}
 }
 
-func names(sites []crdt.Site) []string {
+func siteNames(sites []crdt.Site) []string {
 	out := make([]string, len(sites))
 	for i, s := range sites {
 		out[i] = string(s)

@@ -21,7 +21,7 @@ func (n Node) Decode(out any) (ok bool) { return n.decode(out) }
 
 func (n Node) decode(out any, skip ...string) bool {
 	before := len(n.doc.findings)
-	n.into(reflect.ValueOf(out).Elem(), skip)
+	n.decodeValue(reflect.ValueOf(out).Elem(), skip)
 	return len(n.doc.findings) == before
 }
 
@@ -31,7 +31,7 @@ var (
 	textType     = reflect.TypeFor[encoding.TextUnmarshaler]()
 )
 
-func (n Node) into(v reflect.Value, skip []string) {
+func (n Node) decodeValue(v reflect.Value, skip []string) {
 	t := v.Type()
 	if t == nodeType {
 		v.Set(reflect.ValueOf(n))
@@ -43,24 +43,24 @@ func (n Node) into(v reflect.Value, skip []string) {
 	}
 	switch {
 	case t == durationType:
-		n.duration(v)
+		n.decodeDuration(v)
 		return
 	case reflect.PointerTo(t).Implements(textType):
-		n.unmarshal(v)
+		n.decodeText(v)
 		return
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
 		v.Set(reflect.New(t.Elem()))
-		n.into(v.Elem(), nil)
+		n.decodeValue(v.Elem(), nil)
 	case reflect.Struct:
-		n.structure(v, skip)
+		n.decodeStruct(v, skip)
 	case reflect.Slice:
-		n.slice(v)
+		n.decodeSlice(v)
 	case reflect.Map:
-		n.mapping(v)
+		n.decodeMap(v)
 	default:
-		n.scalar(v)
+		n.decodeScalar(v)
 	}
 }
 
@@ -71,10 +71,10 @@ func (n Node) Want(shape Shape) bool {
 	}
 	suggestion, text := "", ""
 	raw := n.doc.raw(n.yaml)
-	glued := gluedKey.FindStringSubmatch(raw)
+	joined := keyWithoutSpace.FindStringSubmatch(raw)
 	switch {
-	case shape == Mapping && glued != nil:
-		suggestion, text = "write a space behind the colon", glued[1]+": "+glued[2]
+	case shape == Mapping && joined != nil:
+		suggestion, text = "write a space behind the colon", joined[1]+": "+joined[2]
 		if n.doc.keys[n.Path].Line == n.yaml.Line { // beside its key
 			text = "{" + text + "}"
 		}
@@ -92,18 +92,18 @@ func (n Node) Want(shape Shape) bool {
 	}
 	n.Fail("yaml.type", suggestion, "is %s, want %s", n.Shape(), shape)
 	if text != "" {
-		n.FixedTo(text)
+		n.FixByReplacing(text)
 		if !strings.ContainsAny(raw, ",[]{}/") {
-			n.doc.surely()
+			n.doc.markFixSafe()
 		}
 	}
 	return false
 }
 
-// gluedKey is a key and a value that no space parts.
-var gluedKey = regexp.MustCompile(`^([a-z_]+):(\S.*)$`)
+// keyWithoutSpace is a key and a value that no space parts.
+var keyWithoutSpace = regexp.MustCompile(`^([a-z_]+):(\S.*)$`)
 
-func (n Node) structure(v reflect.Value, skip []string) {
+func (n Node) decodeStruct(v reflect.Value, skip []string) {
 	if !n.Want(Mapping) {
 		return
 	}
@@ -123,20 +123,20 @@ func (n Node) structure(v reflect.Value, skip []string) {
 		i, known := index[e.Key]
 		switch {
 		case known:
-			e.Value.into(v.Field(i), nil)
+			e.Value.decodeValue(v.Field(i), nil)
 		case !slices.Contains(skip, e.Key):
 			e.Value.UnknownKey(e.Key, names)
 		}
 	}
 	for _, name := range required {
 		if _, ok := n.Get(name); !ok {
-			n.Fail("yaml.missing_key", missing(v.Type().Field(index[name]), name), "lacks the key %q", name)
+			n.Fail("yaml.missing_key", missingKeySuggestion(v.Type().Field(index[name]), name), "lacks the key %q", name)
 		}
 	}
 }
 
-// missing says what to add, in the words that describe the key, if there are any.
-func missing(f reflect.StructField, name string) string {
+// missingKeySuggestion says what to add, in the words that describe the key, if there are any.
+func missingKeySuggestion(f reflect.StructField, name string) string {
 	if doc := f.Tag.Get("doc"); doc != "" {
 		return fmt.Sprintf("add %s: %s", name, doc)
 	}
@@ -146,8 +146,8 @@ func missing(f reflect.StructField, name string) string {
 // UnknownKey reports that the key of this node is not among known.
 func (n Node) UnknownKey(key string, known []string) {
 	n.FailKey("yaml.unknown_key", DidYouMean(key, known), "unknown key %q", clip(key))
-	if n.misspelt(key, known) {
-		n.doc.surely()
+	if n.isUnambiguousTypo(key, known) {
+		n.doc.markFixSafe()
 	}
 }
 
@@ -156,18 +156,18 @@ func (n Node) FailKey(code, suggestion, format string, args ...any) {
 	n.FailAt(n.doc.keys[n.Path], code, suggestion, format, args...)
 }
 
-func (n Node) slice(v reflect.Value) {
+func (n Node) decodeSlice(v reflect.Value) {
 	if !n.Want(List) {
 		return
 	}
 	items := n.Items()
 	v.Set(reflect.MakeSlice(v.Type(), len(items), len(items)))
 	for i, item := range items {
-		item.into(v.Index(i), nil)
+		item.decodeValue(v.Index(i), nil)
 	}
 }
 
-func (n Node) mapping(v reflect.Value) {
+func (n Node) decodeMap(v reflect.Value) {
 	if v.Type().Key().Kind() != reflect.String {
 		panic(fmt.Sprintf("yamlfile: %s: keys must be text", v.Type())) // a mistake of the caller's type
 	}
@@ -177,12 +177,12 @@ func (n Node) mapping(v reflect.Value) {
 	v.Set(reflect.MakeMap(v.Type()))
 	for _, e := range n.Entries() {
 		element := reflect.New(v.Type().Elem()).Elem()
-		e.Value.into(element, nil)
+		e.Value.decodeValue(element, nil)
 		v.SetMapIndex(reflect.ValueOf(e.Key).Convert(v.Type().Key()), element)
 	}
 }
 
-func (n Node) duration(v reflect.Value) {
+func (n Node) decodeDuration(v reflect.Value) {
 	text, ok := n.Text()
 	d, err := time.ParseDuration(text)
 	if !ok || err != nil {
@@ -192,7 +192,7 @@ func (n Node) duration(v reflect.Value) {
 	v.SetInt(int64(d))
 }
 
-func (n Node) unmarshal(v reflect.Value) {
+func (n Node) decodeText(v reflect.Value) {
 	text, ok := n.Text()
 	if !ok {
 		n.Fail("yaml.type", "write text", "is %s, want text", n.describe())
@@ -203,7 +203,7 @@ func (n Node) unmarshal(v reflect.Value) {
 	}
 }
 
-func (n Node) scalar(v reflect.Value) {
+func (n Node) decodeScalar(v reflect.Value) {
 	if !n.Want(Scalar) {
 		return
 	}
@@ -221,8 +221,8 @@ func (n Node) scalar(v reflect.Value) {
 			v.SetString(s)
 		} else {
 			n.Fail("yaml.type", "quote it", "is %s, want text", n.describe())
-			n.FixedTo(Quote(n.yaml.Value))
-			n.doc.surely()
+			n.FixByReplacing(Quote(n.yaml.Value))
+			n.doc.markFixSafe()
 		}
 	case reflect.Bool:
 		if b, fits := got.(bool); fits {
@@ -230,16 +230,16 @@ func (n Node) scalar(v reflect.Value) {
 		} else {
 			n.Fail("yaml.type", "true or false", "is %s, want a boolean", n.describe())
 			if word, ok := map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}[strings.ToLower(n.yaml.Value)]; ok {
-				n.FixedTo(word)
-				n.doc.surely()
+				n.FixByReplacing(word)
+				n.doc.markFixSafe()
 			}
 		}
 	default:
-		n.number(v, got)
+		n.decodeNumber(v, got)
 	}
 }
 
-func (n Node) number(v reflect.Value, got any) {
+func (n Node) decodeNumber(v reflect.Value, got any) {
 	i, isInt := got.(int64)
 	f, isFloat := got.(float64)
 	switch {
@@ -260,23 +260,23 @@ func (n Node) number(v reflect.Value, got any) {
 	case v.CanFloat() && isInt:
 		v.SetFloat(float64(i))
 	case v.CanInt() || v.CanUint():
-		n.noNumber("a whole number")
+		n.failNotNumber("a whole number")
 	case v.CanFloat():
-		n.noNumber("a number")
+		n.failNotNumber("a number")
 	default:
 		panic(fmt.Sprintf("yamlfile: cannot decode into %s", v.Type())) // a mistake of the caller's type
 	}
 }
 
-// noNumber proposes the number in a text such as v1.
-func (n Node) noNumber(want string) {
+// failNotNumber proposes the number in a text such as v1.
+func (n Node) failNotNumber(want string) {
 	digits := strings.Trim(n.yaml.Value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ %")
 	if _, err := strconv.ParseUint(digits, 10, 32); err != nil {
 		n.Fail("yaml.type", "write digits only", "is %s, want %s", n.describe(), want)
 		return
 	}
 	n.Fail("yaml.type", "write "+digits, "is %s, want %s", n.describe(), want)
-	n.FixedTo(digits)
+	n.FixByReplacing(digits)
 }
 
 func (n Node) describe() string {

@@ -18,9 +18,9 @@ const APIVersion = "entente/v1"
 
 // Limits of a file.
 const (
-	BytesMax    = 1 << 20
-	DepthMax    = 32
-	findingsMax = 100
+	MaxBytes    = 1 << 20
+	maxDepth    = 32
+	maxFindings = 100
 )
 
 // Position is a place in a file; both count from 1.
@@ -41,8 +41,8 @@ type Document struct {
 // findings. It never panics.
 func Parse(file string, src []byte) (*Document, []Finding) {
 	d := &Document{File: file, positions: map[string]Position{"": {1, 1}}, keys: map[string]Position{}}
-	if len(src) > BytesMax {
-		d.fail("yaml.size", "", "", "the file has %d bytes, limit %d", len(src), BytesMax)
+	if len(src) > MaxBytes {
+		d.fail("yaml.size", "", "", "the file has %d bytes, limit %d", len(src), MaxBytes)
 		return nil, d.findings
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(src))
@@ -51,13 +51,13 @@ func Parse(file string, src []byte) (*Document, []Finding) {
 		d.fail("yaml.empty", "", "", "the file is empty")
 		return nil, d.findings
 	} else if err != nil {
-		return nil, []Finding{d.syntax(err, src)}
+		return nil, []Finding{d.syntaxFinding(err, src)}
 	}
 	if err := decoder.Decode(&second); err == nil {
 		d.positions[""] = Position{max(second.Line, 1), max(second.Column, 1)}
 		d.fail("yaml.documents", "", "one file, one document", "a second document begins here")
 	} else if !errors.Is(err, io.EOF) {
-		d.findings = append(d.findings, d.syntax(err, src))
+		d.findings = append(d.findings, d.syntaxFinding(err, src))
 	}
 	if len(d.findings) == 0 && len(doc.Content) == 1 {
 		d.lines = strings.Split(string(src), "\n")
@@ -88,20 +88,20 @@ func (d *Document) Decode(kind string, out any) []Finding {
 		root.Fail("yaml.type", "", "the file is no mapping of keys to values")
 		return d.Findings()
 	}
-	d.header("apiVersion", APIVersion)
-	d.header("kind", kind)
+	d.checkHeader("apiVersion", APIVersion)
+	d.checkHeader("kind", kind)
 	root.decode(out, "apiVersion", "kind")
 	return d.Findings()
 }
 
-func (d *Document) header(key, want string) {
+func (d *Document) checkHeader(key, want string) {
 	n, ok := d.Root().Get(key)
 	switch {
 	case !ok:
 		d.fail("yaml.header", "", fmt.Sprintf("add %s: %s", key, want), "%s is missing", key)
 	case n.yaml.Value != want || n.yaml.Kind != yaml.ScalarNode:
 		n.Fail("yaml.header", fmt.Sprintf("want %s: %s", key, want), "%s is %q", key, clip(n.yaml.Value))
-		n.FixedTo(want)
+		n.FixByReplacing(want)
 	}
 }
 
@@ -154,7 +154,7 @@ func (d *Document) Fail(code, path, suggestion, format string, args ...any) {
 }
 
 func (d *Document) fail(code, path, suggestion, format string, args ...any) {
-	if len(d.findings) >= findingsMax {
+	if len(d.findings) >= maxFindings {
 		return
 	}
 	d.findings = append(d.findings, d.Finding(code, path, suggestion, format, args...))
@@ -173,12 +173,12 @@ func (d *Document) Warn(code, path, suggestion, format string, args ...any) {
 // run later, perhaps concurrently.
 func (d *Document) Finding(code, path, suggestion, format string, args ...any) Finding {
 	at, file := d.At(path), d.File
-	if origin, ok := d.put(path); ok {
+	if origin, ok := d.overrideOrigin(path); ok {
 		file = origin
 	}
 	return Finding{
 		Code: code, File: file, Line: at.Line, Column: at.Column,
-		Path: path, Message: fmt.Sprintf(format, args...), Suggestion: suggestion, Fix: d.meant(at, suggestion),
+		Path: path, Message: fmt.Sprintf(format, args...), Suggestion: suggestion, Fix: d.typoFix(at, suggestion),
 	}
 }
 
@@ -195,19 +195,19 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 	}
 	d.positions[path] = Position{at.Line, at.Column}
 	switch {
-	case depth > DepthMax:
-		d.fail("yaml.depth", path, "", "nested deeper than %d levels", DepthMax)
+	case depth > maxDepth:
+		d.fail("yaml.depth", path, "", "nested deeper than %d levels", maxDepth)
 		return
 	case n.Kind == yaml.AliasNode || n.Anchor != "":
 		d.fail("yaml.alias", path, "write the value out", "anchors and aliases are not read")
 		return
 	case n.Style&yaml.TaggedStyle != 0:
 		d.fail("yaml.tag", path, "quote the value if it is text", "what begins with ! is a tag, and tags such as %s are not read", clip(n.Tag))
-		if whole := d.tagged(n); strings.HasPrefix(whole, "!!") {
+		if whole := d.taggedText(n); strings.HasPrefix(whole, "!!") {
 			_, value, _ := strings.Cut(whole, " ")
-			d.fixed(Fix{Line: n.Line, Column: n.Column, Old: whole, New: Quote(value)})
+			d.setFix(Fix{Line: n.Line, Column: n.Column, Old: whole, New: Quote(value)})
 		} else if whole != "" {
-			d.fixed(Fix{Line: n.Line, Column: n.Column, Old: whole, New: Quote(whole)})
+			d.setFix(Fix{Line: n.Line, Column: n.Column, Old: whole, New: Quote(whole)})
 		}
 		return
 	}
@@ -228,11 +228,11 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 			d.fail("yaml.key", path+"/?", "", "a key is a plain word or text")
 			continue
 		}
-		if line, twice := seen[k.Value]; twice {
+		if line, duplicate := seen[k.Value]; duplicate {
 			first := d.positions[keyPath]
 			d.positions[keyPath] = Position{k.Line, k.Column}
 			d.fail("yaml.duplicate_key", keyPath, "keep one of them", "the key %q is also in line %d", clip(k.Value), line)
-			d.fixed(d.without(Position{k.Line, k.Column}, n.Content[i+1]))
+			d.setFix(d.removalFix(Position{k.Line, k.Column}, n.Content[i+1]))
 			d.positions[keyPath] = first
 			continue
 		}
@@ -242,9 +242,9 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 	}
 }
 
-// tagged is the whole text of a value that begins with a tag, which is how an
+// taggedText is the whole text of a value that begins with a tag, which is how an
 // expression that begins with ! is read; "" inside of brackets.
-func (d *Document) tagged(n *yaml.Node) string {
+func (d *Document) taggedText(n *yaml.Node) string {
 	line := d.lines[n.Line-1]
 	from, ok := offset(line, n.Column)
 	if !ok || strings.ContainsAny(line[:from], "{[") {
@@ -254,10 +254,10 @@ func (d *Document) tagged(n *yaml.Node) string {
 	return strings.TrimRight(whole, " ")
 }
 
-// syntax turns a parser's error, which names a line at best, into a finding.
-func (d *Document) syntax(err error, src []byte) Finding {
+// syntaxFinding turns a parser's error, which names a line at best, into a finding.
+func (d *Document) syntaxFinding(err error, src []byte) Finding {
 	const code = "yaml.syntax"
-	if f, ok := slipped(d.File, src); ok {
+	if f, ok := diagnoseSyntax(d.File, src); ok {
 		f.Code = code
 		return f
 	}

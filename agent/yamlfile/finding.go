@@ -117,9 +117,9 @@ func distance(a, b string) int {
 }
 
 func clip(s string) string {
-	const bytesMax = 80
-	if len(s) > bytesMax {
-		return strings.ToValidUTF8(s[:bytesMax], "") + "..."
+	const maxBytes = 80
+	if len(s) > maxBytes {
+		return strings.ToValidUTF8(s[:maxBytes], "") + "..."
 	}
 	return s
 }

@@ -52,9 +52,9 @@ func offset(line string, column int) (int, bool) {
 	return at, column > 0
 }
 
-// meant turns `did you mean "x"?` into an edit of the word at that place, if a
+// typoFix turns `did you mean "x"?` into an edit of the word at that place, if a
 // word stands there that is near to x.
-func (d *Document) meant(at Position, suggestion string) Fix {
+func (d *Document) typoFix(at Position, suggestion string) Fix {
 	best, ok := strings.CutPrefix(suggestion, `did you mean "`)
 	best, end := strings.CutSuffix(best, `"?`)
 	if !ok || !end || at.Line < 1 || at.Line > len(d.lines) {
@@ -72,26 +72,26 @@ func (d *Document) meant(at Position, suggestion string) Fix {
 	} else if stop := strings.IndexAny(word, ",:]}#@\r"); stop >= 0 {
 		word = word[:stop]
 	}
-	if word = strings.TrimSpace(word); !near(word, best) {
-		word = word[:len(word)-len(strings.TrimLeftFunc(word, isWord))]
+	if word = strings.TrimSpace(word); !isSimilar(word, best) {
+		word = word[:len(word)-len(strings.TrimLeftFunc(word, isIdentifierRune))]
 	}
-	if word == "" || word == best || !near(word, best) {
+	if word == "" || word == best || !isSimilar(word, best) {
 		return Fix{}
 	}
 	return Fix{Line: at.Line, Column: at.Column, Old: word, New: best}
 }
 
-// isWord: what names in expressions are made of.
-func isWord(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
+// isIdentifierRune: what names in expressions are made of.
+func isIdentifierRune(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-// near reports whether known would be proposed for word.
-func near(word, known string) bool {
+// isSimilar reports whether known would be proposed for word.
+func isSimilar(word, known string) bool {
 	return distance(strings.ToLower(clip(word)), strings.ToLower(known)) <= max(1, len(word)/3)
 }
 
-// FixedBy gives the newest finding of the document, one about this node, an
+// FixByAdding gives the newest finding of the document, one about this node, an
 // edit: insert `key: text` as the first key of the node, a mapping.
-func (n Node) FixedBy(key, text string) {
+func (n Node) FixByAdding(key, text string) {
 	if n.Shape() != Mapping || len(n.yaml.Content) == 0 {
 		return
 	}
@@ -100,42 +100,42 @@ func (n Node) FixedBy(key, text string) {
 	if n.yaml.Style&yaml.FlowStyle == 0 {
 		between = "\n" + strings.Repeat(" ", first.Column-1)
 	}
-	n.doc.fixed(Fix{Line: first.Line, Column: first.Column, New: key + ": " + text + between})
+	n.doc.setFix(Fix{Line: first.Line, Column: first.Column, New: key + ": " + text + between})
 }
 
-// FixedTo gives the newest finding of the document an edit: text in the place of the
+// FixByReplacing gives the newest finding of the document an edit: text in the place of the
 // node, which stands on one line.
-func (n Node) FixedTo(text string) { n.doc.fixed(n.Replacing(text)) }
+func (n Node) FixByReplacing(text string) { n.doc.setFix(n.Replacement(text)) }
 
-// FixedAt gives the newest finding of the document an edit of its own.
-func (n Node) FixedAt(at Position, was, text string) {
-	n.doc.fixed(Fix{Line: at.Line, Column: at.Column, Old: was, New: text})
+// FixAt gives the newest finding of the document an edit of its own.
+func (n Node) FixAt(at Position, was, text string) {
+	n.doc.setFix(Fix{Line: at.Line, Column: at.Column, Old: was, New: text})
 }
 
-// FixedWithout gives the newest finding of the document an edit: the node, a value,
+// FixByRemoving gives the newest finding of the document an edit: the node, a value,
 // goes with its key, if both stand on one line.
-func (n Node) FixedWithout() { n.doc.fixed(n.doc.without(n.doc.keys[n.Path], n.yaml)) }
+func (n Node) FixByRemoving() { n.doc.setFix(n.doc.removalFix(n.doc.keys[n.Path], n.yaml)) }
 
-// FailWord adds a finding at path: word stands there, and the language knows only others.
-func (d *Document) FailWord(code, path, word string, known []string, format string, args ...any) {
+// FailKeyword adds a finding at path: word stands there, and the language knows only others.
+func (d *Document) FailKeyword(code, path, word string, known []string, format string, args ...any) {
 	d.fail(code, path, DidYouMean(word, known), format, args...)
-	if _, only := single(word, known); only {
-		d.surely()
+	if _, only := onlySimilar(word, known); only {
+		d.markFixSafe()
 	}
 }
 
-// surely marks the edit of the newest finding as safe.
-func (d *Document) surely() {
-	if last := len(d.findings) - 1; last >= 0 && last+1 < findingsMax && d.findings[last].Fix != (Fix{}) {
+// markFixSafe marks the edit of the newest finding as safe.
+func (d *Document) markFixSafe() {
+	if last := len(d.findings) - 1; last >= 0 && last+1 < maxFindings && d.findings[last].Fix != (Fix{}) {
 		d.findings[last].Fix.Safe = true
 	}
 }
 
-// single returns the known word that is near to word, if there is exactly one.
-func single(word string, known []string) (best string, ok bool) {
+// onlySimilar returns the known word that is near to word, if there is exactly one.
+func onlySimilar(word string, known []string) (best string, ok bool) {
 	for _, k := range known {
 		switch {
-		case !near(word, k) || k == best:
+		case !isSimilar(word, k) || k == best:
 		case best != "":
 			return "", false
 		default:
@@ -145,41 +145,41 @@ func single(word string, known []string) (best string, ok bool) {
 	return best, best != ""
 }
 
-// misspelt reports whether the key of the node can only be one of the known keys: one
+// isUnambiguousTypo reports whether the key of the node can only be one of the known keys: one
 // is near, it does not stand beside, and no other unknown key there may mean it too.
-func (n Node) misspelt(key string, known []string) bool {
-	best, only := single(key, known)
+func (n Node) isUnambiguousTypo(key string, known []string) bool {
+	best, only := onlySimilar(key, known)
 	parent, ok := n.doc.Get(n.Path[:max(strings.LastIndexByte(n.Path, '/'), 0)])
 	if !only || !ok {
 		return false
 	}
 	for _, e := range parent.Entries() {
-		if e.Key == best || e.Key != key && !slices.Contains(known, e.Key) && near(e.Key, best) {
+		if e.Key == best || e.Key != key && !slices.Contains(known, e.Key) && isSimilar(e.Key, best) {
 			return false
 		}
 	}
 	return true
 }
 
-func (d *Document) fixed(f Fix) {
-	if len(d.findings) > 0 && len(d.findings) < findingsMax {
+func (d *Document) setFix(f Fix) {
+	if len(d.findings) > 0 && len(d.findings) < maxFindings {
 		d.findings[len(d.findings)-1].Fix = f
 	}
 }
 
-// without is the edit that removes a key and its value, with the comma beside them.
-func (d *Document) without(key Position, value *yaml.Node) Fix {
+// removalFix is the edit that removes a key and its value, with the comma beside them.
+func (d *Document) removalFix(key Position, value *yaml.Node) Fix {
 	if key.Line != value.Line || key.Line < 1 || key.Line > len(d.lines) {
 		return Fix{}
 	}
 	line := d.lines[key.Line-1]
 	from, _ := offset(line, key.Column)
-	begins, ok := offset(line, value.Column)
+	start, ok := offset(line, value.Column)
 	raw := d.raw(value)
 	if !ok || raw == "" {
 		return Fix{}
 	}
-	to := begins + len(raw)
+	to := start + len(raw)
 	if rest := strings.TrimLeft(line[to:], " "); strings.HasPrefix(rest, ",") {
 		to = len(line) - len(strings.TrimLeft(rest[1:], " "))
 	} else if before := strings.TrimRight(line[:from], " "); strings.HasSuffix(before, ",") {
@@ -188,9 +188,9 @@ func (d *Document) without(key Position, value *yaml.Node) Fix {
 	return Fix{Line: key.Line, Column: utf8.RuneCountInString(line[:from]) + 1, Old: line[from:to]}
 }
 
-// Replacing returns the edit that puts text in the place of the node; the zero Fix
+// Replacement returns the edit that puts text in the place of the node; the zero Fix
 // for one that takes several lines.
-func (n Node) Replacing(text string) Fix {
+func (n Node) Replacement(text string) Fix {
 	raw := n.doc.raw(n.yaml)
 	if raw == "" {
 		return Fix{}
@@ -221,12 +221,12 @@ func (d *Document) raw(n *yaml.Node) string {
 	case n.Kind == yaml.ScalarNode && n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) == 0, n.Kind != yaml.ScalarNode && n.Style&yaml.FlowStyle == 0:
 		return ""
 	}
-	return rest[:closes(rest)]
+	return rest[:delimitedLength(rest)]
 }
 
-// closes returns the length of the text in quotes or brackets with which a line
+// delimitedLength returns the length of the text in quotes or brackets with which a line
 // begins, 0 if it does not end there.
-func closes(line string) int {
+func delimitedLength(line string) int {
 	depth, quote := 0, byte(0)
 	for i := 0; i < len(line); i++ {
 		switch c := line[i]; {

@@ -11,8 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// begins is the mark of a document, which files of one document don't need.
-var begins = regexp.MustCompile(`\A((?:[ \t]*(?:#.*)?\n)*)---[ \t]*\n`)
+// documentStart is the mark of a document, which files of one document don't need.
+var documentStart = regexp.MustCompile(`\A((?:[ \t]*(?:#.*)?\n)*)---[ \t]*\n`)
 
 // Format lays a file out in the one way: two spaces a level, keys in the order in
 // which s lists them, one space within brackets, comments beside each other. Values
@@ -21,7 +21,7 @@ var begins = regexp.MustCompile(`\A((?:[ \t]*(?:#.*)?\n)*)---[ \t]*\n`)
 // changes. With findings the file is none.
 func Format(file string, src []byte, s *Schema) ([]byte, []Finding) {
 	src = append(bytes.TrimRight(bytes.ReplaceAll(src, []byte("\r\n"), []byte("\n")), " \t\n"), '\n')
-	src = begins.ReplaceAll(src, []byte("$1"))
+	src = documentStart.ReplaceAll(src, []byte("$1"))
 	d, findings := Parse(file, src)
 	if d == nil {
 		return src, findings
@@ -30,8 +30,8 @@ func Format(file string, src []byte, s *Schema) ([]byte, []Finding) {
 	if d.root.Kind != yaml.MappingNode || d.root.Style&yaml.FlowStyle != 0 {
 		return src, []Finding{d.Finding("yaml.type", "", "write KEY: VALUE in lines of their own", "the file is no mapping of keys to values")}
 	}
-	out := write(l.mapping(d.root, s, 0, -1, 0, len(d.lines)))
-	if l.odd || !l.same(out) {
+	out := renderRows(l.mapping(d.root, s, 0, -1, 0, len(d.lines)))
+	if l.unsupported || !l.preserves(out) {
 		return src, []Finding{d.Finding("yaml.layout", "", "write it plainly: KEY: VALUE, or a dash and the element, each on its line", "the file is laid out as nothing here writes it, and stays so")}
 	}
 	return out, nil
@@ -39,8 +39,8 @@ func Format(file string, src []byte, s *Schema) ([]byte, []Finding) {
 
 // layout turns nodes into rows. Lines count from 0.
 type layout struct {
-	doc *Document
-	odd bool // something stands where it was not looked for
+	doc         *Document
+	unsupported bool // something stands where it was not looked for
 }
 
 // row is one line of the result.
@@ -51,9 +51,9 @@ type row struct {
 
 // entry is one key of a mapping, or one element of a list, in the making.
 type entry struct {
-	lead []row // comments above
-	rows []row
-	rank int // by which keys are sorted
+	comments []row // comments above
+	rows     []row
+	rank     int // by which keys are sorted
 	// Of what stands on one line.
 	key, value string
 	gap        int // spaces between the two, as they were
@@ -62,7 +62,7 @@ type entry struct {
 // mapping lays out a block of keys whose lines are from..to; outer is the column of
 // what it belongs to.
 func (l *layout) mapping(n *yaml.Node, s *Schema, indent, outer, from, to int) []row {
-	s = s.of(n)
+	s = s.variantFor(n)
 	entries := make([]entry, 0, len(n.Content)/2)
 	var head []row
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -71,25 +71,25 @@ func (l *layout) mapping(n *yaml.Node, s *Schema, indent, outer, from, to int) [
 		if i+2 < len(n.Content) {
 			limit = n.Content[i+2].Line - 1
 		}
-		e := entry{lead: l.comments(from, key.Line-1, indent), rank: s.rank(key.Value)}
+		e := entry{comments: l.comments(from, key.Line-1, indent), rank: s.rank(key.Value)}
 		if i == 0 && outer < 0 {
-			head, e.lead = e.lead, nil // says something of the file
+			head, e.comments = e.comments, nil // says something of the file
 		}
 		from = l.end(value, key.Line-1, n.Column-1, limit)
-		l.entry(&e, key, value, s.under(key.Value), indent, n.Column-1, from)
+		l.entry(&e, key, value, s.valueSchema(key.Value), indent, n.Column-1, from)
 		entries = append(entries, e)
 	}
 	slices.SortStableFunc(entries, func(a, b entry) int { return cmp.Compare(a.rank, b.rank) })
 	align(entries, indent)
 	out := head
 	for _, e := range entries {
-		out = append(below(out, e.lead), e.rows...)
+		out = append(appendComments(out, e.comments), e.rows...)
 	}
-	return below(out, l.comments(from, to, indent))
+	return appendComments(out, l.comments(from, to, indent))
 }
 
-// below adds comments without an empty line at the top or behind another one.
-func below(out, lead []row) []row {
+// appendComments adds comments without an empty line at the top or behind another one.
+func appendComments(out, lead []row) []row {
 	if len(lead) > 0 && lead[0].text == "" && (len(out) == 0 || out[len(out)-1].text == "") {
 		lead = lead[1:]
 	}
@@ -103,7 +103,7 @@ func (l *layout) entry(e *entry, key, value *yaml.Node, s *Schema, indent, colum
 	at, _ := offset(l.doc.lines[line], key.Column)
 	rest, ok := strings.CutPrefix(l.doc.lines[line][min(len(l.doc.lines[line]), at+len(name)):], ":")
 	if name == "" || !ok {
-		l.odd = true
+		l.unsupported = true
 		return
 	}
 	blank := len(rest) - len(strings.TrimLeft(rest, " \t"))
@@ -119,7 +119,7 @@ func (l *layout) entry(e *entry, key, value *yaml.Node, s *Schema, indent, colum
 		}
 		e.rows = []row{{comment: l.comment(rest[min(len(rest), blank+len(raw)):])}}
 	default:
-		e.rows = l.text(strings.Repeat(" ", indent)+name+":"+strings.TrimRight(" "+rest[blank:], " "), value, indent, column, line+1, to)
+		e.rows = l.multiline(strings.Repeat(" ", indent)+name+":"+strings.TrimRight(" "+rest[blank:], " "), value, indent, column, line+1, to)
 	}
 }
 
@@ -132,7 +132,7 @@ func (l *layout) block(n *yaml.Node, s *Schema, indent, outer, from, to int) []r
 }
 
 func (l *layout) list(n *yaml.Node, s *Schema, indent, from, to int) []row {
-	s = s.of(n)
+	s = s.variantFor(n)
 	var out []row
 	for i, item := range n.Content {
 		limit, line := to, item.Line-1
@@ -140,22 +140,22 @@ func (l *layout) list(n *yaml.Node, s *Schema, indent, from, to int) []row {
 			limit = n.Content[i+1].Line - 1
 		}
 		dash := strings.Repeat(" ", indent) + "- "
-		out = below(out, l.comments(from, line, indent))
+		out = appendComments(out, l.comments(from, line, indent))
 		if at, _ := offset(l.doc.lines[line], n.Column); !strings.HasPrefix(l.doc.lines[line][at:], "- ") {
-			l.odd = true
+			l.unsupported = true
 			return nil
 		}
 		from = l.end(item, line, n.Column-1, limit)
-		begins, _ := offset(l.doc.lines[line], item.Column)
-		rest := l.doc.lines[line][begins:]
+		start, _ := offset(l.doc.lines[line], item.Column)
+		rest := l.doc.lines[line][start:]
 		var rows []row
 		switch {
 		case item.Kind != yaml.ScalarNode && item.Style&yaml.FlowStyle == 0:
-			rows = l.block(item, s.element(), indent+2, n.Column-1, line, from)
+			rows = l.block(item, s.itemSchema(), indent+2, n.Column-1, line, from)
 		case from == line+1:
-			rows = []row{{dash + l.flow(item, s.element()), l.comment(rest[min(len(rest), len(l.doc.raw(item))):])}}
+			rows = []row{{dash + l.flow(item, s.itemSchema()), l.comment(rest[min(len(rest), len(l.doc.raw(item))):])}}
 		default:
-			rows = l.text(dash+rest, item, indent, n.Column-1, line+1, from)
+			rows = l.multiline(dash+rest, item, indent, n.Column-1, line+1, from)
 		}
 		for len(rows) > 0 && strings.HasPrefix(strings.TrimSpace(rows[0].text), "#") { // of a key that came to the front
 			out = append(out, row{text: strings.Repeat(" ", indent) + strings.TrimSpace(rows[0].text)})
@@ -164,17 +164,17 @@ func (l *layout) list(n *yaml.Node, s *Schema, indent, from, to int) []row {
 			}
 		}
 		if len(rows) == 0 || len(rows[0].text) < len(dash) {
-			l.odd = true
+			l.unsupported = true
 			return nil
 		}
 		rows[0].text = dash + rows[0].text[len(dash):]
 		out = append(out, rows...)
 	}
-	return below(out, l.comments(from, to, indent))
+	return appendComments(out, l.comments(from, to, indent))
 }
 
-// text keeps a value of several lines as it is, but for the indentation.
-func (l *layout) text(first string, n *yaml.Node, indent, column, from, to int) []row {
+// multiline keeps a value of several lines as it is, but for the indentation.
+func (l *layout) multiline(first string, n *yaml.Node, indent, column, from, to int) []row {
 	out := []row{{text: strings.TrimRight(first, " ")}}
 	shift := indent - column
 	if n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 && !regexp.MustCompile(`[|>][-+]?[0-9]`).MatchString(first) {
@@ -204,7 +204,7 @@ func (l *layout) comments(from, to, indent int) []row {
 		case line[0] == '#':
 			out = append(out, row{text: strings.Repeat(" ", indent) + line})
 		default:
-			l.odd = true
+			l.unsupported = true
 		}
 	}
 	return out
@@ -213,7 +213,7 @@ func (l *layout) comments(from, to, indent int) []row {
 // comment is what stands behind a value.
 func (l *layout) comment(rest string) string {
 	rest = strings.TrimSpace(rest)
-	l.odd = l.odd || rest != "" && rest[0] != '#'
+	l.unsupported = l.unsupported || rest != "" && rest[0] != '#'
 	return rest
 }
 
@@ -222,7 +222,7 @@ func (l *layout) comment(rest string) string {
 func align(entries []entry, indent int) {
 	for i := 0; i < len(entries); {
 		end, width, wanted := i, 0, false
-		for end < len(entries) && entries[end].key != "" && (end == i || len(entries[end].lead) == 0) {
+		for end < len(entries) && entries[end].key != "" && (end == i || len(entries[end].comments) == 0) {
 			width = max(width, utf8.RuneCountInString(entries[end].key))
 			wanted = wanted || entries[end].gap > 1
 			end++
@@ -238,14 +238,14 @@ func align(entries []entry, indent int) {
 	}
 }
 
-// write puts the comments of neighbouring rows below each other, except behind long
+// renderRows puts the comments of neighbouring rows below each other, except behind long
 // lines.
-func write(rows []row) []byte {
-	const lineMax = 80
+func renderRows(rows []row) []byte {
+	const maxLine = 80
 	var b strings.Builder
 	for i := 0; i < len(rows); {
 		end, width := i, 0
-		for end < len(rows) && rows[end].comment != "" && utf8.RuneCountInString(rows[end].text) <= lineMax {
+		for end < len(rows) && rows[end].comment != "" && utf8.RuneCountInString(rows[end].text) <= maxLine {
 			width = max(width, utf8.RuneCountInString(rows[end].text))
 			end++
 		}

@@ -17,14 +17,14 @@ func (l *layout) end(n *yaml.Node, line, column, limit int) int {
 		return line + 1
 	case n.Kind != yaml.ScalarNode && n.Style&yaml.FlowStyle == 0:
 		last := n.Content[len(n.Content)-1]
-		begins := last.Line - 1
+		start := last.Line - 1
 		if n.Kind == yaml.MappingNode {
-			begins = n.Content[len(n.Content)-2].Line - 1
+			start = n.Content[len(n.Content)-2].Line - 1
 		}
-		return l.tail(l.end(last, begins, n.Column-1, limit), column, limit)
+		return l.skipTrailingComments(l.end(last, start, n.Column-1, limit), column, limit)
 	case n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0:
 		end := n.Line
-		for end < limit && (strings.TrimSpace(l.doc.lines[end]) == "" || l.indented(end) > column) {
+		for end < limit && (strings.TrimSpace(l.doc.lines[end]) == "" || l.indentOf(end) > column) {
 			end++
 		}
 		for end > n.Line && strings.TrimSpace(l.doc.lines[end-1]) == "" {
@@ -34,17 +34,17 @@ func (l *layout) end(n *yaml.Node, line, column, limit int) int {
 	case n.Kind != yaml.ScalarNode, n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0:
 		from, _ := offset(l.doc.lines[n.Line-1], n.Column)
 		whole := strings.Join(l.doc.lines[n.Line-1:limit], "\n")[from:]
-		return n.Line + strings.Count(whole[:closes(whole)], "\n")
+		return n.Line + strings.Count(whole[:delimitedLength(whole)], "\n")
 	}
 	end := n.Line
-	for end < limit && l.indented(end) > column && strings.TrimSpace(l.doc.lines[end])[0] != '#' {
+	for end < limit && l.indentOf(end) > column && strings.TrimSpace(l.doc.lines[end])[0] != '#' {
 		end++
 	}
 	return end
 }
 
-// indented is the indentation of a line, -1 of an empty one.
-func (l *layout) indented(line int) int {
+// indentOf is the indentation of a line, -1 of an empty one.
+func (l *layout) indentOf(line int) int {
 	text := strings.TrimRight(l.doc.lines[line], " ")
 	if text == "" {
 		return -1
@@ -52,11 +52,11 @@ func (l *layout) indented(line int) int {
 	return len(text) - len(strings.TrimLeft(text, " "))
 }
 
-// tail goes on over comments that are indented deeper than column.
-func (l *layout) tail(end, column, limit int) int {
+// skipTrailingComments goes on over comments that are indented deeper than column.
+func (l *layout) skipTrailingComments(end, column, limit int) int {
 	for next := end; next < limit; next++ {
 		text := strings.TrimSpace(l.doc.lines[next])
-		if text != "" && (text[0] != '#' || l.indented(next) <= column) {
+		if text != "" && (text[0] != '#' || l.indentOf(next) <= column) {
 			break
 		}
 		if text != "" {
@@ -68,12 +68,12 @@ func (l *layout) tail(end, column, limit int) int {
 
 // flow writes a value on one line.
 func (l *layout) flow(n *yaml.Node, s *Schema) string {
-	s = s.of(n)
+	s = s.variantFor(n)
 	var parts []string
 	switch n.Kind {
 	case yaml.SequenceNode:
 		for _, item := range n.Content {
-			parts = append(parts, l.flow(item, s.element()))
+			parts = append(parts, l.flow(item, s.itemSchema()))
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	case yaml.MappingNode:
@@ -84,7 +84,7 @@ func (l *layout) flow(n *yaml.Node, s *Schema) string {
 		var pairs []pair
 		for i := 0; i+1 < len(n.Content); i += 2 {
 			key := n.Content[i]
-			pairs = append(pairs, pair{s.rank(key.Value), l.doc.raw(key) + ": " + l.flow(n.Content[i+1], s.under(key.Value))})
+			pairs = append(pairs, pair{s.rank(key.Value), l.doc.raw(key) + ": " + l.flow(n.Content[i+1], s.valueSchema(key.Value))})
 		}
 		slices.SortStableFunc(pairs, func(a, b pair) int { return cmp.Compare(a.rank, b.rank) })
 		for _, p := range pairs {
@@ -95,10 +95,10 @@ func (l *layout) flow(n *yaml.Node, s *Schema) string {
 	return l.doc.raw(n)
 }
 
-// same reports whether out says what the document says, comments included.
-func (l *layout) same(out []byte) bool {
+// preserves reports whether out says what the document says, comments included.
+func (l *layout) preserves(out []byte) bool {
 	d, _ := Parse(l.doc.File, out)
-	return d != nil && equal(l.doc.root, d.root) && letters([]byte(strings.Join(l.doc.lines, "\n"))) == letters(out)
+	return d != nil && equal(l.doc.root, d.root) && byteCounts([]byte(strings.Join(l.doc.lines, "\n"))) == byteCounts(out)
 }
 
 // equal ignores the order of keys.
@@ -121,8 +121,8 @@ func equal(a, b *yaml.Node) bool {
 	return true
 }
 
-// letters counts every byte but space and commas.
-func letters(text []byte) [256]int {
+// byteCounts counts every byte but space and commas.
+func byteCounts(text []byte) [256]int {
 	var out [256]int
 	for _, c := range text {
 		if bytes.IndexByte([]byte(" \t\n,"), c) < 0 {
@@ -132,13 +132,13 @@ func letters(text []byte) [256]int {
 	return out
 }
 
-// of returns what s says of a value of n's shape, nil if nothing.
-func (s *Schema) of(n *yaml.Node) *Schema {
+// variantFor returns what s says of a value of n's shape, nil if nothing.
+func (s *Schema) variantFor(n *yaml.Node) *Schema {
 	if s == nil {
 		return nil
 	}
 	for _, one := range append([]*Schema{s}, s.AnyOf...) {
-		if n.Kind == yaml.MappingNode && (one.Properties != nil || one.Others != nil) || n.Kind == yaml.SequenceNode && one.Items != nil {
+		if n.Kind == yaml.MappingNode && (one.Properties != nil || one.AdditionalProperties != nil) || n.Kind == yaml.SequenceNode && one.Items != nil {
 			return one
 		}
 	}
@@ -156,19 +156,19 @@ func (s *Schema) rank(key string) int {
 	return len(s.Properties)
 }
 
-// under is the schema of the value of a key.
-func (s *Schema) under(key string) *Schema {
+// valueSchema is the schema of the value of a key.
+func (s *Schema) valueSchema(key string) *Schema {
 	if s == nil {
 		return nil
 	}
 	if known := s.Properties.Get(key); known != nil {
 		return known
 	}
-	return s.Others
+	return s.AdditionalProperties
 }
 
-// element is the schema of the elements of a list.
-func (s *Schema) element() *Schema {
+// itemSchema is the schema of the elements of a list.
+func (s *Schema) itemSchema() *Schema {
 	if s == nil {
 		return nil
 	}

@@ -12,14 +12,14 @@ func FromJSON(text []byte) ([]byte, error) {
 	if err := yaml.Unmarshal(text, &doc); err != nil { // JSON is YAML
 		return nil, fmt.Errorf("yaml of JSON: %w", err)
 	}
-	plain(&doc)
+	clearStyle(&doc)
 	return yaml.Marshal(&doc)
 }
 
-// plain leaves it to the encoder which texts need quotes.
-func plain(n *yaml.Node) {
+// clearStyle leaves it to the encoder which texts need quotes.
+func clearStyle(n *yaml.Node) {
 	n.Style = 0
 	for _, c := range n.Content {
-		plain(c)
+		clearStyle(c)
 	}
 }

@@ -120,10 +120,10 @@ func (n Node) Get(key string) (Node, bool) {
 // Position returns where the node stands.
 func (n Node) Position() Position { return n.doc.At(n.Path) }
 
-// Inner returns the position of a place inside a text scalar, for errors in
+// InnerPosition returns the position of a place inside a text scalar, for errors in
 // expressions: line counts from 1, column from 0. Where escapes or folding hide
 // the place it is the scalar's own.
-func (n Node) Inner(line, column int) Position {
+func (n Node) InnerPosition(line, column int) Position {
 	at := Position{n.yaml.Line, n.yaml.Column}
 	block := n.yaml.Style&yaml.LiteralStyle != 0
 	switch {
@@ -165,6 +165,6 @@ func (n Node) FailAt(at Position, code, suggestion, format string, args ...any) 
 	n.doc.fail(code, n.Path, suggestion, format, args...)
 	for i := before; i < len(n.doc.findings); i++ {
 		n.doc.findings[i].Line, n.doc.findings[i].Column = at.Line, at.Column
-		n.doc.findings[i].Fix = n.doc.meant(at, suggestion)
+		n.doc.findings[i].Fix = n.doc.typoFix(at, suggestion)
 	}
 }

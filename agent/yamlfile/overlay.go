@@ -8,12 +8,12 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Put gives the value at path another text, before the document is decoded. It is read as
+// Override gives the value at path another text, before the document is decoded. It is read as
 // t, the type that it is decoded into: what looks like a number may be text, and a list is
 // parted by commas. Mappings on the way are made where they are missing. origin names where
 // it comes from, and stands in findings in place of the file.
-func (d *Document) Put(path, origin string, t reflect.Type, text string) {
-	value := given(t, text)
+func (d *Document) Override(path, origin string, t reflect.Type, text string) {
+	value := parseOverride(t, text)
 	for i := range value.Content {
 		d.positions[path+"/"+strconv.Itoa(i)] = Position{}
 	}
@@ -38,8 +38,8 @@ func (d *Document) Put(path, origin string, t reflect.Type, text string) {
 	d.origins[path] = origin
 }
 
-// given is text as a value of type t.
-func given(t reflect.Type, text string) *yaml.Node {
+// parseOverride is text as a value of type t.
+func parseOverride(t reflect.Type, text string) *yaml.Node {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -50,7 +50,7 @@ func given(t reflect.Type, text string) *yaml.Node {
 	case t.Kind() == reflect.Slice:
 		n = &yaml.Node{Kind: yaml.SequenceNode}
 		for _, one := range strings.Split(text, ",") {
-			n.Content = append(n.Content, given(t.Elem(), one))
+			n.Content = append(n.Content, parseOverride(t.Elem(), one))
 		}
 	}
 	return n
@@ -68,7 +68,7 @@ func valueOf(mapping *yaml.Node, key string) *yaml.Node {
 // Origin says where the value at path comes from: the file and line, or what Put
 // named. ok is false if there is none.
 func (d *Document) Origin(path string) (origin string, ok bool) {
-	if origin, ok := d.put(path); ok {
+	if origin, ok := d.overrideOrigin(path); ok {
 		return origin, true
 	}
 	if _, ok := d.Get(path); !ok {
@@ -77,8 +77,8 @@ func (d *Document) Origin(path string) (origin string, ok bool) {
 	return d.File + ":" + strconv.Itoa(d.At(path).Line), true
 }
 
-// put returns the origin of a value that Put gave, or of what it is a part of.
-func (d *Document) put(path string) (string, bool) {
+// overrideOrigin returns the origin of a value that Put gave, or of what it is a part of.
+func (d *Document) overrideOrigin(path string) (string, bool) {
 	for ; path != ""; path = path[:strings.LastIndexByte(path, '/')] {
 		if origin, ok := d.origins[path]; ok {
 			return origin, true

@@ -23,9 +23,9 @@ func TestPut(t *testing.T) {
 	if doc == nil {
 		t.Fatal(findings)
 	}
-	doc.Put("/hub/addresses", "environment A", reflect.TypeFor[[]string](), "one,2")
-	doc.Put("/hub/count", "environment C", reflect.TypeFor[int](), "7")
-	doc.Put("/metrics", "environment M", reflect.TypeFor[string](), "9")
+	doc.Override("/hub/addresses", "environment A", reflect.TypeFor[[]string](), "one,2")
+	doc.Override("/hub/count", "environment C", reflect.TypeFor[int](), "7")
+	doc.Override("/metrics", "environment M", reflect.TypeFor[string](), "9")
 	var out overlaid
 	if findings := doc.Decode("Thing", &out); len(findings) > 0 || strings.Join(out.Hub.Addresses, " ") != "one 2" || out.Hub.Count != 7 || out.Metrics != "9" {
 		t.Errorf("%+v, %v", out, findings)
@@ -37,7 +37,7 @@ func TestPut(t *testing.T) {
 			t.Errorf("%s comes from %q, %v", path, got, ok)
 		}
 	}
-	doc.Put("/hub/count", "environment C", reflect.TypeFor[int](), "many")
+	doc.Override("/hub/count", "environment C", reflect.TypeFor[int](), "many")
 	findings = doc.Decode("Thing", &out)
 	if len(findings) != 1 || findings[0].Error() != "environment C: yaml.type: /hub/count: is text, want a whole number (write digits only)" {
 		t.Errorf("found %v", findings)

@@ -11,40 +11,40 @@ import (
 // ones, and one for each that is a mapping itself.
 func (s *Schema) Reference() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "## %s\n\n%s.\n\n", s.Title, sentence(s.Description))
-	table(&b, s, true)
+	fmt.Fprintf(&b, "## %s\n\n%s.\n\n", s.Title, capitalize(s.Description))
+	writeTable(&b, s, true)
 	for _, p := range s.Properties {
 		inner := mappings(p.Schema)
 		if len(inner) == 0 {
 			continue
 		}
-		fmt.Fprintf(&b, "\n### %s: %s\n\n%s.\n\n", s.Title, p.Name, sentence(p.Schema.Description))
+		fmt.Fprintf(&b, "\n### %s: %s\n\n%s.\n\n", s.Title, p.Name, capitalize(p.Schema.Description))
 		for _, one := range inner {
-			table(&b, one, false)
+			writeTable(&b, one, false)
 		}
 	}
 	return b.String()
 }
 
-// table lists the keys of one mapping and, unless it is to be flat, below each those
+// writeTable lists the keys of one mapping and, unless it is to be flat, below each those
 // of mappings in it.
-func table(b *strings.Builder, s *Schema, flat bool) {
+func writeTable(b *strings.Builder, s *Schema, flat bool) {
 	b.WriteString("| key | value | meaning |\n|---|---|---|\n")
-	rows(b, "", s, flat)
+	writeRows(b, "", s, flat)
 }
 
-func rows(b *strings.Builder, prefix string, s *Schema, flat bool) {
+func writeRows(b *strings.Builder, prefix string, s *Schema, flat bool) {
 	for _, p := range s.Properties {
-		must := ""
+		required := ""
 		if slices.Contains(s.Required, p.Name) {
-			must = ", required"
+			required = ", required"
 		}
-		fmt.Fprintf(b, "| `%s%s` | %s%s | %s |\n", prefix, p.Name, cell(p.Schema.says()), must, cell(p.Schema.Description))
+		fmt.Fprintf(b, "| `%s%s` | %s%s | %s |\n", prefix, p.Name, escapeCell(p.Schema.describeValues()), required, escapeCell(p.Schema.Description))
 		if flat {
 			continue
 		}
 		for _, inner := range mappings(p.Schema) {
-			rows(b, prefix+p.Name+".", inner, false)
+			writeRows(b, prefix+p.Name+".", inner, false)
 		}
 	}
 }
@@ -57,15 +57,15 @@ func mappings(s *Schema) []*Schema {
 	if len(s.Properties) > 0 {
 		return []*Schema{s}
 	}
-	out := append(mappings(s.Items), mappings(s.Others)...)
+	out := append(mappings(s.Items), mappings(s.AdditionalProperties)...)
 	for _, one := range s.AnyOf {
 		out = append(out, mappings(one)...)
 	}
 	return out
 }
 
-// says names the values that s allows.
-func (s *Schema) says() string {
+// describeValues names the values that s allows.
+func (s *Schema) describeValues() string {
 	var parts []string
 	switch {
 	case s.Title != "":
@@ -79,11 +79,11 @@ func (s *Schema) says() string {
 		return strings.Join(parts, ", ")
 	case len(s.AnyOf) > 0:
 		for _, one := range s.AnyOf {
-			parts = append(parts, one.says())
+			parts = append(parts, one.describeValues())
 		}
 		return strings.Join(parts, ", ")
 	case s.Items != nil:
-		return "list of " + s.Items.says()
+		return "list of " + s.Items.describeValues()
 	}
 	if word := map[string]string{"string": "text", "integer": "whole number", "boolean": "`true`, `false`", "object": "mapping"}[s.Type]; word != "" {
 		return word
@@ -91,8 +91,8 @@ func (s *Schema) says() string {
 	return cmp.Or(s.Type, "any value")
 }
 
-// cell is text that may stand in a table.
-func cell(text string) string { return strings.ReplaceAll(text, "|", "\\|") }
+// escapeCell is text that may stand in a table.
+func escapeCell(text string) string { return strings.ReplaceAll(text, "|", "\\|") }
 
-// sentence begins with a capital.
-func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+// capitalize begins with a capital.
+func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }

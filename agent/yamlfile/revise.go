@@ -8,67 +8,67 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Revise returns the YAML text src saying what a JSON text says. What both say stays as it
+// Update returns the YAML text src saying what a JSON text says. What both say stays as it
 // was written, in its order and with its comments; what goes takes its own along.
-func Revise(src, text []byte) ([]byte, error) {
-	var was, is yaml.Node
-	if err := yaml.Unmarshal(src, &was); err != nil {
+func Update(src, text []byte) ([]byte, error) {
+	var old, want yaml.Node
+	if err := yaml.Unmarshal(src, &old); err != nil {
 		return nil, fmt.Errorf("revise: %w", err)
 	}
-	if err := yaml.Unmarshal(text, &is); err != nil { // JSON is YAML
+	if err := yaml.Unmarshal(text, &want); err != nil { // JSON is YAML
 		return nil, fmt.Errorf("revise: %w", err)
 	}
-	if plain(&is); len(was.Content) == 0 || len(is.Content) == 0 {
-		return yaml.Marshal(&is)
+	if clearStyle(&want); len(old.Content) == 0 || len(want.Content) == 0 {
+		return yaml.Marshal(&want)
 	}
-	if !revise(was.Content[0], is.Content[0]) {
+	if !updateNode(old.Content[0], want.Content[0]) {
 		return src, nil
 	}
 	var out bytes.Buffer
 	e := yaml.NewEncoder(&out)
 	e.SetIndent(2)
-	if err := e.Encode(&was); err != nil {
+	if err := e.Encode(&old); err != nil {
 		return nil, fmt.Errorf("revise: %w", err)
 	}
 	return out.Bytes(), e.Close()
 }
 
-// revise makes was say what is says, and reports whether it did not.
-func revise(was, is *yaml.Node) (changed bool) {
+// updateNode makes was say what is says, and reports whether it did not.
+func updateNode(old, want *yaml.Node) (changed bool) {
 	switch {
-	case was.Kind != is.Kind, len(was.Content) == 0 && len(is.Content) > 0, was.Kind == yaml.ScalarNode && was.Value != is.Value:
-		was.Kind, was.Tag, was.Style, was.Value, was.Content = is.Kind, is.Tag, is.Style, is.Value, is.Content
+	case old.Kind != want.Kind, len(old.Content) == 0 && len(want.Content) > 0, old.Kind == yaml.ScalarNode && old.Value != want.Value:
+		old.Kind, old.Tag, old.Style, old.Value, old.Content = want.Kind, want.Tag, want.Style, want.Value, want.Content
 		return true
-	case was.Kind == yaml.SequenceNode:
-		if slices.EqualFunc(was.Content, is.Content, equal) {
+	case old.Kind == yaml.SequenceNode:
+		if slices.EqualFunc(old.Content, want.Content, equal) {
 			return false
 		}
-		for i, one := range is.Content {
-			if at := slices.IndexFunc(was.Content, func(n *yaml.Node) bool { return equal(n, one) }); at >= 0 {
-				is.Content[i] = was.Content[at]
+		for i, one := range want.Content {
+			if at := slices.IndexFunc(old.Content, func(n *yaml.Node) bool { return equal(n, one) }); at >= 0 {
+				want.Content[i] = old.Content[at]
 			}
 		}
-		was.Content = is.Content
+		old.Content = want.Content
 		return true
-	case was.Kind != yaml.MappingNode:
+	case old.Kind != yaml.MappingNode:
 		return false
 	}
 	var kept []*yaml.Node
-	for i := 0; i+1 < len(was.Content); i += 2 {
-		key, value := was.Content[i], was.Content[i+1]
-		next := valueOf(is, key.Value)
+	for i := 0; i+1 < len(old.Content); i += 2 {
+		key, value := old.Content[i], old.Content[i+1]
+		next := valueOf(want, key.Value)
 		if next == nil {
 			changed = true
 			continue
 		}
-		changed = revise(value, next) || changed
+		changed = updateNode(value, next) || changed
 		kept = append(kept, key, value)
 	}
-	for i := 0; i+1 < len(is.Content); i += 2 {
-		if valueOf(was, is.Content[i].Value) == nil {
-			kept, changed = append(kept, is.Content[i], is.Content[i+1]), true
+	for i := 0; i+1 < len(want.Content); i += 2 {
+		if valueOf(old, want.Content[i].Value) == nil {
+			kept, changed = append(kept, want.Content[i], want.Content[i+1]), true
 		}
 	}
-	was.Content = kept
+	old.Content = kept
 	return changed
 }

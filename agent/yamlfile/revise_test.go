@@ -30,11 +30,11 @@ contexts:
 previous: acme
 `},
 	} {
-		if got, err := yamlfile.Revise([]byte(src), []byte(c.text)); err != nil || string(got) != c.want {
+		if got, err := yamlfile.Update([]byte(src), []byte(c.text)); err != nil || string(got) != c.want {
 			t.Errorf("%s: %v\n%s", c.name, err, got)
 		}
 	}
-	if got, err := yamlfile.Revise(nil, []byte(`{"a": "b"}`)); err != nil || string(got) != "a: b\n" {
+	if got, err := yamlfile.Update(nil, []byte(`{"a": "b"}`)); err != nil || string(got) != "a: b\n" {
 		t.Errorf("of nothing: %v\n%s", err, got)
 	}
 }

@@ -8,31 +8,31 @@ import (
 	"strings"
 )
 
-// draft is the dialect that every editor reads.
-const draft = "http://json-schema.org/draft-07/schema#"
+// schemaDialect is the dialect that every editor reads.
+const schemaDialect = "http://json-schema.org/draft-07/schema#"
 
 // Schema is a JSON Schema, as much of it as files here need. The zero Schema
 // allows everything.
 type Schema struct {
-	Draft       string             `json:"$schema,omitempty"`
-	Title       string             `json:"title,omitempty"` // what such a value is called
-	Description string             `json:"description,omitempty"`
-	Ref         string             `json:"$ref,omitempty"` // stands alone: others of its level are not read
-	Type        string             `json:"type,omitempty"`
-	Const       any                `json:"const,omitempty"`
-	Enum        []any              `json:"enum,omitempty"`
-	Notes       []string           `json:"enumDescriptions,omitempty"` // one for each of Enum; editors show them
-	Pattern     string             `json:"pattern,omitempty"`
-	Minimum     *int               `json:"minimum,omitempty"`
-	Items       *Schema            `json:"items,omitempty"`
-	Required    []string           `json:"required,omitempty"`
-	Properties  Properties         `json:"properties,omitempty"`
-	Others      *Schema            `json:"additionalProperties,omitempty"` // values of all other keys
-	AnyOf       []*Schema          `json:"anyOf,omitempty"`
-	AllOf       []*Schema          `json:"allOf,omitempty"`
-	If          *Schema            `json:"if,omitempty"`
-	Then        *Schema            `json:"then,omitempty"`
-	Definitions map[string]*Schema `json:"definitions,omitempty"`
+	Draft                string             `json:"$schema,omitempty"`
+	Title                string             `json:"title,omitempty"` // what such a value is called
+	Description          string             `json:"description,omitempty"`
+	Ref                  string             `json:"$ref,omitempty"` // stands alone: others of its level are not read
+	Type                 string             `json:"type,omitempty"`
+	Const                any                `json:"const,omitempty"`
+	Enum                 []any              `json:"enum,omitempty"`
+	EnumDescriptions     []string           `json:"enumDescriptions,omitempty"` // one for each of Enum; editors show them
+	Pattern              string             `json:"pattern,omitempty"`
+	Minimum              *int               `json:"minimum,omitempty"`
+	Items                *Schema            `json:"items,omitempty"`
+	Required             []string           `json:"required,omitempty"`
+	Properties           Properties         `json:"properties,omitempty"`
+	AdditionalProperties *Schema            `json:"additionalProperties,omitempty"` // values of all other keys
+	AnyOf                []*Schema          `json:"anyOf,omitempty"`
+	AllOf                []*Schema          `json:"allOf,omitempty"`
+	If                   *Schema            `json:"if,omitempty"`
+	Then                 *Schema            `json:"then,omitempty"`
+	Definitions          map[string]*Schema `json:"definitions,omitempty"`
 	// System is what a system says of its fields, in a form that its owner knows.
 	System json.RawMessage `json:"x-entente-system,omitempty"`
 	never  bool
@@ -97,8 +97,8 @@ func encode(b *bytes.Buffer, v any) error {
 // Never allows no value.
 func Never() *Schema { return &Schema{never: true} }
 
-// Words allows some texts.
-func Words[S ~string](words ...S) *Schema {
+// Enum allows some texts.
+func Enum[S ~string](words ...S) *Schema {
 	s := &Schema{Type: "string"}
 	for _, w := range words {
 		s.Enum = append(s.Enum, string(w))
@@ -106,17 +106,17 @@ func Words[S ~string](words ...S) *Schema {
 	return s
 }
 
-// Either allows what one of them allows.
-func Either(schemas ...*Schema) *Schema { return &Schema{AnyOf: schemas} }
+// AnyOf allows what one of them allows.
+func AnyOf(schemas ...*Schema) *Schema { return &Schema{AnyOf: schemas} }
 
 // ListOf allows lists.
 func ListOf(items *Schema) *Schema { return &Schema{Type: "array", Items: items} }
 
 // MapOf allows mappings with any keys.
-func MapOf(values *Schema) *Schema { return &Schema{Type: "object", Others: values} }
+func MapOf(values *Schema) *Schema { return &Schema{Type: "object", AdditionalProperties: values} }
 
-// As returns s with a name for such values.
-func (s *Schema) As(title string) *Schema {
+// WithTitle returns s with a name for such values.
+func (s *Schema) WithTitle(title string) *Schema {
 	out := *s
 	out.Title = title
 	return &out
@@ -132,7 +132,7 @@ type Shapes map[string]*Schema
 // its shape, `as:"words"`. A key as:"-" is read but no file should have it.
 func (s Shapes) Describe(kind, doc string, root any) *Schema {
 	out := s.Struct(root)
-	out.Draft, out.Title, out.Description = draft, kind, doc
+	out.Draft, out.Title, out.Description = schemaDialect, kind, doc
 	out.Properties = append(Properties{
 		{"apiVersion", &Schema{Const: APIVersion, Description: "version of the file format"}},
 		{"kind", &Schema{Const: kind, Description: "type of the file"}},
@@ -145,7 +145,7 @@ func (s Shapes) Describe(kind, doc string, root any) *Schema {
 func (s Shapes) Struct(v any) *Schema { return s.structure(reflect.TypeOf(v)) }
 
 func (s Shapes) structure(t reflect.Type) *Schema {
-	out := &Schema{Type: "object", Others: Never()}
+	out := &Schema{Type: "object", AdditionalProperties: Never()}
 	for i := range t.NumField() {
 		f := t.Field(i)
 		name, option, _ := strings.Cut(f.Tag.Get("yaml"), ",")
@@ -168,7 +168,7 @@ func (s Shapes) structure(t reflect.Type) *Schema {
 func (s Shapes) field(t reflect.Type, f reflect.StructField) *Schema {
 	as := f.Tag.Get("as")
 	if as == "" {
-		return s.of(f.Type)
+		return s.forType(f.Type)
 	}
 	shape := s[as]
 	if shape == nil {
@@ -180,8 +180,8 @@ func (s Shapes) field(t reflect.Type, f reflect.StructField) *Schema {
 	return shape
 }
 
-// of says what Node.Decode reads into t.
-func (s Shapes) of(t reflect.Type) *Schema {
+// forType says what Node.Decode reads into t.
+func (s Shapes) forType(t reflect.Type) *Schema {
 	switch {
 	case t == durationType:
 		return &Schema{Type: "string", Title: "duration", Pattern: `^([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+$`}
@@ -190,13 +190,13 @@ func (s Shapes) of(t reflect.Type) *Schema {
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
-		return s.of(t.Elem())
+		return s.forType(t.Elem())
 	case reflect.Struct:
 		return s.structure(t)
 	case reflect.Slice:
-		return ListOf(s.of(t.Elem()))
+		return ListOf(s.forType(t.Elem()))
 	case reflect.Map:
-		return MapOf(s.of(t.Elem()))
+		return MapOf(s.forType(t.Elem()))
 	case reflect.String:
 		return &Schema{Type: "string"}
 	case reflect.Bool:

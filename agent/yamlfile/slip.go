@@ -7,19 +7,19 @@ import (
 	"unicode/utf8"
 )
 
-// slips looks for what people get wrong where a parser only says that it expected
+// syntaxScanner looks for what people get wrong where a parser only says that it expected
 // something else, perhaps many lines later. It reads lines, not YAML, and is asked
 // only about files that are none.
-type slips struct {
-	lines  []string
-	levels []int  // indentations that are open
-	valued bool   // the last key has its value beside it
-	open   []slip // brackets
-	quote  slip   // that is open, if its text is not ""
+type syntaxScanner struct {
+	lines          []string
+	levels         []int   // indentations that are open
+	hasInlineValue bool    // the last key has its value beside it
+	open           []token // brackets
+	quote          token   // that is open, if its text is not ""
 }
 
-// slip is a place with what stands there.
-type slip struct {
+// token is a place with what stands there.
+type token struct {
 	line, column int // from 0, in bytes
 	text         string
 }
@@ -29,9 +29,9 @@ var (
 	blockText = regexp.MustCompile(`(^|[:-] +)[|>][-+0-9]*\s*(#.*)?$`)
 )
 
-// slipped returns the finding for the first slip, without a code.
-func slipped(file string, src []byte) (Finding, bool) {
-	s := slips{lines: strings.Split(string(src), "\n")}
+// diagnoseSyntax returns the finding for the first slip, without a code.
+func diagnoseSyntax(file string, src []byte) (Finding, bool) {
+	s := syntaxScanner{lines: strings.Split(string(src), "\n")}
 	for i := 0; i < len(s.lines); i++ {
 		line := strings.TrimRight(s.lines[i], "\r")
 		s.lines[i] = line
@@ -41,10 +41,10 @@ func slipped(file string, src []byte) (Finding, bool) {
 			continue
 		}
 		if tab := strings.IndexByte(line[:indent], '\t'); tab >= 0 && s.quote.text == "" {
-			return s.found(file, slip{i, tab, "\t"}, "  ", "indent with spaces", "a tab stands in the indentation"), true
+			return s.finding(file, token{i, tab, "\t"}, "  ", "indent with spaces", "a tab stands in the indentation"), true
 		}
 		if key := keyLine.FindStringSubmatch(line); key != nil {
-			if f, ok := s.key(file, i, key); ok {
+			if f, ok := s.checkKey(file, i, key); ok {
 				return f, true
 			}
 		}
@@ -61,11 +61,11 @@ func slipped(file string, src []byte) (Finding, bool) {
 	return s.unclosed(file)
 }
 
-// key judges a line that begins with a key: whether everything above is closed, and
+// checkKey judges a line that begins with a key: whether everything above is closed, and
 // whether it is indented like one of the keys above.
-func (s *slips) key(file string, line int, key []string) (Finding, bool) {
+func (s *syntaxScanner) checkKey(file string, line int, key []string) (Finding, bool) {
 	indent := len(key[1])
-	if at, ok := s.outer(); ok {
+	if at, ok := s.outermostOpen(); ok {
 		if above := s.lines[at.line]; indent <= len(above)-len(strings.TrimLeft(above, " ")) {
 			return s.unclosed(file)
 		}
@@ -79,26 +79,26 @@ func (s *slips) key(file string, line int, key []string) (Finding, bool) {
 	if len(s.levels) > 0 {
 		level = s.levels[len(s.levels)-1]
 	}
-	if deeper && s.valued || !deeper && level != indent {
-		f := s.found(file, slip{line, 0, key[1]}, strings.Repeat(" ", level), "indent it like the keys beside it", "the line is indented like none above")
+	if deeper && s.hasInlineValue || !deeper && level != indent {
+		f := s.finding(file, token{line, 0, key[1]}, strings.Repeat(" ", level), "indent it like the keys beside it", "the line is indented like none above")
 		f.Column = indent + 1
 		return f, true
 	}
 	value, _, _ := strings.Cut(key[4], " #")
 	if value = strings.TrimRight(value, " "); value != "" && strings.IndexByte("\"'{[|>&*!#", value[0]) < 0 && strings.Contains(value, ": ") {
-		at := slip{line, strings.LastIndex(s.lines[line], key[4]), value}
-		return s.found(file, at, Quote(value), "put the text into quotes", "a text with a colon is read as another key"), true
+		at := token{line, strings.LastIndex(s.lines[line], key[4]), value}
+		return s.finding(file, at, Quote(value), "put the text into quotes", "a text with a colon is read as another key"), true
 	}
 	s.levels = append(s.levels, indent)
 	if key[2] != "" {
 		s.levels = append(s.levels, indent+len(key[2]))
 	}
-	s.valued = key[4] != "" && key[4][0] != '#'
+	s.hasInlineValue = key[4] != "" && key[4][0] != '#'
 	return Finding{}, false
 }
 
-// outer is the first thing that is still open.
-func (s *slips) outer() (slip, bool) {
+// outermostOpen is the first thing that is still open.
+func (s *syntaxScanner) outermostOpen() (token, bool) {
 	if len(s.open) > 0 {
 		return s.open[0], true
 	}
@@ -106,30 +106,30 @@ func (s *slips) outer() (slip, bool) {
 }
 
 // scan follows quotes and brackets through a line.
-func (s *slips) scan(file string, n, from int) (Finding, bool) {
+func (s *syntaxScanner) scan(file string, n, from int) (Finding, bool) {
 	line := s.lines[n]
 	for i := from; i < len(line); i++ {
 		c := line[i]
-		begins := i == from || strings.IndexByte(" {[,", line[i-1]) >= 0
+		start := i == from || strings.IndexByte(" {[,", line[i-1]) >= 0
 		switch {
 		case s.quote.text == `"` && c == '\\', s.quote.text == "'" && strings.HasPrefix(line[i:], "''"):
 			i++
 		case s.quote.text != "" && string(c) == s.quote.text:
 			began := s.quote
-			s.quote = slip{}
+			s.quote = token{}
 			rest := strings.TrimSpace(line[i+1:])
 			if rest != "" && strings.IndexByte(",}]:#", rest[0]) < 0 && began.line == n && len(s.open) == 0 {
 				whole, _, _ := strings.Cut(line[began.column:], " #")
 				whole = strings.TrimRight(whole, " ")
-				return s.found(file, slip{n, began.column, whole}, Quote(whole), "put the whole value into quotes", "text goes on behind the closing quote"), true
+				return s.finding(file, token{n, began.column, whole}, Quote(whole), "put the whole value into quotes", "text goes on behind the closing quote"), true
 			}
 		case s.quote.text != "":
-		case c == '#' && begins:
+		case c == '#' && start:
 			return Finding{}, false
-		case (c == '"' || c == '\'') && begins:
-			s.quote = slip{n, i, string(c)}
-		case (c == '{' || c == '[') && (begins || len(s.open) > 0):
-			s.open = append(s.open, slip{n, i, string(c)})
+		case (c == '"' || c == '\'') && start:
+			s.quote = token{n, i, string(c)}
+		case (c == '{' || c == '[') && (start || len(s.open) > 0):
+			s.open = append(s.open, token{n, i, string(c)})
 		case (c == '}' || c == ']') && len(s.open) > 0:
 			s.open = s.open[:len(s.open)-1]
 		}
@@ -138,7 +138,7 @@ func (s *slips) scan(file string, n, from int) (Finding, bool) {
 }
 
 // unclosed reports the quote or bracket that is open.
-func (s *slips) unclosed(file string) (Finding, bool) {
+func (s *syntaxScanner) unclosed(file string) (Finding, bool) {
 	at, ends := s.quote, ""
 	for i := len(s.open) - 1; i >= 0; i-- {
 		if ends += map[string]string{"{": "}", "[": "]"}[s.open[i].text]; s.quote.text == "" {
@@ -154,14 +154,14 @@ func (s *slips) unclosed(file string) (Finding, bool) {
 	if s.quote.text != "" { // which took the brackets for text
 		end, ends = strings.TrimRight(end, "}] "), s.quote.text
 	}
-	f := s.found(file, at, "", "close it with "+ends, "%s is never closed", at.text)
+	f := s.finding(file, at, "", "close it with "+ends, "%s is never closed", at.text)
 	f.Fix = Fix{Line: at.line + 1, Column: utf8.RuneCountInString(end) + 1, New: ends}
 	return f, true
 }
 
-// found is a finding about what stands at a place, and the edit that puts text
+// finding is a finding about what stands at a place, and the edit that puts text
 // there.
-func (s *slips) found(file string, at slip, text, suggestion, message string, args ...any) Finding {
+func (s *syntaxScanner) finding(file string, at token, text, suggestion, message string, args ...any) Finding {
 	f := Finding{File: file, Line: at.line + 1, Column: utf8.RuneCountInString(s.lines[at.line][:at.column]) + 1, Suggestion: suggestion}
 	f.Message = fmt.Sprintf(message, args...)
 	f.Fix = Fix{Line: f.Line, Column: f.Column, Old: at.text, New: text}

@@ -88,7 +88,7 @@ func TestFindings(t *testing.T) {
 		{header + "? [a]\n: b", `a.yaml:3:3: yaml.key: /?: a key is a plain word or text`},
 		{header + "name: x\n---\nname: y", `a.yaml:4:1: yaml.documents: a second document begins here (one file, one document)`},
 		{header + "name: x\nany: " + deep, `yaml.depth: /any/0`},
-		{strings.Repeat("#", yamlfile.BytesMax+1), `a.yaml:1:1: yaml.size: the file has 1048577 bytes, limit 1048576`},
+		{strings.Repeat("#", yamlfile.MaxBytes+1), `a.yaml:1:1: yaml.size: the file has 1048577 bytes, limit 1048576`},
 	} {
 		var out config
 		_, findings := yamlfile.Load("a.yaml", []byte(c.src), "Agent", &out)
@@ -127,7 +127,7 @@ func TestInner(t *testing.T) {
 		{"block", -1, -1, yamlfile.Position{Line: 3, Column: 8}},
 	} {
 		n, _ := d.Root().Get(c.key)
-		if got := n.Inner(c.line, c.column); got != c.want {
+		if got := n.InnerPosition(c.line, c.column); got != c.want {
 			t.Errorf("%s %d:%d is at %v, want %v", c.key, c.line, c.column, got, c.want)
 		}
 	}

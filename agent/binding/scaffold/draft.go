@@ -15,10 +15,10 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Subject is one system, as a binding is to know it.
-type Subject struct {
+// System is one system, as a binding is to know it.
+type System struct {
 	Site         crdt.Site
-	System       string // the binding's system.name
+	Name         string // the binding's system.name
 	Connection   string // its name in the agent's file; empty means System
 	Connector    string
 	Scope        map[string]string
@@ -26,83 +26,83 @@ type Subject struct {
 	Capabilities connectors.Capabilities
 }
 
-// Draft is a proposed binding.
-type Draft struct {
+// Binding is a proposed binding.
+type Binding struct {
 	Text    []byte  `json:"-"`
 	Matches []Match `json:"matches"` // one for each field of the pact, in its order
-	// Needed are local fields without which the system creates no record, and which no
+	// MissingRequired are local fields without which the system creates no record, and which no
 	// field of the pact fills.
-	Needed []string `json:"needed,omitempty"`
-	// Faults keep the text from being used as it is: a person must decide first.
-	Faults []yamlfile.Finding `json:"faults,omitempty"`
+	MissingRequired []string `json:"needed,omitempty"`
+	// Findings keep the text from being used as it is: a person must decide first.
+	Findings []yamlfile.Finding `json:"faults,omitempty"`
 }
 
-// Name is what a binding of the subject is called.
-func (s *Subject) Name() string { return string(s.Site) + "-" + s.System }
+// BindingName is what a binding of the subject is called.
+func (s *System) BindingName() string { return string(s.Site) + "-" + s.Name }
 
 // New proposes a binding of a system to a pact. Every rule in it passes lint and
 // check. What is left in Faults no rule can mend: no field is sure, one that the pact
 // knows records by is not, or the system wants more of a new record than the pact has.
-func New(s *Subject, p *pact.Pact) Draft {
-	out := Draft{Matches: append(matchFields(p, s.Schema), matchLogs(p, s.Capabilities)...)}
+func New(s *System, p *pact.Pact) Binding {
+	out := Binding{Matches: append(matchFields(p, s.Schema), matchCollections(p, s.Capabilities)...)}
 	slices.SortFunc(out.Matches, func(a, b Match) int { return strings.Compare(string(a.Field), string(b.Field)) })
 	for {
-		out.Needed = out.needed(s)
+		out.MissingRequired = out.missingRequired(s)
 		out.Text = out.write(s, p)
-		if !out.doubt(s, p) {
+		if !out.demoteInvalid(s, p) {
 			return out
 		}
 	}
 }
 
-// matchLogs binds the logs that the system has.
-func matchLogs(p *pact.Pact, c connectors.Capabilities) []Match {
+// matchCollections binds the logs that the system has.
+func matchCollections(p *pact.Pact, c connectors.Capabilities) []Match {
 	var out []Match
 	for i := range p.Fields {
 		f := &p.Fields[i]
 		if !f.Type.IsCollection() {
 			continue
 		}
-		log := binding.LogOf(f.Type)
-		m := Match{Field: f.Name, Required: f.Required, field: f, Reason: "the system has no " + string(log)}
-		if c.Has(log) {
-			m.Local, m.Sure, m.Reason = string(log), true, "the system has them"
+		collection := binding.CollectionOf(f.Type)
+		m := Match{Field: f.Name, Required: f.Required, field: f, Reason: "the system has no " + string(collection)}
+		if c.Has(collection) {
+			m.Local, m.Certain, m.Reason = string(collection), true, "the system has them"
 		}
 		out = append(out, m)
 	}
 	return out
 }
 
-// doubt takes back rules that the checks refuse, with what they say as the reason,
+// demoteInvalid takes back rules that the checks refuse, with what they say as the reason,
 // and reports whether there were any.
-func (d *Draft) doubt(s *Subject, p *pact.Pact) bool {
-	b, findings := binding.Load(s.Name()+".yaml", d.Text, p)
+func (d *Binding) demoteInvalid(s *System, p *pact.Pact) bool {
+	b, findings := binding.Load(s.BindingName()+".yaml", d.Text, p)
 	if b != nil {
 		findings = append(b.CheckSchema(s.Schema), b.CheckWrites(s.Capabilities)...)
 	}
-	d.Faults = yamlfile.Errors(findings)
-	any := false
-	for _, f := range d.Faults {
+	d.Findings = yamlfile.Errors(findings)
+	demoted := false
+	for _, f := range d.Findings {
 		rest, ok := strings.CutPrefix(f.Path, "/fields/")
 		name, _, _ := strings.Cut(rest, "/")
 		at := slices.IndexFunc(d.Matches, func(m Match) bool { return string(m.Field) == name })
-		if !ok || at < 0 || !d.Matches[at].Sure {
+		if !ok || at < 0 || !d.Matches[at].Certain {
 			continue
 		}
 		m := &d.Matches[at]
-		m.Sure, m.Reason, any = false, m.Reason+", but "+f.Message, true
+		m.Certain, m.Reason, demoted = false, m.Reason+", but "+f.Message, true
 		if f.Suggestion != "" {
 			m.Reason += ": " + f.Suggestion
 		}
 	}
-	return any
+	return demoted
 }
 
-// needed lists what a create would lack, if there are any.
-func (d *Draft) needed(s *Subject) []string {
+// missingRequired lists what a create would lack, if there are any.
+func (b *Binding) missingRequired(s *System) []string {
 	written := map[string]bool{}
-	for _, m := range d.Matches {
-		if m.Sure && m.local != nil && direction(m.field, s.Site) != string(binding.Send) {
+	for _, m := range b.Matches {
+		if m.Certain && m.local != nil && direction(m.field, s.Site) != string(binding.Send) {
 			written[m.Local] = true
 		}
 	}

@@ -26,18 +26,18 @@ func field(name, label string, kind connectors.FieldKind, values ...string) conn
 	return connectors.FieldSchema{Name: name, Label: label, Kind: kind, Values: values}
 }
 
-func required(f connectors.FieldSchema) connectors.FieldSchema { f.Required = true; return f }
-func custom(f connectors.FieldSchema) connectors.FieldSchema   { f.Custom = true; return f }
+func required(f connectors.FieldSchema) connectors.FieldSchema      { f.Required = true; return f }
+func penaltyCustom(f connectors.FieldSchema) connectors.FieldSchema { f.Custom = true; return f }
 
 // systems as Discover describes them.
-func systems() map[string]scaffold.Subject {
-	return map[string]scaffold.Subject{
+func systems() map[string]scaffold.System {
+	return map[string]scaffold.System{
 		"redmine": {
-			Site: "acme", System: "tracker", Connector: "redmine", Scope: map[string]string{"project": "shop"},
+			Site: "acme", Name: "tracker", Connector: "redmine", Scope: map[string]string{"project": "shop"},
 			Capabilities: connectors.Capabilities{Collections: collections(connectors.Comments), History: true},
 			Schema: connectors.Schema{Fields: []connectors.FieldSchema{
-				custom(field("Billed", "Billed", connectors.FieldText)),
-				custom(field("Impact", "Impact", connectors.FieldText)),
+				penaltyCustom(field("Billed", "Billed", connectors.FieldText)),
+				penaltyCustom(field("Impact", "Impact", connectors.FieldText)),
 				field("assigned_to", "Assignee", connectors.FieldPerson),
 				field("description", "Description", connectors.FieldRichText),
 				field("done_ratio", "% Done", connectors.FieldNumber),
@@ -49,11 +49,11 @@ func systems() map[string]scaffold.Subject {
 			}},
 		},
 		"rt": {
-			Site: "globex", System: "desk", Connector: "rt", Scope: map[string]string{"queue": "Service desk"},
+			Site: "globex", Name: "desk", Connector: "rt", Scope: map[string]string{"queue": "Service desk"},
 			Capabilities: connectors.Capabilities{Collections: collections(connectors.Comments), Conditional: true, Revisions: true},
 			Schema: connectors.Schema{Fields: []connectors.FieldSchema{
 				{Name: "Content", Label: "First message", Kind: connectors.FieldRichText, ReadOnly: true},
-				custom(field("Fixed in", "Fixed in", connectors.FieldText)),
+				penaltyCustom(field("Fixed in", "Fixed in", connectors.FieldText)),
 				field("Owner", "Owner", connectors.FieldPerson),
 				field("Priority", "Priority", connectors.FieldNumber),
 				field("Status", "Status", connectors.FieldEnum, "new", "open", "stalled", "resolved", "rejected", "deleted"),
@@ -61,12 +61,12 @@ func systems() map[string]scaffold.Subject {
 			}},
 		},
 		"jira": {
-			Site: "acme", System: "ops", Connector: "jira", Capabilities: connectors.Capabilities{Collections: collections(connectors.Comments, connectors.Attachments), Conditional: true, Revisions: true},
+			Site: "acme", Name: "ops", Connector: "jira", Capabilities: connectors.Capabilities{Collections: collections(connectors.Comments, connectors.Attachments), Conditional: true, Revisions: true},
 			Schema: connectors.Schema{Fields: []connectors.FieldSchema{
 				field("assignee", "Assignee", connectors.FieldPerson),
-				custom(field("customfield_10231", "Impact note", connectors.FieldText)),
-				custom(field("customfield_10300", "Summary", connectors.FieldText)),
-				custom(field("customfield_10400", "Billed", connectors.FieldEnum, "Yes", "No")),
+				penaltyCustom(field("customfield_10231", "Impact note", connectors.FieldText)),
+				penaltyCustom(field("customfield_10300", "Summary", connectors.FieldText)),
+				penaltyCustom(field("customfield_10400", "Billed", connectors.FieldEnum, "Yes", "No")),
 				field("labels", "Labels", connectors.FieldSet),
 				field("priority", "Priority", connectors.FieldEnum, "Highest", "High", "Medium", "Low", "Lowest"),
 				field("status", "Status", connectors.FieldEnum, "Backlog", "To Do", "In Progress", "Blocked", "Done"),
@@ -156,10 +156,10 @@ func TestMatch(t *testing.T) {
 			}
 			continue
 		}
-		d := scaffold.New(&scaffold.Subject{Site: "acme", System: "s", Connector: "c", Schema: connectors.Schema{Fields: c.local}}, p)
-		m := d.Matches[0]
+		b := scaffold.New(&scaffold.System{Site: "acme", Name: "s", Connector: "c", Schema: connectors.Schema{Fields: c.local}}, p)
+		m := b.Matches[0]
 		got := m.Local
-		if !m.Sure && got != "" {
+		if !m.Certain && got != "" {
 			got += "?"
 		}
 		if got != c.want || !strings.Contains(m.Reason, c.reason) {
@@ -179,16 +179,16 @@ func TestAnyDraftLints(t *testing.T) {
 			t.Fatalf("two drafts:\n%s\n%s", d.Text, again.Text)
 		}
 		b, findings := binding.Load("draft.yaml", d.Text, p)
-		sure := slices.ContainsFunc(d.Matches, func(m scaffold.Match) bool { return m.Sure })
+		sure := slices.ContainsFunc(d.Matches, func(m scaffold.Match) bool { return m.Certain })
 		switch {
 		case b == nil && sure && len(p.Key) == 0:
 			t.Fatalf("%v\n%s", findings, d.Text)
-		case b == nil && len(d.Faults) == 0:
+		case b == nil && len(d.Findings) == 0:
 			t.Fatalf("no fault is named: %v\n%s", findings, d.Text)
 		case b != nil:
 			left := b.CheckSchema(s.Schema)
-			if len(left) != len(d.Needed) || slices.ContainsFunc(left, func(f binding.Finding) bool { return f.Code != "binding.required" }) {
-				t.Fatalf("needed %q, but %v\n%s", d.Needed, left, d.Text)
+			if len(left) != len(d.MissingRequired) || slices.ContainsFunc(left, func(f binding.Finding) bool { return f.Code != "binding.required" }) {
+				t.Fatalf("needed %q, but %v\n%s", d.MissingRequired, left, d.Text)
 			}
 		}
 	})
@@ -210,12 +210,12 @@ var labels = rapid.OneOf(
 	rapid.StringN(1, 8, 20),
 )
 
-func drawSubject(t *rapid.T) scaffold.Subject {
+func drawSubject(t *rapid.T) scaffold.System {
 	kinds := []connectors.FieldKind{
 		connectors.FieldText, connectors.FieldRichText, connectors.FieldEnum, connectors.FieldNumber, connectors.FieldBool,
 		connectors.FieldDate, connectors.FieldTime, connectors.FieldPerson, connectors.FieldSet,
 	}
-	s := scaffold.Subject{Site: "acme", System: words.Draw(t, "system"), Connector: "c"}
+	s := scaffold.System{Site: "acme", Name: words.Draw(t, "system"), Connector: "c"}
 	for _, name := range rapid.SliceOfNDistinct(words, 1, 8, rapid.ID).Draw(t, "fields") {
 		f := connectors.FieldSchema{
 			Name: name, Label: words.Draw(t, "label"), Kind: rapid.SampledFrom(kinds).Draw(t, "kind"),
@@ -234,7 +234,7 @@ func drawSubject(t *rapid.T) scaffold.Subject {
 }
 
 // drawPact proposes one from the subject, or makes one up.
-func drawPact(t *rapid.T, s *scaffold.Subject) *pact.Pact {
+func drawPact(t *rapid.T, s *scaffold.System) *pact.Pact {
 	if rapid.Bool().Draw(t, "proposed") {
 		text := scaffold.NewPact("tickets", s, "globex")
 		p, findings := pactfile.Load("pact.yaml", text)
@@ -274,7 +274,7 @@ func TestLongLists(t *testing.T) {
 	for i := range 5000 {
 		f.Values = append(f.Values, fmt.Sprint("Component ", i))
 	}
-	s := scaffold.Subject{Site: "acme", System: "s", Connector: "c", Schema: connectors.Schema{Fields: []connectors.FieldSchema{f}}}
+	s := scaffold.System{Site: "acme", Name: "s", Connector: "c", Schema: connectors.Schema{Fields: []connectors.FieldSchema{f}}}
 	for _, text := range [][]byte{scaffold.New(&s, agreed(t)).Text, scaffold.NewPact("tickets", &s, "globex")} {
 		if len(text) > 4<<10 {
 			t.Errorf("%d bytes:\n%.2000s", len(text), text)

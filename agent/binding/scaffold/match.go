@@ -16,10 +16,10 @@ import (
 type Match struct {
 	Field crdt.Field `json:"field"`
 	Local string     `json:"local,omitempty"` // "": nothing looks like it
-	// Sure: the field is bound. Otherwise the rule is a comment, and a person must say.
-	Sure   bool     `json:"sure"`
-	Reason string   `json:"reason"`
-	Others []string `json:"others,omitempty"` // local fields that are next best
+	// Certain: the field is bound. Otherwise the rule is a comment, and a person must say.
+	Certain      bool     `json:"sure"`
+	Reason       string   `json:"reason"`
+	Alternatives []string `json:"others,omitempty"` // local fields that are next best
 	// Required: the pact wants a value, or knows records by this field.
 	Required bool `json:"required,omitempty"`
 
@@ -30,50 +30,50 @@ type Match struct {
 
 // Evidence that two fields are the same thing.
 const (
-	sameName    = 100
-	sameLabel   = 95
-	sameThing   = 80 // another word for it
-	sureFrom    = 70
-	sameOptions = 60
-	sharedWord  = 50
-	onlyOne     = 40 // of its kind on both sides
+	scoreSameName    = 100
+	scoreSameLabel   = 95
+	scoreSynonym     = 80 // another word for it
+	minCertainScore  = 70
+	scoreSameOptions = 60
+	scoreSharedWord  = 50
+	scoreOnlyOfKind  = 40 // of its kind on both sides
 
-	custom = 10 // less for a custom field: the system's own one comes first
-	misfit = 40 // less for what needs a rule that only a person can write
-	apart  = 10 // what is next best must be that much less likely
+	penaltyCustom     = 10 // less for a custom field: the system's own one comes first
+	penaltyManualRule = 40 // less for what needs a rule that only a person can write
+	minLead           = 10 // what is next best must be that much less likely
 )
 
-// pair is one local field that may be one of the pact.
-type pair struct {
-	field  *pact.Field
-	local  *connectors.FieldSchema
-	table  *table
-	score  int
-	reason string
-	unfit  bool
+// candidate is one local field that may be one of the pact.
+type candidate struct {
+	field           *pact.Field
+	local           *connectors.FieldSchema
+	table           *table
+	score           int
+	reason          string
+	needsManualRule bool
 }
 
 // matcher decides pair by pair, the likeliest first.
 type matcher struct {
-	pairs []pair
-	found map[crdt.Field]Match
-	bound map[string]bool       // local fields that are some field's for sure
-	asked map[string]crdt.Field // local fields that a person is asked about
+	candidates []candidate
+	found      map[crdt.Field]Match
+	bound      map[string]bool       // local fields that are some field's for sure
+	proposed   map[string]crdt.Field // local fields that a person is asked about
 }
 
 // matchFields finds a local field for each field of the pact that is no log, in the
 // pact's order. Equal input gives equal output.
 func matchFields(p *pact.Pact, schema connectors.Schema) []Match {
-	m := matcher{found: map[crdt.Field]Match{}, bound: map[string]bool{}, asked: map[string]crdt.Field{}}
+	m := matcher{found: map[crdt.Field]Match{}, bound: map[string]bool{}, proposed: map[string]crdt.Field{}}
 	for i := range p.Fields {
 		for j := range schema.Fields {
 			if one, ok := compare(p, &p.Fields[i], &schema, j); ok {
-				m.pairs = append(m.pairs, one)
+				m.candidates = append(m.candidates, one)
 			}
 		}
 	}
-	slices.SortStableFunc(m.pairs, func(a, b pair) int { return cmp.Compare(b.score, a.score) })
-	for i := range m.pairs {
+	slices.SortStableFunc(m.candidates, func(a, b candidate) int { return cmp.Compare(b.score, a.score) })
+	for i := range m.candidates {
 		m.decide(i)
 	}
 	var out []Match
@@ -95,110 +95,110 @@ func matchFields(p *pact.Pact, schema connectors.Schema) []Match {
 // decide settles the field of pair i, unless that was done or its local field is
 // another's. It is sure where no other pair is nearly as likely.
 func (m *matcher) decide(i int) {
-	best := m.pairs[i]
+	best := m.candidates[i]
 	if _, decided := m.found[best.field.Name]; decided || m.bound[best.local.Name] {
 		return
 	}
 	out := Match{Local: best.local.Name, Reason: best.reason, field: best.field, local: best.local, table: best.table}
-	doubt := ""
-	if rival, ok := m.asked[best.local.Name]; ok {
-		doubt = "it may as well be " + string(rival)
+	ambiguity := ""
+	if competitor, ok := m.proposed[best.local.Name]; ok {
+		ambiguity = "it may as well be " + string(competitor)
 	}
-	for _, other := range m.pairs[i+1:] {
-		near := other.score > best.score-apart
+	for _, other := range m.candidates[i+1:] {
+		near := other.score > best.score-minLead
 		_, decided := m.found[other.field.Name]
 		switch {
 		case other.field == best.field && !m.bound[other.local.Name]:
-			if len(out.Others) < othersMax {
-				out.Others = append(out.Others, other.local.Name)
+			if len(out.Alternatives) < maxAlternatives {
+				out.Alternatives = append(out.Alternatives, other.local.Name)
 			}
 			if near {
-				doubt = quote(other.local.Name) + " is as likely"
+				ambiguity = quote(other.local.Name) + " is as likely"
 			}
 		case other.local == best.local && !decided && near:
-			doubt = "it may as well be " + string(other.field.Name)
+			ambiguity = "it may as well be " + string(other.field.Name)
 		}
 	}
-	out.Sure = best.score >= sureFrom && !best.unfit && doubt == ""
-	if doubt != "" {
-		out.Reason += ", but " + doubt
+	out.Certain = best.score >= minCertainScore && !best.needsManualRule && ambiguity == ""
+	if ambiguity != "" {
+		out.Reason += ", but " + ambiguity
 	}
 	m.found[best.field.Name] = out
-	if m.bound[best.local.Name] = out.Sure; !out.Sure {
-		m.asked[best.local.Name] = best.field.Name
+	if m.bound[best.local.Name] = out.Certain; !out.Certain {
+		m.proposed[best.local.Name] = best.field.Name
 	}
 }
 
-const othersMax = 3
+const maxAlternatives = 3
 
 // compare weighs what speaks for local field j being f; ok is false if nothing does.
-func compare(p *pact.Pact, f *pact.Field, schema *connectors.Schema, j int) (pair, bool) {
+func compare(p *pact.Pact, f *pact.Field, schema *connectors.Schema, j int) (candidate, bool) {
 	local := &schema.Fields[j]
-	out := pair{field: f, local: local}
+	out := candidate{field: f, local: local}
 	if f.Type.IsCollection() {
 		return out, false
 	}
-	out.score, out.reason = likeness(string(f.Name), local)
+	out.score, out.reason = scoreName(string(f.Name), local)
 	values := valuesOf(f)
 	if len(values) > 0 && len(local.Values) > 0 && local.Kind == connectors.FieldEnum {
-		t := match(values, local.Values)
+		t := matchOptions(values, local.Values)
 		out.table = &t
-		if out.score < sameOptions && t.found() >= 2 && 3*t.found() >= 2*len(values) {
-			out.score, out.reason = sameOptions, "its options read like the values of "+string(f.Name)
+		if out.score < scoreSameOptions && t.matchedRows() >= 2 && 3*t.matchedRows() >= 2*len(values) {
+			out.score, out.reason = scoreSameOptions, "its options read like the values of "+string(f.Name)
 		}
 	}
-	fits := binding.Fits(f.Type, local.Kind)
-	if out.score == 0 && fits && telling(f.Type) && alone(p, f, schema, local) {
-		out.score, out.reason = onlyOne, fmt.Sprintf("it is the only %s on both sides", local.Kind)
+	fits := binding.Compatible(f.Type, local.Kind)
+	if out.score == 0 && fits && isDistinctive(f.Type) && isOnlyOfKind(p, f, schema, local) {
+		out.score, out.reason = scoreOnlyOfKind, fmt.Sprintf("it is the only %s on both sides", local.Kind)
 	}
 	if out.score == 0 {
 		return out, false
 	}
-	if reason := unfit(f, local, out.table, fits); reason != "" {
-		out.unfit, out.reason = true, out.reason+", but "+reason
-		out.score -= misfit
+	if reason := manualRuleReason(f, local, out.table, fits); reason != "" {
+		out.needsManualRule, out.reason = true, out.reason+", but "+reason
+		out.score -= penaltyManualRule
 	}
 	if local.Custom {
-		out.score -= custom
+		out.score -= penaltyCustom
 	}
 	return out, out.score > 0
 }
 
-// likeness compares names.
-func likeness(name string, local *connectors.FieldSchema) (score int, reason string) {
-	want, own, label := bare(name), bare(local.Name), bare(local.Label)
+// scoreName compares names.
+func scoreName(name string, local *connectors.FieldSchema) (score int, reason string) {
+	want, own, label := stripPrefixes(name), stripPrefixes(local.Name), stripPrefixes(local.Label)
 	switch {
 	case want == "":
 		return 0, ""
 	case want == own:
-		return sameName, "same name"
+		return scoreSameName, "same name"
 	case want == label:
-		return sameLabel, "its label says so"
+		return scoreSameLabel, "its label says so"
 	}
 	for _, other := range []string{own, label} {
-		if a, b := fields[want], fields[other]; len(a) > 0 && len(b) > 0 && a[0] == b[0] {
-			return sameThing, quote(other) + " is another word for " + name
+		if a, b := fieldSynonyms[want], fieldSynonyms[other]; len(a) > 0 && len(b) > 0 && a[0] == b[0] {
+			return scoreSynonym, quote(other) + " is another word for " + name
 		}
 	}
 	for _, other := range []string{own, label} {
 		for word := range strings.FieldsSeq(want) {
 			if len(word) > 2 && slices.Contains(strings.Fields(other), word) {
-				return sharedWord, "both speak of " + quote(word)
+				return scoreSharedWord, "both speak of " + quote(word)
 			}
 		}
 	}
 	return 0, ""
 }
 
-// unfit says why a local field needs a rule that only a person can write, "" if it
+// manualRuleReason says why a local field needs a rule that only a person can write, "" if it
 // does not.
-func unfit(f *pact.Field, local *connectors.FieldSchema, t *table, fits bool) string {
+func manualRuleReason(f *pact.Field, local *connectors.FieldSchema, t *table, fits bool) string {
 	switch {
-	case t != nil && t.found() == 0 && t.numbers:
+	case t != nil && t.matchedRows() == 0 && t.numeric:
 		return "its options are bare numbers: say which end is the highest"
-	case t != nil && t.found() == 0:
+	case t != nil && t.matchedRows() == 0:
 		return "none of its options means a value of the pact"
-	case t != nil && t.numbers:
+	case t != nil && t.numeric:
 		return "its options are bare numbers: look which end is the highest"
 	case t != nil:
 		return ""
@@ -210,13 +210,13 @@ func unfit(f *pact.Field, local *connectors.FieldSchema, t *table, fits bool) st
 	return ""
 }
 
-// telling are types of which a record has few.
-func telling(t pact.FieldType) bool {
+// isDistinctive are types of which a record has few.
+func isDistinctive(t pact.FieldType) bool {
 	return t == pact.TypePerson || t == pact.TypeRichText || t == pact.TypeTextSet
 }
 
-// alone: neither side has another field of that kind.
-func alone(p *pact.Pact, f *pact.Field, schema *connectors.Schema, local *connectors.FieldSchema) bool {
+// isOnlyOfKind: neither side has another field of that kind.
+func isOnlyOfKind(p *pact.Pact, f *pact.Field, schema *connectors.Schema, local *connectors.FieldSchema) bool {
 	for i := range p.Fields {
 		if other := &p.Fields[i]; other != f && other.Type == f.Type {
 			return false

@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-const pactHead = `# A proposal of what %s and %s may share: only what most partners need. Lines with a # before
+const pactHeader = `# A proposal of what %s and %s may share: only what most partners need. Lines with a # before
 # the field travel when you take it away. Both sides and the hub must hold the same text.
 apiVersion: entente/v1
 kind: Pact
@@ -23,26 +23,26 @@ delete: {grant: []}   # nobody's delete travels
 fields:
 `
 
-// common are the senses of fields that a first pact proposes, in its order.
-var common = []string{"title", "description", "status", "priority", "assignee", "due", "labels"}
+// commonFields are the senses of fields that a first pact proposes, in its order.
+var commonFields = []string{"title", "description", "status", "priority", "assignee", "due", "labels"}
 
-// listMax is how many options a person still reads.
-const listMax = 30
+// maxListed is how many options a person still reads.
+const maxListed = 30
 
 // NewPact proposes an agreement with a partner from what one system has. The name
 // must be one of a pact.
-func NewPact(name crdt.Pact, s *Subject, partner crdt.Site) []byte {
+func NewPact(name crdt.Pact, s *System, partner crdt.Site) []byte {
 	var b strings.Builder
-	fmt.Fprintf(&b, pactHead, s.Site, partner, name, s.Site, partner)
+	fmt.Fprintf(&b, pactHeader, s.Site, partner, name, s.Site, partner)
 	proposed := proposedFields(s)
 	for _, f := range proposed {
 		mark := "  "
 		if !f.common {
 			mark = "  # "
 		}
-		fmt.Fprintf(&b, "%s%s: {%s}\n", mark, f.name, f.parts)
+		fmt.Fprintf(&b, "%s%s: {%s}\n", mark, f.name, f.definition)
 	}
-	for _, log := range []struct {
+	for _, collection := range []struct {
 		name string
 		log  connectors.Collection
 		t    pact.FieldType
@@ -51,12 +51,12 @@ func NewPact(name crdt.Pact, s *Subject, partner crdt.Site) []byte {
 		{"files", connectors.Attachments, pact.TypeAttachments},
 		{"work", connectors.Worklogs, pact.TypeWorklogs},
 	} {
-		taken := slices.ContainsFunc(proposed, func(f proposal) bool { return f.name == log.name })
-		if mark := "  "; s.Capabilities.Has(log.log) && !taken {
-			if log.log != connectors.Comments {
+		taken := slices.ContainsFunc(proposed, func(f proposal) bool { return f.name == collection.name })
+		if mark := "  "; s.Capabilities.Has(collection.log) && !taken {
+			if collection.log != connectors.Comments {
 				mark = "  # "
 			}
-			fmt.Fprintf(&b, "%s%s: {type: %s}\n", mark, log.name, log.t)
+			fmt.Fprintf(&b, "%s%s: {type: %s}\n", mark, collection.name, collection.t)
 		}
 	}
 	return []byte(b.String())
@@ -64,27 +64,27 @@ func NewPact(name crdt.Pact, s *Subject, partner crdt.Site) []byte {
 
 // proposal is one field of a proposed pact.
 type proposal struct {
-	name, parts string
-	common      bool
-	rank        int
+	name, definition string
+	common           bool
+	rank             int
 }
 
-func proposedFields(s *Subject) []proposal {
+func proposedFields(s *System) []proposal {
 	var out []proposal
 	for i := range s.Schema.Fields {
 		f := &s.Schema.Fields[i]
-		one := proposal{parts: typeOf(f), rank: len(common)}
-		for _, name := range []string{bare(f.Name), bare(f.Label)} {
-			if senses := fields[name]; len(senses) > 0 && !f.Custom && one.rank == len(common) {
-				if at := slices.Index(common, senses[0]); at >= 0 {
+		one := proposal{definition: typeOf(f), rank: len(commonFields)}
+		for _, name := range []string{stripPrefixes(f.Name), stripPrefixes(f.Label)} {
+			if senses := fieldSynonyms[name]; len(senses) > 0 && !f.Custom && one.rank == len(commonFields) {
+				if at := slices.Index(commonFields, senses[0]); at >= 0 {
 					one.name, one.rank = senses[0], at
 				}
 			}
 		}
 		if one.name == "" {
-			one.name = cmp.Or(identifier(bare(f.Name)), identifier(bare(f.Label)), fmt.Sprint("field_", i+1))
+			one.name = cmp.Or(identifier(stripPrefixes(f.Name)), identifier(stripPrefixes(f.Label)), fmt.Sprint("field_", i+1))
 		}
-		one.common = one.rank < len(common) && !f.ReadOnly
+		one.common = one.rank < len(commonFields) && !f.ReadOnly
 		if !slices.ContainsFunc(out, func(o proposal) bool { return o.name == one.name }) {
 			out = append(out, one)
 		}
@@ -102,11 +102,11 @@ func typeOf(f *connectors.FieldSchema) string {
 	case connectors.FieldEnum:
 		var values []string
 		for _, v := range f.Values {
-			if v = strings.ReplaceAll(plain(v), " ", "_"); v != "" && !slices.Contains(values, v) {
+			if v = strings.ReplaceAll(normalize(v), " ", "_"); v != "" && !slices.Contains(values, v) {
 				values = append(values, v)
 			}
 		}
-		if len(values) > 0 && len(values) <= listMax {
+		if len(values) > 0 && len(values) <= maxListed {
 			return "type: enum, values: [" + strings.Join(quoteAll(values), ", ") + "]"
 		}
 	case connectors.FieldPerson:
@@ -127,11 +127,11 @@ func typeOf(f *connectors.FieldSchema) string {
 	return "type: text"
 }
 
-var unfitForNames = regexp.MustCompile(`[^a-z0-9]+`)
+var invalidNameChars = regexp.MustCompile(`[^a-z0-9]+`)
 
 // identifier is a plain name as pacts write names; "" if nothing of it can be
 // written so.
 func identifier(name string) string {
-	id := strings.Trim(unfitForNames.ReplaceAllString(name, "_"), "_")
+	id := strings.Trim(invalidNameChars.ReplaceAllString(name, "_"), "_")
 	return strings.Trim(id[:min(len(id), crdt.NameBytesMax)], "_")
 }

@@ -6,9 +6,9 @@ import (
 	"unicode"
 )
 
-// plain is a name as it is compared: lower-case words with one blank between them.
+// normalize is a name as it is compared: lower-case words with one blank between them.
 // "assigned_to", "AssignedTo" and "Assigned to" are the same.
-func plain(name string) string {
+func normalize(name string) string {
 	var b strings.Builder
 	before := ' '
 	for _, r := range name {
@@ -24,14 +24,14 @@ func plain(name string) string {
 	return strings.Join(strings.Fields(b.String()), " ")
 }
 
-// technical are words that systems put before the names of custom fields.
-var technical = []string{"u", "x", "cf", "custom", "customfield", "field"}
+// customPrefixes are words that systems put before the names of custom fields.
+var customPrefixes = []string{"u", "x", "cf", "custom", "customfield", "field"}
 
-// bare is the plain name of a field without technical words; "" if nothing is left
+// stripPrefixes is the plain name of a field without technical words; "" if nothing is left
 // that says anything, as of customfield_10231.
-func bare(name string) string {
-	words := strings.Fields(plain(name))
-	for len(words) > 1 && slices.Contains(technical, words[0]) {
+func stripPrefixes(name string) string {
+	words := strings.Fields(normalize(name))
+	for len(words) > 1 && slices.Contains(customPrefixes, words[0]) {
 		words = words[1:]
 	}
 	if !strings.ContainsFunc(strings.Join(words, ""), unicode.IsLetter) {
@@ -51,7 +51,7 @@ func newLexicon(lines ...string) lexicon {
 		first, second, _ := strings.Cut(words, ";")
 		for part, into := range map[string]lexicon{first: main, second: also} {
 			for word := range strings.SplitSeq(part, ",") {
-				if word = plain(word); word != "" {
+				if word = normalize(word); word != "" {
 					into[word] = append(into[word], sense)
 				}
 			}
@@ -63,8 +63,8 @@ func newLexicon(lines ...string) lexicon {
 	return main
 }
 
-// fields are words for the same thing in the fields of records.
-var fields = newLexicon(
+// fieldSynonyms are words for the same thing in the fields of records.
+var fieldSynonyms = newLexicon(
 	"title: title, summary, subject, short description, headline, name",
 	"description: description, details, body, content, long description",
 	"status: status, state, stage, lifecycle",
@@ -87,8 +87,8 @@ var fields = newLexicon(
 	"price: price, unit price, amount",
 )
 
-// options are what the words of statuses and priorities say.
-var options = newLexicon(
+// optionSynonyms are what the words of statuses and priorities say.
+var optionSynonyms = newLexicon(
 	"new: new, open, to do, todo, backlog, submitted, reported, created, registered, not started, received",
 	"working: working, in progress, active, doing, started, assigned, processing, accepted, investigating, work in progress; open, pending",
 	"waiting: waiting, on hold, hold, pending, stalled, blocked, paused, suspended, deferred, postponed, feedback, customer",

@@ -12,10 +12,10 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Unsure begins every comment that a person must read.
-const Unsure = "UNSURE"
+// UnsureMarker begins every comment that a person must read.
+const UnsureMarker = "UNSURE"
 
-const head = `# A proposal for system %s of %s. What says ` + Unsure + ` waits for you and does nothing: read the
+const bindingHeader = `# A proposal for system %s of %s. What says ` + UnsureMarker + ` waits for you and does nothing: read the
 # reason, then take the # away, choose something else, or remove it.
 apiVersion: entente/v1
 kind: Binding
@@ -26,24 +26,24 @@ system: {name: %s, connector: %s%s}
 
 // write spells the draft out. What comes from the system or the pact is quoted
 // wherever it is no plain word, in comments too: it cannot begin a line.
-func (d *Draft) write(s *Subject, p *pact.Pact) []byte {
+func (d *Binding) write(s *System, p *pact.Pact) []byte {
 	var b strings.Builder
 	scope := ""
-	if s.Connection != "" && s.Connection != s.System {
+	if s.Connection != "" && s.Connection != s.Name {
 		scope = ", connection: " + quote(s.Connection)
 	}
 	if len(s.Scope) > 0 {
 		scope += ", scope: " + yamlfile.FormatMapping(s.Scope)
 	}
-	fmt.Fprintf(&b, head, quote(s.System), s.Site, quote(s.Name()), p.Name, p.Version, quote(s.System), quote(s.Connector), scope)
-	for _, name := range d.Needed {
+	fmt.Fprintf(&b, bindingHeader, quote(s.Name), s.Site, quote(s.BindingName()), p.Name, p.Version, quote(s.Name), quote(s.Connector), scope)
+	for _, name := range d.MissingRequired {
 		example := "VALUE"
 		for _, f := range s.Schema.Fields {
 			if f.Name == name && len(f.Values) > 0 {
 				example = quote(f.Values[0])
 			}
 		}
-		fmt.Fprintf(&b, "# %s the system creates no record without %s, and no field below fills it:\n# on_create: {%s: %s}\n", Unsure, quote(name), quote(name), example)
+		fmt.Fprintf(&b, "# %s the system creates no record without %s, and no field below fills it:\n# on_create: {%s: %s}\n", UnsureMarker, quote(name), quote(name), example)
 	}
 	b.WriteString("fields:\n")
 	for i := range d.Matches {
@@ -54,14 +54,14 @@ func (d *Draft) write(s *Subject, p *pact.Pact) []byte {
 
 func (m *Match) write(b *strings.Builder, site crdt.Site) {
 	mark := "  "
-	if !m.Sure {
+	if !m.Certain {
 		mark = "  # "
 		wants := ""
 		if m.Required {
 			wants = ", which the pact requires"
 		}
-		fmt.Fprintf(b, "  # %s %s%s: %s", Unsure, m.Field, wants, strings.Join(strings.Fields(m.Reason), " "))
-		others := slices.DeleteFunc(quoteAll(m.Others), func(name string) bool { return strings.Contains(m.Reason, name) })
+		fmt.Fprintf(b, "  # %s %s%s: %s", UnsureMarker, m.Field, wants, strings.Join(strings.Fields(m.Reason), " "))
+		others := slices.DeleteFunc(quoteAll(m.Alternatives), func(name string) bool { return strings.Contains(m.Reason, name) })
 		if len(others) > 0 {
 			fmt.Fprintf(b, "; next best: %s", strings.Join(others, ", "))
 		}
@@ -84,7 +84,7 @@ func (m *Match) rule(site crdt.Site) []string {
 	switch {
 	case m.field.Type == pact.TypePerson:
 		parts = append(parts, "match_by: email", "unmapped: keep")
-	case m.blank():
+	case m.needsEmptyTable():
 		var rows []string
 		for _, v := range valuesOf(m.field) {
 			rows = append(rows, key(v)+": VALUE")
@@ -103,8 +103,8 @@ func (m *Match) rule(site crdt.Site) []string {
 	return []string{name + ": {" + strings.Join(parts, ", ") + "}"}
 }
 
-// blank reports whether the field needs a table of which nothing is known.
-func (m *Match) blank() bool {
+// needsEmptyTable reports whether the field needs a table of which nothing is known.
+func (m *Match) needsEmptyTable() bool {
 	return m.table == nil && (m.field.Type == pact.TypeEnum || m.field.Type == pact.TypeBool && m.local.Kind != connectors.FieldBool)
 }
 
@@ -126,27 +126,27 @@ func (t *table) write() []string {
 	var out []string
 	for _, r := range t.rows {
 		line := "    " + key(r.value) + ": "
-		if len(r.sure) == 0 {
+		if len(r.certain) == 0 {
 			line = "    # " + key(r.value) + ": "
 		}
 		switch {
-		case len(r.sure) > 0 && len(r.maybe) > 0:
-			line += cells(r.sure) + "   # " + Unsure + ": or " + cells(slices.Concat(r.sure, r.maybe))
-		case len(r.sure) > 0:
-			line += cells(r.sure)
-		case len(r.maybe) > 0:
-			line += cells(r.maybe) + "   # " + Unsure + ": it may also mean something else"
-		case r.twin != "":
-			line += "{write: " + quote(r.twin) + "}   # " + Unsure + ": nothing here means just that"
+		case len(r.certain) > 0 && len(r.possible) > 0:
+			line += cells(r.certain) + "   # " + UnsureMarker + ": or " + cells(slices.Concat(r.certain, r.possible))
+		case len(r.certain) > 0:
+			line += cells(r.certain)
+		case len(r.possible) > 0:
+			line += cells(r.possible) + "   # " + UnsureMarker + ": it may also mean something else"
+		case r.fallback != "":
+			line += "{write: " + quote(r.fallback) + "}   # " + UnsureMarker + ": nothing here means just that"
 		default:
-			line += "VALUE   # " + Unsure + ": nothing here means it; it is held when it arrives"
+			line += "VALUE   # " + UnsureMarker + ": nothing here means it; it is held when it arrives"
 		}
 		out = append(out, line)
 	}
-	if n := min(len(t.held), listMax); n > 0 {
-		names := strings.Join(quoteAll(t.held[:n]), ", ")
-		if n < len(t.held) {
-			names += fmt.Sprintf(" and %d more", len(t.held)-n)
+	if n := min(len(t.unmatched), maxListed); n > 0 {
+		names := strings.Join(quoteAll(t.unmatched[:n]), ", ")
+		if n < len(t.unmatched) {
+			names += fmt.Sprintf(" and %d more", len(t.unmatched)-n)
 		}
 		out = append(out, "    # no row reads "+names+": such a value is held")
 	}

@@ -103,7 +103,7 @@ func (s *Service) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) 
 	r.plan = &adminv1.Plan{
 		Id: fmt.Sprintf("%08x", rand.Uint32()), Site: string(s.env.Site), System: system.Name, Pact: string(system.Pact.Name), State: adminv1.Plan_STATE_RUNNING,
 		ActiveRevision: service.Revision(r.active.Revision()), CandidateRevision: service.Revision(candidate.Revision()),
-		Sample: req.Sample, Changed: binding.Difference(r.active, candidate), Started: timestamppb.New(s.env.Now()),
+		Sample: req.Sample, Changed: binding.Diff(r.active, candidate), Started: timestamppb.New(s.env.Now()),
 	}
 	// The plan outlives the request but keeps its caller.
 	ctx, r.cancel = context.WithCancel(context.WithoutCancel(ctx))

@@ -143,7 +143,7 @@ func (s *Service) fieldInSystem(tx store.Tx, t *timeline, system *service.System
 	if err != nil {
 		return nil, err
 	}
-	out := &adminv1.FieldInSystem{System: system.Name, State: state, Rule: system.Binding().Rule(key.Field)}
+	out := &adminv1.FieldInSystem{System: system.Name, State: state, Rule: system.Binding().RulePosition(key.Field)}
 	mayBeHeld := []crdt.Key{key}
 	for i := range t.events {
 		switch e := &t.events[i]; {

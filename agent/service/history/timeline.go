@@ -184,7 +184,7 @@ func (t *timeline) describe(e *event) *adminv1.TraceEvent {
 		out.Binding = service.Revision(e.Binding)
 	}
 	if b := t.bindings[e.Binding]; b != nil {
-		out.Rule = b.Rule(field)
+		out.Rule = b.RulePosition(field)
 	}
 	return out
 }

@@ -109,7 +109,7 @@ func setObstacle(tx store.Tx, system *service.System, b *binding.Binding, rec *c
 	if err != nil {
 		return err
 	}
-	switch matches, problem := b.Enters(b.WithNumberAndURL(rec).Fields); {
+	switch matches, problem := b.InScope(b.WithNumberAndURL(rec).Fields); {
 	case paused:
 		resp.Cause = adminv1.SyncRecordResponse_CAUSE_PAUSED
 	case b.IsRestricted(rec):

@@ -190,7 +190,7 @@ func (a *Agent) PollNow() error { return a.running.Hint(a.Connector, []connector
 
 // Binds reports whether the agent's binding has a field of the pact.
 func (a *Agent) Binds(field string) bool {
-	return !slices.Contains(a.binding.Unbound(), crdt.Field(field))
+	return !slices.Contains(a.binding.UnmappedFields(), crdt.Field(field))
 }
 
 // Admin returns the admin API of the running agent.

@@ -44,7 +44,7 @@ func loadBinding(t *testing.T, target builtin.Target) *binding.Binding {
 	check(t, err)
 	b, findings := binding.Load("binding.yaml", text, p)
 	if b != nil {
-		findings = append(findings, b.RunTests()...)
+		findings = append(findings, b.TestFindings()...)
 	}
 	if len(findings) > 0 {
 		t.Fatalf("%v\n%s", findings, text)
@@ -90,12 +90,12 @@ func TestReadyBindings(t *testing.T) {
 func checkCoverage(t *testing.T, b *binding.Binding) {
 	t.Helper()
 	for _, name := range []crdt.Field{"title", "description", "status", "comments"} {
-		if slices.Contains(b.Unbound(), name) {
+		if slices.Contains(b.UnmappedFields(), name) {
 			t.Errorf("%s is not bound", name)
 		}
 	}
 	for _, f := range ticketPact(t).Fields {
-		if slices.Contains(b.Unbound(), f.Name) {
+		if slices.Contains(b.UnmappedFields(), f.Name) {
 			continue
 		}
 		for _, v := range f.Values {
@@ -130,7 +130,7 @@ func TestReadyBindingsFitSimulators(t *testing.T) {
 			for _, f := range slices.Concat(b.CheckSchema(schema), b.CheckWrites(caps)) {
 				t.Error(f)
 			}
-			for _, rule := range b.Logs() {
+			for _, rule := range b.CollectionRules() {
 				if !caps.Collections[rule.Collection()].Add {
 					t.Errorf("%s are bound, but cannot be added", rule.Collection())
 				}

@@ -63,7 +63,7 @@ type agentFile struct {
 // each connector.
 func AgentSchema(specs map[string]connectors.Spec) *yamlfile.Schema {
 	s := connectionShapes(specs).Describe(KindAgent, "the configuration of an agent, usually agent.yaml", agentFile{})
-	connection := s.Properties.Get("connections").Others
+	connection := s.Properties.Get("connections").AdditionalProperties
 	for _, name := range sortedKeys(specs) {
 		connection.AllOf = append(connection.AllOf, &yamlfile.Schema{
 			If:   &yamlfile.Schema{Properties: yamlfile.Properties{{Name: "connector", Schema: &yamlfile.Schema{Const: name}}}},

@@ -64,9 +64,9 @@ var connectionName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
 // connectionShapes returns the JSON Schemas that connectionFile's tags refer to.
 func connectionShapes(specs map[string]connectors.Spec) yamlfile.Shapes {
 	return yamlfile.Shapes{
-		"connector": yamlfile.Words(sortedKeys(specs)...),
+		"connector": yamlfile.Enum(sortedKeys(specs)...),
 		"options":   {Type: "object"},
-		"auth_method": yamlfile.Words(connectors.AuthToken, connectors.AuthBasic, connectors.AuthClientCredentials,
+		"auth_method": yamlfile.Enum(connectors.AuthToken, connectors.AuthBasic, connectors.AuthClientCredentials,
 			connectors.AuthJWTBearer, connectors.AuthAuthorizationCode, connectors.AuthApp),
 	}
 }
@@ -85,7 +85,7 @@ func SettingsSchema(prototype any) *yamlfile.Schema {
 		if property.Items != nil {
 			property = property.Items
 		}
-		property.Enum = yamlfile.Words(o.Values...).Enum
+		property.Enum = yamlfile.Enum(o.Values...).Enum
 	}
 	return s
 }

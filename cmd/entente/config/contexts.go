@@ -77,7 +77,7 @@ func (c *Contexts) Save(path string) error {
 	if err != nil && !missing {
 		return err
 	}
-	if text, err = yamlfile.Revise(old, text); err != nil {
+	if text, err = yamlfile.Update(old, text); err != nil {
 		return err
 	}
 	switch {

@@ -25,7 +25,7 @@ func applyEnv(doc *yamlfile.Document, t reflect.Type) {
 	walkLeaves(doc, t, "", func(path string, t reflect.Type) {
 		name := envName(path)
 		if text := os.Getenv(name); text != "" {
-			doc.Put(path, "environment "+name, t, text)
+			doc.Override(path, "environment "+name, t, text)
 		}
 	})
 }

@@ -125,7 +125,7 @@ func (in *emailNotificationsFile) load(r *reader, roots *x509.CertPool) notify.S
 		r.doc.Fail("config.address", at+"/server", "write HOST:PORT, such as smtp.example.com:587", "%q is not an address", in.Server)
 	}
 	if modes := []string{notify.StartTLS, notify.ImplicitTLS, notify.NoTLS}; in.TLS != "" && !slices.Contains(modes, in.TLS) {
-		r.doc.FailWord("config.notifications", at+"/tls", in.TLS, modes, "unknown value %q", in.TLS)
+		r.doc.FailKeyword("config.notifications", at+"/tls", in.TLS, modes, "unknown value %q", in.TLS)
 	}
 	checkAddress := func(at, address string) {
 		if _, err := mail.ParseAddress(address); err != nil {

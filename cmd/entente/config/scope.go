@@ -21,7 +21,7 @@ func ScopeSchema(spec connectors.Spec) *yamlfile.Schema {
 	s := SettingsSchema(spec.Scope)
 	for i, p := range s.Properties {
 		if p.Schema.Items != nil {
-			either := yamlfile.Either(p.Schema, &yamlfile.Schema{Type: "string"})
+			either := yamlfile.AnyOf(p.Schema, &yamlfile.Schema{Type: "string"})
 			either.Description, p.Schema.Description = p.Schema.Description, ""
 			s.Properties[i].Schema = either
 		}
@@ -31,7 +31,7 @@ func ScopeSchema(spec connectors.Spec) *yamlfile.Schema {
 
 // BindingSchema returns the JSON Schema of a binding file, including the objects
 // and the scope of each connector.
-func BindingSchema(around binding.Around, specs map[string]connectors.Spec) (*yamlfile.Schema, error) {
+func BindingSchema(around binding.SchemaOptions, specs map[string]connectors.Spec) (*yamlfile.Schema, error) {
 	s, err := around.Schema()
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func BindingSchema(around binding.Around, specs map[string]connectors.Spec) (*ya
 				Properties: yamlfile.Properties{{Name: "connector", Schema: &yamlfile.Schema{Const: name}}},
 			},
 			Then: &yamlfile.Schema{Properties: yamlfile.Properties{
-				{Name: "object", Schema: yamlfile.Words(specs[name].Objects...)},
+				{Name: "object", Schema: yamlfile.Enum(specs[name].Objects...)},
 				{Name: "scope", Schema: ScopeSchema(specs[name])},
 			}},
 		})

@@ -56,7 +56,7 @@ func loadBinding(name string, p *pact.Pact) (*binding.Binding, error) {
 	}
 	b, findings := binding.Load(name, src, p)
 	if b != nil {
-		findings = append(findings, b.RunTests()...)
+		findings = append(findings, b.TestFindings()...)
 	}
 	return b, asError(findings)
 }

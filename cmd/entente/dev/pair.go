@@ -141,7 +141,7 @@ func (p *Pair) seed() error {
 func (s *pairSide) String() string { return fmt.Sprintf("%s's %s", s.site, s.server.Definition.Name) }
 
 func (s *pairSide) binds(field string) bool {
-	return !slices.Contains(s.binding.Unbound(), crdt.Field(field))
+	return !slices.Contains(s.binding.UnmappedFields(), crdt.Field(field))
 }
 
 // Describe prints what is running and what to try.

@@ -19,10 +19,10 @@ type Report struct {
 
 // BindingReport holds the test results of one binding.
 type BindingReport struct {
-	Binding  string           `json:"binding"`
-	File     string           `json:"file"`
-	Results  []binding.Result `json:"results"`
-	Coverage binding.Coverage `json:"coverage"`
+	Binding  string               `json:"binding"`
+	File     string               `json:"file"`
+	Results  []binding.TestResult `json:"results"`
+	Coverage binding.Coverage     `json:"coverage"`
 }
 
 // Test runs the test cases and automatic round trips of every binding.

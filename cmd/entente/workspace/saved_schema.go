@@ -42,7 +42,7 @@ func (w *Workspace) checkSavedSchema(s source, b *binding.Binding) []yamlfile.Fi
 	}
 	text, err := os.ReadFile(path)
 	if err == nil {
-		system, failed := binding.Discovered(text)
+		system, failed := binding.ParseSystemSchema(text)
 		if errors.Is(failed, binding.ErrNoSystem) {
 			return nil // the generic schema has no system fields
 		}

@@ -141,7 +141,7 @@ fields: {title: {type: text, required: true}, status: {type: enum, values: [new,
 	if p == nil {
 		t.Fatal(findings)
 	}
-	schema, err := binding.Around{Pact: p, System: &connectors.Schema{Fields: []connectors.FieldSchema{
+	schema, err := binding.SchemaOptions{Pact: p, System: &connectors.Schema{Fields: []connectors.FieldSchema{
 		{Name: "cf_7", Label: "Impact", Kind: connectors.FieldText, Custom: true},
 		{Name: "status_id", Label: "Status", Kind: connectors.FieldEnum, Values: []string{"1", "5"}},
 		{Name: "subject", Kind: connectors.FieldText, Required: true},

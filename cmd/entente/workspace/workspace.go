@@ -165,7 +165,7 @@ func (w *Workspace) readBinding(s source) {
 
 // readTests adds the cases in a test file to the closest binding with the name that it gives.
 func (w *Workspace) readTests(s source) {
-	subject := binding.TestSubject(s.file, s.src)
+	subject := binding.TestedBinding(s.file, s.src)
 	at, nearest := -1, -1
 	var known []string
 	for i, b := range w.Bindings {

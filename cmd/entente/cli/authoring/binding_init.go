@@ -84,7 +84,7 @@ type initResult struct {
 	Pact string `json:"pact"` // path of the pact file
 	// Ready means that the binding is the connector's ready binding for a built-in pact.
 	Ready bool `json:"ready,omitempty"`
-	scaffold.Draft
+	scaffold.Binding
 }
 
 func (f *initFlags) run(c *cobra.Command) error {
@@ -101,12 +101,12 @@ func (f *initFlags) run(c *cobra.Command) error {
 	if _, readable := s.Object.(connectors.Source); schemaErr != nil && (readable || f.newPact != "") {
 		return schemaErr
 	}
-	subject := scaffold.Subject{
-		Site: s.Site, System: cmp.Or(f.system, s.Name), Connection: s.Name, Connector: s.Spec.Name,
+	subject := scaffold.System{
+		Site: s.Site, Name: cmp.Or(f.system, s.Name), Connection: s.Name, Connector: s.Spec.Name,
 		Scope: s.Scope, Schema: schema, Capabilities: s.Object.Capabilities(),
 	}
 	if f.file == "" {
-		f.file = subject.Name() + ".yaml"
+		f.file = subject.BindingName() + ".yaml"
 	}
 	p, proposed, err := f.loadPact(s, &subject)
 	if err != nil {
@@ -116,11 +116,11 @@ func (f *initFlags) run(c *cobra.Command) error {
 		return render.Usagef("site %s is not a member of pact %s", s.Site, p.Name)
 	}
 	out := initResult{File: f.file, Pact: f.pact}
-	if out.Draft, out.Ready = readyBinding(f.file, s, &subject, p); !out.Ready {
+	if out.Binding, out.Ready = readyBinding(f.file, s, &subject, p); !out.Ready {
 		if schemaErr != nil {
 			return schemaErr
 		}
-		out.Draft = scaffold.New(&subject, p)
+		out.Binding = scaffold.New(&subject, p)
 	}
 	files := map[string][]byte{}
 	if proposed != nil {
@@ -136,8 +136,8 @@ func (f *initFlags) run(c *cobra.Command) error {
 		_, err := c.OutOrStdout().Write(out.Text)
 		return err
 	}
-	for i := range out.Faults {
-		out.Faults[i].File = f.file
+	for i := range out.Findings {
+		out.Findings[i].File = f.file
 	}
 	if out.Ready {
 		return f.reportReady(c, &out)
@@ -147,23 +147,23 @@ func (f *initFlags) run(c *cobra.Command) error {
 
 // readyBinding returns the connector's ready binding for p, if there is one. Its
 // Faults are the differences between the binding and the system's fields.
-func readyBinding(file string, s *config.System, subject *scaffold.Subject, p *pact.Pact) (scaffold.Draft, bool) {
+func readyBinding(file string, s *config.System, subject *scaffold.System, p *pact.Pact) (scaffold.Binding, bool) {
 	text, err := builtin.Binding(p, builtin.Target{
-		Name: subject.Name(), Connection: s.Name, System: subject.System, Spec: s.Spec, Options: s.Env.Options, Scope: s.Scope,
+		Name: subject.BindingName(), Connection: s.Name, System: subject.Name, Spec: s.Spec, Options: s.Env.Options, Scope: s.Scope,
 	})
 	if err != nil {
-		return scaffold.Draft{}, false
+		return scaffold.Binding{}, false
 	}
 	b, findings := binding.Load(file, text, p)
-	out := scaffold.Draft{Text: text, Faults: findings}
+	out := scaffold.Binding{Text: text, Findings: findings}
 	if b == nil {
 		return out, true
 	}
 	if len(subject.Schema.Fields) > 0 {
-		out.Faults = append(out.Faults, b.CheckSchema(subject.Schema)...)
+		out.Findings = append(out.Findings, b.CheckSchema(subject.Schema)...)
 	}
 	for _, field := range p.Fields {
-		out.Matches = append(out.Matches, scaffold.Match{Field: field.Name, Sure: !slices.Contains(b.Unbound(), field.Name)})
+		out.Matches = append(out.Matches, scaffold.Match{Field: field.Name, Certain: !slices.Contains(b.UnmappedFields(), field.Name)})
 	}
 	return out, true
 }
@@ -173,7 +173,7 @@ func (f *initFlags) reportReady(c *cobra.Command, out *initResult) error {
 	fmt.Fprintf(&summary, "wrote the ready binding to %s\n", out.File)
 	var unbound []string
 	for _, m := range out.Matches {
-		if !m.Sure {
+		if !m.Certain {
 			unbound = append(unbound, string(m.Field))
 		}
 	}
@@ -181,9 +181,9 @@ func (f *initFlags) reportReady(c *cobra.Command, out *initResult) error {
 		fmt.Fprintf(&summary, "not synced with this system: %s\n", strings.Join(unbound, ", "))
 	}
 	next := "entente agent check -f " + render.Quote(f.agent)
-	if len(out.Faults) > 0 {
+	if len(out.Findings) > 0 {
 		summary.WriteString("the system differs from the product's defaults:\n")
-		render.Findings(&summary, out.Faults)
+		render.Findings(&summary, out.Findings)
 		next = "edit " + out.File + ", then " + next
 	}
 	return render.Done(c, strings.TrimSpace(summary.String()), next, out)
@@ -209,7 +209,7 @@ func discoverFields(ctx context.Context, s *config.System) (connectors.Schema, e
 
 // loadPact returns the pact to bind and sets f.pact to its path. With --new-pact, it
 // generates the pact and also returns its text.
-func (f *initFlags) loadPact(s *config.System, subject *scaffold.Subject) (p *pact.Pact, proposed []byte, err error) {
+func (f *initFlags) loadPact(s *config.System, subject *scaffold.System) (p *pact.Pact, proposed []byte, err error) {
 	if f.newPact == "" {
 		p, f.pact, err = s.Pact(f.pact)
 		return p, nil, err
@@ -246,7 +246,7 @@ func (f *initFlags) report(c *cobra.Command, out *initResult) error {
 	sure := 0
 	var open strings.Builder
 	for _, m := range out.Matches {
-		if m.Sure {
+		if m.Certain {
 			sure++
 			continue
 		}
@@ -256,13 +256,13 @@ func (f *initFlags) report(c *cobra.Command, out *initResult) error {
 		}
 		fmt.Fprintf(&open, "\n! %s%s: %s", m.Field, wants, m.Reason)
 	}
-	for _, name := range out.Needed {
+	for _, name := range out.MissingRequired {
 		fmt.Fprintf(&open, "\n! the system requires %q in new records; set it under on_create", name)
 	}
 	summary := fmt.Sprintf("%s binds %d of %s%s", out.File, sure, render.Count(len(out.Matches), "field"), open.String())
 	next := "entente config lint " + out.File + " " + out.Pact
 	if open.Len() > 0 {
-		next = "review the lines marked " + scaffold.Unsure + ", then " + next
+		next = "review the lines marked " + scaffold.UnsureMarker + ", then " + next
 	}
 	return render.Done(c, summary, next, out)
 }

@@ -129,7 +129,7 @@ func readRecord(file string) (map[string]value.Value, error) {
 	if err != nil {
 		return nil, render.UsageError(err)
 	}
-	fields, findings := binding.ReadLocal(file, src)
+	fields, findings := binding.ParseLocal(file, src)
 	if len(findings) > 0 {
 		return nil, render.UsageError(yamlfile.Err(findings))
 	}
@@ -168,36 +168,36 @@ func (f *tryFlags) readLive(ctx context.Context, b *binding.Binding, key connect
 
 // mapRecord maps a record with b and stores the result in out.
 func (f *tryFlags) mapRecord(out *tryResult, b *binding.Binding, record *connectors.Record) error {
-	arriving, findings := b.ReadArriving("--receive", []byte(f.receive))
+	arriving, findings := b.ParseReceived("--receive", []byte(f.receive))
 	if f.receive != "" && len(findings) > 0 {
 		return render.UsageError(yamlfile.Err(findings))
 	}
 	out.Record, out.Fields, out.Entries, out.Unbound = string(record.Key), []tryField{}, []tryEntry{}, []string{}
-	matches, p := b.Enters(record.Fields)
+	matches, p := b.InScope(record.Fields)
 	out.Restricted = b.IsRestricted(record)
 	if out.Matches = matches && !out.Restricted; p != nil {
 		out.Problem = p.Error()
 	}
 	for _, t := range b.Try(record.Fields, arriving) {
 		one := tryField{
-			Field: string(t.Field), Rule: t.Rule, Direction: t.Direction, Local: textsOf(t.Shown), Held: t.Held,
-			Arriving: textOf(t.Arriving), Writes: textsOf(t.Writes), OnCreate: textsOf(t.Fresh), Refused: t.Refused,
+			Field: string(t.Field), Rule: t.Position, Direction: t.Direction, Local: textsOf(t.Local), Held: t.SendHold,
+			Arriving: textOf(t.Received), Writes: textsOf(t.Writes), OnCreate: textsOf(t.CreateWrites), Refused: t.ReceiveHold,
 		}
-		if t.Held == nil {
-			one.Pact = textOf(t.Pact)
+		if t.SendHold == nil {
+			one.Pact = textOf(t.Sent)
 		}
 		if t.Writes == nil {
 			one.Writes = nil
 		}
 		out.Fields = append(out.Fields, one)
 	}
-	for _, rule := range b.Logs() {
+	for _, rule := range b.CollectionRules() {
 		for _, e := range record.Children[rule.Collection()] {
 			sent, why := rule.Try(e)
 			out.Entries = append(out.Entries, tryEntry{string(rule.Field()), e.Key, sent, why})
 		}
 	}
-	for _, name := range b.Unbound() {
+	for _, name := range b.UnmappedFields() {
 		out.Unbound = append(out.Unbound, string(name))
 	}
 	return nil

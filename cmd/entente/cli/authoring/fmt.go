@@ -61,7 +61,7 @@ func newFmt() *cobra.Command {
 
 // formatStream formats standard input to standard output, for use by editors.
 func formatStream(c *cobra.Command) error {
-	src, err := io.ReadAll(io.LimitReader(c.InOrStdin(), yamlfile.BytesMax+1))
+	src, err := io.ReadAll(io.LimitReader(c.InOrStdin(), yamlfile.MaxBytes+1))
 	if err != nil {
 		return render.EnvironmentError(err)
 	}

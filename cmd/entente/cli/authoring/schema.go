@@ -20,16 +20,16 @@ import (
 )
 
 // schemaOf maps each KIND argument to the function that builds its schema.
-var schemaOf = map[string]func(binding.Around) (*yamlfile.Schema, error){
+var schemaOf = map[string]func(binding.SchemaOptions) (*yamlfile.Schema, error){
 	"agent":   agentSchema,
-	"hub":     func(binding.Around) (*yamlfile.Schema, error) { return config.HubSchema(), nil },
-	"pact":    func(binding.Around) (*yamlfile.Schema, error) { return pactfile.Schema(), nil },
+	"hub":     func(binding.SchemaOptions) (*yamlfile.Schema, error) { return config.HubSchema(), nil },
+	"pact":    func(binding.SchemaOptions) (*yamlfile.Schema, error) { return pactfile.Schema(), nil },
 	"binding": bindingSchema,
-	"people":  func(binding.Around) (*yamlfile.Schema, error) { return binding.PeopleSchema(), nil },
-	"test":    func(binding.Around) (*yamlfile.Schema, error) { return binding.TestSchema(), nil },
+	"people":  func(binding.SchemaOptions) (*yamlfile.Schema, error) { return binding.PeopleSchema(), nil },
+	"test":    func(binding.SchemaOptions) (*yamlfile.Schema, error) { return binding.TestSchema(), nil },
 }
 
-func agentSchema(binding.Around) (*yamlfile.Schema, error) {
+func agentSchema(binding.SchemaOptions) (*yamlfile.Schema, error) {
 	specs, err := all.Specs()
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func agentSchema(binding.Around) (*yamlfile.Schema, error) {
 	return config.AgentSchema(specs), nil
 }
 
-func bindingSchema(around binding.Around) (*yamlfile.Schema, error) {
+func bindingSchema(around binding.SchemaOptions) (*yamlfile.Schema, error) {
 	specs, err := all.Specs()
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func newSchema() *cobra.Command {
 	return c
 }
 
-func writeSchemas(c *cobra.Command, kinds []string, around binding.Around) error {
+func writeSchemas(c *cobra.Command, kinds []string, around binding.SchemaOptions) error {
 	w := c.OutOrStdout()
 	for i, kind := range kinds {
 		s, err := schemaOf[kind](around)
@@ -104,12 +104,12 @@ func writeSchemas(c *cobra.Command, kinds []string, around binding.Around) error
 }
 
 // loadBindingContext loads the connectors, system fields and pact for a binding's schema.
-func loadBindingContext(ctx context.Context, configFile, from, pactName string) (binding.Around, error) {
+func loadBindingContext(ctx context.Context, configFile, from, pactName string) (binding.SchemaOptions, error) {
 	specs, err := all.Specs()
 	if err != nil {
-		return binding.Around{}, err
+		return binding.SchemaOptions{}, err
 	}
-	out := binding.Around{Connectors: cmdutil.SortedKeys(specs)}
+	out := binding.SchemaOptions{Connectors: cmdutil.SortedKeys(specs)}
 	s := &config.System{}
 	if from != "" {
 		if s, err = openSystem(configFile, config.ParsePart(from)); err != nil {

@@ -78,7 +78,7 @@ func writeReport(w io.Writer, r workspace.Report) {
 }
 
 // writeFailure prints a failed case with the expected and actual field values.
-func writeFailure(w io.Writer, result binding.Result) {
+func writeFailure(w io.Writer, result binding.TestResult) {
 	fmt.Fprintf(w, "FAIL %s   %s:%d\n", result.Name, result.File, result.Line)
 	for _, f := range result.Failures {
 		fmt.Fprintf(w, "  %s:%d:%d %s\n", f.File, f.Line, f.Column, f.Message)
