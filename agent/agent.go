@@ -208,8 +208,8 @@ func (a *Agent) start(opened event.Opened) error {
 		a.spawn(func(ctx context.Context) error { s.Poller.Watch(ctx); return nil })
 		a.spawn(func(ctx context.Context) error { a.watchSchema(ctx, s); return nil })
 	}
-	if a.config.Admin != "" {
-		a.spawn(func(ctx context.Context) error { return admin.Serve(ctx, a.config.Admin, admin.Handler(a.api)) })
+	if a.config.AdminSocket != "" {
+		a.spawn(func(ctx context.Context) error { return admin.Serve(ctx, a.config.AdminSocket, admin.Handler(a.api)) })
 	}
 	return nil
 }

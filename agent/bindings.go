@@ -130,7 +130,7 @@ func (a *Agent) reconfigure() {
 func (a *Agent) coreConfig(candidate *binding.Binding) *model.Config {
 	c := &a.config
 	out := &model.Config{
-		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalKeep, Systems: map[string]model.System{}, Pacts: map[crdt.Pact]*pact.Pact{},
+		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalRetention, Systems: map[string]model.System{}, Pacts: map[crdt.Pact]*pact.Pact{},
 	}
 	for _, p := range c.Pacts {
 		out.Pacts[p.Name] = p

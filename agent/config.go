@@ -30,15 +30,15 @@ import (
 
 // Defaults of Config.
 const (
-	JournalKeepDefault = 30 * 24 * time.Hour
-	SpoolBytesDefault  = 1 << 30
-	PollDefault        = poller.PollDefault
-	DefaultConcurrency = 8
+	DefaultJournalRetention = 30 * 24 * time.Hour
+	DefaultSpoolBytes       = 1 << 30
+	DefaultPoll             = poller.PollDefault
+	DefaultConcurrency      = 8
 	// DefaultAmbiguousWait is twice the usual timeout of a gateway or load balancer.
 	DefaultAmbiguousWait = 2 * time.Minute
 	// IdlePollFactor times System.Poll is the default of System.IdlePoll.
 	IdlePollFactor = 12
-	SweepDefault   = model.DefaultSweepInterval
+	DefaultSweep   = model.DefaultSweepInterval
 )
 
 // Config configures an agent. Site, Name, Dir, Hub, Dial, Pacts and Systems are required.
@@ -57,21 +57,21 @@ type Config struct {
 	Connections []Connection
 	// Webhooks configures the listener for the connections that have Webhook set.
 	Webhooks webhook.Server
-	// Admin is the path of the admin socket; "" means none.
-	Admin string
+	// AdminSocket is the path of the admin socket; "" means none.
+	AdminSocket string
 	// Software is the agent's version, which it reports to the hub.
 	Software string
 
-	// Recovery is the path of the recovery key file; "" means none. The agent writes the
+	// RecoveryKeyFile is the path of the recovery key file; "" means none. The agent writes the
 	// key when it first starts, and needs it to rebuild a lost store from the hub.
-	Recovery string
+	RecoveryKeyFile string
 	// TakeOver makes the agent resume although another copy has superseded it.
 	TakeOver bool
 	// PausedBy, unless it is empty, starts every system paused in the name of this operator.
 	PausedBy string
 
-	// JournalKeep is how long the journal keeps its entries; 0 means 30 days.
-	JournalKeep time.Duration
+	// JournalRetention is how long the journal keeps its entries; 0 means 30 days.
+	JournalRetention time.Duration
 
 	// SpoolBytes limits the disk space for attachments in transit; 0 means 1 GiB.
 	SpoolBytes int64
@@ -196,7 +196,7 @@ func (c *Config) setDefaults() {
 	for i := range c.Systems {
 		s := &c.Systems[i]
 		s.Connection, s.Concurrency = cmp.Or(s.Connection, s.Name), cmp.Or(s.Concurrency, DefaultConcurrency)
-		s.Poll, s.AmbiguousWait = cmp.Or(s.Poll, PollDefault), cmp.Or(s.AmbiguousWait, DefaultAmbiguousWait)
+		s.Poll, s.AmbiguousWait = cmp.Or(s.Poll, DefaultPoll), cmp.Or(s.AmbiguousWait, DefaultAmbiguousWait)
 		s.IdlePoll = cmp.Or(s.IdlePoll, IdlePollFactor*s.Poll)
 	}
 	if c.Log == nil {
@@ -215,7 +215,7 @@ func (c *Config) setDefaults() {
 		c.space = atomicfile.Space
 	}
 	c.spaceCheck = cmp.Or(c.spaceCheck, spaceCheckInterval)
-	c.SpoolBytes, c.JournalKeep = cmp.Or(c.SpoolBytes, SpoolBytesDefault), cmp.Or(c.JournalKeep, JournalKeepDefault)
+	c.SpoolBytes, c.JournalRetention = cmp.Or(c.SpoolBytes, DefaultSpoolBytes), cmp.Or(c.JournalRetention, DefaultJournalRetention)
 }
 
 func (c *Config) closeConnections() (err error) {

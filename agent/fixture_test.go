@@ -208,7 +208,7 @@ func newConfig(t *testing.T, h *hub, desk *sandbox.System) Config {
 		}
 	})
 	return Config{
-		Site: "acme", Name: "main", Dir: dir, Admin: filepath.Join(dir, "admin.sock"), Hub: []string{"hub"},
+		Site: "acme", Name: "main", Dir: dir, AdminSocket: filepath.Join(dir, "admin.sock"), Hub: []string{"hub"},
 		Dial: func(address string) (*grpc.ClientConn, error) {
 			return grpc.NewClient("passthrough:///"+address, append(wire.DialOptions(),
 				grpc.WithTransportCredentials(insecure.NewCredentials()),
@@ -247,7 +247,7 @@ func start(t *testing.T, c Config) *runningAgent {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- a.Run(ctx) }()
-	r := &runningAgent{API: admin.NewClient(c.Admin), t: t, agent: a, stop: sync.OnceFunc(func() {
+	r := &runningAgent{API: admin.NewClient(c.AdminSocket), t: t, agent: a, stop: sync.OnceFunc(func() {
 		cancel()
 		if err := errors.Join(<-done, a.Close()); err != nil {
 			t.Error(err)

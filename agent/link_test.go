@@ -58,6 +58,20 @@ func TestLinkChangeIsReversedWithTheSameNames(t *testing.T) {
 	}
 }
 
+func TestKeyOfDeletedRecordNamesItsFormerLink(t *testing.T) {
+	desk := newDesk()
+	a := startWithDuplicates(t, desk)
+	for _, key := range []string{"1", "2"} {
+		a.applyLink(&adminv1.ChangeLinkRequest{Action: adminv1.LinkAction_LINK_ACTION_UNLINK, Record: key})
+	}
+	a.waitUntilIdle(0)
+	if err := desk.Delete("1"); err != nil {
+		t.Fatal(err)
+	}
+	a.applyLink(&adminv1.ChangeLinkRequest{Action: adminv1.LinkAction_LINK_ACTION_LINK, Record: "1", Other: "T-2"})
+	a.waitUntilIdle(1)
+}
+
 func TestLinkReportsUnavailableSystemNotMissingRecord(t *testing.T) {
 	desk := newDesk()
 	a := startWithDuplicates(t, desk)

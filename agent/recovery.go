@@ -65,17 +65,17 @@ func (a *Agent) loadRecoveryKey() (key [32]byte, err error) {
 	}
 	if exists && stored != key {
 		return key, fmt.Errorf("%w: the store in %s has a different key than %s; configure the right file, or move the store away to rebuild it with this key",
-			ErrRecovery, a.config.Dir, a.config.Recovery)
+			ErrRecovery, a.config.Dir, a.config.RecoveryKeyFile)
 	}
 	return key, nil
 }
 
-// readRecoveryFile returns the key in the file c.Recovery, or zero if there is no such file.
+// readRecoveryFile returns the key in the file c.RecoveryKeyFile, or zero if there is no such file.
 func (c *Config) readRecoveryFile() (key [32]byte, err error) {
-	if c.Recovery == "" {
+	if c.RecoveryKeyFile == "" {
 		return key, nil
 	}
-	text, err := os.ReadFile(c.Recovery)
+	text, err := os.ReadFile(c.RecoveryKeyFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return key, nil
 	}
@@ -85,27 +85,27 @@ func (c *Config) readRecoveryFile() (key [32]byte, err error) {
 	digits, ok := strings.CutPrefix(strings.TrimSpace(string(text)), recoveryPrefix)
 	decoded, err := hex.DecodeString(digits)
 	if !ok || err != nil || len(decoded) != len(key) {
-		return key, fmt.Errorf("%w: %s does not contain a recovery key; an agent creates this file when it first starts", ErrRecovery, c.Recovery)
+		return key, fmt.Errorf("%w: %s does not contain a recovery key; an agent creates this file when it first starts", ErrRecovery, c.RecoveryKeyFile)
 	}
 	return [32]byte(decoded), nil
 }
 
 // saveRecoveryKey writes the recovery file unless it exists.
 func (a *Agent) saveRecoveryKey() error {
-	if a.config.Recovery == "" {
+	if a.config.RecoveryKeyFile == "" {
 		return nil
 	}
-	if _, err := os.Stat(a.config.Recovery); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(a.config.RecoveryKeyFile); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	key, _, err := a.storedRecoveryKey()
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.WriteFile(a.config.Recovery, []byte(recoveryPrefix+hex.EncodeToString(key[:])+"\n")); err != nil {
+	if err := atomicfile.WriteFile(a.config.RecoveryKeyFile, []byte(recoveryPrefix+hex.EncodeToString(key[:])+"\n")); err != nil {
 		return fmt.Errorf("%w: %w", ErrRecovery, err)
 	}
-	a.config.Log.Info("wrote the recovery key; keep a copy on another disk", "file", a.config.Recovery)
+	a.config.Log.Info("wrote the recovery key; keep a copy on another disk", "file", a.config.RecoveryKeyFile)
 	return nil
 }
 

@@ -14,8 +14,8 @@ import (
 func closedAgent(t *testing.T) Config {
 	t.Helper()
 	c := newConfig(t, &hub{}, newDesk())
-	c.Recovery = filepath.Join(t.TempDir(), "recovery.key")
-	if err := os.WriteFile(c.Recovery, []byte(recoveryPrefix+strings.Repeat("01", 32)), 0o600); err != nil {
+	c.RecoveryKeyFile = filepath.Join(t.TempDir(), "recovery.key")
+	if err := os.WriteFile(c.RecoveryKeyFile, []byte(recoveryPrefix+strings.Repeat("01", 32)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	openAndClose(t, c)

@@ -45,7 +45,7 @@ func (a *Agent) buildServices() {
 		AgentServiceClient:    a.status,
 		BindingServiceClient:  bindings.New(env, serviceHooks{a}, a.uplink),
 		ConflictServiceClient: conflicts.New(env),
-		HistoryServiceClient:  history.New(env, a.uplink, c.JournalKeep),
+		HistoryServiceClient:  history.New(env, a.uplink, c.JournalRetention),
 		HoldServiceClient:     holds.New(env),
 		JobServiceClient:      jobs.New(env, a.uplink),
 		RecordServiceClient:   records.New(env, serviceHooks{a}),

@@ -85,8 +85,8 @@ func (s *Supervisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (s *Supervisor) setHandler(h http.Handler) { s.handler.Store(&h) }
 
-// Run works until ctx ends, which returns nil, or until the agent fails for another reason
-// than a full disk.
+// Run runs the agent until ctx ends, and then returns nil. It returns the agent's error
+// if that is not caused by a full disk.
 func (s *Supervisor) Run(ctx context.Context) error {
 	c := s.config
 	for {
@@ -112,7 +112,7 @@ func (s *Supervisor) runOnce(ctx context.Context, c Config) (started bool, err e
 	c.setDefaults()
 	a, err := build(c)
 	if err == nil {
-		c.Log.Info("agent started", "site", c.Site, "agent", c.Name, "admin", c.Admin)
+		c.Log.Info("agent started", "site", c.Site, "agent", c.Name, "admin", c.AdminSocket)
 		s.setHandler(a.Handler(c.Metrics.(prometheus.Gatherer)))
 		err = a.Run(ctx)
 		steps, _ := a.engine.Progress()
@@ -160,10 +160,10 @@ func (s *Supervisor) pause(ctx context.Context, c *Config, cause error) {
 	defer func() { cancel(); <-served }()
 	go func() {
 		defer close(served)
-		if c.Admin == "" {
+		if c.AdminSocket == "" {
 			return
 		}
-		if err := admin.Serve(waiting, c.Admin, admin.DiskFullHandler(func() *adminv1.AgentStatus { return c.pausedStatus(problem()) })); err != nil {
+		if err := admin.Serve(waiting, c.AdminSocket, admin.DiskFullHandler(func() *adminv1.AgentStatus { return c.pausedStatus(problem()) })); err != nil {
 			c.Log.Warn("the admin socket is not available during the pause", "error", err)
 		}
 	}()

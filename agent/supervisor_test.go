@@ -29,7 +29,7 @@ func checkPausesWhileFull(t *testing.T, c Config, desk *sandbox.System, setFull 
 		supervisor.ServeHTTP(w, httptest.NewRequest("GET", path, nil))
 		return w.Code, w.Body.String()
 	}
-	client := admin.NewClient(c.Admin)
+	client := admin.NewClient(c.AdminSocket)
 	awaitPause := func() {
 		t.Helper()
 		eventually(t, "the pause", func() bool {

@@ -103,7 +103,7 @@ func (a *Agent) buildDrivers(s *system, files *spool.Spool) {
 			Site: c.Site, System: s.Name, Pact: s.Pact, Object: object, Store: a.store, Gate: s.Gate,
 			Settings: func() binding.Notes { return s.Binding().Notes() },
 			Binding:  func() (*binding.Binding, *connectors.Schema) { return s.withSchema(s.Binding()) },
-			Delay:    min(max(s.Poll, 100*time.Millisecond), PollDefault), AmbiguousWait: s.config.AmbiguousWait, Now: c.Now, Log: c.Log,
+			Delay:    min(max(s.Poll, 100*time.Millisecond), DefaultPoll), AmbiguousWait: s.config.AmbiguousWait, Now: c.Now, Log: c.Log,
 		})
 	}
 }

@@ -102,24 +102,28 @@ func LinkedShadow(tx store.Tx, system string, key connectors.Key) (*shadow.Recor
 // ShadowByNumber returns the shadow of the linked record with the given number, or nil.
 func ShadowByNumber(ctx context.Context, tx store.Tx, system, number string) (found *shadow.Record, err error) {
 	number = NormalizeNumber(number)
-	check := func(key connectors.Key) error {
+	hasNumber := func(sh *shadow.Record) bool {
+		return sh != nil && NormalizeNumber(cmp.Or(sh.Number, string(sh.Key))) == number
+	}
+	// In many systems the record "#12" has the key "12", which saves the scan.
+	sh, err := LinkedShadow(tx, system, connectors.Key(number))
+	if err != nil {
+		return nil, err
+	}
+	if hasNumber(sh) {
+		return sh, nil
+	}
+	err = shadow.Keys(tx, system, nil, func(key connectors.Key) error {
 		sh, err := LinkedShadow(tx, system, key)
 		if err != nil {
 			return err
 		}
-		if sh != nil && NormalizeNumber(cmp.Or(sh.Number, string(sh.Key))) == number {
+		if hasNumber(sh) {
 			found = sh
 			return store.ErrStop
 		}
 		return ctx.Err()
-	}
-	// In many systems, the record "#12" has the key "12".
-	if err := check(connectors.Key(number)); found != nil {
-		return found, nil
-	} else if err != nil {
-		return nil, err
-	}
-	err = shadow.Keys(tx, system, nil, check)
+	})
 	return found, err
 }
 

@@ -186,29 +186,45 @@ func (s *Service) findRecord(ctx context.Context, req *adminv1.ChangeLinkRequest
 		if pactName != "" && pactName != string(system.Pact.Name) || req.System != "" && req.System != system.Name {
 			continue
 		}
-		// An unlinked record has no shadow, so only its system can resolve its number.
-		local, err := s.readLocal(ctx, system, name, connectors.Selection{}, service.CodeUnknownRecord)
-		if adminrpc.CodeOf(err) == service.CodeUnknownRecord {
-			continue
-		}
+		id, found, err := s.formerRecord(ctx, system, name)
 		if err != nil {
 			return record, err
 		}
-		err = s.env.Store.View(func(tx store.Tx) error {
-			id, unlinked, err := refs.UnlinkedFrom(tx, system.Name, local.Key)
-			if unlinked {
-				former = append(former, system.RecordKey(id))
-			}
-			return err
-		})
-		if err != nil {
-			return record, err
+		if found {
+			former = append(former, system.RecordKey(id))
 		}
 	}
 	if len(former) != 1 {
 		return record, notFound
 	}
 	return former[0], nil
+}
+
+// formerRecord returns the shared record that a local record was unlinked from. A key
+// works even if the local record has been deleted since.
+func (s *Service) formerRecord(ctx context.Context, system *service.System, name string) (id crdt.RecordID, found bool, err error) {
+	byKey := func(key connectors.Key) error {
+		return s.env.Store.View(func(tx store.Tx) (err error) {
+			id, found, err = refs.UnlinkedFrom(tx, system.Name, key)
+			return err
+		})
+	}
+	if err := byKey(connectors.Key(name)); err != nil {
+		return id, false, err
+	}
+	if found {
+		return id, true, nil
+	}
+	// An unlinked record has no shadow, so only its system can resolve its number.
+	local, err := s.readLocal(ctx, system, name, connectors.Selection{}, service.CodeUnknownRecord)
+	if adminrpc.CodeOf(err) == service.CodeUnknownRecord {
+		return id, false, nil
+	}
+	if err != nil {
+		return id, false, err
+	}
+	err = byKey(local.Key)
+	return id, found, err
 }
 
 // readLocal reads a record from a system, given its number, key or record ID. If there

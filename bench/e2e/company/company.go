@@ -100,8 +100,8 @@ func (t Terms) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresse
 		Dial: func(address string) (*grpc.ClientConn, error) {
 			return grpc.NewClient(address, append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(tls)))...)
 		},
-		Recovery: filepath.Join(tb.TempDir(), "recovery.key"),
-		Pacts:    []*pact.Pact{agreed}, Software: "test", Log: slog.New(slog.DiscardHandler),
+		RecoveryKeyFile: filepath.Join(tb.TempDir(), "recovery.key"),
+		Pacts:           []*pact.Pact{agreed}, Software: "test", Log: slog.New(slog.DiscardHandler),
 		Systems: []agent.System{{
 			Name: "desk", Object: desk.Object(), Binding: bound, Poll: 10 * time.Millisecond, AmbiguousWait: time.Second,
 		}},

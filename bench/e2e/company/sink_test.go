@@ -31,7 +31,7 @@ func startSink(t *testing.T, spec connectors.Spec, env connectors.Env, scope any
 	return startPair(t, company.Terms{}, company.Terms{
 		Pact: fmt.Sprintf(portPact, ""), Binding: fmt.Sprintf(portBinding, "") + "write_only: true\n",
 		Configure: func(c *agent.Config) {
-			c.Admin = socket
+			c.AdminSocket = socket
 			conn, err := spec.Open(env)
 			if err != nil {
 				t.Fatal(err)

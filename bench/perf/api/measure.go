@@ -284,7 +284,7 @@ func (b *bench) measureIdle(ctx context.Context) (*idle, error) {
 	scale := time.Duration(b.IdleScale)
 	b.source.offset.Store(int64(idleRamp)) // the last edit ages as it would in real time
 	a := b.rig.Agents[0]
-	a.Poll = agent.PollDefault / scale
+	a.Poll = agent.DefaultPoll / scale
 	if err := a.Restart(); err != nil {
 		return nil, err
 	}

@@ -139,8 +139,8 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 	out := &Agent{Metrics: in.Metrics, Envs: envs, TLS: peer, Notifications: notifications, Config: agent.Config{
 		Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.path(in.Dir),
 		Hub: in.Hub.Addresses, Dial: Dialer(peer), Pacts: pacts, Systems: systems, Connections: connections,
-		Admin: in.socket(r), JournalKeep: time.Duration(in.JournalDays) * 24 * time.Hour, SpoolBytes: in.SpoolBytes, Software: rt.Software, Log: rt.Log, Metrics: rt.Metrics,
-		Recovery: r.path(in.RecoveryKey), Webhooks: webhooks,
+		AdminSocket: in.socket(r), JournalRetention: time.Duration(in.JournalDays) * 24 * time.Hour, SpoolBytes: in.SpoolBytes, Software: rt.Software, Log: rt.Log, Metrics: rt.Metrics,
+		RecoveryKeyFile: r.path(in.RecoveryKey), Webhooks: webhooks,
 	}}
 	if err := out.Config.Validate(); err != nil {
 		r.doc.Fail("config.agent", "", "", "%v", err)

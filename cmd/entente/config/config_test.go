@@ -172,7 +172,7 @@ func TestLoadAgent(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := a.Config
-	if c.Site != "acme" || c.Name != "main" || c.Dir != "store" || c.Admin != "store/admin.sock" || a.Metrics != "127.0.0.1:9000" ||
+	if c.Site != "acme" || c.Name != "main" || c.Dir != "store" || c.AdminSocket != "store/admin.sock" || a.Metrics != "127.0.0.1:9000" ||
 		len(c.Hub) != 2 || len(c.Pacts) != 1 || c.Dial == nil || c.Software != "test" {
 		t.Errorf("loaded %+v", c)
 	}

@@ -54,12 +54,12 @@ func Settings(path string) ([]Setting, error) {
 // setDefaults fills in unset values.
 func (in *agentFile) setDefaults() {
 	in.Admin = cmp.Or(in.Admin, AdminSocket(in.Dir))
-	in.JournalDays = cmp.Or(in.JournalDays, int(agent.JournalKeepDefault/(24*time.Hour)))
-	in.SpoolBytes = cmp.Or(in.SpoolBytes, agent.SpoolBytesDefault)
+	in.JournalDays = cmp.Or(in.JournalDays, int(agent.DefaultJournalRetention/(24*time.Hour)))
+	in.SpoolBytes = cmp.Or(in.SpoolBytes, agent.DefaultSpoolBytes)
 	for name, s := range in.Connections {
-		s.Poll, s.Timeout = cmp.Or(s.Poll, agent.PollDefault), cmp.Or(s.Timeout, connectors.DefaultTimeout)
+		s.Poll, s.Timeout = cmp.Or(s.Poll, agent.DefaultPoll), cmp.Or(s.Timeout, connectors.DefaultTimeout)
 		s.IdlePoll, s.Concurrency = cmp.Or(s.IdlePoll, agent.IdlePollFactor*s.Poll), cmp.Or(s.Concurrency, agent.DefaultConcurrency)
-		s.Sweep, s.AmbiguousWait = cmp.Or(s.Sweep, agent.SweepDefault), cmp.Or(s.AmbiguousWait, agent.DefaultAmbiguousWait)
+		s.Sweep, s.AmbiguousWait = cmp.Or(s.Sweep, agent.DefaultSweep), cmp.Or(s.AmbiguousWait, agent.DefaultAmbiguousWait)
 		in.Connections[name] = s
 	}
 }

@@ -263,7 +263,7 @@ func (h *host) openAgent(s agentSetup) error {
 	}
 	cfg := agent.Config{
 		Site: who.Site, Name: who.Name, Dir: filepath.Join(h.Dir, site), Hub: []string{h.HubAddress}, Dial: config.Dialer(peer),
-		Pacts: []*pact.Pact{h.pact}, Admin: h.socket(s.site), Software: h.cfg.Software, Log: env.Log, Metrics: env.Metrics,
+		Pacts: []*pact.Pact{h.pact}, AdminSocket: h.socket(s.site), Software: h.cfg.Software, Log: env.Log, Metrics: env.Metrics,
 		Connections: []agent.Connection{{Name: env.Name, Connection: conn, Secret: env.Auth.Secret}},
 		Systems: []agent.System{{
 			Name: b.System(), Connection: env.Name, Object: object, Binding: b, Poll: h.cfg.Poll,

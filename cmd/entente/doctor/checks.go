@@ -44,7 +44,7 @@ func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 		d.checkAgentStore(ctx, &a.Config)
 	}
 	if d.wants("sync") {
-		d.checkRunningAgent(ctx, a.Config.Admin)
+		d.checkRunningAgent(ctx, a.Config.AdminSocket)
 	}
 }
 
@@ -121,10 +121,10 @@ func (d *doctor) checkAgentStore(ctx context.Context, c *agent.Config) {
 		d.add("store", dir, OK, "", "", "has format %d", format)
 	}
 	d.checkFreeSpace(c.Dir)
-	if _, err := admin.NewClient(c.Admin).Status(ctx); err != nil {
+	if _, err := admin.NewClient(c.AdminSocket).Status(ctx); err != nil {
 		if pid := store.OwnerPID(dir); pid != 0 {
 			d.add("store", dir, Warning, whoUser, fmt.Sprintf("if process %d is an agent, check its log; otherwise the agent crashed and recovers at its next start", pid),
-				"no agent responds on %s, but process %d has not closed the store", c.Admin, pid)
+				"no agent responds on %s, but process %d has not closed the store", c.AdminSocket, pid)
 			return
 		}
 		d.add("store", dir, OK, "", "", "is not in use; the agent is not running")
