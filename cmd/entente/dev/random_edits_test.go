@@ -89,7 +89,7 @@ func editRandomly(ctx context.Context, s *Side, u *user, person int, random *ran
 	return nil
 }
 
-func pick(random *rand.Rand, words ...string) string { return words[random.IntN(len(words))] }
+func pick(random *rand.Rand, values ...string) string { return values[random.IntN(len(values))] }
 
 // randomValue returns a random mapped local value of an enum field.
 func randomValue(random *rand.Rand, s *Side, field string) string {

@@ -75,7 +75,7 @@ func formatStream(c *cobra.Command) error {
 }
 
 func (r fmtResult) report(c *cobra.Command, check bool) error {
-	outcome := "fmtResult"
+	outcome := "reformatted"
 	if check {
 		outcome = "not formatted"
 	}
