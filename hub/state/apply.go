@@ -42,7 +42,7 @@ func (m *Machine) Apply(index uint64, e command.Entry) (res Result) {
 	}
 	slices.Sort(res.Advanced)
 	res.Advanced = slices.Compact(res.Advanced)
-	res.HistoryBytes = m.historyBytes
+	res.HistoryBytes = m.merger.historyBytes
 	return res
 }
 

@@ -85,7 +85,7 @@ func newHistorySegment() *historySegment { return &historySegment{newest: map[ta
 
 // beginEntry advances the clock to the time of the entry being applied.
 func (m *Machine) beginEntry(millis int64) {
-	m.now, m.historyBytes = millis, 0
+	m.now, m.merger.historyBytes = millis, 0
 	if m.historyPacts > 0 {
 		m.clock = max(m.clock, millis)
 	}

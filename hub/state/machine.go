@@ -48,7 +48,6 @@ type Machine struct {
 	clock        int64   // latest leader time in ms while any pact keeps history, else 0
 	historyPacts int     // number of pacts that keep history
 	now          int64   // time of the current entry in ms
-	historyBytes int     // memory that the current entry added to histories
 	archive      Archive // history of a restored image
 	archiveTaken bool    // TakeChanges has returned archive
 
@@ -63,11 +62,9 @@ type Machine struct {
 	evictMu sync.Mutex // held from Prepare until done, to block eviction; acquired before mu
 
 	// Used only by Prepare and Apply.
-	preloaded map[versionKey][]byte // canonical ops read from evicted pages
-	located   []locatedBatch        // lookups made by Prepare
-	locations []table.Location      // backing array of located
-	interner  crdt.Interner
-	scratch   version
+	located   []locatedBatch   // lookups made by Prepare
+	locations []table.Location // backing array of located
+	merger    merger
 	applyErr  error // see Result.Err
 }
 

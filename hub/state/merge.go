@@ -20,9 +20,27 @@ func newVersion(op crdt.Op) *version {
 	return &version{crdt.Register{Op: op, Digest: sha256.Sum256(canonical)}, canonical}
 }
 
+// merger applies published and reseeded ops to a pact. It is used only by Prepare and Apply.
+type merger struct {
+	epoch crdt.Epoch
+	clock int64 // log time, for history
+	dirty *dirty
+
+	historyBytes int                   // memory that the current entry added to histories
+	preloaded    map[versionKey][]byte // canonical ops that Prepare read from evicted pages
+	interner     crdt.Interner
+	scratch      version
+}
+
+// beginMerge returns the merger, updated for the command being applied.
+func (m *Machine) beginMerge() *merger {
+	m.merger.epoch, m.merger.clock, m.merger.dirty = m.epoch, m.clock, &m.dirty
+	return &m.merger
+}
+
 // merge applies the merge rules to a validated op and returns the offset of its effect. Conflict
 // records get their offsets before the winner, so no reader sees a winner without them.
-func (m *Machine) merge(p *pactState, op *crdt.Op, canonical []byte, loc table.Location) (crdt.Offset, Reason) {
+func (mg *merger) merge(p *pactState, op *crdt.Op, canonical []byte, loc table.Location) (crdt.Offset, Reason) {
 	var lifecycle *crdt.Lifecycle
 	if op.Key.Field == crdt.FieldLifecycle {
 		l, err := crdt.DecodeLifecycle(op.Value)
@@ -31,12 +49,12 @@ func (m *Machine) merge(p *pactState, op *crdt.Op, canonical []byte, loc table.L
 		}
 		lifecycle = &l
 	}
-	v := &m.scratch
+	v := &mg.scratch
 	v.Op, v.Digest, v.Origin, v.canonical = *op, sha256.Sum256(canonical), crdt.Position{}, canonical
 	loc = p.table.Ensure(&op.Key, loc) // an earlier op of this entry may have created the register
 	var cur crdt.Register
 	if loc.Row != 0 && p.table.PredPending(loc.Row) {
-		cur = m.fullRegister(p, loc.Row) // Classify needs its base
+		cur = mg.fullRegister(p, loc.Row) // Classify needs its base
 	} else {
 		cur = p.table.Header(loc.Row, op.Key.Field)
 	}
@@ -48,17 +66,17 @@ func (m *Machine) merge(p *pactState, op *crdt.Op, canonical []byte, loc table.L
 		return 0, ReasonQuotaRegisters
 	}
 	head := p.table.Head()
-	m.resolveConflict(p, loc, &cur, v, verdict)
+	mg.resolveConflict(p, loc, &cur, v, verdict)
 	switch verdict {
 	case crdt.VerdictLost:
-		m.recordConflict(p, loc.Record, &v.Register, &cur)
+		mg.recordConflict(p, loc.Record, &v.Register, &cur)
 	case crdt.VerdictWon:
-		loser := m.fullRegister(p, loc.Row)
-		m.recordConflict(p, loc.Record, &loser, &v.Register)
+		loser := mg.fullRegister(p, loc.Row)
+		mg.recordConflict(p, loc.Record, &loser, &v.Register)
 	}
 	if verdict.IsCurrent() {
-		m.applyDeleteRule(p, loc.Record, v, lifecycle)
-		m.put(p, loc, v)
+		mg.applyDeleteRule(p, loc.Record, v, lifecycle)
+		mg.put(p, loc, v)
 	}
 	if p.table.Head() != head {
 		return p.table.Head(), ""
@@ -70,19 +88,19 @@ func (m *Machine) merge(p *pactState, op *crdt.Op, canonical []byte, loc table.L
 // applyDeleteRule records conflicts between a delete and edits: for each edit that the delete v has
 // not seen, or for the edit v if its record is deleted. lifecycle is the value of v, or nil if v is
 // not on the lifecycle field.
-func (m *Machine) applyDeleteRule(p *pactState, rec table.RecordID, v *version, lifecycle *crdt.Lifecycle) {
+func (mg *merger) applyDeleteRule(p *pactState, rec table.RecordID, v *version, lifecycle *crdt.Lifecycle) {
 	switch {
 	case lifecycle != nil:
 		p.table.SetDeleted(rec, lifecycle.Deleted)
 		if lifecycle.Deleted {
 			for _, row := range p.unseenEdits(rec, lifecycle) {
-				edit := m.fullRegister(p, row)
-				m.recordConflict(p, rec, &edit, &v.Register)
+				edit := mg.fullRegister(p, row)
+				mg.recordConflict(p, rec, &edit, &v.Register)
 			}
 		}
 	case p.table.Deleted(rec) && !v.Op.Key.Field.Reserved():
 		tombstone := p.table.Header(p.table.Row(rec, crdt.FieldLifecycle), crdt.FieldLifecycle)
-		m.recordConflict(p, rec, &v.Register, &tombstone)
+		mg.recordConflict(p, rec, &v.Register, &tombstone)
 	}
 }
 
@@ -107,13 +125,13 @@ func (p *pactState) unseenEdits(rec table.RecordID, lifecycle *crdt.Lifecycle) [
 
 // recordConflict opens a conflict record for loser, which must be a full register, and returns its
 // row. If this version already has a conflict record, that is left unchanged.
-func (m *Machine) recordConflict(p *pactState, rec table.RecordID, loser, winner *crdt.Register) table.RowID {
+func (mg *merger) recordConflict(p *pactState, rec table.RecordID, loser, winner *crdt.Register) table.RowID {
 	loc := p.table.Sibling(rec, crdt.ConflictField(loser.Op.Key.Field, loser.Digest))
 	if loc.Row != 0 {
 		return loc.Row
 	}
 	conflict := crdt.NewConflict(loser, winner)
-	row := m.put(p, loc, newVersion(conflict.Op()))
+	row := mg.put(p, loc, newVersion(conflict.Op()))
 	p.table.OpenConflict(rec, row, &loser.Op)
 	return row
 }
@@ -121,7 +139,7 @@ func (m *Machine) recordConflict(p *pactState, rec table.RecordID, loser, winner
 // resolveConflict resolves the conflict whose losing op is the predecessor of v, since a user has
 // seen that version and edited the field. If the losing op stays current, the conflict stays open:
 // a resolved record cannot be reopened, so the op could later be overwritten without a trace.
-func (m *Machine) resolveConflict(p *pactState, loc table.Location, cur *crdt.Register, v *version, verdict crdt.Verdict) {
+func (mg *merger) resolveConflict(p *pactState, loc table.Location, cur *crdt.Register, v *version, verdict crdt.Verdict) {
 	pred := v.Op.Base.Pred
 	if pred.IsZero() || !cur.IsZero() && !verdict.IsCurrent() && cur.Op.ID() == pred {
 		return
@@ -132,26 +150,26 @@ func (m *Machine) resolveConflict(p *pactState, loc table.Location, cur *crdt.Re
 		return
 	}
 	row := open[i].Row
-	record := m.fullRegister(p, row)
+	record := mg.fullRegister(p, row)
 	conflict, err := crdt.DecodeConflict(&record.Op)
 	if err != nil {
 		return // unreachable: every open conflict was created here or decoded before
 	}
 	p.table.CloseConflict(loc.Record, row)
 	conflict = conflict.Resolved(&v.Register)
-	m.put(p, p.table.Sibling(loc.Record, record.Op.Key.Field), newVersion(conflict.Op()))
+	mg.put(p, p.table.Sibling(loc.Record, record.Op.Key.Field), newVersion(conflict.Op()))
 }
 
 // put makes v the current version at the next offset and returns its row. That offset becomes the
 // origin of v unless it already has one.
-func (m *Machine) put(p *pactState, loc table.Location, v *version) table.RowID {
+func (mg *merger) put(p *pactState, loc table.Location, v *version) table.RowID {
 	offset := p.table.Head() + 1
 	if v.Origin.IsZero() {
-		v.Origin = crdt.Position{Epoch: m.epoch, Offset: offset}
+		v.Origin = crdt.Position{Epoch: mg.epoch, Offset: offset}
 	}
 	row, replaced, entry := p.table.Append(loc, p.tableVersion(&v.Register, offset), v.canonical)
 	if p.history != nil {
-		m.historyBytes += p.history.add(row, historyEntry{message: entry, millis: m.clock, offset: offset, replaced: replaced})
+		mg.historyBytes += p.history.add(row, historyEntry{message: entry, millis: mg.clock, offset: offset, replaced: replaced})
 	}
 	return row
 }
@@ -184,11 +202,11 @@ func (p *pactState) effectOffset(loc table.Location, op *crdt.Op, digest crdt.Di
 
 // fullRegister returns a register with its complete op. If Prepare failed to preload the op, which
 // is a bug, it panics with notPreloaded.
-func (m *Machine) fullRegister(p *pactState, row table.RowID) crdt.Register {
+func (mg *merger) fullRegister(p *pactState, row table.RowID) crdt.Register {
 	r := p.table.Header(row, "")
-	op, err := m.encodedOp(p, row)
+	op, err := mg.encodedOp(p, row)
 	if err == nil {
-		err = m.interner.DecodeOp(&r.Op, op)
+		err = mg.interner.DecodeOp(&r.Op, op)
 	}
 	if err != nil {
 		panic(notPreloaded{fmt.Errorf("offset %d of pact %s: %w", p.table.Offset(row), p.pact.Name, err)})

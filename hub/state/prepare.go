@@ -46,7 +46,7 @@ func (m *Machine) Prepare(e command.Entry) (done func(), err error) {
 }
 
 func (m *Machine) finishEntry() {
-	m.preloaded = nil
+	m.merger.preloaded = nil
 	clear(m.located)
 	m.located, m.locations = m.located[:0], m.locations[:0]
 	m.evictMu.Unlock()
@@ -173,7 +173,7 @@ func (m *Machine) preload(set preloadSet) error {
 	return nil
 }
 
-// preloadPage copies the ops at the given offsets from a page to m.preloaded.
+// preloadPage copies the ops at the given offsets from a page to m.merger.preloaded.
 func (m *Machine) preloadPage(key table.PageKey, offsets []crdt.Offset) error {
 	data, err := m.source.Page(key, m.savedIndex)
 	if errors.Is(err, ErrPageGone) { // the newest checkpoint must contain the page
@@ -182,8 +182,8 @@ func (m *Machine) preloadPage(key table.PageKey, offsets []crdt.Offset) error {
 	if err != nil {
 		return err
 	}
-	if m.preloaded == nil {
-		m.preloaded = map[versionKey][]byte{}
+	if m.merger.preloaded == nil {
+		m.merger.preloaded = map[versionKey][]byte{}
 	}
 	slices.Sort(offsets)
 	for _, offset := range slices.Compact(offsets) {
@@ -191,19 +191,19 @@ func (m *Machine) preloadPage(key table.PageKey, offsets []crdt.Offset) error {
 		if err != nil {
 			return err
 		}
-		m.preloaded[versionKey{key.Pact, offset}] = slices.Clone(e.Op)
+		m.merger.preloaded[versionKey{key.Pact, offset}] = slices.Clone(e.Op)
 	}
 	return nil
 }
 
-// encodedOp returns the current op of a register from its page or from m.preloaded.
-func (m *Machine) encodedOp(p *pactState, row table.RowID) ([]byte, error) {
+// encodedOp returns the current op of a register from its page or from mg.preloaded.
+func (mg *merger) encodedOp(p *pactState, row table.RowID) ([]byte, error) {
 	ref := p.table.Ref(row)
 	if !ref.Evicted() {
 		e, err := ref.Read(nil)
 		return e.Op, err
 	}
-	op, ok := m.preloaded[versionKey{p.pact.Name, ref.Offset}]
+	op, ok := mg.preloaded[versionKey{p.pact.Name, ref.Offset}]
 	if !ok {
 		return nil, errors.New("its page is evicted and was not preloaded")
 	}

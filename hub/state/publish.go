@@ -15,13 +15,13 @@ func (m *Machine) publish(c *command.Publish, e *command.Entry, res *Result) Com
 		return out.retryAll(reason)
 	}
 	head, prev := p.table.Head(), c.After
-	locs := m.locate(p, c)
+	mg, locs := m.beginMerge(), m.locate(p, c)
 	i := 0
 	for op, canonical := range c.All() {
 		if i%table.PrefetchBatch == 0 {
 			p.table.Prefetch(locs[i:min(i+table.PrefetchBatch, len(locs))])
 		}
-		out.Ops[i] = m.publishOp(p, c, op, canonical, locs[i], prev, e)
+		out.Ops[i] = mg.publishOp(p, c, op, canonical, locs[i], prev, e)
 		prev = op.ID()
 		i++
 	}
@@ -57,7 +57,7 @@ func (m *Machine) pactForBatch(name crdt.Pact, epoch crdt.Epoch, site crdt.Site)
 }
 
 // publishOp processes one op. prev is the op before it in the agent's outbox.
-func (m *Machine) publishOp(
+func (mg *merger) publishOp(
 	p *pactState, c *command.Publish, op *crdt.Op, canonical []byte, loc table.Location, prev crdt.OpID, e *command.Entry,
 ) OpResult {
 	if op.Author.Site != c.Site || op.Author.Agent != c.Agent {
@@ -85,12 +85,12 @@ func (m *Machine) publishOp(
 		a = p.addAuthor(op.Author)
 	}
 	p.activate(a)
-	m.dirty.markAuthor(p, a)
+	mg.dirty.markAuthor(p, a)
 	p.sumSeen++
 	reason := p.validateOp(c, a, op, e)
 	var offset crdt.Offset
 	if reason == "" {
-		offset, reason = m.merge(p, op, canonical, loc)
+		offset, reason = mg.merge(p, op, canonical, loc)
 	}
 	if reason != "" {
 		p.sumRefused += a.refuse(reason)

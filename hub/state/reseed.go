@@ -31,13 +31,13 @@ func (m *Machine) reseed(c *command.Reseed, e *command.Entry, res *Result) Comma
 	if reason != "" {
 		return out.retryAll(reason)
 	}
-	head := p.table.Head()
-	m.addAncestry(p, c.Lineage)
+	mg, head := m.beginMerge(), p.table.Head()
+	mg.addAncestry(p, c.Lineage)
 	for i := range c.Registers {
-		out.Ops[i] = m.reseedRegister(p, &reseeded{ReseedRegister: &c.Registers[i]}, e)
+		out.Ops[i] = mg.reseedRegister(p, &reseeded{ReseedRegister: &c.Registers[i]}, e)
 	}
 	if c.End != nil {
-		out.Ops[n] = m.finishReseed(p, c)
+		out.Ops[n] = mg.finishReseed(p, c)
 	}
 	if p.table.Head() != head {
 		m.advance(p.pact.Name, res)
@@ -45,14 +45,14 @@ func (m *Machine) reseed(c *command.Reseed, e *command.Entry, res *Result) Comma
 	return out
 }
 
-func (m *Machine) reseedRegister(p *pactState, r *reseeded, e *command.Entry) OpResult {
-	if reason := p.decodeAndValidate(r, m.epoch, e); reason != "" {
+func (mg *merger) reseedRegister(p *pactState, r *reseeded, e *command.Entry) OpResult {
+	if reason := p.decodeAndValidate(r, mg.epoch, e); reason != "" {
 		return OpResult{Outcome: OutcomeRefused, Reason: reason}
 	}
 	if p.inactiveAuthors >= maxReseededAuthors && p.author(r.authored.Author) == nil {
 		return OpResult{Outcome: OutcomeRetry, Reason: ReasonQuotaAuthors}
 	}
-	return OpResult{Outcome: OutcomeApplied, Offset: m.join(p, r)}
+	return OpResult{Outcome: OutcomeApplied, Offset: mg.join(p, r)}
 }
 
 // decodeAndValidate decodes the value of r and returns the reason to refuse it, if any.
@@ -109,8 +109,8 @@ func (p *pactState) couldOriginateHere(r *reseeded) bool {
 }
 
 // join merges a validated register and returns the offset of its effect.
-func (m *Machine) join(p *pactState, r *reseeded) crdt.Offset {
-	m.recordReseededSeq(p, r.authored.ID())
+func (mg *merger) join(p *pactState, r *reseeded) crdt.Offset {
+	mg.recordReseededSeq(p, r.authored.ID())
 	loc := p.table.Ensure(&r.Op.Key, table.Location{})
 	v := newVersion(r.Op)
 	v.Origin = r.Origin
@@ -119,12 +119,12 @@ func (m *Machine) join(p *pactState, r *reseeded) crdt.Offset {
 		cur := p.table.Header(loc.Row, r.Op.Key.Field)
 		order := v.Compare(&cur)
 		if r.conflict == nil && order != 0 {
-			cur = m.fullRegister(p, loc.Row)
-			switch local := m.position(p, loc.Row, &cur); {
+			cur = mg.fullRegister(p, loc.Row)
+			switch local := mg.position(p, loc.Row, &cur); {
 			case order < 0 && p.isNewConflict(loc, local, incoming):
-				return p.table.Offset(m.recordConflict(p, loc.Record, &v.Register, &cur))
+				return p.table.Offset(mg.recordConflict(p, loc.Record, &v.Register, &cur))
 			case order > 0 && p.isNewConflict(loc, incoming, local):
-				m.recordConflict(p, loc.Record, &cur, &v.Register)
+				mg.recordConflict(p, loc.Record, &cur, &v.Register)
 			}
 		}
 		if order <= 0 {
@@ -132,10 +132,10 @@ func (m *Machine) join(p *pactState, r *reseeded) crdt.Offset {
 		}
 	}
 	if r.conflict != nil {
-		p.indexConflict(loc.Record, m.put(p, loc, v), r.conflict)
+		p.indexConflict(loc.Record, mg.put(p, loc, v), r.conflict)
 	} else {
-		m.applyReseedDeleteRule(p, loc.Record, incoming, r.lifecycle)
-		m.put(p, loc, v)
+		mg.applyReseedDeleteRule(p, loc.Record, incoming, r.lifecycle)
+		mg.put(p, loc, v)
 	}
 	return p.table.Head()
 }
@@ -148,8 +148,8 @@ type positioned struct {
 }
 
 // position pairs r, the current version in row, with its position in this hub's feed.
-func (m *Machine) position(p *pactState, row table.RowID, r *crdt.Register) positioned {
-	return positioned{r, p.lineage.Canonical(crdt.Position{Epoch: m.epoch, Offset: p.table.Offset(row)})}
+func (mg *merger) position(p *pactState, row table.RowID, r *crdt.Register) positioned {
+	return positioned{r, p.lineage.Canonical(crdt.Position{Epoch: mg.epoch, Offset: p.table.Offset(row)})}
 }
 
 // alreadyMerged reports whether some hub had both versions. That hub created any conflict record
@@ -173,29 +173,29 @@ func (p *pactState) isNewConflict(loc table.Location, winner, loser positioned) 
 }
 
 // recordReseededSeq raises the highest reseeded seq of an author, adding the author if necessary.
-func (m *Machine) recordReseededSeq(p *pactState, id crdt.OpID) *author {
+func (mg *merger) recordReseededSeq(p *pactState, id crdt.OpID) *author {
 	a := p.author(id.Author)
 	if a == nil {
 		a = p.addAuthor(id.Author)
-		m.dirty.markAuthor(p, a)
+		mg.dirty.markAuthor(p, a)
 	}
 	if id.Seq > a.reseeded {
 		p.sumSeen += uint64(id.Seq - a.reseeded)
 		a.reseeded = id.Seq
-		m.dirty.markAuthor(p, a)
+		mg.dirty.markAuthor(p, a)
 	}
 	return a
 }
 
 // applyReseedDeleteRule is like applyDeleteRule, but skips pairs of a delete and an edit that some
 // hub has already merged.
-func (m *Machine) applyReseedDeleteRule(p *pactState, rec table.RecordID, incoming positioned, lifecycle *crdt.Lifecycle) {
+func (mg *merger) applyReseedDeleteRule(p *pactState, rec table.RecordID, incoming positioned, lifecycle *crdt.Lifecycle) {
 	if lifecycle != nil {
 		p.table.SetDeleted(rec, lifecycle.Deleted)
 		for _, row := range p.unseenEdits(rec, lifecycle) { // empty unless this is a delete
-			edit := m.fullRegister(p, row)
-			if !p.alreadyMerged(m.position(p, row, &edit), incoming) {
-				m.recordConflict(p, rec, &edit, incoming.Register)
+			edit := mg.fullRegister(p, row)
+			if !p.alreadyMerged(mg.position(p, row, &edit), incoming) {
+				mg.recordConflict(p, rec, &edit, incoming.Register)
 			}
 		}
 		return
@@ -204,16 +204,16 @@ func (m *Machine) applyReseedDeleteRule(p *pactState, rec table.RecordID, incomi
 		return
 	}
 	row := p.table.Row(rec, crdt.FieldLifecycle)
-	tombstone := m.fullRegister(p, row)
+	tombstone := mg.fullRegister(p, row)
 	l, err := crdt.DecodeLifecycle(tombstone.Op.Value)
-	if err == nil && !p.alreadyMerged(incoming, m.position(p, row, &tombstone)) && !l.HasSeen(incoming.Register, p.lineage) {
-		m.recordConflict(p, rec, incoming.Register, &tombstone)
+	if err == nil && !p.alreadyMerged(incoming, mg.position(p, row, &tombstone)) && !l.HasSeen(incoming.Register, p.lineage) {
+		mg.recordConflict(p, rec, incoming.Register, &tombstone)
 	}
 }
 
 // finishReseed completes an agent's reseed. The agent can then publish the ops that follow
 // End.After, and the state includes everything that the agent had read from earlier epochs.
-func (m *Machine) finishReseed(p *pactState, c *command.Reseed) OpResult {
+func (mg *merger) finishReseed(p *pactState, c *command.Reseed) OpResult {
 	if after := c.End.After; !after.IsZero() {
 		if after.Author.Site != c.Site || after.Author.Agent != c.Agent {
 			return OpResult{Outcome: OutcomeRefused, Reason: ReasonForged}
@@ -224,30 +224,30 @@ func (m *Machine) finishReseed(p *pactState, c *command.Reseed) OpResult {
 		if !p.canActivate(p.author(after.Author), c.Site) {
 			return OpResult{Outcome: OutcomeRetry, Reason: ReasonQuotaAuthors}
 		}
-		a := m.recordReseededSeq(p, after)
+		a := mg.recordReseededSeq(p, after)
 		if after.Seq > a.seen {
 			p.activate(a)
 			p.sumSeen += uint64(after.Seq - a.seen)
 			a.seen = after.Seq
-			m.dirty.markAuthor(p, a)
+			mg.dirty.markAuthor(p, a)
 		}
 	}
-	next := crdt.Position{Epoch: m.epoch, Offset: p.table.Head() + 1}
+	next := crdt.Position{Epoch: mg.epoch, Offset: p.table.Head() + 1}
 	for _, cursor := range c.End.Cursors {
-		if cursor.Epoch == 0 || cursor.Offset == 0 || cursor.Epoch == m.epoch || p.lineage.Covers(next, cursor) {
+		if cursor.Epoch == 0 || cursor.Offset == 0 || cursor.Epoch == mg.epoch || p.lineage.Covers(next, cursor) {
 			continue
 		}
-		p.addFork(crdt.Fork{Child: m.epoch, Parent: cursor.Epoch, At: cursor.Offset, From: next.Offset})
-		m.dirty.markPact(p.pact.Name)
+		p.addFork(crdt.Fork{Child: mg.epoch, Parent: cursor.Epoch, At: cursor.Offset, From: next.Offset})
+		mg.dirty.markPact(p.pact.Name)
 	}
 	return OpResult{Outcome: OutcomeApplied, Offset: p.table.Head()}
 }
 
 // addAncestry adds the forks between earlier epochs that an agent reports to the lineage.
-func (m *Machine) addAncestry(p *pactState, reported crdt.Lineage) {
+func (mg *merger) addAncestry(p *pactState, reported crdt.Lineage) {
 	var older crdt.Lineage
 	for _, f := range reported {
-		ancestor := f.Child != 0 && f.Parent != 0 && f.Child != f.Parent && f.Child != m.epoch && f.Parent != m.epoch
+		ancestor := f.Child != 0 && f.Parent != 0 && f.Child != f.Parent && f.Child != mg.epoch && f.Parent != mg.epoch
 		if ancestor && !slices.Contains(p.lineage, f) && !slices.Contains(older, f) &&
 			len(p.lineage)+len(older) < maxReseededForks {
 			older = append(older, f)
@@ -255,7 +255,7 @@ func (m *Machine) addAncestry(p *pactState, reported crdt.Lineage) {
 	}
 	if len(older) > 0 {
 		p.lineage = slices.Concat(older, p.lineage)
-		m.dirty.markPact(p.pact.Name)
+		mg.dirty.markPact(p.pact.Name)
 	}
 }
 

@@ -78,9 +78,8 @@ func (s *scanner) op(b []byte, o *crdt.Op) (err error) {
 	return err
 }
 
-// Wire types, for one-byte tags. All field numbers here are below 16.
+// Wire types for one-byte tags; varint is 0. All field numbers here are below 16.
 const (
-	varint    = byte(protowire.VarintType)
 	fixed64   = byte(protowire.Fixed64Type)
 	delimited = byte(protowire.BytesType)
 )
