@@ -79,7 +79,7 @@ func TestBackfillSharesPreviouslyExcludedRecords(t *testing.T) {
 	w, acme, globex := newBackfillWorld(t, 12)
 	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()
-	acme.wantJobCounts(pipeline.Counts{Entered: 12, Unchanged: 1})
+	acme.wantJobCounts(pipeline.Counts{Shared: 12, Unchanged: 1})
 	if got := len(globex.sys.Keys()); got != 13 {
 		t.Errorf("globex has %d records", got)
 	}
@@ -98,7 +98,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 	head := w.hub.head
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = true })
 	w.runUntilIdle()
-	acme.wantJobCounts(pipeline.Counts{Entered: 7, Unchanged: 1})
+	acme.wantJobCounts(pipeline.Counts{Shared: 7, Unchanged: 1})
 	if len(globex.sys.Keys()) != 1 || w.hub.head != head || len(acme.pending()) != 0 || len(acme.notices) != notices {
 		t.Errorf("the dry run had effects: hub head went from %d to %d", head, w.hub.head)
 	}
@@ -107,7 +107,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 	}
 	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()
-	acme.wantJobCounts(pipeline.Counts{Entered: 7, Unchanged: 1})
+	acme.wantJobCounts(pipeline.Counts{Shared: 7, Unchanged: 1})
 }
 
 func TestSinceAndFilterExcludeRecords(t *testing.T) {
@@ -121,11 +121,11 @@ func TestSinceAndFilterExcludeRecords(t *testing.T) {
 	acme.cfg.Systems["desk"] = sys
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.SinceMillis = w.now - 1000 })
 	w.runUntilIdle()
-	acme.wantJobCounts(pipeline.Counts{Unchanged: 1, Left: 4})
+	acme.wantJobCounts(pipeline.Counts{Unchanged: 1, Skipped: 4})
 	rec, _ := acme.sys.Get(late)
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Filter = rec.Fields["title"].AsText() })
 	w.runUntilIdle()
-	acme.wantJobCounts(pipeline.Counts{Entered: 1, Unchanged: 1, Left: 3})
+	acme.wantJobCounts(pipeline.Counts{Shared: 1, Unchanged: 1, Skipped: 3})
 	if len(globex.sys.Keys()) != 2 {
 		t.Errorf("globex has %d records", len(globex.sys.Keys()))
 	}
@@ -145,7 +145,7 @@ func TestBackfillSurvivesCrashes(t *testing.T) {
 			acme.crashes++
 			acme.restart()
 			w.runUntilIdle()
-			acme.wantJobCounts(pipeline.Counts{Entered: 9, Unchanged: 1})
+			acme.wantJobCounts(pipeline.Counts{Shared: 9, Unchanged: 1})
 			if got, want := len(globex.sys.Keys()), map[bool]int{false: 10, true: 1}[dry]; got != want {
 				t.Fatalf("crashed after %d, dry %v: globex has %d records", kill, dry, got)
 			}
@@ -186,7 +186,7 @@ func TestJobWaitsForItsSystem(t *testing.T) {
 	}
 	acme.sys.SetFaults()
 	w.runUntilIdle()
-	acme.wantJobCounts(pipeline.Counts{Entered: 3, Unchanged: 1})
+	acme.wantJobCounts(pipeline.Counts{Shared: 3, Unchanged: 1})
 }
 
 func TestJobIsPausedResumedAndCanceled(t *testing.T) {
@@ -225,7 +225,7 @@ func TestJobIsPausedResumedAndCanceled(t *testing.T) {
 	}
 	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()
-	if j := acme.job(); j.State != model.JobDone || j.Count.Entered+j.Count.Unchanged != j.Total || len(globex.sys.Keys()) != 7 {
+	if j := acme.job(); j.State != model.JobDone || j.Count.Shared+j.Count.Unchanged != j.Total || len(globex.sys.Keys()) != 7 {
 		t.Errorf("again: %+v", j)
 	}
 }
@@ -309,12 +309,12 @@ func TestJobSkipsRecordThatAlwaysFails(t *testing.T) {
 	})
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
 	acme.runWithoutPolling(400)
-	if j := acme.job(); !j.Open() || j.Count != (pipeline.Counts{Entered: 4, Unchanged: 1}) {
+	if j := acme.job(); !j.Open() || j.Count != (pipeline.Counts{Shared: 4, Unchanged: 1}) {
 		t.Fatalf("while the whole system may be down: %+v", j)
 	}
 	acme.list()
 	acme.runWithoutPolling(2)
-	acme.wantJobCounts(pipeline.Counts{Entered: 4, Unchanged: 1, Failed: 1})
+	acme.wantJobCounts(pipeline.Counts{Shared: 4, Unchanged: 1, Failed: 1})
 }
 
 func TestRebindRunsAfterCurrentJob(t *testing.T) {
@@ -359,11 +359,11 @@ func TestOldRecordsWaitForBackfill(t *testing.T) {
 	shared("a sweep and a rebind", 0)
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = true })
 	shared("a dry run", 0)
-	acme.wantJobCounts(pipeline.Counts{Entered: 5})
+	acme.wantJobCounts(pipeline.Counts{Shared: 5})
 	acme.setBrakeLimit(model.BrakeCreateOut, 2)
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.SinceMillis = since })
 	shared("a backfill", 2)
-	acme.wantJobCounts(pipeline.Counts{Entered: 2, Held: 1, Left: 2})
+	acme.wantJobCounts(pipeline.Counts{Shared: 2, Held: 1, Skipped: 2})
 	acme.resolveBrake(model.BrakeCreateOut, false)
 	shared("a release", 3)
 	acme.edit(acme.sys.Keys()[0], "title", "of today")

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -35,9 +35,9 @@ func newSyncedByOtherTool(t *testing.T) (w *world, acme, globex *site, a, b conn
 // pair links b to the only record whose number a partner has published.
 func (s *site) pair(b connectors.Key, sinceMillis int64) {
 	s.w.t.Helper()
-	var numbers []pipeline.Number
+	var numbers []published.Number
 	s.view(func(tx store.Tx) (err error) {
-		numbers, err = pipeline.Numbers(tx, "ops")
+		numbers, err = published.Numbers(tx, "ops")
 		return err
 	})
 	if len(numbers) != 1 || numbers[0].Site != "acme" || numbers[0].Number == "" {

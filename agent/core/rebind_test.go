@@ -87,7 +87,7 @@ func TestRebindSharesRecordsThatEnterScope(t *testing.T) {
 	if got := len(globex.sys.Keys()); got != 6 {
 		t.Errorf("globex has %d records, want 6", got)
 	}
-	if c := acme.job().Count; c.Entered != 5 || c.Unchanged != 1 {
+	if c := acme.job().Count; c.Shared != 5 || c.Unchanged != 1 {
 		t.Errorf("counts %+v", c)
 	}
 	acme.rebind(testBinding{revision: 3}) // each record is compared once, when it is listed

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
@@ -27,8 +27,8 @@ func rejectedTitle(t *testing.T) (w *world, acme, globex *site, report crdt.Key)
 	return w, acme, globex, crdt.Key{Pact: "ops", Type: tickets().Record, Record: globex.holds()["title"].Record, Field: crdt.HeldField("globex", "desk")}
 }
 
-func (s *site) remoteHolds(key crdt.Key) (holds []pipeline.RemoteHold) {
-	s.view(func(tx store.Tx) (err error) { holds, err = pipeline.RemoteHolds(tx, tickets(), key); return err })
+func (s *site) remoteHolds(key crdt.Key) (holds []published.RemoteHold) {
+	s.view(func(tx store.Tx) (err error) { holds, err = published.RemoteHolds(tx, tickets(), key); return err })
 	return holds
 }
 

@@ -68,7 +68,7 @@ func TestJobResumesAfterClockCorrection(t *testing.T) {
 			w.clockAhead = 0
 			acme.sys.SetFaults()
 			w.runUntilIdle()
-			acme.wantJobCounts(pipeline.Counts{Entered: 3, Unchanged: 1})
+			acme.wantJobCounts(pipeline.Counts{Shared: 3, Unchanged: 1})
 		})
 	}
 }

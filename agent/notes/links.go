@@ -11,7 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/notemark"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -41,7 +41,7 @@ var (
 // LinkOf validates a number that another system published. ok is false unless the number
 // is one short line of visible characters. A URL that is not a plain http or https address
 // is left out.
-func LinkOf(n pipeline.Number) (link connectors.Link, ok bool) {
+func LinkOf(n published.Number) (link connectors.Link, ok bool) {
 	number := strings.TrimSpace(n.Number)
 	invisible := func(r rune) bool { return !unicode.IsPrint(r) }
 	if number == "" || utf8.RuneCountInString(number) > maxNumberLength || strings.ContainsFunc(number, invisible) || !validSystem.MatchString(n.System) {
@@ -60,7 +60,7 @@ func LinkOf(n pipeline.Number) (link connectors.Link, ok bool) {
 // partnerLinks returns the valid links to the other copies of a record. complete means
 // that every other member has published a number.
 func (p *planner) partnerLinks(tx store.Tx, record crdt.RecordID) (links []connectors.Link, complete bool, err error) {
-	numbers, err := pipeline.NumbersOf(tx, p.keyOf(record))
+	numbers, err := published.NumbersOf(tx, p.keyOf(record))
 	if err != nil {
 		return nil, false, err
 	}

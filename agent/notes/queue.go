@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -272,7 +272,7 @@ func (w *Writer) scanRemoteHolds(tx store.Tx, record crdt.RecordID) error {
 	if !w.config.Settings().Edits {
 		return nil
 	}
-	holds, err := pipeline.RemoteHolds(tx, w.config.Pact, crdt.Key{Pact: w.config.Pact.Name, Type: w.config.Pact.Record, Record: record})
+	holds, err := published.RemoteHolds(tx, w.config.Pact, crdt.Key{Pact: w.config.Pact.Name, Type: w.config.Pact.Record, Record: record})
 	if len(holds) > 0 {
 		w.enqueue(item{kind: kindRemoteHolds, record: record})
 	}

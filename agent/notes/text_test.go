@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/notemark"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
@@ -32,7 +32,7 @@ func TestLinkOf(t *testing.T) {
 		{"Jira", strings.Repeat("1", maxNumberLength+1), address, false, ""},
 		{"[x](y)", "OPS-12", address, false, ""},
 	} {
-		link, ok := LinkOf(pipeline.Number{Site: "globex", System: c.system, Number: c.number, URL: c.url})
+		link, ok := LinkOf(published.Number{Site: "globex", System: c.system, Number: c.number, URL: c.url})
 		if ok != c.ok || link.URL != c.wantURL || ok && (link.ID != "globex/jira" || link.Title() != "globex (Jira) OPS-12") {
 			t.Errorf("%+v: got %+v, %t", c, link, ok)
 		}
@@ -75,7 +75,7 @@ func FuzzPartnerText(f *testing.F) {
 		text = strings.ToValidUTF8(text, "?") // as in every value.Text
 		notes := []*note{conflictNote(conflictInfo{field: "Title", partner: "globex", ours: "ours", theirs: text})}
 		notes = append(notes, unappliedNote(&holds.Hold{Code: "system.invalid", Message: text}, "Title", "globex", text))
-		if link, ok := LinkOf(pipeline.Number{Site: "globex", System: "jira", Number: text, URL: "https://x.example/" + text}); ok {
+		if link, ok := LinkOf(published.Number{Site: "globex", System: "jira", Number: text, URL: "https://x.example/" + text}); ok {
 			notes = append(notes, linkNote([]connectors.Link{link}))
 		}
 		for _, n := range notes {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/notemark"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -23,7 +23,7 @@ func (p *planner) planUnapplied(tx store.Tx, it item) (*task, error) {
 	if sh == nil || !p.notesEdits() {
 		return nil, nil
 	}
-	holds, err := pipeline.UnappliedHolds(tx, p.config.Pact, p.config.System, sh)
+	holds, err := published.UnappliedHolds(tx, p.config.Pact, p.config.System, sh)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 	if sh == nil || !p.notesEdits() {
 		return nil, nil
 	}
-	holds, err := pipeline.RemoteHolds(tx, p.config.Pact, p.keyOf(sh.ID))
+	holds, err := published.RemoteHolds(tx, p.config.Pact, p.keyOf(sh.ID))
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +122,7 @@ func unappliedNote(h *holds.Hold, field string, from crdt.Site, text string) *no
 	return &note{notemark.New(notemark.Edit, "unapplied", h.Version.String()), append(blocks, paragraph("What to do: %s", action))}
 }
 
-func remoteHoldNote(h *pipeline.RemoteHold, field, partner, text string) *note {
+func remoteHoldNote(h *published.RemoteHold, field, partner, text string) *note {
 	return &note{notemark.New(notemark.Edit, "remote", string(h.Site), h.Op.ID().String()), []block{
 		paragraph("**%s.** Their system could not take the value, and the two tickets now differ.",
 			markup.Literal("The change to "+field+" did not reach "+partner)),

@@ -11,7 +11,7 @@ import (
 func TestEncodingIsStable(t *testing.T) {
 	const encoded = "\x01\x01m\x01\x01f\x01s\x01v\x05\x01\x01c\x01\x01l\x01t"
 	want := &Checkpoint{
-		Mark: "m", Fields: map[string]Field{"f": {Shown: "s", version: "v", Stamp: 5}},
+		HistoryID: "m", Fields: map[string]Field{"f": {Observed: "s", version: "v", Stamp: 5}},
 		Copies: []string{"c"}, Respelled: []Respelling{{Local: "l", Text: "t"}},
 	}
 	link := want.LinkValue("12")

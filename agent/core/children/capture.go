@@ -12,7 +12,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
@@ -101,7 +100,7 @@ func captureEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.
 			return err
 		}
 	}
-	if old, err := links.BeforeCutoff(t, rc, childIDOf(t, rc, l, c), model.Millis(c.At)-rc.ClockAhead.Milliseconds()); err != nil || old {
+	if old, err := beforeCutoff(t, rc, childIDOf(t, rc, l, c), model.Millis(c.At)-rc.ClockAhead.Milliseconds()); err != nil || old {
 		return err
 	}
 	sends, problem := l.rule.Sends(*c)

@@ -252,7 +252,7 @@ func mergedEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) ([
 			if err != nil {
 				return nil, err
 			}
-			old, err := links.BeforeCutoff(t, from, child, e.atMillis)
+			old, err := beforeCutoff(t, from, child, e.atMillis)
 			if err != nil {
 				return nil, err
 			}
@@ -287,7 +287,7 @@ func skipCarriedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *conne
 			return true, err
 		}
 		from := &record.Context{System: rc.System, Sys: rc.Sys, Pact: rc.Pact, Shadow: sh}
-		if old, err := links.BeforeCutoff(t, from, child, model.Millis(c.At)-rc.ClockAhead.Milliseconds()); err != nil || old {
+		if old, err := beforeCutoff(t, from, child, model.Millis(c.At)-rc.ClockAhead.Milliseconds()); err != nil || old {
 			return true, err
 		}
 	}
@@ -325,4 +325,22 @@ func HeldEntry(tx store.Tx, h *holds.Hold, parent crdt.RecordID, collection conn
 	return slices.IndexFunc(entries, func(c connectors.Entry) bool {
 		return linked && link.Key == c.Key || t.EntryID(h.System, h.Key, collection, c.Key) == h.Record
 	}), nil
+}
+
+// beforeCutoff reports whether another tool synced an entry before its record was paired.
+func beforeCutoff(t *txn.Txn, rc *record.Context, child crdt.RecordID, atMillis int64) (bool, error) {
+	r, err := t.DesiredRegister(rc.Key(crdt.CutoffField(t.Config.Site, rc.System)))
+	if err != nil || r.IsZero() {
+		return false, err
+	}
+	list, ok := model.PlainList(&r)
+	if !ok || list.Len() == 0 {
+		return false, nil
+	}
+	for i := 1; i < list.Len(); i++ {
+		if string(list.At(i).AsBytes()) == string(child[:]) {
+			return true, nil
+		}
+	}
+	return atMillis < list.At(0).AsInt(), nil
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -59,7 +58,7 @@ func reconcileEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e
 		if e.Deleted {
 			return false, nil
 		}
-		if old, err := links.BeforeCutoff(t, rc, e.child, e.atMillis); err != nil || old {
+		if old, err := beforeCutoff(t, rc, e.child, e.atMillis); err != nil || old {
 			return false, err
 		}
 		w.Kind, w.Correlation = connectors.WriteAddEntry, e.child.String()

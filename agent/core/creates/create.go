@@ -1,7 +1,6 @@
 package creates
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
@@ -12,23 +11,25 @@ import (
 	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/seal"
 )
 
 // SyncRemoteRecord handles a record from the feed that may have no local key yet, and creates it
 // once it is live and complete. attempts counts earlier failures. absent is a create that was just
 // proven not to have happened, or nil.
 func SyncRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, absent *intents.Intent) error {
+	if err := links.ResumeMergeCopy(t, t.PactOf(system), id); err != nil {
+		return err
+	}
 	sh, err := t.LoadShadow(system, id)
-	if err = errors.Join(err, links.ResumeMergeCopy(t, t.PactOf(system), id)); err != nil {
+	if err != nil {
 		return err
 	}
 	if sh != nil {
@@ -44,29 +45,36 @@ func SyncRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint
 	if in != nil {
 		return resolveAmbiguousCreate(t, system, in, attempts)
 	}
-	rc := &record.Context{System: system, Sys: t.Config.Systems[system], Pact: t.PactOf(system), Rec: &connectors.Record{}}
+	return createIfReady(t, system, id, attempts, absent)
+}
+
+// createIfReady creates a record that has neither a local record nor an open create, unless it is
+// merged, deleted, incomplete or held. See [SyncRemoteRecord] for the arguments.
+func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, absent *intents.Intent) error {
+	rc := record.NewContext(t, system)
+	rc.Rec = &connectors.Record{}
 	if target, _, err := t.MergeTargetOf(rc.Pact, id); err != nil || !target.IsZero() {
 		return err // merged into another record
 	}
 	if busy, err := hasOpenKeylessCreate(t, system); err != nil {
 		return err
 	} else if busy {
-		return queue.EnqueueAt(t, system, queue.RecordItem(id), t.Now+t.Config.MinRetryDelay().Milliseconds())
+		return queue.EnqueueSoon(t, system, queue.RecordItem(id))
 	}
-	life, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id, Field: crdt.FieldLifecycle})
+	life, err := t.DesiredRegister(record.Key(rc.Pact, id, crdt.FieldLifecycle))
 	if err != nil || life.IsZero() || rc.Pact.CheckFeedOp(&life.Op) != "" {
 		return err
 	}
-	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
+	if lifecycle.IsDeleted(&life) {
 		return holds.CloseWithCode(t, system, id, model.BrakeCreateIn.Code())
 	}
 	if blocked, err := CheckEarlierLink(t, rc, id, &life); err != nil || blocked {
 		return err
 	}
-	if known, err := links.DeferCreateOnKeyMatch(t, rc, id, life.Op.ID(), attempts); err != nil || known {
+	if waits, err := links.DeferCreateOnKeyMatch(t, rc, id, life.Op.ID(), attempts); err != nil || waits {
 		return err
 	}
-	in, err = Plan(t, rc, id)
+	in, err := Plan(t, rc, id)
 	if err != nil || in == nil {
 		return err
 	}
@@ -78,15 +86,11 @@ func SyncRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint
 			return err
 		}
 	}
-	if h, ok, err := holds.Load(t, system, id, ""); err != nil {
+	if h, _, err := holds.Load(t, system, id, ""); err != nil || h.Code == holds.CodeCreateRefused {
+		return err // the system rejected the create; wait for event.ReleaseHoldCommand
+	}
+	if err := holds.Close(t, system, id, ""); err != nil {
 		return err
-	} else if ok && h.Code != holds.CodeCreateRefused {
-		err = holds.Close(t, system, id, "")
-		if err != nil {
-			return err
-		}
-	} else if ok {
-		return nil // the system rejected the create; wait for event.ReleaseHoldCommand
 	}
 	t.Attempts = attempts
 	if absent != nil {
@@ -95,45 +99,24 @@ func SyncRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint
 	return createOrLookUp(t, rc, in, &life)
 }
 
-// createOrLookUp creates a record, but first looks for it if the store may have lost the memory of
-// an earlier create.
-func createOrLookUp(t *txn.Txn, rc *record.Context, in *intents.Intent, life *crdt.Register) error {
-	if mayExist, err := mayPredateRestore(t, life); err != nil {
-		return err
-	} else if mayExist {
-		in.MayExist = true
-		return errors.Join(intents.Add(t, rc.System, in), intents.MarkInDoubt(t, rc.System, in), queue.EnqueueNow(t, rc.System, queue.RecordItem(in.Record)))
-	}
-	if older, err := predatesStart(t, rc, life); err != nil {
-		return err
-	} else if older {
-		return lookUpBeforeCreate(t, rc.System, in)
-	}
-	return Start(t, rc, in)
-}
-
 // CheckEarlierLink reports whether a record without a shadow must not be created: it went out of
 // scope here, an operator unlinked it, or its link names a local record that this store cannot
 // identify. The last case opens a hold. A link to an unused key means that the record was deleted
 // here, and does not prevent the create.
 func CheckEarlierLink(t *txn.Txn, rc *record.Context, id crdt.RecordID, life *crdt.Register) (bool, error) {
-	r, err := t.DesiredRegister(life.Op.Key.Sibling(crdt.LinkField(t.Config.Site, rc.System)))
+	r, err := links.Register(t, rc.System, id)
 	if err != nil || r.IsZero() || checkpoint.IsNullLink(&r) {
 		return !r.IsZero(), err
 	}
-	message := "the record is tied to a local one by a link that this store cannot read"
-	switch checkpoint.LinkStateOf(t, &r) {
-	case checkpoint.LinkStateUnlinked:
+	message := "the record is linked to a local one, but this store cannot read the link; run entente record link to link them again"
+	switch key, unlinked, readable := links.KeyIn(t, &r); {
+	case unlinked:
 		return true, holds.CloseWithCode(t, rc.System, id, holds.CodeLinkUnreadable)
-	case checkpoint.LinkStateLinked:
-		key, err := seal.Open(t.LinkKey(), &r.Op)
-		if err != nil {
+	case readable:
+		if _, taken, err := t.RecordByKey(rc.System, key); err != nil || !taken {
 			return false, err
 		}
-		if _, taken, err := t.RecordByKey(rc.System, connectors.Key(checkpoint.Strip(key).AsText())); err != nil || !taken {
-			return false, err
-		}
-		message = "the record's local key " + key.AsText() + " belongs to another record now; run entente record link if it exists under another key"
+		message = "the record's local key " + string(key) + " belongs to another record now; run entente record link if it exists under another key"
 	}
 	return true, holds.Open(t, holds.Hold{System: rc.System, Record: id, Code: holds.CodeLinkUnreadable, Version: life.Op.ID(), Message: message})
 }
@@ -173,16 +156,6 @@ func Start(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 	return intents.StartWrite(t, rc.System, in, w)
 }
 
-// mayPredateRestore reports whether a record may have been created here during the time that a
-// restored or rebuilt store has lost. life is its lifecycle register.
-func mayPredateRestore(t *txn.Txn, life *crdt.Register) (bool, error) {
-	f, err := inbox.GetFeed(t.Tx, life.Op.Key.Pact)
-	if f.RestoreHead == 0 {
-		return false, err
-	}
-	return life.Origin.Epoch != f.Epoch || life.Origin.Offset <= f.RestoreHead, err // other epochs are older
-}
-
 // Plan returns the intent for a create, or nil if the create has to wait. It opens holds for
 // the fields that cannot be written.
 func Plan(t *txn.Txn, rc *record.Context, id crdt.RecordID) (*intents.Intent, error) {
@@ -191,12 +164,10 @@ func Plan(t *txn.Txn, rc *record.Context, id crdt.RecordID) (*intents.Intent, er
 	}
 	in := &intents.Intent{Kind: connectors.WriteCreate, Record: id, Fields: map[crdt.Field]intents.Field{}}
 	b := rc.Sys.Binding
-	receives := false
 	for _, f := range b.Fields() {
 		if !b.Receives(f) {
 			continue
 		}
-		receives = true
 		wait, err := fields.KindOf(rc.Pact, f).PlanCreate(t, rc, f, in)
 		if err != nil {
 			return nil, err
@@ -205,7 +176,7 @@ func Plan(t *txn.Txn, rc *record.Context, id crdt.RecordID) (*intents.Intent, er
 			return nil, nil
 		}
 	}
-	if !receives || len(in.Fields) == 0 {
+	if len(in.Fields) == 0 {
 		return nil, nil
 	}
 	return in, nil
@@ -227,9 +198,13 @@ func resolveAmbiguousCreate(t *txn.Txn, system string, in *intents.Intent, attem
 		in.Attempts = attempts
 		return startLookUp(t, system, in)
 	}
-	if absent, err := listingProvesAbsence(t, system, in); err != nil || !absent {
+	absent, err := listingProvesAbsence(t, system, in)
+	if err != nil {
+		return err
+	}
+	if !absent {
 		wait := max(intents.AmbiguityDeadline(t, system, in)-t.Now, t.Config.MinRetryDelay().Milliseconds())
-		return errors.Join(err, queue.EnqueueAt(t, system, queue.RecordItem(in.Record), t.Now+wait))
+		return queue.EnqueueAt(t, system, queue.RecordItem(in.Record), t.Now+wait)
 	}
 	return Retry(t, system, in)
 }
@@ -238,7 +213,10 @@ func resolveAmbiguousCreate(t *txn.Txn, system string, in *intents.Intent, attem
 func startLookUp(t *txn.Txn, system string, in *intents.Intent) error {
 	in.State, in.CalledMillis = intents.StateLookingUp, t.Now
 	t.AddEffect(effect.Find{System: system, Intent: in.ID, Correlation: in.Record.String()})
-	return errors.Join(queue.AddInFlight(t, system, t.Config.Cost(system, model.CallFind)), intents.Save(t, system, in))
+	if err := queue.AddInFlight(t, system, t.Config.Cost(system, model.CallFind)); err != nil {
+		return err
+	}
+	return intents.Save(t, system, in)
 }
 
 // Retry abandons a create that is proven not to have happened, and starts over.
@@ -251,7 +229,7 @@ func Retry(t *txn.Txn, system string, in *intents.Intent) error {
 
 // listingProvesAbsence reports whether a create without a correlation key has certainly not
 // happened: a complete listing started after the deadline, and every unlinked record in it was read
-// (see pipeline.findOwnCreate).
+// (see FindOwnCreate).
 func listingProvesAbsence(t *txn.Txn, system string, in *intents.Intent) (bool, error) {
 	st, err := queue.LoadSystemState(t.Tx, system)
 	if err != nil || st.ListedMillis < intents.AmbiguityDeadline(t, system, in) || st.ListedMillis > t.Now {
@@ -280,7 +258,10 @@ func LinkCreatedRecord(t *txn.Txn, system string, in *intents.Intent, key connec
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(brakes.DropPass(t, system, in.Record, ""), links.EnqueueIfMerged(t, system, in.Record)); err != nil {
+	if err := brakes.DropPass(t, system, in.Record, ""); err != nil {
+		return err
+	}
+	if err := links.EnqueueIfMerged(t, system, in.Record); err != nil {
 		return err
 	}
 	return links.Emit(t, system, sh.ID, key)

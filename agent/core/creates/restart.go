@@ -1,8 +1,6 @@
 package creates
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -11,51 +9,74 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// The hub cannot detect a stale store if it received no op since the backup, and a create precedes
-// the op for its link. So after every start but the first, a record that an earlier run may have
-// created is looked up before it is created, if the system has correlation keys.
-
-// predatesStart reports whether a record needs that lookup. life is its lifecycle register.
-func predatesStart(t *txn.Txn, rc *record.Context, life *crdt.Register) (bool, error) {
-	f, err := inbox.GetFeed(t.Tx, rc.Pact.Name)
-	switch {
-	case err != nil || f.RestartMillis == 0 || !rc.Sys.Capabilities.Correlation:
-		return false, err
-	case t.IsOwnAuthor(life.Op.Author): // from another system of this agent; the store may have forgotten sharing it too
-		return life.Op.Author != t.Author() || life.Op.Stamp.Millis()+t.Self.AheadMillis <= f.RestartMillis, nil
+// createOrLookUp creates a record, but first looks for it if the store may have lost the intent of
+// an earlier create.
+func createOrLookUp(t *txn.Txn, rc *record.Context, in *intents.Intent, life *crdt.Register) error {
+	feed, err := inbox.GetFeed(t.Tx, rc.Pact.Name)
+	if err != nil {
+		return err
 	}
-	return life.Origin.Epoch != f.Epoch || life.Origin.Offset <= f.FirstHead, nil // other epochs are older
+	restored := mayPredateRestore(&feed, life)
+	if !restored && !predatesStart(t, rc, &feed, life) {
+		return Start(t, rc, in)
+	}
+	in.MayExist = true
+	if err := intents.Add(t, rc.System, in); err != nil {
+		return err
+	}
+	if !restored {
+		return startLookUp(t, rc.System, in)
+	}
+	if err := intents.MarkInDoubt(t, rc.System, in); err != nil {
+		return err
+	}
+	return queue.EnqueueNow(t, rc.System, queue.RecordItem(in.Record))
+}
+
+// mayPredateRestore reports whether a record may have been created here during the time that a
+// restored or rebuilt store has lost. life is its lifecycle register.
+func mayPredateRestore(feed *inbox.Feed, life *crdt.Register) bool {
+	return feed.RestoreHead != 0 && (life.Origin.Epoch != feed.Epoch || life.Origin.Offset <= feed.RestoreHead) // other epochs are older
+}
+
+// predatesStart reports whether an earlier run of the agent may have created a record, in a system
+// with correlation keys. life is its lifecycle register.
+//
+// The hub cannot detect a stale store if it received no op since the backup, and a create precedes
+// the op for its link. So after every start but the first, such a record is looked up before it is
+// created.
+func predatesStart(t *txn.Txn, rc *record.Context, feed *inbox.Feed, life *crdt.Register) bool {
+	switch {
+	case feed.RestartMillis == 0 || !rc.Sys.Capabilities.Correlation:
+		return false
+	case t.IsOwnAuthor(life.Op.Author): // from another system of this agent; the store may have forgotten sharing it too
+		return life.Op.Author != t.Author() || life.Op.Stamp.Millis()+t.Self.AheadMillis <= feed.RestartMillis
+	}
+	return life.Origin.Epoch != feed.Epoch || life.Origin.Offset <= feed.FirstHead // other epochs are older
 }
 
 // deferCreateAfterRestart postpones a record that predates the start until the system's search
 // includes everything created before it, and reports whether it did. Newer records are created at
 // once.
 func deferCreateAfterRestart(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
-	c, name := t.Config.Systems[system].Capabilities, t.PactOf(system).Name
-	if !c.Correlation || c.MaxStaleness == 0 {
+	rc := record.NewContext(t, system)
+	staleMillis := rc.Sys.Capabilities.MaxStaleness.Milliseconds()
+	if !rc.Sys.Capabilities.Correlation || rc.Sys.Capabilities.MaxStaleness == 0 {
 		return false, nil
 	}
-	f, err := inbox.GetFeed(t.Tx, name)
-	if err != nil || f.RestartMillis == 0 || t.Now >= f.RestartMillis+c.MaxStaleness.Milliseconds() {
+	feed, err := inbox.GetFeed(t.Tx, rc.Pact.Name)
+	if err != nil || feed.RestartMillis == 0 || t.Now >= feed.RestartMillis+staleMillis {
 		return false, err
 	}
-	rc := &record.Context{System: system, Sys: t.Config.Systems[system], Pact: t.PactOf(system)}
-	life, err := t.DesiredRegister(crdt.Key{Pact: name, Type: rc.Pact.Record, Record: id, Field: crdt.FieldLifecycle})
-	if err != nil {
+	life, err := t.DesiredRegister(record.Key(rc.Pact, id, crdt.FieldLifecycle))
+	if err != nil || !predatesStart(t, rc, &feed, &life) {
 		return false, err
 	}
-	if older, err := predatesStart(t, rc, &life); err != nil || !older {
-		return false, err
+	if feed.RestartMillis > t.Now { // the clock stepped back
+		feed.RestartMillis = t.Now
+		if err := inbox.PutFeed(t.Tx, rc.Pact.Name, feed); err != nil {
+			return false, err
+		}
 	}
-	if f.RestartMillis > t.Now { // the clock stepped back
-		f.RestartMillis = t.Now
-		err = inbox.PutFeed(t.Tx, name, f)
-	}
-	return true, errors.Join(err, queue.EnqueueAt(t, system, queue.RecordItem(id), f.RestartMillis+c.MaxStaleness.Milliseconds()))
-}
-
-// lookUpBeforeCreate stores the intent of a planned create and starts a precautionary lookup.
-func lookUpBeforeCreate(t *txn.Txn, system string, in *intents.Intent) error {
-	in.MayExist = true
-	return errors.Join(intents.Add(t, system, in), startLookUp(t, system, in))
+	return true, queue.EnqueueAt(t, system, queue.RecordItem(id), feed.RestartMillis+staleMillis)
 }

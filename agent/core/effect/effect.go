@@ -94,7 +94,7 @@ const (
 	NoticeResumed      NoticeKind = "resumed"  // a pause expired
 	// NoticeOversize means that a local file is too large to be sent. Its hold is quiet.
 	NoticeOversize NoticeKind = "oversize"
-	// NoticeUnapplied means that a received version cannot be applied; see [pipeline.UnappliedHolds].
+	// NoticeUnapplied means that a received version cannot be applied; see [published.UnappliedHolds].
 	NoticeUnapplied NoticeKind = "unapplied"
 	// NoticeSuperseded means that another copy of this agent has taken over.
 	NoticeSuperseded NoticeKind = "superseded"

@@ -33,12 +33,12 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 	if was.Stamp > want.Op.Stamp {
 		return false, nil // the hub refused or lost that version
 	}
-	edited := known && was.Shown != checkpoint.ShortHash(model.Digest(observed))
+	edited := known && was.Observed != checkpoint.ShortHash(model.Digest(observed))
 	sawWant := known && was.IsReadBackOf(&want.Op)
 	if locals := rc.Sys.Binding.Locals(f); model.HistoryCovers(&rc.Sys.Capabilities, locals) {
 		mark := ""
 		if known {
-			mark = saved.Mark
+			mark = saved.HistoryID
 		}
 		h := historySince(t, rc, locals, mark)
 		if h.wrote {
@@ -72,7 +72,7 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 // value of want, Plan then writes that. If it has this agent's losing edit of an open
 // conflict, the pact's conflict policy applies to that edit again.
 func restoreShadowField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, was checkpoint.Field, want *crdt.Register) error {
-	if was.Shown != checkpoint.ShortHash(model.Digest(observed)) {
+	if was.Observed != checkpoint.ShortHash(model.Digest(observed)) {
 		record.SetShadowField(t, rc, f, observed, shadow.Version{})
 		return closeCaptureHold(t, rc, f, false)
 	}

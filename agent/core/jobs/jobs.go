@@ -91,7 +91,7 @@ func encodeJob(j Job) *agentv1.Job {
 		TotalFinal: j.TotalFinal, Total: j.Total, WaitReason: j.WaitReason, WaitUntilMillis: j.WaitUntilMillis,
 		RebindPending: j.RebindPending, Cursor: j.cursor, Listing: j.listing, ListingDone: j.listingDone,
 		Counts: &agentv1.JobCounts{
-			Entered: c.Entered, Connected: c.Connected, Changed: c.Changed, Held: c.Held, Unchanged: c.Unchanged, Left: c.Left, Failed: c.Failed,
+			Shared: c.Shared, Linked: c.Linked, Changed: c.Changed, Held: c.Held, Unchanged: c.Unchanged, Skipped: c.Skipped, Failed: c.Failed,
 		},
 		Writes: &agentv1.WriteCounts{Records: w.Records, Comments: w.Comments, Worklogs: w.Worklogs, Attachments: w.Attachments},
 	}
@@ -105,8 +105,8 @@ func decodeJob(_ *table.Decoder, m *agentv1.Job) Job {
 		TotalFinal: m.TotalFinal, Total: m.Total, WaitReason: m.WaitReason, WaitUntilMillis: m.WaitUntilMillis,
 		RebindPending: m.RebindPending, cursor: m.Cursor, listing: m.Listing, listingDone: m.ListingDone,
 		Count: pipeline.Counts{
-			Entered: c.GetEntered(), Connected: c.GetConnected(), Changed: c.GetChanged(), Held: c.GetHeld(),
-			Unchanged: c.GetUnchanged(), Left: c.GetLeft(), Failed: c.GetFailed(),
+			Shared: c.GetShared(), Linked: c.GetLinked(), Changed: c.GetChanged(), Held: c.GetHeld(),
+			Unchanged: c.GetUnchanged(), Skipped: c.GetSkipped(), Failed: c.GetFailed(),
 		},
 		Writes: model.WriteCount{Records: w.GetRecords(), Comments: w.GetComments(), Worklogs: w.GetWorklogs(), Attachments: w.GetAttachments()},
 	}

@@ -18,9 +18,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// absence is the value of a crdt.AbsenceField. It contains no local keys.
+// absence is the value of a crdt.AbsenceField. It contains no local keys, since other sites read it.
 type absence struct {
-	merged bool
+	merged bool // a user merged the local record into another
 	// survivor is the record that now receives the entries, or zero if there is none.
 	survivor crdt.RecordID
 }
@@ -94,8 +94,7 @@ func ReportPresent(t *txn.Txn, rc *record.Context) error {
 
 // emitAbsence sets a record's absence register unless it already has the value.
 func emitAbsence(t *txn.Txn, system string, id crdt.RecordID, val value.Value) error {
-	p := t.PactOf(system)
-	key := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.AbsenceField(t.Config.Site, system)}
+	key := record.Key(t.PactOf(system), id, crdt.AbsenceField(t.Config.Site, system))
 	r, err := t.DesiredRegister(key)
 	if err != nil {
 		return err
@@ -103,11 +102,7 @@ func emitAbsence(t *txn.Txn, system string, id crdt.RecordID, val value.Value) e
 	if current, _ := crdt.OpenPlain(r.Op.Value); current.Equal(val) { // null if unwritten
 		return nil
 	}
-	version, err := t.ShadowVersionOf(&r)
-	if err != nil {
-		return err
-	}
-	_, _, err = ops.Emit(t, ops.Spec{Key: key, Value: val, System: system, Base: version.Base(), Above: r.Op.Stamp, When: model.EditTime{Class: crdt.EvidencePoll}})
+	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: val, System: system, When: model.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 
@@ -127,7 +122,7 @@ func OpenAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 	if p == nil {
 		return nil
 	}
-	registers, err := inbox.OfRecord(t.Tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
+	registers, err := inbox.OfRecord(t.Tx, record.Key(p, id, ""))
 	if err != nil {
 		return err
 	}
@@ -158,6 +153,7 @@ func closeAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 	return nil
 }
 
+// IsAbsence reports whether f is an absence register. The hold for it has the same field name.
 func IsAbsence(f crdt.Field) bool {
 	_, _, ok := f.AbsenceOf()
 	return ok
@@ -170,7 +166,7 @@ func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field
 	if p == nil {
 		return nil
 	}
-	r, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f})
+	r, err := t.DesiredRegister(record.Key(p, id, f))
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,8 @@
 package links
 
 import (
-	"errors"
+	"maps"
+	"slices"
 
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/holds"
@@ -17,26 +18,47 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
-// EmitNullLink reports to the other members that a record is no longer synced here. It sets the
-// link register to an unsealed null, which every member can read. The local key stays in the
-// shadow.
-func EmitNullLink(t *txn.Txn, rc *record.Context) error {
-	key := rc.Key(crdt.LinkField(t.Config.Site, rc.System))
-	r, err := t.DesiredRegister(key)
-	if err != nil {
-		return err
+// Link creates a shadow and closes the holds that the two records had while unlinked. The
+// shadow is stored at once, so that a lookup by key finds it within this step.
+func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
+	r := &shadow.Record{
+		ID: id, Key: key, Generation: generation, Binding: t.Config.Systems[system].Binding.Revision(), Fields: map[crdt.Field]shadow.Field{},
 	}
-	base, err := t.ShadowVersionOf(&r)
-	if err != nil {
-		return err
+	t.MarkShadowDirty(system, r)
+	if _, _, err := shadow.DropUnlinked(t.Tx, system, key); err != nil {
+		return nil, err
 	}
-	_, _, err = ops.Emit(t, ops.Spec{
-		Key: key, Value: value.Null(), System: rc.System, Base: base.Base(), Above: r.Op.Stamp, When: model.EditTime{Class: crdt.EvidencePoll},
-	})
-	return err
+	for _, held := range []crdt.RecordID{id, t.RecordID(system, key)} {
+		if err := holds.Close(t, system, held, ""); err != nil {
+			return nil, err
+		}
+	}
+	if err := shadow.Put(t.Tx, system, r); err != nil {
+		return nil, err
+	}
+	return r, OpenAbsenceHolds(t, system, id)
+}
+
+// Register returns a record's link register for a system.
+func Register(t *txn.Txn, system string, id crdt.RecordID) (crdt.Register, error) {
+	return t.DesiredRegister(registerKey(t, system, id))
+}
+
+func registerKey(t *txn.Txn, system string, id crdt.RecordID) crdt.Key {
+	return record.Key(t.PactOf(system), id, crdt.LinkField(t.Config.Site, system))
+}
+
+// KeyIn returns the local key in a link register, and whether it is marked as unlinked. readable is
+// false if the register is unwritten or null, or was sealed with a key that this store lacks.
+func KeyIn(t *txn.Txn, r *crdt.Register) (key connectors.Key, unlinked, readable bool) {
+	v, err := seal.Open(t.LinkKey(), &r.Op)
+	if err != nil {
+		return "", false, false
+	}
+	key, unlinked = checkpoint.ParseLinkValue(v)
+	return key, unlinked, true
 }
 
 // Emit publishes a record's local key in its sealed link register.
@@ -45,27 +67,34 @@ func Emit(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error
 }
 
 // EmitLinkValue sets the link register of a record, unless only the checkpoint would change. See
-// checkpoint.LinkStateOf for the values.
+// package checkpoint for the values.
 func EmitLinkValue(t *txn.Txn, system string, id crdt.RecordID, link value.Value) error {
-	p := t.PactOf(system)
-	key := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(t.Config.Site, system)}
+	key := registerKey(t, system, id)
 	r, err := t.DesiredRegister(key)
 	if err != nil {
 		return err
 	}
-	if old, err := seal.Open(t.LinkKey(), &r.Op); err == nil && checkpoint.Strip(old).Equal(checkpoint.Strip(link)) {
+	old, unreadable := seal.Open(t.LinkKey(), &r.Op)
+	if unreadable == nil && checkpoint.Strip(old).Equal(checkpoint.Strip(link)) {
 		return nil
-	} else if err := preserveUnlink(t, system, old); err != nil {
+	}
+	if err := preserveUnlink(t, system, old); err != nil {
 		return err
 	}
-	base, err := t.ShadowVersionOf(&r)
+	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: link, Sealed: true, System: system, When: model.EditTime{Class: crdt.EvidencePoll}})
+	return err
+}
+
+// EmitNullLink reports to the other members that a record is no longer synced here. It sets the
+// link register to an unsealed null, which every member can read. The local key stays in the
+// shadow.
+func EmitNullLink(t *txn.Txn, rc *record.Context) error {
+	key := registerKey(t, rc.System, rc.Shadow.ID)
+	r, err := t.DesiredRegister(key)
 	if err != nil {
 		return err
 	}
-	_, _, err = ops.Emit(t, ops.Spec{
-		Key: key, Value: link, Sealed: true, System: system,
-		Base: base.Base(), Above: r.Op.Stamp, When: model.EditTime{Class: crdt.EvidencePoll},
-	})
+	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: value.Null(), System: rc.System, When: model.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 
@@ -83,61 +112,63 @@ func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
 // id received it. That happens in systems with key spaces, after a sequence restarted.
 func UnlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) error {
 	other, taken, err := t.RecordByKey(system, key)
-	if err != nil {
+	if err != nil || !taken || other == id {
 		return err
-	}
-	if !taken || other == id {
-		return nil
 	}
 	sh, err := t.LoadShadow(system, other)
-	if err != nil {
+	if err != nil || sh == nil || sh.KeySpace == "" {
 		return err
 	}
-	if sh == nil || sh.KeySpace == "" {
-		return nil
+	if _, err := endStaleLink(t, system, sh); err != nil {
+		return err
 	}
-	_, err = endStaleLink(t, system, sh)
-	return errors.Join(err, queue.EnqueueNow(t, system, queue.RecordItem(other)))
+	return queue.EnqueueNow(t, system, queue.RecordItem(other))
 }
 
 // unlinkRecord deletes a record's link and shadow, and closes its holds.
 func unlinkRecord(t *txn.Txn, system string, sh *shadow.Record) error {
-	return errors.Join(shadow.Unlink(t.Tx, system, sh), cleanUpAfterUnlink(t, system, sh))
+	if err := shadow.Unlink(t.Tx, system, sh); err != nil {
+		return err
+	}
+	return cleanUpAfterUnlink(t, system, sh)
 }
 
 // cleanUpAfterUnlink drops the cached shadow, suspended intent and holds of a deleted link.
 func cleanUpAfterUnlink(t *txn.Txn, system string, sh *shadow.Record) error {
 	t.ForgetShadow(system, sh.ID)
-	err := intents.DropSuspended(t, system, sh.ID)
-	for f := range sh.Fields { // order is irrelevant: each hold has its own row
-		err = errors.Join(err, holds.Close(t, system, sh.ID, f))
+	if err := intents.DropSuspended(t, system, sh.ID); err != nil {
+		return err
 	}
-	return errors.Join(err, holds.Close(t, system, sh.ID, ""), StopSyncing(t, system, sh.ID))
-}
-
-// Link creates a shadow and closes the holds that the two records had while unlinked. The
-// shadow is stored at once, so that a lookup by key finds it within this step.
-func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
-	r := &shadow.Record{
-		ID: id, Key: key, Generation: generation, Binding: t.Config.Systems[system].Binding.Revision(), Fields: map[crdt.Field]shadow.Field{},
+	for _, f := range append(slices.Sorted(maps.Keys(sh.Fields)), "") {
+		if err := holds.Close(t, system, sh.ID, f); err != nil {
+			return err
+		}
 	}
-	t.MarkShadowDirty(system, r)
-	_, _, err := shadow.DropUnlinked(t.Tx, system, key)
-	return r, errors.Join(err, holds.Close(t, system, id, ""), holds.Close(t, system, t.RecordID(system, key), ""), shadow.Put(t.Tx, system, r),
-		OpenAbsenceHolds(t, system, id))
+	return StopSyncing(t, system, sh.ID)
 }
 
 // UnlinkKeepingEntries is like unlinkRecord but keeps the entry links. If the records are linked
 // again, those reveal which entries were deleted meanwhile.
 func UnlinkKeepingEntries(t *txn.Txn, system string, sh *shadow.Record) error {
-	return errors.Join(shadow.UnlinkKeepingEntries(t.Tx, system, sh), cleanUpAfterUnlink(t, system, sh))
+	if err := shadow.UnlinkKeepingEntries(t.Tx, system, sh); err != nil {
+		return err
+	}
+	return cleanUpAfterUnlink(t, system, sh)
 }
 
 // EmitUnlink emits a sealed link value that marks key as unlinked from the record, which prevents
 // linking them again automatically.
 func EmitUnlink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
-	return errors.Join(refs.MarkUnlinked(t, system, id, key), EmitLinkValue(t, system, id, value.List(value.Text(string(key)))),
-		StopSyncing(t, system, id), emitAbsence(t, system, id, value.Null()))
+	if err := refs.MarkUnlinked(t, system, id, key); err != nil {
+		return err
+	}
+	if err := EmitLinkValue(t, system, id, value.List(value.Text(string(key)))); err != nil {
+		return err
+	}
+	if err := StopSyncing(t, system, id); err != nil {
+		return err
+	}
+	return emitAbsence(t, system, id, value.Null())
 }
 
 // UnlinkMarkerID returns the ID of a placeholder record. Its link register keeps a local key marked
@@ -168,7 +199,7 @@ func ClearUnlink(t *txn.Txn, system string, key connectors.Key) error {
 	if err := refs.UnmarkUnlinked(t, system, key); err != nil {
 		return err
 	}
-	if _, kept, err := unlinkedKeyOf(t, t.PactOf(system), system, id); err != nil || !kept {
+	if _, kept, err := unlinkedKeyOf(t, system, id); err != nil || !kept {
 		return err
 	}
 	return EmitLinkValue(t, system, id, value.Text(""))
@@ -185,12 +216,11 @@ func HasLiveLink(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 }
 
 // unlinkedKeyOf returns the local key that a record's link register marks as unlinked.
-func unlinkedKeyOf(t *txn.Txn, p *pact.Pact, system string, id crdt.RecordID) (key connectors.Key, ok bool, err error) {
-	r, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(t.Config.Site, system)})
-	if err != nil || checkpoint.LinkStateOf(t, &r) != checkpoint.LinkStateUnlinked {
+func unlinkedKeyOf(t *txn.Txn, system string, id crdt.RecordID) (key connectors.Key, ok bool, err error) {
+	r, err := Register(t, system, id)
+	if err != nil {
 		return "", false, err
 	}
-	v, err := seal.Open(t.LinkKey(), &r.Op)
-	key, ok = checkpoint.ParseLinkValue(v)
-	return key, ok, err
+	key, ok, _ = KeyIn(t, &r)
+	return key, ok, nil
 }

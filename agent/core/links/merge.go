@@ -1,7 +1,6 @@
 package links
 
 import (
-	"errors"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/holds"
@@ -9,10 +8,12 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
@@ -54,7 +55,10 @@ func CopyToMergeTarget(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, s
 	if ours, err := mergedByThisAgent(t, p, source); err != nil || !ours {
 		return err
 	}
-	return errors.Join(copyMergedFields(t, p, source, target, seen), queue.EnqueueInOtherSystems(t, "", p.Name, target))
+	if err := copyMergedFields(t, p, source, target, seen); err != nil {
+		return err
+	}
+	return queue.EnqueueInOtherSystems(t, "", p.Name, target)
 }
 
 // ResumeMergeCopy continues a copy that copyMergedFields left unfinished, if id is a merge source.
@@ -74,8 +78,8 @@ func ResumeMergeCopy(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
 }
 
 func mergedByThisAgent(t *txn.Txn, p *pact.Pact, source crdt.RecordID) (bool, error) {
-	same, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: source, Field: crdt.FieldMergedInto})
-	return t.IsOwnAuthor(same.Op.Author) && len(t.SystemsOf(p.Name)) > 0, err
+	merge, err := t.DesiredRegister(record.Key(p, source, crdt.FieldMergedInto))
+	return t.IsOwnAuthor(merge.Op.Author) && len(t.SystemsOf(p.Name)) > 0, err
 }
 
 // copyMergedFields emits the source's newer values for the target, all in this step if seen is set.
@@ -92,26 +96,26 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, se
 		if f.Type.IsCollection() || !f.MayWrite(t.Config.Site) {
 			continue
 		}
-		at := crdt.Key{Pact: p.Name, Type: p.Record, Record: source, Field: f.Name}
-		theirs, err := t.DesiredRegister(at)
+		at := record.Key(p, source, f.Name)
+		from, err := t.DesiredRegister(at)
 		if err != nil {
 			return err
 		}
 		at.Record = target
-		ours, err := t.DesiredRegister(at)
+		to, err := t.DesiredRegister(at)
 		if err != nil {
 			return err
 		}
-		val, ok := txn.ReadableValue(p, &theirs)
-		current, known := txn.ReadableValue(p, &ours)
-		if !ok || theirs.Op.Stamp <= ours.Op.Stamp { // an equal value is emitted too, since an older edit may be in flight
+		val, ok := txn.ReadableValue(p, &from)
+		current, known := txn.ReadableValue(p, &to)
+		if !ok || from.Op.Stamp <= to.Op.Stamp { // an equal value is emitted too, since an older edit may be in flight
 			continue
 		}
 		if !seen && (!feed.CaughtUp || t.BudgetExhausted()) {
-			return queue.EnqueueAt(t, system, queue.RecordItem(source), t.Now+t.Config.MinRetryDelay().Milliseconds())
+			return queue.EnqueueSoon(t, system, queue.RecordItem(source))
 		}
-		t.UsedBytes += txn.OpOverheadBytes + len(theirs.Op.Value)
-		base, err := t.ShadowVersionOf(&ours)
+		t.UsedBytes += txn.OpOverheadBytes + len(from.Op.Value)
+		base, err := t.ShadowVersionOf(&to)
 		if err != nil {
 			return err
 		}
@@ -119,8 +123,8 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, se
 			base = shadow.Version{}
 		}
 		if _, _, err := ops.Emit(t, ops.Spec{
-			Key: at, Value: val, System: system, Base: base.Base(), Above: max(ours.Op.Stamp, theirs.Op.Stamp),
-			When: model.EditTime{At: time.UnixMilli(theirs.Op.Stamp.Millis() + t.Self.AheadMillis), Class: theirs.Op.Evidence.Class},
+			Key: at, Value: val, System: system, Base: base.Base(), Above: max(to.Op.Stamp, from.Op.Stamp),
+			When: model.EditTime{At: time.UnixMilli(from.Op.Stamp.Millis() + t.Self.AheadMillis), Class: from.Op.Evidence.Class},
 		}); err != nil {
 			return err
 		}
@@ -135,10 +139,11 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 	if err != nil {
 		return err
 	}
-	if h, held, err := holds.Load(t, system, source, ""); err != nil || sh == nil && held && h.Code == holds.CodeMerged {
-		return err
-	} else if sh == nil { // a hold on its create is obsolete
-		return holds.Close(t, system, source, "")
+	if sh == nil {
+		if h, _, err := holds.Load(t, system, source, ""); err != nil || h.Code == holds.CodeMerged {
+			return err
+		}
+		return holds.Close(t, system, source, "") // a hold on its create is obsolete
 	}
 	in, err := intents.Load(t, system, source)
 	if err != nil {
@@ -153,19 +158,30 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 		return err
 	}
 	if in != nil && in.AwaitsDriver() || targetShadow == nil && create != nil {
-		return queue.EnqueueAt(t, system, queue.RecordItem(source), t.Now+t.Config.MinRetryDelay().Milliseconds())
+		return queue.EnqueueSoon(t, system, queue.RecordItem(source))
 	}
 	key := sh.Key
 	if targetShadow != nil {
-		return errors.Join(suspendLink(t, system, sh), EmitUnlink(t, system, source, key), holds.Open(t, holds.Hold{
+		if err := suspendLink(t, system, sh); err != nil {
+			return err
+		}
+		if err := EmitUnlink(t, system, source, key); err != nil {
+			return err
+		}
+		return holds.Open(t, holds.Hold{
 			System: system, Record: source, Key: key, Code: holds.CodeMerged, Outgoing: true,
-			Message: "this record and " + string(targetShadow.Key) + " are one thing; nothing travels from this one: close or delete it by hand",
-		}))
+			Message: "this record was merged with " + string(targetShadow.Key) + " and is no longer synced; close or delete it in its system",
+		})
 	}
 	if in != nil {
-		err = intents.Delete(t, system, in)
+		if err := intents.Delete(t, system, in); err != nil {
+			return err
+		}
 	}
-	if err := errors.Join(err, unlinkRecord(t, system, sh), EmitUnlink(t, system, source, key)); err != nil {
+	if err := unlinkRecord(t, system, sh); err != nil {
+		return err
+	}
+	if err := EmitUnlink(t, system, source, key); err != nil {
 		return err
 	}
 	current, err := Link(t, system, target, key, t.Self.Generation)
@@ -173,7 +189,7 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 		return err
 	}
 	current.Matched = matchedOnce(sh)
-	return errors.Join(Emit(t, system, target, key), queue.EnqueueNow(t, system, queue.KeyItem(key)))
+	return emitAndRead(t, system, target, key)
 }
 
 // matchedOnce reports whether a local record is shared only while it is in scope. The flag moves
@@ -194,8 +210,11 @@ func EnqueueIfMerged(t *txn.Txn, system string, id crdt.RecordID) error {
 // write.
 func RevisitLinked(t *txn.Txn, system string, sh *shadow.Record) error {
 	target, _, err := t.MergeTargetOf(t.PactOf(system), sh.ID)
-	if err != nil || target.IsZero() {
-		return errors.Join(err, queue.EnqueueNow(t, system, queue.KeyItem(sh.Key)))
+	if err != nil {
+		return err
+	}
+	if target.IsZero() {
+		return queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))
 	}
 	return relinkToMergeTarget(t, system, sh.ID, target)
 }
@@ -213,29 +232,55 @@ func unmergeRecord(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
 // restoreUnmergedLink links an unmerged record to its previous local record, or enqueues its
 // create.
 func restoreUnmergedLink(t *txn.Txn, p *pact.Pact, system string, id crdt.RecordID) error {
-	key, ok, err := unlinkedKeyOf(t, p, system, id)
-	if err != nil || !ok {
-		return errors.Join(err, queue.EnqueueNow(t, system, queue.RecordItem(id)))
-	}
-	in := false
-	if other, taken, err := t.RecordByKey(system, key); err != nil {
-		return err
-	} else if taken { // the target took over this local record, and now needs a new one
-		sh, err := t.LoadShadow(system, other)
-		if err != nil {
-			return err
-		}
-		in = matchedOnce(sh)
-		if err := errors.Join(
-			unlinkRecord(t, system, sh), EmitLinkValue(t, system, other, value.Text("")), queue.EnqueueNow(t, system, queue.RecordItem(other)), startRefRewrite(t, p, other),
-		); err != nil {
-			return err
-		}
-	}
-	current, err := resumeLink(t, system, id, key)
+	key, ok, err := unlinkedKeyOf(t, system, id)
 	if err != nil {
 		return err
 	}
-	current.Matched = current.Matched || in
-	return errors.Join(refs.UnmarkUnlinked(t, system, key), Emit(t, system, id, key), queue.EnqueueNow(t, system, queue.KeyItem(key)))
+	if !ok {
+		return queue.EnqueueNow(t, system, queue.RecordItem(id))
+	}
+	matched, err := reclaimFromMergeTarget(t, p, system, key)
+	if err != nil {
+		return err
+	}
+	sh, err := resumeLink(t, system, id, key)
+	if err != nil {
+		return err
+	}
+	sh.Matched = sh.Matched || matched
+	if err := refs.UnmarkUnlinked(t, system, key); err != nil {
+		return err
+	}
+	return emitAndRead(t, system, id, key)
+}
+
+// reclaimFromMergeTarget unlinks a local record from the merge target that took it over, if any, and
+// enqueues the create of a new one. It returns matchedOnce of the removed link.
+func reclaimFromMergeTarget(t *txn.Txn, p *pact.Pact, system string, key connectors.Key) (matched bool, err error) {
+	target, taken, err := t.RecordByKey(system, key)
+	if err != nil || !taken {
+		return false, err
+	}
+	sh, err := t.LoadShadow(system, target)
+	if err != nil {
+		return false, err
+	}
+	if err := unlinkRecord(t, system, sh); err != nil {
+		return false, err
+	}
+	if err := EmitLinkValue(t, system, target, value.Text("")); err != nil {
+		return false, err
+	}
+	if err := queue.EnqueueNow(t, system, queue.RecordItem(target)); err != nil {
+		return false, err
+	}
+	return matchedOnce(sh), startRefRewrite(t, p, target)
+}
+
+// emitAndRead publishes a new link and enqueues a read of its local record.
+func emitAndRead(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
+	if err := Emit(t, system, id, key); err != nil {
+		return err
+	}
+	return queue.EnqueueNow(t, system, queue.KeyItem(key))
 }

@@ -2,7 +2,6 @@ package links
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/holds"
@@ -21,7 +20,7 @@ import (
 
 // localNaturalKey returns the ID derived from a local record's natural key. ok is false if the pact
 // has no natural key or the record lacks part of it.
-func localNaturalKey(t *txn.Txn, rc *record.Context) (natural crdt.RecordID, ok bool) {
+func localNaturalKey(rc *record.Context) (natural crdt.RecordID, ok bool) {
 	values := make([]value.Value, 0, len(rc.Pact.Key))
 	for _, f := range rc.Pact.Key {
 		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
@@ -41,7 +40,7 @@ func localNaturalKey(t *txn.Txn, rc *record.Context) (natural crdt.RecordID, ok 
 func sharedNaturalKey(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (natural crdt.RecordID, ok bool, err error) {
 	values := make([]value.Value, 0, len(p.Key))
 	for _, f := range p.Key {
-		r, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f})
+		r, err := t.DesiredRegister(record.Key(p, id, f))
 		if err != nil {
 			return natural, false, err
 		}
@@ -75,11 +74,14 @@ func ReindexIfKeyChanged(t *txn.Txn, p *pact.Pact, f *inbox.Feed) error {
 	}
 	f.Offset, f.CaughtUp = 0, false
 	for _, system := range t.SystemsOf(p.Name) {
-		err = errors.Join(err, queue.UpdateSystemState(t, system, func(st *queue.SystemState) {
+		err := queue.UpdateSystemState(t, system, func(st *queue.SystemState) {
 			st.Cursor, st.ListedMillis, st.InitialScanDone = nil, 0, false
-		}))
+		})
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // recordsWithKey returns the shared records that currently have a natural key, sorted by ID.
@@ -108,7 +110,7 @@ func recordsWithKey(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) ([]crdt.Rec
 // is derived from the key. It is own instead if the record has no natural key, or if the derived ID
 // belongs to a record whose key has since changed.
 func MatchByKey(t *txn.Txn, rc *record.Context, own crdt.RecordID) (id crdt.RecordID, known bool, err error) {
-	natural, ok := localNaturalKey(t, rc)
+	natural, ok := localNaturalKey(rc)
 	if !ok {
 		return own, false, nil
 	}
@@ -117,28 +119,24 @@ func MatchByKey(t *txn.Txn, rc *record.Context, own crdt.RecordID) (id crdt.Reco
 		return own, false, err
 	}
 	if len(all) == 0 {
-		life, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: natural, Field: crdt.FieldLifecycle})
+		life, err := t.DesiredRegister(record.Key(rc.Pact, natural, crdt.FieldLifecycle))
 		if err != nil || !life.IsZero() {
 			return own, false, err
 		}
 		return natural, false, nil
 	}
-	best, rank := all[0], 0
+	best, foundGone := all[0], false
 	for _, id := range all {
 		sh, err := t.LoadShadow(rc.System, id)
+		if err != nil || sh == nil {
+			return id, true, err
+		}
+		gone, err := refs.IsLocalRecordGone(t, rc.System, sh)
 		if err != nil {
 			return own, false, err
 		}
-		score := 1
-		if sh == nil {
-			score = 3
-		} else if gone, err := refs.IsLocalRecordGone(t, rc.System, sh); err != nil {
-			return own, false, err
-		} else if gone {
-			score = 2
-		}
-		if score > rank {
-			best, rank = id, score
+		if gone && !foundGone {
+			best, foundGone = id, true
 		}
 	}
 	return best, true, nil
@@ -161,7 +159,7 @@ func IndexUnlinked(t *txn.Txn, rc *record.Context, outOfScope bool) error {
 	if err != nil {
 		return err
 	}
-	natural, ok := localNaturalKey(t, rc)
+	natural, ok := localNaturalKey(rc)
 	if ok && !rc.Rec.Deleted {
 		if err := shadow.PutUnlinked(t.Tx, rc.System, natural, shadow.Unlinked{Key: rc.Rec.Key, OutOfScope: outOfScope}); err != nil {
 			return err
@@ -192,9 +190,9 @@ func FindReplacement(t *txn.Txn, system string, p *pact.Pact, id crdt.RecordID) 
 		return "", false, err
 	}
 	all, err := shadow.ListUnlinked(t.Tx, system, natural)
-	for _, st := range all {
-		if !st.OutOfScope {
-			return st.Key, true, err
+	for _, local := range all {
+		if !local.OutOfScope {
+			return local.Key, true, err
 		}
 	}
 	return "", false, err
@@ -222,8 +220,12 @@ func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, lif
 	if err != nil || !ok {
 		return false, err
 	}
-	if all, err := pollInitialScan(t, rc.System); err != nil || !all {
-		return true, errors.Join(err, awaitInitialScan(t, rc.System, id))
+	scanned, err := pollInitialScan(t, rc.System)
+	if err != nil {
+		return false, err
+	}
+	if !scanned {
+		return true, awaitInitialScan(t, rc.System, id)
 	}
 	held := func(code, message string) (bool, error) {
 		return true, holds.Open(t, holds.Hold{System: rc.System, Record: id, Code: code, Message: message, Version: life})
@@ -233,18 +235,21 @@ func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, lif
 		return false, err
 	}
 	if len(unlinked) > 0 {
-		st := unlinked[0]
-		if st.OutOfScope {
-			return held(holds.CodeKeyOutOfScope, "record "+string(st.Key)+" here has the same key, and the binding keeps it out")
+		local := unlinked[0]
+		if local.OutOfScope {
+			return held(holds.CodeKeyOutOfScope, "not created: local record "+string(local.Key)+" has the same natural key, but does not match the binding")
 		}
-		return true, errors.Join(queue.EnqueueNow(t, rc.System, queue.KeyItem(st.Key)), queue.RetryLater(t, rc.System, queue.RecordItem(id), attempts, 0))
+		if err := queue.EnqueueNow(t, rc.System, queue.KeyItem(local.Key)); err != nil {
+			return true, err
+		}
+		return true, queue.RetryLater(t, rc.System, queue.RecordItem(id), attempts, 0)
 	}
 	all, err := recordsWithKey(t, rc.Pact, natural)
 	for i := 0; err == nil && i < len(all); i++ {
 		if sh, err := t.LoadShadow(rc.System, all[i]); err != nil {
 			return false, err
 		} else if sh != nil && all[i] != id {
-			return held(holds.CodeDuplicateKey, "record "+string(sh.Key)+" here has the same key, and is another record of the pact")
+			return held(holds.CodeDuplicateKey, "not created: local record "+string(sh.Key)+" has the same natural key, but is linked to another shared record")
 		}
 	}
 	return false, err
@@ -257,7 +262,7 @@ func pollInitialScan(t *txn.Txn, system string) (bool, error) {
 	if err != nil || st.InitialScanDone || st.ListedMillis == 0 {
 		return st.InitialScanDone, err
 	}
-	if all, err := queue.HasUnreadUnlinked(t, system); err != nil || all {
+	if unread, err := queue.HasUnreadUnlinked(t, system); err != nil || unread {
 		return false, err
 	}
 	return true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.InitialScanDone = true })

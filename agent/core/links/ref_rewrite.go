@@ -1,7 +1,6 @@
 package links
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -62,14 +61,22 @@ func AdvanceRefRewrite(t *txn.Txn) error {
 		return err
 	}
 	t.AddEffect(effect.Wake{AtMillis: t.Now})
-	refs, next, err := nextRefsTo(t, p, scan)
-	for i := 0; err == nil && i < len(refs); i++ { // clear the shadow's version, so that reconcile writes the field
-		err = errors.Join(fields.ReplaceVersion(t, refs[i].Key, refs[i].ID(), shadow.Version{}), queue.EnqueueInAllSystems(t, refs[i].Key))
+	found, next, err := nextRefsTo(t, p, scan)
+	if err != nil {
+		return err
 	}
-	if scan.From = next; next == "" {
-		return errors.Join(err, scan.row().Delete(t.Tx))
+	for i := range found { // clear the shadow's version, so that the next read writes the field
+		if err := fields.ReplaceVersion(t, found[i].Key, found[i].ID(), shadow.Version{}); err != nil {
+			return err
+		}
+		if err := queue.EnqueueInAllSystems(t, found[i].Key); err != nil {
+			return err
+		}
 	}
-	return errors.Join(err, scan.row().Put(t.Tx, &agentv1.RefRewrite{From: scan.From}))
+	if next == "" {
+		return scan.row().Delete(t.Tx)
+	}
+	return scan.row().Put(t.Tx, &agentv1.RefRewrite{From: next})
 }
 
 // nextRefsTo returns the next references of a scan and the key at which it continues, or "" at its

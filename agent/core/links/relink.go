@@ -2,7 +2,6 @@ package links
 
 import (
 	"cmp"
-	"errors"
 
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/intents"
@@ -12,7 +11,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/seal"
 )
 
 // RestoreLink updates the store's links from one of this agent's link registers, since the store
@@ -26,14 +24,13 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	if err != nil {
 		return err
 	}
-	v, err := seal.Open(t.LinkKey(), &r.Op)
-	if err != nil { // out of scope, or sealed with the key of a lost store
+	key, unlinked, readable := KeyIn(t, &r)
+	if !readable { // out of scope, or sealed with the key of a lost store
 		if known, err := isRecognizableOutOfScope(t, system, &r); err != nil || known || sh != nil {
 			return err
 		}
 		return queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.LinksUnreadable = true })
 	}
-	key, unlinked := checkpoint.ParseLinkValue(v)
 	switch {
 	case key == "":
 		return nil
@@ -54,7 +51,13 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	if sh, err = Link(t, system, at.Record, key, 0); err != nil {
 		return err
 	}
-	return errors.Join(shadow.ReattachEntries(t.Tx, system, sh), refs.UnmarkUnlinked(t, system, key), queue.EnqueueNow(t, system, queue.KeyItem(key)))
+	if err := shadow.ReattachEntries(t.Tx, system, sh); err != nil {
+		return err
+	}
+	if err := refs.UnmarkUnlinked(t, system, key); err != nil {
+		return err
+	}
+	return queue.EnqueueNow(t, system, queue.KeyItem(key))
 }
 
 // vacateKey unlinks a local key from its record if that link is older than r, and reports whether
@@ -66,8 +69,8 @@ func vacateKey(t *txn.Txn, system string, key connectors.Key, r *crdt.Register) 
 		return true, err
 	}
 	at.Record = id
-	has, err := t.DesiredRegister(at)
-	if err != nil || cmp.Or(cmp.Compare(has.Op.Author.Incarnation, r.Op.Author.Incarnation), cmp.Compare(has.Op.Seq, r.Op.Seq)) > 0 {
+	current, err := t.DesiredRegister(at)
+	if err != nil || cmp.Or(cmp.Compare(current.Op.Author.Incarnation, r.Op.Author.Incarnation), cmp.Compare(current.Op.Seq, r.Op.Seq)) > 0 {
 		return false, err
 	}
 	sh, err := t.LoadShadow(system, id)
@@ -85,9 +88,11 @@ func endStaleLink(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 		return false, err
 	}
 	if in != nil {
-		err = intents.Delete(t, system, in)
+		if err := intents.Delete(t, system, in); err != nil {
+			return false, err
+		}
 	}
-	return true, errors.Join(err, UnlinkKeepingEntries(t, system, sh))
+	return true, UnlinkKeepingEntries(t, system, sh)
 }
 
 // isRecognizableOutOfScope reports whether the link register r belongs to an out-of-scope record

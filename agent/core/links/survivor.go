@@ -1,8 +1,6 @@
 package links
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/queue"
@@ -16,9 +14,9 @@ import (
 // When a user merges one local record into another, the survivor, the pact keeps both records. The
 // survivor's collections then contain the entries of both: entries that the merge carried over are
 // not exported again, and new entries of the merged record are written to the survivor. This
-// differs from a event.MergeCommand, which merges two shared records.
+// differs from an event.MergeCommand, which merges two shared records.
 
-// recordMerge notes that a record was merged into the one with the local key into. It
+// recordMerge stores that a record was merged into the one with the local key into. It
 // returns the survivor, or zero if that is not synced.
 func recordMerge(t *txn.Txn, system string, merged *shadow.Record, into connectors.Key) (crdt.RecordID, error) {
 	var none crdt.RecordID
@@ -78,7 +76,7 @@ func restoreMerge(t *txn.Txn, system string, r *crdt.Register) error {
 	return putMerge(t, system, r.Op.Key.Record, a.survivor)
 }
 
-// forgetMerge removes the note that a record was merged, if there is one.
+// forgetMerge deletes the stored survivor of a record, if it has one.
 func forgetMerge(t *txn.Txn, system string, id crdt.RecordID) error {
 	survivor, err := SurvivorOf(t, system, id)
 	if err != nil {
@@ -87,9 +85,10 @@ func forgetMerge(t *txn.Txn, system string, id crdt.RecordID) error {
 	if survivor == id {
 		return nil
 	}
-	return errors.Join(
-		table.Survivors.At(system, table.ID(id)).Delete(t.Tx),
-		table.MergedRecords.At(system, table.ID(survivor), table.ID(id)).Delete(t.Tx))
+	if err := table.Survivors.At(system, table.ID(id)).Delete(t.Tx); err != nil {
+		return err
+	}
+	return table.MergedRecords.At(system, table.ID(survivor), table.ID(id)).Delete(t.Tx)
 }
 
 // SurvivorOf returns the record that id was merged into, or id itself.
@@ -134,7 +133,10 @@ func rereadMergedInto(t *txn.Txn, system string, survivor crdt.RecordID) error {
 		if sh == nil {
 			continue
 		}
-		if err := errors.Join(forgetMerge(t, system, id), queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))); err != nil {
+		if err := forgetMerge(t, system, id); err != nil {
+			return err
+		}
+		if err := queue.EnqueueNow(t, system, queue.KeyItem(sh.Key)); err != nil {
 			return err
 		}
 	}
@@ -144,7 +146,13 @@ func rereadMergedInto(t *txn.Txn, system string, survivor crdt.RecordID) error {
 // StopSyncing ends the absence holds and the merges of a record that is deleted, unlinked or out of
 // scope.
 func StopSyncing(t *txn.Txn, system string, id crdt.RecordID) error {
-	return errors.Join(closeAbsenceHolds(t, system, id), forgetMerge(t, system, id), rereadMergedInto(t, system, id))
+	if err := closeAbsenceHolds(t, system, id); err != nil {
+		return err
+	}
+	if err := forgetMerge(t, system, id); err != nil {
+		return err
+	}
+	return rereadMergedInto(t, system, id)
 }
 
 // DiscoverMerge queues a read of a record whose entries appear in another, unless the
@@ -157,5 +165,8 @@ func DiscoverMerge(t *txn.Txn, system string, sh *shadow.Record) error {
 	if survivor != sh.ID || !isSynced(sh) {
 		return nil
 	}
-	return errors.Join(queue.WakeMissing(t, system, sh.Key), queue.EnqueueNow(t, system, queue.KeyItem(sh.Key)))
+	if err := queue.WakeMissing(t, system, sh.Key); err != nil {
+		return err
+	}
+	return queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))
 }

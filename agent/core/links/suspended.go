@@ -1,7 +1,6 @@
 package links
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
@@ -17,7 +16,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// suspendLink suspends a link. No write of the record may be in flight.
+// suspendLink removes a link, but keeps its shadow and intent for resumeLink. No write of the record
+// may be in flight.
 func suspendLink(t *txn.Txn, system string, sh *shadow.Record) error {
 	in, err := intents.Load(t, system, sh.ID)
 	if err == nil && in != nil {
@@ -28,7 +28,10 @@ func suspendLink(t *txn.Txn, system string, sh *shadow.Record) error {
 	}
 	for _, f := range slices.Sorted(maps.Keys(sh.Fields)) {
 		h, _, err := holds.Load(t, system, sh.ID, f)
-		if err = errors.Join(err, holds.Close(t, system, sh.ID, f)); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := holds.Close(t, system, sh.ID, f); err != nil {
 			return err
 		}
 		if h.Code == holds.CodeCounterAmbiguous { // the only hold that a read would not open again
@@ -36,7 +39,10 @@ func suspendLink(t *txn.Txn, system string, sh *shadow.Record) error {
 		}
 	}
 	t.ForgetShadow(system, sh.ID)
-	return errors.Join(shadow.Suspend(t.Tx, system, sh), holds.Close(t, system, sh.ID, ""))
+	if err := shadow.Suspend(t.Tx, system, sh); err != nil {
+		return err
+	}
+	return holds.Close(t, system, sh.ID, "")
 }
 
 // resumeLink links a record to a local key, and restores its suspended shadow and intent, if any.
@@ -53,10 +59,12 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 	t.MarkShadowDirty(system, sh)
 	for _, f := range slices.Sorted(maps.Keys(sh.Fields)) {
 		if model.IsCounter(t.PactOf(system), f) && sh.Fields[f].Observed == nil {
-			err = errors.Join(err, counters.HoldAmbiguous(t, &record.Context{System: system, Shadow: sh}, f, crdt.OpID{}))
+			if err := counters.HoldAmbiguous(t, &record.Context{System: system, Shadow: sh}, f, crdt.OpID{}); err != nil {
+				return nil, err
+			}
 		}
 	}
-	return sh, errors.Join(err, intents.Resume(t, system, sh))
+	return sh, intents.Resume(t, system, sh)
 }
 
 // unknownMark matches no history entry, so the history cannot confirm a write that has it.
@@ -98,7 +106,10 @@ func InheritLink(t *txn.Txn, rc *record.Context, old *shadow.Record) (moved bool
 // of sent as a delta, and any System.OnInitialSync other than newest applies.
 func ResetRecreatedShadow(t *txn.Txn, rc *record.Context, revived bool) error {
 	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
-	if err = errors.Join(err, sets.Expand(t, rc, rc.Shadow.ID)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := sets.Expand(t, rc, rc.Shadow.ID); err != nil {
 		return err
 	}
 	b := rc.Sys.Binding
@@ -114,11 +125,14 @@ func ResetRecreatedShadow(t *txn.Txn, rc *record.Context, revived bool) error {
 			delete(rc.Shadow.Fields, f)
 			if written {
 				delete(in.Fields, f)
-				err = errors.Join(err, intents.Save(t, rc.System, in))
+				err = intents.Save(t, rc.System, in)
 			}
 		case model.IsCounter(rc.Pact, f):
-			err = errors.Join(err, counters.HoldAmbiguous(t, rc, f, crdt.OpID{}))
+			err = counters.HoldAmbiguous(t, rc, f, crdt.OpID{})
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

@@ -2,6 +2,7 @@ package pipeline
 
 import (
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -40,7 +41,8 @@ func awaitsBackfill(t *txn.Txn, rc *record.Context) (bool, error) {
 	return !selected, err
 }
 
-// markBackfill marks a record that is being shared, unless a live edit caused that.
+// markBackfill emits the backfill register of a record that is being shared, unless a live edit
+// caused the sharing.
 func markBackfill(t *txn.Txn, rc *record.Context) error {
 	times, err := intents.LoadBackfillTimes(t, rc.System)
 	if err != nil {
@@ -55,11 +57,8 @@ func markBackfill(t *txn.Txn, rc *record.Context) error {
 	}
 	key := rc.Key(crdt.BackfillField(t.Config.Site, t.Config.Agent))
 	r, err := t.DesiredRegister(key)
-	if err != nil {
+	if err != nil || !r.IsZero() {
 		return err
-	}
-	if !r.IsZero() {
-		return nil
 	}
 	_, _, err = ops.Emit(t, ops.Spec{Key: key, Value: value.Bool(true), System: rc.System, When: model.EditTime{Class: crdt.EvidencePoll}})
 	return err
@@ -67,7 +66,7 @@ func markBackfill(t *txn.Txn, rc *record.Context) error {
 
 // awaitsRequest reports whether an unlinked record of a manual system must stay unshared. An
 // existing link register of id shows that it was requested before the store was lost.
-func awaitsRequest(t *txn.Txn, rc *record.Context, id crdt.RecordID, naturalKey bool) (bool, error) {
+func awaitsRequest(t *txn.Txn, rc *record.Context, id crdt.RecordID, keyMatch bool) (bool, error) {
 	if !rc.Sys.Manual {
 		return false, nil
 	}
@@ -75,9 +74,9 @@ func awaitsRequest(t *txn.Txn, rc *record.Context, id crdt.RecordID, naturalKey 
 	if err != nil {
 		return false, err
 	}
-	if requested || naturalKey { // another local record may have had the same natural key
+	if requested || keyMatch { // another local record may have had the same natural key
 		return !requested, nil
 	}
-	link, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id, Field: crdt.LinkField(t.Config.Site, rc.System)})
+	link, err := links.Register(t, rc.System, id)
 	return link.IsZero(), err
 }

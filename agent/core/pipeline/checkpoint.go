@@ -22,7 +22,7 @@ import (
 // currentCheckpoint returns the checkpoint of the shadow as it is now. It leaves out fields
 // whose local edit is held unpublished, so that a rebuilt store captures that edit again.
 func currentCheckpoint(t *txn.Txn, rc *record.Context) (*checkpoint.Checkpoint, error) {
-	c := &checkpoint.Checkpoint{Mark: model.LastMark(rc.Rec.History), Fields: map[string]checkpoint.Field{}}
+	c := &checkpoint.Checkpoint{HistoryID: model.LastMark(rc.Rec.History), Fields: map[string]checkpoint.Field{}}
 	for _, f := range rc.Sys.Binding.Fields() {
 		sh := rc.Shadow.Fields[f]
 		if _, element := f.ElementOf(); sh.Observed == nil || element && len(c.Fields) >= checkpoint.MaxFields {
@@ -56,7 +56,7 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 		fresh, ok := current.Field(f)
 		sh := rc.Shadow.Fields[f]
 		changed := sh.Version.ID != before[f].Version.ID || !model.EqualTuple(sh.Observed, before[f].Observed)
-		if before[f].Observed == nil && fresh.Shown == old.Shown {
+		if before[f].Observed == nil && fresh.Observed == old.Observed {
 			changed = false // the shadow was only rebuilt
 		}
 		if needed || !ok || fresh == old || !changed && saved.Fields != nil {
@@ -75,19 +75,15 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 	if current.Copies, err = keylessCopies(t, rc); err != nil {
 		return err
 	}
-	base, err := t.ShadowVersionOf(&link)
-	if err != nil {
-		return err
-	}
 	// The stamp stays in the same millisecond, because it records when the record was linked.
-	_, _, err = ops.Emit(t, ops.Spec{
-		Key: link.Op.Key, Value: current.LinkValue(rc.Shadow.Key), Sealed: true, System: rc.System, Base: base.Base(), Above: link.Op.Stamp,
+	_, err = record.Overwrite(t, &link, ops.Spec{
+		Key: link.Op.Key, Value: current.LinkValue(rc.Shadow.Key), Sealed: true, System: rc.System,
 		When: model.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCommit},
 	})
 	return err
 }
 
-// listRespellings returns the value of checkpoint.respelled.
+// listRespellings returns the value of [checkpoint.Checkpoint.Respelled].
 func listRespellings(rc *record.Context) []checkpoint.Respelling {
 	var all []checkpoint.Respelling
 	size := 0
@@ -106,7 +102,7 @@ func listRespellings(rc *record.Context) []checkpoint.Respelling {
 	return all
 }
 
-// keylessCopies returns the value of checkpoint.copies.
+// keylessCopies returns the value of [checkpoint.Checkpoint.Copies].
 func keylessCopies(t *txn.Txn, rc *record.Context) ([]string, error) {
 	links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
 	if err != nil {

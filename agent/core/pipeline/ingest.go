@@ -1,12 +1,7 @@
 package pipeline
 
 import (
-	"errors"
-	"maps"
-	"slices"
 	"time"
-
-	"github.com/entente-sync/entente/agent/core/refs"
 
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/checkpoint"
@@ -19,15 +14,34 @@ import (
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
+
+// IngestRecord processes a record that was read from a system, whether linked or not.
+func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, clockAhead time.Duration) error {
+	rec = model.SeparateNotes(rec)
+	sys := t.Config.Systems[system]
+	sys.Binding = fields.RecordBinding(t, system, rec)
+	rc := &record.Context{System: system, Sys: sys, Pact: t.PactOf(system), Rec: sys.Binding.WithNumberAndURL(rec), ClockAhead: clockAhead}
+	id, ok, err := t.RecordByKey(system, rec.Key)
+	if err != nil {
+		return err
+	}
+	if !ok {
+		return syncUnlinkedRecord(t, rc)
+	}
+	if rc.Shadow, err = t.LoadShadow(system, id); err != nil {
+		return err
+	}
+	return syncRecord(t, rc)
+}
 
 // syncUnlinkedRecord handles a local record without a link. It may be the result of the agent's own
 // create, a record that the pact already has, or a new record to share.
@@ -42,34 +56,20 @@ func syncUnlinkedRecord(t *txn.Txn, rc *record.Context) error {
 		return err
 	}
 	if rc.Rec.Deleted {
-		if forgotten, err := isDeletedForgottenCreate(t, rc); err != nil || !forgotten {
-			return errors.Join(err, links.IndexUnlinked(t, rc, true))
+		forgotten, err := creates.IsForgottenCreate(t, rc)
+		if err != nil {
+			return err
+		}
+		if !forgotten {
+			return links.IndexUnlinked(t, rc, true)
 		}
 	}
 	if unlinked, err := refs.IsMarkedUnlinked(t, rc.System, rc.Rec.Key); err != nil || unlinked {
 		return err
 	}
-	own, waits, err := findOwnCreate(t, rc)
-	if err != nil {
+	own, done, err := creates.FindOwnCreate(t, rc)
+	if err != nil || done {
 		return err
-	}
-	if !waits {
-		var done bool
-		if own, done, err = creates.MatchLateCreate(t, rc, own); err != nil || done {
-			return err
-		}
-	}
-	// The store may be stale. Wait for the feed, which shows whether the record was shared before:
-	// a counter that is shared twice would double without causing a conflict.
-	if own == nil && (rc.Rec.CreatedBy.Self || t.Self.Generation > 1) {
-		caughtUp, err := t.FeedCaughtUp(rc.Pact.Name)
-		if err != nil {
-			return err
-		}
-		waits = waits || !caughtUp
-	}
-	if waits {
-		return queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Now+t.Config.MinRetryDelay().Milliseconds())
 	}
 	if own != nil {
 		if err := creates.LinkCreatedRecord(t, rc.System, own, rc.Rec.Key); err != nil {
@@ -81,94 +81,106 @@ func syncUnlinkedRecord(t *txn.Txn, rc *record.Context) error {
 		}
 		return IngestRecord(t, rc.System, rc.Rec, rc.ClockAhead)
 	}
+	// The store may be stale. Wait for the feed, which shows whether the record was shared before:
+	// a counter that is shared twice would double without causing a conflict.
+	if rc.Rec.CreatedBy.Self || t.Self.Generation > 1 {
+		caughtUp, err := t.FeedCaughtUp(rc.Pact.Name)
+		if err != nil {
+			return err
+		}
+		if !caughtUp {
+			return queue.EnqueueSoon(t, rc.System, queue.KeyItem(rc.Rec.Key))
+		}
+	}
 	return admitRecord(t, rc)
-}
-
-// isDeletedForgottenCreate reports whether a deleted record came from a create that the store has
-// lost. Lookups do not find deleted records. If the record was ever linked here, the deleted one
-// may be an earlier copy, and the result is false.
-func isDeletedForgottenCreate(t *txn.Txn, rc *record.Context) (bool, error) {
-	id, _ := crdt.ParseRecordID(rc.Rec.Correlation) // an invalid ID fails the comparison below
-	if !rc.Sys.Capabilities.Correlation || !rc.Rec.CreatedBy.Self || id.String() != rc.Rec.Correlation {
-		return false, nil
-	}
-	in, err := intents.Load(t, rc.System, id)
-	if err != nil || in == nil || !in.MayExist || in.Key != "" {
-		return false, err
-	}
-	link, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id, Field: crdt.LinkField(t.Config.Site, rc.System)})
-	return link.IsZero(), err
 }
 
 // admitRecord links or shares an unlinked record that no open create explains.
 func admitRecord(t *txn.Txn, rc *record.Context) error {
-	id, known, err := identifyRecord(t, rc)
+	id, keyMatch, err := identifyRecord(t, rc)
 	if err != nil {
 		return err
 	}
-	in, problem := rc.Sys.Binding.InScope(rc.Rec.Fields)
-	unrequested, err := awaitsRequest(t, rc, id, known)
+	matches, problem := rc.Sys.Binding.InScope(rc.Rec.Fields)
+	unrequested, err := awaitsRequest(t, rc, id, keyMatch)
 	if err != nil {
 		return err
 	}
 	if unrequested {
-		in, problem = false, nil
+		matches, problem = false, nil
 	}
-	restricted := in && rc.IsRestricted()
-	in = in && !restricted
-	debounce := func(mapped []crdt.Field) (bool, error) {
-		due := fields.DebounceDeadline(t, rc, mapped)
-		if !in || due <= t.Now || rc.Rec.CreatedBy.Self {
-			return false, nil
+	eligible := matches && !rc.IsRestricted()
+	switch {
+	case !keyMatch:
+		if shared, err := relinkIfShared(t, rc, id, eligible); err != nil || shared {
+			return err
 		}
-		return true, errors.Join(links.IndexUnlinked(t, rc, false), queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), due))
-	}
-	if known && in && problem == nil {
-		if waits, err := debounce(rc.Pact.Key); waits { // a half-typed key may match the wrong record
+	case eligible && problem == nil:
+		if waits, err := debounceUnlinked(t, rc, rc.Pact.Key); err != nil || waits { // a half-typed key may match the wrong record
 			return err
 		}
 		return linkByNaturalKey(t, rc, id)
 	}
-	life, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id, Field: crdt.FieldLifecycle})
-	if err != nil {
-		return err
-	}
-	link, err := t.DesiredRegister(life.Op.Key.Sibling(crdt.LinkField(t.Config.Site, rc.System)))
-	if err != nil {
-		return err
-	}
-	if !known && !life.IsZero() && (in || !checkpoint.IsNullLink(&link)) {
-		if other, err := links.HasLiveLink(t, rc.System, id); err != nil {
+	if eligible {
+		if waits, err := debounceUnlinked(t, rc, rc.Sys.Binding.Fields()); err != nil || waits {
 			return err
-		} else if other { // the link register keeps only the operator's last command
-			t.AddJournalLine(rc.Pact.Name, id, journal.Line{Kind: journal.Unlinked, System: rc.System, Note: "told apart from " + string(rc.Rec.Key)})
-			return refs.MarkUnlinked(t, rc.System, id, rc.Rec.Key)
 		}
-		return linkExistingRecord(t, rc, id)
 	}
-	if waits, err := debounce(rc.Sys.Binding.Fields()); waits {
-		return err
-	}
-	if err := links.IndexUnlinked(t, rc, !in || problem != nil); err != nil {
+	if err := links.IndexUnlinked(t, rc, !eligible || problem != nil); err != nil {
 		return err
 	}
 	holdID := t.RecordID(rc.System, rc.Rec.Key) // holds use the ID derived from the local key
-	if problem != nil {
+	switch {
+	case problem != nil:
 		return holds.Open(t, holds.Hold{
 			System: rc.System, Record: holdID, Key: rc.Rec.Key, Code: problem.Code, Message: problem.Message, Outgoing: true,
 			Number: rc.Rec.Number, Quiet: problem.Keep,
 		})
-	}
-	if restricted && !sendsNoFields(t, rc) {
-		return lifecycle.HoldRestrictedUnlinked(t, rc)
-	}
-	if !in || sendsNoFields(t, rc) {
+	case !matches || sendsNoFields(rc):
 		return nil
+	case rc.IsRestricted():
+		return lifecycle.HoldRestrictedUnlinked(t, rc)
 	}
 	if held, err := gateNewRecord(t, rc, holdID); err != nil || held {
 		return err
 	}
 	return shareNewRecord(t, rc, id)
+}
+
+// relinkIfShared links a local record to id if the pact has that record already, and reports whether
+// it does. A record that left the scope counts only if it is eligible for sharing again. If id has
+// another local record, this one is marked as unlinked instead.
+func relinkIfShared(t *txn.Txn, rc *record.Context, id crdt.RecordID, eligible bool) (shared bool, err error) {
+	life, err := t.DesiredRegister(record.Key(rc.Pact, id, crdt.FieldLifecycle))
+	if err != nil || life.IsZero() {
+		return false, err
+	}
+	link, err := links.Register(t, rc.System, id)
+	if err != nil || !eligible && checkpoint.IsNullLink(&link) {
+		return false, err
+	}
+	taken, err := links.HasLiveLink(t, rc.System, id)
+	if err != nil {
+		return false, err
+	}
+	if taken { // the link register keeps only the operator's last command
+		t.AddJournalLine(rc.Pact.Name, id, journal.Line{Kind: journal.Unlinked, System: rc.System, Note: "unlinked from " + string(rc.Rec.Key)})
+		return true, refs.MarkUnlinked(t, rc.System, id, rc.Rec.Key)
+	}
+	return true, linkExistingRecord(t, rc, id)
+}
+
+// debounceUnlinked schedules another read of a record that a user created, if any of the given
+// fields changed within its debounce time. It reports whether it did.
+func debounceUnlinked(t *txn.Txn, rc *record.Context, mapped []crdt.Field) (bool, error) {
+	due := fields.DebounceDeadline(t, rc, mapped)
+	if due <= t.Now || rc.Rec.CreatedBy.Self {
+		return false, nil
+	}
+	if err := links.IndexUnlinked(t, rc, false); err != nil {
+		return true, err
+	}
+	return true, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), due)
 }
 
 // gateNewRecord reports whether a record must not be shared yet. It then opens a hold, unless the
@@ -183,13 +195,10 @@ func gateNewRecord(t *txn.Txn, rc *record.Context, holdID crdt.RecordID) (bool, 
 	if held, err := holdIfLinksUnreadable(t, rc, holdID); err != nil || held {
 		return true, err
 	}
-	if stopped, err := brakes.Apply(t, model.BrakeCreateOut, holds.Hold{
+	return brakes.Apply(t, model.BrakeCreateOut, holds.Hold{
 		System: rc.System, Record: holdID, Key: rc.Rec.Key, Number: rc.Rec.Number, Outgoing: true,
-		Message: "more records were to enter the pact within an hour than the brake allows",
-	}); err != nil || stopped {
-		return true, err
-	}
-	return false, nil
+		Message: "more records were to be shared within an hour than the brake allows",
+	})
 }
 
 // holdIfLinksUnreadable holds a new record while the pact has links that a lost store sealed with
@@ -202,7 +211,7 @@ func holdIfLinksUnreadable(t *txn.Txn, rc *record.Context, holdID crdt.RecordID)
 	}
 	h := holds.Hold{
 		System: rc.System, Record: holdID, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: holds.CodeLinkUnreadable, Outgoing: true,
-		Message: "the record may be one that the pact has: the links of a lost store cannot be read without its recovery key",
+		Message: "the record may be shared already: the links of a lost store cannot be read without its recovery key",
 	}
 	if passed, err := brakes.UsePass(t, brakes.PassKindLink, &h); err != nil || passed {
 		return false, err
@@ -210,9 +219,9 @@ func holdIfLinksUnreadable(t *txn.Txn, rc *record.Context, holdID crdt.RecordID)
 	return true, holds.Open(t, h)
 }
 
-// identifyRecord returns the ID that an unlinked local record has or will get in the pact. known
+// identifyRecord returns the ID that an unlinked local record has or will get in the pact. keyMatch
 // reports that the pact has a record with the same natural key.
-func identifyRecord(t *txn.Txn, rc *record.Context) (id crdt.RecordID, known bool, err error) {
+func identifyRecord(t *txn.Txn, rc *record.Context) (id crdt.RecordID, keyMatch bool, err error) {
 	own := t.RecordID(rc.System, rc.Rec.Key)
 	if named, err := crdt.ParseRecordID(rc.Rec.Correlation); err == nil && !named.IsZero() && rc.Rec.CreatedBy.Self {
 		if sh, err := t.LoadShadow(rc.System, named); err != nil {
@@ -225,7 +234,7 @@ func identifyRecord(t *txn.Txn, rc *record.Context) (id crdt.RecordID, known boo
 }
 
 // sendsNoFields reports whether the binding sends nothing except record numbers and URLs.
-func sendsNoFields(t *txn.Txn, rc *record.Context) bool {
+func sendsNoFields(rc *record.Context) bool {
 	for _, f := range rc.Sys.Binding.Fields() {
 		if rc.Sys.Binding.Sends(f) && !rc.Sys.Binding.UsesNumberOrURL(f) {
 			return false
@@ -234,62 +243,10 @@ func sendsNoFields(t *txn.Txn, rc *record.Context) bool {
 	return true
 }
 
-// findOwnCreate returns the open create that may have made an unlinked record. waits is true while
-// the result of that create is outstanding.
-func findOwnCreate(t *txn.Txn, rc *record.Context) (own *intents.Intent, waits bool, err error) {
-	open, err := intents.List(t.Tx, rc.System)
-	if err != nil {
-		return nil, false, err
-	}
-	var candidates []*intents.Intent
-	for _, in := range open {
-		if in.Kind != connectors.WriteCreate || in.Key != "" {
-			continue
-		}
-		if rc.Sys.Capabilities.Correlation {
-			if rc.Rec.Correlation != in.Record.String() {
-				continue
-			}
-		} else if !rc.Rec.CreatedBy.Self || in.MayExist && !matchesCreate(rc, in) {
-			continue // any other create is the only open one: see creates.hasOpenKeylessCreate
-		}
-		if in.AwaitsDriver() {
-			return nil, true, nil
-		}
-		candidates = append(candidates, in)
-	}
-	own = creates.ClosestCreate(rc, candidates)
-	if len(candidates) > 1 && creates.Mismatches(rc, own) > 0 {
-		return nil, false, nil // creates.HoldPossibleDuplicate handles it
-	}
-	return own, false, nil
-}
-
-// matchesCreate reports whether a record's initial values equal those that a create wrote. It is
-// for systems without correlation keys.
-func matchesCreate(rc *record.Context, in *intents.Intent) bool {
-	for _, f := range intents.SortedFields(in.Fields) {
-		if f.IsPart() {
-			continue // systems respell set elements
-		}
-		w := in.Fields[f]
-		observed, complete := model.TupleOf(rc.Rec.Fields, slices.Collect(maps.Keys(w.Writes)))
-		if !complete {
-			return false
-		}
-		for name, first := range model.InitialValues(rc.Rec.History, slices.Collect(maps.Keys(w.Writes)), observed) {
-			if !model.TrimTextValue(first).Equal(model.TrimTextValue(w.Writes[name])) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
 // linkExistingRecord links a local record to a record that the pact already has. Every field then
 // goes through initial sync.
 func linkExistingRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err error) {
-	link, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id, Field: crdt.LinkField(t.Config.Site, rc.System)})
+	link, err := links.Register(t, rc.System, id)
 	if err != nil {
 		return err
 	}
@@ -300,7 +257,11 @@ func linkExistingRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err e
 	if rc.Shadow, err = links.Link(t, rc.System, id, rc.Rec.Key, generation); err != nil {
 		return err
 	}
-	if err := links.Emit(t, rc.System, id, rc.Rec.Key); err != nil {
+	return emitLinkAndSync(t, rc)
+}
+
+func emitLinkAndSync(t *txn.Txn, rc *record.Context) error {
+	if err := links.Emit(t, rc.System, rc.Shadow.ID, rc.Rec.Key); err != nil {
 		return err
 	}
 	return syncRecord(t, rc)
@@ -339,34 +300,18 @@ func shareNewRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err error
 	if err := markBackfill(t, rc); err != nil {
 		return err
 	}
-	created := model.EditTime{At: rc.Rec.Created, Class: crdt.EvidenceHistory}
-	if _, _, err := ops.Emit(t, ops.Spec{
-		Key: rc.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), System: rc.System, When: created, Ahead: rc.ClockAhead,
-	}); err != nil {
+	if err := lifecycle.EmitCreated(t, rc, &crdt.Register{}); err != nil {
 		return err
 	}
+	return finishSharing(t, rc)
+}
+
+// finishSharing reports a newly shared record, enqueues it in the agent's other systems, and syncs it.
+func finishSharing(t *txn.Txn, rc *record.Context) error {
+	id := rc.Shadow.ID
 	t.AddEffect(effect.Notice{Kind: effect.NoticeShared, System: rc.System, Pact: rc.Pact.Name, Record: id})
 	rc.JournalField(t, "", journal.Shared, crdt.OpID{}, "")
 	if err := queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, id); err != nil {
-		return err
-	}
-	return syncRecord(t, rc)
-}
-
-// IngestRecord processes a record that was read from a system, whether linked or not.
-func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, clockAhead time.Duration) error {
-	rec = model.SeparateNotes(rec)
-	sys := t.Config.Systems[system]
-	sys.Binding = fields.RecordBinding(t, system, rec)
-	rc := &record.Context{System: system, Sys: sys, Pact: t.PactOf(system), Rec: sys.Binding.WithNumberAndURL(rec), ClockAhead: clockAhead}
-	id, ok, err := t.RecordByKey(system, rec.Key)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return syncUnlinkedRecord(t, rc)
-	}
-	if rc.Shadow, err = t.LoadShadow(system, id); err != nil {
 		return err
 	}
 	return syncRecord(t, rc)

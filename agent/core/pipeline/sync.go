@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -61,7 +62,7 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 		}
 	}
 
-	if err := publishHolds(t, rc); err != nil {
+	if err := published.UpdateHolds(t, rc); err != nil {
 		return err
 	}
 	return saveCheckpoint(t, rc, before, forceCheckpoint)
@@ -189,7 +190,7 @@ func captureEdits(t *txn.Txn, rc *record.Context, open *intents.Intent) error {
 	if err := fields.Rebind(t, rc, open); err != nil {
 		return err
 	}
-	if err := publishNumber(t, rc); err != nil {
+	if err := published.UpdateNumber(t, rc); err != nil {
 		return err
 	}
 	if err := fields.Capture(t, rc, open); err != nil {

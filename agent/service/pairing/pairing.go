@@ -17,7 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -69,7 +69,7 @@ type planner struct {
 }
 
 // New reads the system and returns the plan. Errors are the connector's, the store's,
-// the context's, pipeline.ErrFeedBehind, [ErrNoNumbers] and [ErrNoField].
+// the context's, published.ErrFeedBehind, [ErrNoNumbers] and [ErrNoField].
 func New(ctx context.Context, r Request) (*Plan, error) {
 	p := &planner{Request: r}
 	if err := p.indexPartners(); err != nil {
@@ -92,9 +92,9 @@ func New(ctx context.Context, r Request) (*Plan, error) {
 }
 
 func (p *planner) indexPartners() error {
-	var numbers []pipeline.Number
+	var numbers []published.Number
 	err := p.Store.View(func(tx store.Tx) (err error) {
-		numbers, err = pipeline.Numbers(tx, p.Config.Systems[p.System].Binding.Pact())
+		numbers, err = published.Numbers(tx, p.Config.Systems[p.System].Binding.Pact())
 		return err
 	})
 	if err != nil {

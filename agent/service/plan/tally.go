@@ -25,8 +25,8 @@ const maxExamples = 3
 // Counts converts the core's record counts.
 func Counts(c pipeline.Counts) *adminv1.RecordCounts {
 	return &adminv1.RecordCounts{
-		Shared: uint32(c.Entered), Linked: uint32(c.Connected), Changed: uint32(c.Changed), Held: uint32(c.Held),
-		Unchanged: uint32(c.Unchanged), Skipped: uint32(c.Left), Failed: uint32(c.Failed),
+		Shared: uint32(c.Shared), Linked: uint32(c.Linked), Changed: uint32(c.Changed), Held: uint32(c.Held),
+		Unchanged: uint32(c.Unchanged), Skipped: uint32(c.Skipped), Failed: uint32(c.Failed),
 	}
 }
 
@@ -59,12 +59,12 @@ func (t *tally) add(key connectors.Key, candidate, active *dryrun.Result, curren
 		t.outcome.Busy++
 		return
 	}
-	if candidate.Connected > 0 {
+	if candidate.Linked > 0 {
 		t.matched[candidate.Record] = true
 	}
 	sum := digest(candidate.Actions)
 	if sum == digest(active.Actions) {
-		if len(candidate.Actions) == 0 || candidate.Unchanged+candidate.Left > 0 {
+		if len(candidate.Actions) == 0 || candidate.Unchanged+candidate.Skipped > 0 {
 			t.counts.Add(candidate.Counts)
 		} else {
 			t.counts.Unchanged++ // the actions happen under either binding
@@ -73,7 +73,7 @@ func (t *tally) add(key connectors.Key, candidate, active *dryrun.Result, curren
 	}
 	t.counts.Add(candidate.Counts)
 	t.in.Add(candidate.In)
-	if active.Entered == 0 {
+	if active.Shared == 0 {
 		t.out.Add(candidate.Out)
 	}
 	t.digests[key] = sum
@@ -89,7 +89,7 @@ func (t *tally) add(key connectors.Key, candidate, active *dryrun.Result, curren
 		if action.Kind == journal.Edited {
 			example.From = current[action.Register]
 		}
-		t.addToTotals(action, candidate.Entered > 0)
+		t.addToTotals(action, candidate.Shared > 0)
 		t.addEffect(action, example)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/pairing"
 	"github.com/entente-sync/entente/connectors"
@@ -94,7 +94,7 @@ func pairingError(system, field string, err error) error {
 	case errors.Is(err, pairing.ErrNoField):
 		return adminrpc.Errorf(adminrpc.Refused, "link.field", "no record of system %s has a value in field %q", system, field).
 			WithHint("use the name of the local field, as in a binding")
-	case errors.Is(err, pipeline.ErrFeedBehind):
+	case errors.Is(err, published.ErrFeedBehind):
 		return adminrpc.Errorf(adminrpc.Unavailable, "link.busy", "%v", err).WithHint("try again in a moment, or check the hub connection with: entente status")
 	case fromSystem:
 		return readError(system, err)

@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	coreholds "github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/driver/retry"
@@ -181,7 +181,7 @@ func (s *Service) addHoldsAndCopies(tx store.Tx, system *service.System, key con
 	if err != nil {
 		return err
 	}
-	numbers, err := pipeline.NumbersOf(tx, system.RecordKey(id))
+	numbers, err := published.NumbersOf(tx, system.RecordKey(id))
 	for _, n := range numbers {
 		// LinkOf validates the number and the URL, which come from another site.
 		if link, ok := notes.LinkOf(n); ok && (n.Site != s.env.Site || n.System != system.Name) {

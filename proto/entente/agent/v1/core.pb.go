@@ -1736,12 +1736,12 @@ func (x *Job) GetListingDone() bool {
 // JobCounts counts a job's records by outcome.
 type JobCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Entered       uint64                 `protobuf:"varint,1,opt,name=entered" json:"entered,omitempty"`     // newly shared
-	Connected     uint64                 `protobuf:"varint,2,opt,name=connected" json:"connected,omitempty"` // linked to an existing shared record
+	Shared        uint64                 `protobuf:"varint,1,opt,name=shared" json:"shared,omitempty"` // newly shared
+	Linked        uint64                 `protobuf:"varint,2,opt,name=linked" json:"linked,omitempty"` // linked to an existing shared record
 	Changed       uint64                 `protobuf:"varint,3,opt,name=changed" json:"changed,omitempty"`
 	Held          uint64                 `protobuf:"varint,4,opt,name=held" json:"held,omitempty"`
 	Unchanged     uint64                 `protobuf:"varint,5,opt,name=unchanged" json:"unchanged,omitempty"`
-	Left          uint64                 `protobuf:"varint,6,opt,name=left" json:"left,omitempty"` // out of scope or excluded
+	Skipped       uint64                 `protobuf:"varint,6,opt,name=skipped" json:"skipped,omitempty"` // out of scope or excluded
 	Failed        uint64                 `protobuf:"varint,7,opt,name=failed" json:"failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1777,16 +1777,16 @@ func (*JobCounts) Descriptor() ([]byte, []int) {
 	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *JobCounts) GetEntered() uint64 {
+func (x *JobCounts) GetShared() uint64 {
 	if x != nil {
-		return x.Entered
+		return x.Shared
 	}
 	return 0
 }
 
-func (x *JobCounts) GetConnected() uint64 {
+func (x *JobCounts) GetLinked() uint64 {
 	if x != nil {
-		return x.Connected
+		return x.Linked
 	}
 	return 0
 }
@@ -1812,9 +1812,9 @@ func (x *JobCounts) GetUnchanged() uint64 {
 	return 0
 }
 
-func (x *JobCounts) GetLeft() uint64 {
+func (x *JobCounts) GetSkipped() uint64 {
 	if x != nil {
-		return x.Left
+		return x.Skipped
 	}
 	return 0
 }
@@ -2378,14 +2378,14 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x0erebind_pending\x18\x12 \x01(\bR\rrebindPending\x12\x16\n" +
 	"\x06cursor\x18\x13 \x01(\fR\x06cursor\x12\x18\n" +
 	"\alisting\x18\x14 \x01(\bR\alisting\x12!\n" +
-	"\flisting_done\x18\x15 \x01(\bR\vlistingDone\"\xbb\x01\n" +
-	"\tJobCounts\x12\x18\n" +
-	"\aentered\x18\x01 \x01(\x04R\aentered\x12\x1c\n" +
-	"\tconnected\x18\x02 \x01(\x04R\tconnected\x12\x18\n" +
+	"\flisting_done\x18\x15 \x01(\bR\vlistingDone\"\xb9\x01\n" +
+	"\tJobCounts\x12\x16\n" +
+	"\x06shared\x18\x01 \x01(\x04R\x06shared\x12\x16\n" +
+	"\x06linked\x18\x02 \x01(\x04R\x06linked\x12\x18\n" +
 	"\achanged\x18\x03 \x01(\x04R\achanged\x12\x12\n" +
 	"\x04held\x18\x04 \x01(\x04R\x04held\x12\x1c\n" +
-	"\tunchanged\x18\x05 \x01(\x04R\tunchanged\x12\x12\n" +
-	"\x04left\x18\x06 \x01(\x04R\x04left\x12\x16\n" +
+	"\tunchanged\x18\x05 \x01(\x04R\tunchanged\x12\x18\n" +
+	"\askipped\x18\x06 \x01(\x04R\askipped\x12\x16\n" +
 	"\x06failed\x18\a \x01(\x04R\x06failed\"\x81\x01\n" +
 	"\vWriteCounts\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x1a\n" +

@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"errors"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -12,46 +11,46 @@ import (
 
 // Counts counts the records that a job has read. Each is in exactly one category.
 type Counts struct {
-	Entered   uint64 // newly shared
-	Connected uint64 // linked to a record that the pact had
+	Shared    uint64 // newly shared
+	Linked    uint64 // linked to a record that the pact had
 	Changed   uint64 // an edit was emitted, or the record was written
 	Held      uint64 // has a hold
 	Unchanged uint64
-	Left      uint64 // out of scope, or excluded by SinceMillis or Filter
+	Skipped   uint64 // out of scope, or excluded by SinceMillis or Filter
 	Failed    uint64 // not found, or failed permanently
 }
 
 // Done returns the total of all categories.
 func (c Counts) Done() uint64 {
-	return c.Entered + c.Connected + c.Changed + c.Held + c.Unchanged + c.Left + c.Failed
+	return c.Shared + c.Linked + c.Changed + c.Held + c.Unchanged + c.Skipped + c.Failed
 }
 
 // Add adds the counts in o.
 func (c *Counts) Add(o Counts) {
-	c.Entered += o.Entered
-	c.Connected += o.Connected
+	c.Shared += o.Shared
+	c.Linked += o.Linked
 	c.Changed += o.Changed
 	c.Held += o.Held
 	c.Unchanged += o.Unchanged
-	c.Left += o.Left
+	c.Skipped += o.Skipped
 	c.Failed += o.Failed
 }
 
 // AddOutcome counts one record.
-func (c *Counts) AddOutcome(f IngestOutcome) {
+func (c *Counts) AddOutcome(outcome IngestOutcome) {
 	switch {
-	case f.shared:
-		c.Entered++
-	case f.linked && !f.linkedBefore:
-		c.Connected++
-	case f.changed:
+	case outcome.shared:
+		c.Shared++
+	case outcome.linked && !outcome.linkedBefore:
+		c.Linked++
+	case outcome.changed:
 		c.Changed++
-	case f.held:
+	case outcome.held:
 		c.Held++
-	case f.linked:
+	case outcome.linked:
 		c.Unchanged++
 	default:
-		c.Left++
+		c.Skipped++
 	}
 }
 
@@ -67,8 +66,11 @@ func IngestAndReport(t *txn.Txn, system string, rec *connectors.Record, clockAhe
 		return out, err
 	}
 	before := len(t.Effects)
-	if err := errors.Join(IngestRecord(t, system, rec, clockAhead), t.RefErr); err != nil {
+	if err := IngestRecord(t, system, rec, clockAhead); err != nil {
 		return out, err
+	}
+	if t.RefErr != nil {
+		return out, t.RefErr
 	}
 	for _, e := range t.Effects[before:] {
 		switch e := e.(type) {

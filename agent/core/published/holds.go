@@ -1,12 +1,8 @@
-package pipeline
+package published
 
 import (
-	"cmp"
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
@@ -16,6 +12,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
+
+// RemoteHold is a system's report that it cannot apply Op.
+type RemoteHold struct {
+	Site   crdt.Site
+	System string
+	Op     crdt.Op
+}
 
 // UnappliedHolds returns the holds of the received values that the system or the binding cannot
 // accept for the record sh, ordered by field. It leaves out sets, counters and child collections.
@@ -31,9 +34,9 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 	return held, err
 }
 
-// publishHolds keeps the [crdt.HeldField] of a linked record up to date. An entry does not
-// end with its hold, but when the version arrives, so a failed retry emits no op.
-func publishHolds(t *txn.Txn, rc *record.Context) error {
+// UpdateHolds keeps the [crdt.HeldField] of a linked record up to date. A field is listed
+// until its version is applied, not until its hold closes, so a failed retry emits no op.
+func UpdateHolds(t *txn.Txn, rc *record.Context) error {
 	if !rc.Sys.ShareHolds {
 		return nil
 	}
@@ -72,13 +75,6 @@ func heldVersion(r *crdt.Register, f crdt.Field) string {
 	return version.AsText()
 }
 
-// RemoteHold is a system's report that it cannot apply Op.
-type RemoteHold struct {
-	Site   crdt.Site
-	System string
-	Op     crdt.Op
-}
-
 // RemoteHolds returns the reports about the current values of the record that key names.
 // A report is untrusted: it is only compared with the pact's fields and their versions, and
 // anything else in it is ignored.
@@ -101,72 +97,4 @@ func RemoteHolds(tx store.Tx, p *pact.Pact, key crdt.Key) ([]RemoteHold, error) 
 		}
 	}
 	return held, nil
-}
-
-// publishNumber keeps the number register of a linked record up to date.
-func publishNumber(t *txn.Txn, rc *record.Context) error {
-	if !rc.Sys.ShareNumber {
-		return nil
-	}
-	number := value.List(value.Text(cmp.Or(rc.Rec.Number, string(rc.Rec.Key))), value.Text(rc.Rec.URL))
-	return record.SetRegister(t, rc, crdt.NumberField(t.Config.Site, rc.System), number)
-}
-
-// Number is the number and URL that a shared record has in one system.
-type Number struct {
-	Record      crdt.RecordID
-	Site        crdt.Site
-	System      string
-	Number, URL string
-}
-
-// ErrFeedBehind means that the agent has not yet received everything that the hub has.
-var ErrFeedBehind = errors.New("the agent has not yet received all records from the hub")
-
-// Numbers returns the numbers that systems have published in a pact. It reads the whole
-// inbox, and fails with [ErrFeedBehind] until the feed has been read to its head once.
-func Numbers(tx store.Tx, name crdt.Pact) ([]Number, error) {
-	feed, err := inbox.GetFeed(tx, name)
-	if err != nil {
-		return nil, err
-	}
-	if !feed.Ready() {
-		return nil, ErrFeedBehind
-	}
-	var all []Number
-	err = inbox.Scan(tx, name, nil, func(_ []byte, r crdt.Register) error {
-		if n, ok := numberIn(&r); ok {
-			all = append(all, n)
-		}
-		return nil
-	})
-	return all, err
-}
-
-// NumbersOf returns the numbers that systems have published for the record that key names,
-// ordered by site and system.
-func NumbersOf(tx store.Tx, key crdt.Key) ([]Number, error) {
-	registers, err := inbox.OfRecord(tx, key)
-	if err != nil {
-		return nil, err
-	}
-	var all []Number
-	for i := range registers {
-		if n, ok := numberIn(&registers[i]); ok {
-			all = append(all, n)
-		}
-	}
-	return all, nil
-}
-
-func numberIn(r *crdt.Register) (Number, bool) {
-	site, system, ok := r.Op.Key.Field.NumberOf()
-	if !ok {
-		return Number{}, false
-	}
-	list, ok := model.PlainList(r)
-	if !ok || list.Len() != 2 {
-		return Number{}, false
-	}
-	return Number{Record: r.Op.Key.Record, Site: site, System: system, Number: list.At(0).AsText(), URL: list.At(1).AsText()}, true
 }

@@ -1,14 +1,11 @@
 package creates
 
 import (
-	"errors"
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -39,106 +36,6 @@ var duplicates = table.Convert(table.Duplicates,
 	func(d *table.Decoder, m *agentv1.Duplicate) *duplicate {
 		return &duplicate{Create: intents.Decode(d, m.Create), CreatedMillis: m.CreatedMillis, Deleted: m.Deleted}
 	})
-
-// Mismatches counts the fields of a create that the record did not start with, ignoring
-// differences that a system's normalization can cause.
-func Mismatches(rc *record.Context, create *intents.Intent) (n int) {
-	for f, w := range create.Fields {
-		if f.IsPart() {
-			continue // systems spell the elements of sets in their own way
-		}
-		locals := slices.Collect(maps.Keys(w.Writes))
-		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
-		if !complete || !fields.Equivalent(rc, f, model.InitialValues(rc.Rec.History, locals, observed), w.Writes) {
-			n++
-		}
-	}
-	return n
-}
-
-// ClosestCreate returns the first of the creates among writes that has the fewest
-// mismatches with the record, or nil if there is no create.
-func ClosestCreate(rc *record.Context, writes []*intents.Intent) (closest *intents.Intent) {
-	for _, in := range writes {
-		if in.Kind == connectors.WriteCreate && (closest == nil || Mismatches(rc, in) < Mismatches(rc, closest)) {
-			closest = in
-		}
-	}
-	return closest
-}
-
-// unconfirmedCreates returns the unconfirmed creates that may have made an unlinked record.
-func unconfirmedCreates(t *txn.Txn, rc *record.Context) (creates []*intents.Intent, err error) {
-	if !rc.Rec.CreatedBy.Self {
-		return nil, nil
-	}
-	if !rc.Sys.Capabilities.Correlation {
-		creates, err = intents.AllUnconfirmed(t, rc.System)
-	} else if id, invalid := crdt.ParseRecordID(rc.Rec.Correlation); invalid == nil {
-		creates, err = intents.UnconfirmedWrites(t, rc.System, id)
-	}
-	return slices.DeleteFunc(creates, func(in *intents.Intent) bool { return in.Kind != connectors.WriteCreate }), err
-}
-
-// MatchLateCreate looks for an unconfirmed create that made an unlinked record. open is the
-// open create that may have made it, or nil. The result is the open create to link the record
-// to, or nil; done means that the record needs nothing else in this step.
-func MatchLateCreate(t *txn.Txn, rc *record.Context, open *intents.Intent) (own *intents.Intent, done bool, err error) {
-	creates, err := unconfirmedCreates(t, rc)
-	if err != nil {
-		return nil, false, err
-	}
-	late := ClosestCreate(rc, creates)
-	switch {
-	case late == nil, open != nil && (open.Record == late.Record || Mismatches(rc, open) <= Mismatches(rc, late)):
-		return open, false, nil
-	case !rc.Sys.Capabilities.Correlation && Mismatches(rc, late) > 0:
-		return nil, false, nil // HoldPossibleDuplicate keeps it here
-	}
-	sh, err := t.LoadShadow(rc.System, late.Record)
-	if err != nil {
-		return nil, false, err
-	}
-	link, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: late.Record, Field: crdt.LinkField(t.Config.Site, rc.System)})
-	if err != nil {
-		return nil, false, err
-	}
-	retry, err := intents.Load(t, rc.System, late.Record)
-	if err != nil {
-		return nil, false, err
-	}
-	switch {
-	case sh == nil && retry != nil && retry.AwaitsDriver():
-		return nil, true, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Now+t.Config.MinRetryDelay().Milliseconds())
-	case sh == nil && retry != nil:
-		return retry, false, nil
-	case sh != nil && sh.Created == model.Millis(rc.Rec.Created) && len(rc.Pact.Key) > 0:
-		return nil, false, nil // the linked record itself, moved to another key
-	}
-	if err := record.DropUnconfirmed(t, rc, late); err != nil {
-		return nil, false, err
-	}
-	if sh == nil && link.IsZero() { // no retry has succeeded
-		return late, false, intents.Add(t, rc.System, late)
-	}
-	d := &duplicate{Create: late, CreatedMillis: model.Millis(rc.Rec.Created)}
-	if err := duplicates.At(rc.System, string(rc.Rec.Key)).Put(t.Tx, d); err != nil {
-		return nil, false, err
-	}
-	record.ReportLateWrite(t, rc, late.Record, "", "a late create made the duplicate "+string(rc.Rec.Key))
-	return nil, true, removeDuplicate(t, rc, d)
-}
-
-// SwapLateCreate handles a record that was linked to the open create in, but that an earlier
-// attempt with other values made. The two attempts exchange their fields.
-func SwapLateCreate(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
-	late := ClosestCreate(rc, append([]*intents.Intent{in}, rc.Unconfirmed...))
-	if late == in || in.Receipt.Key != "" {
-		return nil
-	}
-	in.Fields, late.Fields, late.SinceMillis = late.Fields, in.Fields, t.Now
-	return intents.SaveUnconfirmed(t, rc.System, late)
-}
 
 // HandleKnownDuplicate handles an unlinked record that is a known duplicate, and reports whether it is one.
 func HandleKnownDuplicate(t *txn.Txn, rc *record.Context) (bool, error) {
@@ -214,12 +111,15 @@ func editedByUser(rc *record.Context, create *intents.Intent) bool {
 	if c := &rc.Sys.Capabilities; c.History && c.HistoryFields == nil {
 		return false
 	}
-	return rc.Rec.Updated.After(rc.Rec.Created) && (Mismatches(rc, create) > 0 || len(rc.Rec.History) == 0)
+	return rc.Rec.Updated.After(rc.Rec.Created) && (mismatches(rc, create) > 0 || len(rc.Rec.History) == 0)
 }
 
 // HandleDuplicateDeleted handles the result of a write that removeDuplicate started.
 func HandleDuplicateDeleted(t *txn.Txn, e event.Written, in *intents.Intent) error {
-	if err := errors.Join(intents.Delete(t, e.System, in), queue.InvalidateRead(t, e.System, in.Key)); err != nil {
+	if err := intents.Delete(t, e.System, in); err != nil {
+		return err
+	}
+	if err := queue.InvalidateRead(t, e.System, in.Key); err != nil {
 		return err
 	}
 	if e.Fault == nil {
@@ -237,7 +137,7 @@ func HandleDuplicateDeleted(t *txn.Txn, e event.Written, in *intents.Intent) err
 }
 
 // HoldPossibleDuplicate keeps a new record of the agent's account from being exported if a
-// create of the agent may have made it. id is the record's id for holds.
+// create of the agent may have made it. id is the record's ID for holds.
 func HoldPossibleDuplicate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (held bool, err error) {
 	if !rc.Rec.CreatedBy.Self {
 		return false, nil

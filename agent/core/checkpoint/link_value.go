@@ -1,0 +1,129 @@
+package checkpoint
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// checkpointVersion is the first byte of an encoded checkpoint. Varints follow, in the order of the
+// struct's fields. Strings and lists begin with their length.
+const checkpointVersion = 1
+
+// LinkValue returns the value of a link register that names key and holds c.
+func (c *Checkpoint) LinkValue(key connectors.Key) value.Value {
+	b := []byte{checkpointVersion}
+	b = protowire.AppendString(b, c.HistoryID)
+	b = protowire.AppendVarint(b, uint64(len(c.Fields)))
+	for _, name := range slices.Sorted(maps.Keys(c.Fields)) {
+		f := c.Fields[name]
+		b = protowire.AppendString(b, name)
+		b = protowire.AppendString(b, f.Observed)
+		b = protowire.AppendString(b, f.version)
+		b = protowire.AppendVarint(b, uint64(f.Stamp))
+	}
+	b = protowire.AppendVarint(b, uint64(len(c.Copies)))
+	for _, hash := range c.Copies {
+		b = protowire.AppendString(b, hash)
+	}
+	b = protowire.AppendVarint(b, uint64(len(c.Respelled)))
+	for _, r := range c.Respelled {
+		b = protowire.AppendString(b, r.Local)
+		b = protowire.AppendString(b, r.Text)
+	}
+	return value.Map(model.Tuple{"key": value.Text(string(key)), "checkpoint": value.Bytes(b)})
+}
+
+// Decode returns the checkpoint in the value of a link register. It is empty if
+// there is none that this program can read.
+func Decode(link value.Value) *Checkpoint {
+	b, ok := link.Get("checkpoint")
+	if !ok {
+		return &Checkpoint{}
+	}
+	rest, ok := bytes.CutPrefix(b.AsBytes(), []byte{checkpointVersion})
+	r := reader{rest: rest, failed: !ok}
+	c := &Checkpoint{HistoryID: r.text(), Fields: map[string]Field{}}
+	for range r.length() {
+		name := r.text()
+		c.Fields[name] = Field{Observed: r.text(), version: r.text(), Stamp: crdt.Stamp(r.number())}
+	}
+	for range r.length() {
+		c.Copies = append(c.Copies, r.text())
+	}
+	for range r.length() {
+		c.Respelled = append(c.Respelled, Respelling{Local: r.text(), Text: r.text()})
+	}
+	if r.failed || len(r.rest) != 0 {
+		return &Checkpoint{}
+	}
+	return c
+}
+
+// ParseLinkValue returns the local key in a decrypted link value, or "", and whether it is marked
+// as unlinked.
+func ParseLinkValue(v value.Value) (key connectors.Key, unlinked bool) {
+	if v.Kind() == value.KindList && v.Len() == 1 {
+		return connectors.Key(v.At(0).AsText()), true
+	}
+	return connectors.Key(Strip(v).AsText()), false
+}
+
+// Strip returns the value of a link register without its checkpoint.
+func Strip(link value.Value) value.Value {
+	if key, ok := link.Get("key"); ok {
+		return key
+	}
+	return link
+}
+
+// IsNullLink reports whether a link register marks its record as out of scope.
+func IsNullLink(r *crdt.Register) bool {
+	v, err := crdt.OpenPlain(r.Op.Value)
+	return !r.IsZero() && err == nil && v.IsNull()
+}
+
+// IsCheckpointOp reports whether an op only replaces the checkpoint of a link. Other sites cannot
+// open its value, so it is marked by its evidence class; every other link op has EvidencePoll.
+// Checkpoints stay out of the journal and of plans.
+func IsCheckpointOp(op *crdt.Op) bool {
+	_, _, link := op.Key.Field.LinkOf()
+	return link && op.Evidence.Class == crdt.EvidenceCommit
+}
+
+// reader decodes a checkpoint. After a failure it returns zeros.
+type reader struct {
+	rest   []byte
+	failed bool
+}
+
+func (r *reader) number() uint64 {
+	v, n := protowire.ConsumeVarint(r.rest)
+	if r.failed = r.failed || n < 0; r.failed {
+		return 0
+	}
+	r.rest = r.rest[n:]
+	return v
+}
+
+func (r *reader) length() int {
+	n := r.number()
+	if r.failed = r.failed || n > uint64(len(r.rest)); r.failed {
+		return 0
+	}
+	return int(n)
+}
+
+func (r *reader) text() string {
+	n := r.length()
+	s := string(r.rest[:n])
+	r.rest = r.rest[n:]
+	return s
+}

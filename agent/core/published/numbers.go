@@ -1,0 +1,86 @@
+// Package published writes and reads the registers in which a system informs other sites about its
+// copy of a record: the number and URL that users see, and the values that it cannot apply. Package
+// pipeline calls [UpdateNumber] and [UpdateHolds] for each read. The other functions are queries of
+// the inbox. The package has no tables.
+package published
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Number is the number and URL that a shared record has in one system.
+type Number struct {
+	Record      crdt.RecordID
+	Site        crdt.Site
+	System      string
+	Number, URL string
+}
+
+// ErrFeedBehind means that the agent has not yet received everything that the hub has.
+var ErrFeedBehind = errors.New("the agent has not yet received all records from the hub")
+
+// UpdateNumber keeps the number register of a linked record up to date.
+func UpdateNumber(t *txn.Txn, rc *record.Context) error {
+	if !rc.Sys.ShareNumber {
+		return nil
+	}
+	number := value.List(value.Text(cmp.Or(rc.Rec.Number, string(rc.Rec.Key))), value.Text(rc.Rec.URL))
+	return record.SetRegister(t, rc, crdt.NumberField(t.Config.Site, rc.System), number)
+}
+
+// Numbers returns the numbers that systems have published in a pact. It reads the whole
+// inbox, and fails with [ErrFeedBehind] until the feed has been read to its head once.
+func Numbers(tx store.Tx, name crdt.Pact) ([]Number, error) {
+	feed, err := inbox.GetFeed(tx, name)
+	if err != nil {
+		return nil, err
+	}
+	if !feed.Ready() {
+		return nil, ErrFeedBehind
+	}
+	var all []Number
+	err = inbox.Scan(tx, name, nil, func(_ []byte, r crdt.Register) error {
+		if n, ok := numberIn(&r); ok {
+			all = append(all, n)
+		}
+		return nil
+	})
+	return all, err
+}
+
+// NumbersOf returns the numbers that systems have published for the record that key names,
+// ordered by site and system.
+func NumbersOf(tx store.Tx, key crdt.Key) ([]Number, error) {
+	registers, err := inbox.OfRecord(tx, key)
+	if err != nil {
+		return nil, err
+	}
+	var all []Number
+	for i := range registers {
+		if n, ok := numberIn(&registers[i]); ok {
+			all = append(all, n)
+		}
+	}
+	return all, nil
+}
+
+func numberIn(r *crdt.Register) (Number, bool) {
+	site, system, ok := r.Op.Key.Field.NumberOf()
+	if !ok {
+		return Number{}, false
+	}
+	list, ok := model.PlainList(r)
+	if !ok || list.Len() != 2 {
+		return Number{}, false
+	}
+	return Number{Record: r.Op.Key.Record, Site: site, System: system, Number: list.At(0).AsText(), URL: list.At(1).AsText()}, true
+}
