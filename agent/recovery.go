@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -123,7 +124,7 @@ func (c *Config) addAdvice(err error) error {
 	case errors.Is(err, store.ErrDamaged):
 		return fmt.Errorf("%w: %w. The systems and the hub still have their data: check the disk, then start the agent with its "+
 			"recovery_key file, which moves %s aside and rebuilds it, or put a backup in its place", ErrDamaged, err, c.storeDir())
-	case errors.Is(err, txn.ErrSuperseded):
+	case errors.Is(err, core.ErrSuperseded):
 		return fmt.Errorf("%w: another copy of agent %s/%s has taken over, so this one has stopped. "+
 			"Remove this copy, or start it with --take-over to stop the other one (%w)", ErrSuperseded, c.Site, c.Name, err)
 	}

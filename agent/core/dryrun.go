@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
@@ -30,24 +31,24 @@ func DryRunCommand(tx store.Tx, cfg *model.Config, ev event.Event, system string
 	if err := dispatchEvent(t, ev); err != nil {
 		return out, err
 	}
-	for _, e := range t.Effects {
+	for _, e := range t.Effects() {
 		if a, ok := e.(effect.CommandResult); ok {
 			out.Result = a
 		}
 	}
 	if rec != nil && out.Result == (effect.CommandResult{}) {
-		if err := pipeline.IngestRecord(t, system, rec, ahead); err != nil {
+		if err := pipeline.IngestRecord(t, system, rec, record.ReadInfo{ClockAhead: ahead}); err != nil {
 			return out, err
 		}
 	}
-	if t.RefErr != nil {
-		return out, t.RefErr
+	if t.Err() != nil {
+		return out, t.Err()
 	}
-	for _, e := range t.Effects {
+	for _, e := range t.Effects() {
 		if w, ok := e.(effect.Write); ok {
 			out.Writes = append(out.Writes, w.Write)
 		}
 	}
-	out.Ops = t.Emitted
+	out.Ops = t.CollectedOps()
 	return out, nil
 }

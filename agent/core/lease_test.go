@@ -63,7 +63,7 @@ func TestNewerCopySupersedesRunningOne(t *testing.T) {
 				t.Fatalf("effects %+v, %v", effects, err)
 			}
 			for _, ev := range []event.Event{event.Woken{NowMillis: w.now}, event.Opened{NowMillis: w.now}} {
-				if _, err := acme.tryStep(ev); !errors.Is(err, txn.ErrSuperseded) {
+				if _, err := acme.tryStep(ev); !errors.Is(err, core.ErrSuperseded) {
 					t.Errorf("%T: %v", ev, err)
 				}
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/service/plan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
@@ -119,7 +120,7 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 			var got []*adminv1.NotificationWarning
 			writes := acme.job().Writes
 			acme.view(func(tx store.Tx) (err error) {
-				got, err = plan.NotificationWarnings(tx, acme.cfg, "desk", model.WriteCount{}, writes)
+				got, err = plan.NotificationWarnings(tx, acme.cfg, "desk", notifiers.WriteCount{}, writes)
 				return err
 			})
 			if !slices.EqualFunc(got, tc.want, func(a, b *adminv1.NotificationWarning) bool { return proto.Equal(a, b) }) {

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -95,11 +96,11 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 			return err
 		}
 	}
-	t.Attempts, t.ReadStart = k.Attempts, k.DueMillis
-	if handled, err := jobs.FinishRead(t, &e); err != nil || handled {
+	read := record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: k.Attempts, ReadStartMillis: k.DueMillis}
+	if handled, err := jobs.FinishRead(t, &e, read); err != nil || handled {
 		return err
 	}
-	return pipeline.IngestRecord(t, e.System, &e.Record, e.ClockAhead)
+	return pipeline.IngestRecord(t, e.System, &e.Record, read)
 }
 
 // handleReadFailed retries or holds a record whose read failed. A record that is not found counts

@@ -3,17 +3,34 @@ package core
 import (
 	"errors"
 
+	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/jobs"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
+
+// scheduleSystem starts the due work and transfers of a system, unless it is paused.
+func scheduleSystem(t *txn.Txn, system string) error {
+	paused, err := pauses.Refresh(t, system)
+	if err != nil {
+		return err
+	}
+	if paused {
+		return jobs.ClearCanceled(t, system)
+	}
+	if err := scheduleWork(t, system); err != nil {
+		return err
+	}
+	return children.ScheduleTransfers(t, system)
+}
 
 // pickNextItem chooses between the live queue and the backlog, and counts the turn. It returns the
 // item to start now, or else the one that is due first, with its due time.
@@ -77,14 +94,15 @@ func startWorkItem(t *txn.Txn, system string, it queue.Item) error {
 		if err := queue.Put(t, system, it, &old, nil); err != nil {
 			return err
 		}
-		before := len(t.Effects)
+		before := len(t.Effects())
 		if err := creates.SyncRemoteRecord(t, system, crdt.RecordID([]byte(it.Name)), k.Attempts, nil); err != nil {
 			return err
 		}
-		for i, eff := range t.Effects[before:] {
+		added := t.Effects()[before:]
+		for i, eff := range added {
 			if w, ok := eff.(effect.Write); ok {
 				w.Priority = k.Priority(t.Now)
-				t.Effects[before+i] = w
+				added[i] = w
 			}
 		}
 		return nil

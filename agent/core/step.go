@@ -1,7 +1,6 @@
 package core
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -13,13 +12,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/hubsync"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/jobs"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/operator"
 	"github.com/entente-sync/entente/agent/core/pauses"
-	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -27,169 +24,60 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// handleOpened starts a new incarnation and recovers the work that was in flight.
-func handleOpened(t *txn.Txn, e event.Opened) error {
-	restartMillis := t.Now
-	if t.Self.Incarnation == 0 {
-		restartMillis = 0
-		t.Self.Seed, t.Self.Generation = e.Entropy, 1
-		if e.Recovery != [32]byte{} {
-			t.Self.Seed, t.Self.Generation = e.Recovery, 2
-		}
-	}
-	if t.Self.Superseded != 0 && !e.TakeOver {
-		return fmt.Errorf("%w: its incarnation is %d", txn.ErrSuperseded, t.Self.Superseded)
-	}
-	supersededBy := t.Self.Superseded
-	t.Self.Leased, t.Self.Superseded = 0, 0
-	nonce := binary.BigEndian.Uint16(e.Entropy[:])
-	if err := t.StartIncarnation(supersededBy, nonce); err != nil {
-		return err
-	}
-	for _, name := range slices.Sorted(maps.Keys(t.Config.Pacts)) {
-		f, err := inbox.GetFeed(t.Tx, name)
-		if err != nil {
-			return err
-		}
-		f.Head = inbox.HeadUnknown
-		f.RestartMillis = restartMillis
-		if err := links.ReindexIfKeyChanged(t, t.Config.Pacts[name], &f); err != nil {
-			return err
-		}
-		if err := inbox.PutFeed(t.Tx, name, f); err != nil {
-			return err
-		}
-	}
-	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		if err := intents.NoteConnected(t, system, restartMillis == 0 && t.Self.Generation > 1); err != nil {
-			return err
-		}
-		if err := jobs.RequeueReads(t, system); err != nil {
-			return err
-		}
-		if err := errors.Join(queue.RequeueIssued(t, system), queue.RequeueIssued(t, queue.TransferQueue(system))); err != nil {
-			return err
-		}
-		open, err := intents.List(t.Tx, system)
-		if err != nil {
-			return err
-		}
-		for _, in := range open {
-			if in.DeletesDuplicate() {
-				err = intents.Delete(t, system, in) // the next read deletes it again if it still exists
-			} else if in.AwaitsDriver() {
-				err = intents.MarkInDoubt(t, system, in)
-			}
-			if err == nil {
-				err = queue.EnqueueNow(t, system, intents.WorkItemOf(t, in))
-			}
-			if err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
+// Errors of Step. They report misuse or a takeover, never bad data from a system or a hub.
+var (
+	ErrUnknownEvent = errors.New("agent core: unknown event")
+	// ErrSuperseded is returned for every event after another copy of this agent has taken over,
+	// until an Opened event sets TakeOver.
+	ErrSuperseded = errors.New("another copy of this agent has taken over")
+)
 
-// handleWoken does the periodic work.
-func handleWoken(t *txn.Txn) error {
-	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		if err := jobs.AdvanceSweep(t, system); err != nil {
-			return err
-		}
-	}
-	if err := hubsync.TrimOutboxes(t); err != nil {
-		return err
-	}
-	if err := links.AdvanceRefRewrite(t); err != nil {
-		return err
-	}
-	return journal.Prune(t.Tx, t.Now-t.Config.JournalRetentionOrDefault().Milliseconds(), txn.JournalPruneMax)
-}
-
-// refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and
-// reports whether it did. After such an op, hubsync.hubHasUnknownOps could not detect the ops of earlier
-// incarnations.
-func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error) {
-	var p *pact.Pact
-	switch e := ev.(type) {
-	case event.LinkCommand:
-		p = t.PactOf(e.System)
-	case event.PairCommand:
-		p = t.PactOf(e.System)
-	case event.ExcludeCommand:
-		p = t.PactOf(e.System)
-	case event.MergeCommand:
-		p = t.Config.Pacts[e.Pact]
-	case event.RestoreCommand:
-		p = t.Config.Pacts[e.Pact]
-	case event.UndoCommand:
-		p = t.Config.Pacts[e.Pact]
-	case event.ResolveHoldCommand:
-		if h, _, err := holds.Load(t, e.System, e.Record, e.Field); err != nil || !e.Skip || !holds.IsConflict(&h) {
-			return false, err
-		}
-		p = t.PactOf(e.System)
-	}
-	if p == nil {
-		return false, nil
-	}
-	if f, err := inbox.GetFeed(t.Tx, p.Name); err != nil || f.HeadKnown() {
-		return false, err
-	}
-	t.AddEffect(effect.CommandResult{Refusal: effect.Refusal{Code: effect.RefusedNoHandshake, Message: "no hub has answered for this pact since the agent started", Temporary: true}})
-	return true, nil
-}
+// maxJournalPrune limits the journal rows that one Woken deletes.
+const maxJournalPrune = 2048
 
 // Step processes one event and returns the effects to execute after tx has committed. On an error,
 // such as a failing or corrupt store, the caller must roll tx back. Step is deterministic: the same
 // store, configuration and event give the same writes and effects.
 func Step(tx store.Tx, cfg *model.Config, ev event.Event) ([]effect.Effect, error) {
-	t := txn.New(tx, cfg, ev.Now())
-	if err := runEvent(t, ev); err != nil {
+	effects, err := runStep(txn.New(tx, cfg, ev.Now()), ev)
+	if err != nil {
 		return nil, fmt.Errorf("agent core: %T: %w", ev, err)
 	}
-	return t.Effects, nil
+	return effects, nil
 }
 
-func runEvent(t *txn.Txn, ev event.Event) error {
+func runStep(t *txn.Txn, ev event.Event) ([]effect.Effect, error) {
+	if err := handleEvent(t, ev); err != nil {
+		return nil, err
+	}
+	if t.Self.Superseded != 0 { // store the state, but discard all other effects
+		_, err := t.Finish()
+		return []effect.Effect{effect.Notice{Kind: effect.NoticeSuperseded}, effect.Wake{AtMillis: t.Now}}, err
+	}
+	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
+		if err := scheduleSystem(t, system); err != nil {
+			return nil, err
+		}
+	}
+	return t.Finish()
+}
+
+// handleEvent loads the agent's identity and handles ev, if this copy of the agent may run.
+func handleEvent(t *txn.Txn, ev event.Event) error {
 	known, err := t.LoadIdentity()
 	if err != nil {
 		return err
 	}
-	if opened, ok := ev.(event.Opened); ok {
-		err = errors.Join(handleOpened(t, opened), operator.ApplyInitialPauses(t, opened.Pauses))
-	} else if !known {
+	opened, isOpened := ev.(event.Opened)
+	switch {
+	case t.Self.Superseded != 0 && !opened.TakeOver:
+		return fmt.Errorf("%w: its incarnation is %d", ErrSuperseded, t.Self.Superseded)
+	case isOpened:
+		return handleOpened(t, opened)
+	case !known:
 		return txn.ErrUnopened
-	} else if t.Self.Superseded != 0 {
-		return fmt.Errorf("%w: its incarnation is %d", txn.ErrSuperseded, t.Self.Superseded)
-	} else {
-		err = dispatchEvent(t, ev)
 	}
-	if err = errors.Join(err, t.RefErr); err != nil {
-		return err
-	}
-	if t.Self.Superseded != 0 { // discard all other effects
-		t.Effects = []effect.Effect{effect.Notice{Kind: effect.NoticeSuperseded}, effect.Wake{AtMillis: t.Now}}
-		return errors.Join(t.FlushShadows(), t.FlushJournal())
-	}
-	for _, name := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		paused, err := pauses.Refresh(t, name)
-		switch {
-		case err != nil:
-		case paused:
-			err = jobs.ClearCanceled(t, name)
-		default:
-			err = errors.Join(scheduleWork(t, name), children.ScheduleTransfers(t, name))
-		}
-		if err != nil {
-			return err
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(t.Publish)) {
-		t.AddEffect(effect.Publish{Pact: name, Rewind: t.Publish[name]})
-	}
-	return errors.Join(t.FlushShadows(), t.FlushJournal())
+	return dispatchEvent(t, ev)
 }
 
 func dispatchEvent(t *txn.Txn, ev event.Event) error {
@@ -260,5 +148,55 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.Woken:
 		return handleWoken(t)
 	}
-	return fmt.Errorf("%w: %T", txn.ErrUnknownEvent, ev)
+	return fmt.Errorf("%w: %T", ErrUnknownEvent, ev)
+}
+
+// refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and
+// reports whether it did. After such an op, hubsync.hubHasUnknownOps could not detect the ops of earlier
+// incarnations.
+func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error) {
+	var p *pact.Pact
+	switch e := ev.(type) {
+	case event.LinkCommand:
+		p = t.PactOf(e.System)
+	case event.PairCommand:
+		p = t.PactOf(e.System)
+	case event.ExcludeCommand:
+		p = t.PactOf(e.System)
+	case event.MergeCommand:
+		p = t.Config.Pacts[e.Pact]
+	case event.RestoreCommand:
+		p = t.Config.Pacts[e.Pact]
+	case event.UndoCommand:
+		p = t.Config.Pacts[e.Pact]
+	case event.ResolveHoldCommand:
+		if h, _, err := holds.Load(t, e.System, e.Record, e.Field); err != nil || !e.Skip || !holds.IsConflict(&h) {
+			return false, err
+		}
+		p = t.PactOf(e.System)
+	}
+	if p == nil {
+		return false, nil
+	}
+	if f, err := inbox.GetFeed(t.Tx, p.Name); err != nil || f.HeadKnown() {
+		return false, err
+	}
+	t.AddEffect(effect.CommandResult{Refusal: effect.Refusal{Code: effect.RefusedNoHandshake, Message: "no hub has answered for this pact since the agent started", Temporary: true}})
+	return true, nil
+}
+
+// handleWoken does the periodic work.
+func handleWoken(t *txn.Txn) error {
+	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
+		if err := jobs.AdvanceSweep(t, system); err != nil {
+			return err
+		}
+	}
+	if err := hubsync.TrimOutboxes(t); err != nil {
+		return err
+	}
+	if err := links.AdvanceRefRewrite(t); err != nil {
+		return err
+	}
+	return journal.Prune(t.Tx, t.Now-t.Config.JournalRetentionOrDefault().Milliseconds(), maxJournalPrune)
 }

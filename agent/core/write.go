@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
@@ -48,18 +49,18 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 	if err := intents.Save(t, system, in); err != nil {
 		return err
 	}
-	return readBackWrite(t, e, in)
+	return readBackWrite(t, e, in, 0)
 }
 
 // readBackWrite confirms a write with the record that was read after it, or enqueues that read.
-func readBackWrite(t *txn.Txn, e event.Written, in *intents.Intent) error {
+func readBackWrite(t *txn.Txn, e event.Written, in *intents.Intent, attempts uint64) error {
 	if err := queue.InvalidateRead(t, e.System, in.Key); err != nil {
 		return err
 	}
 	if e.Record == nil || in.Key == "" || e.Record.Key != in.Key || t.PactOf(e.System) == nil {
-		return queue.EnqueueNow(t, e.System, intents.WorkItemOf(t, in))
+		return queue.EnqueueNow(t, e.System, in.WorkItem())
 	}
-	return pipeline.IngestRecord(t, e.System, e.Record, e.ClockAhead)
+	return pipeline.IngestRecord(t, e.System, e.Record, record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: attempts})
 }
 
 // handleWriteFailure handles a write that failed or has an ambiguous result.
@@ -75,7 +76,7 @@ func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	if err := errors.Join(intents.Delete(t, e.System, in), children.ClearFetchedFile(t, e.System, in)); err != nil {
 		return err
 	}
-	it := intents.WorkItemOf(t, in)
+	it := in.WorkItem()
 	switch e.Fault.Class {
 	case connectors.ClassConflict:
 		return queue.EnqueueNow(t, e.System, it)
@@ -169,7 +170,7 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 // that has not taken effect, so every read but the first is delayed.
 func readBackWithBackoff(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	if in.Key == "" || in.Kind == connectors.WriteAddEntry {
-		return readBackWrite(t, e, in) // creates and new entries wait before their retry
+		return readBackWrite(t, e, in, 0) // creates and new entries wait before their retry
 	}
 	it := queue.KeyItem(in.Key)
 	k, _, err := queue.Load(t, e.System, it)
@@ -183,6 +184,5 @@ func readBackWithBackoff(t *txn.Txn, e event.Written, in *intents.Intent) error 
 	case e.Record == nil:
 		return queue.RetryNow(t, e.System, it)
 	}
-	t.Attempts = in.Attempts + 1
-	return readBackWrite(t, e, in)
+	return readBackWrite(t, e, in, in.Attempts+1)
 }

@@ -109,7 +109,7 @@ func RemainingCreates(tx store.Tx, cfg *model.Config, system string, nowMillis i
 	if nowMillis-st.WindowStartMillis >= hourMillis || nowMillis < st.WindowStartMillis {
 		st.Count = 0
 	}
-	limit, err := brakeLimit((&txn.Txn{Tx: tx, Config: cfg}), system, model.BrakeCreateOut, st)
+	limit, err := brakeLimit(txn.New(tx, cfg, nowMillis), system, model.BrakeCreateOut, st)
 	return limit - min(limit, st.Count), err
 }
 

@@ -62,7 +62,7 @@ func copyFileSums(t *txn.Txn, rc *record.Context) error {
 		if old, err := row.Load(t.Tx); err != nil || bytes.Equal(old.Sha256, sum.Sha256) && old.Bytes == sum.Bytes {
 			return err
 		}
-		t.UsedBytes += txn.OpOverheadBytes
+		t.SpendRow()
 		return row.Put(t.Tx, sum)
 	})
 }
@@ -89,7 +89,7 @@ func enqueueTransfer(t *txn.Txn, system string, it queue.Item) error {
 	if err != nil || queued {
 		return err
 	}
-	t.UsedBytes += txn.OpOverheadBytes
+	t.SpendRow()
 	return queue.EnqueueNow(t, queue.TransferQueue(system), it)
 }
 

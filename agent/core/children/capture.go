@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -27,7 +28,7 @@ import (
 
 // putEntryLink stores a new or changed entry link and charges it to the step's budget.
 func putEntryLink(t *txn.Txn, rc *record.Context, link *shadow.EntryLink) error {
-	t.UsedBytes += txn.OpOverheadBytes
+	t.SpendRow()
 	return shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, link)
 }
 
@@ -242,7 +243,7 @@ func emitNewEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connector
 			return err
 		}
 	}
-	when := model.EditTime{At: c.At, Class: crdt.EvidenceHistory}
+	when := history.EditTime{At: c.At, Class: crdt.EvidenceHistory}
 	live := ops.Spec{Key: key.Sibling(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), System: rc.System, When: when, Ahead: rc.ClockAhead}
 	if !existing.IsZero() { // emitted before the store was restored, perhaps only in part
 		if life, err := t.DesiredRegister(live.Key); err != nil {
@@ -272,7 +273,7 @@ func emitNewEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connector
 	if err := holds.Close(t, rc.System, child, rule.Field()); err != nil {
 		return err
 	}
-	t.UsedBytes += len(c.Body)
+	t.SpendBytes(len(c.Body))
 	t.AddEffect(effect.Notice{Kind: effect.NoticeEdit, System: rc.System, Pact: rc.Pact.Name, Record: child, Field: rule.Field()})
 	return errors.Join(linkEntry(t, rc, l, c, child, model.Digest(content)), queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID))
 }
@@ -307,7 +308,7 @@ func (l *collectionCtx) isUnlinked(c *connectors.Entry) bool {
 // the estimate of its clock changes between two reads.
 func entryTime(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.Entry) (time.Time, error) {
 	at := c.At
-	if rc.ClockAhead.Abs() >= model.MinClockCorrection {
+	if rc.ClockAhead.Abs() >= history.MinClockCorrection {
 		at = at.Add(-rc.ClockAhead)
 	}
 	for i := l.position - 1; i >= l.searched && !at.IsZero(); i-- {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -86,7 +87,7 @@ func captureEntryChange(t *txn.Txn, rc *record.Context, rule model.CollectionRul
 			return err
 		}
 	}
-	t.UsedBytes += len(c.Body)
+	t.SpendBytes(len(c.Body))
 	link.ObservedDigest, link.SharedDigest = model.Digest(entryContent(link.Collection, c)), model.Digest(content)
 	return errors.Join(putEntryLink(t, rc, link), holds.Close(t, rc.System, e.child, rule.Field()))
 }
@@ -138,7 +139,7 @@ func emitEntryUpdate(t *txn.Txn, rc *record.Context, rule model.CollectionRule, 
 // emitEntryRegister emits an op for a register of an original entry, replacing previous. A version
 // from another site is not used as the base, because no local user has seen it. It reports false if
 // the op is held.
-func emitEntryRegister(t *txn.Txn, rc *record.Context, previous *crdt.Register, val value.Value, when model.EditTime) (bool, error) {
+func emitEntryRegister(t *txn.Txn, rc *record.Context, previous *crdt.Register, val value.Value, when history.EditTime) (bool, error) {
 	version, err := t.ShadowVersionOf(previous)
 	if err != nil {
 		return false, err
@@ -154,14 +155,14 @@ func emitEntryRegister(t *txn.Txn, rc *record.Context, previous *crdt.Register, 
 
 // entryEditTime returns when an entry was changed or deleted: the time that the system reports, or
 // else an estimate since the previous read of the record.
-func entryEditTime(rc *record.Context, edited time.Time) model.EditTime {
+func entryEditTime(rc *record.Context, edited time.Time) history.EditTime {
 	switch updated := model.Millis(rc.Rec.Updated); {
 	case !edited.IsZero():
-		return model.EditTime{At: edited, Class: crdt.EvidenceHistory}
+		return history.EditTime{At: edited, Class: crdt.EvidenceHistory}
 	case updated > rc.Shadow.Updated && rc.Shadow.Updated > 0:
-		return model.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit, Uncertainty: time.Duration(updated-rc.Shadow.Updated) * time.Millisecond}
+		return history.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit, Uncertainty: time.Duration(updated-rc.Shadow.Updated) * time.Millisecond}
 	}
-	return model.EditTime{Class: crdt.EvidencePoll}
+	return history.EditTime{Class: crdt.EvidencePoll}
 }
 
 // emitEntryDelete emits the delete of an entry that was deleted locally or, if hidden is set,
@@ -251,8 +252,8 @@ func captureMissingEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, link 
 		}
 	}
 	readStart := t.Now
-	if t.ReadStart > 0 {
-		readStart = min(readStart, t.ReadStart)
+	if rc.ReadStartMillis > 0 {
+		readStart = min(readStart, rc.ReadStartMillis)
 	}
 	stale := max(rc.Sys.Capabilities.MaxStaleness, t.Config.MinAmbiguousWaitOrDefault()).Milliseconds()
 	if confirmAt := link.MissingMillis + stale; readStart < confirmAt {
@@ -275,7 +276,7 @@ func captureMissingEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, link 
 		}
 		err = holds.Close(t, rc.System, link.Child, l.rule.Field())
 	case e.Deleted: // a user deleted the copy that the agent could not
-		t.UsedBytes += txn.OpOverheadBytes
+		t.SpendRow()
 		return errors.Join(shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, link), holds.Close(t, rc.System, link.Child, ""))
 	default:
 		err = holdEntry(t, rc, l.rule, link.Child, holds.CodeEntryCopyChanged, "somebody deleted the copy of an entry from elsewhere; that stays here", true)

@@ -307,14 +307,14 @@ func skipCarriedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *conne
 		return true, err
 	}
 	// The entry link was lost with a store. Without it, the entry would be written back as a copy.
-	t.UsedBytes += txn.OpOverheadBytes
+	t.SpendRow()
 	return true, shadow.PutEntryLink(t.Tx, rc.System, parent, &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: child, AtMillis: model.Millis(c.At), CreatedHere: true})
 }
 
 // HeldEntry returns the index in entries of the entry that the hold h is about, or -1. entries is a
 // collection of the local record h.Key, which is linked to parent.
 func HeldEntry(tx store.Tx, h *holds.Hold, parent crdt.RecordID, collection connectors.Collection, entries []connectors.Entry) (int, error) {
-	t := &txn.Txn{Tx: tx}
+	t := txn.New(tx, nil, 0)
 	if _, err := t.LoadIdentity(); err != nil {
 		return -1, err
 	}

@@ -32,7 +32,7 @@ func writeImagesFirst(t *txn.Txn, rc *record.Context, comments model.CollectionR
 	if len(names) == 0 || rule == nil || !rule.Receives() || !rc.Sys.Capabilities.Collections[connectors.Attachments].Add {
 		return false, nil
 	}
-	if t.Attempts > 0 || rc.EntryFailed || t.CollectOps { // a dry run downloads nothing
+	if rc.Attempts > 0 || rc.EntryFailed || t.IsPreview() { // a dry run downloads nothing
 		return false, nil
 	}
 	files, err := LoadEntries(t, rc, rule)

@@ -123,7 +123,7 @@ func RemoveDuplicateEntry(t *txn.Txn, rc *record.Context) (opened bool, err erro
 		}
 		w := connectors.Write{Kind: connectors.WriteDeleteEntry, Key: rc.Rec.Key, Collection: link.Collection, Entry: connectors.EntryInput{Key: link.Key}}
 		in := &intents.Intent{Kind: w.Kind, Record: rc.Shadow.ID, Child: link.Child, Key: w.Key, Revision: rc.Rec.Revision, Collection: link.Collection, Entry: w.Entry}
-		return true, intents.StartWrite(t, rc.System, in, w)
+		return true, intents.StartWrite(t, rc.System, rc.Attempts, in, w)
 	}
 	return false, nil
 }

@@ -183,7 +183,7 @@ func UnlinkMissingCopies(t *txn.Txn, rc *record.Context) error {
 			if t.BudgetExhausted() || link.Gone || link.ObservedDigest == "" || isLocalOriginal(t, rc, &link) {
 				continue
 			}
-			t.UsedBytes += txn.OpOverheadBytes
+			t.SpendRow()
 			if err := shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, &link); err != nil {
 				return err
 			}

@@ -96,7 +96,7 @@ func reconcileEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e
 		Kind: w.Kind, Record: rc.Shadow.ID, Child: e.child, Key: rc.Rec.Key, Revision: rc.Rec.Revision,
 		Mark: LastEntryKey(rc.Rec.Children[rule.Collection()]), Collection: rule.Collection(), Entry: w.Entry, ContentDigest: model.Digest(e.content), EntryVersion: e.version,
 	}
-	return true, intents.StartWrite(t, rc.System, in, w)
+	return true, intents.StartWrite(t, rc.System, rc.Attempts, in, w)
 }
 
 // holdUnwritableEntry holds an entry write that the system cannot perform, and reports whether the
@@ -215,8 +215,8 @@ func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*inten
 		return nil, err
 	}
 	wait := intents.AmbiguityDeadline(t, rc.System, in) - t.Now
-	if t.ReadStart > 0 && t.ReadStart <= t.Now {
-		wait = intents.AmbiguityDeadline(t, rc.System, in) - t.ReadStart // the data may be as old as the start of the read
+	if rc.ReadStartMillis > 0 && rc.ReadStartMillis <= t.Now {
+		wait = intents.AmbiguityDeadline(t, rc.System, in) - rc.ReadStartMillis // the data may be as old as the start of the read
 	}
 	switch {
 	case key == "" && wait > 0:
@@ -244,7 +244,7 @@ func HoldRejectedEntry(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	if err != nil {
 		return err
 	}
-	if err := queue.EnqueueNow(t, e.System, intents.WorkItemOf(t, in)); err != nil {
+	if err := queue.EnqueueNow(t, e.System, in.WorkItem()); err != nil {
 		return err
 	}
 	if link.Duplicate {
@@ -278,7 +278,7 @@ func ChildNeedsSync(t *txn.Txn, system string, parent crdt.RecordID, content *cr
 // or a closed ticket may refuse it. After a failed write, fields go first again, so that
 // one bad entry does not block them.
 func WriteEntriesFirst(t *txn.Txn, rc *record.Context) (opened bool, err error) {
-	if t.Attempts > 0 || rc.EntryFailed || len(rc.Sys.Binding.Collections()) == 0 {
+	if rc.Attempts > 0 || rc.EntryFailed || len(rc.Sys.Binding.Collections()) == 0 {
 		return false, nil
 	}
 	pending := len(rc.Reverts) > 0

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
@@ -158,7 +159,7 @@ func holdConflict(t *txn.Txn, rc *record.Context, c *Conflict, code, message str
 // covers the winner, the hub keeps the winner in a conflict record.
 func emitPreferred(t *txn.Txn, rc *record.Context, c *Conflict, mine value.Value, seen crdt.Position) error {
 	op, ok, err := ops.Emit(t, ops.Spec{
-		Key: c.Loser.Key, Value: mine, System: rc.System, When: model.EditTime{Class: crdt.EvidenceCommit}, Code: reasonPreferred,
+		Key: c.Loser.Key, Value: mine, System: rc.System, When: history.EditTime{Class: crdt.EvidenceCommit}, Code: reasonPreferred,
 		Base: crdt.Base{Pred: c.Loser.ID(), Origin: seen}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil || !ok {
@@ -199,7 +200,7 @@ func mergeText(t *txn.Txn, rc *record.Context, c *Conflict, defended *defendedEd
 		return holdConflict(t, rc, c, holds.CodeConflictMerge, "the pact does not allow the merged text: "+err.Error())
 	}
 	op, ok, err := ops.Emit(t, ops.Spec{
-		Key: c.Loser.Key, Value: val, System: rc.System, When: model.EditTime{Class: crdt.EvidenceCommit}, Code: reasonMerged,
+		Key: c.Loser.Key, Value: val, System: rc.System, When: history.EditTime{Class: crdt.EvidenceCommit}, Code: reasonMerged,
 		Base: crdt.Base{Pred: c.Loser.ID(), Origin: c.Current.Origin}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil || !ok {
@@ -232,7 +233,7 @@ func restateWinner(t *txn.Txn, rc *record.Context, c *Conflict, defended *defend
 		return nil
 	}
 	op, ok, err := ops.Emit(t, ops.Spec{
-		Key: c.Loser.Key, Value: val, System: rc.System, When: model.EditTime{At: time.UnixMilli(0), Class: crdt.EvidenceCommit}, Code: reasonSame,
+		Key: c.Loser.Key, Value: val, System: rc.System, When: history.EditTime{At: time.UnixMilli(0), Class: crdt.EvidenceCommit}, Code: reasonSame,
 		Base: crdt.Base{Pred: c.Loser.ID(), Origin: c.Current.Origin}, Above: c.Current.Op.Stamp,
 	})
 	if err != nil || !ok {

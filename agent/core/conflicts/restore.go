@@ -5,7 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -65,7 +65,7 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 		return refuse(effect.RefusedBusy, "the field's current version has not been synced with the hub yet; try again shortly")
 	}
 	op, ok, err := ops.Emit(t, ops.Spec{
-		Key: key, Value: val, System: systems[0], When: model.EditTime{Class: crdt.EvidenceCommit},
+		Key: key, Value: val, System: systems[0], When: history.EditTime{Class: crdt.EvidenceCommit},
 		Base: crdt.Base{Pred: e.Op, Origin: c.Current.Origin}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil {

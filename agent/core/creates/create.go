@@ -92,7 +92,7 @@ func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64,
 	if err := holds.Close(t, system, id, ""); err != nil {
 		return err
 	}
-	t.Attempts = attempts
+	rc.Attempts = attempts
 	if absent != nil {
 		return Start(t, rc, in)
 	}
@@ -153,7 +153,7 @@ func Start(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 	if rc.Sys.Capabilities.Correlation {
 		w.Correlation = in.Record.String()
 	}
-	return intents.StartWrite(t, rc.System, in, w)
+	return intents.StartWrite(t, rc.System, rc.Attempts, in, w)
 }
 
 // Plan returns the intent for a create, or nil if the create has to wait. It opens holds for

@@ -94,7 +94,7 @@ func removeDuplicate(t *txn.Txn, rc *record.Context, d *duplicate) error {
 	if rc.Sys.Capabilities.Conditional {
 		w.IfRevision = rc.Rec.Revision
 	}
-	return intents.StartWrite(t, rc.System, &intents.Intent{Kind: w.Kind, Record: id, Key: w.Key, Revision: rc.Rec.Revision}, w)
+	return intents.StartWrite(t, rc.System, rc.Attempts, &intents.Intent{Kind: w.Kind, Record: id, Key: w.Key, Revision: rc.Rec.Revision}, w)
 }
 
 // editedByUser reports whether a record has content that neither create nor an automation put there.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -99,7 +100,7 @@ func matchLateCreate(t *txn.Txn, rc *record.Context, open *intents.Intent) (own 
 		return nil, false, err
 	}
 	if sh == nil && link.IsZero() { // no retry has succeeded
-		return late, false, intents.Add(t, rc.System, late)
+		return late, false, intents.Add(t, rc.System, rc.Attempts, late)
 	}
 	d := &duplicate{Create: late, CreatedMillis: model.Millis(rc.Rec.Created)}
 	if err := duplicates.At(rc.System, string(rc.Rec.Key)).Put(t.Tx, d); err != nil {
@@ -142,7 +143,7 @@ func mismatches(rc *record.Context, create *intents.Intent) (n int) {
 		}
 		locals := slices.Collect(maps.Keys(w.Writes))
 		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
-		if !complete || !fields.Equivalent(rc, f, model.InitialValues(rc.Rec.History, locals, observed), w.Writes) {
+		if !complete || !fields.Equivalent(rc, f, history.InitialValues(rc.Rec.History, locals, observed), w.Writes) {
 			n++
 		}
 	}
@@ -161,7 +162,7 @@ func matchesCreate(rc *record.Context, in *intents.Intent) bool {
 		if !complete {
 			return false
 		}
-		for name, first := range model.InitialValues(rc.Rec.History, slices.Collect(maps.Keys(w.Writes)), observed) {
+		for name, first := range history.InitialValues(rc.Rec.History, slices.Collect(maps.Keys(w.Writes)), observed) {
 			if !model.TrimTextValue(first).Equal(model.TrimTextValue(w.Writes[name])) {
 				return false
 			}

@@ -21,7 +21,7 @@ func createOrLookUp(t *txn.Txn, rc *record.Context, in *intents.Intent, life *cr
 		return Start(t, rc, in)
 	}
 	in.MayExist = true
-	if err := intents.Add(t, rc.System, in); err != nil {
+	if err := intents.Add(t, rc.System, rc.Attempts, in); err != nil {
 		return err
 	}
 	if !restored {

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -37,10 +37,10 @@ type PlannedAction struct {
 // collectPlannedActions adds the ops, journal lines and writes of a dry run to out.
 func collectPlannedActions(t *txn.Txn, system string, out *Result) error {
 	p := t.PactOf(system)
-	for i := range t.Emitted {
-		out.Actions = append(out.Actions, actionOfOp(p, &t.Emitted[i]))
+	for _, op := range t.CollectedOps() {
+		out.Actions = append(out.Actions, actionOfOp(p, &op))
 	}
-	for _, rec := range t.Lines {
+	for _, rec := range t.JournalLines() {
 		for i := range rec.Lines {
 			l := &rec.Lines[i]
 			d := PlannedAction{Kind: l.Kind, Field: p.FieldOf(crdt.Key{Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
@@ -58,7 +58,7 @@ func collectPlannedActions(t *txn.Txn, system string, out *Result) error {
 			out.Actions = append(out.Actions, d)
 		}
 	}
-	for _, e := range t.Effects {
+	for _, e := range t.Effects() {
 		if w, ok := e.(effect.Write); ok {
 			_, in, err := intents.LoadByID(t, w.Intent)
 			if err != nil {
@@ -120,8 +120,8 @@ func actionsOfWrite(t *txn.Txn, w *effect.Write, in *intents.Intent) (out []Plan
 }
 
 // incomingWrites counts the writes that copy a record of the pact to a system.
-func incomingWrites(t *txn.Txn, rc *record.Context) (model.WriteCount, error) {
-	count := model.WriteCount{Records: 1}
+func incomingWrites(t *txn.Txn, rc *record.Context) (notifiers.WriteCount, error) {
+	count := notifiers.WriteCount{Records: 1}
 	for _, rule := range rc.Sys.Binding.Collections() {
 		entries, err := children.LoadEntries(t, rc, rule)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -28,7 +29,7 @@ type Result struct {
 	Writes  []connectors.Write
 	// In counts all writes that would create the record in the system, and Out those
 	// that would create it in each other system.
-	In, Out model.WriteCount
+	In, Out notifiers.WriteCount
 }
 
 // Preview returns what syncing a record would do under cfg, which may have a different binding from
@@ -61,7 +62,7 @@ func PreviewCreate(tx store.Tx, cfg *model.Config, nowMillis int64, system strin
 		out.In, err = incomingWrites(t, rc)
 	}
 	out.Record = id
-	err = errors.Join(err, t.RefErr, collectPlannedActions(t, system, &out))
+	err = errors.Join(err, t.Err(), collectPlannedActions(t, system, &out))
 	return out, err
 }
 
@@ -85,7 +86,7 @@ func previewRecord(t *txn.Txn, system string, rec *connectors.Record, clockAhead
 	if out.Busy, err = intents.WriteInFlight(t, system, rec.Key); err != nil || out.Busy {
 		return out, err
 	}
-	f, err := pipeline.IngestAndReport(t, system, rec, clockAhead)
+	f, err := pipeline.IngestAndReport(t, system, rec, record.ReadInfo{ClockAhead: clockAhead})
 	if err != nil {
 		return out, err
 	}

@@ -75,19 +75,19 @@ type NoticeKind string
 
 // Kinds of notices.
 const (
-	NoticeHoldOpened   NoticeKind = "held"     // a hold was opened
-	NoticeHoldClosed   NoticeKind = "freed"    // a hold was closed
-	NoticeShared       NoticeKind = "born"     // a local record was shared
-	NoticeEdit         NoticeKind = "edit"     // a local edit became an op
-	NoticeUnsent       NoticeKind = "unsent"   // a local edit of a receive-only field was not sent
-	NoticeClamped      NoticeKind = "clamped"  // an edit was dated in the future and counts as made now
-	NoticeCreated      NoticeKind = "created"  // a record from the feed was created here
-	NoticeUpdated      NoticeKind = "settled"  // an update was confirmed
-	NoticeEntryWritten NoticeKind = "entry"    // a write of an entry was confirmed
-	NoticeInDoubt      NoticeKind = "doubt"    // a write has an ambiguous result
-	NoticeLateWrite    NoticeKind = "late"     // an ambiguous write took effect after its wait
-	NoticeRefused      NoticeKind = "refused"  // the hub refused an op permanently
-	NoticeStaleStore   NoticeKind = "old_disk" // the hub has ops of this agent that the store lacks
+	NoticeHoldOpened   NoticeKind = "held"            // a hold was opened
+	NoticeHoldClosed   NoticeKind = "hold_closed"     // a hold was closed
+	NoticeShared       NoticeKind = "shared"          // a local record was shared
+	NoticeEdit         NoticeKind = "edited"          // a local edit became an op
+	NoticeUnsent       NoticeKind = "unsent"          // a local edit of a receive-only field was not sent
+	NoticeClamped      NoticeKind = "clamped"         // an edit was dated in the future and counts as made now
+	NoticeCreated      NoticeKind = "created"         // a record from the feed was created here
+	NoticeUpdated      NoticeKind = "confirmed"       // an update was confirmed
+	NoticeEntryWritten NoticeKind = "entry_confirmed" // a write of an entry was confirmed
+	NoticeInDoubt      NoticeKind = "in_doubt"        // a write has an ambiguous result
+	NoticeLateWrite    NoticeKind = "late"            // an ambiguous write took effect after its wait
+	NoticeRefused      NoticeKind = "refused"         // the hub refused an op permanently
+	NoticeStaleStore   NoticeKind = "stale_store"     // the hub has ops of this agent that the store lacks
 	NoticeNewEpoch     NoticeKind = "new_epoch"
 	NoticeRestored     NoticeKind = "restored" // an operator restored a losing value
 	NoticeBraked       NoticeKind = "braked"   // a brake engaged

@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/fields/rules"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/loops"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -163,7 +164,7 @@ func captureNewEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model
 // normalized the agent's write. Other changes are edits or side effects; see captureSideEffect.
 func isEchoOfOwnWrite(t *txn.Txn, rc *record.Context, f crdt.Field, sh shadow.Field, observed model.Tuple) bool {
 	locals := rc.Sys.Binding.Locals(f)
-	if !model.HistoryCovers(&rc.Sys.Capabilities, locals) || sh.Observed == nil && sh.Version.ID.IsZero() {
+	if !history.Covers(&rc.Sys.Capabilities, locals) || sh.Observed == nil && sh.Version.ID.IsZero() {
 		return false
 	}
 	if sh.Debounce != nil || rc.Released {
@@ -172,7 +173,7 @@ func isEchoOfOwnWrite(t *txn.Txn, rc *record.Context, f crdt.Field, sh shadow.Fi
 	if !rc.Sys.Binding.Receives(f) {
 		return false // the system is the only source of the field
 	}
-	last, ok := model.LastChange(rc.Rec.History, locals)
+	last, ok := history.LastChange(rc.Rec.History, locals)
 	if !ok || !last.New.Equal(observed[last.Field]) {
 		return false
 	}

@@ -2,6 +2,7 @@ package fields
 
 import (
 	"github.com/entente-sync/entente/agent/core/fields/rules"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -20,7 +21,7 @@ func (scalar) Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.
 		return nil
 	}
 	want := writtenValues(w, observed)
-	trace := model.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, in.Mark, locals, w.Before)
+	trace := history.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, in.Mark, locals, w.Before)
 	facts := inspectReadBack(t, rc, f, in, &trace, observed, want)
 	action := facts.Decide()
 	at := t.SystemNow(rc.ClockAhead)
@@ -55,7 +56,7 @@ func (scalar) Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.
 
 // inspectReadBack gathers the facts about a field that has the values observed after the write in
 // set it to want.
-func inspectReadBack(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent, trace *model.WriteTrace, observed, want model.Tuple) rules.ReadBack {
+func inspectReadBack(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent, trace *history.WriteTrace, observed, want model.Tuple) rules.ReadBack {
 	w, sh, create := in.Fields[f], rc.Shadow.Fields[f], in.Kind == connectors.WriteCreate
 	done := create || in.State == intents.StateDone
 	r := rules.ReadBack{
@@ -116,7 +117,7 @@ func recordReadBack(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Fiel
 
 // captureOverwritten emits the user's edit that the agent's write overwrote, if there is one, based
 // on the version that the user saw.
-func captureOverwritten(t *txn.Txn, rc *record.Context, f crdt.Field, trace model.WriteTrace) error {
+func captureOverwritten(t *txn.Txn, rc *record.Context, f crdt.Field, trace history.WriteTrace) error {
 	if trace.Overwritten == nil {
 		return nil
 	}
@@ -162,7 +163,7 @@ func captureAmbiguousEdit(t *txn.Txn, rc *record.Context, f crdt.Field, w intent
 		return record.AdoptRegister(t, rc, f, observed, &want)
 	}
 	old := rc.Shadow.Fields[f].Version
-	when := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, b.Locals(f), observed, rc.Shadow.Updated)
+	when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, b.Locals(f), observed, rc.Shadow.Updated)
 	return captureEdit(t, rc, f, observed, val, editBase{version: old, inDoubt: true, above: w.Version.Stamp}, when)
 }
 
@@ -205,14 +206,14 @@ func ConfirmUnsetFields(t *txn.Txn, rc *record.Context, in *intents.Intent) erro
 		if !ok || rc.Shadow.Fields[f].Observed != nil {
 			continue
 		}
-		trace := model.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, "", locals, nil)
+		trace := history.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, "", locals, nil)
 		h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
 		if err != nil {
 			return err
 		}
 		switch confirmed := hasWrittenRevision(rc, in); {
 		case trace.Complete && (trace.EditedBefore || trace.EditedAfter):
-			observed = model.InitialValues(rc.Rec.History, locals, observed) // Capture finds the edit
+			observed = history.InitialValues(rc.Rec.History, locals, observed) // Capture finds the edit
 		case (trace.Complete || confirmed) && setBySystem(rc, f):
 			record.SetShadowField(t, rc, f, observed, shadow.Version{})
 			if err := shareIfUnset(t, rc, f, observed); err != nil {
@@ -227,7 +228,7 @@ func ConfirmUnsetFields(t *txn.Txn, rc *record.Context, in *intents.Intent) erro
 			if problem == nil && !val.IsNull() && rc.Sys.Binding.Sends(f) {
 				// This may be a user's edit or the system's default. Send it, so that no edit is
 				// lost.
-				when := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, locals, observed, 0)
+				when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, locals, observed, 0)
 				if err := captureEdit(t, rc, f, observed, val, editBase{}, when); err != nil {
 					return err
 				}

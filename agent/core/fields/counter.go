@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/fields/rules"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -109,7 +110,7 @@ func emitCounterRegister(t *txn.Txn, rc *record.Context, f, register crdt.Field,
 	if err != nil {
 		return err
 	}
-	when := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, rc.Shadow.Updated)
+	when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, rc.Shadow.Updated)
 	emitted, ok, err := emitEdit(t, rc, register, val, editBase{version: version}, when)
 	if err != nil || !ok {
 		return err
@@ -161,7 +162,7 @@ func (counter) Plan(t *txn.Txn, rc *record.Context, f crdt.Field) (w intents.Fie
 		return w, false, err
 	}
 	newest := c.Newest.Op.ID()
-	keepsEdits := caps.Conditional || slices.Contains(caps.Deltas, locals[0]) || model.HistoryCovers(caps, locals)
+	keepsEdits := caps.Conditional || slices.Contains(caps.Deltas, locals[0]) || history.Covers(caps, locals)
 	pending := rules.Pending{Receives: b.Receives(f) && keepsEdits, Observed: complete, Held: held && (h.Outgoing || h.Version == newest)}
 	if !c.Newest.IsZero() {
 		pending.Version = rules.VersionNewer // the shadow's version does not identify a sum

@@ -3,6 +3,7 @@ package fields
 import (
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -42,14 +43,14 @@ func debounceEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 
 // editTimeOf returns when the observed values of f were set. Changes to other fields during the
 // debounce time do not make them newer.
-func editTimeOf(rc *record.Context, f crdt.Field, observed model.Tuple) model.EditTime {
+func editTimeOf(rc *record.Context, f crdt.Field, observed model.Tuple) history.EditTime {
 	rec, before := rc.Rec, rc.Shadow.Updated
 	if d := rc.Shadow.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == model.Digest(observed) {
 		then := *rec
 		then.Updated = time.UnixMilli(d.UpdatedMillis)
 		rec, before = &then, d.BeforeMillis
 	}
-	return model.EstimateEditTime(&rc.Sys.Capabilities, rec, rc.Sys.Binding.Locals(f), observed, before)
+	return history.EstimateEditTime(&rc.Sys.Capabilities, rec, rc.Sys.Binding.Locals(f), observed, before)
 }
 
 // DebounceDeadline returns when the given fields of an unlinked record will have been unchanged for
@@ -62,7 +63,7 @@ func DebounceDeadline(t *txn.Txn, rc *record.Context, fields []crdt.Field) (dueM
 		if debounce == 0 {
 			continue
 		}
-		at := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, b.Locals(f), rc.Rec.Fields, 0).At
+		at := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, b.Locals(f), rc.Rec.Fields, 0).At
 		if since := at.Add(-rc.ClockAhead).UnixMilli(); !at.IsZero() && since <= t.Now+debounce {
 			dueMillis = max(dueMillis, since+debounce)
 		}

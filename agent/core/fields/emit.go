@@ -3,6 +3,7 @@ package fields
 import (
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
@@ -25,7 +26,7 @@ type editBase struct {
 }
 
 // captureEdit emits a local edit and records the new version in the shadow.
-func captureEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when model.EditTime) error {
+func captureEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when history.EditTime) error {
 	op, ok, err := emitEdit(t, rc, f, val, base, when)
 	if err != nil || !ok {
 		return err
@@ -46,7 +47,7 @@ func finishEdit(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 }
 
 // emitEdit validates a local edit and emits its op. It returns false if it opened a hold instead.
-func emitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, base editBase, when model.EditTime) (shadow.Version, bool, error) {
+func emitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, base editBase, when history.EditTime) (shadow.Version, bool, error) {
 	field, ok := rc.Pact.FieldForRegister(f)
 	if !ok || !field.MayWrite(t.Config.Site) {
 		return shadow.Version{}, false, holdNotWriter(t, rc, f)
@@ -84,7 +85,7 @@ func emitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, bas
 }
 
 // captureEditOn is captureEdit for an edit that replaces the version in r without a conflict.
-func captureEditOn(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, r *crdt.Register, when model.EditTime) error {
+func captureEditOn(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, r *crdt.Register, when history.EditTime) error {
 	version, err := t.ShadowVersionOf(r)
 	if err != nil {
 		return err

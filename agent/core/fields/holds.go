@@ -2,6 +2,7 @@ package fields
 
 import (
 	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -123,7 +124,7 @@ func (element) DiscardLocal(t *txn.Txn, rc *record.Context, f crdt.Field, observ
 		if val, problem := rc.Sys.Binding.Get(f, observed); problem != nil || val.IsNull() || !rc.Sys.Binding.Sends(f) {
 			return nil
 		}
-		if _, _, err := emitEdit(t, rc, f, crdt.Absent(), editBase{}, model.EditTime{Class: crdt.EvidencePoll}); err != nil {
+		if _, _, err := emitEdit(t, rc, f, crdt.Absent(), editBase{}, history.EditTime{Class: crdt.EvidencePoll}); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/fields/rules"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -52,7 +53,7 @@ func (element) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observe
 	}
 	set := sets.StateOf(rc, f)
 	_, hasShadow := rc.Shadow.Fields[f]
-	last, changed := model.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
+	last, changed := history.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
 	facts := rules.InitialElement{
 		Policy: rc.Sys.OnInitialSync, Local: !val.IsNull(), Registered: !want.IsZero(),
 		Newer:      changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && isAfter(t, rc, last.At, &want),
@@ -93,9 +94,9 @@ func isAfter(t *txn.Txn, rc *record.Context, at time.Time, r *crdt.Register) boo
 // mayBeUnpublishedEdit reports whether a value may be a user's edit that was never published
 // because the store was lost. Such a value is emitted without a base and with its own edit time, so
 // that the merge decides and the loser is kept as a conflict.
-func mayBeUnpublishedEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, when model.EditTime) bool {
+func mayBeUnpublishedEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, when history.EditTime) bool {
 	field, ok := rc.Pact.Field(f)
-	last, changed := model.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
+	last, changed := history.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
 	isUserValue := !val.IsNull() || changed && !last.Actor.Automation // only a history distinguishes cleared from never set
 	return ok && field.MayWrite(t.Config.Site) && isUserValue && !when.At.IsZero() && !writtenByAgent(rc, f)
 }
@@ -103,9 +104,9 @@ func mayBeUnpublishedEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val valu
 // writtenByAgent reports whether the system attributes the current value of a field to the agent's
 // account.
 func writtenByAgent(rc *record.Context, f crdt.Field) bool {
-	last, changed := model.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
+	last, changed := history.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
 	if changed {
 		return last.Actor.Self
 	}
-	return rc.Rec.CreatedBy.Self && model.HistoryCovers(&rc.Sys.Capabilities, rc.Sys.Binding.Locals(f))
+	return rc.Rec.CreatedBy.Self && history.Covers(&rc.Sys.Capabilities, rc.Sys.Binding.Locals(f))
 }

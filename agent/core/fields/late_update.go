@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -50,7 +51,7 @@ func newChanges(rc *record.Context, locals []string) (changes []connectors.Chang
 	if rc.Shadow.HistoryID != "" {
 		at = slices.IndexFunc(rc.Rec.History, func(h connectors.Change) bool { return h.ID == rc.Shadow.HistoryID })
 	}
-	return rc.Rec.History[at+1:], model.HistoryCovers(&rc.Sys.Capabilities, locals) && (at >= 0 || rc.Shadow.HistoryID == "")
+	return rc.Rec.History[at+1:], history.Covers(&rc.Sys.Capabilities, locals) && (at >= 0 || rc.Shadow.HistoryID == "")
 }
 
 // saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
@@ -63,7 +64,7 @@ func saveUnconfirmedUpdate(t *txn.Txn, rc *record.Context, in *intents.Intent, e
 		if slices.Contains(except, f) {
 			return false
 		}
-		if trace := model.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, in.Mark, locals, w.Before); trace.Complete {
+		if trace := history.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, in.Mark, locals, w.Before); trace.Complete {
 			return trace.Wrote
 		}
 		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
@@ -159,7 +160,7 @@ func captureLateByHistory(t *txn.Txn, rc *record.Context, in *intents.Intent, f 
 	}
 	late := unconfirmedUpdate(rc, f)
 	for _, run := range runs {
-		trace := model.TraceWrite(&rc.Sys.Capabilities, run, "", locals, observed)
+		trace := history.TraceWrite(&rc.Sys.Capabilities, run, "", locals, observed)
 		if err := captureOverwritten(t, rc, f, trace); err != nil {
 			return false, err
 		}

@@ -2,6 +2,7 @@ package fields
 
 import (
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -23,7 +24,7 @@ func (scalar) Share(t *txn.Txn, rc *record.Context, f crdt.Field, observed model
 	if err != nil {
 		return err
 	}
-	when := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, 0)
+	when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, 0)
 	published, _ := txn.ReadableValue(rc.Pact, &existing)
 	unpublished := t.IsOwnAuthor(existing.Op.Author) && !published.Equal(val) && mayBeUnpublishedEdit(t, rc, f, val, when)
 	switch {
@@ -86,7 +87,7 @@ func emitInitialValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed mod
 		return nil
 	}
 	val, _ := outgoingValue(rc, f, observed)
-	when := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, 0)
+	when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, 0)
 	version, ok, err := emitEdit(t, rc, f, val, base, when)
 	if err != nil || !ok {
 		return err
@@ -163,7 +164,7 @@ func DeferFields(t *txn.Txn, e event.Written, in *intents.Intent, fields ...crdt
 			return err
 		}
 	}
-	return queue.EnqueueNow(t, e.System, intents.WorkItemOf(t, in))
+	return queue.EnqueueNow(t, e.System, in.WorkItem())
 }
 
 // SeenVersions returns the version of each register that a deleted local record last had.

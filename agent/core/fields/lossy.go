@@ -3,6 +3,7 @@ package fields
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -58,7 +59,7 @@ func truncatedBySystem(t *txn.Txn, rc *record.Context, f crdt.Field, written, ob
 // truncated text if the history has one, and otherwise written.
 func storedBeforeEdit(t *txn.Txn, rc *record.Context, f crdt.Field, written model.Tuple) model.Tuple {
 	locals := rc.Sys.Binding.Locals(f)
-	stored := model.InitialValues(rc.Rec.History, locals, written)
+	stored := history.InitialValues(rc.Rec.History, locals, written)
 	for _, c := range rc.Rec.History {
 		if c.Actor.Self && slices.Contains(locals, c.Field) {
 			stored[c.Field] = c.New
@@ -102,7 +103,7 @@ func restoreTruncatedEnd(t *txn.Txn, rc *record.Context, f crdt.Field, observed 
 
 // emitClipped sends the start of a required text that exceeds the pact's max, so that other sites
 // can create the record. The field itself stays held.
-func emitClipped(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, when model.EditTime) error {
+func emitClipped(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, when history.EditTime) error {
 	truncater, ok := truncaterOf(t, rc)
 	if field, known := rc.Pact.Field(f); !ok || !known || !field.Required || slices.Contains(rc.Pact.Key, f) {
 		return nil

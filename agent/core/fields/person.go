@@ -3,6 +3,7 @@ package fields
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -65,7 +66,7 @@ func hasUnmappedPerson(rc *record.Context, f crdt.Field, local model.Tuple) bool
 // system has stopped showing: the value differs, but the history has no new change.
 func addressHidden(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) (bool, error) {
 	sh, locals := rc.Shadow.Fields[f], rc.Sys.Binding.Locals(f)
-	if sh.Observed == nil || sh.Debounce != nil || rc.Released || !model.HistoryCovers(&rc.Sys.Capabilities, locals) || !hasUnmappedPerson(rc, f, observed) {
+	if sh.Observed == nil || sh.Debounce != nil || rc.Released || !history.Covers(&rc.Sys.Capabilities, locals) || !hasUnmappedPerson(rc, f, observed) {
 		return false, nil
 	}
 	marked := rc.Shadow.HistoryID == ""
@@ -79,7 +80,7 @@ func addressHidden(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 		}
 	}
 	// A history may leave out changes to hidden users, so the previous person must be absent too.
-	if last, ok := model.LastChange(rc.Rec.History, locals); !marked || ok && !last.New.Equal(observed[last.Field]) {
+	if last, ok := history.LastChange(rc.Rec.History, locals); !marked || ok && !last.New.Equal(observed[last.Field]) {
 		return false, nil
 	}
 	_, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f) // a held edit is older than the mark

@@ -152,12 +152,12 @@ func admitWrite(t *txn.Txn, rc *record.Context, f crdt.Field, observed, changed 
 }
 
 // planImageLinks returns the write that adds URLs to the images of a field that already has the
-// version in r. Like a revert, it keeps the version and counts toward model.MaxReverts, which ends the
+// version in r. Like a revert, it keeps the version and counts toward maxReverts, which ends the
 // attempts if the system rejects or ignores it.
 func planImageLinks(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, r *crdt.Register) (w intents.Field, ok bool, err error) {
 	sh := rc.Shadow.Fields[f]
 	field, known := rc.Pact.Field(f)
-	if !known || field.Type != pact.TypeRichText || sh.Reverts >= model.MaxReverts || !model.EqualTuple(observed, sh.Observed) {
+	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !model.EqualTuple(observed, sh.Observed) {
 		return w, false, nil
 	}
 	images, ok := RecordBinding(t, rc.System, rc.Rec).(model.ImageBinding)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -99,14 +100,14 @@ func remapField(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // Plan writes it
 		return nil
 	}
-	return captureEdit(t, rc, f, observed, val, editBase{version: sh.Version}, model.EditTime{Class: crdt.EvidencePoll})
+	return captureEdit(t, rc, f, observed, val, editBase{version: sh.Version}, history.EditTime{Class: crdt.EvidencePoll})
 }
 
 // isSystemDefault reports whether the history proves that no user ever set a field of a record that
 // the agent created.
 func isSystemDefault(rc *record.Context, f crdt.Field) bool {
 	locals := rc.Sys.Binding.Locals(f)
-	return rc.Rec.CreatedBy.Self && !rc.Sys.Binding.UsesNumberOrURL(f) && model.HistoryCovers(&rc.Sys.Capabilities, locals) &&
+	return rc.Rec.CreatedBy.Self && !rc.Sys.Binding.UsesNumberOrURL(f) && history.Covers(&rc.Sys.Capabilities, locals) &&
 		!slices.ContainsFunc(rc.Rec.History, func(c connectors.Change) bool {
 			return slices.Contains(locals, c.Field) && !c.Actor.Self && !c.Actor.Automation
 		})

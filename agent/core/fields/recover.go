@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -21,7 +22,7 @@ import (
 // recoverField decides whether a field whose shadow was lost with the store is outdated or was
 // edited, and captures the edit. It returns false if the shadow was not lost, or neither the
 // checkpoint nor the history has evidence.
-func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, want *crdt.Register, when model.EditTime) (decided bool, err error) {
+func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, want *crdt.Register, when history.EditTime) (decided bool, err error) {
 	if rc.Shadow.Generation != 0 {
 		return false, nil
 	}
@@ -35,7 +36,7 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 	}
 	edited := known && was.Observed != checkpoint.ShortHash(model.Digest(observed))
 	sawWant := known && was.IsReadBackOf(&want.Op)
-	if locals := rc.Sys.Binding.Locals(f); model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+	if locals := rc.Sys.Binding.Locals(f); history.Covers(&rc.Sys.Capabilities, locals) {
 		mark := ""
 		if known {
 			mark = saved.HistoryID
@@ -49,7 +50,7 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 		for i := range h.later {
 			// The state at the checkpoint is known by its version, not by its value.
 			if i > 0 || h.wrote || !known {
-				sawWant = sawWant || MapsTo(rc, f, model.InitialValues(h.later[i:], locals, observed), want)
+				sawWant = sawWant || MapsTo(rc, f, history.InitialValues(h.later[i:], locals, observed), want)
 			}
 		}
 		if !known && sawWant {
@@ -101,17 +102,17 @@ func restoreShadowField(t *txn.Txn, rc *record.Context, f crdt.Field, observed m
 // does not know. The hub cannot detect a stale store if the agent only applied changes after the
 // copy was taken. Without this, a user who set a field back would look like no change at all.
 func ReplayForgottenWrites(t *txn.Txn, rc *record.Context, open *intents.Intent) error {
-	if rc.Released || len(rc.Rec.History) == 0 || model.LastMark(rc.Rec.History) == rc.Shadow.HistoryID {
+	if rc.Released || len(rc.Rec.History) == 0 || history.LastMark(rc.Rec.History) == rc.Shadow.HistoryID {
 		return nil
 	}
 	for _, f := range rc.Sys.Binding.Fields() {
 		locals, sh := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f]
 		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
-		if sh.Observed == nil || !complete || isWriting(open, f) || !KindOf(rc.Pact, f).Versioned() || !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+		if sh.Observed == nil || !complete || isWriting(open, f) || !KindOf(rc.Pact, f).Versioned() || !history.Covers(&rc.Sys.Capabilities, locals) {
 			continue
 		}
 		h := historySince(t, rc, locals, rc.Shadow.HistoryID)
-		written := model.InitialValues(h.later, locals, observed)
+		written := history.InitialValues(h.later, locals, observed)
 		if !h.wrote || h.created || len(h.later) == 0 || model.EqualTuple(written, sh.Observed) {
 			continue
 		}
@@ -166,7 +167,7 @@ func historySince(t *txn.Txn, rc *record.Context, locals []string, mark string) 
 			h = fieldHistory{wrote: true, wroteAt: c.At}
 		default:
 			reaction := h.wrote && c.Actor.Automation && c.At.Sub(h.wroteAt) <= t.Config.EchoWindowOrDefault() &&
-				(model.NormalizeText(c.Old).Equal(model.NormalizeText(c.New)) || model.FollowsOwnWrite(rc.Rec, start+i))
+				(model.NormalizeText(c.Old).Equal(model.NormalizeText(c.New)) || history.FollowsOwnWrite(rc.Rec, start+i))
 			h.later, h.edited = append(h.later, c), h.edited || !reaction
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -17,13 +18,16 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
+// maxReverts limits how often a field is written back between two other writes.
+const maxReverts = 3
+
 // withoutSideEffects returns the record as it was before the newest changes of f, as long
 // as these were made by automations in response to the agent's writes. It goes back no
 // further than the values in stop, which may be nil. If the changes only normalized a
 // text, or there are none, it returns rc.Rec.
 func withoutSideEffects(rc *record.Context, f crdt.Field, observed, stop model.Tuple) *connectors.Record {
 	locals := rc.Sys.Binding.Locals(f)
-	if !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+	if !history.Covers(&rc.Sys.Capabilities, locals) {
 		return rc.Rec
 	}
 	before, undone := maps.Clone(observed), []int{}
@@ -31,7 +35,7 @@ func withoutSideEffects(rc *record.Context, f crdt.Field, observed, stop model.T
 		if !slices.Contains(locals, c.Field) {
 			continue
 		}
-		if model.EqualTuple(before, stop) || !c.Actor.Automation || !c.New.Equal(before[c.Field]) || !model.FollowsOwnWrite(rc.Rec, i) {
+		if model.EqualTuple(before, stop) || !c.Actor.Automation || !c.New.Equal(before[c.Field]) || !history.FollowsOwnWrite(rc.Rec, i) {
 			break
 		}
 		before[c.Field], undone = c.Old, append(undone, i)
@@ -58,7 +62,7 @@ func withFields(rc *record.Context, fields model.Tuple) *connectors.Record {
 // effect has changed it since.
 func beforeSideEffects(rc *record.Context, f crdt.Field, observed model.Tuple) *connectors.Record {
 	sh, locals := rc.Shadow.Fields[f], rc.Sys.Binding.Locals(f)
-	if rc.Released || !rc.Sys.Binding.Receives(f) || !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+	if rc.Released || !rc.Sys.Binding.Receives(f) || !history.Covers(&rc.Sys.Capabilities, locals) {
 		return rc.Rec
 	}
 	stop := sh.Observed
@@ -71,7 +75,7 @@ func beforeSideEffects(rc *record.Context, f crdt.Field, observed model.Tuple) *
 	rec := withoutSideEffects(rc, f, observed, stop)
 	// Some systems record a rule's change under the account that triggered it.
 	before, _ := model.TupleOf(rec.Fields, locals)
-	last, changed := model.LastChange(rec.History, locals)
+	last, changed := history.LastChange(rec.History, locals)
 	_, comparable := model.TupleOf(sh.Observed, locals)
 	if changed && last.Actor.Self && last.New.Equal(before[last.Field]) && comparable && sh.Debounce == nil && !normalized(rc, f, before, sh.Observed) {
 		return withFields(rc, sh.Observed)
@@ -132,14 +136,14 @@ func shareIfUnset(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 		return err
 	}
 	delete(rc.Reverts, f)
-	return captureEdit(t, rc, f, observed, val, editBase{}, model.EditTime{At: life.Op.Stamp.Time().Add(rc.ClockAhead), Class: crdt.EvidenceHistory})
+	return captureEdit(t, rc, f, observed, val, editBase{}, history.EditTime{At: life.Op.Stamp.Time().Add(rc.ClockAhead), Class: crdt.EvidenceHistory})
 }
 
 // setBySystem reports whether a field that a create left out was then set by a rule, or
 // has a default assignee. Other defaults count as the system's form of an empty field.
 func setBySystem(rc *record.Context, f crdt.Field) bool {
 	field, ok := rc.Pact.Field(f)
-	_, changed := model.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
+	_, changed := history.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
 	return ok && (changed || field.Type == pact.TypePerson)
 }
 
@@ -151,8 +155,8 @@ func planRevert(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tup
 		return w, false, err
 	}
 	hold := holds.Hold{System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Version: r.Op.ID()}
-	if sh.Reverts >= model.MaxReverts {
-		sh.Reverts = model.MaxReverts - 1 // a retry writes once more
+	if sh.Reverts >= maxReverts {
+		sh.Reverts = maxReverts - 1 // a retry writes once more
 		rc.Shadow.Fields[f] = sh
 		hold.Code, hold.Message = holds.CodeOverridden, "a rule of the system changes this field again each time the agent writes it back"
 		return w, false, holds.Open(t, hold)
@@ -179,7 +183,7 @@ func isRevert(rc *record.Context, f crdt.Field, w intents.Field) bool {
 	return !w.Version.ID.IsZero() && w.Version.ID == rc.Shadow.Fields[f].Version.ID
 }
 
-// countWrite counts a completed write of f toward model.MaxReverts.
+// countWrite counts a completed write of f toward maxReverts.
 func countWrite(rc *record.Context, f crdt.Field, w intents.Field) {
 	if !isRevert(rc, f, w) {
 		ResetReverts(rc)

@@ -98,7 +98,7 @@ func Open(t *txn.Txn, h Hold) error {
 	if h.SinceMillis = old.SinceMillis; ok && h == old {
 		return nil // skip the write: every read finds the hold again, and a record may have thousands
 	}
-	t.UsedBytes += txn.OpOverheadBytes
+	t.SpendRow()
 	if ok {
 		err = adjustAlertCount(t, &old, -1)
 	}
@@ -140,7 +140,7 @@ func Close(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) er
 	if err := adjustAlertCount(t, &h, -1); err != nil {
 		return err
 	}
-	t.UsedBytes += txn.OpOverheadBytes
+	t.SpendRow()
 	journalHold(t, journal.HoldClosed, &h)
 	if !h.Quiet {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})

@@ -5,7 +5,9 @@ import (
 	"maps"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -59,7 +61,7 @@ func emitLease(t *txn.Txn, name crdt.Pact, r *crdt.Register, leaseValue value.Va
 	}
 	_, _, err = ops.Emit(t, ops.Spec{
 		Key: leaseKey(t, name), Value: leaseValue, System: t.SystemsOf(name)[0],
-		Base: base.Base(), Above: r.Op.Stamp, When: model.EditTime{Class: crdt.EvidencePoll},
+		Base: base.Base(), Above: r.Op.Stamp, When: history.EditTime{Class: crdt.EvidencePoll},
 	})
 	return err
 }
@@ -159,7 +161,7 @@ func buildLeaseValue(t *txn.Txn, name crdt.Pact) (value.Value, error) {
 		if err != nil {
 			return value.Null(), err
 		}
-		notifier, parts := model.LocalNotifier(t.Config, system), model.Tuple{}
+		notifier, parts := notifiers.Local(t.Config, system), model.Tuple{}
 		if p.Notice != "" {
 			parts = model.Tuple{"since": value.Int(p.SinceMillis), "until": value.Int(p.UntilMillis), "notice": value.Text(p.Notice)}
 		}

@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -231,7 +230,7 @@ func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shado
 			return err
 		}
 	}
-	op, err := ops.AppendToOutbox(t, op, finish)
+	op, err := t.AppendOp(op, finish)
 	if err != nil {
 		return shadow.Version{}, err
 	}
@@ -241,6 +240,8 @@ func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shado
 
 // dropFromOutbox removes an op that will never appear in the feed.
 func dropFromOutbox(t *txn.Txn, e outbox.Entry) error {
-	delete(t.PendingOps, e.Op.Key.Sibling(""))
-	return errors.Join(outbox.Drop(t.Tx, e), conflicts.WakeAwaitingRecord(t, &e))
+	if err := t.DropOp(e); err != nil {
+		return err
+	}
+	return conflicts.WakeAwaitingRecord(t, &e)
 }

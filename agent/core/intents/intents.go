@@ -82,14 +82,15 @@ func LoadByID(t *txn.Txn, id model.IntentID) (system string, in *Intent, err err
 	return ref.System, in, err
 }
 
-// StartWrite stores a new intent and adds its Write effect.
-func StartWrite(t *txn.Txn, system string, in *Intent, w connectors.Write) error {
-	return StartUnguardedWrite(t, system, in, w, nil)
+// StartWrite stores a new intent and adds its Write effect. attempts counts the earlier failures of
+// the work item, so that the backoff keeps growing if this write fails too.
+func StartWrite(t *txn.Txn, system string, attempts uint64, in *Intent, w connectors.Write) error {
+	return StartUnguardedWrite(t, system, attempts, in, w, nil)
 }
 
 // StartUnguardedWrite is StartWrite for a write that may have unguarded fields.
-func StartUnguardedWrite(t *txn.Txn, system string, in *Intent, w connectors.Write, u *effect.Unguarded) error {
-	if err := Add(t, system, in); err != nil {
+func StartUnguardedWrite(t *txn.Txn, system string, attempts uint64, in *Intent, w connectors.Write, u *effect.Unguarded) error {
+	if err := Add(t, system, attempts, in); err != nil {
 		return err
 	}
 	var err error
@@ -102,9 +103,9 @@ func StartUnguardedWrite(t *txn.Txn, system string, in *Intent, w connectors.Wri
 }
 
 // Add assigns an ID to a new intent and stores it.
-func Add(t *txn.Txn, system string, in *Intent) error {
+func Add(t *txn.Txn, system string, attempts uint64, in *Intent) error {
 	t.Self.NextIntent++
-	in.ID, in.State, in.CalledMillis, in.Attempts = t.Self.NextIntent, StateInFlight, t.Now, t.Attempts
+	in.ID, in.State, in.CalledMillis, in.Attempts = t.Self.NextIntent, StateInFlight, t.Now, attempts
 	return errors.Join(
 		t.SaveIdentity(),
 		table.IntentIDs.At(table.Number(uint64(in.ID))).Put(t.Tx, &agentv1.IntentRef{System: system, Record: in.Record[:]}),
@@ -187,8 +188,8 @@ func (in *Intent) AppliesDelete() bool {
 	return ends
 }
 
-// WorkItemOf returns the work item that determines the outcome of a write.
-func WorkItemOf(t *txn.Txn, in *Intent) queue.Item {
+// WorkItem returns the work item that determines the outcome of a write.
+func (in *Intent) WorkItem() queue.Item {
 	if in.Key == "" {
 		return queue.RecordItem(in.Record)
 	}

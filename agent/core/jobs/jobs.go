@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
@@ -35,7 +36,7 @@ type Job struct {
 	Total      uint64
 	Count      pipeline.Counts
 	// Writes counts the writes that copy the newly shared records to each other system.
-	Writes model.WriteCount
+	Writes notifiers.WriteCount
 	// WaitReason is why the job waits until WaitUntilMillis: "system." and an error class, or
 	// "job.rate".
 	WaitReason      string
@@ -108,7 +109,7 @@ func decodeJob(_ *table.Decoder, m *agentv1.Job) Job {
 			Shared: c.GetShared(), Linked: c.GetLinked(), Changed: c.GetChanged(), Held: c.GetHeld(),
 			Unchanged: c.GetUnchanged(), Skipped: c.GetSkipped(), Failed: c.GetFailed(),
 		},
-		Writes: model.WriteCount{Records: w.GetRecords(), Comments: w.GetComments(), Worklogs: w.GetWorklogs(), Attachments: w.GetAttachments()},
+		Writes: notifiers.WriteCount{Records: w.GetRecords(), Comments: w.GetComments(), Worklogs: w.GetWorklogs(), Attachments: w.GetAttachments()},
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/store/table/tabletest"
 )
@@ -14,6 +15,6 @@ func TestRowsRoundTrip(t *testing.T) {
 		StartedMillis: 3, ActiveMillis: 4, RunMillis: 5, EndedMillis: 6, TotalFinal: true, Total: 7,
 		WaitReason: "job.rate", WaitUntilMillis: 8, RebindPending: true, cursor: []byte("c"), listing: true, listingDone: true,
 		Count:  pipeline.Counts{Shared: 1, Linked: 2, Changed: 3, Held: 4, Unchanged: 5, Skipped: 6, Failed: 7},
-		Writes: model.WriteCount{Records: 1, Comments: 2, Worklogs: 3, Attachments: 4},
+		Writes: notifiers.WriteCount{Records: 1, Comments: 2, Worklogs: 3, Attachments: 4},
 	})
 }

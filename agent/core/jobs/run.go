@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -306,7 +307,7 @@ func startJobRead(t *txn.Txn, system string, j *Job, key connectors.Key) error {
 
 // FinishRead processes and counts a record that a job is waiting for. It reports whether the
 // caller has nothing left to do with the record.
-func FinishRead(t *txn.Txn, e *event.Observed) (handled bool, err error) {
+func FinishRead(t *txn.Txn, e *event.Observed, read record.ReadInfo) (handled bool, err error) {
 	q, ok, err := itemRow(e.System, e.Record.Key).Get(t.Tx)
 	if err != nil || !ok || !q.Issued {
 		return false, err
@@ -326,10 +327,10 @@ func FinishRead(t *txn.Txn, e *event.Observed) (handled bool, err error) {
 	case excluded && q.JobOnly:
 		handled = true
 	case q.DryRun:
-		f, err = ingestForJob(t.ForkDryRun(), e, j.Kind == model.JobBackfill && !excluded)
+		f, err = ingestForJob(t.ForkDryRun(), e, read, j.Kind == model.JobBackfill && !excluded)
 		handled = q.JobOnly
 	default:
-		f, err = ingestForJob(t, e, j.Kind == model.JobBackfill && j.Open() && !excluded)
+		f, err = ingestForJob(t, e, read, j.Kind == model.JobBackfill && j.Open() && !excluded)
 		handled = true
 	}
 	if err != nil {
@@ -345,13 +346,13 @@ func FinishRead(t *txn.Txn, e *event.Observed) (handled bool, err error) {
 
 // ingestForJob syncs a record for a job. If chosen is set, the record may be shared even if it is
 // older than System.BackfillBefore.
-func ingestForJob(t *txn.Txn, e *event.Observed, chosen bool) (pipeline.IngestOutcome, error) {
+func ingestForJob(t *txn.Txn, e *event.Observed, read record.ReadInfo, chosen bool) (pipeline.IngestOutcome, error) {
 	if chosen {
 		if err := pipeline.SelectForBackfill(t, e.System, &e.Record); err != nil {
 			return pipeline.IngestOutcome{}, err
 		}
 	}
-	return pipeline.IngestAndReport(t, e.System, &e.Record, e.ClockAhead)
+	return pipeline.IngestAndReport(t, e.System, &e.Record, read)
 }
 
 // isExcludedByJob reports whether the job's SinceMillis or Filter excludes an unlinked record.

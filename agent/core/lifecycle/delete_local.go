@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
@@ -115,7 +116,7 @@ func emitDelete(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
 	}
 	_, err = record.Overwrite(t, life, ops.Spec{
 		Key: rc.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{Deleted: true, Seen: seen}.Value(), System: rc.System,
-		Ahead: rc.ClockAhead, When: model.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit},
+		Ahead: rc.ClockAhead, When: history.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit},
 	})
 	return err
 }
@@ -183,7 +184,7 @@ func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
 		return false, err
 	}
 	if !done {
-		return true, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Shadow.Key), t.Attempts, 0)
+		return true, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Shadow.Key), rc.Attempts, 0)
 	}
 	return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
 }

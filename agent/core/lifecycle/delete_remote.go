@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -196,12 +197,12 @@ func applyDeletePolicy(t *txn.Txn, rc *record.Context, life *crdt.Register) erro
 			return err
 		}
 	}
-	in := &intents.Intent{Record: rc.Shadow.ID, Key: rc.Rec.Key, Revision: rc.Rec.Revision, Mark: model.LastMark(rc.Rec.History)}
+	in := &intents.Intent{Record: rc.Shadow.ID, Key: rc.Rec.Key, Revision: rc.Rec.Revision, Mark: history.LastMark(rc.Rec.History)}
 	if policy.Comment != "" && !commented && rc.Sys.Capabilities.Collections[connectors.Comments].Add {
 		in.Kind, in.Child, in.Mark, in.EntryVersion = connectors.WriteAddEntry, note, children.LastEntryKey(rc.Rec.Comments()), life.Op.ID()
 		in.Collection = connectors.Comments
 		in.Entry = connectors.EntryInput{Body: policy.Comment, Internal: rc.Sys.Capabilities.Collections[connectors.Comments].Internal}
-		return intents.StartWrite(t, rc.System, in, connectors.Write{Kind: in.Kind, Key: in.Key, Correlation: note.String(), Collection: in.Collection, Entry: in.Entry})
+		return intents.StartWrite(t, rc.System, rc.Attempts, in, connectors.Write{Kind: in.Kind, Key: in.Key, Correlation: note.String(), Collection: in.Collection, Entry: in.Entry})
 	}
 	writes := model.ChangedValues(policy.Set, rc.Rec.Fields)
 	if !policy.Delete && len(writes) == 0 {
@@ -219,7 +220,7 @@ func applyDeletePolicy(t *txn.Txn, rc *record.Context, life *crdt.Register) erro
 	if rc.Sys.Capabilities.Conditional {
 		w.IfRevision = rc.Rec.Revision
 	}
-	return intents.StartWrite(t, rc.System, in, w)
+	return intents.StartWrite(t, rc.System, rc.Attempts, in, w)
 }
 
 // keepDeletedRecord pauses a record after the delete policy was applied to it. written holds the
@@ -295,13 +296,13 @@ func ConfirmOwnDelete(t *txn.Txn, system string, id crdt.RecordID) (bool, error)
 // EmitCreated marks a shared record as live since the creation of its local record. life is the
 // previous version of its lifecycle register, if any.
 func EmitCreated(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
-	_, err := emitLive(t, rc, life, model.EditTime{At: rc.Rec.Created, Class: crdt.EvidenceHistory})
+	_, err := emitLive(t, rc, life, history.EditTime{At: rc.Rec.Created, Class: crdt.EvidenceHistory})
 	return err
 }
 
 // EmitUndelete marks a record as live again after users here deleted and then restored it.
 func EmitUndelete(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
-	ok, err := emitLive(t, rc, life, model.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit})
+	ok, err := emitLive(t, rc, life, history.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit})
 	if err != nil || !ok {
 		return err
 	}
@@ -311,7 +312,7 @@ func EmitUndelete(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
 	return queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key))
 }
 
-func emitLive(t *txn.Txn, rc *record.Context, life *crdt.Register, when model.EditTime) (ok bool, err error) {
+func emitLive(t *txn.Txn, rc *record.Context, life *crdt.Register, when history.EditTime) (ok bool, err error) {
 	return record.Overwrite(t, life, ops.Spec{
 		Key: rc.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{}.Value(), System: rc.System, Ahead: rc.ClockAhead, When: when,
 	})

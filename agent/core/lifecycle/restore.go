@@ -6,6 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -92,7 +93,7 @@ func applyRestoreBrake(t *txn.Txn, rc *record.Context, held bool) (RestoreResult
 	case more:
 		return RestorePending, nil
 	}
-	rc.Shadow.HistoryID = model.LastMark(rc.Rec.History)
+	rc.Shadow.HistoryID = history.LastMark(rc.Rec.History)
 	return RestoreAccepted, nil
 }
 
@@ -138,7 +139,7 @@ func discardRestoredState(t *txn.Txn, rc *record.Context) (more bool, err error)
 			}
 		}
 	}
-	rc.Shadow.HistoryID = model.LastMark(rc.Rec.History)
+	rc.Shadow.HistoryID = history.LastMark(rc.Rec.History)
 	return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
 }
 

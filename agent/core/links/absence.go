@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -102,7 +103,7 @@ func emitAbsence(t *txn.Txn, system string, id crdt.RecordID, val value.Value) e
 	if current, _ := crdt.OpenPlain(r.Op.Value); current.Equal(val) { // null if unwritten
 		return nil
 	}
-	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: val, System: system, When: model.EditTime{Class: crdt.EvidencePoll}})
+	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: val, System: system, When: history.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 
@@ -220,5 +221,5 @@ func HoldWriteNotFound(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	if err != nil {
 		return err
 	}
-	return queue.BackOffMissing(t, e.System, intents.WorkItemOf(t, in), queue.State{}, t.Config.MaxRetryDelay())
+	return queue.BackOffMissing(t, e.System, in.WorkItem(), queue.State{}, t.Config.MaxRetryDelay())
 }

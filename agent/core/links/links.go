@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/checkpoint"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -81,7 +81,7 @@ func EmitLinkValue(t *txn.Txn, system string, id crdt.RecordID, link value.Value
 	if err := preserveUnlink(t, system, old); err != nil {
 		return err
 	}
-	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: link, Sealed: true, System: system, When: model.EditTime{Class: crdt.EvidencePoll}})
+	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: link, Sealed: true, System: system, When: history.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 
@@ -94,7 +94,7 @@ func EmitNullLink(t *txn.Txn, rc *record.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: value.Null(), System: rc.System, When: model.EditTime{Class: crdt.EvidencePoll}})
+	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: value.Null(), System: rc.System, When: history.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 

@@ -3,9 +3,9 @@ package links
 import (
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -70,8 +70,8 @@ func ResumeMergeCopy(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
 	if ours, err := mergedByThisAgent(t, p, id); err != nil || !ours {
 		return err
 	}
-	before := t.UsedBytes
-	if err := copyMergedFields(t, p, id, target, false); err != nil || t.UsedBytes == before {
+	before := t.Spent()
+	if err := copyMergedFields(t, p, id, target, false); err != nil || t.Spent() == before {
 		return err
 	}
 	return queue.EnqueueInOtherSystems(t, "", p.Name, target)
@@ -114,7 +114,8 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, se
 		if !seen && (!feed.CaughtUp || t.BudgetExhausted()) {
 			return queue.EnqueueSoon(t, system, queue.RecordItem(source))
 		}
-		t.UsedBytes += txn.OpOverheadBytes + len(from.Op.Value)
+		t.SpendRow()
+		t.SpendBytes(len(from.Op.Value))
 		base, err := t.ShadowVersionOf(&to)
 		if err != nil {
 			return err
@@ -124,7 +125,7 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, se
 		}
 		if _, _, err := ops.Emit(t, ops.Spec{
 			Key: at, Value: val, System: system, Base: base.Base(), Above: max(to.Op.Stamp, from.Op.Stamp),
-			When: model.EditTime{At: time.UnixMilli(from.Op.Stamp.Millis() + t.Self.AheadMillis), Class: from.Op.Evidence.Class},
+			When: history.EditTime{At: time.UnixMilli(from.Op.Stamp.Millis() + t.Self.AheadMillis), Class: from.Op.Evidence.Class},
 		}); err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/queue"
@@ -35,7 +36,7 @@ const (
 
 // Detect counts a local edit of f if it is a reaction to the agent's write, and holds it if it is
 // part of a loop. The hold lasts until the field changes again or an operator resolves it.
-func Detect(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, when model.EditTime) (held bool, err error) {
+func Detect(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, when history.EditTime) (held bool, err error) {
 	sh := rc.Shadow.Fields[f]
 	if sh.WroteMillis == 0 {
 		return false, nil // the edit follows another edit, not a write

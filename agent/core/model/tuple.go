@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -158,4 +159,11 @@ func Digest(values Tuple) string {
 	}
 	sum := sha256.Sum256(b)
 	return string(sum[:])
+}
+
+func Millis(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixMilli()
 }

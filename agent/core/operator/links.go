@@ -8,10 +8,10 @@ import (
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -196,7 +196,7 @@ func applyMerge(t *txn.Txn, e event.MergeCommand) (r effect.Refusal, already boo
 		return r, false, err
 	}
 	if _, _, err := ops.Emit(t, ops.Spec{
-		Key: at, Value: val, System: systems[0], Base: base.Base(), Above: was.Op.Stamp, When: model.EditTime{Class: crdt.EvidenceCommit},
+		Key: at, Value: val, System: systems[0], Base: base.Base(), Above: was.Op.Stamp, When: history.EditTime{Class: crdt.EvidenceCommit},
 	}); err != nil {
 		return r, false, err
 	}

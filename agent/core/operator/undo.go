@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
@@ -67,7 +68,7 @@ func applyUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 		return effect.CommandResult{Refusal: refusal}, err
 	}
 	version, ok, err := ops.Emit(t, ops.Spec{
-		Key: key, Value: val, System: systems[0], When: model.EditTime{Class: crdt.EvidenceCommit},
+		Key: key, Value: val, System: systems[0], When: history.EditTime{Class: crdt.EvidenceCommit},
 		Base: base, Above: r.Op.Stamp,
 	})
 	if err != nil {

@@ -7,11 +7,10 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
-	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/hlc"
@@ -26,7 +25,7 @@ type Spec struct {
 	Sealed bool // seal the value with the link key
 	Base   crdt.Base
 	Above  crdt.Stamp // the stamp must be greater than this
-	When   model.EditTime
+	When   history.EditTime
 	Ahead  time.Duration // how far the system's clock is ahead of the agent's
 	System string
 	Code   string // for the journal; "" for a user's edit
@@ -72,7 +71,7 @@ func Emit(t *txn.Txn, d Spec) (v shadow.Version, ok bool, err error) {
 			Message: fmt.Sprintf("the value has %d bytes, limit %d", len(op.Value), crdt.ValueBytesMax), Outgoing: true,
 		})
 	}
-	op, err = AppendToOutbox(t, op, finish)
+	op, err = t.AppendOp(op, finish)
 	if err != nil {
 		return v, false, err
 	}
@@ -81,9 +80,7 @@ func Emit(t *txn.Txn, d Spec) (v shadow.Version, ok bool, err error) {
 	if checkpoint.IsCheckpointOp(&op) {
 		return version, true, nil
 	}
-	if t.CollectOps {
-		t.Emitted = append(t.Emitted, op)
-	}
+	t.CollectOp(&op)
 	note := ""
 	if ahead := time.Duration(at-now) * time.Millisecond; ahead > clampReportThreshold {
 		d.Code = cmp.Or(d.Code, "stamp.clamped")
@@ -95,13 +92,4 @@ func Emit(t *txn.Txn, d Spec) (v shadow.Version, ok bool, err error) {
 		Evidence: op.Evidence, Binding: op.Binding, By: d.When.By, Code: d.Code, Note: note,
 	})
 	return version, true, nil
-}
-
-// AppendToOutbox calls [outbox.Append] and updates the cache of pending ops.
-func AppendToOutbox(t *txn.Txn, op crdt.Op, finish func(*crdt.Op) error) (crdt.Op, error) {
-	op, err := outbox.Append(t.Tx, op, t.Now, finish)
-	if ops, known := t.PendingOps[op.Key.Sibling("")]; known && err == nil {
-		t.PendingOps[op.Key.Sibling("")] = append(ops, op)
-	}
-	return op, err
 }

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -49,7 +50,7 @@ func markBackfill(t *txn.Txn, rc *record.Context) error {
 		return err
 	}
 	updatedMillis := model.Millis(rc.Rec.Updated)
-	if rc.ClockAhead.Abs() >= model.MinClockCorrection {
+	if rc.ClockAhead.Abs() >= history.MinClockCorrection {
 		updatedMillis -= rc.ClockAhead.Milliseconds()
 	}
 	if rc.Rec.Updated.IsZero() || updatedMillis >= times.BeforeMillis {
@@ -60,7 +61,7 @@ func markBackfill(t *txn.Txn, rc *record.Context) error {
 	if err != nil || !r.IsZero() {
 		return err
 	}
-	_, _, err = ops.Emit(t, ops.Spec{Key: key, Value: value.Bool(true), System: rc.System, When: model.EditTime{Class: crdt.EvidencePoll}})
+	_, _, err = ops.Emit(t, ops.Spec{Key: key, Value: value.Bool(true), System: rc.System, When: history.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 

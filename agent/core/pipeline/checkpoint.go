@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -22,7 +23,7 @@ import (
 // currentCheckpoint returns the checkpoint of the shadow as it is now. It leaves out fields
 // whose local edit is held unpublished, so that a rebuilt store captures that edit again.
 func currentCheckpoint(t *txn.Txn, rc *record.Context) (*checkpoint.Checkpoint, error) {
-	c := &checkpoint.Checkpoint{HistoryID: model.LastMark(rc.Rec.History), Fields: map[string]checkpoint.Field{}}
+	c := &checkpoint.Checkpoint{HistoryID: history.LastMark(rc.Rec.History), Fields: map[string]checkpoint.Field{}}
 	for _, f := range rc.Sys.Binding.Fields() {
 		sh := rc.Shadow.Fields[f]
 		if _, element := f.ElementOf(); sh.Observed == nil || element && len(c.Fields) >= checkpoint.MaxFields {
@@ -78,7 +79,7 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 	// The stamp stays in the same millisecond, because it records when the record was linked.
 	_, err = record.Overwrite(t, &link, ops.Spec{
 		Key: link.Op.Key, Value: current.LinkValue(rc.Shadow.Key), Sealed: true, System: rc.System,
-		When: model.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCommit},
+		When: history.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCommit},
 	})
 	return err
 }
@@ -134,7 +135,7 @@ func needsCheckpoint(rc *record.Context, in *intents.Intent) bool {
 // system's history alone: the value is the agent's own write, and reads back as it was written.
 func historyExplains(t *txn.Txn, rc *record.Context, f crdt.Field, changed bool) (bool, error) {
 	locals, sh := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f]
-	if !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+	if !history.Covers(&rc.Sys.Capabilities, locals) {
 		return false, nil
 	}
 	if !fields.KindOf(rc.Pact, f).Versioned() {

@@ -1,14 +1,13 @@
 package pipeline
 
 import (
-	"time"
-
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
@@ -25,11 +24,11 @@ import (
 )
 
 // IngestRecord processes a record that was read from a system, whether linked or not.
-func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, clockAhead time.Duration) error {
-	rec = model.SeparateNotes(rec)
+func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read record.ReadInfo) error {
+	rec = history.SeparateNotes(rec)
 	sys := t.Config.Systems[system]
 	sys.Binding = fields.RecordBinding(t, system, rec)
-	rc := &record.Context{System: system, Sys: sys, Pact: t.PactOf(system), Rec: sys.Binding.WithNumberAndURL(rec), ClockAhead: clockAhead}
+	rc := &record.Context{System: system, Sys: sys, Pact: t.PactOf(system), Rec: sys.Binding.WithNumberAndURL(rec), ReadInfo: read}
 	id, ok, err := t.RecordByKey(system, rec.Key)
 	if err != nil {
 		return err
@@ -79,7 +78,7 @@ func syncUnlinkedRecord(t *txn.Txn, rc *record.Context) error {
 		if err := intents.Save(t, rc.System, own); err != nil {
 			return err
 		}
-		return IngestRecord(t, rc.System, rc.Rec, rc.ClockAhead)
+		return IngestRecord(t, rc.System, rc.Rec, rc.ReadInfo)
 	}
 	// The store may be stale. Wait for the feed, which shows whether the record was shared before:
 	// a counter that is shared twice would double without causing a conflict.

@@ -1,10 +1,9 @@
 package pipeline
 
 import (
-	"time"
-
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -57,22 +56,22 @@ func (c *Counts) AddOutcome(outcome IngestOutcome) {
 // IngestOutcome summarizes what IngestRecord did with one record.
 type IngestOutcome struct {
 	linkedBefore, linked, shared, changed, held bool
-	Writes                                      model.WriteCount // set if shared
+	Writes                                      notifiers.WriteCount // set if shared
 }
 
 // IngestAndReport calls IngestRecord and returns its outcome.
-func IngestAndReport(t *txn.Txn, system string, rec *connectors.Record, clockAhead time.Duration) (out IngestOutcome, err error) {
+func IngestAndReport(t *txn.Txn, system string, rec *connectors.Record, read record.ReadInfo) (out IngestOutcome, err error) {
 	if _, out.linkedBefore, err = t.RecordByKey(system, rec.Key); err != nil {
 		return out, err
 	}
-	before := len(t.Effects)
-	if err := IngestRecord(t, system, rec, clockAhead); err != nil {
+	before := len(t.Effects())
+	if err := IngestRecord(t, system, rec, read); err != nil {
 		return out, err
 	}
-	if t.RefErr != nil {
-		return out, t.RefErr
+	if t.Err() != nil {
+		return out, t.Err()
 	}
-	for _, e := range t.Effects[before:] {
+	for _, e := range t.Effects()[before:] {
 		switch e := e.(type) {
 		case effect.Write:
 			out.changed = true
@@ -83,7 +82,7 @@ func IngestAndReport(t *txn.Txn, system string, rec *connectors.Record, clockAhe
 		}
 	}
 	if out.shared {
-		out.Writes = model.OutgoingWrites(t.Config.Systems[system].Binding, rec)
+		out.Writes = notifiers.OutgoingWrites(t.Config.Systems[system].Binding, rec)
 	}
 	_, out.linked, err = t.RecordByKey(system, rec.Key)
 	return out, err

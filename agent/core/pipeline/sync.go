@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -206,7 +207,7 @@ func captureEdits(t *txn.Txn, rc *record.Context, open *intents.Intent) error {
 		return err
 	}
 	sh := rc.Shadow
-	sh.Revision, sh.HistoryID = record.ReliableRevision(t, rc), model.LastMark(rc.Rec.History)
+	sh.Revision, sh.HistoryID = record.ReliableRevision(t, rc), history.LastMark(rc.Rec.History)
 	sh.Created, sh.Updated = model.Millis(rc.Rec.Created), model.Millis(rc.Rec.Updated)
 	sh.Generation = t.Self.Generation
 	t.MarkShadowDirty(rc.System, sh)
@@ -239,7 +240,7 @@ func applyRemoteChanges(t *txn.Txn, rc *record.Context, reentered bool) error {
 func writeFields(t *txn.Txn, rc *record.Context) (outdated bool, err error) {
 	in := &intents.Intent{
 		Kind: connectors.WriteUpdate, Record: rc.Shadow.ID, Key: rc.Rec.Key,
-		Revision: rc.Rec.Revision, Mark: model.LastMark(rc.Rec.History), Fields: map[crdt.Field]intents.Field{},
+		Revision: rc.Rec.Revision, Mark: history.LastMark(rc.Rec.History), Fields: map[crdt.Field]intents.Field{},
 	}
 	writes := model.Tuple{}
 	for _, f := range rc.Sys.Binding.Fields() {
@@ -266,7 +267,7 @@ func writeFields(t *txn.Txn, rc *record.Context) (outdated bool, err error) {
 	}
 	wholeSet, wholeNumber := sets.Collapse(rc, &w), counters.ConvertToDeltas(rc, &w)
 	if (wholeSet || wholeNumber) && w.IfRevision == "" { // without a revision, replacing a set or counter could lose an edit
-		return true, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Attempts, 0)
+		return true, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Rec.Key), rc.Attempts, 0)
 	}
-	return true, intents.StartUnguardedWrite(t, rc.System, in, w, fields.UnguardedFields(rc, &w))
+	return true, intents.StartUnguardedWrite(t, rc.System, rc.Attempts, in, w, fields.UnguardedFields(rc, &w))
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/checkpoint"
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
@@ -20,14 +21,21 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
+// ReadInfo describes the read that returned a record.
+type ReadInfo struct {
+	ClockAhead      time.Duration // how far the system's clock is ahead of the agent's
+	ReadStartMillis int64         // when the read started; 0 means now
+	Attempts        uint64        // how often the record's work item has failed before
+}
+
 // Context holds a freshly read record with its shadow, binding and pact. It lives for one step.
 type Context struct {
-	System     string
-	Sys        model.System
-	Pact       *pact.Pact
-	Rec        *connectors.Record
-	Shadow     *shadow.Record // nil while the record is unlinked
-	ClockAhead time.Duration  // how far the system's clock is ahead of the agent's
+	System string
+	Sys    model.System
+	Pact   *pact.Pact
+	Rec    *connectors.Record
+	Shadow *shadow.Record // nil while the record is unlinked
+	ReadInfo
 
 	// Facts that package pipeline sets before capture. Other packages only read them.
 
@@ -101,7 +109,7 @@ func SetRegister(t *txn.Txn, rc *Context, f crdt.Field, val value.Value) error {
 	if old, err := crdt.OpenPlain(r.Op.Value); err == nil && old.Equal(val) {
 		return nil
 	}
-	_, err = Overwrite(t, &r, ops.Spec{Key: rc.Key(f), Value: val, System: rc.System, When: model.EditTime{Class: crdt.EvidencePoll}})
+	_, err = Overwrite(t, &r, ops.Spec{Key: rc.Key(f), Value: val, System: rc.System, When: history.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 

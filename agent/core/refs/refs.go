@@ -12,7 +12,6 @@
 package refs
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/holds"
@@ -128,7 +127,7 @@ func (b *refBinding) resolveKey(key connectors.Key) (crdt.RecordID, *model.Probl
 	if err == nil && id.IsZero() {
 		err = addPendingRef(b.txn, b.system, keyTarget(key), b.record)
 	}
-	b.txn.RefErr = errors.Join(b.txn.RefErr, err)
+	b.txn.Fail(err)
 	if id.IsZero() {
 		return id, &model.Problem{Code: holds.CodeRefUnresolved, Message: "the field refers to a local record that is not shared", Keep: true}
 	}
@@ -138,7 +137,7 @@ func (b *refBinding) resolveKey(key connectors.Key) (crdt.RecordID, *model.Probl
 // resolveID returns the local key for a record ID, or stores the reference as pending.
 func (b *refBinding) resolveID(id crdt.RecordID) (connectors.Key, *model.Problem) {
 	mergeTarget, _, err := b.txn.MergeTargetOf(b.pact, id)
-	b.txn.RefErr = errors.Join(b.txn.RefErr, err)
+	b.txn.Fail(err)
 	if !mergeTarget.IsZero() {
 		id = mergeTarget
 	}
@@ -146,7 +145,7 @@ func (b *refBinding) resolveID(id crdt.RecordID) (connectors.Key, *model.Problem
 	if err == nil && key == "" {
 		err = addPendingRef(b.txn, b.system, idTarget(id), b.record)
 	}
-	b.txn.RefErr = errors.Join(b.txn.RefErr, err)
+	b.txn.Fail(err)
 	if key == "" {
 		return "", &model.Problem{Code: holds.CodeRefUnresolved, Message: "the field refers to a shared record that does not exist in this system", Keep: true}
 	}

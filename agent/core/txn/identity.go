@@ -15,8 +15,8 @@ import (
 
 var identityRow = table.Convert(table.Identity, encodeIdentity, decodeIdentity).At()
 
-// identity is the agent-wide state in the store.
-type identity struct {
+// Identity is the agent-wide state in the store.
+type Identity struct {
 	Seed        [32]byte
 	Incarnation uint64
 	// Generation increases whenever the store turns out to be stale or rebuilt.
@@ -42,15 +42,15 @@ func (t *Txn) LoadIdentity() (known bool, err error) {
 
 func (t *Txn) SaveIdentity() error { return identityRow.Put(t.Tx, t.Self) }
 
-func encodeIdentity(id identity) *agentv1.Identity {
+func encodeIdentity(id Identity) *agentv1.Identity {
 	return &agentv1.Identity{
 		Seed: id.Seed[:], Incarnation: id.Incarnation, Generation: id.Generation, AheadMillis: id.AheadMillis,
 		NextIntent: uint64(id.NextIntent), Leased: id.Leased, Superseded: id.Superseded, LeaseRefused: id.LeaseRefused,
 	}
 }
 
-func decodeIdentity(d *table.Decoder, m *agentv1.Identity) identity {
-	id := identity{
+func decodeIdentity(d *table.Decoder, m *agentv1.Identity) Identity {
+	id := Identity{
 		Incarnation: m.Incarnation, Generation: m.Generation, AheadMillis: m.AheadMillis,
 		NextIntent: model.IntentID(m.NextIntent), Leased: m.Leased, Superseded: m.Superseded, LeaseRefused: m.LeaseRefused,
 	}

@@ -154,7 +154,7 @@ func IsOlderThan(r *crdt.Register, stamp crdt.Stamp, author crdt.Author) bool {
 // RegistersOf returns the registers of a record's fields, including unacknowledged local ops:
 // scalars, the parts of sets and counters, and the content and lifecycle of each child entry.
 func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, error) {
-	t, record := &Txn{Tx: tx}, crdt.Key{Pact: p.Name, Type: p.Record, Record: id}
+	t, record := New(tx, nil, 0), crdt.Key{Pact: p.Name, Type: p.Record, Record: id}
 	out, err := t.PartRegisters(record)
 	if err != nil {
 		return nil, err
@@ -204,7 +204,7 @@ func (t *Txn) DesiredRegister(key crdt.Key) (crdt.Register, error) {
 
 // PendingOpsOf returns a record's ops in the outbox, oldest first within each field.
 func (t *Txn) PendingOpsOf(record crdt.Key) ([]crdt.Op, error) {
-	if ops, known := t.PendingOps[record]; known {
+	if ops, known := t.pendingOps[record]; known {
 		return ops, nil
 	}
 	entries, err := outbox.PendingOf(t.Tx, record)
@@ -215,9 +215,27 @@ func (t *Txn) PendingOpsOf(record crdt.Key) ([]crdt.Op, error) {
 	for i := range entries {
 		ops[i] = entries[i].Op
 	}
-	if t.PendingOps == nil {
-		t.PendingOps = map[crdt.Key][]crdt.Op{}
+	if t.pendingOps == nil {
+		t.pendingOps = map[crdt.Key][]crdt.Op{}
 	}
-	t.PendingOps[record] = ops
+	t.pendingOps[record] = ops
 	return ops, nil
+}
+
+// AppendOp calls [outbox.Append] and updates the cache of pending ops. New ops go through ops.Emit.
+func (t *Txn) AppendOp(op crdt.Op, finish func(*crdt.Op) error) (crdt.Op, error) {
+	op, err := outbox.Append(t.Tx, op, t.Now, finish)
+	if err != nil {
+		return op, err
+	}
+	if ops, known := t.pendingOps[op.Key.Sibling("")]; known {
+		t.pendingOps[op.Key.Sibling("")] = append(ops, op)
+	}
+	return op, nil
+}
+
+// DropOp calls [outbox.Drop] and updates the cache of pending ops.
+func (t *Txn) DropOp(e outbox.Entry) error {
+	delete(t.pendingOps, e.Op.Key.Sibling(""))
+	return outbox.Drop(t.Tx, e)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestRowsRoundTrip(t *testing.T) {
-	tabletest.Check(t, table.Convert(table.Identity, encodeIdentity, decodeIdentity), identity{
+	tabletest.Check(t, table.Convert(table.Identity, encodeIdentity, decodeIdentity), Identity{
 		Seed: [32]byte{1}, Incarnation: 2, Generation: 3, AheadMillis: -4, NextIntent: 5, Leased: 6, Superseded: 7, LeaseRefused: 8,
 	})
 }

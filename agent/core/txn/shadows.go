@@ -67,7 +67,7 @@ func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) {
 	c.record, c.dirty = r, true
 }
 
-func (t *Txn) FlushShadows() error {
+func (t *Txn) flushShadows() error {
 	for _, at := range t.shadowOrder {
 		c := t.shadows[at]
 		if !c.dirty {

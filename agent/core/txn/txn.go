@@ -1,26 +1,142 @@
+// Package txn holds the state of one step: the store transaction, the configuration, the time, the
+// agent's identity, and the output that the step has produced so far. It has no sync rules, and
+// owns only the table Identity.
+//
+// Every function of the core that reads or writes state takes a [Txn]. Shadows and journal lines
+// are buffered, and [Txn.Finish] stores them and returns the effects. A dry run uses a Txn whose
+// writes stay in memory.
 package txn
 
 import (
+	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-func (t *Txn) AddEffect(e effect.Effect) { t.Effects = append(t.Effects, e) }
+// ErrUnopened means that the store has no identity, because it never received an Opened event.
+var ErrUnopened = errors.New("agent core: the first event must be Opened")
 
-// RequestPublish adds a Publish effect for a pact at the end of the step.
-func (t *Txn) RequestPublish(name crdt.Pact, rewind bool) {
-	if t.Publish == nil {
-		t.Publish = map[crdt.Pact]bool{}
-	}
-	t.Publish[name] = t.Publish[name] || rewind
+const (
+	// maxStepBytes limits how much one step writes for child entries, because a record may have
+	// thousands and a transaction is small.
+	maxStepBytes = 256 << 10
+	// rowOverheadBytes estimates the size of the rows of one op, link or hold, without any text.
+	rowOverheadBytes = 1 << 10
+)
+
+// Txn holds the state of one call of Step. It is not safe for concurrent use.
+type Txn struct {
+	Tx     store.Tx
+	Config *model.Config
+	Now    int64    // the event's time, in Unix milliseconds
+	Self   Identity // call SaveIdentity after changing it
+
+	shadows     map[shadowKey]*cachedShadow
+	shadowOrder []shadowKey            // keys of shadows in order of first use
+	pendingOps  map[crdt.Key][]crdt.Op // cache of PendingOpsOf
+
+	effects []effect.Effect
+	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
+	lines   []RecordLines
+
+	preview bool      // made by NewDryRun
+	emitted []crdt.Op // collected only in a preview
+
+	spentBytes int
+	err        error // set by Fail
 }
+
+// RecordLines holds the journal lines that a step added for one record, in order.
+type RecordLines struct {
+	Pact   crdt.Pact
+	Record crdt.RecordID
+	Lines  []journal.Line
+}
+
+// New returns the state for a step at the time now, in Unix milliseconds. A caller that only reads
+// registers may pass a nil cfg.
+func New(tx store.Tx, cfg *model.Config, now int64) *Txn {
+	return &Txn{Tx: tx, Config: cfg, Now: now, shadows: map[shadowKey]*cachedShadow{}}
+}
+
+// Finish stores the changed shadows and the journal lines, and returns the step's effects.
+func (t *Txn) Finish() ([]effect.Effect, error) {
+	if t.err != nil {
+		return nil, t.err
+	}
+	if err := t.flushShadows(); err != nil {
+		return nil, err
+	}
+	for _, r := range t.lines {
+		if err := journal.Add(t.Tx, r.Pact, r.Record, t.Now, r.Lines); err != nil {
+			return nil, err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.publish)) {
+		t.AddEffect(effect.Publish{Pact: name, Rewind: t.publish[name]})
+	}
+	return t.effects, nil
+}
+
+// Fail makes the step fail with err, unless err is nil. It is for code that cannot return a store
+// error, such as the methods of a [model.Binding].
+func (t *Txn) Fail(err error) { t.err = cmp.Or(t.err, err) }
+
+// Err returns the first error that was passed to Fail.
+func (t *Txn) Err() error { return t.err }
+
+// AddEffect appends an effect to the step's output.
+func (t *Txn) AddEffect(e effect.Effect) { t.effects = append(t.effects, e) }
+
+// Effects returns the effects that were added so far. The slice is not a copy.
+func (t *Txn) Effects() []effect.Effect { return t.effects }
+
+// RequestPublish makes Finish add one Publish effect for a pact.
+func (t *Txn) RequestPublish(name crdt.Pact, rewind bool) {
+	if t.publish == nil {
+		t.publish = map[crdt.Pact]bool{}
+	}
+	t.publish[name] = t.publish[name] || rewind
+}
+
+// AddJournalLine buffers a journal line. A failed step or a dry run stores no lines.
+func (t *Txn) AddJournalLine(name crdt.Pact, record crdt.RecordID, l journal.Line) {
+	if name == "" || record.IsZero() {
+		return
+	}
+	for i := range t.lines {
+		if r := &t.lines[i]; r.Record == record && r.Pact == name {
+			r.Lines = append(r.Lines, l)
+			return
+		}
+	}
+	t.lines = append(t.lines, RecordLines{Pact: name, Record: record, Lines: []journal.Line{l}})
+}
+
+// JournalLines returns the journal lines that were added so far.
+func (t *Txn) JournalLines() []RecordLines { return t.lines }
+
+// SpendRow charges the rows of one op, link or hold to the step's write budget. Charge only work
+// that the next step need not repeat; otherwise that step would stop at the same place.
+func (t *Txn) SpendRow() { t.spentBytes += rowOverheadBytes }
+
+// SpendBytes charges a text of n bytes to the step's write budget.
+func (t *Txn) SpendBytes(n int) { t.spentBytes += n }
+
+// Spent returns how much of the write budget is used, in bytes.
+func (t *Txn) Spent() int { return t.spentBytes }
+
+// BudgetExhausted reports whether the remaining entries must be left to a later step.
+func (t *Txn) BudgetExhausted() bool { return t.spentBytes > maxStepBytes }
 
 // SystemsOf returns the names of the systems bound to a pact, sorted.
 func (t *Txn) SystemsOf(name crdt.Pact) []string {
@@ -34,7 +150,7 @@ func (t *Txn) SystemsOf(name crdt.Pact) []string {
 	return out
 }
 
-// PactOf returns the pact of a system, nil if this site has not accepted it.
+// PactOf returns the pact of a system, or nil if this site has not accepted it.
 func (t *Txn) PactOf(system string) *pact.Pact {
 	sys, ok := t.Config.Systems[system]
 	if !ok {
@@ -45,55 +161,3 @@ func (t *Txn) PactOf(system string) *pact.Pact {
 
 // SystemNow returns the current time on the system's clock, in Unix milliseconds.
 func (t *Txn) SystemNow(ahead time.Duration) int64 { return t.Now + ahead.Milliseconds() }
-
-// maxStepBytes limits how much one step writes for child entries, because a record may have
-// thousands and a transaction is small. Only work that the next step need not repeat is counted;
-// otherwise that step would stop at the same entry.
-const maxStepBytes = 256 << 10
-
-// OpOverheadBytes estimates the size of the rows of one emitted entry, without its text.
-const OpOverheadBytes = 1 << 10
-
-// BudgetExhausted reports whether the remaining entries must be left to a later step.
-func (t *Txn) BudgetExhausted() bool { return t.UsedBytes > maxStepBytes }
-
-// Errors of Step. They report misuse or a takeover, never bad data from a system or a hub.
-var (
-	ErrUnopened     = errors.New("agent core: the first event must be Opened")
-	ErrUnknownEvent = errors.New("agent core: unknown event")
-	// ErrSuperseded is returned for every event after another copy of this agent has taken over,
-	// until an Opened event sets TakeOver.
-	ErrSuperseded = errors.New("another copy of this agent has taken over")
-)
-
-// Txn holds the state of one call of Step.
-type Txn struct {
-	Tx      store.Tx
-	Config  *model.Config
-	Now     int64
-	Self    identity
-	Effects []effect.Effect
-
-	shadows     map[shadowKey]*cachedShadow
-	shadowOrder []shadowKey            // keys of shadows in order of first use
-	PendingOps  map[crdt.Key][]crdt.Op // cache of PendingOpsOf
-	Publish     map[crdt.Pact]bool
-	Lines       []recordLines // stored by FlushJournal
-	CollectOps  bool          // append emitted ops to emitted
-	Emitted     []crdt.Op
-
-	// RefErr collects the store errors of refs.refBinding, whose methods cannot return them.
-	RefErr error
-
-	// ReadStart is when the read of the current record started; 0 means now.
-	ReadStart int64
-	// Attempts is how often the current work item has failed before.
-	Attempts uint64
-	// UsedBytes estimates this step's writes of entries, links and holds; see maxStepBytes.
-	UsedBytes int
-}
-
-// New returns the state for a step at the time now, in Unix milliseconds.
-func New(tx store.Tx, cfg *model.Config, now int64) *Txn {
-	return &Txn{Tx: tx, Config: cfg, Now: now, shadows: map[shadowKey]*cachedShadow{}}
-}

@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	corejobs "github.com/entente-sync/entente/agent/core/jobs"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/plan"
 	"github.com/entente-sync/entente/agent/store"
@@ -118,7 +119,7 @@ func (s *Service) describe(tx store.Tx, system *service.System, j *corejobs.Job)
 		return nil, err
 	}
 	out.BeyondBrake = out.Counts.Shared - uint32(min(uint64(out.Counts.Shared), allowed))
-	out.Warnings, err = plan.NotificationWarnings(tx, config, system.Name, model.WriteCount{}, j.Writes)
+	out.Warnings, err = plan.NotificationWarnings(tx, config, system.Name, notifiers.WriteCount{}, j.Writes)
 	return out, err
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/store"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -11,13 +12,13 @@ import (
 // NotificationWarnings returns a warning for each system that would notify its users of
 // a backfill. in counts the writes to the named system, and out the writes that copy its
 // records to each of the others.
-func NotificationWarnings(tx store.Tx, cfg *model.Config, system string, in, out model.WriteCount) ([]*adminv1.NotificationWarning, error) {
-	notifiers, unknownSites, err := model.Notifiers(tx, cfg, cfg.Systems[system].Binding.Pact())
+func NotificationWarnings(tx store.Tx, cfg *model.Config, system string, in, out notifiers.WriteCount) ([]*adminv1.NotificationWarning, error) {
+	notifying, unknownSites, err := notifiers.List(tx, cfg, cfg.Systems[system].Binding.Pact())
 	if err != nil {
 		return nil, err
 	}
 	var warnings []*adminv1.NotificationWarning
-	warn := func(n model.Notifier, w model.WriteCount) {
+	warn := func(n notifiers.Notifier, w notifiers.WriteCount) {
 		if w.Total() > 0 {
 			warnings = append(warnings, &adminv1.NotificationWarning{
 				Site: string(n.Site), System: n.System, Advice: fmt.Sprintf("%.500s", n.Advice),
@@ -25,7 +26,7 @@ func NotificationWarnings(tx store.Tx, cfg *model.Config, system string, in, out
 			})
 		}
 	}
-	for _, n := range notifiers {
+	for _, n := range notifying {
 		if n.Site == cfg.Site && n.System == system {
 			warn(n, n.Filter(in))
 		} else {
@@ -33,7 +34,7 @@ func NotificationWarnings(tx store.Tx, cfg *model.Config, system string, in, out
 		}
 	}
 	for _, site := range unknownSites {
-		warn(model.Notifier{Site: site}, out)
+		warn(notifiers.Notifier{Site: site}, out)
 	}
 	return warnings, nil
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/dryrun"
-	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -37,7 +37,7 @@ type tally struct {
 	counts  pipeline.Counts
 	// in counts the writes that would create records in the system, and out those that
 	// would create its records in each other system.
-	in, out model.WriteCount
+	in, out notifiers.WriteCount
 	digests map[connectors.Key][sha256.Size]byte // of the records that the candidate affects
 	matched map[crdt.RecordID]bool               // shared records that local records would be linked to
 }

@@ -43,9 +43,9 @@ func (s *staff) profiled(o order) (answer, error) {
 func (s *staff) obey(o order) (answer, error) {
 	switch o.Do {
 	case "fill":
-		return s.capture(o.N, "born", func() { s.desk.add(o.N) })
+		return s.capture(o.N, "shared", func() { s.desk.add(o.N) })
 	case "edit":
-		return s.capture(o.N, "edit", func() { s.desk.edit(o.N) })
+		return s.capture(o.N, "edited", func() { s.desk.edit(o.N) })
 	case "scan":
 		return s.scan()
 	case "apply":

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -72,7 +73,7 @@ func isPartOf(r *crdt.Register, f crdt.Field) bool {
 
 // Total returns the value of a counter. ok is false if it is unknown.
 func Total(tx store.Tx, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, ok bool, err error) {
-	c, problem, err := Load(&txn.Txn{Tx: tx}, p, id, f)
+	c, problem, err := Load(txn.New(tx, nil, 0), p, id, f)
 	return c.Sum, problem == nil && !c.Newest.IsZero(), err
 }
 
@@ -86,14 +87,14 @@ func Lags(t *txn.Txn, rc *record.Context, f crdt.Field, c *State, observed model
 			unwritten, changed = unwritten+delta, true
 		}
 	}
-	if !changed || !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+	if !changed || !history.Covers(&rc.Sys.Capabilities, locals) {
 		return false
 	}
 	if !t.IsOwnAuthor(c.BaselineRegister.Op.Author) {
 		unwritten += c.Baseline.Total
 	}
 	if rc.Rec.CreatedBy.Self {
-		unwritten -= model.InitialValues(rc.Rec.History, locals, observed)[locals[0]].AsInt()
+		unwritten -= history.InitialValues(rc.Rec.History, locals, observed)[locals[0]].AsInt()
 	}
 	for _, h := range rc.Rec.History {
 		if h.Actor.Self && h.Field == locals[0] {
@@ -132,7 +133,7 @@ func ConvertToDeltas(rc *record.Context, w *connectors.Write) (replaces bool) {
 			w.Deltas[local] = connectors.Delta{By: total.AsInt() - observed.AsInt()}
 			delete(w.Fields, local)
 		default:
-			replaces = replaces || !model.HistoryCovers(&rc.Sys.Capabilities, []string{local})
+			replaces = replaces || !history.Covers(&rc.Sys.Capabilities, []string{local})
 		}
 	}
 	return replaces

@@ -1,18 +1,20 @@
-package model
+// Package notifiers estimates how many notifications a backfill sends to users. A backfill is
+// planned at one site and written at the others. Each agent therefore lists, in its lease, the
+// systems that notify their users even of quiet writes. [List] returns those systems, and
+// [Notifier.Filter] the writes that each of them announces.
+package notifiers
 
 import (
 	"maps"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
-
-// A backfill is planned at one site and written at the others. Each agent therefore lists,
-// in its lease, the systems that notify their users even of quiet writes.
 
 // WriteCount counts the writes that copy records to one system.
 type WriteCount struct{ Records, Comments, Worklogs, Attachments uint64 }
@@ -28,6 +30,7 @@ func (c *WriteCount) Add(o WriteCount) {
 // Total returns the number of all writes.
 func (c WriteCount) Total() uint64 { return c.Records + c.Comments + c.Worklogs + c.Attachments }
 
+// AddEntry counts one entry of a collection.
 func (c *WriteCount) AddEntry(name connectors.Collection) {
 	switch name {
 	case connectors.Comments:
@@ -40,7 +43,7 @@ func (c *WriteCount) AddEntry(name connectors.Collection) {
 }
 
 // OutgoingWrites counts the writes that copy a local record to another system.
-func OutgoingWrites(b Binding, rec *connectors.Record) WriteCount {
+func OutgoingWrites(b model.Binding, rec *connectors.Record) WriteCount {
 	count := WriteCount{Records: 1}
 	for _, rule := range b.Collections() {
 		for _, e := range rec.Children[rule.Collection()] {
@@ -79,8 +82,8 @@ func (n *Notifier) Filter(c WriteCount) WriteCount {
 	}
 }
 
-// LocalNotifier describes one of the agent's systems. It has no writes if all are quiet.
-func LocalNotifier(cfg *Config, system string) Notifier {
+// Local describes one of the agent's systems. It has no writes if all are quiet.
+func Local(cfg *model.Config, system string) Notifier {
 	sys := cfg.Systems[system]
 	n := Notifier{Site: cfg.Site, System: system, Advice: sys.Capabilities.QuietAdvice}
 	if !sys.Capabilities.Quiet && slices.ContainsFunc(sys.Binding.Fields(), sys.Binding.Receives) {
@@ -95,23 +98,23 @@ func LocalNotifier(cfg *Config, system string) Notifier {
 }
 
 // LeaseParts returns the members that describe n in a lease, or nil if it has no writes.
-func (n *Notifier) LeaseParts() Tuple {
+func (n *Notifier) LeaseParts() model.Tuple {
 	if len(n.writes) == 0 {
 		return nil
 	}
-	return Tuple{"notifies": connectors.SetOf(n.writes), "advice": value.Text(n.Advice)}
+	return model.Tuple{"notifies": connectors.SetOf(n.writes), "advice": value.Text(n.Advice)}
 }
 
-// Notifiers returns the systems of a pact that cannot suppress all notifications, and the
+// List returns the systems of a pact that cannot suppress all notifications, and the
 // other members that have no lease yet, whose systems are unknown.
-func Notifiers(tx store.Tx, cfg *Config, name crdt.Pact) (notifiers []Notifier, unknown []crdt.Site, err error) {
+func List(tx store.Tx, cfg *model.Config, name crdt.Pact) (found []Notifier, unknown []crdt.Site, err error) {
 	p := cfg.Pacts[name]
 	if p == nil {
 		return nil, nil, nil
 	}
 	for _, system := range slices.Sorted(maps.Keys(cfg.Systems)) {
-		if n := LocalNotifier(cfg, system); cfg.Systems[system].Binding.Pact() == name && len(n.writes) > 0 {
-			notifiers = append(notifiers, n)
+		if n := Local(cfg, system); cfg.Systems[system].Binding.Pact() == name && len(n.writes) > 0 {
+			found = append(found, n)
 		}
 	}
 	leases, err := inbox.OfRecord(tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: crdt.LeaseRecord()})
@@ -130,9 +133,9 @@ func Notifiers(tx store.Tx, cfg *Config, name crdt.Pact) (notifiers []Notifier, 
 			parts, _ := systems.Get(system)
 			advice, _ := parts.Get("advice")
 			if writes, ok := parts.Get("notifies"); ok {
-				notifiers = append(notifiers, Notifier{Site: site, System: system, Advice: advice.AsText(), writes: connectors.Elements(writes)})
+				found = append(found, Notifier{Site: site, System: system, Advice: advice.AsText(), writes: connectors.Elements(writes)})
 			}
 		}
 	}
-	return notifiers, slices.DeleteFunc(slices.Clone(p.Members), func(site crdt.Site) bool { return known[site] }), nil
+	return found, slices.DeleteFunc(slices.Clone(p.Members), func(site crdt.Site) bool { return known[site] }), nil
 }

@@ -1,36 +1,57 @@
 package txn
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt"
 )
 
-// ForkDryRun returns a copy of the step whose writes and effects are discarded.
-func (t *Txn) ForkDryRun() *Txn {
-	return &Txn{
-		Tx: &overlayTx{base: t.Tx, changed: map[string][]byte{}}, Config: t.Config, Now: t.Now, Self: t.Self,
-		shadows: map[shadowKey]*cachedShadow{}, Attempts: t.Attempts, ReadStart: t.ReadStart,
-	}
-}
-
-// NewDryRun returns a step that keeps its writes in memory and collects the ops that it emits.
+// NewDryRun returns a step for a preview. It keeps its writes in memory and collects its ops.
 func NewDryRun(tx store.Tx, cfg *model.Config, nowMillis int64) (*Txn, error) {
-	t := &Txn{Tx: &overlayTx{base: tx, changed: map[string][]byte{}}, Config: cfg, Now: nowMillis, shadows: map[shadowKey]*cachedShadow{}, CollectOps: true}
-	if known, err := t.LoadIdentity(); err != nil || !known {
-		return nil, cmp.Or(err, ErrUnopened)
+	t := New(newOverlay(tx), cfg, nowMillis)
+	t.preview = true
+	known, err := t.LoadIdentity()
+	if err != nil {
+		return nil, err
+	}
+	if !known {
+		return nil, ErrUnopened
 	}
 	return t, nil
 }
+
+// ForkDryRun returns a step on the same state whose writes and effects are discarded.
+func (t *Txn) ForkDryRun() *Txn {
+	fork := New(newOverlay(t.Tx), t.Config, t.Now)
+	fork.Self = t.Self
+	return fork
+}
+
+// IsPreview reports whether the step was made by NewDryRun.
+func (t *Txn) IsPreview() bool { return t.preview }
+
+// CollectOp adds op to CollectedOps if the step is a preview.
+func (t *Txn) CollectOp(op *crdt.Op) {
+	if t.preview {
+		t.emitted = append(t.emitted, *op)
+	}
+}
+
+// CollectedOps returns the ops that a preview would publish, without checkpoints.
+func (t *Txn) CollectedOps() []crdt.Op { return t.emitted }
 
 // overlayTx is a transaction that reads through to base and keeps its writes in memory.
 type overlayTx struct {
 	base    store.Tx
 	changed map[string][]byte // nil means deleted
+}
+
+func newOverlay(base store.Tx) *overlayTx {
+	return &overlayTx{base: base, changed: map[string][]byte{}}
 }
 
 func (o *overlayTx) Get(key []byte) ([]byte, bool, error) {

@@ -1,0 +1,88 @@
+package core
+
+import (
+	"encoding/binary"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/jobs"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/operator"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+)
+
+// handleOpened starts a new incarnation and recovers the work that was in flight.
+func handleOpened(t *txn.Txn, e event.Opened) error {
+	restartMillis := t.Now
+	if t.Self.Incarnation == 0 {
+		restartMillis = 0
+		t.Self.Seed, t.Self.Generation = e.Entropy, 1
+		if e.Recovery != [32]byte{} {
+			t.Self.Seed, t.Self.Generation = e.Recovery, 2
+		}
+	}
+	supersededBy := t.Self.Superseded
+	t.Self.Leased, t.Self.Superseded = 0, 0
+	nonce := binary.BigEndian.Uint16(e.Entropy[:])
+	if err := t.StartIncarnation(supersededBy, nonce); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.Config.Pacts)) {
+		f, err := inbox.GetFeed(t.Tx, name)
+		if err != nil {
+			return err
+		}
+		f.Head = inbox.HeadUnknown
+		f.RestartMillis = restartMillis
+		if err := links.ReindexIfKeyChanged(t, t.Config.Pacts[name], &f); err != nil {
+			return err
+		}
+		if err := inbox.PutFeed(t.Tx, name, f); err != nil {
+			return err
+		}
+	}
+	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
+		if err := intents.NoteConnected(t, system, restartMillis == 0 && t.Self.Generation > 1); err != nil {
+			return err
+		}
+		if err := recoverCalls(t, system); err != nil {
+			return err
+		}
+	}
+	return operator.ApplyInitialPauses(t, e.Pauses)
+}
+
+// recoverCalls requeues the reads and transfers that a system had in flight when the process
+// ended, and marks its writes in flight as ambiguous.
+func recoverCalls(t *txn.Txn, system string) error {
+	if err := jobs.RequeueReads(t, system); err != nil {
+		return err
+	}
+	for _, name := range []string{system, queue.TransferQueue(system)} {
+		if err := queue.RequeueIssued(t, name); err != nil {
+			return err
+		}
+	}
+	open, err := intents.List(t.Tx, system)
+	if err != nil {
+		return err
+	}
+	for _, in := range open {
+		if in.DeletesDuplicate() {
+			err = intents.Delete(t, system, in) // the next read deletes it again if it still exists
+		} else if in.AwaitsDriver() {
+			err = intents.MarkInDoubt(t, system, in)
+		}
+		if err != nil {
+			return err
+		}
+		if err := queue.EnqueueNow(t, system, in.WorkItem()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
