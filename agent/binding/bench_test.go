@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A record of thirty fields is ten kinds of them, three times. %[1]d is the copy.
+// The benchmark record has three copies of ten fields. %[1]d is the number of the copy.
 const (
 	copies = 3
 
@@ -57,8 +57,8 @@ const (
 `
 )
 
-// thirty compiles a binding of thirty fields.
-func thirty(b *testing.B, fields string) *binding.Binding {
+// wideBinding compiles a binding with thirty fields.
+func wideBinding(b *testing.B, fields string) *binding.Binding {
 	b.Helper()
 	pactText := "apiVersion: entente/v1\nkind: Pact\nmetadata: {name: wide, version: 1}\nmembers: [acme, globex]\nrecord: ticket\nfields:\n"
 	text := "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: wide\nsystem: {name: s}\nfields:\n"
@@ -77,8 +77,8 @@ func thirty(b *testing.B, fields string) *binding.Binding {
 	return out
 }
 
-// wide is what the system shows of a record.
-func wide(title, status string, impact int64) locals {
+// wideRecord returns the local values of a record with thirty fields.
+func wideRecord(title, status string, impact int64) locals {
 	out := locals{}
 	now := time.Unix(1_700_000_000, 0).UTC()
 	hours, _ := value.ParseDecimal("1.5")
@@ -95,12 +95,12 @@ func wide(title, status string, impact int64) locals {
 	return out
 }
 
-// BenchmarkRecord: one operation maps all thirty fields of a record and finds the
-// nine that differ, from the system to the pact (out) or back (in).
+// BenchmarkRecord maps all thirty fields of a record and finds the nine that differ, from the
+// system to the pact (out) and back (in).
 func BenchmarkRecord(b *testing.B) {
-	before, after := wide("one", "New", 1), wide("two", "Done", 2)
+	before, after := wideRecord("one", "New", 1), wideRecord("two", "Done", 2)
 	for _, kind := range []struct{ name, fields string }{{"tables", tables}, {"cel", expressions}} {
-		bound := thirty(b, kind.fields)
+		bound := wideBinding(b, kind.fields)
 		had, has := map[crdt.Field]value.Value{}, map[crdt.Field]value.Value{}
 		for _, f := range bound.Fields() {
 			was, p := bound.Get(f, before)

@@ -1,8 +1,12 @@
-// Package binding compiles a site's private mapping between one system and one
-// pact: tables, conversions and CEL expressions that read a pact value from what
-// the system shows and say what to write so that it shows one. It is pure: no
-// clock, no I/O, no order of maps. A compiled Binding is immutable and safe for
-// concurrent use.
+// Package binding loads and validates bindings. A binding is a YAML file that maps the fields of
+// one system to the fields of one pact.
+//
+// Load compiles a file and reports its mistakes as findings. ForSystem adapts the result to a
+// system's text formats and limits, and the sync core then uses it as a model.Binding. CheckSchema,
+// Test and Try serve the commands that help to write a binding. Package mapping converts the
+// values, and package expr evaluates CEL expressions.
+//
+// The package uses no clock, no I/O and no map iteration order, so its results are deterministic.
 package binding
 
 import (
@@ -18,23 +22,23 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Kind is what a binding's file states as its kind.
+// Kind is the kind of a binding file.
 const Kind = "Binding"
 
-// Finding is one fault of a binding's file.
+// Finding is an error or warning in a binding file.
 type Finding = yamlfile.Finding
 
-// Direction says which way a field travels.
+// Direction specifies in which direction a field syncs.
 type Direction string
 
-// Directions.
+// The directions of a field.
 const (
 	Both    Direction = "both"
 	Send    Direction = "send"    // only from the system to the pact
 	Receive Direction = "receive" // only from the pact to the system
 )
 
-// directions are the words for them.
+// directions lists the values of the direction key.
 var directions = []string{string(Both), string(Send), string(Receive)}
 
 // Problem says why a value cannot cross: that one field is held and keeps what
@@ -58,19 +62,19 @@ func (p *Problem) Error() string {
 	return s
 }
 
-// Codes of problems.
+// The codes of a model.Problem. See also the codes of package expr.
 const (
-	CodeUnmapped    = "value.unmapped"     // no table row or no person for it
-	CodeType        = "value.type"         // the kind of value does not fit
-	CodeInvalid     = "value.invalid"      // the pact's field does not allow it
-	CodeNotReturned = "value.not_returned" // the system did not show the field; means nothing
+	CodeUnmapped    = "value.unmapped"     // no table row or person matches the value
+	CodeType        = "value.type"         // the value has the wrong type
+	CodeInvalid     = "value.invalid"      // the pact's field does not allow the value
+	CodeNotReturned = "value.not_returned" // the system did not return the field
 	CodeExpression  = "value.expression"   // an expression failed
-	CodeNoPath      = "value.no_path"      // the workflow does not lead there
+	CodeNoPath      = "value.no_path"      // no transitions lead to the status
 	CodeTooComplex  = "value.too_complex"  // a text exceeds the limits of package markup
-	CodeSize        = "value.size"         // too much for an expression
+	CodeSize        = "value.size"         // the input or result exceeds MaxBytes
 )
 
-// Binding is one compiled mapping.
+// Binding is a compiled binding file. It is immutable and safe for concurrent use.
 type Binding struct {
 	doc             *yamlfile.Document
 	source          []byte
@@ -87,7 +91,7 @@ type Binding struct {
 	brakes          map[string]int
 	fields          map[crdt.Field]*Rule
 	names           []crdt.Field     // sorted keys of fields
-	collections     []CollectionRule // in order of the file
+	collections     []CollectionRule // in file order
 	tests           []testCase
 	selection       connectors.Selection
 	shareNumber     bool
@@ -101,19 +105,18 @@ type Binding struct {
 	matchesRestricted bool // match reads localRestricted
 }
 
-// Name returns the binding's own name.
+// Name returns the binding's metadata.name.
 func (b *Binding) Name() string { return b.name }
 
 // File returns the name of the file that the binding was read from.
 func (b *Binding) File() string { return b.doc.File }
 
-// Revision identifies the content: the first 32 bits of the SHA-256 of Source. It
-// goes into every op that the binding makes. It is never 0.
+// Revision identifies the binding's content in every op that it produces. It is the first 32 bits
+// of the SHA-256 hash of Source, and never 0.
 func (b *Binding) Revision() uint32 { return b.revision }
 
-// Source returns the text that was compiled, with the tables of people that it
-// names written into it (Bundle), and the name of its file; read-only. Compiled
-// again it is the same binding.
+// Source returns the file name and the compiled text, with people tables inlined by Bundle.
+// Compiling the text again gives the same binding. The caller must not modify it.
 func (b *Binding) Source() (file string, text []byte) { return b.doc.File, b.source }
 
 // Pact returns the name of the pact.
@@ -122,11 +125,10 @@ func (b *Binding) Pact() crdt.Pact { return b.pact.Name }
 // System returns the name of the system in the agent's configuration.
 func (b *Binding) System() string { return b.system.Name }
 
-// Connector returns the connector that the binding was written for, "" if it
-// does not say.
+// Connector returns the connector that the binding was written for, or "" if it names none.
 func (b *Binding) Connector() string { return b.system.Connector }
 
-// Scope returns what the binding narrows the system to; read-only.
+// Scope returns the settings that select a part of the system. The caller must not modify them.
 func (b *Binding) Scope() map[string]string { return b.scope }
 
 // Connection returns the name of the connection in the agent's configuration.
@@ -140,9 +142,8 @@ func (b *Binding) Finding(code, path, suggestion, message string) Finding {
 	return b.doc.Finding(code, path, suggestion, "%s", message)
 }
 
-// OnInitialSync says what settles two filled fields that were never compared, for an
-// agent of the given site: "newest" (the default, as the merge does), "local",
-// "pact" or "hold". "prefer <site>" is local at that site and pact elsewhere.
+// OnInitialSync returns the initial sync policy for an agent at site: "newest" (the default),
+// "local", "pact" or "hold". "prefer SITE" means "local" at that site and "pact" at all others.
 func (b *Binding) OnInitialSync(site crdt.Site) string {
 	switch b.onInitialSync {
 	case "", initialSyncNewest:
@@ -155,11 +156,12 @@ func (b *Binding) OnInitialSync(site crdt.Site) string {
 	return "pact"
 }
 
-// Fields returns the mapped scalar fields of the pact, sorted; read-only.
+// Fields returns the mapped pact fields other than collections, sorted. The caller must not modify
+// them.
 func (b *Binding) Fields() []crdt.Field { return b.names }
 
-// Locals returns the local fields that make up f, in the order of its tables;
-// read-only. Fields that rows set besides (with) are not among them.
+// Locals returns the local fields that make up f, in the order of its table's columns. It omits the
+// extra fields of the with key. The caller must not modify the result.
 func (b *Binding) Locals(f crdt.Field) []string {
 	if r := b.fields[f]; r != nil {
 		return r.Locals
@@ -167,7 +169,7 @@ func (b *Binding) Locals(f crdt.Field) []string {
 	return nil
 }
 
-// Sends reports whether local edits of f travel.
+// Sends reports whether local edits of f are sent.
 func (b *Binding) Sends(f crdt.Field) bool {
 	r := b.fields[f]
 	return r != nil && r.Direction != Receive
@@ -179,7 +181,8 @@ func (b *Binding) Receives(f crdt.Field) bool {
 	return r != nil && r.Direction != Send
 }
 
-// RulePosition returns where the rule of f stands: file:line:column; "" if f is not mapped.
+// RulePosition returns the position of the rule for f as file:line:column, or "" if f is not
+// mapped.
 func (b *Binding) RulePosition(f crdt.Field) string {
 	path := "/fields/" + string(f)
 	if b.fields[f] == nil && !slices.ContainsFunc(b.collections, func(r CollectionRule) bool { return r.Name == f }) {
@@ -189,8 +192,8 @@ func (b *Binding) RulePosition(f crdt.Field) string {
 	return fmt.Sprintf("%s:%d:%d", b.doc.File, at.Line, at.Column)
 }
 
-// InScope reports whether a local record belongs to the pact, by match; true
-// without one.
+// InScope reports whether a local record satisfies the match expression. Without one, every record
+// does.
 func (b *Binding) InScope(local map[string]value.Value) (bool, *Problem) {
 	if b.match == nil {
 		return true, nil
@@ -208,16 +211,15 @@ func (b *Binding) InScope(local map[string]value.Value) (bool, *Problem) {
 // OnCreate returns local fields that every create sets besides the mapped ones.
 func (b *Binding) OnCreate() map[string]value.Value { return maps.Clone(b.onCreate) }
 
-// Brakes returns how much of a kind ("delete_out") may pass in an hour before a
-// person is asked, below 0 for any number; kinds that it does not have are at their
-// defaults. Read-only.
+// Brakes returns the hourly limits that the binding sets, by kind, such as "delete_out". A negative
+// limit disables the brake. The caller must not modify the map.
 func (b *Binding) Brakes() map[string]int { return b.brakes }
 
-// CollectionRules returns the rules for the pact's logs, one for each local log; read-only.
+// CollectionRules returns one rule for each mapped child collection. The caller must not modify
+// them.
 func (b *Binding) CollectionRules() []CollectionRule { return b.collections }
 
-// Get reads the value of field f from what the system shows. With a problem the
-// field is held.
+// Get converts local values to the pact's value of f. If it returns a problem, the field is held.
 func (b *Binding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *Problem) {
 	r := b.fields[f]
 	if r == nil {
@@ -227,11 +229,8 @@ func (b *Binding) Get(f crdt.Field, local map[string]value.Value) (value.Value, 
 	return v, r.blame(p)
 }
 
-// Put returns what to write so that the system shows v as field f. local is what
-// it shows now, nil before a create. Nothing is written where local already reads
-// as v or equals what would be written (keep if equivalent): the result is empty.
-// Only fields that differ are named; a create names no empty ones. With a
-// problem the field is held.
+// Put returns the local values to write for the pact's value v of f; see mapping.Rule.Put. If it
+// returns a problem, the field is held.
 func (b *Binding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
 	r := b.fields[f]
 	if r == nil {
@@ -241,8 +240,7 @@ func (b *Binding) Put(f crdt.Field, v value.Value, local map[string]value.Value)
 	return writes, r.blame(p)
 }
 
-// Equivalent reports whether local already reads as v, or already equals what
-// Put would write for it: then nothing is to be written.
+// Equivalent reports whether local already represents v, so that Put would write nothing.
 func (b *Binding) Equivalent(f crdt.Field, v value.Value, local map[string]value.Value) bool {
 	r := b.fields[f]
 	if r == nil {

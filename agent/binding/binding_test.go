@@ -46,7 +46,7 @@ func sample(t testing.TB) *binding.Binding {
 	return b
 }
 
-// load compiles a binding whose fields are the given lines.
+// load compiles a binding for the sample pact from the lines that follow its header.
 func load(t testing.TB, fields string) *binding.Binding {
 	t.Helper()
 	src := "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: ops-incidents\nsystem: {name: s}\n" + fields
@@ -59,7 +59,7 @@ func load(t testing.TB, fields string) *binding.Binding {
 
 type locals = map[string]value.Value
 
-func shown() locals {
+func sampleRecord() locals {
 	return locals{
 		"summary": value.Text("Disk full"), "description": value.Text("line\r\nline"), "status": value.Text("Backlog"),
 		"impact": value.Int(2), "urgency": value.Int(1), "assignee": value.Text("Ann@Example.com"), "note": value.Null(),
@@ -104,7 +104,7 @@ func TestGet(t *testing.T) {
 				name = n
 			}
 		}
-		if got, p := b.Get(name, shown()); p != nil || !got.Equal(want) {
+		if got, p := b.Get(name, sampleRecord()); p != nil || !got.Equal(want) {
 			t.Errorf("%s: %s, want %s (%v)", f, got, want, p)
 		}
 	}
@@ -115,7 +115,7 @@ func TestProblems(t *testing.T) {
 	for _, c := range []struct {
 		field      string
 		change     locals
-		code, says string
+		code, want string
 		keep       bool
 	}{
 		{"status", locals{"status": value.Text("Weird")}, binding.CodeUnmapped, `"Weird"`, false},
@@ -128,14 +128,14 @@ func TestProblems(t *testing.T) {
 		{"effort", locals{"points": value.Int(-3)}, binding.CodeInvalid, "pattern", false},
 		{"effort", locals{"points": value.Text(strings.Repeat("secret", 1<<14))}, binding.CodeSize, "65536", false},
 	} {
-		local := shown()
+		local := sampleRecord()
 		maps.Copy(local, c.change)
 		for _, f := range b.Fields() {
 			if string(f) != c.field {
 				continue
 			}
 			_, p := b.Get(f, local)
-			if p == nil || p.Code != c.code || p.Field != f || p.Keep != c.keep || !strings.Contains(p.Message, c.says) || strings.Contains(p.Error(), "secret") {
+			if p == nil || p.Code != c.code || p.Field != f || p.Keep != c.keep || !strings.Contains(p.Message, c.want) || strings.Contains(p.Error(), "secret") {
 				t.Errorf("%s: %+v", c.field, p)
 			}
 		}
@@ -143,20 +143,20 @@ func TestProblems(t *testing.T) {
 	if _, p := b.Get("title", locals{}); p == nil || p.Code != binding.CodeNotReturned || !p.Keep {
 		t.Errorf("not shown: %+v", p)
 	}
-	if _, p := b.Put("status", value.Text("invented"), shown()); p == nil || p.Code != binding.CodeInvalid {
+	if _, p := b.Put("status", value.Text("invented"), sampleRecord()); p == nil || p.Code != binding.CodeInvalid {
 		t.Errorf("a value outside the pact: %+v", p)
 	}
-	if _, p := b.Put("title", value.Int(1), shown()); p == nil {
+	if _, p := b.Put("title", value.Int(1), sampleRecord()); p == nil {
 		t.Error("a value of another kind was written")
 	}
-	if _, p := b.Get("labels", shown()); p == nil {
+	if _, p := b.Get("labels", sampleRecord()); p == nil {
 		t.Error("a field that is not mapped was read")
 	}
 }
 
-func TestEnters(t *testing.T) {
+func TestInScope(t *testing.T) {
 	b := sample(t)
-	if in, p := b.InScope(shown()); !in || p != nil {
+	if in, p := b.InScope(sampleRecord()); !in || p != nil {
 		t.Errorf("%v %v", in, p)
 	}
 	if in, p := b.InScope(locals{"labels": value.List()}); in || p != nil {
@@ -187,26 +187,25 @@ func TestComments(t *testing.T) {
 	if got := rule.Body("Ann", "acme", time.Time{}, "hi"); got != "**Ann** (acme):\n\nhi" {
 		t.Errorf("%q", got)
 	}
-	careless := load(t, "fields: {comments: {field: c, send: 'true'}}").CollectionRules()[0]
+	ignoresInternal := load(t, "fields: {comments: {field: c, send: 'true'}}").CollectionRules()[0]
 	sends := func(r binding.CollectionRule, c connectors.Entry) bool {
 		ok, p := r.Sends(c)
 		return ok && p == nil
 	}
-	if sends(careless, connectors.Entry{Internal: true}) || !sends(careless, connectors.Entry{}) {
+	if sends(ignoresInternal, connectors.Entry{Internal: true}) || !sends(ignoresInternal, connectors.Entry{}) {
 		t.Error("an expression that ignores it.internal let an internal comment out")
 	}
 	isSet := load(t, "fields: {comments: {field: c, send: 'it.internal || true'}}").CollectionRules()[0]
 	if !sends(isSet, connectors.Entry{Internal: true}) {
 		t.Error("internal comments stay although the binding says so")
 	}
-	if got := careless.Body("Ann", "acme", time.Time{}, "hi"); got != "Ann (acme):\n\nhi" {
+	if got := ignoresInternal.Body("Ann", "acme", time.Time{}, "hi"); got != "Ann (acme):\n\nhi" {
 		t.Errorf("%q", got)
 	}
 }
 
-// TestUndecidedComment: a comment on which the send expression fails is neither
-// sent nor silently kept.
-func TestUndecidedComment(t *testing.T) {
+// If the send expression fails for a comment, the comment is held.
+func TestFailingSendExpressionHoldsComment(t *testing.T) {
 	for _, c := range []struct {
 		send, body, code string
 	}{
@@ -238,8 +237,8 @@ func TestExpressionsAreBounded(t *testing.T) {
 	}
 }
 
-// TestOrderOfMaps: what iterates over a map gives the same result every time.
-func TestOrderOfMaps(t *testing.T) {
+// An expression that iterates over a map returns the same result every time.
+func TestMapIterationIsDeterministic(t *testing.T) {
 	b := load(t, `fields: {impact_note: {field: a, direction: send, read: '{"q": 1, "w": 2, "e": 3, "r": 4, "t": 5}.map(k, k).join("") + it.value.map(k, k).join("")'}}`)
 	in := value.Map(locals{"z": value.Null(), "y": value.Null(), "x": value.Null(), "w": value.Null()})
 	for range 50 {
@@ -274,8 +273,7 @@ tests:
 	}
 }
 
-// With the schema at hand an expression is checked against the types of the local
-// fields, before any value meets it.
+// CheckSchema finds type errors in expressions without evaluating them.
 func TestCheckSchemaOfExpressions(t *testing.T) {
 	b := load(t, `fields:
   title: {field: summary, read: it.value, write: it}
@@ -329,8 +327,7 @@ fields:
 	}
 }
 
-// A text with markup crosses as CommonMark, and an edit of a system without any is
-// taken into it.
+// Rich text syncs as CommonMark, and an edit in a plain-text system is merged into it.
 func TestMarkup(t *testing.T) {
 	b := load(t, "fields:\n  description: {field: about, format: wiki}\n")
 	local := map[string]value.Value{"about": value.Text("h1. Hi\n\n*now* {color:red}x{color}")}
@@ -361,8 +358,8 @@ func TestMarkup(t *testing.T) {
 	}
 }
 
-// TestBroken compares the findings of every broken file with its golden ones.
-func TestBroken(t *testing.T) {
+// TestInvalidFiles compares the findings of each file in testdata/broken with a golden file.
+func TestInvalidFiles(t *testing.T) {
 	defer func() {
 		if fixes < 10 {
 			t.Errorf("only %d findings bring an edit", fixes)
@@ -393,15 +390,14 @@ func TestBroken(t *testing.T) {
 				t.Errorf("got  %swant %s", got.String(), want)
 			}
 			for _, f := range findings {
-				fixed(t, file, f, p)
+				checkFix(t, file, f, p)
 			}
 		})
 	}
 }
 
-// fixed makes the edit that a finding proposes, if it does, and wants the finding
-// gone.
-func fixed(t *testing.T, file string, f binding.Finding, p *pact.Pact) {
+// checkFix applies the fix of a finding, if it has one, and checks that the finding disappears.
+func checkFix(t *testing.T, file string, f binding.Finding, p *pact.Pact) {
 	t.Helper()
 	if strings.HasPrefix(f.Suggestion, "did you mean") && f.Fix == (yamlfile.Fix{}) {
 		t.Errorf("%s: a word to put there, but no edit", f.Error())
@@ -409,11 +405,11 @@ func fixed(t *testing.T, file string, f binding.Finding, p *pact.Pact) {
 	if f.Fix == (yamlfile.Fix{}) {
 		return
 	}
-	mended, ok := f.Fix.Apply(readFile(t, file))
+	fixedSource, ok := f.Fix.Apply(readFile(t, file))
 	if !ok {
 		t.Errorf("%s: %+v does not apply", f.Error(), f.Fix)
 	}
-	_, after := binding.Load(filepath.Base(file), mended, p)
+	_, after := binding.Load(filepath.Base(file), fixedSource, p)
 	for _, g := range after {
 		if g.Code == f.Code && g.Path == f.Path || g.Code == "yaml.syntax" {
 			t.Errorf("%+v leaves %s", f.Fix, g.Error())
@@ -422,7 +418,7 @@ func fixed(t *testing.T, file string, f binding.Finding, p *pact.Pact) {
 	fixes++
 }
 
-// fixes counts the edits that were tried.
+// fixes counts the fixes that checkFix applied.
 var fixes int
 
 func FuzzLoad(f *testing.F) {
@@ -437,9 +433,9 @@ func FuzzLoad(f *testing.F) {
 			return
 		}
 		for _, name := range b.Fields() {
-			v, problem := b.Get(name, shown())
+			v, problem := b.Get(name, sampleRecord())
 			if problem == nil && b.Receives(name) {
-				if writes, problem := b.Put(name, v, shown()); problem == nil && len(writes) > 0 {
+				if writes, problem := b.Put(name, v, sampleRecord()); problem == nil && len(writes) > 0 {
 					t.Fatalf("%s: what is shown would be written again", name)
 				}
 			}

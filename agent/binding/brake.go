@@ -6,16 +6,16 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
-// brakeKinds are the brakes that have a limit.
+// brakeKinds lists the keys of the brakes mapping.
 var brakeKinds = []string{"change_in", "change_out", "create_in", "create_out", "delete_in", "delete_out"}
 
-// maxBrakeLimit bounds a limit; more says noLimit.
+// A brake limit is a number up to maxBrakeLimit, or noLimit.
 const (
 	maxBrakeLimit = 1_000_000_000
 	noLimit       = "none"
 )
 
-// brakeDoc says what a kind counts: VERB_WAY.
+// brakeDoc describes the changes that a kind of brake counts.
 func brakeDoc(kind string) string {
 	verb, way, _ := strings.Cut(kind, "_")
 	what := map[string]string{"create": "new records", "change": "edited fields", "delete": "deletions"}[verb]
@@ -25,7 +25,7 @@ func brakeDoc(kind string) string {
 	return what + " of this system"
 }
 
-// brakes reads limits in an hour: a number, or "none".
+// brakes loads the hourly limits.
 func (l *loader) brakes(n yamlfile.Node) {
 	if n.Shape() == yamlfile.Absent {
 		return

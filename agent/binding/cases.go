@@ -9,8 +9,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// testCase is one entry of tests: what the system shows, what arrives, and what
-// is to come of it.
+// testCase is one element of the tests key: local values, received values and the expected results.
 type testCase struct {
 	name       string
 	doc        *yamlfile.Document
@@ -19,12 +18,12 @@ type testCase struct {
 	column     int
 	local      map[string]value.Value
 	receive    map[crdt.Field]value.Value
-	sent       map[crdt.Field]value.Value // nil: not asked
-	writes     map[string]value.Value     // nil: not asked
-	steps      map[string][]string        // by field of the pact
+	sent       map[crdt.Field]value.Value // nil if not checked
+	writes     map[string]value.Value     // nil if not checked
+	steps      map[string][]string        // by pact field
 	matches    *bool
 	entry      connectors.Entry
-	collection CollectionRule // of entry
+	collection CollectionRule // the rule for entry
 	entrySent  *bool
 }
 
@@ -42,7 +41,7 @@ type testCaseFile struct {
 	} `yaml:"expect,required" doc:"what is to come of it, at least one of them"`
 }
 
-// entryFile is an entry of one of the record's logs: a comment, a file.
+// entryFile is a comment, worklog or attachment in a test case.
 type entryFile struct {
 	Collection crdt.Field `yaml:"collection,required" doc:"field of the pact that the log is"`
 	Body       string     `yaml:"body" doc:"text of a comment or worklog"`
@@ -56,8 +55,7 @@ type entryFile struct {
 	Bytes int64  `yaml:"bytes" doc:"size of a file"`
 }
 
-// tests reads the list of cases at n, a node of doc, which need not be the
-// binding's own file.
+// tests loads the list of test cases at n.
 func (l *loader) tests(n yamlfile.Node) []testCase {
 	var out []testCase
 	if n.Shape() != yamlfile.Absent {
@@ -85,7 +83,7 @@ func (l *loader) tests(n yamlfile.Node) []testCase {
 	return out
 }
 
-// entry reads what a case says of one entry of a log.
+// entry loads the collection entry of a test case into c.
 func (l *loader) entry(item yamlfile.Node, in *testCaseFile, c *testCase) {
 	if (in.Entry == nil) != (in.Expect.Leaves == nil) {
 		item.Fail("binding.test", "state both", "an entry and whether it leaves belong together")
@@ -111,7 +109,7 @@ func (l *loader) entry(item yamlfile.Node, in *testCaseFile, c *testCase) {
 	}
 }
 
-// pactValues reads a mapping of the pact's fields to values; nil if absent.
+// pactValues loads a mapping from pact fields to values. It returns nil if n is absent.
 func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 	if n.Shape() == yamlfile.Absent {
 		return nil
@@ -125,7 +123,7 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 			continue
 		}
 		if _, isSet := l.doc.Get("/fields/" + name); l.b.fields[f.Name] == nil {
-			if !isSet { // otherwise its rule has a finding
+			if !isSet { // otherwise its rule already has a finding
 				at.FailKey("binding.unknown_field", "map it under fields, or leave it out of the case", "the binding does not map %s", name)
 			}
 			continue
@@ -141,7 +139,7 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 	return out
 }
 
-// KindTest is what a file of further cases states as its kind.
+// KindTest is the kind of a file with additional test cases for a binding.
 const KindTest = "BindingTest"
 
 type testFile struct {
@@ -149,16 +147,15 @@ type testFile struct {
 	Tests   yamlfile.Node `yaml:"tests,required" as:"tests" doc:"cases, as in a binding's file"`
 }
 
-// TestedBinding returns the name of the binding that a file of cases is for, ""
-// if it names none.
+// TestedBinding returns the name of the binding that a test file is for, or "" if it names none.
 func TestedBinding(name string, src []byte) string {
 	var in testFile
-	_, _ = yamlfile.Load(name, src, KindTest, &in) // its faults are WithTests's to report
+	_, _ = yamlfile.Load(name, src, KindTest, &in) // WithTests reports the findings
 	return in.Binding
 }
 
-// WithTests returns b with the cases of another file besides its own. b itself
-// stays as it is; it is returned if there are findings.
+// WithTests returns a copy of b that also has the cases of a test file. If there are findings, it
+// returns b.
 func (b *Binding) WithTests(name string, src []byte) (*Binding, []Finding) {
 	var in testFile
 	doc, findings := yamlfile.Load(name, src, KindTest, &in)

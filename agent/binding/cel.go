@@ -14,30 +14,29 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Limits of one evaluation. CEL's cost is about time, its memory limit counts
-// elements; what goes in and out is bounded here.
+// Limits of an expression. CEL's cost limit bounds time and its memory limit counts elements, so
+// the sizes of the input and the result are limited separately.
 const (
-	MaxBytes        = 64 << 10 // of input, of output
+	MaxBytes        = 64 << 10 // of the input, and of the result
 	maxCost         = 1_000_000
 	maxMemory       = 4 << 20
 	maxSourceLength = 4096
 	maxBytesText    = "64 KiB"
 )
 
-// Program is one compiled expression over `it`. Safe for concurrent use.
+// Program is a compiled expression over the variable `it`. It is safe for concurrent use.
 type Program struct {
-	key      string // "read", "match": for messages
+	key      string // the YAML key, such as "read", for messages
 	compiled cel.Program
 	ast      *celast.AST
 	output   *cel.Type
 }
 
-// Compiler holds the environments of a binding's expressions: the standard
-// functions, strings and optional values, with `it` of one type or another. There
-// is no clock in them.
+// Compiler compiles expressions with CEL's standard functions, the strings extension and optional
+// values. None of these reads the clock.
 type Compiler struct {
 	base *cel.Env
-	env  map[string]*cel.Env // by the type of it
+	env  map[string]*cel.Env // by the type of `it`
 }
 
 func NewCompiler() (Compiler, error) {
@@ -54,7 +53,7 @@ func NewCompiler() (Compiler, error) {
 	return Compiler{env, map[string]*cel.Env{}}, nil
 }
 
-// envFor returns the environment in which `it` has that type.
+// envFor returns the environment in which `it` has the given type.
 func (c Compiler) envFor(it *cel.Type) (*cel.Env, error) {
 	if env, ok := c.env[it.String()]; ok {
 		return env, nil
@@ -67,12 +66,12 @@ func (c Compiler) envFor(it *cel.Type) (*cel.Env, error) {
 	return env, nil
 }
 
-// mapType is the type of an `it` that has named parts.
+// mapType returns the type of an `it` that has named members.
 func mapType() *cel.Type { return cel.MapType(cel.StringType, cel.DynType) }
 
-// compile reports every fault of the expression at n to its document, with the
-// place inside it, and returns nil then. it is what the expression sees, want are
-// the types that it may give, none for any; dyn passes and is checked when it runs.
+// compile compiles the expression at n, in which `it` has the given type. The result must have one
+// of the types in want, if there are any; dyn is accepted and checked at run time. On failure,
+// compile adds findings to n's document and returns nil.
 func (c Compiler) compile(n yamlfile.Node, key string, it *cel.Type, want ...*cel.Type) *Program {
 	source, ok := n.Text()
 	if !ok {
@@ -89,7 +88,7 @@ func (c Compiler) compile(n yamlfile.Node, key string, it *cel.Type, want ...*ce
 		for _, e := range issues.Errors() {
 			explainCompileError(source, e.Location.Line(), e.Location.Column(), e.Message, it.Kind() == types.MapKind).report(n, key)
 			if strings.HasPrefix(e.Message, "Syntax error") {
-				break // what follows follows from it
+				break // later errors are usually consequences
 			}
 		}
 		return nil
@@ -110,7 +109,7 @@ func (c Compiler) compile(n yamlfile.Node, key string, it *cel.Type, want ...*ce
 	return p
 }
 
-// typeSuggestion says how an expression comes to give such a type.
+// typeSuggestion suggests how to make an expression return one of the types.
 func typeSuggestion(types []*cel.Type) string {
 	if len(types) == 1 && types[0].Kind() == cel.BoolKind {
 		return "say what must hold, such as it.NAME == VALUE"
@@ -126,7 +125,7 @@ func newProgram(env *cel.Env, ast *cel.Ast, key string) (*Program, error) {
 	return &Program{key: key, compiled: run, ast: ast.NativeRep(), output: ast.OutputType()}, nil
 }
 
-// costEstimator estimates costs on ordinary values.
+// costEstimator estimates an expression's cost for values of typical size.
 type costEstimator struct{}
 
 // EstimateSize implements cost.Estimator.
@@ -145,7 +144,8 @@ func (costEstimator) EstimateCallCost(string, string, *cost.AstNode, []cost.AstN
 	return nil
 }
 
-// Mentions reports whether the expression looks at a part of that name.
+// Mentions reports whether the expression selects a member called name, or has name as a string
+// literal.
 func (p *Program) Mentions(name string) bool {
 	return len(celast.MatchDescendants(celast.NavigateAST(p.ast), func(e celast.NavigableExpr) bool {
 		return e.Kind() == celast.SelectKind && e.AsSelect().FieldName() == name ||
@@ -153,7 +153,7 @@ func (p *Program) Mentions(name string) bool {
 	})) > 0
 }
 
-// Eval runs the program on it.
+// Eval evaluates the expression with the given value of `it`.
 func (p *Program) Eval(it value.Value) (value.Value, *Problem) {
 	size := sizeOf(it)
 	if size > MaxBytes {
@@ -173,8 +173,8 @@ func (p *Program) Eval(it value.Value) (value.Value, *Problem) {
 	return v, nil
 }
 
-// EvalExact is eval where the result is kept: a decimal that a double cannot
-// hold is a problem instead of being rounded.
+// EvalExact is like Eval, for results that are stored. It returns a problem instead of rounding a
+// decimal that a double cannot represent.
 func (p *Program) EvalExact(it value.Value) (value.Value, *Problem) {
 	if !survivesDouble(it) {
 		return value.Null(), &Problem{
@@ -198,8 +198,8 @@ func survivesDouble(v value.Value) bool {
 	return true
 }
 
-// explain explains an error. CEL's own messages may quote values, so only the
-// known kinds are repeated.
+// explain converts an evaluation error to a problem. CEL's messages may quote field values, so they
+// are classified and never repeated.
 func (p *Program) explain(err error, size int) *Problem {
 	text := err.Error()
 	out := &Problem{
@@ -222,7 +222,7 @@ func (p *Program) explain(err error, size int) *Problem {
 	return out
 }
 
-// sizeOf is the number of content bytes of v, at least one a part.
+// sizeOf returns the number of content bytes in v, plus one for each nested value.
 func sizeOf(v value.Value) int {
 	n := 1 + len(v.AsText())
 	if v.Kind() == value.KindBytes {

@@ -7,23 +7,23 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
-// compileError is an error of CEL's compiler in terms of what people write.
+// compileError is an error of the CEL compiler, reworded for the author of a binding.
 type compileError struct {
-	line, column     int // as cel counts: from 1, from 0
+	line, column     int // as in CEL: lines count from 1, columns from 0
 	message          string
 	suggestion       string
-	old, replacement string // the edit at that place, if there is one
+	old, replacement string // a fix at that position, if old is not empty
 }
 
 var (
 	undeclared = regexp.MustCompile(`^undeclared reference to '([^']+)'(?: \(did you mean '([^']+)'\?\))?`)
 
-	// foreignOperators are operators of other languages.
+	// foreignOperators maps operators of other languages to CEL's.
 	foreignOperators = []struct{ was, text string }{{"and", "&&"}, {"or", "||"}, {"not", "!"}, {"AND", "&&"}, {"OR", "||"}, {"NOT", "!"}, {"<>", "!="}, {"=", "=="}}
 )
 
-// explainCompileError looks at what stands where the compiler stopped. parts says that `it`
-// has named parts, otherwise it is the value itself.
+// explainCompileError rewords a compiler error by inspecting the source at its position. isMap is
+// set if `it` has named members.
 func explainCompileError(source string, row, column int, message string, isMap bool) compileError {
 	message, _, _ = strings.Cut(message, "\n")
 	m := compileError{line: row, column: column, message: message}
@@ -53,8 +53,8 @@ func explainCompileError(source string, row, column int, message string, isMap b
 	return m
 }
 
-// undeclaredName explains a name that nobody declared; the compiler points at the bracket
-// behind that of a function.
+// undeclaredName explains a reference to an undeclared name. For a function, the compiler's
+// position is that of the parenthesis after the name, so it is moved back.
 func (m compileError) undeclaredName(text []rune, name, similar string, isMap bool) compileError {
 	before := string(text[:min(len(text), m.column+len([]rune(name)))])
 	if at := strings.LastIndex(before, name); at >= 0 {
@@ -76,7 +76,7 @@ func (m compileError) undeclaredName(text []rune, name, similar string, isMap bo
 	return m
 }
 
-// report reports an error of the compiler at the expression n.
+// report adds m as a finding for the expression at n.
 func (m compileError) report(n yamlfile.Node, key string) {
 	at := n.InnerPosition(m.line, m.column)
 	n.FailAt(at, "binding.expression", m.suggestion, "%s: %s", key, m.message)

@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// pactType is what an expression sees of a value of the pact.
+// pactType returns the CEL type of a pact value.
 func pactType(t pact.FieldType) *cel.Type {
 	switch t {
 	case pact.TypeNumber:
@@ -30,8 +30,7 @@ func pactType(t pact.FieldType) *cel.Type {
 	return cel.StringType
 }
 
-// localType is what an expression sees of a local field, dyn where that depends
-// on the value.
+// localType returns the CEL type of a local field, or dyn if the type depends on the value.
 func localType(k connectors.FieldKind) *cel.Type {
 	switch k {
 	case connectors.FieldText, connectors.FieldRichText, connectors.FieldEnum, connectors.FieldPerson, connectors.FieldDate,
@@ -47,8 +46,7 @@ func localType(k connectors.FieldKind) *cel.Type {
 	return cel.DynType
 }
 
-// readTypes are the types that a read expression for a field of type t may give,
-// or as optional.
+// readTypes returns the result types that a read expression may have for a field of type t.
 func readTypes(t pact.FieldType) []*cel.Type {
 	switch t {
 	case pact.TypeNumber, pact.TypeDecimal:
@@ -59,7 +57,7 @@ func readTypes(t pact.FieldType) []*cel.Type {
 	return []*cel.Type{pactType(t)}
 }
 
-// writeTypes are the types that fit a local field of kind k; nil means any.
+// writeTypes returns the result types that fit a local field of kind k. Nil means any.
 func writeTypes(k connectors.FieldKind) []*cel.Type {
 	if k == connectors.FieldNumber {
 		return []*cel.Type{cel.IntType, cel.UintType, cel.DoubleType}
@@ -70,8 +68,8 @@ func writeTypes(k connectors.FieldKind) []*cel.Type {
 	return nil
 }
 
-// assignable reports whether got is one of want, an optional of it, or not known
-// before the expression runs. An empty want is any type.
+// assignable reports whether got is one of want, an optional of one, or unknown until run time. An
+// empty want accepts every type.
 func assignable(got *cel.Type, want []*cel.Type) bool {
 	if got.Kind() == types.OpaqueKind && got.TypeName() == "optional_type" && len(got.Parameters()) == 1 {
 		got = got.Parameters()[0]
@@ -88,26 +86,26 @@ func typeNames(ts []*cel.Type) string {
 	return strings.Join(parts, " or ")
 }
 
-// Member is a place where an expression looks at it.NAME.
+// Member is an occurrence of it.NAME in an expression.
 type Member struct {
 	Name         string
-	Line, Column int // as cel counts: from 1, from 0
+	Line, Column int // as in CEL: lines count from 1, columns from 0
 }
 
-// Members lists the parts of it that the expression names.
+// Members returns the occurrences of it.NAME in the expression.
 func (p *Program) Members() []Member {
 	var out []Member
 	for _, e := range celast.MatchDescendants(celast.NavigateAST(p.ast), func(e celast.NavigableExpr) bool {
 		return e.Kind() == celast.SelectKind && e.AsSelect().Operand().Kind() == celast.IdentKind && e.AsSelect().Operand().AsIdent() == "it"
 	}) {
-		at := p.ast.SourceInfo().GetStartLocation(e.ID()) // of the dot
+		at := p.ast.SourceInfo().GetStartLocation(e.ID()) // the position of the dot
 		out = append(out, Member{e.AsSelect().FieldName(), at.Line(), at.Column() + 1})
 	}
 	return out
 }
 
-// CheckMembers reports parts of it that an expression of this kind never has; ok is
-// false then.
+// CheckMembers reports whether the expression at n uses only the known members of `it`, and adds a
+// finding for each other one. It returns false for a nil Program.
 func (p *Program) CheckMembers(n yamlfile.Node, known ...string) (ok bool) {
 	if p == nil {
 		return false
@@ -123,8 +121,8 @@ func (p *Program) CheckMembers(n yamlfile.Node, known ...string) (ok bool) {
 	return ok
 }
 
-// mistyped says what is wrong with an expression when the parts of it have these types.
-// Each may also be null.
+// CheckFields returns the type errors of the expression if the members of `it` are local fields of
+// the given kinds. Comparisons with null are allowed.
 func mistyped(source string, parts map[string]*cel.Type) (messages []string) {
 	c, err := NewCompiler()
 	if err != nil {
@@ -132,7 +130,7 @@ func mistyped(source string, parts map[string]*cel.Type) (messages []string) {
 	}
 	declared := []cel.EnvOption{cel.Variable("it", mapType())}
 	for _, name := range slices.Sorted(maps.Keys(parts)) {
-		declared = append(declared, cel.Variable("it."+name, parts[name])) // the longest name counts
+		declared = append(declared, cel.Variable("it."+name, parts[name])) // CEL resolves the longest matching name
 	}
 	env, err := c.base.Extend(declared...)
 	if err != nil {
@@ -147,14 +145,13 @@ func mistyped(source string, parts map[string]*cel.Type) (messages []string) {
 	return messages
 }
 
-// Ordinary sizes, for judging an expression before it meets a value.
+// The sizes that cost estimates assume.
 const (
 	typicalListLength = 100
 	typicalTextBytes  = 4096
 )
 
-// costReason explains what makes an expression expensive: its loops and what stands in
-// them.
+// costReason explains what makes the expression expensive.
 func (p *Program) costReason() string {
 	root := celast.NavigateAST(p.ast)
 	deepest := 0

@@ -17,11 +17,10 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Maps of expressions iterate in the order of their keys, so that a result never
-// depends on Go's order of maps: those that come in are made so by toCEL, those
-// that an expression writes down by sortMaps.
+// CEL maps iterate in key order here, so that no result depends on Go's map order. toCEL sorts the
+// maps of the input, and sortMaps sorts map literals.
 
-// sortMaps decorates what a program constructs, except lists.
+// sortMaps is a CEL decorator that sorts the results of map literals.
 func sortMaps(i interpreter.InterpretableV2) (interpreter.InterpretableV2, error) {
 	if c, ok := i.(interpreter.InterpretableConstructor); ok && c.Type() != types.ListType {
 		return mapLiteral{i}, nil
@@ -58,8 +57,8 @@ func sortMap(v ref.Val) ref.Val {
 
 func keyText(k ref.Val) string { return fmt.Sprint(k.Value()) }
 
-// sortedMap is a map with an order. It hides the fold of the map inside, so that
-// comprehensions use Iterator.
+// sortedMap is a map that iterates in key order. It hides the Fold method of the underlying map, so
+// that comprehensions use Iterator.
 type sortedMap struct {
 	traits.Mapper
 	keys []ref.Val
@@ -70,7 +69,7 @@ func (m sortedMap) Iterator() traits.Iterator {
 	return types.NewRefValList(types.DefaultTypeAdapter, m.keys).Iterator()
 }
 
-// toCEL is total: a decimal becomes the nearest double, a date its text.
+// toCEL converts any value. A decimal becomes the nearest double, and a date becomes a string.
 func toCEL(v value.Value) ref.Val {
 	switch v.Kind() {
 	case value.KindBool:
@@ -106,7 +105,7 @@ func toCEL(v value.Value) ref.Val {
 
 var errResult = errors.New("the result is of a type that no field holds")
 
-// fromCEL reads a result. Types, durations and what is too deep have no value.
+// fromCEL converts a result. It fails for types, durations and values that are nested too deeply.
 func fromCEL(v ref.Val, depth int) (value.Value, error) {
 	if depth > value.DepthMax {
 		return value.Null(), errResult

@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Canonical is the form in which pact values are compared: empty text is null,
-// lines end with LF, whole decimals stay decimals. canonical(canonical(v)) = canonical(v).
+// Canonical returns the form in which values are compared: empty text is null, and lines end with
+// LF. It is idempotent.
 func Canonical(v value.Value) value.Value {
 	if v.Kind() != value.KindText {
 		return v
@@ -27,7 +27,7 @@ func Canonical(v value.Value) value.Value {
 	return v
 }
 
-// Coerce reads a local value as one of type t, without loss.
+// Coerce converts a local value to type t, if that loses nothing.
 func Coerce(t pact.FieldType, v value.Value) (value.Value, *Problem) {
 	v = Canonical(v)
 	if v.IsNull() {
@@ -82,7 +82,7 @@ func Coerce(t pact.FieldType, v value.Value) (value.Value, *Problem) {
 	return value.Null(), &Problem{Code: CodeType, Message: fmt.Sprintf("%s cannot be read as %s", v.Kind(), t)}
 }
 
-// ParsePerson reads an e-mail address; what is none names nobody.
+// ParsePerson normalizes an email address. It returns a problem if text is not one.
 func ParsePerson(text string) (value.Value, *Problem) {
 	text = strings.ToLower(strings.TrimSpace(text))
 	if at := strings.IndexByte(text, '@'); at < 1 || at == len(text)-1 {
@@ -91,7 +91,7 @@ func ParsePerson(text string) (value.Value, *Problem) {
 	return value.Text(text), nil
 }
 
-// asInt returns the integer that v is, written as an integer or as a decimal.
+// asInt returns v as an integer, if it is an integer or a decimal without a fraction.
 func asInt(v value.Value) (value.Value, bool) {
 	if v.Kind() == value.KindInt {
 		return v, true
@@ -103,7 +103,8 @@ func asInt(v value.Value) (value.Value, bool) {
 	return value.Int(n), err == nil
 }
 
-// SameLocal compares local values: canonically, and numbers by what they are.
+// SameLocal reports whether two local values have the same canonical form or are the same whole
+// number.
 func SameLocal(a, b value.Value) bool {
 	a, b = Canonical(a), Canonical(b)
 	if a.Equal(b) {

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// TableRow is one row of a table, by the place where it stands.
+// TableRow identifies a row of a mapping table.
 type TableRow struct {
 	Field string `json:"field"`
 	Value string `json:"value"`
@@ -15,14 +15,14 @@ type TableRow struct {
 	Line  int    `json:"line"`
 }
 
-// Coverage says which table rows the cases use.
+// Coverage reports which table rows the test cases use.
 type Coverage struct {
 	Rows     int        `json:"rows"`
-	Untested []TableRow `json:"untested,omitempty"` // in the order of fields, then of the table
+	Untested []TableRow `json:"untested,omitempty"` // by field, then in table order
 }
 
-// Coverage runs the cases and counts the rows that they read or write. Tables
-// that the file does not spell out have no rows to count.
+// Coverage runs the test cases and counts the table rows that they read or write. Implicit tables
+// are not counted.
 func (b *Binding) Coverage() Coverage {
 	_, seen := b.runTests()
 	var out Coverage
@@ -43,9 +43,9 @@ func (b *Binding) Coverage() Coverage {
 	return out
 }
 
-// RoundTrips are cases that nobody has to write: for every field, each row of its
-// table, or made-up values that fit the pact, written into an empty record read
-// as what arrived, and neither that nor what a row reads is ever written again.
+// RoundTrips runs a generated test for each field, with the rows of its table or with sample
+// values. A value written to an empty record must read back unchanged, and a value that the record
+// already has must not be written again.
 func (b *Binding) RoundTrips() []TestResult {
 	var out []TestResult
 	for _, name := range b.names {
@@ -84,7 +84,8 @@ func (t *roundTripTest) fail(path, want, got, format string, args ...any) {
 	t.failures = append(t.failures, TestFailure{Finding: f, Field: string(t.r.Field.Name), Want: want, Got: got})
 }
 
-// checkRow: what a row reads is not written back as another of its labels.
+// checkRow checks that each local value of a row reads as the row's pact value and is not
+// rewritten.
 func (t *roundTripTest) checkRow(row Row) {
 	if row.WriteOnly || t.r.Direction == Receive {
 		return
@@ -106,7 +107,7 @@ func (t *roundTripTest) checkRow(row Row) {
 	}
 }
 
-// checkValue: what was written reads as what arrived, or stays as it is.
+// checkValue checks that v reads back unchanged after a write, and is not written twice.
 func (t *roundTripTest) checkValue(v value.Value) {
 	if t.r.Direction == Send || CheckValue(t.r.Checker, t.r.Field, v) != nil {
 		return
@@ -132,7 +133,7 @@ func (t *roundTripTest) checkValue(v value.Value) {
 	}
 }
 
-// IsWriteOnly reports whether v has a write-only row: it reads as that row's twin.
+// IsWriteOnly reports whether v has a write-only row, and therefore reads back as another value.
 func (r *Rule) IsWriteOnly(v value.Value) bool {
 	if r.Table == nil {
 		return false

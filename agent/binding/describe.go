@@ -14,15 +14,15 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// SchemaOptions is what is known of the place of a binding; the zero Around is nothing.
+// SchemaOptions restricts the JSON Schema of a binding file. A nil field imposes no restriction.
 type SchemaOptions struct {
-	Pact       *pact.Pact         // nil: any
-	System     *connectors.Schema // what Discover said; nil: any
-	Connectors []string           // nil: any
+	Pact       *pact.Pact         // the pact whose fields may be mapped
+	System     *connectors.Schema // the discovered fields of the system
+	Connectors []string           // the names of the available connectors
 }
 
-// Schema describes the files of a binding. What is known around it becomes part of
-// it, so that an editor completes the fields and options of this very system.
+// Schema returns the JSON Schema of a binding file. With options, an editor can complete the fields
+// and values of a specific pact and system.
 func (a SchemaOptions) Schema() (*yamlfile.Schema, error) {
 	shapes := a.shapes()
 	out := shapes.Describe(Kind, "one site's private mapping between a system and a pact", file{})
@@ -35,12 +35,12 @@ func (a SchemaOptions) Schema() (*yamlfile.Schema, error) {
 	return out, err
 }
 
-// TestSchema describes files of further cases.
+// TestSchema returns the JSON Schema of a test file.
 func TestSchema() *yamlfile.Schema {
 	return SchemaOptions{}.shapes().Describe(KindTest, "further cases of a binding, which may stand beside it as NAME_test.yaml", testFile{})
 }
 
-// PeopleSchema describes tables of people.
+// PeopleSchema returns the JSON Schema of a people file.
 func PeopleSchema() *yamlfile.Schema {
 	return SchemaOptions{}.shapes().Describe(KindPeople, "who is who where addresses differ; a binding names the file under people", peopleFile{})
 }
@@ -97,7 +97,7 @@ func (a SchemaOptions) shapes() yamlfile.Shapes {
 	return s
 }
 
-// fields are those of the pact, if it is known.
+// fields returns the schema of the fields key.
 func (a SchemaOptions) fields(s yamlfile.Shapes) *yamlfile.Schema {
 	if a.Pact == nil {
 		return yamlfile.MapOf(a.field(s, nil)).WithTitle("field: rule")
@@ -115,7 +115,7 @@ func (a SchemaOptions) fields(s yamlfile.Shapes) *yamlfile.Schema {
 	return out
 }
 
-// describeField says what the pact has as f.
+// describeField summarizes the definition of a pact field.
 func describeField(f *pact.Field) string {
 	parts := []string{string(f.Type)}
 	if len(f.Values) > 0 {
@@ -130,7 +130,7 @@ func describeField(f *pact.Field) string {
 	return strings.Join(parts, "; ")
 }
 
-// field is a rule, for one field of the pact or any: a local field, or a mapping.
+// field returns the schema of the rule for f, or for any field if f is nil.
 func (a SchemaOptions) field(s yamlfile.Shapes, f *pact.Field) *yamlfile.Schema {
 	rule := s.Struct(fieldFile{})
 	if a.System != nil {
@@ -149,7 +149,7 @@ func (a SchemaOptions) field(s yamlfile.Shapes, f *pact.Field) *yamlfile.Schema 
 	return yamlfile.AnyOf(s["local"], rule)
 }
 
-// rowSchema are what a row of a table may have on the local side.
+// rowSchema returns the schema of the local side of a table row.
 func rowSchema(cell *yamlfile.Schema) *yamlfile.Schema {
 	return yamlfile.AnyOf(cell, yamlfile.ListOf(cell), &yamlfile.Schema{
 		Type: "object", Required: []string{"write"}, AdditionalProperties: yamlfile.Never(),
@@ -157,7 +157,7 @@ func rowSchema(cell *yamlfile.Schema) *yamlfile.Schema {
 	})
 }
 
-// localNames are the system's own fields, with what its people call them.
+// localNames returns a schema that allows the names of the system's fields.
 func localNames(system *connectors.Schema) *yamlfile.Schema {
 	out := &yamlfile.Schema{Type: "string"}
 	for _, f := range slices.Concat(system.Fields, numberAndURLFields) {
@@ -181,7 +181,7 @@ func describeLocal(f connectors.FieldSchema) string {
 	return note
 }
 
-// localValues is a mapping of the system's own fields to values.
+// localValues returns the schema of a mapping from the system's fields to values.
 func localValues(system *connectors.Schema) *yamlfile.Schema {
 	out := &yamlfile.Schema{Type: "object", AdditionalProperties: yamlfile.Never()}
 	for _, f := range system.Fields {
@@ -192,7 +192,8 @@ func localValues(system *connectors.Schema) *yamlfile.Schema {
 	return out
 }
 
-// enumSchema are the values of one local field; a number may stand without quotes.
+// enumSchema returns the schema of a local field's values. Numeric options may be written without
+// quotes.
 func enumSchema(f connectors.FieldSchema) *yamlfile.Schema {
 	out := &yamlfile.Schema{}
 	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 {
@@ -208,7 +209,8 @@ func enumSchema(f connectors.FieldSchema) *yamlfile.Schema {
 	return out
 }
 
-// enumConstraints says of a rule which values its table may name, by its local field.
+// enumConstraints returns a schema that restricts a rule's table and workflow to the options of its
+// local field.
 func enumConstraints(system *connectors.Schema) *yamlfile.Schema {
 	out := &yamlfile.Schema{}
 	for _, f := range system.Fields {
@@ -230,22 +232,23 @@ func enumConstraints(system *connectors.Schema) *yamlfile.Schema {
 	return out
 }
 
-// savedSystem is what a schema keeps of a system, for lint.
+// savedSystem is the system's schema as embedded in a JSON Schema, for offline linting.
 type savedSystem struct {
 	Version int                      `json:"version"`
 	Fields  []connectors.FieldSchema `json:"fields"`
 }
 
-// savedSystemVersion grows when a reader of today would misread it.
+// savedSystemVersion is incremented for incompatible changes to savedSystem.
 const savedSystemVersion = 1
 
-// Errors of Discovered.
+// Errors of ParseSystemSchema.
 var (
 	ErrNoSystem      = errors.New("the schema knows no system")
 	ErrSchemaVersion = errors.New("the schema is of a newer entente")
 )
 
-// ParseSystemSchema returns what a schema that was saved knows of the system.
+// ParseSystemSchema returns the system's fields from a JSON Schema that SchemaOptions.Schema
+// produced.
 func ParseSystemSchema(schema []byte) (connectors.Schema, error) {
 	var in struct {
 		System *savedSystem `json:"x-entente-system"`

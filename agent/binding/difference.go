@@ -9,9 +9,8 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
-// Diff lists the parts of two bindings' files that do not say the same, however
-// they are laid out: "match", "fields/status", sorted. What only is in one is among
-// them. Tests and metadata do not count.
+// Diff returns the sorted names of the sections in which two bindings differ, such as "match" or
+// "fields/status". It ignores layout, key order, tests and metadata.
 func Diff(a, b *Binding) []string {
 	in, other := sections(a), sections(b)
 	out := []string{}
@@ -29,7 +28,7 @@ func Diff(a, b *Binding) []string {
 	return out
 }
 
-// sections returns the canonical text of each part of a binding's file.
+// sections returns the canonical text of each section of a binding file.
 func sections(b *Binding) map[string]string {
 	out := map[string]string{}
 	for _, e := range b.doc.Root().Entries() {
@@ -46,7 +45,7 @@ func sections(b *Binding) map[string]string {
 	return out
 }
 
-// canonicalText writes what stands at n in one way.
+// canonicalText formats n independently of its layout and key order.
 func canonicalText(n yamlfile.Node) string {
 	var w strings.Builder
 	switch n.Shape() {

@@ -25,21 +25,21 @@ type fieldFile struct {
 	Write     yamlfile.Node `yaml:"write" as:"expression" doc:"makes the local value from it, the pact's; for several local fields a list"`
 	Default   yamlfile.Node `yaml:"default" as:"scalar" doc:"value of the pact that an empty local field means"`
 	Unmapped  string        `yaml:"unmapped" as:"unmapped" doc:"what becomes of a value without a row: hold asks a person (the default), keep leaves the field as it is on both sides, clear empties it on the other side. For a person, the default and keep also empty it, so that the previous person does not stay"`
-	// Of logs.
+	// For collections.
 	Send   yamlfile.Node `yaml:"send" as:"expression" doc:"which entries of a log travel: it.internal, it.kind, it.author, and it.body or, of files, it.name, it.media, it.bytes. Without it all that are not internal"`
 	Byline yamlfile.Node `yaml:"byline" as:"expression" doc:"first line of an entry from another site, made from it.author.name, it.site and it.time (a text such as 2026-03-01 14:05 UTC)"`
 	Max    yamlfile.Node `yaml:"max" as:"size" doc:"largest attachment that travels; 100 MiB without it"`
-	// Of sets.
+	// For sets.
 	Except yamlfile.Node `yaml:"except" as:"elements" doc:"elements of a set that stay at home"`
-	// Of single values.
+	// For single values.
 	Via      string        `yaml:"via" as:"via" doc:"transition: a status is not set, but reached step by step along the workflow. Statuses on the way never travel"`
 	Workflow yamlfile.Node `yaml:"workflow" as:"statuses" doc:"local status: those that may follow it, for via. What the system itself tells of a status comes first"`
 	Debounce yamlfile.Node `yaml:"debounce" as:"debounce" doc:"how long a value must stand unchanged before it travels, 1s to 1h; a new record waits for it too"`
-	// Of the language, but not executed: refused, so that no file pretends.
+	// Scripts are not supported. The key is decoded so that its finding can explain that.
 	Transform yamlfile.Node `yaml:"transform" as:"-"`
 }
 
-// Words of unmapped.
+// The values of the unmapped key.
 const (
 	unmappedHold  = "hold"
 	unmappedKeep  = "keep"
@@ -74,7 +74,7 @@ func (l *loader) fields(n yamlfile.Node) {
 	}
 }
 
-// checkCommon checks what all kinds of fields share.
+// checkCommon validates the keys that fields of all types have.
 func (l *loader) checkCommon(n yamlfile.Node, f *pact.Field, in *fieldFile) bool {
 	if in.Transform.Shape() != yamlfile.Absent {
 		in.Transform.FailKey("binding.unsupported", "use map, or read and write; scripts are left out, since nothing here could bound their memory",
@@ -98,10 +98,11 @@ func (l *loader) checkCommon(n yamlfile.Node, f *pact.Field, in *fieldFile) bool
 	return true
 }
 
-// direction applies law 5: a one-way field names its writer in the pact.
+// direction validates in.Direction and sets its default. A field may be one-way only if the pact
+// names its writers.
 func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	path := n.Path + "/direction"
-	if l.b.writeOnly { // nobody can edit such a system, so it cannot diverge
+	if l.b.writeOnly { // users cannot edit such a system, so it cannot diverge
 		if in.Direction != "" && in.Direction != Receive {
 			l.doc.Fail("binding.direction", path, "remove direction", "direction is %q, but the binding is write_only", in.Direction)
 		}
@@ -131,7 +132,7 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	}
 }
 
-// suggestKey gives the newest finding an edit: the rule at n also says key: word.
+// suggestKey attaches a fix to the latest finding, which adds `key: word` to the rule at n.
 func suggestKey(n yamlfile.Node, key, word string) {
 	if _, short := n.Text(); short {
 		local := n.Raw()
@@ -210,7 +211,7 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	l.b.addField(f.Name, r)
 }
 
-// checkType checks what only some types of fields have.
+// checkType validates the keys that depend on the field's type.
 func (l *loader) checkType(n yamlfile.Node, r *Rule, in *fieldFile) bool {
 	if r.Field.Type.IsRef() && !l.checkRef(n, in) {
 		return false
@@ -230,7 +231,7 @@ func (l *loader) checkType(n yamlfile.Node, r *Rule, in *fieldFile) bool {
 	return true
 }
 
-// people reads the table of a field of a person, here or in another file.
+// people loads the people table of a person field, either inline or from another file.
 func (l *loader) people(r *Rule, in *fieldFile) bool {
 	path, isText := in.People.Text()
 	switch {
@@ -247,7 +248,7 @@ func (l *loader) people(r *Rule, in *fieldFile) bool {
 	return r.People != nil
 }
 
-// defaultValue reads default: what an empty local field means.
+// defaultValue loads the default key, which is the pact value of an empty local field.
 func (l *loader) defaultValue(n yamlfile.Node, r *Rule, in *fieldFile) bool {
 	if in.Default.Shape() == yamlfile.Absent {
 		return true
@@ -267,7 +268,7 @@ func (l *loader) defaultValue(n yamlfile.Node, r *Rule, in *fieldFile) bool {
 	return false
 }
 
-// valueHint proposes a value of the pact for what stands at n.
+// valueHint suggests a valid value of f to replace the one at n.
 func valueHint(f *pact.Field, n yamlfile.Node) string {
 	if text, ok := n.Text(); ok && f.Type == pact.TypeEnum {
 		return yamlfile.DidYouMean(text, f.Values)
@@ -278,7 +279,7 @@ func valueHint(f *pact.Field, n yamlfile.Node) string {
 	return "write a " + string(f.Type)
 }
 
-// identityTable is the table of an enum whose local labels are the pact's own.
+// identityTable returns the table of an enum whose local values equal the pact's.
 func identityTable(f *pact.Field, path string) *Table {
 	var rows []Row
 	for _, v := range f.Values {
@@ -301,8 +302,8 @@ func (l *loader) expressions(n yamlfile.Node, r *Rule, in *fieldFile) {
 	}
 }
 
-// table reads rows: value: cell, value: [rowSchema], value: {write: cell}; with
-// several local fields a cell is a list with one element for each.
+// table loads the map key. A row is `value: cell`, `value: [cells]` or `value: {write: cell}`. With
+// several local fields, a cell is a list with one element per field.
 func (l *loader) table(r *Rule, in *fieldFile) {
 	if !in.Map.Want(yamlfile.Mapping) {
 		return
@@ -348,7 +349,7 @@ func (l *loader) table(r *Rule, in *fieldFile) {
 	r.Table, r.ExplicitTable = NewTable(rows), true
 }
 
-// rowKey reads a row's pact value by the field's type.
+// rowKey parses the pact value of a table row according to the field's type.
 func (l *loader) rowKey(f *pact.Field, e yamlfile.Entry) (value.Value, bool) {
 	v := value.Text(e.Key)
 	switch f.Type {
@@ -392,7 +393,7 @@ func (l *loader) cell(n yamlfile.Node, width int) ([]value.Value, bool) {
 	return tuple, true
 }
 
-// with reads the extra local fields that go along with a row's write.
+// with loads the extra local fields that are written together with each enum value.
 func (l *loader) with(f *pact.Field, n yamlfile.Node) map[string]map[string]value.Value {
 	if f.Type != pact.TypeEnum {
 		n.Fail("binding.with", "", "only rows of an enum have extras")

@@ -55,17 +55,17 @@ type systemFile struct {
 	Scope      yamlfile.Node `yaml:"scope" as:"scope" doc:"part of the system to sync, such as a project; the keys depend on the connector"`
 }
 
-// Sources are what a binding's file refers to.
+// Sources provides the pacts, files and connectors that a binding may refer to.
 type Sources struct {
 	Pacts []*pact.Pact
-	// Read returns a file that the binding names, by a path relative to the
-	// binding's own; nil means that none can be read. Its error is shown.
+	// Read returns a file that the binding names, by a path relative to the binding file. Its error
+	// appears in a finding. If Read is nil, no file can be read.
 	Read func(path string) ([]byte, error)
-	// Connectors are those that a system may name; nil means that any may be.
+	// Connectors lists the valid connector names. Nil allows any name.
 	Connectors []string
 }
 
-// loader compiles one file; it collects findings in the document.
+// loader compiles one file and adds its findings to doc.
 type loader struct {
 	read     func(path string) ([]byte, error)
 	doc      *yamlfile.Document
@@ -74,9 +74,8 @@ type loader struct {
 	b        *Binding
 }
 
-// Load compiles the binding in src, the content of the file called name, for
-// that one of pacts which it names. The binding is nil if there are findings;
-// warnings are LoadFrom's to tell.
+// Load compiles the binding in src, which is the content of the named file. The binding selects one
+// of pacts by name. Load returns either a binding or findings; use LoadFrom to get warnings too.
 func Load(name string, src []byte, pacts ...*pact.Pact) (*Binding, []Finding) {
 	b, findings := LoadFrom(name, src, Sources{Pacts: pacts})
 	if b != nil {
@@ -85,8 +84,8 @@ func Load(name string, src []byte, pacts ...*pact.Pact) (*Binding, []Finding) {
 	return nil, findings
 }
 
-// LoadFrom is Load for a binding that names other files, with all warnings. The
-// binding is nil if a finding is no warning.
+// LoadFrom is like Load, but can read the files that the binding names, and also returns warnings.
+// The binding is nil if any finding is an error.
 func LoadFrom(name string, src []byte, from Sources) (*Binding, []Finding) {
 	var in file
 	doc, findings := yamlfile.Load(name, src, Kind, &in)
@@ -159,7 +158,7 @@ func readScope(n yamlfile.Node) map[string]string {
 	return scope
 }
 
-// choosePact reads "name" or "name@version".
+// choosePact selects the pact that text names, as "name" or "name@version".
 func (l *loader) choosePact(text string, pacts []*pact.Pact) bool {
 	name, version, isSet := strings.Cut(text, "@")
 	var known []string
@@ -212,7 +211,7 @@ func (l *loader) header(in *file) {
 	}
 }
 
-// values reads a mapping of local fields to values, empty if absent.
+// values loads a mapping from local fields to values. The result is empty if n is absent.
 func (l *loader) values(n yamlfile.Node) map[string]value.Value {
 	out := map[string]value.Value{}
 	if n.Shape() != yamlfile.Absent {
@@ -224,7 +223,7 @@ func (l *loader) values(n yamlfile.Node) map[string]value.Value {
 	return out
 }
 
-// value reads what stands at n, of any shape.
+// value converts a node of any shape to a value.
 func (l *loader) value(n yamlfile.Node) value.Value {
 	switch n.Shape() {
 	case yamlfile.Null, yamlfile.Absent:
@@ -257,7 +256,7 @@ func (l *loader) value(n yamlfile.Node) value.Value {
 	return value.Null()
 }
 
-// fieldNames lists the pact's fields, for hints.
+// fieldNames returns the names of the pact's fields, for suggestions.
 func (l *loader) fieldNames() []string {
 	names := make([]string, len(l.pact.Fields))
 	for i, f := range l.pact.Fields {

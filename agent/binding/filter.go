@@ -13,11 +13,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// ErrFilter is wrapped by errors of a filter's text.
+// ErrFilter is wrapped by the errors for an invalid filter.
 var ErrFilter = errors.New("invalid filter")
 
-// Filter is a CEL expression over a local record (`it`) that gives a bool, as
-// `match` is, apart from any binding. Safe for concurrent use.
+// Filter is a CEL condition on a local record, like a binding's match. Jobs use it to select
+// records. It is safe for concurrent use.
 type Filter struct{ program *Program }
 
 // NewFilter compiles a filter.
@@ -46,8 +46,8 @@ func NewFilter(source string) (*Filter, error) {
 	return &Filter{p}, nil
 }
 
-// CheckSchema refuses a filter that names a field which the system does not have: it
-// would leave out every record. b is the binding that the records are read under.
+// CheckSchema returns an error if the filter names a field that the system lacks, because such a
+// filter would exclude every record. b is the system's binding.
 func (f *Filter) CheckSchema(b *Binding, schema connectors.Schema) error {
 	fields := schema.Fields
 	if b.usesNumberOrURL {
@@ -70,7 +70,7 @@ func (f *Filter) CheckSchema(b *Binding, schema connectors.Schema) error {
 	return nil
 }
 
-// Passes reports whether a local record passes.
+// Passes reports whether a local record satisfies the filter.
 func (f *Filter) Passes(local map[string]value.Value) (bool, *Problem) {
 	v, p := f.program.Eval(PlainFields(local))
 	switch {

@@ -10,40 +10,39 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// TestResult is how one case went.
+// TestResult is the outcome of one test case.
 type TestResult struct {
 	Name string `json:"name"`
 	File string `json:"file"`
 	Line int    `json:"line"`
-	// Automatic: a case that nobody wrote, see RoundTrips.
+	// Automatic is set for the generated cases of RoundTrips.
 	Automatic bool          `json:"automatic,omitempty"`
 	Failures  []TestFailure `json:"failures,omitempty"`
 }
 
-// TestFailure is one thing that was not as the case says.
+// TestFailure is one expectation of a test case that was not met.
 type TestFailure struct {
 	Finding
-	Field string `json:"field,omitempty"` // of the pact, or the system's where it is about writes
+	Field string `json:"field,omitempty"` // a pact field, or a local field for expect.writes
 	Want  string `json:"want,omitempty"`
 	Got   string `json:"got,omitempty"`
 }
 
-// testRun runs cases one by one.
+// testRun runs one test case.
 type testRun struct {
 	b           *Binding
 	c           testCase
-	coveredRows map[string]bool // paths of the table rows that were used
+	coveredRows map[string]bool // by path
 	failures    []TestFailure
 }
 
-// Test runs the cases in the order of their files. It repeats what the cases
-// say, which are made up, and nothing else.
+// Test runs the test cases in file order. The results quote only values from the cases.
 func (b *Binding) Test() []TestResult {
 	results, _ := b.runTests()
 	return results
 }
 
-// TestFindings runs the cases and reports what fails.
+// TestFindings runs the test cases and returns their failures as findings.
 func (b *Binding) TestFindings() []Finding {
 	var out []Finding
 	for _, r := range b.Test() {
@@ -132,7 +131,7 @@ func (run *testRun) checkWrites() {
 	}
 }
 
-// checkSteps judges the ways of statuses.
+// checkSteps checks the transition paths of statuses.
 func (run *testRun) checkSteps() {
 	for _, name := range slices.Sorted(maps.Keys(run.c.steps)) {
 		f, want, path := crdt.Field(name), run.c.steps[name], yamlfile.Join("/expect/steps", name)
@@ -150,7 +149,7 @@ func (run *testRun) checkSteps() {
 	}
 }
 
-// checkEntrySent judges an entry of a log.
+// checkEntrySent checks whether the case's collection entry is sent.
 func (run *testRun) checkEntrySent() {
 	if run.c.entrySent == nil {
 		return
@@ -167,7 +166,7 @@ func (run *testRun) checkEntrySent() {
 	}
 }
 
-// markCovered notes the row of a table that v belongs to.
+// markCovered records the table rows that v uses.
 func (run *testRun) markCovered(f crdt.Field, v value.Value) {
 	r := run.b.fields[f]
 	if r == nil || r.Table == nil {
@@ -180,8 +179,8 @@ func (run *testRun) markCovered(f crdt.Field, v value.Value) {
 	}
 }
 
-// matchesExpected compares a write with what the file says; YAML has no dates or
-// times, so there they are text.
+// matchesExpected compares a written value with the expected one. A test file has dates and times
+// as text.
 func matchesExpected(got, want value.Value) bool {
 	if k := got.Kind(); k == value.KindDate || k == value.KindTime {
 		return got.String() == want.AsText()

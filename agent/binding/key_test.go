@@ -10,8 +10,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Whoever shares things by their natural key maps it.
-func TestNaturalKeyIsMapped(t *testing.T) {
+func TestNaturalKeyMustBeMapped(t *testing.T) {
 	p := &pact.Pact{
 		Name: "stock", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "item", Key: []crdt.Field{"sku"},
 		Fields: []pact.Field{{Name: "name", Type: pact.TypeText}, {Name: "sku", Type: pact.TypeText, Required: true}},

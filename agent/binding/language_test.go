@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// The files by which the language was designed are accepted, and their cases pass.
-func TestExamplesOfTheDesign(t *testing.T) {
+// The examples in testdata/language use most of the binding language.
+func TestLanguageExamples(t *testing.T) {
 	p, findings := pactfile.Load("pact.yaml", readFile(t, "testdata/language/pact.yaml"))
 	if p == nil {
 		t.Fatal(findings)
@@ -32,7 +32,7 @@ func TestExamplesOfTheDesign(t *testing.T) {
 	}
 }
 
-func TestStep(t *testing.T) {
+func TestNextTransition(t *testing.T) {
 	b := load(t, `match: it.s != 9
 fields:
   status:
@@ -49,17 +49,17 @@ tests:
 	}
 	for name, c := range map[string]struct {
 		from, passed int64
-		told         connectors.Workflow
+		reported     connectors.Workflow
 		want         string
 	}{
 		"not out of the match":    {from: 1, want: "map[s:2]"},
 		"nowhere twice":           {from: 1, passed: 2, want: "map[s:3]"},
 		"extras on the way":       {from: 2, want: "map[code:5 s:6]"},
-		"the system knows better": {from: 1, told: connectors.Workflow{"1": {"3"}}, want: "map[s:3]"},
+		"the system knows better": {from: 1, reported: connectors.Workflow{"1": {"3"}}, want: "map[s:3]"},
 		"nothing is known":        {from: 4, want: "map[s:7]"},
 		"no way":                  {from: 2, passed: 6, want: binding.CodeNoPath},
 	} {
-		rec := &connectors.Record{Fields: locals{"s": value.Int(c.from)}, Workflows: map[string]connectors.Workflow{"s": c.told}}
+		rec := &connectors.Record{Fields: locals{"s": value.Int(c.from)}, Workflows: map[string]connectors.Workflow{"s": c.reported}}
 		writes, p := b.NextTransition("status", locals{"s": value.Int(7)}, rec, []value.Value{value.Int(c.passed)})
 		got := fmt.Sprint(writes)
 		if p != nil {
@@ -94,7 +94,7 @@ func TestChecksAgainstASystem(t *testing.T) {
 	}
 }
 
-func TestReferences(t *testing.T) {
+func TestNumberAndURL(t *testing.T) {
 	b := load(t, `fields: {impact_note: {fields: [$number, $url], direction: send, read: 'it["$number"] + " " + it["$url"]'}}`)
 	rec := &connectors.Record{Key: "7", URL: "https://desk.example/7", Fields: locals{}}
 	if got, p := b.Get("impact_note", b.WithNumberAndURL(rec).Fields); p != nil || got.AsText() != "7 https://desk.example/7" || len(rec.Fields) > 0 {
@@ -102,7 +102,7 @@ func TestReferences(t *testing.T) {
 	}
 }
 
-func TestIllegibleCommentIsHeld(t *testing.T) {
+func TestUnparsableCommentIsHeld(t *testing.T) {
 	rule := load(t, "fields: {comments: {field: comments, format: adf}}").CollectionRules()[0]
 	if sends, p := rule.Sends(connectors.Entry{Body: "{no json"}); sends || p == nil {
 		t.Errorf("sends %t, %v", sends, p)

@@ -21,7 +21,7 @@ func drawText(t *rapid.T, label string) string {
 	return rapid.OneOf(rapid.StringMatching(`[a-zA-Z ]{1,8}`), rapid.StringMatching("[ab\r\n]{1,6}"), rapid.String()).Draw(t, label)
 }
 
-// drawPactValue is any value that the pact allows for f.
+// drawPactValue draws a value that the pact allows for f.
 func drawPactValue(t *rapid.T, f *pact.Field) value.Value {
 	if !f.Required && rapid.IntRange(0, 5).Draw(t, "null") == 0 {
 		return value.Null()
@@ -49,9 +49,9 @@ func drawPactValue(t *rapid.T, f *pact.Field) value.Value {
 	return value.Text("x" + drawText(t, "text"))
 }
 
-// drawLocal is what the sample's system may show, sensible or not.
+// drawLocal draws local values for the sample binding, including invalid ones.
 func drawLocal(t *rapid.T) locals {
-	local := shown()
+	local := sampleRecord()
 	some := []value.Value{
 		value.Null(), value.Text(""), value.Text("Done"), value.Text("Blocked"), value.Text("Weird"),
 		value.Text("Yes"), value.Int(1), value.Int(2), value.Int(7), value.Bool(true), value.Millis(9), value.Text("a@b"),
@@ -77,7 +77,7 @@ func TestLaws(t *testing.T) {
 		local := drawLocal(t)
 		before := maps.Clone(local)
 
-		// get-put: what is shown is not written again.
+		// Get-put: a value that was read is not written back.
 		if v, problem := b.Get(name, local); problem == nil {
 			if err := pact.CheckValue(f, v); err != nil {
 				t.Fatalf("read a value that the pact does not allow: %v", err)
@@ -86,7 +86,7 @@ func TestLaws(t *testing.T) {
 				t.Fatalf("%s: shown, yet written: %v %v", name, writes, problem)
 			}
 		}
-		// put-get: what was written reads as what arrived.
+		// Put-get: a value that was written reads back unchanged.
 		v := drawPactValue(t, f)
 		writes, problem := b.Put(name, v, local)
 		if problem != nil {
@@ -100,22 +100,22 @@ func TestLaws(t *testing.T) {
 		want := v
 		switch {
 		case name == "status" && v.AsText() == "closed":
-			want = value.Text("resolved") // a write-only row reads as its twin
+			want = value.Text("resolved") // a write-only row reads as another value
 		case name == "urgent" && v.IsNull():
 			want = value.Bool(false) // a row reads empty as false
-		case name == "description" && !v.IsNull(): // a text with markup has one spelling
+		case name == "description" && !v.IsNull(): // rich text is normalized
 			text, err := markup.Canonical(v.AsText())
 			if want = value.Text(text); err != nil || text == "" {
 				want = value.Null()
 			}
 		}
-		if got, problem := b.Get(name, after); problem != nil || !got.Equal(normal(want)) && !got.Equal(v) {
+		if got, problem := b.Get(name, after); problem != nil || !got.Equal(withLF(want)) && !got.Equal(v) {
 			t.Fatalf("%s: wrote %s, reads %s (%v)", name, v, got, problem)
 		}
 		if again, problem := b.Put(name, v, after); problem != nil || len(again) != 0 {
 			t.Fatalf("%s: written twice: %v %v", name, again, problem)
 		}
-		// locality: only declared fields change, and the input stays as it was.
+		// Locality: only the rule's fields are written, and the input is not modified.
 		for local := range writes {
 			if !slices.Contains(b.Locals(name), local) && (name != "status" || local != "resolution") {
 				t.Fatalf("%s wrote %s", name, local)
@@ -127,15 +127,14 @@ func TestLaws(t *testing.T) {
 	})
 }
 
-// normal states the canonical form on its own: LF line ends.
-func normal(v value.Value) value.Value {
+// withLF is an independent implementation of the canonical form of text.
+func withLF(v value.Value) value.Value {
 	if v.Kind() != value.KindText {
 		return v
 	}
 	return value.Text(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(v.AsText()))
 }
 
-// TestCanonicalIsIdempotent: what was read once and shown again reads the same.
 func TestCanonicalIsIdempotent(t *testing.T) {
 	b := sample(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -148,8 +147,7 @@ func TestCanonicalIsIdempotent(t *testing.T) {
 	})
 }
 
-// TestLinterAgreesWithNaiveTables draws tables and judges each by trying every
-// value and label.
+// The linter must agree with a brute-force check of random tables.
 func TestLinterAgreesWithNaiveTables(t *testing.T) {
 	p := samplePact(t)
 	status, _ := p.Field("status")
@@ -213,8 +211,8 @@ func TestLinterAgreesWithNaiveTables(t *testing.T) {
 	})
 }
 
-// TestEveryKindMeetsEveryExpression: conversion is total both ways.
-func TestEveryKindMeetsEveryExpression(t *testing.T) {
+// No kind of value makes an expression panic or fail without a code.
+func TestExpressionsAcceptEveryKind(t *testing.T) {
 	b := load(t, "fields: {description: {field: a, read: 'string(it.value)', write: it}, title: {field: b, read: it.value, write: it}}")
 	decimal, _ := value.ParseDecimal("12345678901234567890123.5")
 	for _, v := range []value.Value{
@@ -229,7 +227,7 @@ func TestEveryKindMeetsEveryExpression(t *testing.T) {
 	}
 }
 
-// TestExpressionsNeverRound: what a double cannot hold is held, not rounded.
+// A decimal that a double cannot represent is held, not rounded.
 func TestExpressionsNeverRound(t *testing.T) {
 	b := load(t, "fields: {hours: {field: a, read: it.value, write: it}}")
 	long, _ := value.ParseDecimal("0.1234567890123456789")
@@ -254,13 +252,13 @@ func TestConcurrentUse(t *testing.T) {
 			defer func() { done <- true }()
 			for range 50 {
 				for _, f := range b.Fields() {
-					if v, p := b.Get(f, shown()); p == nil && b.Receives(f) {
+					if v, p := b.Get(f, sampleRecord()); p == nil && b.Receives(f) {
 						if _, p := b.Put(f, v, nil); p != nil {
 							t.Errorf("%s: %s", f, p)
 						}
 					}
 				}
-				if _, p := b.InScope(shown()); p != nil {
+				if _, p := b.InScope(sampleRecord()); p != nil {
 					t.Error(p)
 				}
 				b.TestFindings()

@@ -5,7 +5,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// What a binding says of records that leave its match.
+// The values of the on_out_of_scope key.
 const (
 	outOfScopeDetach = "detach"
 	outOfScopeKeep   = "keep"
@@ -13,7 +13,7 @@ const (
 
 var outOfScopeValues = []string{outOfScopeDetach, outOfScopeKeep}
 
-// Words of on_delete.
+// The values of the on_delete key.
 const (
 	deleteHold   = "hold"
 	deleteIgnore = "ignore"
@@ -22,7 +22,7 @@ const (
 
 var deleteValues = []string{deleteHold, deleteIgnore, deleteDelete}
 
-// onDeleteFile is on_delete as a mapping.
+// onDeleteFile is the mapping form of on_delete.
 type onDeleteFile struct {
 	Comment string        `yaml:"comment" doc:"comment to append to the record"`
 	Set     yamlfile.Node `yaml:"set" as:"locals" doc:"local fields to set, such as a status"`
@@ -37,10 +37,11 @@ type OnDelete struct {
 	Delete  bool
 }
 
-// OnDelete returns what becomes of records that were deleted elsewhere; read-only.
+// OnDelete returns the policy for records that were deleted elsewhere. The caller must not modify
+// it.
 func (b *Binding) OnDelete() OnDelete { return b.onDelete }
 
-// KeepsOutOfScope reports whether records that leave the match stay shared.
+// KeepsOutOfScope reports whether records keep syncing after they stop satisfying the match.
 func (b *Binding) KeepsOutOfScope() bool { return b.onOutOfScope == outOfScopeKeep }
 
 func (l *loader) onOutOfScope(in *file) {
@@ -56,7 +57,7 @@ func (l *loader) onOutOfScope(in *file) {
 	l.b.onOutOfScope = in.OnOutOfScope
 }
 
-// onDelete reads hold, ignore, delete, or a mapping of comment and set.
+// onDelete loads the on_delete key.
 func (l *loader) onDelete(n yamlfile.Node) {
 	const hint = "hold, ignore, delete, or {set: {FIELD: VALUE}, comment: TEXT}"
 	switch n.Shape() {

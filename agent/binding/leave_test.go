@@ -11,14 +11,14 @@ import (
 
 func TestOnDelete(t *testing.T) {
 	for text, want := range map[string]struct {
-		says  binding.OnDelete
+		want  binding.OnDelete
 		fails string
 	}{
 		"":                  {},
 		"on_delete: hold":   {},
-		"on_delete: ignore": {says: binding.OnDelete{Ignore: true}},
-		"on_delete: delete": {says: binding.OnDelete{Delete: true}},
-		"on_delete: {comment: deleted by the partner, set: {status: Closed}}": {says: binding.OnDelete{
+		"on_delete: ignore": {want: binding.OnDelete{Ignore: true}},
+		"on_delete: delete": {want: binding.OnDelete{Delete: true}},
+		"on_delete: {comment: deleted by the partner, set: {status: Closed}}": {want: binding.OnDelete{
 			Comment: "deleted by the partner", Set: map[string]value.Value{"status": value.Text("Closed")},
 		}},
 		"on_delete: destroy":         {fails: "/on_delete: on_delete cannot be destroy (hold, ignore, delete"},
@@ -36,7 +36,7 @@ func TestOnDelete(t *testing.T) {
 		}
 		if b == nil {
 			t.Errorf("%s: %v", text, findings)
-		} else if got := b.OnDelete(); !reflect.DeepEqual(got, want.says) {
+		} else if got := b.OnDelete(); !reflect.DeepEqual(got, want.want) {
 			t.Errorf("%s: %+v", text, got)
 		}
 	}

@@ -5,11 +5,9 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// A link names another record of the pact. A binding says of it only which record of
-// this system that is, by its local key as text: only the agent knows which record of
-// the pact has which key here, and turns the one into the other.
-
-// withTextRefs is f as a binding speaks of its values: the local keys of links are texts.
+// withTextRefs returns f with a reference type replaced by the corresponding text type. A binding
+// sees a reference as the local key of the target record; the core converts between keys and record
+// IDs.
 func withTextRefs(f *pact.Field) *pact.Field {
 	out := *f
 	switch f.Type {
@@ -23,7 +21,7 @@ func withTextRefs(f *pact.Field) *pact.Field {
 	return &out
 }
 
-// checkRef checks what a link cannot have.
+// checkRef rejects the keys that a reference field cannot have.
 func (l *loader) checkRef(n yamlfile.Node, in *fieldFile) bool {
 	if in.Map.Shape() == yamlfile.Absent && in.Default.Shape() == yamlfile.Absent && in.Except.Shape() == yamlfile.Absent && in.Unmapped == "" {
 		return true

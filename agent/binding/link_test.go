@@ -29,7 +29,7 @@ system: {name: board}
 fields:
 `
 
-func tree(t *testing.T, fields string) (*binding.Binding, []binding.Finding) {
+func loadTreeBinding(t *testing.T, fields string) (*binding.Binding, []binding.Finding) {
 	t.Helper()
 	p, findings := pactfile.Load("pact.yaml", []byte(treePact))
 	if len(findings) > 0 {
@@ -38,9 +38,9 @@ func tree(t *testing.T, fields string) (*binding.Binding, []binding.Finding) {
 	return binding.Load("board.yaml", []byte(treeBinding+fields), p)
 }
 
-// A binding says of a link which local record it names; nothing else is its business.
-func TestLinksAreLocalKeys(t *testing.T) {
-	b, findings := tree(t, `  parent: {field: up, read: 'has(it.value) ? optional.of(it.value.replace("/i/", "")) : optional.none()', write: '"/i/" + it'}
+// A binding maps a reference to the local key of the target record.
+func TestRefsAreLocalKeys(t *testing.T) {
+	b, findings := loadTreeBinding(t, `  parent: {field: up, read: 'has(it.value) ? optional.of(it.value.replace("/i/", "")) : optional.none()', write: '"/i/" + it'}
   blocks: stops
 `)
 	if len(findings) > 0 {
@@ -66,8 +66,8 @@ func TestLinksAreLocalKeys(t *testing.T) {
 	}
 }
 
-func TestLinksFitFieldsOfLinks(t *testing.T) {
-	b, findings := tree(t, "  parent: up\n  blocks: stops\n")
+func TestRefsNeedLinkFields(t *testing.T) {
+	b, findings := loadTreeBinding(t, "  parent: up\n  blocks: stops\n")
 	if len(findings) > 0 {
 		t.Fatal(findings)
 	}
@@ -83,9 +83,9 @@ func TestLinksFitFieldsOfLinks(t *testing.T) {
 	}
 }
 
-func TestLinksHaveNoTables(t *testing.T) {
+func TestRefsRejectTables(t *testing.T) {
 	for _, field := range []string{`{field: up, map: {"1": "2"}}`, `{field: up, default: "1"}`, "{field: up, unmapped: clear}"} {
-		_, findings := tree(t, "  parent: "+field+"\n")
+		_, findings := loadTreeBinding(t, "  parent: "+field+"\n")
 		if len(findings) != 1 || !strings.HasPrefix(findings[0].Code, "binding.ref") {
 			t.Errorf("%s: %v", field, findings)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// lint enforces the laws that need the whole binding.
+// lint runs the checks that need all rules to be loaded.
 func (l *loader) lint() {
 	fields, _ := l.doc.Get("/fields")
 	for _, f := range l.pact.Key {
@@ -21,7 +21,7 @@ func (l *loader) lint() {
 	for _, name := range l.b.names {
 		r := l.b.fields[name]
 		if r.Table != nil {
-			if !r.Field.Type.IsSet() { // whose other elements have one name everywhere
+			if !r.Field.Type.IsSet() { // elements without a row map to themselves
 				l.checkComplete(r)
 			}
 			l.checkUnambiguous(r)
@@ -40,7 +40,7 @@ func (l *loader) lint() {
 	}
 }
 
-// checkComplete is law 4: each value of the pact is mapped, or unmapped is stated.
+// checkComplete requires a table row for every pact value, unless the rule sets unmapped.
 func (l *loader) checkComplete(r *Rule) {
 	if _, isSet := l.doc.Get(r.Path + "/unmapped"); isSet || r.Direction == Send {
 		return
@@ -71,8 +71,8 @@ func (l *loader) checkComplete(r *Rule) {
 	}
 }
 
-// checkUnambiguous: no tuple is read by two rows, and what a write-only row writes is
-// read by another.
+// checkUnambiguous requires that no local value is read by two rows, and that the value of a
+// write-only row is read by another row.
 func (l *loader) checkUnambiguous(r *Rule) {
 	for _, row := range r.Table.Rows {
 		for _, tuple := range row.Tuples {
@@ -92,11 +92,10 @@ func (l *loader) checkUnambiguous(r *Rule) {
 	}
 }
 
-// checkRoundTrip is law 1: read(write(v)) == v, for every row of a table and for
-// samples of an expression.
+// checkRoundTrip checks read(write(v)) == v on sample values.
 func (l *loader) checkRoundTrip(r *Rule) {
 	if r.Read == nil || r.Write == nil {
-		return // tables by law 4 and unambiguous; plain conversions by construction
+		return // tables have their own checks, and direct conversions are lossless
 	}
 	for _, v := range samples(r.Field) {
 		if r.Checker.Check(v) != nil {

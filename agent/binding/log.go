@@ -19,39 +19,39 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// CollectionRule says which entries of a log travel and how foreign ones are shown.
+// CollectionRule selects the entries of a child collection that are sent, and renders the entries
+// that are received. It implements model.CollectionRule.
 type CollectionRule struct {
 	Name      crdt.Field
 	Local     connectors.Collection
 	Direction Direction
-	Filter    *Program // nil means every entry that is not internal
-	// FilterInternal: the send expression decides about internal comments too, since it
-	// looks at it.internal and the pact's class allows them.
+	Filter    *Program // the send expression; nil sends every entry that is not internal
+	// FilterInternal is set if Filter decides about internal entries too. That requires that it
+	// mentions it.internal or it.kind, and that the pact's visibility allows them.
 	FilterInternal bool
 	Byline         *Program       // nil means "name (site, time):"
 	MaxBytes       int64          // of an attachment
 	Zone           *time.Location // of the time in a byline
-	format         markup.Format  // in which the system's entries are written; "" if unknown
-	FormatOverride markup.Format  // the format that the binding states, or ""
+	format         markup.Format  // the format in which entries are written, or "" if unknown
+	FormatOverride markup.Format  // the binding's format key, or ""
 	limit          limit
 	files          markup.Attachments // of one record; see ForAttachments
 }
 
-// Field returns the pact's log field.
+// Field returns the pact's field.
 func (r CollectionRule) Field() crdt.Field { return r.Name }
 
-// Log returns the system's log.
+// Collection returns the system's collection.
 func (r CollectionRule) Collection() connectors.Collection { return r.Local }
 
-// BytesMax bounds an attachment, in either direction.
+// BytesMax returns the size limit of an attachment, in either direction.
 func (r CollectionRule) BytesMax() int64 { return r.MaxBytes }
 
-// Receives reports whether foreign entries are written to the system.
+// Receives reports whether entries from other systems are written to this one.
 func (r CollectionRule) Receives() bool { return r.Direction != Send }
 
-// Sends reports whether local entry c leaves. An internal one stays home unless the
-// binding's send expression looks at it.internal and says otherwise. With a problem
-// nobody knows: the entry stays home until somebody has looked.
+// Sends reports whether a local entry is sent. An internal entry is sent only if FilterInternal is
+// set and Filter accepts it. If Sends returns a problem, the entry is held.
 func (r CollectionRule) Sends(entry connectors.Entry) (bool, *Problem) {
 	if r.Direction == Receive || entry.Internal && !r.FilterInternal {
 		return false, nil
@@ -75,7 +75,7 @@ func (r CollectionRule) Sends(entry connectors.Entry) (bool, *Problem) {
 	return r.isConvertible(entry)
 }
 
-// isConvertible reports whether the body of an entry can be converted.
+// isConvertible reports whether the body of an entry can be converted to CommonMark.
 func (r CollectionRule) isConvertible(entry connectors.Entry) (bool, *Problem) {
 	_, p := r.read(entry.Body, entry.Format)
 	return p == nil, p
@@ -138,7 +138,7 @@ func (r CollectionRule) Body(author string, site crdt.Site, at time.Time, body s
 	if err != nil {
 		return ""
 	}
-	return notemark.Defuse(text) // or the copy of a comment that quotes a note would be taken for one
+	return notemark.Defuse(text) // otherwise a comment that quotes a note would be mistaken for one
 }
 
 func (r CollectionRule) bylineOf(author string, site crdt.Site, at time.Time) string {
@@ -163,7 +163,7 @@ func BylineInput(author string, site crdt.Site, when string) value.Value {
 	})
 }
 
-// CollectionOf is the system's log behind a field of the pact.
+// CollectionOf returns the system's collection for a pact field of type t.
 func CollectionOf(t pact.FieldType) connectors.Collection {
 	switch t {
 	case pact.TypeWorklogs:
@@ -174,10 +174,10 @@ func CollectionOf(t pact.FieldType) connectors.Collection {
 	return connectors.Comments
 }
 
-// defaultMaxAttachmentBytes bounds an attachment where the binding states no max.
+// defaultMaxAttachmentBytes is the default of the max key.
 const defaultMaxAttachmentBytes = 100 << 20
 
-// sendMembers are what a send expression sees of an entry.
+// sendMembers returns the members of `it` in a send expression.
 func sendMembers(collection connectors.Collection) []string {
 	if collection == connectors.Attachments {
 		return []string{"internal", "kind", "author", "name", "media", "bytes"}
@@ -185,7 +185,7 @@ func sendMembers(collection connectors.Collection) []string {
 	return []string{"internal", "kind", "body", "author"}
 }
 
-// maxBytes reads max: a number of bytes, or of KiB, MiB or GiB.
+// maxBytes loads the max key, which is a number of bytes, KiB, MiB or GiB.
 func (l *loader) maxBytes(rule *CollectionRule, in *fieldFile) {
 	if in.Max.Shape() == yamlfile.Absent {
 		return
@@ -198,7 +198,7 @@ func (l *loader) maxBytes(rule *CollectionRule, in *fieldFile) {
 	if !isText {
 		var plain int64
 		if !in.Max.Decode(&plain) {
-			return // which says why
+			return // Decode added a finding
 		}
 		text = strconv.FormatInt(plain, 10)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// format reads the key that overrides the format that the connector reports.
+// format loads the format key, which overrides the format that the connector reports.
 func (l *loader) format(n yamlfile.Node, r *Rule, in *fieldFile) bool {
 	if in.Format == "" {
 		return true
@@ -38,7 +38,8 @@ func (l *loader) format(n yamlfile.Node, r *Rule, in *fieldFile) bool {
 	return false
 }
 
-// fromMarkup turns what the system shows into the pact's CommonMark.
+// fromMarkup converts a text in the system's format to CommonMark, or to plain text for a text
+// field.
 func (r *Rule) fromMarkup(v value.Value) (value.Value, *Problem) {
 	if r.Format == "" || v.IsNull() {
 		return v, nil
@@ -53,7 +54,7 @@ func (r *Rule) fromMarkup(v value.Value) (value.Value, *Problem) {
 	return Canonical(value.Text(text)), nil
 }
 
-// textProblem describes an error of package markup.
+// textProblem converts an error of package markup to a problem.
 func textProblem(prefix string, err error) *Problem {
 	if errors.Is(err, markup.ErrComplex) || errors.Is(err, markup.ErrSize) {
 		return &Problem{
@@ -67,7 +68,7 @@ func textProblem(prefix string, err error) *Problem {
 	}
 }
 
-// canonicalMarkdown is v as fromMarkup would say it.
+// canonicalMarkdown returns rich text in the form that fromMarkup produces.
 func (r *Rule) canonicalMarkdown(v value.Value) value.Value {
 	if r.Format == "" || v.IsNull() || r.Field.Type == pact.TypeText {
 		return v
@@ -78,8 +79,8 @@ func (r *Rule) canonicalMarkdown(v value.Value) value.Value {
 	return v
 }
 
-// toMarkup converts a pact's text to the system's format and shortens it to the system's
-// limit. Content that only this system understands is restored from local.
+// toMarkup converts out[0] to the system's format and shortens it to the system's limit. It
+// restores from local the content that only this system can represent.
 func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *Problem {
 	if out[0].Kind() != value.KindText || r.Format == "" && r.limit == (limit{}) {
 		return nil
@@ -98,10 +99,9 @@ func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *Proble
 	return nil
 }
 
-// Merge reads an edit of field f. had is the pact's value that the system showed as
-// before, and after is what it shows now. If the system shows less than had, because its
-// format cannot express all of it or it truncates it, the edit is applied to had. Otherwise
-// Merge is Get of after.
+// Merge converts a local edit of f, from before to after. base is the pact value that before
+// represented. If the system stores less than base, because of its format or its length limit, the
+// edit is applied to base. Otherwise Merge is the same as Get of after.
 func (b *Binding) Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
 	r := b.fields[f]
 	if r == nil || !r.isText() || base.Kind() != value.KindText {

@@ -25,7 +25,7 @@ func (b *Binding) Manual() bool { return b.manual }
 
 const linkFieldPath = "/notes/link_field"
 
-// notes must run after the fields are loaded.
+// notes loads the notes key. It must run after the fields are loaded.
 func (l *loader) notes(n Notes) {
 	n.Links = n.Links || n.LinkField != ""
 	l.b.notes = n

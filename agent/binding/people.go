@@ -9,24 +9,23 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// KindPeople is what a table of people states as its kind.
+// KindPeople is the kind of a file with a people table.
 const KindPeople = "People"
 
-// maxPeople bounds the rows of a table of people.
+// maxPeople limits the rows of a people table.
 const maxPeople = 100_000
 
 type peopleFile struct {
 	People yamlfile.Node `yaml:"people,required" as:"table" doc:"person of the pact: who that is here; of several the first is written, all are read"`
 }
 
-// People says who is who where the addresses differ: a person of the pact, by
-// e-mail, and the names that the system has for him. Whoever is not in it has the
-// same address everywhere.
+// People maps a person's email address in the pact to that person's names in the system. A person
+// without a row has the same address everywhere.
 type People struct {
 	Table *Table
 }
 
-// LoadPeople reads one table; it is nil if there are findings.
+// LoadPeople loads a people file. The table is nil if there are findings.
 func LoadPeople(name string, src []byte) (*People, []Finding) {
 	var in peopleFile
 	doc, findings := yamlfile.Load(name, src, KindPeople, &in)
@@ -40,7 +39,7 @@ func LoadPeople(name string, src []byte) (*People, []Finding) {
 	return people, nil
 }
 
-// readPeople reads the rows at n and reports what is wrong to its document.
+// readPeople loads the table at n and adds findings to n's document.
 func readPeople(n yamlfile.Node) *People {
 	if !n.Want(yamlfile.Mapping) {
 		return nil
@@ -95,13 +94,13 @@ func NewPeople(rows []Row) *People {
 	return p
 }
 
-// read returns who a local name is, case ignored.
+// read returns the person with a local name, ignoring case.
 func (p *People) read(name string) (value.Value, bool) {
 	v, ok := p.Table.reads[strings.ToLower(strings.TrimSpace(name))]
 	return v, ok
 }
 
-// write returns how the system names a person of the pact.
+// write returns the local name of a person.
 func (p *People) write(v value.Value) (value.Value, bool) {
 	tuple, ok := p.Table.Write(v)
 	if !ok {
@@ -110,7 +109,7 @@ func (p *People) write(v value.Value) (value.Value, bool) {
 	return tuple[0], true
 }
 
-// inline is the table as one line of YAML.
+// inlinePeople formats a people table as one line of YAML.
 func (p *People) inline() string {
 	var b strings.Builder
 	b.WriteByte('{')
@@ -128,15 +127,14 @@ func (p *People) inline() string {
 	return b.String()
 }
 
-// quote writes text as JSON, which YAML reads.
+// quote formats s as a JSON string, which is also valid YAML.
 func quote(s string) string {
-	b, _ := json.Marshal(s) // text always marshals
+	b, _ := json.Marshal(s) // cannot fail for a string
 	return string(b)
 }
 
-// Bundle returns the text of a binding with the tables that it names written into
-// it, so that it needs no other file; read is as in Sources. Nothing else changes,
-// and no line moves.
+// Bundle returns src with the people files that it names inlined, so that it needs no other file.
+// Nothing else changes, and line numbers are preserved. read is like Sources.Read.
 func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]byte, []Finding) {
 	doc, findings := yamlfile.Parse(name, src)
 	if doc == nil {
@@ -144,7 +142,7 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 	}
 	fields, _ := doc.Root().Get("fields")
 	entries := fields.Entries()
-	for i := len(entries) - 1; i >= 0; i-- { // from the end, so that places stay true
+	for i := len(entries) - 1; i >= 0; i-- { // backward, so that earlier positions stay valid
 		n, ok := entries[i].Value.Get("people")
 		path, isText := n.Text()
 		if !ok || !isText {
@@ -162,7 +160,7 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 	return src, nil
 }
 
-// namedPeople reads the table in another file.
+// namedPeople loads the people file at path.
 func namedPeople(n yamlfile.Node, path string, read func(path string) ([]byte, error)) *People {
 	if read == nil {
 		n.Fail("binding.people", "", "%q cannot be read here", path)

@@ -21,7 +21,7 @@ func header(fields string) []byte {
 	return []byte("apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: ops-incidents\nsystem: {name: s}\n" + fields)
 }
 
-// loadFiles compiles a binding that may name the given files.
+// loadFiles compiles a binding that may refer to the given files.
 func loadFiles(t testing.TB, fields string, files map[string]string) (*binding.Binding, []binding.Finding) {
 	t.Helper()
 	from := binding.Sources{Read: func(path string) ([]byte, error) {
@@ -59,7 +59,7 @@ func TestPeople(t *testing.T) {
 			t.Errorf("%s is written as %v %v", person, writes, p)
 		}
 	}
-	// Written as his own address he would read as Bob.
+	// This address is Bob's local name, so writing it would assign Bob.
 	writes, p := b.Put("assignee", value.Text("bob@corp.example"), locals{"a": value.Text("asmith")})
 	if cleared, ok := writes["a"]; p != nil || !ok || !cleared.IsNull() {
 		t.Errorf("a person whose address is somebody else here is written as %v, %+v; want the field cleared", writes, p)
@@ -71,7 +71,7 @@ func TestPeople(t *testing.T) {
 	if other.Revision() == b.Revision() {
 		t.Error("another table of people, the same revision")
 	}
-	// What is kept of it needs no other file, and is the same binding.
+	// The stored source compiles to the same binding without the people file.
 	_, text := b.Source()
 	again, findings := binding.Load("b.yaml", text, samplePact(t))
 	if len(findings) > 0 || again.Revision() != b.Revision() {
@@ -82,7 +82,7 @@ func TestPeople(t *testing.T) {
 	}
 }
 
-func TestBrokenPeople(t *testing.T) {
+func TestInvalidPeopleFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"people: [a]": `p.yaml:3:1: yaml.type: /people: is a list, want a mapping (write KEY: VALUE, without dashes)`,
 		"people: {Ann@acme.example: ann, bob: b}": `p.yaml:3:10: people.person: /people/Ann@acme.example: "Ann@acme.example" is no person of a pact (write a lower-case e-mail address)
@@ -101,7 +101,7 @@ p.yaml:3:33: people.person: /people/bob: "bob" is no person of a pact (write a l
 	}
 }
 
-// TestUnmappedClear: only where it is spelled out does an unknown value empty a field.
+// With unmapped: clear, an unknown value empties the field.
 func TestUnmappedClear(t *testing.T) {
 	b := load(t, "fields: {status: {field: s, map: {new: New, closed: Shut}, unmapped: clear}, assignee: {field: a, match_by: email, unmapped: clear}}")
 	if got, p := b.Get("status", locals{"s": value.Text("Odd")}); p != nil || !got.IsNull() {
@@ -119,7 +119,7 @@ func TestUnmappedClear(t *testing.T) {
 	}
 }
 
-// TestDefault: an empty field means something, and is not filled for it.
+// An empty field reads as the default, and receiving the default does not fill it.
 func TestDefault(t *testing.T) {
 	b := load(t, "fields: {priority: {field: p, map: {p1: High, p2: Mid, p3: Low}, default: p3, unmapped: hold}, urgent: {field: u, default: false}}")
 	if got, p := b.Get("priority", locals{"p": value.Null()}); p != nil || got.AsText() != "p3" {
@@ -136,8 +136,8 @@ func TestDefault(t *testing.T) {
 	}
 }
 
-// TestExpensive: an expression is judged before it meets a value, with the reason.
-func TestExpensive(t *testing.T) {
+// An expensive expression gets a warning with the reason at load time.
+func TestExpensiveExpressionWarns(t *testing.T) {
 	_, findings := loadFiles(t, `match: it.labels.exists(a, it.labels.exists(b, it.labels.exists(c, a + b == c)))
 fields: {title: t}`, nil)
 	if len(findings) != 1 || !findings[0].Warning || findings[0].Code != "binding.expensive" || !strings.Contains(findings[0].Message, "3 loops stand inside each other") {

@@ -16,20 +16,20 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// drawnRule is a random rule, with what its author expects of it.
+// drawnRule is a random rule with its expected behavior.
 type drawnRule struct {
-	keys  []string
-	owns  []string               // local fields that it may write
-	reads map[string]value.Value // values that come back as another one, by their String
-	held  map[string]bool        // values without a row
-	loose bool                   // a markup may say less than the pact: only coming to rest is promised
+	keys     []string
+	writable []string               // local fields that it may write
+	reads    map[string]value.Value // values that read back as another value, by their String
+	held     map[string]bool        // values without a row
+	lossy    bool                   // the format may lose content, so only idempotence is checked
 }
 
-func (r *drawnRule) say(format string, args ...any) {
+func (r *drawnRule) addKey(format string, args ...any) {
 	r.keys = append(r.keys, fmt.Sprintf(format, args...))
 }
 
-// drawTable gives an enum one or two local fields, and rows of every kind.
+// drawTable draws a table for an enum, with one or two local fields and all kinds of rows.
 func (r *drawnRule) drawTable(t *rapid.T, f *pact.Field) {
 	wide := rapid.Bool().Draw(t, "wide")
 	var cells, rows []string
@@ -41,8 +41,8 @@ func (r *drawnRule) drawTable(t *rapid.T, f *pact.Field) {
 		cells = append(cells, cell)
 	}
 	if wide {
-		r.owns = append(r.owns, r.owns[0]+"_too")
-		r.keys[0] = "fields: [" + strings.Join(r.owns, ", ") + "]"
+		r.writable = append(r.writable, r.writable[0]+"_too")
+		r.keys[0] = "fields: [" + strings.Join(r.writable, ", ") + "]"
 	}
 	unmapped := rapid.SampledFrom([]string{"hold", "keep", "clear"}).Draw(t, "unmapped")
 	for i, v := range f.Values {
@@ -57,18 +57,18 @@ func (r *drawnRule) drawTable(t *rapid.T, f *pact.Field) {
 			r.held[name] = true
 		}
 	}
-	r.say("map: {%s}, unmapped: %s", strings.Join(rows, ", "), unmapped)
+	r.addKey("map: {%s}, unmapped: %s", strings.Join(rows, ", "), unmapped)
 	if rapid.Bool().Draw(t, "with") {
-		r.owns = append(r.owns, r.owns[0]+"_extra")
-		r.say("with: {%s: {%s_extra: 1}}", f.Values[0], r.owns[0])
+		r.writable = append(r.writable, r.writable[0]+"_extra")
+		r.addKey("with: {%s: {%s_extra: 1}}", f.Values[0], r.writable[0])
 	}
 }
 
 func drawRule(t *rapid.T, f *pact.Field) *drawnRule {
-	r := &drawnRule{owns: []string{"my_" + string(f.Name)}, reads: map[string]value.Value{}, held: map[string]bool{}}
-	r.say("field: %s", r.owns[0])
+	r := &drawnRule{writable: []string{"my_" + string(f.Name)}, reads: map[string]value.Value{}, held: map[string]bool{}}
+	r.addKey("field: %s", r.writable[0])
 	if f.Type == pact.TypePerson {
-		r.say("match_by: email")
+		r.addKey("match_by: email")
 	}
 	n := rapid.IntRange(0, 4).Draw(t, "variant")
 	switch {
@@ -76,17 +76,17 @@ func drawRule(t *rapid.T, f *pact.Field) *drawnRule {
 	case f.Type == pact.TypeEnum:
 		r.drawTable(t, f)
 	case f.Type == pact.TypeRichText:
-		r.loose = true
-		r.say("format: %s", rapid.SampledFrom(markup.Formats()).Draw(t, "format"))
+		r.lossy = true
+		r.addKey("format: %s", rapid.SampledFrom(markup.Formats()).Draw(t, "format"))
 	case f.Type == pact.TypePerson:
-		r.say("people: {a@a.example: a%d@here.example}", n)
+		r.addKey("people: {a@a.example: a%d@here.example}", n)
 	case f.Type == pact.TypeBool:
-		r.say("map: {true: %d, false: [0, 9]}", n)
+		r.addKey("map: {true: %d, false: [0, 9]}", n)
 	case f.Type == pact.TypeNumber:
 		r.reads[value.Null().String()] = value.Int(int64(n))
-		r.say("default: %d", n)
+		r.addKey("default: %d", n)
 	case f.Pattern != "":
-		r.say(`read: 'it.?value.optMap(v, string(int(v) - %d) + " pts")', write: 'int(it.replace(" pts", "")) + %[1]d'`, n)
+		r.addKey(`read: 'it.?value.optMap(v, string(int(v) - %d) + " pts")', write: 'int(it.replace(" pts", "")) + %[1]d'`, n)
 	}
 	return r
 }
@@ -115,13 +115,13 @@ func TestLawsOfRandomBindings(t *testing.T) {
 					local[name], value.Null(), value.Int(rapid.Int64Range(0, 10).Draw(t, "cell")), value.Text(drawText(t, "text")),
 				}).Draw(t, name)
 			}
-			rules[f.Name].obeys(t, b, f, local)
+			rules[f.Name].checkLaws(t, b, f, local)
 		}
 	})
 }
 
-// obeys holds one rule to the laws, and leaves what was written in local.
-func (r *drawnRule) obeys(t *rapid.T, b *binding.Binding, f *pact.Field, local locals) {
+// checkLaws checks the mapping laws for one random value, and applies the writes to local.
+func (r *drawnRule) checkLaws(t *rapid.T, b *binding.Binding, f *pact.Field, local locals) {
 	if v, p := b.Get(f.Name, local); p == nil && !b.Equivalent(f.Name, v, local) {
 		t.Fatalf("get-put: %s is shown, yet written", v)
 	}
@@ -133,17 +133,17 @@ func (r *drawnRule) obeys(t *rapid.T, b *binding.Binding, f *pact.Field, local l
 		return
 	}
 	for name := range writes {
-		if !slices.Contains(r.owns, name) {
+		if !slices.Contains(r.writable, name) {
 			t.Fatalf("locality: %s wrote %s", f.Name, name)
 		}
 	}
 	maps.Copy(local, writes)
 	want, other := r.reads[v.String()]
 	if !other {
-		want = normal(v)
+		want = withLF(v)
 	}
 	got, p := b.Get(f.Name, local)
-	if p != nil || !r.loose && !got.Equal(want) {
+	if p != nil || !r.lossy && !got.Equal(want) {
 		t.Fatalf("put-get: wrote %s, reads %s (%v)", v, got, p)
 	}
 	if !b.Equivalent(f.Name, v, local) || !b.Equivalent(f.Name, got, local) {

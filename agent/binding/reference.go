@@ -11,13 +11,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Local fields that every record has, by which a partner's people refer to it.
+// The pseudo-fields for a record's number and URL.
 const (
 	localNumber = "$number"
 	localURL    = "$url"
 )
 
-// numberAndURLFields describes them as a system would.
+// numberAndURLFields is the schema of the pseudo-fields.
 var numberAndURLFields = []connectors.FieldSchema{
 	{Name: localNumber, Label: "what people call the record", Kind: connectors.FieldText, ReadOnly: true},
 	{Name: localURL, Label: "the record's page", Kind: connectors.FieldText, ReadOnly: true},
@@ -27,7 +27,7 @@ func (r *Rule) usesNumberOrURL() bool {
 	return slices.Contains(r.Locals, localNumber) || slices.Contains(r.Locals, localURL)
 }
 
-// checkNumberOrURL checks a rule that reads the record's number or URL.
+// checkNumberOrURL requires that a rule that reads the record's number or URL is send-only.
 func (l *loader) checkNumberOrURL(n yamlfile.Node, r *Rule) {
 	if !r.usesNumberOrURL() {
 		return
@@ -39,14 +39,14 @@ func (l *loader) checkNumberOrURL(n yamlfile.Node, r *Rule) {
 	}
 }
 
-// Refers reports whether f is made of the record's number or URL.
+// UsesNumberOrURL reports whether f is derived from the record's number or URL.
 func (b *Binding) UsesNumberOrURL(f crdt.Field) bool {
 	r := b.fields[f]
 	return r != nil && r.usesNumberOrURL()
 }
 
-// Referred returns rec with its number, URL and restriction among its fields, if the
-// binding reads them. rec is not changed.
+// WithNumberAndURL returns a copy of rec that has its number, URL and restriction among its fields.
+// It returns rec if the binding reads none of them.
 func (b *Binding) WithNumberAndURL(rec *connectors.Record) *connectors.Record {
 	if !b.usesNumberOrURL && !b.matchesRestricted {
 		return rec

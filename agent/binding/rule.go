@@ -12,31 +12,31 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Rule maps one field of the pact. Exactly one of table, expressions (read,
-// write) and plain conversion is in force.
+// Rule maps one pact field to one or more local fields, by a table, by read and write expressions,
+// or by direct conversion. It must not be modified after its first use.
 type Rule struct {
 	Field          *pact.Field
 	Checker        pact.Checker
-	Path           string // of the field in the file
+	Path           string // of the rule in the binding file
 	Locals         []string
 	Direction      Direction
-	KeepUnmapped   bool          // unmapped values ask nobody
-	ClearUnmapped  bool          // unmapped values are taken for none
-	Default        value.Value   // what empty local fields mean; null: nothing
-	Format         markup.Format // of a text in the system, "" as it stands
-	FormatOverride markup.Format // the format that the binding states, or ""
+	KeepUnmapped   bool          // an unmapped value opens a quiet hold
+	ClearUnmapped  bool          // an unmapped value is treated as empty
+	Default        value.Value   // the pact value of empty local fields
+	Format         markup.Format // of the local text; "" means no conversion
+	FormatOverride markup.Format // the binding's format key, or ""
 	limit          limit         // of the local field
 	localKind      connectors.FieldKind
 	Zone           *time.Location
-	People         *People // nil: everybody has one address
+	People         *People // nil if every person has one address
 	Table          *Table
-	ExplicitTable  bool            // the table stands in the file
-	Except         map[string]bool // elements of a set that stay at home
+	ExplicitTable  bool            // Table is written in the file
+	Except         map[string]bool // set elements that do not sync
 	Read           *Program
 	Write          *Program
-	With           map[string]map[string]value.Value // by pact value
+	With           map[string]map[string]value.Value // extra writes, by pact value
 	ViaTransition  bool                              // via: transition
-	Workflow       connectors.Workflow               // as the file states it
+	Workflow       connectors.Workflow               // the binding's workflow key
 	Debounce       time.Duration
 	files          markup.Attachments // of one record; see ForAttachments
 }
@@ -78,7 +78,7 @@ func (r *Rule) Get(local map[string]value.Value) (value.Value, *Problem) {
 	return v, nil
 }
 
-// Decode turns what the local fields show into the pact's value.
+// Decode converts one value per local field to the pact's value, without validating it.
 func (r *Rule) Decode(current []value.Value) (value.Value, *Problem) {
 	for i := range current {
 		r, current[i] = r.forValue(current[i])
@@ -115,7 +115,8 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *Problem) {
 	return r.fromMarkup(v)
 }
 
-// unmapped is nil where the binding takes such a value for none.
+// unmapped returns the problem for a value without a mapping, or nil if such values are treated as
+// empty.
 func (r *Rule) unmapped(message string) *Problem {
 	if r.ClearUnmapped {
 		return nil
@@ -131,8 +132,8 @@ func (r *Rule) unmapped(message string) *Problem {
 	return p
 }
 
-// readInput is what a read expression sees: {value: shown}, without the key where the
-// field is empty; of several fields each under its name.
+// readInput returns `it` for a read expression: {value: v} for one local field, or each field under
+// its name. Empty fields are omitted.
 func (r *Rule) readInput(current []value.Value) value.Value {
 	m := make(map[string]value.Value, len(current))
 	for i, v := range current {
@@ -147,8 +148,9 @@ func (r *Rule) readInput(current []value.Value) value.Value {
 	return value.Map(m)
 }
 
-// Put says what to write: only what differs from local, and nothing where local
-// already reads as v.
+// Put returns the local values to write for the pact's value v. local holds the current values, or
+// is nil before a create. The result has only the fields that differ, and no empty ones for a
+// create. It is empty if local already reads as v.
 func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
 	if r.Field.Type.IsSet() {
 		return r.putSet(v, local)
@@ -189,10 +191,9 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 	return writes, nil
 }
 
-// Encode turns a value of the pact into one for each local field. Null empties
-// them, unless a row says otherwise; where a row reads empty fields as a value,
-// null is like a write-only row: the reading differs, and keep if equivalent and
-// the shadow absorb that.
+// Encode converts a pact value to one value per local field. Null clears the fields unless the
+// table has a row for it. If a row reads empty fields as a value, null reads back as that value,
+// like a write-only row; the core's shadow keeps that from being sent as an edit.
 func (r *Rule) Encode(v value.Value) ([]value.Value, *Problem) {
 	switch {
 	case r.Table != nil:
@@ -205,7 +206,7 @@ func (r *Rule) Encode(v value.Value) ([]value.Value, *Problem) {
 		if p := r.unmapped(fmt.Sprintf("no row of the table writes %s", Labels([]value.Value{v}))); p != nil {
 			return nil, p
 		}
-	case v.IsNull(): // absent stays absent
+	case v.IsNull(): // expressions never see null
 	case r.People != nil:
 		return r.encodePerson(v)
 	case r.Write != nil:
@@ -216,8 +217,8 @@ func (r *Rule) Encode(v value.Value) ([]value.Value, *Problem) {
 	return make([]value.Value, len(r.Locals)), nil
 }
 
-// encodePerson is how the system names a person. Whoever is not in the table has his
-// own address, unless that is somebody else here.
+// encodePerson returns the local name of a person. A person without a row keeps the address, unless
+// the table gives that address to another person.
 func (r *Rule) encodePerson(v value.Value) ([]value.Value, *Problem) {
 	if name, ok := r.People.write(v); ok {
 		return []value.Value{name}, nil
@@ -253,7 +254,7 @@ func allNull(vs []value.Value) bool {
 	return !slices.ContainsFunc(vs, func(v value.Value) bool { return !Canonical(v).IsNull() })
 }
 
-// Labels shows table cells for people; long ones are clipped.
+// Labels formats values for a message, and truncates long ones.
 func Labels(vs []value.Value) string {
 	const bytesMax = 80
 	parts := make([]string, len(vs))

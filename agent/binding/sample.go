@@ -9,8 +9,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// samples are values that a field of the pact may carry, to try expressions on.
-// They are made up; where the pact has a pattern they follow it.
+// samples returns example values of a pact field, for testing expressions. They match the field's
+// pattern, if it has one.
 func samples(f *pact.Field) []value.Value {
 	var out []value.Value
 	switch f.Type {
@@ -56,7 +56,7 @@ func samples(f *pact.Field) []value.Value {
 	return out
 }
 
-// patternSamples makes texts that follow pattern, each with other choices.
+// patternSamples generates up to eight different texts that match pattern.
 func patternSamples(pattern string) []value.Value {
 	re, err := syntax.Parse(pattern, syntax.Perl)
 	if err != nil {

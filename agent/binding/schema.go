@@ -14,9 +14,9 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// CheckSchema compares the binding with what a system's Discover found: unknown
-// and read-only local fields, kinds that do not fit, labels that do not exist, and
-// what a create would lack; and expressions with the types that local fields have.
+// CheckSchema compares the binding with a system's discovered schema. It reports unknown and
+// read-only local fields, incompatible types, unknown options, type errors in expressions, and
+// required fields that a create would not set.
 func (b *Binding) CheckSchema(schema connectors.Schema) []Finding {
 	c := schemaCheck{b: b, fields: map[string]connectors.FieldSchema{}, written: map[string]bool{}}
 	for _, f := range schema.Fields {
@@ -49,8 +49,8 @@ func (b *Binding) CheckSchema(schema connectors.Schema) []Finding {
 	return yamlfile.Sort(c.out)
 }
 
-// CheckWrites reports fields that the system could only write over what somebody
-// else does to them meanwhile: sets and counters, which travel as differences.
+// CheckWrites reports the sets and counters that the system cannot update without overwriting
+// concurrent edits.
 func (b *Binding) CheckWrites(c connectors.Capabilities) []Finding {
 	var out []Finding
 	for _, name := range b.names {
@@ -128,8 +128,7 @@ func (c *schemaCheck) rule(r *Rule) {
 	}
 }
 
-// checkReadWrite compiles read anew with the type that the local field has, and asks
-// whether what write gives fits there.
+// checkReadWrite checks the read and write expressions against the type of the local field.
 func (c *schemaCheck) checkReadWrite(r *Rule, f connectors.FieldSchema) {
 	const convert = "convert with string(), int(), double(), timestamp()"
 	n, _ := c.b.doc.Get(r.Path + "/read")
@@ -155,8 +154,8 @@ func (c *schemaCheck) checkReadWrite(r *Rule, f connectors.FieldSchema) {
 	}
 }
 
-// checkExpression compiles anew an expression whose it.NAME are local fields, each with the type
-// that it has there. p may be nil.
+// checkExpression checks an expression whose members it.NAME are local fields against their types.
+// p may be nil.
 func (c *schemaCheck) checkExpression(path string, p *Program) {
 	if p == nil {
 		return
@@ -185,7 +184,7 @@ func (c *schemaCheck) write(path, name string, v value.Value) {
 	c.label(at, f, v)
 }
 
-// labels checks column i of a table against the values of a local enum.
+// labels checks column i of a table against the options of a local enum.
 func (c *schemaCheck) labels(r *Rule, i int, f connectors.FieldSchema) {
 	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 {
 		return
@@ -218,7 +217,7 @@ func (c *schemaCheck) label(path string, f connectors.FieldSchema, v value.Value
 	c.fail("binding.local_value", path, yamlfile.DidYouMean(text, f.Values), "%q has no value %q", f.Name, text)
 }
 
-// LabelText is v as a schema lists it.
+// LabelText returns v in the form in which a schema lists options.
 func LabelText(v value.Value) string {
 	if v.Kind() == value.KindText {
 		return v.AsText()
@@ -226,14 +225,15 @@ func LabelText(v value.Value) string {
 	return v.String()
 }
 
-// convertible reports whether a local kind can be bound to a type that it only resembles.
-// Unlike with Fits, a drafted binding does not propose it.
+// convertible reports whether a local kind can be bound to a type that it only resembles. Package
+// scaffold proposes only Compatible fields, not these.
 func convertible(t pact.FieldType, k connectors.FieldKind) bool {
 	return t == pact.TypeDate && k == connectors.FieldTime ||
 		t == pact.TypePerson && k == connectors.FieldText || t == pact.TypeText && k == connectors.FieldPerson
 }
 
-// Compatible reports whether a local field of that kind converts without a rule.
+// Compatible reports whether a local field of kind k converts to type t without a table or
+// expression.
 func Compatible(t pact.FieldType, k connectors.FieldKind) bool {
 	switch t {
 	case pact.TypeText, pact.TypeRichText, pact.TypeEnum:

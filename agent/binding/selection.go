@@ -43,7 +43,7 @@ func (b *Binding) findSelection() connectors.Selection {
 	return sel
 }
 
-// UsesOfIt counts the occurrences of the variable it.
+// UsesOfIt counts the occurrences of the variable `it`.
 func (p *Program) UsesOfIt() int {
 	return len(celast.MatchDescendants(celast.NavigateAST(p.ast), func(e celast.NavigableExpr) bool {
 		return e.Kind() == celast.IdentKind && e.AsIdent() == "it"

@@ -9,9 +9,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// set reads what only a set has: except, the elements that stay at home in both
-// directions, and a table of those that have another name here. All others have one
-// name everywhere.
+// set validates the rule of a set and loads its except key, which lists the elements that sync in
+// neither direction.
 func (l *loader) set(n yamlfile.Node, r *Rule, in *fieldFile) bool {
 	r.Except = map[string]bool{}
 	for _, item := range in.Except.Items() {
@@ -36,8 +35,7 @@ func hasExpressions(in *fieldFile) bool {
 	return in.Read.Shape() != yamlfile.Absent || in.Write.Shape() != yamlfile.Absent
 }
 
-// decodeElement reads one local element as the pact has it; ok is false for one that
-// stays at home.
+// decodeElement converts a local element to the pact's. ok is false if the element does not sync.
 func (r *Rule) decodeElement(local string) (text string, ok bool) {
 	local = strings.TrimSpace(Canonical(value.Text(local)).AsText())
 	if r.Except[local] {
@@ -51,8 +49,7 @@ func (r *Rule) decodeElement(local string) (text string, ok bool) {
 	return local, local != ""
 }
 
-// encodeElement is how an element of the pact is written here; ok is false for one that
-// only this side may have.
+// encodeElement converts a pact element to the local one. ok is false if the element does not sync.
 func (r *Rule) encodeElement(text string) (local string, ok bool) {
 	if r.Table != nil {
 		if out, ok := r.Table.Write(value.Text(text)); ok {
@@ -62,7 +59,7 @@ func (r *Rule) encodeElement(text string) (local string, ok bool) {
 	return text, !r.Except[text]
 }
 
-// getSet reads the elements that travel, in order and each once.
+// getSet returns the elements that sync, sorted and without duplicates.
 func (r *Rule) getSet(current value.Value) (value.Value, *Problem) {
 	if current.Kind() != value.KindList && !current.IsNull() {
 		return value.Null(), &Problem{Code: CodeType, Message: current.Kind().String() + " cannot be read as a set"}
@@ -81,8 +78,8 @@ func (r *Rule) getSet(current value.Value) (value.Value, *Problem) {
 	return SetOf(out), nil
 }
 
-// putSet keeps what stays at home and what reads as an element of v already, and
-// adds the rest.
+// putSet keeps the local elements that do not sync or that represent an element of v, and adds the
+// missing ones.
 func (r *Rule) putSet(v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
 	if err := CheckValue(r.Checker, r.Field, v); err != nil {
 		return nil, &Problem{Code: CodeInvalid, Message: err.Error()}
@@ -107,7 +104,7 @@ func (r *Rule) putSet(v value.Value, local map[string]value.Value) (map[string]v
 	return map[string]value.Value{r.Locals[0]: SetOf(next)}, nil
 }
 
-// CheckValue checks a value of f, element by element where f is a set.
+// CheckValue validates a value of f. It validates each element of a set.
 func CheckValue(c pact.Checker, f *pact.Field, v value.Value) error {
 	if !f.Type.IsSet() {
 		return c.Check(v)
@@ -120,7 +117,7 @@ func CheckValue(c pact.Checker, f *pact.Field, v value.Value) error {
 	return nil
 }
 
-// Texts returns the texts of a list.
+// Texts returns the text elements of a list.
 func Texts(v value.Value) []string {
 	var out []string
 	for i := range v.Len() {
@@ -131,7 +128,7 @@ func Texts(v value.Value) []string {
 	return out
 }
 
-// SetOf is a set as a value: in order, each element once.
+// SetOf returns a list value with the texts sorted and without duplicates.
 func SetOf(all []string) value.Value {
 	all = slices.Clone(all)
 	slices.Sort(all)

@@ -28,8 +28,8 @@ func drawSet(t *rapid.T, label string, from ...string) []string {
 	return all
 }
 
-// TestSetLaws: what is shown is not written again, what is written reads as what
-// arrived, and what stays at home is neither read nor touched.
+// A set that was read is not written back, a written set reads back unchanged, and excepted
+// elements are neither read nor changed.
 func TestSetLaws(t *testing.T) {
 	b := load(t, Labels)
 	rapid.Check(t, func(t *rapid.T) {
@@ -41,8 +41,8 @@ func TestSetLaws(t *testing.T) {
 		if writes, problem := b.Put("labels", v, local); problem != nil || len(writes) > 0 {
 			t.Fatalf("%s reads as %s, and is written as %v (%v)", local["tags"], v, writes, problem)
 		}
-		arrived := listOf(drawSet(t, "arrived", "bug", "wish", "x", "y", "todev")...)
-		writes, problem := b.Put("labels", arrived, local)
+		received := listOf(drawSet(t, "arrived", "bug", "wish", "x", "y", "todev")...)
+		writes, problem := b.Put("labels", received, local)
 		if problem != nil {
 			t.Fatal(problem)
 		}
@@ -50,12 +50,12 @@ func TestSetLaws(t *testing.T) {
 		if w, ok := writes["tags"]; ok {
 			after["tags"] = w
 		}
-		want := slices.DeleteFunc(Texts(arrived), func(s string) bool { return s == "todev" })
+		want := slices.DeleteFunc(Texts(received), func(s string) bool { return s == "todev" })
 		if got, problem := b.Get("labels", after); problem != nil || !got.Equal(listOf(want...)) {
-			t.Fatalf("%s on %s is written as %v and reads as %s", arrived, local["tags"], writes, got)
+			t.Fatalf("%s on %s is written as %v and reads as %s", received, local["tags"], writes, got)
 		}
 		if slices.Contains(Texts(local["tags"]), "todev") != slices.Contains(Texts(after["tags"]), "todev") {
-			t.Fatalf("%s on %s is written as %v", arrived, local["tags"], writes)
+			t.Fatalf("%s on %s is written as %v", received, local["tags"], writes)
 		}
 	})
 }
@@ -67,7 +67,7 @@ func Texts(v value.Value) (out []string) {
 	return out
 }
 
-// TestCheckWrites: a set is written whole only under a condition.
+// Writing a set requires conditional writes or deltas.
 func TestCheckWrites(t *testing.T) {
 	b := load(t, Labels)
 	for _, tc := range []struct {

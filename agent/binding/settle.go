@@ -8,13 +8,13 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Bounds of a settle time: systems tell whole seconds, and nobody types for hours.
+// The limits of the debounce key. Systems report times in whole seconds.
 const (
 	minDebounce = time.Second
 	maxDebounce = time.Hour
 )
 
-// debounce reads how long a value must stand before it travels.
+// debounce loads the debounce key.
 func (l *loader) debounce(r *Rule, in *fieldFile) {
 	if in.Debounce.Shape() == yamlfile.Absent {
 		return
@@ -32,8 +32,7 @@ func (l *loader) debounce(r *Rule, in *fieldFile) {
 	}
 }
 
-// Settle returns how long a local value of f must stand unchanged before it travels; 0
-// if it travels at once.
+// Debounce returns how long a local value of f must stay unchanged before it is sent, or 0.
 func (b *Binding) Debounce(f crdt.Field) time.Duration {
 	if r := b.fields[f]; r != nil {
 		return r.Debounce

@@ -11,9 +11,9 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// ForSystem returns a copy of b that uses the text formats and length limits of a
-// system. A format that the binding states takes precedence. Without ForSystem, a text
-// with no stated format is neither converted nor shortened.
+// ForSystem returns a copy of b that uses the text formats and length limits of a system. A format
+// key in the binding takes precedence. Without ForSystem, a text with no format key is neither
+// converted nor shortened.
 func (b *Binding) ForSystem(schema connectors.Schema, caps connectors.Capabilities) *Binding {
 	out := *b
 	out.fields, out.collections = maps.Clone(b.fields), slices.Clone(b.collections)

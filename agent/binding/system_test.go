@@ -35,7 +35,7 @@ func bindField(t *testing.T, fields string, x connectors.FieldSchema) *binding.B
 	return bindTo(t, fields, x, connectors.CollectionCapabilities{})
 }
 
-func showing(v value.Value) map[string]value.Value { return map[string]value.Value{"x": v} }
+func recordWith(v value.Value) map[string]value.Value { return map[string]value.Value{"x": v} }
 
 func richText(format connectors.TextFormat) connectors.FieldSchema {
 	return connectors.FieldSchema{Kind: connectors.FieldRichText, Format: format}
@@ -61,7 +61,7 @@ func TestFieldFormatComesFromTheSystem(t *testing.T) {
 	} {
 		b := bindField(t, c.fields, c.schema)
 		f := b.Fields()[0]
-		got, p := b.Get(f, showing(c.local))
+		got, p := b.Get(f, recordWith(c.local))
 		if p != nil || got.AsText() != c.want {
 			t.Errorf("%s: Get = %v, %v; want %q", name, got, p, c.want)
 		}
@@ -119,7 +119,7 @@ func TestBylineHasAuthorAndTime(t *testing.T) {
 func TestDateInATimeField(t *testing.T) {
 	b := bindField(t, "due: {field: x, time_zone: Asia/Tokyo}", connectors.FieldSchema{Kind: connectors.FieldTime})
 	date := value.Date(time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC))
-	if got, p := b.Get("due", showing(value.Time(time.Date(2026, 3, 1, 15, 0, 0, 0, time.UTC)))); p != nil || !got.Equal(date) {
+	if got, p := b.Get("due", recordWith(value.Time(time.Date(2026, 3, 1, 15, 0, 0, 0, time.UTC)))); p != nil || !got.Equal(date) {
 		t.Errorf("Get = %v, %v", got, p)
 	}
 	if got, p := b.Put("due", date, nil); p != nil || !got["x"].Equal(value.Time(time.Date(2026, 3, 2, 3, 0, 0, 0, time.UTC))) {
@@ -140,7 +140,7 @@ func TestShortenedRichTextKeepsItsEndAfterAnEdit(t *testing.T) {
 		if !b.Equivalent("description", value.Text(full), before) {
 			t.Errorf("%s: the shortened text would be written again", format)
 		}
-		after := showing(value.Text(strings.Replace(before["x"].AsText(), "smokes", "burns", 1)))
+		after := recordWith(value.Text(strings.Replace(before["x"].AsText(), "smokes", "burns", 1)))
 		if got, p := b.Merge("description", value.Text(full), before, after); p != nil || got.AsText() != strings.Replace(full, "smokes", "burns", 1) {
 			t.Errorf("%s: Merge = %v, %v", format, got, p)
 		}
@@ -169,7 +169,7 @@ func TestEditOfATruncatedText(t *testing.T) {
 		"rewritten":  {full, shown[:38] + "a lot", "Our" + shown[3:38] + "a lot", "Our" + shown[3:38] + "a lot"},
 		"no spaces":  {strings.Repeat("漢", 60) + "終", strings.Repeat("漢", 50), "急" + strings.Repeat("漢", 50), "急" + strings.Repeat("漢", 60) + "終"},
 	} {
-		got, p := b.Merge("title", value.Text(c.full), showing(value.Text(c.before)), showing(value.Text(c.after)))
+		got, p := b.Merge("title", value.Text(c.full), recordWith(value.Text(c.before)), recordWith(value.Text(c.after)))
 		if p != nil || got.AsText() != c.want {
 			t.Errorf("%s: got %v, %v; want %q", name, got, p, c.want)
 		}
@@ -200,7 +200,7 @@ func TestInsertionPushesTheEndOverTheLimit(t *testing.T) {
 		"Our" + title[3:] + " 24": "Our" + title[3:] + " 24",
 		"URGENT: " + title[:30]:   "URGENT: " + title[:30], // there was room for more
 	} {
-		if got, p := b.Merge("title", value.Text(title), showing(value.Text(title)), showing(value.Text(after))); p != nil || got.AsText() != want {
+		if got, p := b.Merge("title", value.Text(title), recordWith(value.Text(title)), recordWith(value.Text(after))); p != nil || got.AsText() != want {
 			t.Errorf("got %v, %v; want %q", got, p, want)
 		}
 	}

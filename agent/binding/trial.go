@@ -10,27 +10,27 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Trial is what a binding makes of one field of a record, there and back.
+// Trial is the result of mapping one field of a record in both directions.
 type Trial struct {
 	Field     crdt.Field
 	Position  string // file:line:column
 	Direction Direction
-	// Local is what the system shows of the local fields that the rule reads.
+	// Local has the values of the local fields that the rule reads.
 	Local map[string]value.Value
-	// Sent is the value that the pact gets, if the field is sent. With Held there is
-	// none, and the finding says why; as a warning it asks nobody.
+	// Sent is the pact's value, if the field is sent. SendHold is set instead if the value cannot
+	// be converted; a warning means a quiet hold.
 	Sent     value.Value
 	SendHold *Finding
-	// Writes is what the system gets when Arriving comes from the pact: empty where it
-	// shows that already, nil if nothing arrives. Fresh is what a new record would get.
-	// Refused says why neither.
+	// Writes has the local values to write for the pact value Received. It is empty if the record
+	// already has the value, and nil if nothing is received. CreateWrites has the values for a new
+	// record. ReceiveHold is set if Received cannot be converted.
 	Received             value.Value
 	Writes, CreateWrites map[string]value.Value
 	ReceiveHold          *Finding
 }
 
-// Try takes a record through the binding, field by field. What arrives is what was
-// read just before, unless arriving names something else.
+// Try maps each field of a record to the pact and back. A value in received replaces the one that
+// was read for the way back.
 func (b *Binding) Try(local map[string]value.Value, received map[crdt.Field]value.Value) []Trial {
 	out := make([]Trial, 0, len(b.names))
 	for _, name := range b.names {
@@ -54,7 +54,7 @@ func (b *Binding) Try(local map[string]value.Value, received map[crdt.Field]valu
 		if r.Direction != Send && (given || p == nil) {
 			t.Received = v
 			t.Writes, p = b.Put(name, v, local)
-			if p == nil && !r.ViaTransition { // else a create leaves it out
+			if p == nil && !r.ViaTransition { // a create omits a status that needs transitions
 				t.CreateWrites, p = b.Put(name, v, nil)
 			}
 			t.ReceiveHold = b.problemFinding(r, p)
@@ -64,7 +64,7 @@ func (b *Binding) Try(local map[string]value.Value, received map[crdt.Field]valu
 	return out
 }
 
-// problemFinding is a problem with the place of its rule.
+// problemFinding returns p as a finding at its rule, or nil if p is nil.
 func (b *Binding) problemFinding(r *Rule, p *Problem) *Finding {
 	if p == nil {
 		return nil
@@ -74,7 +74,7 @@ func (b *Binding) problemFinding(r *Rule, p *Problem) *Finding {
 	return &f
 }
 
-// UnmappedFields lists the pact's fields that the binding leaves alone, sorted.
+// UnmappedFields returns the pact's fields that the binding does not map, sorted.
 func (b *Binding) UnmappedFields() []crdt.Field {
 	var out []crdt.Field
 	for i := range b.pact.Fields {
@@ -86,7 +86,7 @@ func (b *Binding) UnmappedFields() []crdt.Field {
 	return out
 }
 
-// Try reports whether a local entry leaves, and if it does not, why.
+// Try reports whether a local entry is sent, and the reason if it is not.
 func (r CollectionRule) Try(e connectors.Entry) (sent bool, reason string) {
 	switch sends, p := r.Sends(e); {
 	case p != nil:
@@ -103,7 +103,7 @@ func (r CollectionRule) Try(e connectors.Entry) (sent bool, reason string) {
 	return true, ""
 }
 
-// ParseLocal reads the fields of a record as they stand under local in a case.
+// ParseLocal parses local field values, written like the local key of a test case.
 func ParseLocal(name string, src []byte) (map[string]value.Value, []Finding) {
 	doc, findings := yamlfile.Parse(name, src)
 	if doc == nil {
@@ -114,7 +114,7 @@ func ParseLocal(name string, src []byte) (map[string]value.Value, []Finding) {
 	return out, doc.Findings()
 }
 
-// ParseReceived reads values of the pact as they stand under receive in a case.
+// ParseReceived parses pact values, written like the receive key of a test case.
 func (b *Binding) ParseReceived(name string, src []byte) (map[crdt.Field]value.Value, []Finding) {
 	doc, findings := yamlfile.Parse(name, src)
 	if doc == nil {

@@ -11,16 +11,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// TestTry: each line is a field of the sample there and back.
+// Each expected line has the form: local values -> pact value -> writes.
 func TestTry(t *testing.T) {
 	b := sample(t)
-	local := shown()
+	local := sampleRecord()
 	local["is_urgent"] = value.Text("Maybe")
 	delete(local, "votes")
 	four, _ := value.ParseDecimal("4")
-	arriving := map[crdt.Field]value.Value{"effort": value.Text("many"), "hours": four}
+	received := map[crdt.Field]value.Value{"effort": value.Text("many"), "hours": four}
 	got := map[crdt.Field]string{}
-	for _, one := range b.Try(local, arriving) {
+	for _, one := range b.Try(local, received) {
 		row := fmt.Sprintf("%v -> %v -> %v", value.Map(one.Local), one.Sent, value.Map(one.Writes))
 		if one.Writes == nil {
 			row = fmt.Sprintf("%v -> %v", value.Map(one.Local), one.Sent)
@@ -54,8 +54,7 @@ func TestTry(t *testing.T) {
 	}
 }
 
-// TestEntriesLeave: why an entry of a log stays at home.
-func TestEntriesLeave(t *testing.T) {
+func TestTryEntryGivesReason(t *testing.T) {
 	comments := sample(t).CollectionRules()[0]
 	for _, c := range []struct {
 		entry connectors.Entry
@@ -65,18 +64,17 @@ func TestEntriesLeave(t *testing.T) {
 		{connectors.Entry{Body: "hello", Internal: true}, "send keeps it"},
 		{connectors.Entry{Body: "[home] hello"}, "send keeps it"},
 	} {
-		if leaves, why := comments.Try(c.entry); why != c.why || leaves != (why == "") {
-			t.Errorf("%+v: leaves %t, because %q", c.entry, leaves, why)
+		if sent, why := comments.Try(c.entry); why != c.why || sent != (why == "") {
+			t.Errorf("%+v: leaves %t, because %q", c.entry, sent, why)
 		}
 	}
 	plain := load(t, "fields: {title: a, comments: {field: comments}}").CollectionRules()[0]
-	if leaves, why := plain.Try(connectors.Entry{Internal: true}); leaves || why != "it is internal" {
-		t.Errorf("leaves %t, because %q", leaves, why)
+	if sent, why := plain.Try(connectors.Entry{Internal: true}); sent || why != "it is internal" {
+		t.Errorf("leaves %t, because %q", sent, why)
 	}
 }
 
-// TestCasesOfEntries: a case may be about a comment.
-func TestCasesOfEntries(t *testing.T) {
+func TestCasesWithEntries(t *testing.T) {
 	fields := "fields: {title: a, comments: {field: comments, send: 'it.body != \"secret\"'}}\ntests:\n"
 	for src, want := range map[string]string{
 		"  - {name: a, entry: {collection: comments, body: hi}, expect: {entry_sent: true}}":      "",

@@ -71,8 +71,8 @@ func cutAtBreak(text string, n int) string {
 	return text[:n]
 }
 
-// Shortened returns the local fields that show v as field f, if v exceeds the limit
-// that the system declares.
+// Shortened returns the local values that represent v as field f, if v exceeds the limit that the
+// system declares.
 func (b *Binding) Shortened(f crdt.Field, v value.Value) (local map[string]value.Value, ok bool) {
 	r := b.fields[f]
 	if r == nil || r.limit == (limit{}) {
@@ -87,7 +87,7 @@ func (b *Binding) Shortened(f crdt.Field, v value.Value) (local map[string]value
 	return local, p == nil
 }
 
-// Truncated reports whether local shows the start of the text v, without its end.
+// Truncated reports whether local has the start of the text v, without its end.
 func (b *Binding) Truncated(f crdt.Field, v value.Value, local map[string]value.Value) bool {
 	r := b.fields[f]
 	return r != nil && r.isText() && r.Truncated(v, local)
@@ -121,19 +121,19 @@ func (b *Binding) Clipped(f crdt.Field, local map[string]value.Value) (v value.V
 	return v, p == nil && !whole.IsNull() && !v.Equal(whole) && r.Checker.Check(v) == nil
 }
 
-// cutPoint divides a full text into the part that a system shows and the rest.
+// cutPoint divides a full text into the part that a system stores and the rest.
 type cutPoint struct {
-	// rest is the part of the full text that is not shown.
+	// rest is the part of the full text that is not stored.
 	rest string
-	// trailer is what the shown text has in its place: an ellipsis, or closing markup.
+	// trailer is the text that the system stores in its place: an ellipsis, or closing markup.
 	trailer string
 }
 
 // maxTrailerBytes is enough for a notice such as "... [message truncated]".
 const maxTrailerBytes = 32
 
-// findCut reports whether shown is the start of full. Only letters and digits are
-// compared, because a system that truncates may also change case, spaces and markup.
+// findCut reports whether visible is the start of full. Only letters and digits are compared,
+// because a system that truncates may also change case, spaces and markup.
 func findCut(full, visible string) (cut cutPoint, ok bool) {
 	if rest, isPrefix := strings.CutPrefix(full, visible); isPrefix {
 		return cutPoint{rest: rest}, visible != "" && strings.TrimSpace(rest) != ""
@@ -152,15 +152,15 @@ func findCut(full, visible string) (cut cutPoint, ok bool) {
 	}
 }
 
-// isBracketed tells a notice that a system appends from an ending with other words.
+// isBracketed distinguishes a notice that a system appends from a reworded ending.
 func isBracketed(trailer string) bool { return strings.ContainsAny(trailer, "[(<") }
 
 func isSeparator(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsNumber(c) }
 
-// restoreEnd applies an edit of a truncated text to the full text. before is the text
-// that the system showed for full, and after is the edited text. The end that the user
-// could not see is kept, unless the edit replaced most of the text including its last
-// words. ok is false if there is nothing to restore.
+// restoreEnd applies an edit of a truncated text to the full text. before is the text that the
+// system stored for full, and after is the edited text. The end that the user could not see is
+// kept, unless the edit replaced most of the text including its last words. ok is false if there is
+// nothing to restore.
 func restoreEnd(full, before, after string) (restored string, ok bool) {
 	cut, ok := findCut(full, before)
 	if !ok {

@@ -15,7 +15,7 @@ import (
 
 const viaTransition = "transition"
 
-// via reads whether a status is reached along a workflow, and what the file knows of that.
+// via loads the via and workflow keys.
 func (l *loader) via(n yamlfile.Node, r *Rule, in *fieldFile) {
 	word, _ := n.Get("via")
 	switch {
@@ -34,7 +34,8 @@ func (l *loader) via(n yamlfile.Node, r *Rule, in *fieldFile) {
 	}
 }
 
-// statuses reads a mapping of names to lists of statuses, which may be numbers; nil if absent.
+// statuses loads a mapping from names to lists of statuses, which may be numbers. It returns nil if
+// n is absent.
 func (l *loader) statuses(n yamlfile.Node) map[string][]string {
 	if n.Shape() == yamlfile.Absent || !n.Want(yamlfile.Mapping) {
 		return nil
@@ -52,16 +53,15 @@ func (l *loader) statuses(n yamlfile.Node) map[string][]string {
 	return out
 }
 
-// Walks reports whether f is a status that is reached by transitions.
+// UsesTransitions reports whether f is a status that changes only by transitions.
 func (b *Binding) UsesTransitions(f crdt.Field) bool {
 	r := b.fields[f]
 	return r != nil && r.ViaTransition
 }
 
-// NextTransition returns the next write on the way to goal, which is what Put gave for f: goal
-// itself if that is one transition away, or if nobody knows what may follow the record's
-// status. The way has none of the statuses passed, and none with which the record would
-// leave the match. A status on the way gets the extras of the row that reads it.
+// NextTransition returns the next write toward goal, which is the result of Put for f. It returns
+// goal if that is one transition away, or if the transitions from the record's status are unknown.
+// The path avoids the statuses in passed, and those that would take the record out of scope.
 func (b *Binding) NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *Problem) {
 	if !b.UsesTransitions(f) {
 		return goal, nil
@@ -92,7 +92,8 @@ func (b *Binding) NextTransition(f crdt.Field, goal map[string]value.Value, rec 
 	return r.IntermediateWrite(path[0], from), nil
 }
 
-// IntermediateWrite is the write of a status on the way; like is one that the system showed.
+// IntermediateWrite returns the write for a status on a transition path, with the extra fields of
+// its row. The status is written as a number if the local value like is one.
 func (r *Rule) IntermediateWrite(status string, like value.Value) map[string]value.Value {
 	writes := map[string]value.Value{r.Locals[0]: value.Text(status)}
 	if n, err := strconv.ParseInt(status, 10, 64); err == nil && like.Kind() == value.KindInt {
@@ -104,7 +105,7 @@ func (r *Rule) IntermediateWrite(status string, like value.Value) map[string]val
 	return writes
 }
 
-// leavesScope reports whether writes would end the sharing of a record.
+// leavesScope reports whether writes would stop a record from syncing.
 func (b *Binding) leavesScope(local, writes map[string]value.Value) bool {
 	after := map[string]value.Value{}
 	maps.Copy(after, local)
@@ -114,7 +115,7 @@ func (b *Binding) leavesScope(local, writes map[string]value.Value) bool {
 	return was && !is && !b.KeepsOutOfScope()
 }
 
-// StatusText is v as a workflow names it.
+// StatusText returns v in the form in which a workflow names statuses.
 func StatusText(v value.Value) string {
 	if v.IsNull() {
 		return ""
@@ -122,7 +123,7 @@ func StatusText(v value.Value) string {
 	return LabelText(v)
 }
 
-// transitionPath lists the statuses that are written, one after the other, when v arrives.
+// transitionPath returns the statuses that are written, in order, when the case receives v.
 func (b *Binding) transitionPath(f crdt.Field, v value.Value, local map[string]value.Value) ([]string, *Problem) {
 	rec, name := &connectors.Record{Fields: maps.Clone(local)}, b.Locals(f)[0]
 	var out []string
@@ -141,7 +142,7 @@ func (b *Binding) transitionPath(f crdt.Field, v value.Value, local map[string]v
 	}
 }
 
-// workflow checks the statuses of a stated workflow against those of a local enum.
+// workflow checks the statuses of the workflow key against the options of a local enum.
 func (c *schemaCheck) workflow(r *Rule, f connectors.FieldSchema) {
 	for _, from := range slices.Sorted(maps.Keys(r.Workflow)) {
 		at := yamlfile.Join(r.Path+"/workflow", from)

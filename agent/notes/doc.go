@@ -1,9 +1,10 @@
-// Package notes informs the users of a ticket, who never open Entente. It shows the
-// partners' numbers and links on the record, and adds an internal note when an edit lost
-// a conflict or is held. docs/ticket-users.md describes the behavior.
+// Package notes informs the users of a ticket, who never open Entente. It shows the partners'
+// numbers and links on the record, and adds an internal note when an edit lost a conflict or is
+// held. docs/ticket-users.md describes the behavior.
 //
-// The package reads the core's tables and changes none of them, so a failure here cannot
-// open a hold or stop the sync. What should be shown is derived from the store. A ledger
-// records what was shown, so that a restart costs no calls. The mark in each note (see
-// package notemark) prevents a duplicate when the ledger is missing or a response was lost.
+// The agent runs one Writer per system, and passes it the core's notices and feed batches. The
+// Writer queues the affected records and derives their links and notes from the core's tables. It
+// changes none of those tables, so a failure here cannot open a hold or stop the sync. A ledger
+// records completed writes, so that a restart costs no calls. The mark in each note (see package
+// notemark) prevents a duplicate when the ledger is missing or a response was lost.
 package notes

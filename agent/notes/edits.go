@@ -86,8 +86,8 @@ func (p *planner) planConflicts(tx store.Tx, it item) (*task, error) {
 	return nil, nil
 }
 
-// isFinal reports whether c is an open conflict of this site that no policy answers or
-// holds, and whose field now has another value.
+// isFinal reports whether c is an open conflict of this site that no policy resolves or holds, and
+// whose field now has another value.
 func (p *planner) isFinal(c *conflicts.Conflict) bool {
 	field, ok := p.config.Pact.Field(c.Loser.Key.Field)
 	if !ok || c.State != crdt.ConflictOpen || c.Restoring || c.Loser.Author.Site != p.config.Site || c.Winner.Field != field.Name {
@@ -100,7 +100,7 @@ func (p *planner) isFinal(c *conflicts.Conflict) bool {
 	return !valueOf(&c.Loser).Equal(valueOf(&c.Current.Op))
 }
 
-// userEdit returns the journal's line of an op that is a recent edit in this system, or nil.
+// userEdit returns the journal line of op if it is a recent edit by a user of this system, or nil.
 func (p *planner) userEdit(tx store.Tx, op *crdt.Op) (edit *journal.Line, err error) {
 	since := p.config.Now().Add(-maxEditAge).UnixMilli()
 	err = journal.Scan(tx, op.Key.Pact, op.Key.Record, since, func(l journal.Line) error {

@@ -36,8 +36,8 @@ type task struct {
 
 	// call is an idempotent write.
 	call func(context.Context) error
-	// compose returns the note for the record as it is now, or nil if none is needed.
-	// Its error is the store's.
+	// compose returns the note for the record's current state, or nil if none is needed. It fails
+	// only if the store does.
 	compose func(*connectors.Record) (*note, error)
 	// cause groups notes, of which at most perHour are written. Zero means no limit.
 	cause   string
@@ -135,7 +135,8 @@ func (w *Writer) read(ctx context.Context, tasks []*task, sel connectors.Selecti
 	return byKey
 }
 
-// perform does one task. failure is a temporary error of the system, and err one of the store.
+// perform runs one task. failure is a temporary error from the system, and err is an error from the
+// store.
 func (w *Writer) perform(ctx context.Context, t *task, read connectors.ReadResult, b *binding.Binding) (failure, err error) {
 	if t.call != nil {
 		return w.write(ctx, t, t.call)
@@ -187,7 +188,7 @@ func (w *Writer) untilRetry(t *task) time.Duration {
 
 // write calls the system while the core does not write to the record, and records the result.
 func (w *Writer) write(ctx context.Context, t *task, call func(context.Context) error) (failure, err error) {
-	if w.config.Gate.Failure() != nil { // the sync's own calls find out when the connection works again
+	if w.config.Gate.Failure() != nil { // only the sync's own calls probe a failed connection
 		return &connectors.Error{Class: connectors.ClassUnauthenticated, System: w.config.System, Message: "the connection is paused"}, nil
 	}
 	unlock, free, err := w.lock(t)

@@ -30,18 +30,18 @@ const (
 	kindRemoteHolds
 )
 
-// item names a place in the store that may need a link or a note.
+// item identifies a record or hold that may need a link or a note.
 type item struct {
 	kind   itemKind
-	record crdt.RecordID // of a hold, it may be a comment or a file
-	field  crdt.Field    // of a hold
+	record crdt.RecordID // for a hold, this may be a comment or a file
+	field  crdt.Field    // set for a hold
 }
 
 // queued is the schedule of an item.
 type queued struct {
 	since, due time.Time
 	failures   int
-	// changed means that the item was enqueued again after it was taken.
+	// changed means that the item was enqueued again after nextBatch returned it.
 	changed bool
 }
 
@@ -81,7 +81,7 @@ func (w *Writer) signal() {
 	}
 }
 
-// HandleFeedBatch must be called after a slice of a feed is committed. It does not block.
+// HandleFeedBatch must be called after a feed batch is committed. It does not block.
 func (w *Writer) HandleFeedBatch(e *event.FeedBatch) {
 	if w == nil || e.Pact != w.config.Pact.Name {
 		return
@@ -219,8 +219,8 @@ func (w *Writer) waited(it item) time.Duration {
 	return time.Since(w.queueOf(it)[it].since)
 }
 
-// scan enqueues what the store has: all holds and conflicts, and the next page of records.
-// It reports whether it did anything.
+// scan continues a requested rescan. It enqueues all holds and conflicts, or the next page of
+// records, and reports whether it did anything.
 func (w *Writer) scan() (bool, error) {
 	w.mu.Lock()
 	edits := w.rescanEdits

@@ -123,7 +123,7 @@ func byline(name string) string {
 	return " by " + clip(strings.Join(strings.Fields(name), " "), maxExcerptLength)
 }
 
-// conflictInfo is a conflict in the users' terms.
+// conflictInfo describes a conflict in the users' terms.
 type conflictInfo struct {
 	op           crdt.OpID // the edit that lost
 	field, by    string
@@ -210,7 +210,7 @@ var (
 	disputed = explanation{reason: "conflict"} // see disputeNote
 )
 
-// explanations has the holds that a user's edit causes, by code.
+// explanations covers the holds that a user's edit can cause, by code.
 var explanations = map[string]explanation{
 	"value.unmapped": unmapped,
 	"value.invalid":  invalidValue, "value.size": invalidValue, "value.too_complex": invalidValue, pact.ReasonValue: invalidValue,
@@ -225,8 +225,9 @@ var explanations = map[string]explanation{
 
 const codeFileSize = "attachment.size"
 
-// explain reports false for a hold that gets no note. A quiet hold is intended by the
-// binding, but a user cannot know that a file was left out.
+// explain returns the explanation of a hold, or false if the hold gets no note. Quiet holds get
+// none, because the binding intends them. The exception is a file that is too large, which the user
+// would not otherwise notice.
 func explain(h *holds.Hold) (explanation, bool) {
 	why, ok := explanations[h.Code]
 	return why, ok && h.Outgoing && (!h.Quiet || h.Code == codeFileSize)

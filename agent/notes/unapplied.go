@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// planUnapplied returns the note of a received change that this system cannot take.
+// planUnapplied returns the note for a received change that this system cannot apply.
 func (p *planner) planUnapplied(tx store.Tx, it item) (*task, error) {
 	sh, err := p.synced(tx, it.record)
 	if err != nil {

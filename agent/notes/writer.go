@@ -42,12 +42,13 @@ type Config struct {
 	Object Object
 	Store  store.Store
 	Gate   *authgate.Gate
-	// Settings returns those of the binding in force. It must be fast.
+	// Settings returns the note settings of the active binding. It must be fast.
 	Settings func() binding.Notes
-	// Binding returns the binding in force for the system's schema, and that schema. The
+	// Binding returns the active binding, adapted to the system's schema, and that schema. The
 	// schema is nil until it is loaded.
 	Binding func() (*binding.Binding, *connectors.Schema)
-	// Delay is the debounce time of a note, and the pause in a first load that lets links start.
+	// Delay is the debounce time of a note. Links are written once no record has been created for
+	// this long.
 	Delay time.Duration
 	// AmbiguousWait is how long a note with an ambiguous result has to appear before it is retried.
 	AmbiguousWait time.Duration

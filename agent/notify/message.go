@@ -47,7 +47,7 @@ func (c *Config) TestMessage(now time.Time) Message {
 	}
 }
 
-// message words the notification about e. records are a few affected records.
+// message returns the notification about e. records names a few affected records.
 func (c *Config) message(e entry, records []string) Message {
 	m := Message{Type: TypeOpened, Agent: c.Agent, Problem: &e.Problem}
 	since := e.Since.UTC().Format("2006-01-02 15:04 UTC")

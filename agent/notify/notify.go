@@ -1,9 +1,8 @@
-// Package notify tells administrators about holds, brakes and paused connections by
-// Slack, webhook or e-mail. It sends one message when a cause appears and one when it
-// is gone.
+// Package notify notifies administrators of holds, brakes and paused connections by Slack, webhook
+// or email. Run sends one message when a problem appears and one when it is gone.
 //
-// The package only reads the agent's admin API, so a slow or failing destination cannot
-// delay syncing. Each destination is served by itself and has its own state file.
+// The package only reads the agent's admin API, so a slow or failing destination cannot delay
+// syncing. Each destination has its own goroutine and state file.
 package notify
 
 import (
@@ -135,7 +134,8 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// observe returns nil while the agent cannot tell its holds.
+// observe reads the agent's state. It returns nil while the agent's disk is full and its holds are
+// unavailable.
 func (w *watcher) observe(ctx context.Context, now time.Time) (_ *observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()

@@ -32,7 +32,7 @@ type Cause struct {
 	Field string `json:"field,omitempty"`
 }
 
-// Problem is everything with one cause that waits for an administrator.
+// Problem is a group of holds with one cause, or a paused connection, that needs an administrator.
 type Problem struct {
 	Cause
 	// Count is the number of holds, and 0 for KindConnection.
@@ -51,7 +51,7 @@ type observation struct {
 	brakes []*adminv1.Brake
 }
 
-// problems groups what o shows by cause.
+// problems returns the observed problems, one per cause.
 func (o *observation) problems() []Problem {
 	var all []Problem
 	for _, c := range o.status.Connections {
@@ -92,8 +92,8 @@ func wholeField(name string) string {
 	return name
 }
 
-// mayPersist reports whether a problem that o does not show may still exist. A restarted
-// agent does not know that its credentials are bad until it has used them again.
+// mayPersist reports whether a problem that is missing from o may still exist. A restarted agent
+// detects bad credentials only when it uses them again.
 func (o *observation) mayPersist(p Problem) bool {
 	if p.Kind != KindConnection {
 		return false

@@ -8,10 +8,10 @@ import (
 // maxGrowingChecks limits how many checks a problem may wait while its count grows.
 const maxGrowingChecks = 10
 
-// entry is what one destination knows about a problem. Entries are stored as JSON.
+// entry is the notification state of one problem at one destination. Entries are stored as JSON.
 type entry struct {
 	Problem
-	// Noticed is when the problem was first seen. It tells occurrences of a cause apart.
+	// Noticed is when the problem was first seen. It distinguishes occurrences of the same cause.
 	Noticed time.Time `json:"noticed"`
 	State   state     `json:"state"`
 	// Checks counts the checks in stateGrowing.
@@ -23,7 +23,7 @@ type entry struct {
 type state string
 
 const (
-	stateGrowing  state = "growing"  // waiting for the count to settle
+	stateGrowing  state = "growing"  // waiting for the count to stop growing
 	stateDue      state = "due"      // its message must be delivered
 	stateReported state = "reported" // its message was delivered
 )
@@ -46,7 +46,7 @@ func track(entries []entry, o *observation) []entry {
 			e = e.seen(problems[i])
 			problems = slices.Delete(problems, i, i+1)
 		case e.State == stateGrowing:
-			continue // it went away before anybody was told
+			continue // it disappeared before it was reported
 		case !e.cleared() && !o.mayPersist(e.Problem):
 			e.Missing++
 		}

@@ -1,4 +1,6 @@
-// Package pactfile reads a pact from its YAML file.
+// Package pactfile loads a pact from its YAML file, and describes the file format as a JSON Schema.
+// Package pact validates the pact; this package adds positions, suggestions and fixes to its
+// problems.
 package pactfile
 
 import (
@@ -10,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Kind is what a pact's file states as its kind.
+// Kind is the kind of a pact file.
 const Kind = "Pact"
 
 type file struct {
@@ -56,9 +58,8 @@ type field struct {
 	Visibility pact.Visibility `yaml:"visibility" as:"visibility" doc:"class of comments or attachments inside the members' systems. public: internal ones never travel, whatever a binding says. internal: every copy is written as an internal one, or held. Without it each stays what it was. Every member and the hub can read all that travels"`
 }
 
-// Load reads one pact; src is the content of the file called name. The pact is
-// valid, and nil if there are findings. Delete rights that are not granted are
-// nobody's; a field without writers may be written by every member.
+// Load loads the pact in src, which is the content of the named file. It returns either a valid
+// pact or findings.
 func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 	var in file
 	doc, findings := yamlfile.Load(name, src, Kind, &in)
@@ -88,8 +89,8 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 	return p, nil
 }
 
-// limits tells "history_days: 0", which keeps none, from no such key, which
-// leaves it to the hub.
+// limits converts l. It distinguishes "history_days: 0", which disables history, from a missing
+// key, which selects the hub's default.
 func (l limits) limits(doc *yamlfile.Document) pact.Limits {
 	out := pact.Limits(l)
 	switch _, isSet := doc.Get("/limits/history_days"); {

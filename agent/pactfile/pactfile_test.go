@@ -35,7 +35,7 @@ func TestLoad(t *testing.T) {
 	}
 }
 
-// No history and no word on history are two things.
+// "history_days: 0" differs from a missing key.
 func TestHistoryDays(t *testing.T) {
 	src, err := os.ReadFile("testdata/ops-incidents.yaml")
 	if err != nil {
@@ -50,8 +50,8 @@ func TestHistoryDays(t *testing.T) {
 	}
 }
 
-// TestBroken compares the findings of every broken file with its golden ones.
-func TestBroken(t *testing.T) {
+// TestInvalidFiles compares the findings of each file in testdata/broken with a golden file.
+func TestInvalidFiles(t *testing.T) {
 	files, err := filepath.Glob("testdata/broken/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%v, %d files", err, len(files))

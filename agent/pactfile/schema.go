@@ -5,7 +5,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Schema describes the files that Load reads.
+// Schema returns the JSON Schema of a pact file.
 func Schema() *yamlfile.Schema {
 	return yamlfile.Shapes{
 		"type":  yamlfile.Enum(pact.Types()...),
@@ -17,7 +17,7 @@ func Schema() *yamlfile.Schema {
 	}.Describe(Kind, "what sites agree to share: one version, accepted by every member", file{})
 }
 
-// What a pact may say, for schemas and suggestions.
+// The keywords of the share and conflict keys.
 var (
 	shareValues = []string{"email"}
 	policies    = []string{string(pact.PolicyNewest), string(pact.PolicyAsk), string(pact.PolicyMerge)}

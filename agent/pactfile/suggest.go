@@ -10,10 +10,10 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// quotedValue is the word that a problem is about.
+// quotedValue extracts the offending value from the message of a pact.Problem.
 var quotedValue = regexp.MustCompile(`"([^"]*)"`)
 
-// synonyms are what other languages call our types.
+// synonyms maps type names from other languages to field types.
 var synonyms = map[string]pact.FieldType{
 	"string": pact.TypeText, "str": pact.TypeText, "varchar": pact.TypeText,
 	"markdown": pact.TypeRichText, "html": pact.TypeRichText, "rich_text": pact.TypeRichText,
@@ -26,8 +26,7 @@ var synonyms = map[string]pact.FieldType{
 	"worklogs": pact.TypeWorklogs, "attachment": pact.TypeAttachments, "attachments": pact.TypeAttachments, "file": pact.TypeAttachments,
 }
 
-// reportProblem adds a finding for a problem of the pact, at the word that it is about,
-// with what to write instead.
+// reportProblem adds a finding for a problem at the offending value, with a suggestion.
 func reportProblem(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 	word := ""
 	if m := quotedValue.FindStringSubmatch(problem.Message); m != nil {
@@ -66,7 +65,7 @@ func reportProblem(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 	}
 }
 
-// suggestionByPath says what to do about problems that are about no word.
+// suggestionByPath has the suggestions for problems that quote no value.
 var suggestionByPath = map[string]string{
 	"/metadata/version": "write 1, and one more with each change",
 	"/members":          "name every site that takes part, yours too",
@@ -74,7 +73,7 @@ var suggestionByPath = map[string]string{
 	"/limits":           "write a number, or remove the key",
 }
 
-// missingKeySuggestion says what to write where something is not there.
+// missingKeySuggestion returns the suggestion for a missing key of a field.
 func missingKeySuggestion(part string) string {
 	if part == "values" {
 		return "list them: values: [new, closed]"

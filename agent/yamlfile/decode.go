@@ -11,12 +11,13 @@ import (
 	"time"
 )
 
-// Decode fills out, a pointer, from the node and reports every fault to the
-// document; ok is false if there was one. Structs name their keys with a tag,
-// `yaml:"name"` or `yaml:"name,required"`; fields without a tag are not read.
-// Known are structs, pointers, slices, maps with text keys, text, booleans,
-// integers, floats, time.Duration ("30s"), Node, and what unmarshals from text.
-// Numbers and booleans are not taken for text, nor text for them.
+// Decode stores the node's value in out, which must be a pointer. It adds a finding to the document
+// for each error, and returns false if there was one.
+//
+// Struct fields need a tag, `yaml:"name"` or `yaml:"name,required"`; other fields are ignored.
+// Decode supports structs, pointers, slices, maps with string keys, strings, booleans, numbers,
+// time.Duration ("30s"), Node and encoding.TextUnmarshaler. It never converts between strings and
+// numbers or booleans.
 func (n Node) Decode(out any) (ok bool) { return n.decode(out) }
 
 func (n Node) decode(out any, skip ...string) bool {
@@ -64,7 +65,7 @@ func (n Node) decodeValue(v reflect.Value, skip []string) {
 	}
 }
 
-// Want reports another shape than the one that is wanted, and is false then.
+// Want reports whether the node has the given shape, and adds a finding if not.
 func (n Node) Want(shape Shape) bool {
 	if n.Shape() == shape {
 		return true
@@ -75,7 +76,7 @@ func (n Node) Want(shape Shape) bool {
 	switch {
 	case shape == Mapping && joined != nil:
 		suggestion, text = "write a space behind the colon", joined[1]+": "+joined[2]
-		if n.doc.keys[n.Path].Line == n.yaml.Line { // beside its key
+		if n.doc.keys[n.Path].Line == n.yaml.Line { // on the line of its key
 			text = "{" + text + "}"
 		}
 	case shape == Mapping && n.Shape() == List:
@@ -100,7 +101,7 @@ func (n Node) Want(shape Shape) bool {
 	return false
 }
 
-// keyWithoutSpace is a key and a value that no space parts.
+// keyWithoutSpace matches "key:value", which YAML reads as one string.
 var keyWithoutSpace = regexp.MustCompile(`^([a-z_]+):(\S.*)$`)
 
 func (n Node) decodeStruct(v reflect.Value, skip []string) {
@@ -135,7 +136,7 @@ func (n Node) decodeStruct(v reflect.Value, skip []string) {
 	}
 }
 
-// missingKeySuggestion says what to add, in the words that describe the key, if there are any.
+// missingKeySuggestion suggests adding a key, with the description from its doc tag.
 func missingKeySuggestion(f reflect.StructField, name string) string {
 	if doc := f.Tag.Get("doc"); doc != "" {
 		return fmt.Sprintf("add %s: %s", name, doc)
@@ -143,7 +144,7 @@ func missingKeySuggestion(f reflect.StructField, name string) string {
 	return ""
 }
 
-// UnknownKey reports that the key of this node is not among known.
+// UnknownKey adds a finding that the node's key is not one of known.
 func (n Node) UnknownKey(key string, known []string) {
 	n.FailKey("yaml.unknown_key", DidYouMean(key, known), "unknown key %q", clip(key))
 	if n.isUnambiguousTypo(key, known) {
@@ -169,7 +170,7 @@ func (n Node) decodeSlice(v reflect.Value) {
 
 func (n Node) decodeMap(v reflect.Value) {
 	if v.Type().Key().Kind() != reflect.String {
-		panic(fmt.Sprintf("yamlfile: %s: keys must be text", v.Type())) // a mistake of the caller's type
+		panic(fmt.Sprintf("yamlfile: %s: keys must be text", v.Type())) // a bug in the caller
 	}
 	if !n.Want(Mapping) {
 		return
@@ -264,11 +265,12 @@ func (n Node) decodeNumber(v reflect.Value, got any) {
 	case v.CanFloat():
 		n.failNotNumber("a number")
 	default:
-		panic(fmt.Sprintf("yamlfile: cannot decode into %s", v.Type())) // a mistake of the caller's type
+		panic(fmt.Sprintf("yamlfile: cannot decode into %s", v.Type())) // a bug in the caller
 	}
 }
 
-// failNotNumber proposes the number in a text such as v1.
+// failNotNumber adds a finding for a value that should be a number. For a text such as "v1", it
+// suggests the digits.
 func (n Node) failNotNumber(want string) {
 	digits := strings.Trim(n.yaml.Value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ %")
 	if _, err := strconv.ParseUint(digits, 10, 32); err != nil {

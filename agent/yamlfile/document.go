@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// APIVersion is what every file states.
+// APIVersion is the required apiVersion of every file.
 const APIVersion = "entente/v1"
 
 // Limits of a file.
@@ -23,7 +23,7 @@ const (
 	maxFindings = 100
 )
 
-// Position is a place in a file; both count from 1.
+// Position is a line and column in a file. Both count from 1.
 type Position struct{ Line, Column int }
 
 // Document is one parsed file. It is not safe for concurrent use.
@@ -31,14 +31,14 @@ type Document struct {
 	File      string
 	root      *yaml.Node
 	lines     []string
-	positions map[string]Position // of values, see At
+	positions map[string]Position // of values, by path; see At
 	keys      map[string]Position
-	origins   map[string]string // of values that no file has, see Put
+	origins   map[string]string // of overridden values, by path; see Override
 	findings  []Finding
 }
 
-// Parse reads the one document of src. The document is nil if there are
-// findings. It never panics.
+// Parse parses src, which must contain one YAML document. The document is nil if there are
+// findings.
 func Parse(file string, src []byte) (*Document, []Finding) {
 	d := &Document{File: file, positions: map[string]Position{"": {1, 1}}, keys: map[string]Position{}}
 	if len(src) > MaxBytes {
@@ -70,9 +70,9 @@ func Parse(file string, src []byte) (*Document, []Finding) {
 	return d, nil
 }
 
-// Load parses src, checks apiVersion and kind, and decodes everything else of
-// the root into out, a pointer to a struct (see Node.Decode). With findings, out
-// holds what could be read. The document is nil where positions are not known.
+// Load parses src, checks its apiVersion and kind, and decodes the other keys into out, which must
+// point to a struct (see Node.Decode). If there are findings, out is filled in part. The document
+// is nil if src cannot be parsed.
 func Load(file string, src []byte, kind string, out any) (*Document, []Finding) {
 	d, findings := Parse(file, src)
 	if d == nil {
@@ -81,7 +81,7 @@ func Load(file string, src []byte, kind string, out any) (*Document, []Finding) 
 	return d, d.Decode(kind, out)
 }
 
-// Decode does what Load does after parsing.
+// Decode is like Load for a parsed document.
 func (d *Document) Decode(kind string, out any) []Finding {
 	root := d.Root()
 	if root.yaml.Kind != yaml.MappingNode {
@@ -105,7 +105,7 @@ func (d *Document) checkHeader(key, want string) {
 	}
 }
 
-// Kind returns the document's kind, "" if it states none.
+// Kind returns the document's kind, or "" if it has none.
 func (d *Document) Kind() string {
 	n, ok := d.Root().Get("kind")
 	if !ok {
@@ -133,12 +133,11 @@ func (d *Document) Get(path string) (Node, bool) {
 	return n, true
 }
 
-// Findings returns what was found so far, in the order of the file.
+// Findings returns the findings so far, in file order.
 func (d *Document) Findings() []Finding { return slices.Clone(Sort(slices.Clone(d.findings))) }
 
-// At returns the position of the node at path: of a scalar its own, otherwise
-// that of its key. A path that does not exist has the position of its nearest
-// ancestor.
+// At returns the position of the scalar at path, or of the key of a list or mapping. For a path
+// that does not exist, it returns the position of the nearest ancestor.
 func (d *Document) At(path string) Position {
 	for {
 		if p, ok := d.positions[path]; ok {
@@ -148,7 +147,7 @@ func (d *Document) At(path string) Position {
 	}
 }
 
-// Fail adds a finding at path (see At): how semantic checks report.
+// Fail adds an error at path (see At).
 func (d *Document) Fail(code, path, suggestion, format string, args ...any) {
 	d.fail(code, path, suggestion, format, args...)
 }
@@ -169,8 +168,8 @@ func (d *Document) Warn(code, path, suggestion, format string, args ...any) {
 	}
 }
 
-// Finding makes a finding at path (see At) without adding it: for checks that
-// run later, perhaps concurrently.
+// Finding returns a finding at path (see At) without adding it to the document. It may be called
+// concurrently.
 func (d *Document) Finding(code, path, suggestion, format string, args ...any) Finding {
 	at, file := d.At(path), d.File
 	if origin, ok := d.overrideOrigin(path); ok {
@@ -187,7 +186,7 @@ func Join(path, key string) string {
 	return path + "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
 }
 
-// walk records positions and refuses what no file of ours needs.
+// walk records the positions of n and its descendants, and rejects unsupported YAML features.
 func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 	at := n
 	if key != nil && n.Kind != yaml.ScalarNode {
@@ -242,8 +241,8 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 	}
 }
 
-// taggedText is the whole text of a value that begins with a tag, which is how an
-// expression that begins with ! is read; "" inside of brackets.
+// taggedText returns the source text of a value that starts with a tag, or "" inside brackets. YAML
+// reads an unquoted expression that starts with ! as a tag.
 func (d *Document) taggedText(n *yaml.Node) string {
 	line := d.lines[n.Line-1]
 	from, ok := offset(line, n.Column)
@@ -254,7 +253,7 @@ func (d *Document) taggedText(n *yaml.Node) string {
 	return strings.TrimRight(whole, " ")
 }
 
-// syntaxFinding turns a parser's error, which names a line at best, into a finding.
+// syntaxFinding converts a parser error, which has a line number at best, to a finding.
 func (d *Document) syntaxFinding(err error, src []byte) Finding {
 	const code = "yaml.syntax"
 	if f, ok := diagnoseSyntax(d.File, src); ok {

@@ -1,6 +1,9 @@
-// Package yamlfile reads every YAML file of the project strictly: one document,
-// no anchors, aliases or tags, no unknown or duplicate key, no silent change of
-// type, and every fault named by file, line, column and path.
+// Package yamlfile parses Entente's YAML files strictly. It rejects multiple documents, anchors,
+// aliases, tags, unknown or duplicate keys, and implicit type conversions.
+//
+// Load decodes a file into a struct. Errors are returned as findings, with a position, a suggestion
+// and often an automatic fix, and callers add their own with Document.Fail. Shapes.Describe derives
+// a JSON Schema from the same struct, and Format formats a file.
 package yamlfile
 
 import (
@@ -11,25 +14,25 @@ import (
 	"strings"
 )
 
-// Finding is one fault in a file. It carries no secrets; what it repeats of the
-// file is clipped.
+// Finding is an error or warning in a file. It contains no secrets, and truncates the text that it
+// quotes.
 type Finding struct {
-	Code       string `json:"code"` // stable, dotted: "yaml.unknown_key"
+	Code       string `json:"code"` // stable, such as "yaml.unknown_key"
 	File       string `json:"file"`
-	Line       int    `json:"line"`   // from 1; 0: File names something that is no file
+	Line       int    `json:"line"`   // from 1; 0 if File is not a file, such as an environment variable
 	Column     int    `json:"column"` // from 1
-	Path       string `json:"path"`   // "/fields/status/map"; "" is the document
+	Path       string `json:"path"`   // such as "/fields/status/map"; "" for the whole document
 	Message    string `json:"message"`
-	Suggestion string `json:"suggestion,omitempty"` // what to do, or ""
-	// Warning: the file is used as it is, but not as its author may think.
+	Suggestion string `json:"suggestion,omitempty"` // how to correct it, or ""
+	// Warning means that the file is usable, but may not do what its author intended.
 	Warning bool `json:"warning,omitempty"`
-	Fix     Fix  `json:"fix,omitzero"` // the suggestion as an edit, where it is one
+	Fix     Fix  `json:"fix,omitzero"` // the suggestion as a text edit, if there is one
 }
 
-// Error is one line: file:line:column: code: path: message (suggestion).
+// Error formats the finding as "file:line:column: code: path: message (suggestion)".
 func (f Finding) Error() string {
 	s := fmt.Sprintf("%s:%d:%d: %s: ", f.File, f.Line, f.Column, f.Code)
-	if f.Line == 0 { // it is in no file
+	if f.Line == 0 {
 		s = f.File + ": " + f.Code + ": "
 	}
 	if f.Path != "" {
@@ -42,17 +45,17 @@ func (f Finding) Error() string {
 	return s
 }
 
-// Errors returns the findings that are no warnings.
+// Errors returns the findings that are not warnings.
 func Errors(findings []Finding) []Finding {
 	return slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return f.Warning })
 }
 
-// Warnings returns the others.
+// Warnings returns the findings that are warnings.
 func Warnings(findings []Finding) []Finding {
 	return slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return !f.Warning })
 }
 
-// Sort orders findings by file and position and drops repetitions.
+// Sort sorts findings in place by file and position, and removes duplicates.
 func Sort(findings []Finding) []Finding {
 	slices.SortStableFunc(findings, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column),
@@ -61,7 +64,7 @@ func Sort(findings []Finding) []Finding {
 	return slices.Compact(findings)
 }
 
-// Err joins findings into one error, nil if there are none.
+// Err joins findings into one error. It returns nil if there are none.
 func Err(findings []Finding) error {
 	errs := make([]error, len(findings))
 	for i, f := range findings {
@@ -70,8 +73,8 @@ func Err(findings []Finding) error {
 	return errors.Join(errs...)
 }
 
-// DidYouMean returns `did you mean "x"?` for the known word nearest to word, or
-// what lists the known words if there are few, or "".
+// DidYouMean returns `did you mean "x"?` if a known word is similar to word. Otherwise it lists the
+// known words if there are few, or returns "".
 func DidYouMean(word string, known []string) string {
 	best, least, several := "", max(1, len(word)/3)+1, false
 	known = slices.Compact(slices.Sorted(slices.Values(known)))
@@ -92,8 +95,8 @@ func DidYouMean(word string, known []string) string {
 	return ""
 }
 
-// distance is the Damerau-Levenshtein distance (adjacent letters may swap) over
-// bytes, which is near enough for a hint.
+// distance returns the Damerau-Levenshtein distance of a and b. It compares bytes, which is good
+// enough for suggestions.
 func distance(a, b string) int {
 	before, prev, cur := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range prev {

@@ -9,19 +9,19 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Fix is a finding's suggestion as a text edit: what stands at a place becomes
-// something else. A line of which nothing is left goes. The zero Fix changes nothing.
+// Fix is a text edit that corrects a finding by replacing Old with New. A line that becomes blank
+// is removed. The zero Fix changes nothing.
 type Fix struct {
 	Line   int    `json:"line"`   // from 1
 	Column int    `json:"column"` // from 1, in characters
-	Old    string `json:"old"`    // what stands there, on one line; "" inserts
+	Old    string `json:"old"`    // within one line; "" for an insertion
 	New    string `json:"new"`
-	// Safe: nothing else can have been meant, so that the edit may be made unasked. It
-	// corrects a word of the language or how a value is written, never what a file says.
+	// Safe means that the fix is unambiguous and may be applied without confirmation. A safe fix
+	// corrects a keyword or the notation of a value, and never changes the meaning.
 	Safe bool `json:"safe,omitzero"`
 }
 
-// Apply returns src with the edit made; ok is false if Old does not stand there.
+// Apply returns src with the fix applied. ok is false if Old is not at the fix's position.
 func (f Fix) Apply(src []byte) (out []byte, ok bool) {
 	lines := strings.SplitAfter(string(src), "\n")
 	if f == (Fix{}) || f.Line < 1 || f.Line > len(lines) {
@@ -39,7 +39,7 @@ func (f Fix) Apply(src []byte) (out []byte, ok bool) {
 	return []byte(strings.Join(lines, "")), true
 }
 
-// offset is the byte at which column stands.
+// offset returns the byte offset of a column in line.
 func offset(line string, column int) (int, bool) {
 	at := 0
 	for range column - 1 {
@@ -52,8 +52,8 @@ func offset(line string, column int) (int, bool) {
 	return at, column > 0
 }
 
-// typoFix turns `did you mean "x"?` into an edit of the word at that place, if a
-// word stands there that is near to x.
+// typoFix converts the suggestion `did you mean "x"?` to a fix, if the word at the position is
+// similar to x.
 func (d *Document) typoFix(at Position, suggestion string) Fix {
 	best, ok := strings.CutPrefix(suggestion, `did you mean "`)
 	best, end := strings.CutSuffix(best, `"?`)
@@ -81,16 +81,16 @@ func (d *Document) typoFix(at Position, suggestion string) Fix {
 	return Fix{Line: at.Line, Column: at.Column, Old: word, New: best}
 }
 
-// isIdentifierRune: what names in expressions are made of.
+// isIdentifierRune reports whether r may be part of a name in an expression.
 func isIdentifierRune(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
 
-// isSimilar reports whether known would be proposed for word.
+// isSimilar reports whether word is close enough to known to be a typo of it.
 func isSimilar(word, known string) bool {
 	return distance(strings.ToLower(clip(word)), strings.ToLower(known)) <= max(1, len(word)/3)
 }
 
-// FixByAdding gives the newest finding of the document, one about this node, an
-// edit: insert `key: text` as the first key of the node, a mapping.
+// FixByAdding attaches a fix to the document's latest finding, which inserts `key: text` as the
+// first key of the mapping n.
 func (n Node) FixByAdding(key, text string) {
 	if n.Shape() != Mapping || len(n.yaml.Content) == 0 {
 		return
@@ -103,20 +103,21 @@ func (n Node) FixByAdding(key, text string) {
 	n.doc.setFix(Fix{Line: first.Line, Column: first.Column, New: key + ": " + text + between})
 }
 
-// FixByReplacing gives the newest finding of the document an edit: text in the place of the
-// node, which stands on one line.
+// FixByReplacing attaches a fix to the document's latest finding, which replaces n with text. It
+// attaches none if n spans several lines.
 func (n Node) FixByReplacing(text string) { n.doc.setFix(n.Replacement(text)) }
 
-// FixAt gives the newest finding of the document an edit of its own.
-func (n Node) FixAt(at Position, was, text string) {
-	n.doc.setFix(Fix{Line: at.Line, Column: at.Column, Old: was, New: text})
+// FixAt attaches a fix to the document's latest finding, which replaces old with text at a
+// position.
+func (n Node) FixAt(at Position, old, text string) {
+	n.doc.setFix(Fix{Line: at.Line, Column: at.Column, Old: old, New: text})
 }
 
-// FixByRemoving gives the newest finding of the document an edit: the node, a value,
-// goes with its key, if both stand on one line.
+// FixByRemoving attaches a fix to the document's latest finding, which removes n and its key. It
+// attaches none unless both are on one line.
 func (n Node) FixByRemoving() { n.doc.setFix(n.doc.removalFix(n.doc.keys[n.Path], n.yaml)) }
 
-// FailKeyword adds a finding at path: word stands there, and the language knows only others.
+// FailKeyword adds a finding that word, the value at path, is not one of the known keywords.
 func (d *Document) FailKeyword(code, path, word string, known []string, format string, args ...any) {
 	d.fail(code, path, DidYouMean(word, known), format, args...)
 	if _, only := onlySimilar(word, known); only {
@@ -124,14 +125,14 @@ func (d *Document) FailKeyword(code, path, word string, known []string, format s
 	}
 }
 
-// markFixSafe marks the edit of the newest finding as safe.
+// markFixSafe marks the fix of the latest finding as safe.
 func (d *Document) markFixSafe() {
 	if last := len(d.findings) - 1; last >= 0 && last+1 < maxFindings && d.findings[last].Fix != (Fix{}) {
 		d.findings[last].Fix.Safe = true
 	}
 }
 
-// onlySimilar returns the known word that is near to word, if there is exactly one.
+// onlySimilar returns the known word that is similar to word, if there is exactly one.
 func onlySimilar(word string, known []string) (best string, ok bool) {
 	for _, k := range known {
 		switch {
@@ -145,8 +146,8 @@ func onlySimilar(word string, known []string) (best string, ok bool) {
 	return best, best != ""
 }
 
-// isUnambiguousTypo reports whether the key of the node can only be one of the known keys: one
-// is near, it does not stand beside, and no other unknown key there may mean it too.
+// isUnambiguousTypo reports whether the node's key is similar to exactly one known key, which is
+// absent from the mapping and similar to no other unknown key in it.
 func (n Node) isUnambiguousTypo(key string, known []string) bool {
 	best, only := onlySimilar(key, known)
 	parent, ok := n.doc.Get(n.Path[:max(strings.LastIndexByte(n.Path, '/'), 0)])
@@ -167,7 +168,7 @@ func (d *Document) setFix(f Fix) {
 	}
 }
 
-// removalFix is the edit that removes a key and its value, with the comma beside them.
+// removalFix returns the fix that removes a key, its value and an adjacent comma.
 func (d *Document) removalFix(key Position, value *yaml.Node) Fix {
 	if key.Line != value.Line || key.Line < 1 || key.Line > len(d.lines) {
 		return Fix{}
@@ -188,8 +189,7 @@ func (d *Document) removalFix(key Position, value *yaml.Node) Fix {
 	return Fix{Line: key.Line, Column: utf8.RuneCountInString(line[:from]) + 1, Old: line[from:to]}
 }
 
-// Replacement returns the edit that puts text in the place of the node; the zero Fix
-// for one that takes several lines.
+// Replacement returns the fix that replaces n with text, or the zero Fix if n spans several lines.
 func (n Node) Replacement(text string) Fix {
 	raw := n.doc.raw(n.yaml)
 	if raw == "" {
@@ -198,7 +198,7 @@ func (n Node) Replacement(text string) Fix {
 	return Fix{Line: n.yaml.Line, Column: n.yaml.Column, Old: raw, New: text}
 }
 
-// Raw is how the node is written, if it stands on one line, otherwise "".
+// Raw returns the source text of n, or "" if n spans several lines.
 func (n Node) Raw() string {
 	if n.yaml == nil {
 		return ""
@@ -206,7 +206,7 @@ func (n Node) Raw() string {
 	return n.doc.raw(n.yaml)
 }
 
-// raw is how a value that stands on one line is written there, otherwise "".
+// raw is like Node.Raw.
 func (d *Document) raw(n *yaml.Node) string {
 	if n.Line < 1 || n.Line > len(d.lines) {
 		return ""
@@ -224,8 +224,8 @@ func (d *Document) raw(n *yaml.Node) string {
 	return rest[:delimitedLength(rest)]
 }
 
-// delimitedLength returns the length of the text in quotes or brackets with which a line
-// begins, 0 if it does not end there.
+// delimitedLength returns the length of the quoted or bracketed text at the start of line, or 0 if
+// it is not closed.
 func delimitedLength(line string) int {
 	depth, quote := 0, byte(0)
 	for i := 0; i < len(line); i++ {
@@ -249,7 +249,7 @@ func delimitedLength(line string) int {
 		}
 		if depth == 0 && quote == 0 {
 			if i+1 < len(line) && line[i] == '\'' && line[i+1] == '\'' {
-				quote = '\'' // a quote inside
+				quote = '\'' // an escaped quote
 				i++
 				continue
 			}

@@ -11,14 +11,13 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// documentStart is the mark of a document, which files of one document don't need.
+// documentStart matches a leading "---", which a file with one document does not need.
 var documentStart = regexp.MustCompile(`\A((?:[ \t]*(?:#.*)?\n)*)---[ \t]*\n`)
 
-// Format lays a file out in the one way: two spaces a level, keys in the order in
-// which s lists them, one space within brackets, comments beside each other. Values
-// that stand below each other stay so if the author began it. Comments stay at what
-// they are about, and texts of several lines as they are. Formatted again, nothing
-// changes. With findings the file is none.
+// Format returns src in the standard layout: two spaces per level, keys in the order of s, single
+// spaces inside brackets, and aligned trailing comments. Values stay aligned if the author aligned
+// any of them. Comments stay with their keys, and multi-line texts are only reindented. Format is
+// idempotent. If there are findings, the result must not be used.
 func Format(file string, src []byte, s *Schema) ([]byte, []Finding) {
 	src = append(bytes.TrimRight(bytes.ReplaceAll(src, []byte("\r\n"), []byte("\n")), " \t\n"), '\n')
 	src = documentStart.ReplaceAll(src, []byte("$1"))
@@ -37,30 +36,30 @@ func Format(file string, src []byte, s *Schema) ([]byte, []Finding) {
 	return out, nil
 }
 
-// layout turns nodes into rows. Lines count from 0.
+// layout converts nodes to output rows. Its line numbers count from 0.
 type layout struct {
 	doc         *Document
-	unsupported bool // something stands where it was not looked for
+	unsupported bool // the source has a layout that cannot be formatted
 }
 
 // row is one line of the result.
 type row struct {
 	text    string
-	comment string // behind it, "" if none
+	comment string // the trailing comment, or ""
 }
 
-// entry is one key of a mapping, or one element of a list, in the making.
+// entry is a formatted key of a mapping with its value.
 type entry struct {
-	comments []row // comments above
+	comments []row // the lines above the key
 	rows     []row
-	rank     int // by which keys are sorted
-	// Of what stands on one line.
+	rank     int // the sort order of the key
+	// The following fields are set if the entry is on one line.
 	key, value string
-	gap        int // spaces between the two, as they were
+	gap        int // the spaces between key and value in the source
 }
 
-// mapping lays out a block of keys whose lines are from..to; outer is the column of
-// what it belongs to.
+// mapping formats a block mapping in the source lines [from, to). outer is the column of its
+// parent, or -1 for the root.
 func (l *layout) mapping(n *yaml.Node, s *Schema, indent, outer, from, to int) []row {
 	s = s.variantFor(n)
 	entries := make([]entry, 0, len(n.Content)/2)
@@ -73,7 +72,7 @@ func (l *layout) mapping(n *yaml.Node, s *Schema, indent, outer, from, to int) [
 		}
 		e := entry{comments: l.comments(from, key.Line-1, indent), rank: s.rank(key.Value)}
 		if i == 0 && outer < 0 {
-			head, e.comments = e.comments, nil // says something of the file
+			head, e.comments = e.comments, nil // the file's header comment stays at the top
 		}
 		from = l.end(value, key.Line-1, n.Column-1, limit)
 		l.entry(&e, key, value, s.valueSchema(key.Value), indent, n.Column-1, from)
@@ -88,7 +87,8 @@ func (l *layout) mapping(n *yaml.Node, s *Schema, indent, outer, from, to int) [
 	return appendComments(out, l.comments(from, to, indent))
 }
 
-// appendComments adds comments without an empty line at the top or behind another one.
+// appendComments appends comment rows, without a blank line at the start of out or after another
+// blank line.
 func appendComments(out, lead []row) []row {
 	if len(lead) > 0 && lead[0].text == "" && (len(out) == 0 || out[len(out)-1].text == "") {
 		lead = lead[1:]
@@ -96,7 +96,7 @@ func appendComments(out, lead []row) []row {
 	return append(out, lead...)
 }
 
-// entry lays out one key and its value, which ends before line to.
+// entry formats a key and its value, which ends before line to.
 func (l *layout) entry(e *entry, key, value *yaml.Node, s *Schema, indent, column, to int) {
 	name := l.doc.raw(key)
 	line := key.Line - 1
@@ -123,7 +123,7 @@ func (l *layout) entry(e *entry, key, value *yaml.Node, s *Schema, indent, colum
 	}
 }
 
-// block lays out a mapping or a list that begins in a line of its own.
+// block formats a mapping or list in block style.
 func (l *layout) block(n *yaml.Node, s *Schema, indent, outer, from, to int) []row {
 	if n.Kind == yaml.MappingNode {
 		return l.mapping(n, s, indent, outer, from, to)
@@ -157,7 +157,7 @@ func (l *layout) list(n *yaml.Node, s *Schema, indent, from, to int) []row {
 		default:
 			rows = l.multiline(dash+rest, item, indent, n.Column-1, line+1, from)
 		}
-		for len(rows) > 0 && strings.HasPrefix(strings.TrimSpace(rows[0].text), "#") { // of a key that came to the front
+		for len(rows) > 0 && strings.HasPrefix(strings.TrimSpace(rows[0].text), "#") { // the comments of a key that was sorted first
 			out = append(out, row{text: strings.Repeat(" ", indent) + strings.TrimSpace(rows[0].text)})
 			if rows = rows[1:]; len(rows) > 0 && rows[0].text == "" {
 				rows = rows[1:]
@@ -173,7 +173,7 @@ func (l *layout) list(n *yaml.Node, s *Schema, indent, from, to int) []row {
 	return appendComments(out, l.comments(from, to, indent))
 }
 
-// multiline keeps a value of several lines as it is, but for the indentation.
+// multiline reindents a value that spans several lines.
 func (l *layout) multiline(first string, n *yaml.Node, indent, column, from, to int) []row {
 	out := []row{{text: strings.TrimRight(first, " ")}}
 	shift := indent - column
@@ -191,7 +191,7 @@ func (l *layout) multiline(first string, n *yaml.Node, indent, column, from, to 
 	return out
 }
 
-// comments are the lines between two values, with at most one empty line in a row.
+// comments returns the comment lines in [from, to), and collapses consecutive blank lines.
 func (l *layout) comments(from, to, indent int) []row {
 	var out []row
 	for _, line := range l.doc.lines[min(from, to):to] {
@@ -210,15 +210,15 @@ func (l *layout) comments(from, to, indent int) []row {
 	return out
 }
 
-// comment is what stands behind a value.
+// comment returns the trailing comment in the text after a value.
 func (l *layout) comment(rest string) string {
 	rest = strings.TrimSpace(rest)
 	l.unsupported = l.unsupported || rest != "" && rest[0] != '#'
 	return rest
 }
 
-// align puts values below each other where at least one of their author's stood
-// further right than it had to.
+// align aligns the values of consecutive one-line entries if any of them had extra spaces in the
+// source.
 func align(entries []entry, indent int) {
 	for i := 0; i < len(entries); {
 		end, width, wanted := i, 0, false
@@ -238,8 +238,7 @@ func align(entries []entry, indent int) {
 	}
 }
 
-// renderRows puts the comments of neighbouring rows below each other, except behind long
-// lines.
+// renderRows joins rows, and aligns the trailing comments of consecutive rows unless they are long.
 func renderRows(rows []row) []byte {
 	const maxLine = 80
 	var b strings.Builder

@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
-// sorted knows some keys, which stand in this order.
-var sorted = &yamlfile.Schema{Properties: yamlfile.Properties{
+// keyOrder is a schema that defines the order of some keys.
+var keyOrder = &yamlfile.Schema{Properties: yamlfile.Properties{
 	{Name: "apiVersion", Schema: &yamlfile.Schema{}},
 	{Name: "kind", Schema: &yamlfile.Schema{}},
 	{Name: "match", Schema: &yamlfile.Schema{}},
@@ -23,21 +23,20 @@ var sorted = &yamlfile.Schema{Properties: yamlfile.Properties{
 	{Name: "tests", Schema: yamlfile.ListOf(&yamlfile.Schema{Properties: yamlfile.Properties{{Name: "name", Schema: &yamlfile.Schema{}}}})},
 }}
 
-// format formats src twice, which must not differ.
+// format formats src and checks that formatting the result changes nothing.
 func format(t interface{ Fatalf(string, ...any) }, src string) string {
-	out, findings := yamlfile.Format("a.yaml", []byte(src), sorted)
+	out, findings := yamlfile.Format("a.yaml", []byte(src), keyOrder)
 	if len(findings) > 0 {
 		t.Fatalf("%v\n%s", findings, src)
 	}
-	again, findings := yamlfile.Format("a.yaml", out, sorted)
+	again, findings := yamlfile.Format("a.yaml", out, keyOrder)
 	if len(findings) > 0 || string(again) != string(out) {
 		t.Fatalf("%v\nfrom\n%s\nfirst\n%s\nagain\n%s", findings, src, out, again)
 	}
 	return string(out)
 }
 
-// TestFormat compares testdata/format/*.txt: what was written, a line of dashes, and
-// what becomes of it.
+// Each file in testdata/format has an input, a line of dashes, and the expected output.
 func TestFormat(t *testing.T) {
 	files, err := filepath.Glob("testdata/format/*.txt")
 	if err != nil || len(files) == 0 {
@@ -55,9 +54,8 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// TestFormatLaws: whatever somebody writes, however it is laid out, says the same
-// afterwards, keeps its comments (Format compares both itself, and refuses where it
-// fails), and is not changed again.
+// Format accepts random layouts and is idempotent. Format itself checks that values and comments
+// are preserved.
 func TestFormatLaws(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		src := "kind: K\napiVersion: entente/v1\n" + mapping(t, 0, 3, "")
@@ -73,8 +71,8 @@ var (
 	blocks  = rapid.SampledFrom([]string{"|\n%s  one\n%s    # two\n\n%s  three\n", ">-\n%s    one\n%s    two\n%s    three\n", "'one\n%s  two\n%s  three\n%s  four'\n", "{a: 1, # one\n%s  b: [x,\n%s y],\n%s c: 2}\n"})
 )
 
-// mapping draws a block of keys with the given indentation; first stands before the
-// first key.
+// mapping draws a block mapping with the given indentation. first, if not empty, replaces the
+// indentation of the first key.
 func mapping(t *rapid.T, indent, depth int, first string) string {
 	var b strings.Builder
 	seen, space := map[string]bool{}, strings.Repeat(" ", indent)

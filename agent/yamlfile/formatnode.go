@@ -9,8 +9,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// end is the line behind a value whose key, or dash, stands in the given line and
-// column. Comments below it that are indented deeper than that column belong to it.
+// end returns the line after a value whose key or dash is at the given line and column. Following
+// comments that are indented beyond that column belong to the value.
 func (l *layout) end(n *yaml.Node, line, column, limit int) int {
 	switch {
 	case n.Kind == yaml.ScalarNode && n.Value == "" && n.ShortTag() == "!!null":
@@ -43,7 +43,7 @@ func (l *layout) end(n *yaml.Node, line, column, limit int) int {
 	return end
 }
 
-// indentOf is the indentation of a line, -1 of an empty one.
+// indentOf returns the indentation of a line, or -1 if it is blank.
 func (l *layout) indentOf(line int) int {
 	text := strings.TrimRight(l.doc.lines[line], " ")
 	if text == "" {
@@ -52,7 +52,7 @@ func (l *layout) indentOf(line int) int {
 	return len(text) - len(strings.TrimLeft(text, " "))
 }
 
-// skipTrailingComments goes on over comments that are indented deeper than column.
+// skipTrailingComments advances end past the comments that are indented beyond column.
 func (l *layout) skipTrailingComments(end, column, limit int) int {
 	for next := end; next < limit; next++ {
 		text := strings.TrimSpace(l.doc.lines[next])
@@ -66,7 +66,7 @@ func (l *layout) skipTrailingComments(end, column, limit int) int {
 	return end
 }
 
-// flow writes a value on one line.
+// flow formats a value on one line.
 func (l *layout) flow(n *yaml.Node, s *Schema) string {
 	s = s.variantFor(n)
 	var parts []string
@@ -95,13 +95,13 @@ func (l *layout) flow(n *yaml.Node, s *Schema) string {
 	return l.doc.raw(n)
 }
 
-// preserves reports whether out says what the document says, comments included.
+// preserves reports whether out has the same values and comments as the document.
 func (l *layout) preserves(out []byte) bool {
 	d, _ := Parse(l.doc.File, out)
 	return d != nil && equal(l.doc.root, d.root) && byteCounts([]byte(strings.Join(l.doc.lines, "\n"))) == byteCounts(out)
 }
 
-// equal ignores the order of keys.
+// equal reports whether two nodes have the same value, ignoring the order of keys.
 func equal(a, b *yaml.Node) bool {
 	if a.Kind != b.Kind || len(a.Content) != len(b.Content) || a.Kind == yaml.ScalarNode && (a.Value != b.Value || a.ShortTag() != b.ShortTag()) {
 		return false
@@ -121,7 +121,7 @@ func equal(a, b *yaml.Node) bool {
 	return true
 }
 
-// byteCounts counts every byte but space and commas.
+// byteCounts counts each byte of text, except white space and commas.
 func byteCounts(text []byte) [256]int {
 	var out [256]int
 	for _, c := range text {
@@ -132,7 +132,7 @@ func byteCounts(text []byte) [256]int {
 	return out
 }
 
-// variantFor returns what s says of a value of n's shape, nil if nothing.
+// variantFor returns s or the alternative of s that describes n's shape, or nil.
 func (s *Schema) variantFor(n *yaml.Node) *Schema {
 	if s == nil {
 		return nil
@@ -145,7 +145,7 @@ func (s *Schema) variantFor(n *yaml.Node) *Schema {
 	return nil
 }
 
-// rank is the place of a key among those that s knows, behind them if it is none.
+// rank returns the position of key among the properties of s. Unknown keys come last.
 func (s *Schema) rank(key string) int {
 	if s == nil {
 		return 0
@@ -156,7 +156,7 @@ func (s *Schema) rank(key string) int {
 	return len(s.Properties)
 }
 
-// valueSchema is the schema of the value of a key.
+// valueSchema returns the schema of a key's value.
 func (s *Schema) valueSchema(key string) *Schema {
 	if s == nil {
 		return nil
@@ -167,7 +167,7 @@ func (s *Schema) valueSchema(key string) *Schema {
 	return s.AdditionalProperties
 }
 
-// itemSchema is the schema of the elements of a list.
+// itemSchema returns the schema of a list's elements.
 func (s *Schema) itemSchema() *Schema {
 	if s == nil {
 		return nil

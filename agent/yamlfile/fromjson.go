@@ -6,7 +6,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// FromJSON returns a JSON text as YAML, keys in the same order.
+// FromJSON converts JSON to YAML and keeps the order of keys.
 func FromJSON(text []byte) ([]byte, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil { // JSON is YAML
@@ -16,7 +16,8 @@ func FromJSON(text []byte) ([]byte, error) {
 	return yaml.Marshal(&doc)
 }
 
-// clearStyle leaves it to the encoder which texts need quotes.
+// clearStyle resets the style of n and its descendants, so that the encoder decides where quotes
+// are needed.
 func clearStyle(n *yaml.Node) {
 	n.Style = 0
 	for _, c := range n.Content {

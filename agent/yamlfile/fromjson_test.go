@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
-// What a program reads from YAML is what it reads from JSON, whatever texts look like.
+// The YAML has the same values as the JSON, even for strings that look like other types.
 func TestFromJSON(t *testing.T) {
 	in := map[string]any{
 		"texts": []any{"true", "12", "null", "~", "", "a: b", "# c", "two\nlines\n", " x ", "é\U0001F600<>&\u2028", "2026-01-02", "0x1f", "-", "yes", "1e3", "\t"},

@@ -7,18 +7,18 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Node is one part of a document. As the type of a struct field it takes
-// whatever stands there, for values of several shapes. The zero Node is absent.
+// Node is a value in a document. A struct field of this type accepts a value of any shape, which
+// the caller then inspects. The zero Node is absent.
 type Node struct {
 	Path string
 	doc  *Document
 	yaml *yaml.Node
 }
 
-// Shape is what a node is.
+// Shape is the kind of a node.
 type Shape uint8
 
-// Shapes.
+// The shapes of a node.
 const (
 	Absent  Shape = iota
 	Null          // empty, ~ or null
@@ -31,7 +31,7 @@ func (s Shape) String() string {
 	return [...]string{"nothing", "nothing", "a single value", "a list", "a mapping"}[s]
 }
 
-// Shape returns what the node is.
+// Shape returns the node's shape.
 func (n Node) Shape() Shape {
 	switch {
 	case n.yaml == nil:
@@ -46,7 +46,7 @@ func (n Node) Shape() Shape {
 	return Scalar
 }
 
-// Text returns a scalar that is text, quoted or not.
+// Text returns the value of a string scalar, quoted or not.
 func (n Node) Text() (string, bool) {
 	if n.Shape() != Scalar || n.yaml.ShortTag() != "!!str" && n.yaml.ShortTag() != "!!timestamp" {
 		return "", false
@@ -54,8 +54,8 @@ func (n Node) Text() (string, bool) {
 	return n.yaml.Value, true
 }
 
-// Scalar returns a scalar as string, int64, float64 or bool: text unless it is
-// written as a number or boolean. ok is false for other shapes.
+// Scalar returns the value of a scalar as a string, int64, float64 or bool. ok is false for other
+// shapes and for numbers out of range.
 func (n Node) Scalar() (v any, ok bool) {
 	if n.Shape() != Scalar {
 		return nil, false
@@ -75,7 +75,7 @@ func (n Node) Scalar() (v any, ok bool) {
 	return n.yaml.Value, true
 }
 
-// Items returns the elements of a list, nil for another shape.
+// Items returns the elements of a list, or nil for other shapes.
 func (n Node) Items() []Node {
 	if n.Shape() != List {
 		return nil
@@ -87,14 +87,13 @@ func (n Node) Items() []Node {
 	return items
 }
 
-// Entry is one key of a mapping.
+// Entry is a key of a mapping with its value.
 type Entry struct {
-	Key   string // as written, whatever it looks like
+	Key   string // as text, even if it looks like a number
 	Value Node
 }
 
-// Entries returns the keys of a mapping in the order of the file, nil for
-// another shape.
+// Entries returns the entries of a mapping in file order, or nil for other shapes.
 func (n Node) Entries() []Entry {
 	if n.Shape() != Mapping {
 		return nil
@@ -117,12 +116,12 @@ func (n Node) Get(key string) (Node, bool) {
 	return Node{}, false
 }
 
-// Position returns where the node stands.
+// Position returns the node's position; see Document.At.
 func (n Node) Position() Position { return n.doc.At(n.Path) }
 
-// InnerPosition returns the position of a place inside a text scalar, for errors in
-// expressions: line counts from 1, column from 0. Where escapes or folding hide
-// the place it is the scalar's own.
+// InnerPosition converts a position within a string scalar to one in the file, for errors in
+// expressions. line counts from 1 and column from 0. For folded text it returns the scalar's
+// position.
 func (n Node) InnerPosition(line, column int) Position {
 	at := Position{n.yaml.Line, n.yaml.Column}
 	block := n.yaml.Style&yaml.LiteralStyle != 0
@@ -139,7 +138,7 @@ func (n Node) InnerPosition(line, column int) Position {
 	return Position{at.Line, at.Column + column}
 }
 
-// indent is how far the text of a block is indented whose key stands in that line.
+// indent returns the indentation of the block scalar whose key is on the given line.
 func (d *Document) indent(line int) int {
 	for _, text := range d.lines[line:] {
 		if inner := strings.TrimLeft(text, " "); strings.TrimSpace(inner) != "" {
@@ -149,7 +148,7 @@ func (d *Document) indent(line int) int {
 	return 0
 }
 
-// Fail adds a finding at the node to its document.
+// Fail adds an error at the node to its document.
 func (n Node) Fail(code, suggestion, format string, args ...any) {
 	n.doc.fail(code, n.Path, suggestion, format, args...)
 }
@@ -159,7 +158,7 @@ func (n Node) Warn(code, suggestion, format string, args ...any) {
 	n.doc.Warn(code, n.Path, suggestion, format, args...)
 }
 
-// FailAt adds a finding about the node at a position of its own.
+// FailAt is like Fail, with an explicit position.
 func (n Node) FailAt(at Position, code, suggestion, format string, args ...any) {
 	before := len(n.doc.findings)
 	n.doc.fail(code, n.Path, suggestion, format, args...)

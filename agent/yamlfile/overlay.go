@@ -8,10 +8,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Override gives the value at path another text, before the document is decoded. It is read as
-// t, the type that it is decoded into: what looks like a number may be text, and a list is
-// parted by commas. Mappings on the way are made where they are missing. origin names where
-// it comes from, and stands in findings in place of the file.
+// Override sets the value at path before the document is decoded, and creates missing mappings on
+// the way. text is parsed as type t, with commas between the elements of a slice. Findings about
+// the value name origin, such as an environment variable, instead of the file.
 func (d *Document) Override(path, origin string, t reflect.Type, text string) {
 	value := parseOverride(t, text)
 	for i := range value.Content {
@@ -38,7 +37,7 @@ func (d *Document) Override(path, origin string, t reflect.Type, text string) {
 	d.origins[path] = origin
 }
 
-// parseOverride is text as a value of type t.
+// parseOverride converts text to a node for type t.
 func parseOverride(t reflect.Type, text string) *yaml.Node {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -65,8 +64,8 @@ func valueOf(mapping *yaml.Node, key string) *yaml.Node {
 	return nil
 }
 
-// Origin says where the value at path comes from: the file and line, or what Put
-// named. ok is false if there is none.
+// Origin returns the source of the value at path: "file:line", or the origin passed to Override. ok
+// is false if there is no such value.
 func (d *Document) Origin(path string) (origin string, ok bool) {
 	if origin, ok := d.overrideOrigin(path); ok {
 		return origin, true
@@ -77,7 +76,7 @@ func (d *Document) Origin(path string) (origin string, ok bool) {
 	return d.File + ":" + strconv.Itoa(d.At(path).Line), true
 }
 
-// overrideOrigin returns the origin of a value that Put gave, or of what it is a part of.
+// overrideOrigin returns the origin passed to Override for path or one of its ancestors.
 func (d *Document) overrideOrigin(path string) (string, bool) {
 	for ; path != ""; path = path[:strings.LastIndexByte(path, '/')] {
 		if origin, ok := d.origins[path]; ok {

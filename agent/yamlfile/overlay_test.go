@@ -16,9 +16,8 @@ type overlaid struct {
 	} `yaml:"hub,required"`
 }
 
-// What is put comes before what the file says, is held to the same rules, and is named
-// where it is wrong.
-func TestPut(t *testing.T) {
+// An override takes precedence over the file, is validated like it, and is named in findings.
+func TestOverride(t *testing.T) {
 	doc, findings := yamlfile.Parse("a.yaml", []byte("apiVersion: entente/v1\nkind: Thing\nmetrics: here\n"))
 	if doc == nil {
 		t.Fatal(findings)

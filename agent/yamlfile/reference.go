@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Reference describes every key as a section of Markdown: a table of the outermost
-// ones, and one for each that is a mapping itself.
+// Reference returns a Markdown section that documents s: a table of the top-level keys, and one for
+// each key whose value is a mapping.
 func (s *Schema) Reference() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s\n\n%s.\n\n", s.Title, capitalize(s.Description))
@@ -26,8 +26,7 @@ func (s *Schema) Reference() string {
 	return b.String()
 }
 
-// writeTable lists the keys of one mapping and, unless it is to be flat, below each those
-// of mappings in it.
+// writeTable writes a table of the keys of s. Unless flat is set, it includes nested keys.
 func writeTable(b *strings.Builder, s *Schema, flat bool) {
 	b.WriteString("| key | value | meaning |\n|---|---|---|\n")
 	writeRows(b, "", s, flat)
@@ -49,7 +48,7 @@ func writeRows(b *strings.Builder, prefix string, s *Schema, flat bool) {
 	}
 }
 
-// mappings returns the mappings with known keys that a value may be or hold.
+// mappings returns the schemas with named properties among s, its elements and its alternatives.
 func mappings(s *Schema) []*Schema {
 	if s == nil {
 		return nil
@@ -64,7 +63,7 @@ func mappings(s *Schema) []*Schema {
 	return out
 }
 
-// describeValues names the values that s allows.
+// describeValues summarizes the values that s allows.
 func (s *Schema) describeValues() string {
 	var parts []string
 	switch {
@@ -91,8 +90,7 @@ func (s *Schema) describeValues() string {
 	return cmp.Or(s.Type, "any value")
 }
 
-// escapeCell is text that may stand in a table.
+// escapeCell escapes text for a Markdown table.
 func escapeCell(text string) string { return strings.ReplaceAll(text, "|", "\\|") }
 
-// capitalize begins with a capital.
 func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }

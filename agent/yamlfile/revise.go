@@ -8,8 +8,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Update returns the YAML text src saying what a JSON text says. What both say stays as it
-// was written, in its order and with its comments; what goes takes its own along.
+// Update returns the YAML document src changed to have the values of the JSON document text.
+// Unchanged values keep their notation, order and comments. A removed key takes its comments with
+// it.
 func Update(src, text []byte) ([]byte, error) {
 	var old, want yaml.Node
 	if err := yaml.Unmarshal(src, &old); err != nil {
@@ -33,7 +34,7 @@ func Update(src, text []byte) ([]byte, error) {
 	return out.Bytes(), e.Close()
 }
 
-// updateNode makes was say what is says, and reports whether it did not.
+// updateNode gives old the value of want, and reports whether that changed it.
 func updateNode(old, want *yaml.Node) (changed bool) {
 	switch {
 	case old.Kind != want.Kind, len(old.Content) == 0 && len(want.Content) > 0, old.Kind == yaml.ScalarNode && old.Value != want.Value:

@@ -6,8 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
-// What a program changes in a file of a person keeps the person's comments and order.
-func TestRevise(t *testing.T) {
+func TestUpdateKeepsCommentsAndOrder(t *testing.T) {
 	const src = `# Mine.
 kind: Contexts # as ever
 selected: acme

@@ -8,32 +8,31 @@ import (
 	"strings"
 )
 
-// schemaDialect is the dialect that every editor reads.
+// schemaDialect is the JSON Schema version that editors support best.
 const schemaDialect = "http://json-schema.org/draft-07/schema#"
 
-// Schema is a JSON Schema, as much of it as files here need. The zero Schema
-// allows everything.
+// Schema is the subset of JSON Schema that Entente's files need. The zero Schema allows everything.
 type Schema struct {
 	Draft                string             `json:"$schema,omitempty"`
-	Title                string             `json:"title,omitempty"` // what such a value is called
+	Title                string             `json:"title,omitempty"` // a short name for the type of value
 	Description          string             `json:"description,omitempty"`
-	Ref                  string             `json:"$ref,omitempty"` // stands alone: others of its level are not read
+	Ref                  string             `json:"$ref,omitempty"` // validators ignore its sibling keywords
 	Type                 string             `json:"type,omitempty"`
 	Const                any                `json:"const,omitempty"`
 	Enum                 []any              `json:"enum,omitempty"`
-	EnumDescriptions     []string           `json:"enumDescriptions,omitempty"` // one for each of Enum; editors show them
+	EnumDescriptions     []string           `json:"enumDescriptions,omitempty"` // one per element of Enum, for editors
 	Pattern              string             `json:"pattern,omitempty"`
 	Minimum              *int               `json:"minimum,omitempty"`
 	Items                *Schema            `json:"items,omitempty"`
 	Required             []string           `json:"required,omitempty"`
 	Properties           Properties         `json:"properties,omitempty"`
-	AdditionalProperties *Schema            `json:"additionalProperties,omitempty"` // values of all other keys
+	AdditionalProperties *Schema            `json:"additionalProperties,omitempty"`
 	AnyOf                []*Schema          `json:"anyOf,omitempty"`
 	AllOf                []*Schema          `json:"allOf,omitempty"`
 	If                   *Schema            `json:"if,omitempty"`
 	Then                 *Schema            `json:"then,omitempty"`
 	Definitions          map[string]*Schema `json:"definitions,omitempty"`
-	// System is what a system says of its fields, in a form that its owner knows.
+	// System holds a system's discovered fields, in a format that package binding defines.
 	System json.RawMessage `json:"x-entente-system,omitempty"`
 	never  bool
 }
@@ -44,10 +43,10 @@ type Property struct {
 	Schema *Schema
 }
 
-// Properties are keys in the order in which people write them.
+// Properties lists the keys of a mapping in their conventional order.
 type Properties []Property
 
-// Get returns the schema under a key, nil if there is none.
+// Get returns the schema of a key, or nil.
 func (p Properties) Get(name string) *Schema {
 	for _, one := range p {
 		if one.Name == name {
@@ -57,7 +56,7 @@ func (p Properties) Get(name string) *Schema {
 	return nil
 }
 
-// MarshalJSON keeps the order.
+// MarshalJSON encodes p as an object and keeps its order.
 func (p Properties) MarshalJSON() ([]byte, error) {
 	var b bytes.Buffer
 	b.WriteByte('{')
@@ -77,7 +76,7 @@ func (p Properties) MarshalJSON() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// MarshalJSON writes what allows nothing as false.
+// MarshalJSON encodes s. The result of Never is encoded as false.
 func (s *Schema) MarshalJSON() ([]byte, error) {
 	if s.never {
 		return []byte("false"), nil
@@ -94,10 +93,10 @@ func encode(b *bytes.Buffer, v any) error {
 	return encoder.Encode(v)
 }
 
-// Never allows no value.
+// Never returns a schema that allows no value.
 func Never() *Schema { return &Schema{never: true} }
 
-// Enum allows some texts.
+// Enum returns a schema that allows the given strings.
 func Enum[S ~string](words ...S) *Schema {
 	s := &Schema{Type: "string"}
 	for _, w := range words {
@@ -106,30 +105,30 @@ func Enum[S ~string](words ...S) *Schema {
 	return s
 }
 
-// AnyOf allows what one of them allows.
+// AnyOf returns a schema that allows the values of any of schemas.
 func AnyOf(schemas ...*Schema) *Schema { return &Schema{AnyOf: schemas} }
 
-// ListOf allows lists.
+// ListOf returns the schema of a list.
 func ListOf(items *Schema) *Schema { return &Schema{Type: "array", Items: items} }
 
-// MapOf allows mappings with any keys.
+// MapOf returns the schema of a mapping with arbitrary keys.
 func MapOf(values *Schema) *Schema { return &Schema{Type: "object", AdditionalProperties: values} }
 
-// WithTitle returns s with a name for such values.
+// WithTitle returns a copy of s with the given title.
 func (s *Schema) WithTitle(title string) *Schema {
 	out := *s
 	out.Title = title
 	return &out
 }
 
-// Shapes are schemas of what a struct's types don't tell, by the name under which
-// tags ask for them.
+// Shapes holds the schemas that cannot be derived from Go types, by the names used in `as` tags.
 type Shapes map[string]*Schema
 
-// Describe returns the schema of the files of a kind that Load decodes into root;
-// doc says what such a file is.
-// Besides the names of keys, tags have a sentence on each, `doc:"..."`, and may name
-// its shape, `as:"words"`. A key as:"-" is read but no file should have it.
+// Describe returns the schema of a kind of file that Load decodes into root. doc describes the
+// file.
+//
+// Each struct field needs a `doc:"..."` tag with its description, and may select one of s with
+// `as:"name"`. A field with `as:"-"` is omitted.
 func (s Shapes) Describe(kind, doc string, root any) *Schema {
 	out := s.Struct(root)
 	out.Draft, out.Title, out.Description = schemaDialect, kind, doc
@@ -153,7 +152,7 @@ func (s Shapes) structure(t reflect.Type) *Schema {
 			continue
 		}
 		if f.Tag.Get("doc") == "" {
-			panic(fmt.Sprintf("yamlfile: %s.%s has no doc", t, f.Name)) // a mistake of the caller's type
+			panic(fmt.Sprintf("yamlfile: %s.%s has no doc", t, f.Name)) // a bug in the caller
 		}
 		value := *s.field(t, f)
 		value.Description = f.Tag.Get("doc")
@@ -172,7 +171,7 @@ func (s Shapes) field(t reflect.Type, f reflect.StructField) *Schema {
 	}
 	shape := s[as]
 	if shape == nil {
-		panic(fmt.Sprintf("yamlfile: %s.%s: no shape %q", t, f.Name, as)) // a mistake of the caller's type
+		panic(fmt.Sprintf("yamlfile: %s.%s: no shape %q", t, f.Name, as)) // a bug in the caller
 	}
 	if f.Type.Kind() == reflect.Slice {
 		return ListOf(shape)
@@ -180,7 +179,7 @@ func (s Shapes) field(t reflect.Type, f reflect.StructField) *Schema {
 	return shape
 }
 
-// forType says what Node.Decode reads into t.
+// forType returns the schema of the values that Node.Decode accepts for t.
 func (s Shapes) forType(t reflect.Type) *Schema {
 	switch {
 	case t == durationType:
@@ -208,5 +207,5 @@ func (s Shapes) forType(t reflect.Type) *Schema {
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		return &Schema{Type: "integer"}
 	}
-	panic(fmt.Sprintf("yamlfile: %s needs a shape", t)) // a mistake of the caller's type
+	panic(fmt.Sprintf("yamlfile: %s needs a shape", t)) // a bug in the caller
 }

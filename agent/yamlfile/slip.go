@@ -7,18 +7,18 @@ import (
 	"unicode/utf8"
 )
 
-// syntaxScanner looks for what people get wrong where a parser only says that it expected
-// something else, perhaps many lines later. It reads lines, not YAML, and is asked
-// only about files that are none.
+// syntaxScanner finds common mistakes in a file that the YAML parser rejected. The parser's own
+// message is vague, and may point many lines past the mistake. The scanner uses line-based
+// heuristics.
 type syntaxScanner struct {
 	lines          []string
-	levels         []int   // indentations that are open
-	hasInlineValue bool    // the last key has its value beside it
-	open           []token // brackets
-	quote          token   // that is open, if its text is not ""
+	levels         []int   // the indentations of the enclosing blocks
+	hasInlineValue bool    // the previous key has its value on the same line
+	open           []token // unclosed brackets
+	quote          token   // the unclosed quote, if its text is not empty
 }
 
-// token is a place with what stands there.
+// token is a piece of source text with its position.
 type token struct {
 	line, column int // from 0, in bytes
 	text         string
@@ -29,7 +29,7 @@ var (
 	blockText = regexp.MustCompile(`(^|[:-] +)[|>][-+0-9]*\s*(#.*)?$`)
 )
 
-// diagnoseSyntax returns the finding for the first slip, without a code.
+// diagnoseSyntax returns a finding, without a code, for the first mistake that it recognizes.
 func diagnoseSyntax(file string, src []byte) (Finding, bool) {
 	s := syntaxScanner{lines: strings.Split(string(src), "\n")}
 	for i := 0; i < len(s.lines); i++ {
@@ -61,8 +61,8 @@ func diagnoseSyntax(file string, src []byte) (Finding, bool) {
 	return s.unclosed(file)
 }
 
-// checkKey judges a line that begins with a key: whether everything above is closed, and
-// whether it is indented like one of the keys above.
+// checkKey checks a line that starts with a key for unclosed quotes or brackets above it, wrong
+// indentation, and an unquoted colon in its value.
 func (s *syntaxScanner) checkKey(file string, line int, key []string) (Finding, bool) {
 	indent := len(key[1])
 	if at, ok := s.outermostOpen(); ok {
@@ -97,7 +97,7 @@ func (s *syntaxScanner) checkKey(file string, line int, key []string) (Finding, 
 	return Finding{}, false
 }
 
-// outermostOpen is the first thing that is still open.
+// outermostOpen returns the first unclosed bracket or quote.
 func (s *syntaxScanner) outermostOpen() (token, bool) {
 	if len(s.open) > 0 {
 		return s.open[0], true
@@ -105,7 +105,7 @@ func (s *syntaxScanner) outermostOpen() (token, bool) {
 	return s.quote, s.quote.text != ""
 }
 
-// scan follows quotes and brackets through a line.
+// scan tracks the quotes and brackets of line n.
 func (s *syntaxScanner) scan(file string, n, from int) (Finding, bool) {
 	line := s.lines[n]
 	for i := from; i < len(line); i++ {
@@ -137,7 +137,7 @@ func (s *syntaxScanner) scan(file string, n, from int) (Finding, bool) {
 	return Finding{}, false
 }
 
-// unclosed reports the quote or bracket that is open.
+// unclosed returns a finding for the unclosed quote or bracket, if there is one.
 func (s *syntaxScanner) unclosed(file string) (Finding, bool) {
 	at, ends := s.quote, ""
 	for i := len(s.open) - 1; i >= 0; i-- {
@@ -151,7 +151,7 @@ func (s *syntaxScanner) unclosed(file string) (Finding, bool) {
 	line := s.lines[at.line]
 	end, _, _ := strings.Cut(line, " #")
 	end = strings.TrimRight(end, " ")
-	if s.quote.text != "" { // which took the brackets for text
+	if s.quote.text != "" { // the closing brackets were scanned as quoted text
 		end, ends = strings.TrimRight(end, "}] "), s.quote.text
 	}
 	f := s.finding(file, at, "", "close it with "+ends, "%s is never closed", at.text)
@@ -159,8 +159,7 @@ func (s *syntaxScanner) unclosed(file string) (Finding, bool) {
 	return f, true
 }
 
-// finding is a finding about what stands at a place, and the edit that puts text
-// there.
+// finding returns a finding at a token, with a fix that replaces the token with text.
 func (s *syntaxScanner) finding(file string, at token, text, suggestion, message string, args ...any) Finding {
 	f := Finding{File: file, Line: at.line + 1, Column: utf8.RuneCountInString(s.lines[at.line][:at.column]) + 1, Suggestion: suggestion}
 	f.Message = fmt.Sprintf(message, args...)
@@ -168,5 +167,5 @@ func (s *syntaxScanner) finding(file string, at token, text, suggestion, message
 	return f
 }
 
-// Quote is text as a YAML scalar in single quotes.
+// Quote formats text as a single-quoted YAML scalar.
 func Quote(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }

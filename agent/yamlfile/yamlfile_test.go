@@ -111,7 +111,7 @@ func TestAliasBombIsRefusedAtOnce(t *testing.T) {
 	}
 }
 
-func TestInner(t *testing.T) {
+func TestInnerPosition(t *testing.T) {
 	d, findings := yamlfile.Parse("a.yaml", []byte("plain: abc\nquoted: 'abc'\nblock: |\n  abc\n  def\n"))
 	if len(findings) > 0 {
 		t.Fatal(findings)

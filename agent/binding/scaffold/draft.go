@@ -1,7 +1,8 @@
-// Package scaffold proposes bindings and pacts from what a system says of its fields.
-// It binds what it is sure of; everything else it writes as a comment, with its
-// reason and what is next best, for a person to decide. It is pure: the same
-// answers of a system give the same text.
+// Package scaffold generates first versions of bindings and pacts from a system's schema.
+//
+// New matches the system's fields to a pact's by name, label, type and options. It writes the
+// certain matches as rules, and the others as comments with a reason and alternatives. NewPact
+// proposes a pact. The output of both is deterministic.
 package scaffold
 
 import (
@@ -15,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// System is one system, as a binding is to know it.
+// System describes the system that a binding or pact is generated for.
 type System struct {
 	Site         crdt.Site
 	Name         string // the binding's system.name
@@ -26,23 +27,22 @@ type System struct {
 	Capabilities connectors.Capabilities
 }
 
-// Binding is a proposed binding.
+// Binding is a generated binding.
 type Binding struct {
 	Text    []byte  `json:"-"`
-	Matches []Match `json:"matches"` // one for each field of the pact, in its order
-	// MissingRequired are local fields without which the system creates no record, and which no
-	// field of the pact fills.
+	Matches []Match `json:"matches"` // one per pact field, sorted by name
+	// MissingRequired lists the local fields that a create requires and that no rule sets.
 	MissingRequired []string `json:"needed,omitempty"`
-	// Findings keep the text from being used as it is: a person must decide first.
+	// Findings lists the errors that the user must correct before Text can be used.
 	Findings []yamlfile.Finding `json:"faults,omitempty"`
 }
 
-// BindingName is what a binding of the subject is called.
+// BindingName returns the metadata.name of the system's binding.
 func (s *System) BindingName() string { return string(s.Site) + "-" + s.Name }
 
-// New proposes a binding of a system to a pact. Every rule in it passes lint and
-// check. What is left in Faults no rule can mend: no field is sure, one that the pact
-// knows records by is not, or the system wants more of a new record than the pact has.
+// New generates a binding of s to p in which every rule passes validation. Findings remain if no
+// match is certain, if a field of the natural key is not matched, or if a create needs fields that
+// the pact lacks.
 func New(s *System, p *pact.Pact) Binding {
 	out := Binding{Matches: append(matchFields(p, s.Schema), matchCollections(p, s.Capabilities)...)}
 	slices.SortFunc(out.Matches, func(a, b Match) int { return strings.Compare(string(a.Field), string(b.Field)) })
@@ -55,7 +55,7 @@ func New(s *System, p *pact.Pact) Binding {
 	}
 }
 
-// matchCollections binds the logs that the system has.
+// matchCollections matches the pact's collections to those that the system supports.
 func matchCollections(p *pact.Pact, c connectors.Capabilities) []Match {
 	var out []Match
 	for i := range p.Fields {
@@ -73,23 +73,23 @@ func matchCollections(p *pact.Pact, c connectors.Capabilities) []Match {
 	return out
 }
 
-// demoteInvalid takes back rules that the checks refuse, with what they say as the reason,
-// and reports whether there were any.
-func (d *Binding) demoteInvalid(s *System, p *pact.Pact) bool {
-	b, findings := binding.Load(s.BindingName()+".yaml", d.Text, p)
+// demoteInvalid marks the matches whose rules fail validation as uncertain, and adds the finding to
+// their reason. It reports whether there were any.
+func (g *Binding) demoteInvalid(s *System, p *pact.Pact) bool {
+	b, findings := binding.Load(s.BindingName()+".yaml", g.Text, p)
 	if b != nil {
 		findings = append(b.CheckSchema(s.Schema), b.CheckWrites(s.Capabilities)...)
 	}
-	d.Findings = yamlfile.Errors(findings)
+	g.Findings = yamlfile.Errors(findings)
 	demoted := false
-	for _, f := range d.Findings {
+	for _, f := range g.Findings {
 		rest, ok := strings.CutPrefix(f.Path, "/fields/")
 		name, _, _ := strings.Cut(rest, "/")
-		at := slices.IndexFunc(d.Matches, func(m Match) bool { return string(m.Field) == name })
-		if !ok || at < 0 || !d.Matches[at].Certain {
+		at := slices.IndexFunc(g.Matches, func(m Match) bool { return string(m.Field) == name })
+		if !ok || at < 0 || !g.Matches[at].Certain {
 			continue
 		}
-		m := &d.Matches[at]
+		m := &g.Matches[at]
 		m.Certain, m.Reason, demoted = false, m.Reason+", but "+f.Message, true
 		if f.Suggestion != "" {
 			m.Reason += ": " + f.Suggestion
@@ -98,7 +98,8 @@ func (d *Binding) demoteInvalid(s *System, p *pact.Pact) bool {
 	return demoted
 }
 
-// missingRequired lists what a create would lack, if there are any.
+// missingRequired returns the required local fields that no rule sets, or nil if the binding writes
+// no field.
 func (b *Binding) missingRequired(s *System) []string {
 	written := map[string]bool{}
 	for _, m := range b.Matches {

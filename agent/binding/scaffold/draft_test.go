@@ -29,7 +29,7 @@ func field(name, label string, kind connectors.FieldKind, values ...string) conn
 func required(f connectors.FieldSchema) connectors.FieldSchema      { f.Required = true; return f }
 func penaltyCustom(f connectors.FieldSchema) connectors.FieldSchema { f.Custom = true; return f }
 
-// systems as Discover describes them.
+// systems returns schemas like those that the connectors discover.
 func systems() map[string]scaffold.System {
 	return map[string]scaffold.System{
 		"redmine": {
@@ -76,7 +76,7 @@ func systems() map[string]scaffold.System {
 	}
 }
 
-func agreed(t testing.TB) *pact.Pact {
+func samplePact(t testing.TB) *pact.Pact {
 	t.Helper()
 	src, err := os.ReadFile("testdata/pact.yaml")
 	if err != nil {
@@ -89,10 +89,10 @@ func agreed(t testing.TB) *pact.Pact {
 	return p
 }
 
-// TestDrafts compares whole drafts with testdata: what a person gets to read.
-func TestDrafts(t *testing.T) {
+// TestGeneratedFiles compares generated bindings and pacts with testdata.
+func TestGeneratedFiles(t *testing.T) {
 	for name, s := range systems() {
-		golden(t, filepath.Join("bindings", name+".yaml"), scaffold.New(&s, agreed(t)).Text)
+		golden(t, filepath.Join("bindings", name+".yaml"), scaffold.New(&s, samplePact(t)).Text)
 		golden(t, filepath.Join("pacts", name+".yaml"), scaffold.NewPact("tickets", &s, "initech"))
 	}
 }
@@ -114,13 +114,12 @@ func golden(t *testing.T, name string, got []byte) {
 	}
 }
 
-// TestMatch: one field of a pact, what a system has, and what comes of it.
 func TestMatch(t *testing.T) {
 	text, enum, person, rich := connectors.FieldText, connectors.FieldEnum, connectors.FieldPerson, connectors.FieldRichText
 	for _, c := range []struct {
 		field  string
 		local  []connectors.FieldSchema
-		want   string // the local field, with ? if unsure, "" if there is none
+		want   string // the local field, with "?" if uncertain; "" for no match
 		reason string
 	}{
 		{"title: {type: text}", []connectors.FieldSchema{field("title", "", text)}, "title", "same name"},
@@ -131,7 +130,7 @@ func TestMatch(t *testing.T) {
 		{"title: {type: text}", []connectors.FieldSchema{field("subject", "", text), field("summary", "", text)}, "subject?", "summary is as likely"},
 		{"title: {type: text}", []connectors.FieldSchema{field("subject", "", text), field("title", "", text)}, "title", "same name"},
 		{"title: {type: text}", []connectors.FieldSchema{field("colour", "", text)}, "", "nothing"},
-		{"orderNumber: {type: text}", nil, "", ""}, // no name of a pact
+		{"orderNumber: {type: text}", nil, "", ""}, // not a valid pact field name
 		{"order_number: {type: text}", []connectors.FieldSchema{field("OrderNumber", "", text)}, "OrderNumber", "same name"},
 		{"order_number: {type: text}", []connectors.FieldSchema{field("u_order_no", "", text)}, "u_order_no?", `both speak of order`},
 		{"status: {type: enum, values: [open, closed]}", []connectors.FieldSchema{field("state", "", enum, "Open", "Closed")}, "state", "another word"},
@@ -168,11 +167,10 @@ func TestMatch(t *testing.T) {
 	}
 }
 
-// TestAnyDraftLints: whatever a system calls its fields, the text can be used, or
-// Faults names why not; and the same answers give the same text.
-func TestAnyDraftLints(t *testing.T) {
+// For any schema, the output is deterministic, and it is either valid or has findings.
+func TestAnySchemaGivesValidBinding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := drawSubject(t)
+		s := drawSystem(t)
 		p := drawPact(t, &s)
 		d := scaffold.New(&s, p)
 		if again := scaffold.New(&s, p); !bytes.Equal(again.Text, d.Text) {
@@ -194,7 +192,7 @@ func TestAnyDraftLints(t *testing.T) {
 	})
 }
 
-// words are names that meet, do not, or are hard to write down.
+// words generates field names that match, do not match, or need quoting.
 var words = rapid.OneOf(
 	rapid.SampledFrom([]string{
 		"title", "Subject", "summary", "status", "State", "priority", "Severity", "owner", "assigned_to", "labels", "Tags", "due", "u_due_date",
@@ -210,7 +208,7 @@ var labels = rapid.OneOf(
 	rapid.StringN(1, 8, 20),
 )
 
-func drawSubject(t *rapid.T) scaffold.System {
+func drawSystem(t *rapid.T) scaffold.System {
 	kinds := []connectors.FieldKind{
 		connectors.FieldText, connectors.FieldRichText, connectors.FieldEnum, connectors.FieldNumber, connectors.FieldBool,
 		connectors.FieldDate, connectors.FieldTime, connectors.FieldPerson, connectors.FieldSet,
@@ -233,7 +231,7 @@ func drawSubject(t *rapid.T) scaffold.System {
 	return s
 }
 
-// drawPact proposes one from the subject, or makes one up.
+// drawPact returns either the pact that NewPact proposes for s, or a random one.
 func drawPact(t *rapid.T, s *scaffold.System) *pact.Pact {
 	if rapid.Bool().Draw(t, "proposed") {
 		text := scaffold.NewPact("tickets", s, "globex")
@@ -268,14 +266,14 @@ func drawPact(t *rapid.T, s *scaffold.System) *pact.Pact {
 	return p
 }
 
-// TestLongLists: a field with thousands of options makes no wall of text.
+// A field with thousands of options must not make the output long.
 func TestLongLists(t *testing.T) {
 	f := field("status", "Status", connectors.FieldEnum, "New")
 	for i := range 5000 {
 		f.Values = append(f.Values, fmt.Sprint("Component ", i))
 	}
 	s := scaffold.System{Site: "acme", Name: "s", Connector: "c", Schema: connectors.Schema{Fields: []connectors.FieldSchema{f}}}
-	for _, text := range [][]byte{scaffold.New(&s, agreed(t)).Text, scaffold.NewPact("tickets", &s, "globex")} {
+	for _, text := range [][]byte{scaffold.New(&s, samplePact(t)).Text, scaffold.NewPact("tickets", &s, "globex")} {
 		if len(text) > 4<<10 {
 			t.Errorf("%d bytes:\n%.2000s", len(text), text)
 		}

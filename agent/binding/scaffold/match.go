@@ -12,38 +12,38 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Match is what was found in a system for one field of the pact.
+// Match is the best local field for one pact field.
 type Match struct {
 	Field crdt.Field `json:"field"`
-	Local string     `json:"local,omitempty"` // "": nothing looks like it
-	// Certain: the field is bound. Otherwise the rule is a comment, and a person must say.
+	Local string     `json:"local,omitempty"` // "" if there is no candidate
+	// Certain means that the field is bound. Otherwise its rule is commented out.
 	Certain      bool     `json:"sure"`
 	Reason       string   `json:"reason"`
-	Alternatives []string `json:"others,omitempty"` // local fields that are next best
-	// Required: the pact wants a value, or knows records by this field.
+	Alternatives []string `json:"others,omitempty"` // the next best local fields
+	// Required means that the field is required or is part of the natural key.
 	Required bool `json:"required,omitempty"`
 
 	field *pact.Field
-	local *connectors.FieldSchema // nil of a log
-	table *table                  // nil without one
+	local *connectors.FieldSchema // nil for a collection
+	table *table                  // nil if the rule has no table
 }
 
-// Evidence that two fields are the same thing.
+// The scores and penalties of a candidate.
 const (
 	scoreSameName    = 100
 	scoreSameLabel   = 95
-	scoreSynonym     = 80 // another word for it
+	scoreSynonym     = 80
 	minCertainScore  = 70
 	scoreSameOptions = 60
 	scoreSharedWord  = 50
-	scoreOnlyOfKind  = 40 // of its kind on both sides
+	scoreOnlyOfKind  = 40 // the only field of its type on both sides
 
-	penaltyCustom     = 10 // less for a custom field: the system's own one comes first
-	penaltyManualRule = 40 // less for what needs a rule that only a person can write
-	minLead           = 10 // what is next best must be that much less likely
+	penaltyCustom     = 10 // a built-in field is preferred
+	penaltyManualRule = 40 // the user would have to write a table or expression
+	minLead           = 10 // a certain match needs this lead over the next candidate
 )
 
-// candidate is one local field that may be one of the pact.
+// candidate is a possible match of a pact field and a local field.
 type candidate struct {
 	field           *pact.Field
 	local           *connectors.FieldSchema
@@ -53,16 +53,15 @@ type candidate struct {
 	needsManualRule bool
 }
 
-// matcher decides pair by pair, the likeliest first.
+// matcher assigns fields greedily, in order of descending score.
 type matcher struct {
 	candidates []candidate
 	found      map[crdt.Field]Match
-	bound      map[string]bool       // local fields that are some field's for sure
-	proposed   map[string]crdt.Field // local fields that a person is asked about
+	bound      map[string]bool       // local fields with a certain match
+	proposed   map[string]crdt.Field // local fields with an uncertain match
 }
 
-// matchFields finds a local field for each field of the pact that is no log, in the
-// pact's order. Equal input gives equal output.
+// matchFields returns a match for each pact field that is not a collection, in the pact's order.
 func matchFields(p *pact.Pact, schema connectors.Schema) []Match {
 	m := matcher{found: map[crdt.Field]Match{}, bound: map[string]bool{}, proposed: map[string]crdt.Field{}}
 	for i := range p.Fields {
@@ -92,8 +91,8 @@ func matchFields(p *pact.Pact, schema connectors.Schema) []Match {
 	return out
 }
 
-// decide settles the field of pair i, unless that was done or its local field is
-// another's. It is sure where no other pair is nearly as likely.
+// decide accepts candidate i, unless its pact field is already matched or its local field is bound.
+// The match is uncertain if a competing candidate has a similar score.
 func (m *matcher) decide(i int) {
 	best := m.candidates[i]
 	if _, decided := m.found[best.field.Name]; decided || m.bound[best.local.Name] {
@@ -131,7 +130,8 @@ func (m *matcher) decide(i int) {
 
 const maxAlternatives = 3
 
-// compare weighs what speaks for local field j being f; ok is false if nothing does.
+// compare scores local field j as a candidate for f. It returns false if they have nothing in
+// common.
 func compare(p *pact.Pact, f *pact.Field, schema *connectors.Schema, j int) (candidate, bool) {
 	local := &schema.Fields[j]
 	out := candidate{field: f, local: local}
@@ -164,7 +164,7 @@ func compare(p *pact.Pact, f *pact.Field, schema *connectors.Schema, j int) (can
 	return out, out.score > 0
 }
 
-// scoreName compares names.
+// scoreName scores the similarity of a pact field's name to a local field's name or label.
 func scoreName(name string, local *connectors.FieldSchema) (score int, reason string) {
 	want, own, label := stripPrefixes(name), stripPrefixes(local.Name), stripPrefixes(local.Label)
 	switch {
@@ -190,8 +190,7 @@ func scoreName(name string, local *connectors.FieldSchema) (score int, reason st
 	return 0, ""
 }
 
-// manualRuleReason says why a local field needs a rule that only a person can write, "" if it
-// does not.
+// manualRuleReason explains why the user must write the rule for a local field, or returns "".
 func manualRuleReason(f *pact.Field, local *connectors.FieldSchema, t *table, fits bool) string {
 	switch {
 	case t != nil && t.matchedRows() == 0 && t.numeric:
@@ -210,12 +209,12 @@ func manualRuleReason(f *pact.Field, local *connectors.FieldSchema, t *table, fi
 	return ""
 }
 
-// isDistinctive are types of which a record has few.
+// isDistinctive reports whether a record usually has few fields of type t.
 func isDistinctive(t pact.FieldType) bool {
 	return t == pact.TypePerson || t == pact.TypeRichText || t == pact.TypeTextSet
 }
 
-// isOnlyOfKind: neither side has another field of that kind.
+// isOnlyOfKind reports whether f and local are the only fields of their types.
 func isOnlyOfKind(p *pact.Pact, f *pact.Field, schema *connectors.Schema, local *connectors.FieldSchema) bool {
 	for i := range p.Fields {
 		if other := &p.Fields[i]; other != f && other.Type == f.Type {

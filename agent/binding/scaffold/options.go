@@ -8,30 +8,28 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// row is what was found among a system's options for one value of the pact.
+// row lists the local options that match one pact value.
 type row struct {
 	value    string
 	certain  []string // the first is written, all are read
-	possible []string // a person must say
-	// fallback is an option of another row that may be written for the value, if
-	// nothing else is there.
+	possible []string // for the user to confirm
+	// fallback is an option of another row that can be written if this row has none.
 	fallback string
 }
 
-// table is a proposed map between the values of a pact's field and the options of
-// a local one.
+// table is a proposed mapping between the values of a pact field and the options of a local field.
 type table struct {
 	rows      []row
-	unmatched []string // options that mean nothing to the pact
-	// numeric: the options are bare numbers, so that nobody knows which end is up.
+	unmatched []string // options that match no pact value
+	// numeric means that the options are plain numbers, whose order is unknown.
 	numeric bool
 }
 
-// How near an option is to a value.
+// The distances between a value and an option.
 const (
 	distanceEqual     = 0 // the same word
-	distanceSynonym   = 1 // each first of all means the same
-	distanceUnrelated = 9 // nothing in common; in between one of them may mean it
+	distanceSynonym   = 1 // the same primary meaning; secondary meanings add to it
+	distanceUnrelated = 9
 )
 
 func distance(value, option string) int {
@@ -50,7 +48,7 @@ func distance(value, option string) int {
 	return best
 }
 
-// valuesOf lists what a field may be, where that is a list.
+// valuesOf returns the possible values of an enum or bool field.
 func valuesOf(f *pact.Field) []string {
 	if f.Type == pact.TypeBool {
 		return []string{"true", "false"}
@@ -58,8 +56,8 @@ func valuesOf(f *pact.Field) []string {
 	return f.Values
 }
 
-// matchOptions finds a row for each value. An option joins a row only if it can mean no
-// other one; what remains is left to a person.
+// matchOptions returns a table with one row per value. An option is certain for a row only if it
+// matches no other row equally well.
 func matchOptions(values, localOptions []string) table {
 	out := table{rows: make([]row, len(values)), numeric: len(localOptions) > 0}
 	for i, v := range values {
@@ -86,7 +84,8 @@ func matchOptions(values, localOptions []string) table {
 	return out
 }
 
-// assign puts an option into the one row that is that near.
+// assign adds option as certain to the row at the given distance, if there is exactly one. It
+// reports whether it did.
 func (t *table) assign(option string, level int) bool {
 	at := -1
 	for i, r := range t.rows {
@@ -101,7 +100,7 @@ func (t *table) assign(option string, level int) bool {
 	if at < 0 {
 		return false
 	}
-	// "open" is new where nothing else is, and may be work in progress elsewhere.
+	// An ambiguous option, such as "open", is certain only for a row that has no other.
 	if r := &t.rows[at]; len(r.certain) == 0 || len(optionSynonyms[normalize(option)]) == 1 {
 		r.certain = append(r.certain, option)
 		return true
@@ -109,8 +108,8 @@ func (t *table) assign(option string, level int) bool {
 	return false
 }
 
-// suggest notes an option where it may belong: with the nearest value, one without an
-// option first.
+// suggest adds option as possible to the nearest row, and prefers rows without a certain option. It
+// returns false if no row is related.
 func (t *table) suggest(option string) bool {
 	at, least := -1, 2*distanceUnrelated
 	for i, r := range t.rows {
@@ -132,7 +131,7 @@ func (t *table) suggest(option string) bool {
 	return true
 }
 
-// fallbackFor is the written option of the nearest other row.
+// fallbackFor returns the option that the nearest other row writes, or "".
 func (t *table) fallbackFor(value string) string {
 	fallback, least := "", distanceUnrelated
 	for _, r := range t.rows {
@@ -146,7 +145,7 @@ func (t *table) fallbackFor(value string) string {
 	return fallback
 }
 
-// matchedRows counts the values that have an option for sure.
+// matchedRows counts the rows that have a certain option.
 func (t *table) matchedRows() int {
 	n := 0
 	for _, r := range t.rows {

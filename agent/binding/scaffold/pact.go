@@ -23,14 +23,14 @@ delete: {grant: []}   # nobody's delete travels
 fields:
 `
 
-// commonFields are the senses of fields that a first pact proposes, in its order.
+// commonFields lists the fields that a proposed pact enables, in order.
 var commonFields = []string{"title", "description", "status", "priority", "assignee", "due", "labels"}
 
-// maxListed is how many options a person still reads.
+// maxListed limits the options that are listed for one field.
 const maxListed = 30
 
-// NewPact proposes an agreement with a partner from what one system has. The name
-// must be one of a pact.
+// NewPact proposes a pact between the site of s and a partner, based on the fields of s. name must
+// be a valid pact name.
 func NewPact(name crdt.Pact, s *System, partner crdt.Site) []byte {
 	var b strings.Builder
 	fmt.Fprintf(&b, pactHeader, s.Site, partner, name, s.Site, partner)
@@ -90,13 +90,13 @@ func proposedFields(s *System) []proposal {
 		}
 	}
 	if len(out) > 0 && !slices.ContainsFunc(out, func(f proposal) bool { return f.common }) {
-		out[0].common = true // a pact has a field
+		out[0].common = true // a pact needs at least one field
 	}
 	slices.SortStableFunc(out, func(a, b proposal) int { return cmp.Compare(a.rank, b.rank) })
 	return out
 }
 
-// typeOf says a local field as the pact would.
+// typeOf returns the pact definition for a local field.
 func typeOf(f *connectors.FieldSchema) string {
 	switch f.Kind {
 	case connectors.FieldEnum:
@@ -129,8 +129,8 @@ func typeOf(f *connectors.FieldSchema) string {
 
 var invalidNameChars = regexp.MustCompile(`[^a-z0-9]+`)
 
-// identifier is a plain name as pacts write names; "" if nothing of it can be
-// written so.
+// identifier converts a normalized name to a pact field name, or to "" if it has no valid
+// characters.
 func identifier(name string) string {
 	id := strings.Trim(invalidNameChars.ReplaceAllString(name, "_"), "_")
 	return strings.Trim(id[:min(len(id), crdt.NameBytesMax)], "_")

@@ -6,8 +6,8 @@ import (
 	"unicode"
 )
 
-// normalize is a name as it is compared: lower-case words with one blank between them.
-// "assigned_to", "AssignedTo" and "Assigned to" are the same.
+// normalize converts a name to lower-case words separated by single spaces, so that "assigned_to",
+// "AssignedTo" and "Assigned to" are equal.
 func normalize(name string) string {
 	var b strings.Builder
 	before := ' '
@@ -24,11 +24,11 @@ func normalize(name string) string {
 	return strings.Join(strings.Fields(b.String()), " ")
 }
 
-// customPrefixes are words that systems put before the names of custom fields.
+// customPrefixes lists the words that systems put before the names of custom fields.
 var customPrefixes = []string{"u", "x", "cf", "custom", "customfield", "field"}
 
-// stripPrefixes is the plain name of a field without technical words; "" if nothing is left
-// that says anything, as of customfield_10231.
+// stripPrefixes returns the normalized name without customPrefixes, or "" if no letters remain, as
+// for customfield_10231.
 func stripPrefixes(name string) string {
 	words := strings.Fields(normalize(name))
 	for len(words) > 1 && slices.Contains(customPrefixes, words[0]) {
@@ -40,10 +40,10 @@ func stripPrefixes(name string) string {
 	return strings.Join(words, " ")
 }
 
-// lexicon says which senses a word has, the likeliest first.
+// lexicon maps a word to its meanings, the most likely first.
 type lexicon map[string][]string
 
-// newLexicon reads lines "sense: words; words that may also mean it".
+// newLexicon parses lines of the form "meaning: primary words; secondary words".
 func newLexicon(lines ...string) lexicon {
 	main, also := lexicon{}, lexicon{}
 	for _, line := range lines {
@@ -63,7 +63,7 @@ func newLexicon(lines ...string) lexicon {
 	return main
 }
 
-// fieldSynonyms are words for the same thing in the fields of records.
+// fieldSynonyms groups field names by meaning.
 var fieldSynonyms = newLexicon(
 	"title: title, summary, subject, short description, headline, name",
 	"description: description, details, body, content, long description",
@@ -87,7 +87,7 @@ var fieldSynonyms = newLexicon(
 	"price: price, unit price, amount",
 )
 
-// optionSynonyms are what the words of statuses and priorities say.
+// optionSynonyms groups the names of statuses, priorities and booleans by meaning.
 var optionSynonyms = newLexicon(
 	"new: new, open, to do, todo, backlog, submitted, reported, created, registered, not started, received",
 	"working: working, in progress, active, doing, started, assigned, processing, accepted, investigating, work in progress; open, pending",

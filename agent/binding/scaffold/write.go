@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// UnsureMarker begins every comment that a person must read.
+// UnsureMarker marks every generated comment that the user must review.
 const UnsureMarker = "UNSURE"
 
 const bindingHeader = `# A proposal for system %s of %s. What says ` + UnsureMarker + ` waits for you and does nothing: read the
@@ -24,9 +24,9 @@ pact: %s@%d
 system: {name: %s, connector: %s%s}
 `
 
-// write spells the draft out. What comes from the system or the pact is quoted
-// wherever it is no plain word, in comments too: it cannot begin a line.
-func (d *Binding) write(s *System, p *pact.Pact) []byte {
+// write returns the binding's text. Names from the system or the pact are quoted unless they are
+// plain words, also in comments, so that they cannot inject a line.
+func (g *Binding) write(s *System, p *pact.Pact) []byte {
 	var b strings.Builder
 	scope := ""
 	if s.Connection != "" && s.Connection != s.Name {
@@ -36,7 +36,7 @@ func (d *Binding) write(s *System, p *pact.Pact) []byte {
 		scope += ", scope: " + yamlfile.FormatMapping(s.Scope)
 	}
 	fmt.Fprintf(&b, bindingHeader, quote(s.Name), s.Site, quote(s.BindingName()), p.Name, p.Version, quote(s.Name), quote(s.Connector), scope)
-	for _, name := range d.MissingRequired {
+	for _, name := range g.MissingRequired {
 		example := "VALUE"
 		for _, f := range s.Schema.Fields {
 			if f.Name == name && len(f.Values) > 0 {
@@ -46,8 +46,8 @@ func (d *Binding) write(s *System, p *pact.Pact) []byte {
 		fmt.Fprintf(&b, "# %s the system creates no record without %s, and no field below fills it:\n# on_create: {%s: %s}\n", UnsureMarker, quote(name), quote(name), example)
 	}
 	b.WriteString("fields:\n")
-	for i := range d.Matches {
-		d.Matches[i].write(&b, s.Site)
+	for i := range g.Matches {
+		g.Matches[i].write(&b, s.Site)
 	}
 	return []byte(b.String())
 }
@@ -75,7 +75,7 @@ func (m *Match) write(b *strings.Builder, site crdt.Site) {
 	}
 }
 
-// rule is the field's rule, line by line.
+// rule returns the lines of the field's rule.
 func (m *Match) rule(site crdt.Site) []string {
 	name, parts := key(string(m.Field)), []string{"field: " + quote(m.Local)}
 	if direction := direction(m.field, site); direction != "" {
@@ -103,12 +103,12 @@ func (m *Match) rule(site crdt.Site) []string {
 	return []string{name + ": {" + strings.Join(parts, ", ") + "}"}
 }
 
-// needsEmptyTable reports whether the field needs a table of which nothing is known.
+// needsEmptyTable reports whether the field needs a table for which no local options are known.
 func (m *Match) needsEmptyTable() bool {
 	return m.table == nil && (m.field.Type == pact.TypeEnum || m.field.Type == pact.TypeBool && m.local.Kind != connectors.FieldBool)
 }
 
-// direction is "" for a field that everybody may write.
+// direction returns the direction of f at site, or "" if every member may write it.
 func direction(f *pact.Field, site crdt.Site) string {
 	switch {
 	case len(f.Writers) == 0:
@@ -121,7 +121,7 @@ func direction(f *pact.Field, site crdt.Site) string {
 	return string(binding.Both)
 }
 
-// write is the map, a row a line.
+// write returns the lines of the map key.
 func (t *table) write() []string {
 	var out []string
 	for _, r := range t.rows {
@@ -153,7 +153,7 @@ func (t *table) write() []string {
 	return out
 }
 
-// key writes a value of the pact before its row; true and false are as they are.
+// key formats a pact value as the key of a table row. Booleans are not quoted.
 func key(value string) string {
 	if value == "true" || value == "false" {
 		return value
