@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/bound"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/retry"
@@ -148,7 +147,7 @@ func (a *Agent) coreConfig(candidate *binding.Binding) *model.Config {
 		out.Systems[name] = model.System{
 			Capabilities: s.Capabilities(), Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
 			SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(), SchemaPending: schema == nil,
-			Binding: bound.Adapt(b), Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: model.DeletePolicy(b.OnDelete()),
+			Binding: b, Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: b.OnDelete(),
 			KeepOutOfScope: b.KeepsOutOfScope(), ShareNumber: b.SharesNumber(), ShareHolds: b.SharesHolds(), Manual: b.Manual(),
 		}
 	}
@@ -167,10 +166,6 @@ func newJobFilter() model.Filter {
 			}
 			compiledSource, compiled = source, f
 		}
-		passes, p := compiled.Passes(local)
-		if p != nil {
-			return false, &model.Problem{Code: p.Code, Message: p.Message}
-		}
-		return passes, nil
+		return compiled.Passes(local)
 	}
 }

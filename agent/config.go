@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/mirror"
 	"github.com/entente-sync/entente/agent/driver/poller"
@@ -134,7 +135,7 @@ func (s *System) checkRoles() error {
 	_, readable := s.Object.(connectors.Source)
 	_, writable := s.Object.(connectors.Sink)
 	b := s.Binding
-	receives := slices.ContainsFunc(b.Fields(), b.Receives) || slices.ContainsFunc(b.CollectionRules(), binding.CollectionRule.Receives)
+	receives := slices.ContainsFunc(b.Fields(), b.Receives) || slices.ContainsFunc(b.CollectionRules(), mapping.CollectionRule.Receives)
 	switch {
 	case !readable && !writable:
 		return fmt.Errorf("system %s can neither be read nor written", s.Name)

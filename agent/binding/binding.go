@@ -14,7 +14,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/entente-sync/entente/agent/binding/expr"
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -28,82 +32,43 @@ const Kind = "Binding"
 // Finding is an error or warning in a binding file.
 type Finding = yamlfile.Finding
 
-// Direction specifies in which direction a field syncs.
-type Direction string
-
-// The directions of a field.
-const (
-	Both    Direction = "both"
-	Send    Direction = "send"    // only from the system to the pact
-	Receive Direction = "receive" // only from the pact to the system
-)
-
-// directions lists the values of the direction key.
-var directions = []string{string(Both), string(Send), string(Receive)}
-
-// Problem says why a value cannot cross: that one field is held and keeps what
-// it has. It repeats no field values, except the labels of tables and enums.
-type Problem struct {
-	Code       string // stable: "value.unmapped"
-	Field      crdt.Field
-	Local      string // local field at fault, "" if none
-	Message    string
-	Suggestion string
-	Keep       bool // a hold that asks nobody
-	Clear      bool // instead of a hold, the field is sent as empty
-}
-
-// Error makes a Problem printable like an error.
-func (p *Problem) Error() string {
-	s := p.Code + ": " + p.Message
-	if p.Suggestion != "" {
-		s += " (" + p.Suggestion + ")"
-	}
-	return s
-}
-
-// The codes of a model.Problem. See also the codes of package expr.
-const (
-	CodeUnmapped    = "value.unmapped"     // no table row or person matches the value
-	CodeType        = "value.type"         // the value has the wrong type
-	CodeInvalid     = "value.invalid"      // the pact's field does not allow the value
-	CodeNotReturned = "value.not_returned" // the system did not return the field
-	CodeExpression  = "value.expression"   // an expression failed
-	CodeNoPath      = "value.no_path"      // no transitions lead to the status
-	CodeTooComplex  = "value.too_complex"  // a text exceeds the limits of package markup
-	CodeSize        = "value.size"         // the input or result exceeds MaxBytes
-)
-
 // Binding is a compiled binding file. It is immutable and safe for concurrent use.
 type Binding struct {
-	doc             *yamlfile.Document
-	source          []byte
-	name            string
-	revision        uint32
-	pact            *pact.Pact
-	system          systemFile
-	scope           map[string]string
-	onInitialSync   string
-	match           *Program
-	onOutOfScope    string
-	onDelete        OnDelete
-	onCreate        map[string]value.Value
-	brakes          map[string]int
-	fields          map[crdt.Field]*Rule
-	names           []crdt.Field     // sorted keys of fields
-	collections     []CollectionRule // in file order
-	tests           []testCase
-	selection       connectors.Selection
-	shareNumber     bool
-	shareHolds      bool
-	writeOnly       bool
-	manual          bool
-	notes           Notes
-	usesNumberOrURL bool // a rule reads the record's number or URL
-
+	doc               *yamlfile.Document
+	source            []byte
+	name              string
+	revision          uint32
+	pact              *pact.Pact
+	system            systemFile
+	scope             map[string]string
+	onInitialSync     string
+	match             *expr.Program
+	onOutOfScope      string
+	onDelete          model.DeletePolicy
+	onCreate          map[string]value.Value
+	brakes            map[string]int
+	fields            map[crdt.Field]*mapping.Rule
+	names             []crdt.Field             // sorted keys of fields
+	collections       []mapping.CollectionRule // in file order
+	modelCollections  []model.CollectionRule   // the same rules
+	tests             []testCase
+	selection         connectors.Selection
+	shareNumber       bool
+	shareHolds        bool
+	writeOnly         bool
+	manual            bool
+	notes             Notes
+	usesNumberOrURL   bool // a rule reads the record's number or URL
 	shareRestricted   bool
 	matchesRestricted bool // match reads localRestricted
 }
+
+var (
+	_ model.Binding      = (*Binding)(nil)
+	_ model.Truncater    = (*Binding)(nil)
+	_ model.ImageBinding = (*Binding)(nil)
+	_ model.ImageRule    = mapping.CollectionRule{}
+)
 
 // Name returns the binding's metadata.name.
 func (b *Binding) Name() string { return b.name }
@@ -172,20 +137,20 @@ func (b *Binding) Locals(f crdt.Field) []string {
 // Sends reports whether local edits of f are sent.
 func (b *Binding) Sends(f crdt.Field) bool {
 	r := b.fields[f]
-	return r != nil && r.Direction != Receive
+	return r != nil && r.Direction != mapping.Receive
 }
 
 // Receives reports whether f is written to the system.
 func (b *Binding) Receives(f crdt.Field) bool {
 	r := b.fields[f]
-	return r != nil && r.Direction != Send
+	return r != nil && r.Direction != mapping.Send
 }
 
 // RulePosition returns the position of the rule for f as file:line:column, or "" if f is not
 // mapped.
 func (b *Binding) RulePosition(f crdt.Field) string {
 	path := "/fields/" + string(f)
-	if b.fields[f] == nil && !slices.ContainsFunc(b.collections, func(r CollectionRule) bool { return r.Name == f }) {
+	if b.fields[f] == nil && !slices.ContainsFunc(b.collections, func(r mapping.CollectionRule) bool { return r.Name == f }) {
 		return ""
 	}
 	at := b.doc.At(path)
@@ -194,18 +159,11 @@ func (b *Binding) RulePosition(f crdt.Field) string {
 
 // InScope reports whether a local record satisfies the match expression. Without one, every record
 // does.
-func (b *Binding) InScope(local map[string]value.Value) (bool, *Problem) {
+func (b *Binding) InScope(local map[string]value.Value) (bool, *model.Problem) {
 	if b.match == nil {
 		return true, nil
 	}
-	v, p := b.match.Eval(PlainFields(b.matchInput(local)))
-	switch {
-	case p != nil:
-		return false, p
-	case v.Kind() != value.KindBool:
-		return false, &Problem{Code: CodeExpression, Message: fmt.Sprintf("match: gives %s, want bool", v.Kind())}
-	}
-	return v.AsBool(), nil
+	return b.match.EvalBool(mapping.PlainFields(b.matchInput(local)))
 }
 
 // OnCreate returns local fields that every create sets besides the mapped ones.
@@ -217,45 +175,51 @@ func (b *Binding) Brakes() map[string]int { return b.brakes }
 
 // CollectionRules returns one rule for each mapped child collection. The caller must not modify
 // them.
-func (b *Binding) CollectionRules() []CollectionRule { return b.collections }
+func (b *Binding) CollectionRules() []mapping.CollectionRule { return b.collections }
 
-// Get converts local values to the pact's value of f. If it returns a problem, the field is held.
-func (b *Binding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *Problem) {
-	r := b.fields[f]
-	if r == nil {
-		return value.Null(), &Problem{Code: CodeUnmapped, Field: f, Message: "the binding does not map this field", Keep: true}
+// Collections is like CollectionRules, and implements model.Binding.
+func (b *Binding) Collections() []model.CollectionRule { return b.modelCollections }
+
+// withRules returns a copy of b with each rule replaced by the result of a function.
+func withRules(b *Binding, field func(*mapping.Rule) *mapping.Rule, collection func(mapping.CollectionRule) mapping.CollectionRule) *Binding {
+	out := *b
+	out.fields, out.collections, out.modelCollections = maps.Clone(b.fields), nil, nil
+	for name, r := range b.fields {
+		out.fields[name] = field(r)
 	}
-	v, p := r.Get(local)
-	return v, r.blame(p)
-}
-
-// Put returns the local values to write for the pact's value v of f; see mapping.Rule.Put. If it
-// returns a problem, the field is held.
-func (b *Binding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
-	r := b.fields[f]
-	if r == nil {
-		return nil, &Problem{Code: CodeUnmapped, Field: f, Message: "the binding does not map this field", Keep: true}
+	for _, r := range b.collections {
+		r = collection(r)
+		out.collections, out.modelCollections = append(out.collections, r), append(out.modelCollections, r)
 	}
-	writes, p := r.Put(v, local)
-	return writes, r.blame(p)
+	return &out
 }
 
-// Equivalent reports whether local already represents v, so that Put would write nothing.
-func (b *Binding) Equivalent(f crdt.Field, v value.Value, local map[string]value.Value) bool {
-	r := b.fields[f]
-	if r == nil {
-		return false
+// OnDelete returns the policy for records that were deleted elsewhere. The caller must not modify
+// it.
+func (b *Binding) OnDelete() model.DeletePolicy { return b.onDelete }
+
+// KeepsOutOfScope reports whether records keep syncing after they stop satisfying the match.
+func (b *Binding) KeepsOutOfScope() bool { return b.onOutOfScope == outOfScopeKeep }
+
+// Debounce returns how long a local value of f must stay unchanged before it is sent, or 0.
+func (b *Binding) Debounce(f crdt.Field) time.Duration {
+	if r := b.fields[f]; r != nil {
+		return r.Debounce
 	}
-	writes, p := r.Put(v, local)
-	return p == nil && len(writes) == 0
+	return 0
 }
 
-func (b *Binding) finding(code, path, suggestion, format string, args ...any) Finding {
-	return b.doc.Finding(code, path, suggestion, format, args...)
-}
+// Notes returns the settings under the key notes.
+func (b *Binding) Notes() Notes { return b.notes }
 
-func (b *Binding) addField(f crdt.Field, r *Rule) {
-	b.fields[f] = r
-	b.names = append(b.names, f)
-	slices.Sort(b.names)
-}
+// SharesHolds reports whether the other members may see which of their changes are held here.
+func (b *Binding) SharesHolds() bool { return b.shareHolds }
+
+// SharesNumber reports whether the other members may see each record's number and URL.
+func (b *Binding) SharesNumber() bool { return b.shareNumber }
+
+// Manual reports whether local records are shared only on request.
+func (b *Binding) Manual() bool { return b.manual }
+
+// WriteOnly reports whether the binding is for a system that cannot be read.
+func (b *Binding) WriteOnly() bool { return b.writeOnly }

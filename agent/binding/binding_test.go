@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/expr"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
@@ -118,15 +120,15 @@ func TestProblems(t *testing.T) {
 		code, want string
 		keep       bool
 	}{
-		{"status", locals{"status": value.Text("Weird")}, binding.CodeUnmapped, `"Weird"`, false},
-		{"priority", locals{"impact": value.Int(9)}, binding.CodeUnmapped, "9, 1", false},
-		{"assignee", locals{"assignee": value.Text("nobody")}, binding.CodeUnmapped, "e-mail", true},
-		{"title", locals{"summary": value.Null()}, binding.CodeInvalid, "required", false},
-		{"title", locals{"summary": value.Int(1)}, binding.CodeType, "int", false},
-		{"title", locals{"summary": value.Text(strings.Repeat("x", 256))}, binding.CodeInvalid, "256", false},
-		{"effort", locals{"points": value.Text("secret")}, binding.CodeExpression, "read", false},
-		{"effort", locals{"points": value.Int(-3)}, binding.CodeInvalid, "pattern", false},
-		{"effort", locals{"points": value.Text(strings.Repeat("secret", 1<<14))}, binding.CodeSize, "65536", false},
+		{"status", locals{"status": value.Text("Weird")}, mapping.CodeUnmapped, `"Weird"`, false},
+		{"priority", locals{"impact": value.Int(9)}, mapping.CodeUnmapped, "9, 1", false},
+		{"assignee", locals{"assignee": value.Text("nobody")}, mapping.CodeUnmapped, "e-mail", true},
+		{"title", locals{"summary": value.Null()}, mapping.CodeInvalid, "required", false},
+		{"title", locals{"summary": value.Int(1)}, mapping.CodeType, "int", false},
+		{"title", locals{"summary": value.Text(strings.Repeat("x", 256))}, mapping.CodeInvalid, "256", false},
+		{"effort", locals{"points": value.Text("secret")}, expr.CodeExpression, "read", false},
+		{"effort", locals{"points": value.Int(-3)}, mapping.CodeInvalid, "pattern", false},
+		{"effort", locals{"points": value.Text(strings.Repeat("secret", 1<<14))}, expr.CodeSize, "65536", false},
 	} {
 		local := sampleRecord()
 		maps.Copy(local, c.change)
@@ -135,15 +137,15 @@ func TestProblems(t *testing.T) {
 				continue
 			}
 			_, p := b.Get(f, local)
-			if p == nil || p.Code != c.code || p.Field != f || p.Keep != c.keep || !strings.Contains(p.Message, c.want) || strings.Contains(p.Error(), "secret") {
+			if p == nil || p.Code != c.code || p.Keep != c.keep || !strings.Contains(p.Message, c.want) || strings.Contains(p.Message+p.Suggestion, "secret") {
 				t.Errorf("%s: %+v", c.field, p)
 			}
 		}
 	}
-	if _, p := b.Get("title", locals{}); p == nil || p.Code != binding.CodeNotReturned || !p.Keep {
+	if _, p := b.Get("title", locals{}); p == nil || p.Code != mapping.CodeNotReturned || !p.Keep {
 		t.Errorf("not shown: %+v", p)
 	}
-	if _, p := b.Put("status", value.Text("invented"), sampleRecord()); p == nil || p.Code != binding.CodeInvalid {
+	if _, p := b.Put("status", value.Text("invented"), sampleRecord()); p == nil || p.Code != mapping.CodeInvalid {
 		t.Errorf("a value outside the pact: %+v", p)
 	}
 	if _, p := b.Put("title", value.Int(1), sampleRecord()); p == nil {
@@ -162,7 +164,7 @@ func TestInScope(t *testing.T) {
 	if in, p := b.InScope(locals{"labels": value.List()}); in || p != nil {
 		t.Errorf("%v %v", in, p)
 	}
-	if in, p := b.InScope(locals{}); in || p == nil || p.Code != binding.CodeExpression {
+	if in, p := b.InScope(locals{}); in || p == nil || p.Code != expr.CodeExpression {
 		t.Errorf("%v %v", in, p)
 	}
 }
@@ -188,7 +190,7 @@ func TestComments(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	ignoresInternal := load(t, "fields: {comments: {field: c, send: 'true'}}").CollectionRules()[0]
-	sends := func(r binding.CollectionRule, c connectors.Entry) bool {
+	sends := func(r mapping.CollectionRule, c connectors.Entry) bool {
 		ok, p := r.Sends(c)
 		return ok && p == nil
 	}
@@ -209,10 +211,10 @@ func TestFailingSendExpressionHoldsComment(t *testing.T) {
 	for _, c := range []struct {
 		send, body, code string
 	}{
-		{`int(it.body) > 0`, "no number", binding.CodeExpression},
-		{`it["missing"]`, "hello", binding.CodeExpression},
-		{`dyn(it.body)`, "hello", binding.CodeExpression},
-		{`it.body != ""`, strings.Repeat("x", 65<<10), binding.CodeSize},
+		{`int(it.body) > 0`, "no number", expr.CodeExpression},
+		{`it["missing"]`, "hello", expr.CodeExpression},
+		{`dyn(it.body)`, "hello", expr.CodeExpression},
+		{`it.body != ""`, strings.Repeat("x", 65<<10), expr.CodeSize},
 	} {
 		rule := load(t, "fields: {comments: {field: c, send: '"+c.send+"'}}").CollectionRules()[0]
 		if sends, p := rule.Sends(connectors.Entry{Body: c.body}); sends || p == nil || p.Code != c.code || strings.Contains(p.Message, "hello") {
@@ -225,14 +227,14 @@ func TestFailingSendExpressionHoldsComment(t *testing.T) {
 }
 
 func TestExpressionsAreBounded(t *testing.T) {
-	for _, expr := range []string{
+	for _, source := range []string{
 		`[1,2,3,4,5,6,7,8,9,10].map(a, [1,2,3,4,5,6,7,8,9,10].map(b, [1,2,3,4,5,6,7,8,9,10].map(c, [1,2,3,4,5,6,7,8,9,10].map(d, [1,2,3,4,5,6,7,8,9,10].map(e, [1,2,3,4,5,6,7,8,9,10].map(f, a)))))).size() > 0 ? it.value : ""`,
 		`it.value + it.value + it.value`,
 	} {
-		b := load(t, "fields: {impact_note: {field: a, direction: send, read: '"+expr+"'}}")
+		b := load(t, "fields: {impact_note: {field: a, direction: send, read: '"+source+"'}}")
 		_, p := b.Get("impact_note", locals{"a": value.Text(strings.Repeat("x", 40<<10))})
-		if p == nil || p.Code != binding.CodeExpression && p.Code != binding.CodeSize {
-			t.Errorf("%s: %+v", expr[:20], p)
+		if p == nil || p.Code != expr.CodeExpression && p.Code != expr.CodeSize {
+			t.Errorf("%s: %+v", source[:20], p)
 		}
 	}
 }

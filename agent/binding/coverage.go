@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -24,7 +25,7 @@ type Coverage struct {
 // Coverage runs the test cases and counts the table rows that they read or write. Implicit tables
 // are not counted.
 func (b *Binding) Coverage() Coverage {
-	_, seen := b.runTests()
+	_, seen := runTests(b)
 	var out Coverage
 	for _, name := range b.names {
 		r := b.fields[name]
@@ -35,7 +36,7 @@ func (b *Binding) Coverage() Coverage {
 			out.Rows++
 			if !seen[row.Path] {
 				out.Untested = append(out.Untested, TableRow{
-					Field: string(name), Value: Labels([]value.Value{row.Value}), File: b.doc.File, Line: b.doc.At(row.Path).Line,
+					Field: string(name), Value: mapping.Labels([]value.Value{row.Value}), File: b.doc.File, Line: b.doc.At(row.Path).Line,
 				})
 			}
 		}
@@ -74,20 +75,20 @@ func (b *Binding) RoundTrips() []TestResult {
 
 type roundTripTest struct {
 	b        *Binding
-	r        *Rule
+	r        *mapping.Rule
 	count    int
 	failures []TestFailure
 }
 
 func (t *roundTripTest) fail(path, want, got, format string, args ...any) {
-	f := t.b.finding("binding.round_trip", path, "", "%s: %s", t.r.Field.Name, fmt.Sprintf(format, args...))
+	f := t.b.doc.Finding("binding.round_trip", path, "", "%s: %s", t.r.Field.Name, fmt.Sprintf(format, args...))
 	t.failures = append(t.failures, TestFailure{Finding: f, Field: string(t.r.Field.Name), Want: want, Got: got})
 }
 
 // checkRow checks that each local value of a row reads as the row's pact value and is not
 // rewritten.
-func (t *roundTripTest) checkRow(row Row) {
-	if row.WriteOnly || t.r.Direction == Receive {
+func (t *roundTripTest) checkRow(row mapping.Row) {
+	if row.WriteOnly || t.r.Direction == mapping.Receive {
 		return
 	}
 	for _, tuple := range row.Tuples {
@@ -98,18 +99,18 @@ func (t *roundTripTest) checkRow(row Row) {
 		t.count++
 		v, p := t.r.Get(local)
 		if p != nil || !v.Equal(row.Value) {
-			t.fail(row.Path, row.Value.String(), v.String(), "%s reads as something else", Labels(tuple))
+			t.fail(row.Path, row.Value.String(), v.String(), "%s reads as something else", mapping.Labels(tuple))
 			continue
 		}
 		if writes, p := t.r.Put(v, local); p != nil || len(writes) > 0 {
-			t.fail(row.Path, "nothing", value.Map(writes).String(), "%s is written again though it is shown", Labels(tuple))
+			t.fail(row.Path, "nothing", value.Map(writes).String(), "%s is written again though it is shown", mapping.Labels(tuple))
 		}
 	}
 }
 
 // checkValue checks that v reads back unchanged after a write, and is not written twice.
 func (t *roundTripTest) checkValue(v value.Value) {
-	if t.r.Direction == Send || CheckValue(t.r.Checker, t.r.Field, v) != nil {
+	if t.r.Direction == mapping.Send || mapping.CheckValue(t.r.Checker, t.r.Field, v) != nil {
 		return
 	}
 	t.count++
@@ -125,23 +126,10 @@ func (t *roundTripTest) checkValue(v value.Value) {
 	maps.Copy(empty, writes)
 	if got, p := t.r.Get(empty); p != nil {
 		t.fail(t.r.Path, v.String(), "", "%s", p.Message)
-	} else if !got.Equal(Canonical(v)) && !t.r.IsWriteOnly(v) {
+	} else if !got.Equal(mapping.Canonical(v)) && !t.r.IsWriteOnly(v) {
 		t.fail(t.r.Path, v.String(), got.String(), "written as %s it reads as %s", v, got)
 	}
 	if again, p := t.r.Put(v, empty); p != nil || len(again) > 0 {
 		t.fail(t.r.Path, "nothing", value.Map(again).String(), "%s is written twice", v)
 	}
-}
-
-// IsWriteOnly reports whether v has a write-only row, and therefore reads back as another value.
-func (r *Rule) IsWriteOnly(v value.Value) bool {
-	if r.Table == nil {
-		return false
-	}
-	for _, row := range r.Table.Rows {
-		if row.WriteOnly && row.Value.Equal(v) {
-			return true
-		}
-	}
-	return false
 }

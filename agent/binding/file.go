@@ -1,26 +1,10 @@
 package binding
 
 import (
-	"cmp"
-	"crypto/sha256"
-	"encoding/binary"
-	"fmt"
-	"slices"
-	"strconv"
 	"strings"
 
-	"cel.dev/cel-go/cel"
-
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/yamlfile"
-	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
-)
-
-const (
-	initialSyncNewest = "newest"
-	initialSyncHold   = "hold"
-	preferPrefix      = "prefer "
 )
 
 type file struct {
@@ -55,212 +39,100 @@ type systemFile struct {
 	Scope      yamlfile.Node `yaml:"scope" as:"scope" doc:"part of the system to sync, such as a project; the keys depend on the connector"`
 }
 
-// Sources provides the pacts, files and connectors that a binding may refer to.
-type Sources struct {
-	Pacts []*pact.Pact
-	// Read returns a file that the binding names, by a path relative to the binding file. Its error
-	// appears in a finding. If Read is nil, no file can be read.
-	Read func(path string) ([]byte, error)
-	// Connectors lists the valid connector names. Nil allows any name.
-	Connectors []string
+type fieldFile struct {
+	Field     string            `yaml:"field" as:"local" doc:"the local field; $number and $url are what people call the record here, and its page"`
+	Fields    []string          `yaml:"fields" as:"local" doc:"several local fields that are one in the pact; map, or read and write, say how"`
+	Direction mapping.Direction `yaml:"direction" as:"direction" doc:"both (the default), send (only from here), receive (only to here). One way only where the pact names the writer"`
+	Format    string            `yaml:"format" as:"format" doc:"overrides the markup that the connector reports for a richtext or for comments; rarely needed"`
+	TimeZone  string            `yaml:"time_zone" as:"zone" doc:"IANA time zone of the time in a comment's byline, or of a date that the system stores as a time; default UTC"`
+	MatchBy   string            `yaml:"match_by" as:"match_by" doc:"how a person is found in the system; every person needs it"`
+	People    yamlfile.Node     `yaml:"people" as:"people" doc:"who is who where addresses differ: a table, or the path of a file of kind People"`
+	Map       yamlfile.Node     `yaml:"map" as:"map" doc:"value of the pact: local value. Of a list the first is written and all are read; {write: VALUE} is written and never read; with several local fields a value is a list with one element for each"`
+	With      yamlfile.Node     `yaml:"with" as:"with" doc:"value of the pact: local fields to set when it is written"`
+	Read      yamlfile.Node     `yaml:"read" as:"expression" doc:"makes the pact's value from it.value; of several local fields from it.NAME"`
+	Write     yamlfile.Node     `yaml:"write" as:"expression" doc:"makes the local value from it, the pact's; for several local fields a list"`
+	Default   yamlfile.Node     `yaml:"default" as:"scalar" doc:"value of the pact that an empty local field means"`
+	Unmapped  string            `yaml:"unmapped" as:"unmapped" doc:"what becomes of a value without a row: hold asks a person (the default), keep leaves the field as it is on both sides, clear empties it on the other side. For a person, the default and keep also empty it, so that the previous person does not stay"`
+	// For collections.
+	Send   yamlfile.Node `yaml:"send" as:"expression" doc:"which entries of a log travel: it.internal, it.kind, it.author, and it.body or, of files, it.name, it.media, it.bytes. Without it all that are not internal"`
+	Byline yamlfile.Node `yaml:"byline" as:"expression" doc:"first line of an entry from another site, made from it.author.name, it.site and it.time (a text such as 2026-03-01 14:05 UTC)"`
+	Max    yamlfile.Node `yaml:"max" as:"size" doc:"largest attachment that travels; 100 MiB without it"`
+	// For sets.
+	Except yamlfile.Node `yaml:"except" as:"elements" doc:"elements of a set that stay at home"`
+	// For single values.
+	Via      string        `yaml:"via" as:"via" doc:"transition: a status is not set, but reached step by step along the workflow. Statuses on the way never travel"`
+	Workflow yamlfile.Node `yaml:"workflow" as:"statuses" doc:"local status: those that may follow it, for via. What the system itself tells of a status comes first"`
+	Debounce yamlfile.Node `yaml:"debounce" as:"debounce" doc:"how long a value must stand unchanged before it travels, 1s to 1h; a new record waits for it too"`
+	// Scripts are not supported. The key is decoded so that its finding can explain that.
+	Transform yamlfile.Node `yaml:"transform" as:"-"`
 }
 
-// loader compiles one file and adds its findings to doc.
-type loader struct {
-	read     func(path string) ([]byte, error)
-	doc      *yamlfile.Document
-	compiler Compiler
-	pact     *pact.Pact
-	b        *Binding
+// onDeleteFile is the mapping form of on_delete.
+type onDeleteFile struct {
+	Comment string        `yaml:"comment" doc:"comment to append to the record"`
+	Set     yamlfile.Node `yaml:"set" as:"locals" doc:"local fields to set, such as a status"`
 }
 
-// Load compiles the binding in src, which is the content of the named file. The binding selects one
-// of pacts by name. Load returns either a binding or findings; use LoadFrom to get warnings too.
-func Load(name string, src []byte, pacts ...*pact.Pact) (*Binding, []Finding) {
-	b, findings := LoadFrom(name, src, Sources{Pacts: pacts})
-	if b != nil {
-		return b, nil
-	}
-	return nil, findings
+// Notes configures what a ticket's users see of the sync. The zero Notes shows nothing.
+type Notes struct {
+	Links     bool   `yaml:"links" doc:"show the number and URL of the partners' copies on each record: as a native link, or else in an internal note; default false"`
+	LinkField string `yaml:"link_field" doc:"local text field that shows them instead; it must not be bound, and implies links"`
+	Edits     bool   `yaml:"edits" doc:"add an internal note when an edit made here lost a conflict or is held, or a received one cannot be applied; default false"`
+	Public    bool   `yaml:"public" doc:"where the system has no internal comments, post these notes as public comments; default false"`
 }
 
-// LoadFrom is like Load, but can read the files that the binding names, and also returns warnings.
-// The binding is nil if any finding is an error.
-func LoadFrom(name string, src []byte, from Sources) (*Binding, []Finding) {
-	var in file
-	doc, findings := yamlfile.Load(name, src, Kind, &in)
-	if len(findings) > 0 {
-		return nil, findings
-	}
-	c, err := NewCompiler()
-	if err != nil {
-		doc.Fail("binding.expression", "", "", "%s", err)
-		return nil, doc.Findings()
-	}
-	l := &loader{doc: doc, compiler: c, read: from.Read, b: &Binding{
-		doc: doc, name: in.Metadata.Name, system: in.System, onInitialSync: in.OnInitialSync, fields: map[crdt.Field]*Rule{},
-	}}
-	if c := in.System.Connector; c != "" && from.Connectors != nil && !slices.Contains(from.Connectors, c) {
-		doc.Fail("binding.connector", "/system/connector", yamlfile.DidYouMean(c, from.Connectors), "there is no connector %q", c)
-	}
-	if l.b.system.Name = cmp.Or(in.System.Name, in.System.Connection, in.System.Connector); l.b.system.Name == "" {
-		doc.Fail("binding.system", "/system", "state name: as the agent's file calls it", "names neither a system nor a connector")
-	}
-	l.b.scope = readScope(in.System.Scope)
-	if l.choosePact(in.Pact, from.Pacts) {
-		l.header(&in)
-		l.fields(in.Fields)
-		l.notes(in.Notes)
-		l.b.tests = l.tests(in.Tests)
-		l.lint()
-	}
-	if findings = doc.Findings(); len(yamlfile.Errors(findings)) > 0 {
-		return nil, findings
-	}
-	bundled, more := Bundle(name, src, from.Read)
-	if len(more) > 0 {
-		return nil, more
-	}
-	l.b.selection = l.b.findSelection()
-	sum := sha256.Sum256(bundled)
-	l.b.source, l.b.revision = bundled, max(binary.BigEndian.Uint32(sum[:]), 1)
-	return l.b, findings
-}
+const (
+	initialSyncNewest = "newest"
+	initialSyncHold   = "hold"
+	preferPrefix      = "prefer "
+)
 
-// readScope returns a scope as text, with the elements of a list separated by
-// commas. The connector's own types are applied when the object is opened.
-func readScope(n yamlfile.Node) map[string]string {
-	if n.Shape() == yamlfile.Absent || !n.Want(yamlfile.Mapping) {
-		return nil
-	}
-	scope := map[string]string{}
-	for _, e := range n.Entries() {
-		items := []yamlfile.Node{e.Value}
-		if e.Value.Shape() == yamlfile.List {
-			items = e.Value.Items()
-		}
-		var texts []string
-		for _, item := range items {
-			// A number must be quoted, so that an id such as 007 keeps its digits.
-			var text string
-			if v, _ := item.Scalar(); v == true || v == false {
-				text = fmt.Sprint(v)
-			} else {
-				item.Decode(&text)
-			}
-			if e.Value.Shape() == yamlfile.List && strings.Contains(text, ",") {
-				item.Fail("binding.system", "", "an element of a scope list cannot contain a comma")
-			}
-			texts = append(texts, text)
-		}
-		scope[e.Key] = strings.Join(texts, ",")
-	}
-	return scope
-}
+// The values of the on_out_of_scope key.
+const (
+	outOfScopeDetach = "detach"
+	outOfScopeKeep   = "keep"
+)
 
-// choosePact selects the pact that text names, as "name" or "name@version".
-func (l *loader) choosePact(text string, pacts []*pact.Pact) bool {
-	name, version, isSet := strings.Cut(text, "@")
-	var known []string
-	for _, p := range pacts {
-		known = append(known, string(p.Name))
-		if string(p.Name) != name {
-			continue
-		}
-		if isSet && version != strconv.FormatUint(uint64(p.Version), 10) {
-			l.doc.Fail("binding.pact", "/pact", "check the fields against the new version, then state @"+
-				strconv.FormatUint(uint64(p.Version), 10), "the binding is for version %s of the pact, in force is %d", version, p.Version)
-			if n, ok := l.doc.Get("/pact"); ok {
-				n.FixByReplacing(name + "@" + strconv.FormatUint(uint64(p.Version), 10))
-			}
-			return false
-		}
-		l.pact, l.b.pact = p, p
-		return true
-	}
-	l.doc.Fail("binding.pact", "/pact", yamlfile.DidYouMean(name, known), "no pact %q is known here", name)
-	return false
-}
+var outOfScopeValues = []string{outOfScopeDetach, outOfScopeKeep}
 
-func (l *loader) header(in *file) {
-	if in.Match.Shape() != yamlfile.Absent {
-		l.b.match = l.compiler.compile(in.Match, "match", mapType(), cel.BoolType)
-		source, _ := in.Match.Text()
-		l.b.matchesRestricted = strings.Contains(source, localRestricted)
-	}
-	l.b.shareNumber, l.b.shareHolds = in.ShareNumber, in.ShareHolds
-	l.b.manual = in.Manual
-	l.b.shareRestricted = in.ShareRestricted
-	l.b.writeOnly = in.WriteOnly
-	l.onOutOfScope(in)
-	l.onDelete(in.OnDelete)
-	l.b.onCreate = l.values(in.OnCreate)
-	l.brakes(in.Brakes)
-	site, prefers := strings.CutPrefix(in.OnInitialSync, preferPrefix)
-	switch {
-	case in.OnInitialSync == "", in.OnInitialSync == initialSyncNewest, in.OnInitialSync == initialSyncHold:
-	case !prefers:
-		l.doc.Fail("binding.on_initial_sync", "/on_initial_sync", "newest, prefer <site>, or hold", "on_initial_sync is %q", in.OnInitialSync)
-	case !l.pact.IsMember(crdt.Site(site)):
-		var members []string
-		for _, m := range l.pact.Members {
-			members = append(members, string(m))
-		}
-		n, _ := l.doc.Get("/on_initial_sync")
-		n.FailAt(n.InnerPosition(1, len(preferPrefix)), "binding.on_initial_sync", yamlfile.DidYouMean(site, members), "%q is no member of the pact", site)
-	}
-}
+// The values of the on_delete key.
+const (
+	deleteHold   = "hold"
+	deleteIgnore = "ignore"
+	deleteDelete = "delete"
+)
 
-// values loads a mapping from local fields to values. The result is empty if n is absent.
-func (l *loader) values(n yamlfile.Node) map[string]value.Value {
-	out := map[string]value.Value{}
-	if n.Shape() != yamlfile.Absent {
-		n.Want(yamlfile.Mapping)
-	}
-	for _, e := range n.Entries() {
-		out[e.Key] = l.value(e.Value)
-	}
-	return out
-}
+var deleteValues = []string{deleteHold, deleteIgnore, deleteDelete}
 
-// value converts a node of any shape to a value.
-func (l *loader) value(n yamlfile.Node) value.Value {
-	switch n.Shape() {
-	case yamlfile.Null, yamlfile.Absent:
-		return value.Null()
-	case yamlfile.Mapping:
-		return value.Map(l.values(n))
-	case yamlfile.List:
-		var list []value.Value
-		for _, item := range n.Items() {
-			list = append(list, l.value(item))
-		}
-		return value.List(list...)
-	}
-	scalar, ok := n.Scalar()
-	switch s := scalar.(type) {
-	case string:
-		return value.Text(s)
-	case int64:
-		if ok {
-			return value.Int(s)
-		}
-	case bool:
-		return value.Bool(s)
-	case float64:
-		if v, fits := value.Float(s); fits && ok {
-			return v
-		}
-	}
-	n.Fail("yaml.range", "", "the number is out of range")
-	return value.Null()
-}
+// The values of the unmapped key.
+const (
+	unmappedHold  = "hold"
+	unmappedKeep  = "keep"
+	unmappedClear = "clear"
+)
 
-// fieldNames returns the names of the pact's fields, for suggestions.
-func (l *loader) fieldNames() []string {
-	names := make([]string, len(l.pact.Fields))
-	for i, f := range l.pact.Fields {
-		names[i] = string(f.Name)
+var unmappedValues = []string{unmappedHold, unmappedKeep, unmappedClear}
+
+// directions lists the values of the direction key.
+var directions = []string{string(mapping.Both), string(mapping.Send), string(mapping.Receive)}
+
+const viaTransition = "transition"
+
+// brakeKinds lists the keys of the brakes mapping.
+var brakeKinds = []string{"change_in", "change_out", "create_in", "create_out", "delete_in", "delete_out"}
+
+// A brake limit is a number up to maxBrakeLimit, or noLimit.
+const (
+	maxBrakeLimit = 1_000_000_000
+	noLimit       = "none"
+)
+
+// brakeDoc describes the changes that a kind of brake counts.
+func brakeDoc(kind string) string {
+	verb, way, _ := strings.Cut(kind, "_")
+	what := map[string]string{"create": "new records", "change": "edited fields", "delete": "deletions"}[verb]
+	if way == "in" {
+		return what + " from elsewhere"
 	}
-	return slices.Clip(names)
+	return what + " of this system"
 }

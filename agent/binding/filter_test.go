@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -18,7 +19,7 @@ func TestFilter(t *testing.T) {
 			t.Errorf("%s passes %v (%v)", status, got, p)
 		}
 	}
-	if got, p := f.Passes(map[string]value.Value{}); got || p == nil || p.Code != binding.CodeExpression {
+	if got, p := f.Passes(map[string]value.Value{}); got || p == nil || p.Code != expr.CodeExpression {
 		t.Errorf("a record without the field: %v, %+v", got, p)
 	}
 	for _, bad := range []string{"it.status ==", `"text"`, ""} {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
@@ -57,7 +58,7 @@ tests:
 		"extras on the way":       {from: 2, want: "map[code:5 s:6]"},
 		"the system knows better": {from: 1, reported: connectors.Workflow{"1": {"3"}}, want: "map[s:3]"},
 		"nothing is known":        {from: 4, want: "map[s:7]"},
-		"no way":                  {from: 2, passed: 6, want: binding.CodeNoPath},
+		"no way":                  {from: 2, passed: 6, want: mapping.CodeNoPath},
 	} {
 		rec := &connectors.Record{Fields: locals{"s": value.Int(c.from)}, Workflows: map[string]connectors.Workflow{"s": c.reported}}
 		writes, p := b.NextTransition("status", locals{"s": value.Int(7)}, rec, []value.Value{value.Int(c.passed)})

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -232,10 +233,10 @@ func TestExpressionsNeverRound(t *testing.T) {
 	b := load(t, "fields: {hours: {field: a, read: it.value, write: it}}")
 	long, _ := value.ParseDecimal("0.1234567890123456789")
 	short, _ := value.ParseDecimal("0.1234567")
-	if _, p := b.Get("hours", locals{"a": long}); p == nil || p.Code != binding.CodeExpression {
+	if _, p := b.Get("hours", locals{"a": long}); p == nil || p.Code != expr.CodeExpression {
 		t.Errorf("long: %+v", p)
 	}
-	if _, p := b.Put("hours", long, locals{"a": short}); p == nil || p.Code != binding.CodeExpression {
+	if _, p := b.Put("hours", long, locals{"a": short}); p == nil || p.Code != expr.CodeExpression {
 		t.Errorf("long: %+v", p)
 	}
 	if got, p := b.Get("hours", locals{"a": short}); p != nil || !got.Equal(short) {

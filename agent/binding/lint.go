@@ -3,6 +3,7 @@ package binding
 import (
 	"strings"
 
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
@@ -17,7 +18,7 @@ func (l *loader) lint() {
 				"%s is part of the pact's natural key, and the binding does not map it", f)
 		}
 	}
-	writers := map[string]*Rule{}
+	writers := map[string]*mapping.Rule{}
 	for _, name := range l.b.names {
 		r := l.b.fields[name]
 		if r.Table != nil {
@@ -27,7 +28,7 @@ func (l *loader) lint() {
 			l.checkUnambiguous(r)
 		}
 		l.checkRoundTrip(r)
-		if r.Direction == Send {
+		if r.Direction == mapping.Send {
 			continue
 		}
 		for _, local := range r.Locals {
@@ -41,8 +42,8 @@ func (l *loader) lint() {
 }
 
 // checkComplete requires a table row for every pact value, unless the rule sets unmapped.
-func (l *loader) checkComplete(r *Rule) {
-	if _, isSet := l.doc.Get(r.Path + "/unmapped"); isSet || r.Direction == Send {
+func (l *loader) checkComplete(r *mapping.Rule) {
+	if _, isSet := l.doc.Get(r.Path + "/unmapped"); isSet || r.Direction == mapping.Send {
 		return
 	}
 	var missing []string
@@ -73,27 +74,27 @@ func (l *loader) checkComplete(r *Rule) {
 
 // checkUnambiguous requires that no local value is read by two rows, and that the value of a
 // write-only row is read by another row.
-func (l *loader) checkUnambiguous(r *Rule) {
+func (l *loader) checkUnambiguous(r *mapping.Rule) {
 	for _, row := range r.Table.Rows {
 		for _, tuple := range row.Tuples {
 			v, ok := r.Table.Read(tuple)
 			switch {
 			case row.WriteOnly && !ok:
-				l.doc.Fail("binding.write_only", row.Path, "write it as a plain row", "nothing reads %s", Labels(tuple))
+				l.doc.Fail("binding.write_only", row.Path, "write it as a plain row", "nothing reads %s", mapping.Labels(tuple))
 				if n, ok := l.doc.Get(row.Path); ok {
 					write, _ := n.Get("write")
 					n.FixByReplacing(write.Raw())
 				}
 			case !row.WriteOnly && !v.Equal(row.Value):
 				l.doc.Fail("binding.ambiguous", row.Path, "mark one of the rows {write: ...}",
-					"%s already reads as %s", Labels(tuple), Labels([]value.Value{v}))
+					"%s already reads as %s", mapping.Labels(tuple), mapping.Labels([]value.Value{v}))
 			}
 		}
 	}
 }
 
 // checkRoundTrip checks read(write(v)) == v on sample values.
-func (l *loader) checkRoundTrip(r *Rule) {
+func (l *loader) checkRoundTrip(r *mapping.Rule) {
 	if r.Read == nil || r.Write == nil {
 		return // tables have their own checks, and direct conversions are lossless
 	}
@@ -103,17 +104,17 @@ func (l *loader) checkRoundTrip(r *Rule) {
 		}
 		out, p := r.Encode(v)
 		if p != nil {
-			l.doc.Fail("binding.round_trip", r.Path+"/write", "", "write fails on the sample %s: %s", Labels([]value.Value{v}), p.Message)
+			l.doc.Fail("binding.round_trip", r.Path+"/write", "", "write fails on the sample %s: %s", mapping.Labels([]value.Value{v}), p.Message)
 			return
 		}
 		got, p := r.Decode(out)
 		if p != nil {
-			l.doc.Fail("binding.round_trip", r.Path+"/read", "", "read fails on what write makes of the sample %s: %s", Labels([]value.Value{v}), p.Message)
+			l.doc.Fail("binding.round_trip", r.Path+"/read", "", "read fails on what write makes of the sample %s: %s", mapping.Labels([]value.Value{v}), p.Message)
 			return
 		}
 		if !got.Equal(v) {
 			l.doc.Fail("binding.round_trip", r.Path+"/read", "let read undo write for every value that the pact allows",
-				"read(write(v)) is %s for the sample v = %s", Labels([]value.Value{got}), Labels([]value.Value{v}))
+				"read(write(v)) is %s for the sample v = %s", mapping.Labels([]value.Value{got}), mapping.Labels([]value.Value{v}))
 			return
 		}
 	}

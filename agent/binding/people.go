@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -19,14 +20,8 @@ type peopleFile struct {
 	People yamlfile.Node `yaml:"people,required" as:"table" doc:"person of the pact: who that is here; of several the first is written, all are read"`
 }
 
-// People maps a person's email address in the pact to that person's names in the system. A person
-// without a row has the same address everywhere.
-type People struct {
-	Table *Table
-}
-
 // LoadPeople loads a people file. The table is nil if there are findings.
-func LoadPeople(name string, src []byte) (*People, []Finding) {
+func LoadPeople(name string, src []byte) (*mapping.People, []Finding) {
 	var in peopleFile
 	doc, findings := yamlfile.Load(name, src, KindPeople, &in)
 	if len(findings) > 0 {
@@ -40,19 +35,19 @@ func LoadPeople(name string, src []byte) (*People, []Finding) {
 }
 
 // readPeople loads the table at n and adds findings to n's document.
-func readPeople(n yamlfile.Node) *People {
+func readPeople(n yamlfile.Node) *mapping.People {
 	if !n.Want(yamlfile.Mapping) {
 		return nil
 	}
-	var rows []Row
+	var rows []mapping.Row
 	local := map[string]string{}
 	for i, e := range n.Entries() {
 		if i >= maxPeople {
 			n.Fail("people.size", "", "more than %d people", maxPeople)
 			break
 		}
-		row := Row{Path: e.Value.Path}
-		who, p := ParsePerson(e.Key)
+		row := mapping.Row{Path: e.Value.Path}
+		who, p := mapping.ParsePerson(e.Key)
 		if p != nil || who.AsText() != e.Key {
 			e.Value.FailKey("people.person", "write a lower-case e-mail address", "%q is no person of a pact", e.Key)
 			continue
@@ -80,37 +75,11 @@ func readPeople(n yamlfile.Node) *People {
 			rows = append(rows, row)
 		}
 	}
-	return NewPeople(rows)
-}
-
-func NewPeople(rows []Row) *People {
-	p := &People{Table: &Table{Rows: rows, reads: map[string]value.Value{}, writes: map[string][]value.Value{}}}
-	for _, r := range rows {
-		p.Table.writes[string(r.Value.Canonical())] = r.Tuples[0]
-		for _, tuple := range r.Tuples {
-			p.Table.reads[strings.ToLower(tuple[0].AsText())] = r.Value
-		}
-	}
-	return p
-}
-
-// read returns the person with a local name, ignoring case.
-func (p *People) read(name string) (value.Value, bool) {
-	v, ok := p.Table.reads[strings.ToLower(strings.TrimSpace(name))]
-	return v, ok
-}
-
-// write returns the local name of a person.
-func (p *People) write(v value.Value) (value.Value, bool) {
-	tuple, ok := p.Table.Write(v)
-	if !ok {
-		return value.Null(), false
-	}
-	return tuple[0], true
+	return mapping.NewPeople(rows)
 }
 
 // inlinePeople formats a people table as one line of YAML.
-func (p *People) inline() string {
+func inlinePeople(p *mapping.People) string {
 	var b strings.Builder
 	b.WriteByte('{')
 	for i, r := range p.Table.Rows {
@@ -152,7 +121,7 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 		if people == nil {
 			return src, doc.Findings()
 		}
-		if src, ok = n.Replacement(people.inline()).Apply(src); !ok {
+		if src, ok = n.Replacement(inlinePeople(people)).Apply(src); !ok {
 			n.Fail("binding.people", "write the path on one line", "the path cannot be read as it is written")
 			return src, doc.Findings()
 		}
@@ -161,7 +130,7 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 }
 
 // namedPeople loads the people file at path.
-func namedPeople(n yamlfile.Node, path string, read func(path string) ([]byte, error)) *People {
+func namedPeople(n yamlfile.Node, path string, read func(path string) ([]byte, error)) *mapping.People {
 	if read == nil {
 		n.Fail("binding.people", "", "%q cannot be read here", path)
 		return nil

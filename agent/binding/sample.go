@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/binding/expr"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -30,9 +32,9 @@ func samples(f *pact.Field) []value.Value {
 	case pact.TypeRef:
 		out = append(out, value.Text("1"), value.Text("4711"))
 	case pact.TypeRefSet:
-		out = append(out, SetOf([]string{"1"}), SetOf([]string{"2", "4711"}))
+		out = append(out, mapping.SetOf([]string{"1"}), mapping.SetOf([]string{"2", "4711"}))
 	case pact.TypeTextSet:
-		out = append(out, SetOf([]string{"a"}), SetOf([]string{"Alpha beta", "b"}))
+		out = append(out, mapping.SetOf([]string{"a"}), mapping.SetOf([]string{"Alpha beta", "b"}))
 	case pact.TypeJSON:
 		out = append(out, value.Int(1), value.Map(map[string]value.Value{"a": value.List(value.Bool(true), value.Null())}))
 	case pact.TypeNumber, pact.TypeCounter:
@@ -67,7 +69,7 @@ func patternSamples(pattern string) []value.Value {
 	for choice := range 8 {
 		var b strings.Builder
 		generate(&b, re, choice)
-		if s := b.String(); s != "" && !seen[s] && b.Len() < MaxBytes {
+		if s := b.String(); s != "" && !seen[s] && b.Len() < expr.MaxBytes {
 			seen[s] = true
 			out = append(out, value.Text(s))
 		}

@@ -4,8 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	celast "cel.dev/cel-go/common/ast"
-
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -14,7 +12,7 @@ import (
 // make. All fields are selected if the match uses the record as a whole.
 func (b *Binding) Selection() connectors.Selection { return b.selection }
 
-func (b *Binding) findSelection() connectors.Selection {
+func findSelection(b *Binding) connectors.Selection {
 	sel := connectors.Selection{Collections: []connectors.Collection{connectors.Comments}}
 	for _, rule := range b.collections {
 		if !slices.Contains(sel.Collections, rule.Local) {
@@ -29,23 +27,16 @@ func (b *Binding) findSelection() connectors.Selection {
 		}
 	}
 	if b.match != nil {
-		parts := b.match.Members()
-		if b.match.UsesOfIt() > len(parts) {
+		members := b.match.Members()
+		if b.match.UsesOfIt() > len(members) {
 			return sel
 		}
-		for _, part := range parts {
-			fields = append(fields, part.Name)
+		for _, member := range members {
+			fields = append(fields, member.Name)
 		}
 	}
 	fields = slices.DeleteFunc(fields, func(name string) bool { return name == localNumber || name == localURL })
 	slices.Sort(fields)
 	sel.Fields = append([]string{}, slices.Compact(fields)...)
 	return sel
-}
-
-// UsesOfIt counts the occurrences of the variable `it`.
-func (p *Program) UsesOfIt() int {
-	return len(celast.MatchDescendants(celast.NavigateAST(p.ast), func(e celast.NavigableExpr) bool {
-		return e.Kind() == celast.IdentKind && e.AsIdent() == "it"
-	}))
 }

@@ -1,11 +1,11 @@
 package binding
 
 import (
-	"fmt"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/yamlfile"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -14,7 +14,7 @@ import (
 type Trial struct {
 	Field     crdt.Field
 	Position  string // file:line:column
-	Direction Direction
+	Direction mapping.Direction
 	// Local has the values of the local fields that the rule reads.
 	Local map[string]value.Value
 	// Sent is the pact's value, if the field is sent. SendHold is set instead if the value cannot
@@ -42,7 +42,7 @@ func (b *Binding) Try(local map[string]value.Value, received map[crdt.Field]valu
 			}
 		}
 		v, p := b.Get(name, local)
-		if r.Direction != Receive {
+		if r.Direction != mapping.Receive {
 			if t.Sent = v; p == nil || !p.Clear {
 				t.SendHold = b.problemFinding(r, p)
 			}
@@ -51,7 +51,7 @@ func (b *Binding) Try(local map[string]value.Value, received map[crdt.Field]valu
 		if given {
 			v = other
 		}
-		if r.Direction != Send && (given || p == nil) {
+		if r.Direction != mapping.Send && (given || p == nil) {
 			t.Received = v
 			t.Writes, p = b.Put(name, v, local)
 			if p == nil && !r.ViaTransition { // a create omits a status that needs transitions
@@ -65,11 +65,11 @@ func (b *Binding) Try(local map[string]value.Value, received map[crdt.Field]valu
 }
 
 // problemFinding returns p as a finding at its rule, or nil if p is nil.
-func (b *Binding) problemFinding(r *Rule, p *Problem) *Finding {
+func (b *Binding) problemFinding(r *mapping.Rule, p *model.Problem) *Finding {
 	if p == nil {
 		return nil
 	}
-	f := b.finding(p.Code, r.Path, p.Suggestion, "%s", p.Message)
+	f := b.doc.Finding(p.Code, r.Path, p.Suggestion, "%s", p.Message)
 	f.Warning = p.Keep
 	return &f
 }
@@ -79,28 +79,11 @@ func (b *Binding) UnmappedFields() []crdt.Field {
 	var out []crdt.Field
 	for i := range b.pact.Fields {
 		f := b.pact.Fields[i].Name
-		if b.fields[f] == nil && !slices.ContainsFunc(b.collections, func(r CollectionRule) bool { return r.Name == f }) {
+		if b.fields[f] == nil && !slices.ContainsFunc(b.collections, func(r mapping.CollectionRule) bool { return r.Name == f }) {
 			out = append(out, f)
 		}
 	}
 	return out
-}
-
-// Try reports whether a local entry is sent, and the reason if it is not.
-func (r CollectionRule) Try(e connectors.Entry) (sent bool, reason string) {
-	switch sends, p := r.Sends(e); {
-	case p != nil:
-		return false, p.Message
-	case r.Direction == Receive:
-		return false, "the field is only received"
-	case !sends && e.Internal && !r.FilterInternal:
-		return false, "it is internal"
-	case !sends:
-		return false, "send keeps it"
-	case r.Local == connectors.Attachments && e.Bytes > r.MaxBytes:
-		return false, fmt.Sprintf("it has more than the %d bytes of max", r.MaxBytes)
-	}
-	return true, ""
 }
 
 // ParseLocal parses local field values, written like the local key of a test case.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/bound"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
@@ -48,7 +47,7 @@ func (s *site) loadBinding(rules string, schema ...connectors.FieldSchema) {
 		s.w.t.Fatal(findings)
 	}
 	sys := s.cfg.Systems["desk"]
-	sys.Binding = bound.Adapt(b.ForSystem(connectors.Schema{Fields: schema}, sys.Capabilities))
+	sys.Binding = b.ForSystem(connectors.Schema{Fields: schema}, sys.Capabilities)
 	s.cfg.Systems["desk"] = sys
 }
 

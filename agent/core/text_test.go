@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -124,7 +124,7 @@ func TestTextOverThePactsMaxHoldsOnlyItsField(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantField(a, "title", "scanner")
 	acme.wantField(a, "description", long)
-	if holds := acme.holds(); len(holds) != 1 || holds["summary"].Code != binding.CodeInvalid {
+	if holds := acme.holds(); len(holds) != 1 || holds["summary"].Code != mapping.CodeInvalid {
 		t.Fatalf("holds: %+v", holds)
 	}
 	w.now += 5000

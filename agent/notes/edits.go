@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/holds"
@@ -169,7 +170,7 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 		t.compose = func(rec *connectors.Record) (*note, error) {
 			return p.heldEntryNote(&h, sh.ID, binding.CollectionOf(field.Type), why, rec)
 		}
-	case field.Required && h.Code == binding.CodeInvalid:
+	case field.Required && h.Code == mapping.CodeInvalid:
 		shared := !sh.Fields[field.Name].Version.ID.IsZero()
 		t.compose = func(rec *connectors.Record) (*note, error) {
 			if p.isEmpty(field.Name, rec.Fields) {

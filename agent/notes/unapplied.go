@@ -3,7 +3,7 @@ package notes
 import (
 	"strings"
 
-	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/notemark"
@@ -107,9 +107,9 @@ func unappliedNote(h *holds.Hold, field string, from crdt.Site, text string) *no
 		reason = "This system rejected it."
 		action = "correct what the message names. Then enter the value here by hand, or ask your administrator to retry the change."
 		message = []block{paragraph("The system's message:"), quote(h.Message)}
-	case h.Code == binding.CodeUnmapped:
+	case h.Code == mapping.CodeUnmapped:
 		reason, action = "The sync has no matching value in this system.", "ask your administrator to add this value to the sync."
-	case h.Code == binding.CodeNoPath:
+	case h.Code == mapping.CodeNoPath:
 		reason, action = "The sync knows no way to it in this ticket's workflow.", "move the ticket there by hand, or ask your administrator."
 	case h.Code == "value.stuck", h.Code == "value.overridden":
 		reason = "This system did not keep the value."

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/bound"
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -60,7 +59,7 @@ func newAgent(w *world, site crdt.Site, desks []*desk, skew time.Duration) *agen
 	for _, d := range desks {
 		d.agent = a
 		a.cfg.Systems[d.name] = model.System{
-			Capabilities: d.sys.Capabilities(), Binding: bound.Adapt(d.binding), OnDelete: d.ending(), Brakes: w.brakes(),
+			Capabilities: d.sys.Capabilities(), Binding: d.binding, OnDelete: d.ending(), Brakes: w.brakes(),
 			AmbiguousWait: w.plan.ambiguousWait(),
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -114,11 +114,11 @@ func direction(f *pact.Field, site crdt.Site) string {
 	case len(f.Writers) == 0:
 		return ""
 	case !slices.Contains(f.Writers, site):
-		return string(binding.Receive)
+		return string(mapping.Receive)
 	case len(f.Writers) == 1:
-		return string(binding.Send)
+		return string(mapping.Send)
 	}
-	return string(binding.Both)
+	return string(mapping.Both)
 }
 
 // write returns the lines of the map key.

@@ -112,6 +112,8 @@ const (
 type Problem struct {
 	Code    string // stable, such as "value.unmapped"
 	Message string // for operators; contains no secret, but may contain the local value
+	// Suggestion is advice for the author of the binding, or "".
+	Suggestion string
 	// Keep means that the field keeps its local value and no operator needs to act.
 	Keep bool
 	// Clear means that a local edit to this value is sent as an empty field.

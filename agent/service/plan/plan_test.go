@@ -11,7 +11,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/bound"
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -60,7 +59,7 @@ func (b *fixture) binding(table, match string) *binding.Binding {
 func (b *fixture) config(of *binding.Binding) *model.Config {
 	return &model.Config{
 		Site: "acme", Agent: "main", Pacts: map[crdt.Pact]*pact.Pact{"tickets": b.pact},
-		Systems: map[string]model.System{"desk": {Capabilities: b.sys.Capabilities(), Binding: bound.Adapt(of)}},
+		Systems: map[string]model.System{"desk": {Capabilities: b.sys.Capabilities(), Binding: of}},
 	}
 }
 

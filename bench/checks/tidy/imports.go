@@ -37,7 +37,7 @@ func Layers() [][]string {
 			"hub/admission", "hub/fanout", "hub/webhookrelay", "hub/rpc", "hub/admin", "hub/enroll", "hub/cluster", "hub/metrics", "hub", "hub/hubtest",
 		},
 		{
-			"agent/store", "agent/store/table", "agent/threeway", "agent/notemark", "agent/binding", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/core", "agent/bound",
+			"agent/store", "agent/store/table", "agent/threeway", "agent/notemark", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/core", "agent/binding",
 			"agent/driver/retry", "agent/driver/engine", "agent/driver/batcher", "agent/driver/authgate", "agent/driver/mirror", "agent/driver/poller", "agent/driver/writer", "agent/driver/uplink", "agent/admin",
 			"agent/notes", "agent/driver/webhook", "agent/service", "agent/service/lookup", "agent/service/pairing", "agent/service/plan",
 			"agent/service/holds", "agent/service/conflicts", "agent/service/history", "agent/service/undo", "agent/service/jobs",
@@ -75,7 +75,7 @@ func Homes() []Home {
 		{"github.com/dgraph-io/badger/v4", []string{"hub/store", "agent/store", "proto/platform/badgerdir"}},
 		{"filippo.io/age", []string{"hub/backup"}},
 		{"github.com/aws/aws-sdk-go-v2", []string{"hub/backup"}},
-		{"cel.dev/cel-go", []string{"agent/binding"}},
+		{"cel.dev/cel-go", []string{"agent/binding/expr"}},
 		{"go.yaml.in/yaml/v3", []string{"agent/yamlfile"}},
 		{"github.com/yuin/goldmark", []string{"connectors/markup", "connectors/github/githubsim"}},
 		{"github.com/vektah/gqlparser", []string{"connectors/github"}},

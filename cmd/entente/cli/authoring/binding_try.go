@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -68,7 +69,7 @@ type tryResult struct {
 type tryField struct {
 	Field     string             `json:"field"`
 	Rule      string             `json:"rule"`
-	Direction binding.Direction  `json:"direction"`
+	Direction mapping.Direction  `json:"direction"`
 	Local     map[string]*string `json:"local"`
 	Pact      *string            `json:"pact"`
 	Held      *yamlfile.Finding  `json:"held,omitempty"`
@@ -176,7 +177,7 @@ func (f *tryFlags) mapRecord(out *tryResult, b *binding.Binding, record *connect
 	matches, p := b.InScope(record.Fields)
 	out.Restricted = b.IsRestricted(record)
 	if out.Matches = matches && !out.Restricted; p != nil {
-		out.Problem = p.Error()
+		out.Problem = p.Code + ": " + p.Message
 	}
 	for _, t := range b.Try(record.Fields, arriving) {
 		one := tryField{
@@ -266,7 +267,7 @@ func writeTryResult(w io.Writer, b *binding.Binding, out *tryResult) error {
 // pactCell returns the PACT column: the value that is sent.
 func (f *tryField) pactCell() string {
 	switch {
-	case f.Direction == binding.Receive:
+	case f.Direction == mapping.Receive:
 		return "(not sent)"
 	case f.Held != nil:
 		return "(held)"
@@ -277,7 +278,7 @@ func (f *tryField) pactCell() string {
 // writtenCell returns the WRITTEN BACK column: the effect of receiving the field.
 func (f *tryField) writtenCell() string {
 	switch {
-	case f.Direction == binding.Send:
+	case f.Direction == mapping.Send:
 		return "(not received)"
 	case f.Refused != nil:
 		return "(rejected)"

@@ -3,6 +3,7 @@ package binding
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -23,7 +24,7 @@ type testCase struct {
 	steps      map[string][]string        // by pact field
 	matches    *bool
 	entry      connectors.Entry
-	collection CollectionRule // the rule for entry
+	collection mapping.CollectionRule // the rule for entry
 	entrySent  *bool
 }
 
@@ -92,7 +93,7 @@ func (l *loader) entry(item yamlfile.Node, in *testCaseFile, c *testCase) {
 		return
 	}
 	e := in.Entry
-	at := slices.IndexFunc(l.b.collections, func(r CollectionRule) bool { return r.Name == e.Collection })
+	at := slices.IndexFunc(l.b.collections, func(r mapping.CollectionRule) bool { return r.Name == e.Collection })
 	if at < 0 {
 		var known []string
 		for _, r := range l.b.collections {
@@ -128,10 +129,10 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 			}
 			continue
 		}
-		fit, p := Coerce(f.Type, v)
+		fit, p := mapping.Coerce(f.Type, v)
 		if p != nil {
 			at.Fail("binding.test", p.Suggestion, "%s: %s", name, p.Message)
-		} else if err := CheckValue(l.b.fields[f.Name].Checker, f, fit); err != nil {
+		} else if err := mapping.CheckValue(l.b.fields[f.Name].Checker, f, fit); err != nil {
 			at.Fail("binding.test", valueHint(f, at), "%s", err)
 		}
 		out[f.Name] = fit

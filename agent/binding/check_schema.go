@@ -4,10 +4,9 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
-	"cel.dev/cel-go/cel"
-
+	"github.com/entente-sync/entente/agent/binding/expr"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
@@ -28,7 +27,7 @@ func (b *Binding) CheckSchema(schema connectors.Schema) []Finding {
 			c.fields[f.Name] = f
 		}
 	}
-	c.checkExpression("/match", b.match)
+	c.checkExpression("/match", "match", b.match)
 	c.linkField()
 	for _, name := range b.names {
 		c.rule(b.fields[name])
@@ -59,8 +58,8 @@ func (b *Binding) CheckWrites(c connectors.Capabilities) []Finding {
 		if r.Field.Type == pact.TypeCounter && c.History && (c.HistoryFields == nil || slices.Contains(c.HistoryFields, r.Locals[0])) {
 			guarded = true
 		}
-		if usesDeltas := r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter; usesDeltas && r.Direction != Send && !guarded {
-			out = append(out, b.finding("binding.unsafe_write", r.Path, "state direction: send, with this site as the writer in the pact",
+		if usesDeltas := r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter; usesDeltas && r.Direction != mapping.Send && !guarded {
+			out = append(out, b.doc.Finding("binding.unsafe_write", r.Path, "state direction: send, with this site as the writer in the pact",
 				"the system cannot write %q without running over what people change at the same moment", r.Locals[0]))
 		}
 	}
@@ -76,7 +75,7 @@ type schemaCheck struct {
 }
 
 func (c *schemaCheck) fail(code, path, suggestion, format string, args ...any) {
-	c.out = append(c.out, c.b.finding(code, path, suggestion, format, args...))
+	c.out = append(c.out, c.b.doc.Finding(code, path, suggestion, format, args...))
 }
 
 func (c *schemaCheck) lookUp(path, name string) (connectors.FieldSchema, bool) {
@@ -87,7 +86,7 @@ func (c *schemaCheck) lookUp(path, name string) (connectors.FieldSchema, bool) {
 	return f, ok
 }
 
-func (c *schemaCheck) rule(r *Rule) {
+func (c *schemaCheck) rule(r *mapping.Rule) {
 	path := r.Path + "/field"
 	if len(r.Locals) > 1 {
 		path = r.Path + "/fields"
@@ -97,7 +96,7 @@ func (c *schemaCheck) rule(r *Rule) {
 		if !ok {
 			continue
 		}
-		if r.Direction != Send {
+		if r.Direction != mapping.Send {
 			c.written[name] = !r.ViaTransition // a create leaves that out
 			c.workflow(r, f)
 			if f.ReadOnly {
@@ -114,7 +113,7 @@ func (c *schemaCheck) rule(r *Rule) {
 		}
 	}
 	if len(r.Locals) > 1 {
-		c.checkExpression(r.Path+"/read", r.Read)
+		c.checkExpression(r.Path+"/read", "read", r.Read)
 	}
 	for _, label := range slices.Sorted(maps.Keys(r.With)) {
 		extras := r.With[label]
@@ -129,48 +128,34 @@ func (c *schemaCheck) rule(r *Rule) {
 }
 
 // checkReadWrite checks the read and write expressions against the type of the local field.
-func (c *schemaCheck) checkReadWrite(r *Rule, f connectors.FieldSchema) {
-	const convert = "convert with string(), int(), double(), timestamp()"
-	n, _ := c.b.doc.Get(r.Path + "/read")
-	source, _ := n.Text()
-	compiler, err := NewCompiler()
-	if err != nil {
-		c.fail("binding.expression", n.Path, "", "read: %s", err)
+func (c *schemaCheck) checkReadWrite(r *mapping.Rule, f connectors.FieldSchema) {
+	const suggestion = "convert with string(), int(), double(), timestamp()"
+	for _, message := range r.Read.CheckValue(f.Kind) {
+		c.fail("binding.expression", r.Path+"/read", suggestion, "read: %q is %s: %s", f.Name, f.Kind, message)
+	}
+	if r.Write == nil {
 		return
 	}
-	env, err := compiler.envFor(cel.MapType(cel.StringType, localType(f.Kind)))
-	if err != nil {
-		c.fail("binding.expression", n.Path, "", "read: %s", err)
-		return
-	}
-	if _, issues := env.Compile(source); issues.Err() != nil {
-		for _, e := range issues.Errors() {
-			message, _, _ := strings.Cut(e.Message, "\n")
-			c.fail("binding.expression", n.Path, convert, "read: %q is %s: %s", f.Name, f.Kind, message)
-		}
-	}
-	if r.Write != nil && !assignable(r.Write.output, writeTypes(f.Kind)) {
-		c.fail("binding.expression", r.Path+"/write", convert, "write gives %s, but %q is %s", r.Write.output, f.Name, f.Kind)
+	if result, ok := r.Write.ResultFits(f.Kind); !ok {
+		c.fail("binding.expression", r.Path+"/write", suggestion, "write returns %s, but %q is %s", result, f.Name, f.Kind)
 	}
 }
 
 // checkExpression checks an expression whose members it.NAME are local fields against their types.
 // p may be nil.
-func (c *schemaCheck) checkExpression(path string, p *Program) {
+func (c *schemaCheck) checkExpression(path, key string, p *expr.Program) {
 	if p == nil {
 		return
 	}
-	types := map[string]*cel.Type{}
-	for _, part := range p.Members() {
-		if types[part.Name] == nil {
-			f, _ := c.lookUp(path, part.Name)
-			types[part.Name] = localType(f.Kind)
+	kinds := map[string]connectors.FieldKind{}
+	for _, member := range p.Members() {
+		if _, seen := kinds[member.Name]; !seen {
+			f, _ := c.lookUp(path, member.Name)
+			kinds[member.Name] = f.Kind
 		}
 	}
-	n, _ := c.b.doc.Get(path)
-	source, _ := n.Text()
-	for _, message := range mistyped(source, types) {
-		c.fail("binding.expression", path, "compare with a value of the field's own type, or convert with string(), int()", "%s: %s", p.key, message)
+	for _, message := range p.CheckFields(kinds) {
+		c.fail("binding.expression", path, "compare with a value of the field's type, or convert with string(), int()", "%s: %s", key, message)
 	}
 }
 
@@ -185,7 +170,7 @@ func (c *schemaCheck) write(path, name string, v value.Value) {
 }
 
 // labels checks column i of a table against the options of a local enum.
-func (c *schemaCheck) labels(r *Rule, i int, f connectors.FieldSchema) {
+func (c *schemaCheck) labels(r *mapping.Rule, i int, f connectors.FieldSchema) {
 	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 {
 		return
 	}
@@ -198,7 +183,7 @@ func (c *schemaCheck) labels(r *Rule, i int, f connectors.FieldSchema) {
 			c.label(at, f, tuple[i])
 		}
 	}
-	if _, isSet := c.b.doc.Get(r.Path + "/unmapped"); isSet || r.Direction == Receive {
+	if _, isSet := c.b.doc.Get(r.Path + "/unmapped"); isSet || r.Direction == mapping.Receive {
 		return
 	}
 	for _, label := range f.Values {
@@ -210,19 +195,11 @@ func (c *schemaCheck) labels(r *Rule, i int, f connectors.FieldSchema) {
 }
 
 func (c *schemaCheck) label(path string, f connectors.FieldSchema, v value.Value) {
-	text := LabelText(v)
+	text := mapping.LabelText(v)
 	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 || v.IsNull() || slices.Contains(f.Values, text) {
 		return
 	}
 	c.fail("binding.local_value", path, yamlfile.DidYouMean(text, f.Values), "%q has no value %q", f.Name, text)
-}
-
-// LabelText returns v in the form in which a schema lists options.
-func LabelText(v value.Value) string {
-	if v.Kind() == value.KindText {
-		return v.AsText()
-	}
-	return v.String()
 }
 
 // convertible reports whether a local kind can be bound to a type that it only resembles. Package
@@ -258,4 +235,29 @@ func Compatible(t pact.FieldType, k connectors.FieldKind) bool {
 		return k == connectors.FieldPerson
 	}
 	return false
+}
+
+// workflow checks the statuses of the workflow key against the options of a local enum.
+func (c *schemaCheck) workflow(r *mapping.Rule, f connectors.FieldSchema) {
+	for _, from := range slices.Sorted(maps.Keys(r.Workflow)) {
+		at := yamlfile.Join(r.Path+"/workflow", from)
+		c.label(at, f, mapping.Canonical(value.Text(from)))
+		for i, to := range r.Workflow[from] {
+			c.label(at+"/"+strconv.Itoa(i), f, value.Text(to))
+		}
+	}
+}
+
+func (c *schemaCheck) linkField() {
+	name := c.b.notes.LinkField
+	if name == "" {
+		return
+	}
+	switch f, ok := c.lookUp(linkFieldPath, name); {
+	case !ok:
+	case f.ReadOnly:
+		c.fail("binding.read_only", linkFieldPath, "use a writable text field", "the system does not let %q be written", name)
+	case f.Kind != connectors.FieldText && f.Kind != connectors.FieldRichText:
+		c.fail("binding.kind", linkFieldPath, "use a text field", "%q is %s and cannot show links", name, f.Kind)
+	}
 }

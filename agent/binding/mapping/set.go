@@ -1,39 +1,13 @@
-package binding
+package mapping
 
 import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
-
-// set validates the rule of a set and loads its except key, which lists the elements that sync in
-// neither direction.
-func (l *loader) set(n yamlfile.Node, r *Rule, in *fieldFile) bool {
-	r.Except = map[string]bool{}
-	for _, item := range in.Except.Items() {
-		text, ok := item.Text()
-		if !ok || strings.TrimSpace(text) == "" {
-			item.Fail("binding.except", "", "is no element")
-			continue
-		}
-		r.Except[strings.TrimSpace(text)] = true
-	}
-	if in.Except.Shape() != yamlfile.Absent {
-		in.Except.Want(yamlfile.List)
-	}
-	if len(r.Locals) > 1 || in.Unmapped != "" || in.Default.Shape() != yamlfile.Absent || hasExpressions(in) {
-		n.Fail("binding.set", "keep field, direction, except and map", "a set is one local field, whose elements are mapped one by one")
-		return false
-	}
-	return true
-}
-
-func hasExpressions(in *fieldFile) bool {
-	return in.Read.Shape() != yamlfile.Absent || in.Write.Shape() != yamlfile.Absent
-}
 
 // decodeElement converts a local element to the pact's. ok is false if the element does not sync.
 func (r *Rule) decodeElement(local string) (text string, ok bool) {
@@ -60,9 +34,9 @@ func (r *Rule) encodeElement(text string) (local string, ok bool) {
 }
 
 // getSet returns the elements that sync, sorted and without duplicates.
-func (r *Rule) getSet(current value.Value) (value.Value, *Problem) {
+func (r *Rule) getSet(current value.Value) (value.Value, *model.Problem) {
 	if current.Kind() != value.KindList && !current.IsNull() {
-		return value.Null(), &Problem{Code: CodeType, Message: current.Kind().String() + " cannot be read as a set"}
+		return value.Null(), &model.Problem{Code: CodeType, Message: current.Kind().String() + " cannot be read as a set"}
 	}
 	var out []string
 	for _, local := range Texts(current) {
@@ -71,7 +45,7 @@ func (r *Rule) getSet(current value.Value) (value.Value, *Problem) {
 			continue
 		}
 		if err := r.Checker.Check(value.Text(text)); err != nil {
-			return value.Null(), &Problem{Code: CodeInvalid, Message: err.Error()}
+			return value.Null(), &model.Problem{Code: CodeInvalid, Message: err.Error()}
 		}
 		out = append(out, text)
 	}
@@ -80,9 +54,9 @@ func (r *Rule) getSet(current value.Value) (value.Value, *Problem) {
 
 // putSet keeps the local elements that do not sync or that represent an element of v, and adds the
 // missing ones.
-func (r *Rule) putSet(v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
+func (r *Rule) putSet(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
 	if err := CheckValue(r.Checker, r.Field, v); err != nil {
-		return nil, &Problem{Code: CodeInvalid, Message: err.Error()}
+		return nil, &model.Problem{Code: CodeInvalid, Message: err.Error()}
 	}
 	want, current := Texts(v), Texts(local[r.Locals[0]])
 	var next []string

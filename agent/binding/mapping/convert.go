@@ -1,4 +1,4 @@
-package binding
+package mapping
 
 import (
 	"fmt"
@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -28,7 +30,7 @@ func Canonical(v value.Value) value.Value {
 }
 
 // Coerce converts a local value to type t, if that loses nothing.
-func Coerce(t pact.FieldType, v value.Value) (value.Value, *Problem) {
+func Coerce(t pact.FieldType, v value.Value) (value.Value, *model.Problem) {
 	v = Canonical(v)
 	if v.IsNull() {
 		return v, nil
@@ -79,14 +81,14 @@ func Coerce(t pact.FieldType, v value.Value) (value.Value, *Problem) {
 			return value.Time(at), nil
 		}
 	}
-	return value.Null(), &Problem{Code: CodeType, Message: fmt.Sprintf("%s cannot be read as %s", v.Kind(), t)}
+	return value.Null(), &model.Problem{Code: CodeType, Message: fmt.Sprintf("%s cannot be read as %s", v.Kind(), t)}
 }
 
 // ParsePerson normalizes an email address. It returns a problem if text is not one.
-func ParsePerson(text string) (value.Value, *Problem) {
+func ParsePerson(text string) (value.Value, *model.Problem) {
 	text = strings.ToLower(strings.TrimSpace(text))
 	if at := strings.IndexByte(text, '@'); at < 1 || at == len(text)-1 {
-		return value.Null(), &Problem{Code: CodeUnmapped, Message: "the person has no e-mail address"}
+		return value.Null(), &model.Problem{Code: CodeUnmapped, Message: "the person has no e-mail address"}
 	}
 	return value.Text(text), nil
 }
@@ -113,4 +115,50 @@ func SameLocal(a, b value.Value) bool {
 	x, xOK := asInt(a)
 	y, yOK := asInt(b)
 	return xOK && yOK && x.Equal(y)
+}
+
+// dateOf converts a local time to the pact's date. It returns other values unchanged.
+func (r *Rule) dateOf(v value.Value) value.Value {
+	if r.Field.Type != pact.TypeDate || v.Kind() != value.KindTime {
+		return v
+	}
+	return value.Date(v.AsTime().In(r.Zone))
+}
+
+// timeOf converts a date for a local field that holds a time. It uses noon, which is on
+// the same day for users in most other zones.
+func (r *Rule) timeOf(v value.Value) value.Value {
+	if r.localKind != connectors.FieldTime || v.Kind() != value.KindDate {
+		return v
+	}
+	year, month, day := v.AsTime().Date()
+	return value.Time(time.Date(year, month, day, 12, 0, 0, 0, r.Zone))
+}
+
+// Labels formats values for a message, and truncates long ones.
+func Labels(vs []value.Value) string {
+	const bytesMax = 80
+	parts := make([]string, len(vs))
+	for i, v := range vs {
+		if parts[i] = v.String(); len(parts[i]) > bytesMax {
+			parts[i] = strings.ToValidUTF8(parts[i][:bytesMax], "") + "..."
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// LabelText returns v in the form in which a schema lists options.
+func LabelText(v value.Value) string {
+	if v.Kind() == value.KindText {
+		return v.AsText()
+	}
+	return v.String()
+}
+
+// StatusText returns v in the form in which a workflow names statuses.
+func StatusText(v value.Value) string {
+	if v.IsNull() {
+		return ""
+	}
+	return LabelText(v)
 }

@@ -1,46 +1,18 @@
-package binding
+package mapping
 
 import (
 	"errors"
-	"slices"
+	"strings"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors/markup"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// format loads the format key, which overrides the format that the connector reports.
-func (l *loader) format(n yamlfile.Node, r *Rule, in *fieldFile) bool {
-	if in.Format == "" {
-		return true
-	}
-	path := n.Path + "/format"
-	var known []string
-	for _, f := range markup.Formats() {
-		known = append(known, string(f))
-	}
-	switch {
-	case r.Field.Type != pact.TypeRichText && r.Field.Type != pact.TypeComments:
-		l.doc.Fail("binding.format", path, "remove the key, or make the pact's field richtext", "%s has no markup", r.Field.Type)
-		if word, ok := n.Get("format"); ok {
-			word.FixByRemoving()
-		}
-	case !slices.Contains(known, in.Format):
-		l.doc.FailKeyword("binding.format", path, in.Format, known, "format %q is not known", in.Format)
-	case in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent || len(r.Locals) != 1:
-		l.doc.Fail("binding.format", path, "keep one of them", "a text with markup stands in one field, without map and without read")
-	default:
-		r.Format, r.FormatOverride = markup.Format(in.Format), markup.Format(in.Format)
-		return true
-	}
-	return false
-}
-
 // fromMarkup converts a text in the system's format to CommonMark, or to plain text for a text
 // field.
-func (r *Rule) fromMarkup(v value.Value) (value.Value, *Problem) {
+func (r *Rule) fromMarkup(v value.Value) (value.Value, *model.Problem) {
 	if r.Format == "" || v.IsNull() {
 		return v, nil
 	}
@@ -55,14 +27,14 @@ func (r *Rule) fromMarkup(v value.Value) (value.Value, *Problem) {
 }
 
 // textProblem converts an error of package markup to a problem.
-func textProblem(prefix string, err error) *Problem {
+func textProblem(prefix string, err error) *model.Problem {
 	if errors.Is(err, markup.ErrComplex) || errors.Is(err, markup.ErrSize) {
-		return &Problem{
+		return &model.Problem{
 			Code: CodeTooComplex, Message: prefix + ": " + err.Error(),
 			Suggestion: "shorten or simplify the text where it was written, or attach it as a file",
 		}
 	}
-	return &Problem{
+	return &model.Problem{
 		Code: CodeInvalid, Message: prefix + ": " + err.Error(),
 		Suggestion: "correct the text; if the system uses another markup, set format in the binding",
 	}
@@ -81,7 +53,7 @@ func (r *Rule) canonicalMarkdown(v value.Value) value.Value {
 
 // toMarkup converts out[0] to the system's format and shortens it to the system's limit. It
 // restores from local the content that only this system can represent.
-func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *Problem {
+func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *model.Problem {
 	if out[0].Kind() != value.KindText || r.Format == "" && r.limit == (limit{}) {
 		return nil
 	}
@@ -99,25 +71,24 @@ func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *Proble
 	return nil
 }
 
-// Merge converts a local edit of f, from before to after. base is the pact value that before
+// Merge converts a local edit, from before to after. base is the pact value that before
 // represented. If the system stores less than base, because of its format or its length limit, the
 // edit is applied to base. Otherwise Merge is the same as Get of after.
-func (b *Binding) Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
-	r := b.fields[f]
-	if r == nil || !r.isText() || base.Kind() != value.KindText {
-		return b.Get(f, after)
+func (r *Rule) Merge(base value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
+	if !r.isText() || base.Kind() != value.KindText {
+		return r.Get(after)
 	}
 	v, p := r.merge(base.AsText(), before, r.keepPushedOut(base, before, after))
 	if p != nil {
-		return value.Null(), r.blame(p)
+		return value.Null(), p
 	}
 	if err := r.Checker.Check(v); err != nil {
-		return value.Null(), r.blame(&Problem{Code: CodeInvalid, Message: err.Error()})
+		return value.Null(), &model.Problem{Code: CodeInvalid, Message: err.Error()}
 	}
 	return v, nil
 }
 
-func (r *Rule) merge(base string, before, after map[string]value.Value) (value.Value, *Problem) {
+func (r *Rule) merge(base string, before, after map[string]value.Value) (value.Value, *model.Problem) {
 	if old, edited := before[r.Locals[0]], after[r.Locals[0]]; r.Format == markup.Plain && edited.Kind() == value.KindText {
 		text, err := mergePlain(base, old.AsText(), edited.AsText())
 		if err != nil {
@@ -153,4 +124,28 @@ func mergePlain(base, before, after string) (string, error) {
 		before, after = full, restored
 	}
 	return markup.Merge(base, before, after)
+}
+
+// WithAttachments returns the rule for one record, whose rich text may display files as images.
+func (r *Rule) WithAttachments(files markup.Attachments) *Rule {
+	if r.Field.Type != pact.TypeRichText {
+		return r
+	}
+	out := *r
+	out.files = files
+	return &out
+}
+
+// LinkImages returns the write that gives the images the URLs of their
+// attachments. v is the field's value in the pact. The result is nil if no image lacks
+// its URL, or if writing v would change anything else.
+func (r *Rule) LinkImages(v value.Value, local map[string]value.Value) map[string]value.Value {
+	if len(r.files) == 0 || !r.isText() || !strings.Contains(v.AsText(), markup.AttachmentScheme) {
+		return nil
+	}
+	out := []value.Value{v}
+	if r.toMarkup(out, local) != nil || !r.files.DiffersOnlyInURLs(r.Format, local[r.Locals[0]].AsText(), out[0].AsText()) {
+		return nil
+	}
+	return map[string]value.Value{r.Locals[0]: out[0]}
 }

@@ -1,4 +1,9 @@
-package binding
+// Package expr compiles and evaluates the CEL expressions of bindings (https://cel.dev).
+//
+// A Compiler turns a YAML node into a Program, and reports mistakes as findings at their position
+// in the file. An expression sees one variable, `it`. Evaluation is deterministic, and is limited in
+// steps, memory, and the size of the input and result.
+package expr
 
 import (
 	"fmt"
@@ -11,7 +16,7 @@ import (
 	"cel.dev/cel-go/ext"
 
 	"github.com/entente-sync/entente/agent/yamlfile"
-	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Limits of an expression. CEL's cost limit bounds time and its memory limit counts elements, so
@@ -24,14 +29,6 @@ const (
 	maxBytesText    = "64 KiB"
 )
 
-// Program is a compiled expression over the variable `it`. It is safe for concurrent use.
-type Program struct {
-	key      string // the YAML key, such as "read", for messages
-	compiled cel.Program
-	ast      *celast.AST
-	output   *cel.Type
-}
-
 // Compiler compiles expressions with CEL's standard functions, the strings extension and optional
 // values. None of these reads the clock.
 type Compiler struct {
@@ -39,6 +36,7 @@ type Compiler struct {
 	env  map[string]*cel.Env // by the type of `it`
 }
 
+// NewCompiler returns a compiler. It is not safe for concurrent use.
 func NewCompiler() (Compiler, error) {
 	env, err := cel.NewEnv(
 		cel.OptionalTypes(),
@@ -51,6 +49,49 @@ func NewCompiler() (Compiler, error) {
 		return Compiler{}, fmt.Errorf("CEL environment: %w", err)
 	}
 	return Compiler{env, map[string]*cel.Env{}}, nil
+}
+
+// Condition compiles the expression at n, which returns a bool from the members of `it`. Like
+// Text, Read and Write, it adds findings to n's document and returns nil on failure.
+func (c Compiler) Condition(n yamlfile.Node, key string) *Program {
+	return c.compile(n, key, mapType(), cel.BoolType)
+}
+
+// Text compiles an expression that returns a string from the members of `it`.
+func (c Compiler) Text(n yamlfile.Node, key string) *Program {
+	return c.compile(n, key, mapType(), cel.StringType)
+}
+
+// Read compiles an expression that converts local values to a pact value of type t.
+func (c Compiler) Read(n yamlfile.Node, t pact.FieldType) *Program {
+	return c.compile(n, "read", mapType(), readTypes(t)...)
+}
+
+// Write compiles an expression that converts a pact value of type t to local values.
+func (c Compiler) Write(n yamlfile.Node, t pact.FieldType) *Program {
+	return c.compile(n, "write", pactType(t))
+}
+
+// CompileCondition is like Compiler.Condition for an expression that is not in a file.
+func CompileCondition(source, key string) (*Program, error) {
+	c, err := NewCompiler()
+	if err != nil {
+		return nil, err
+	}
+	env, err := c.envFor(mapType())
+	if err != nil {
+		return nil, err
+	}
+	ast, issues := env.Compile(source)
+	if issues.Err() != nil {
+		first := issues.Errors()[0]
+		message, _, _ := strings.Cut(first.Message, "\n")
+		return nil, fmt.Errorf("column %d: %s", first.Location.Column()+1, message)
+	}
+	if got := ast.OutputType(); !assignable(got, []*cel.Type{cel.BoolType}) {
+		return nil, fmt.Errorf("returns %s, want bool", got)
+	}
+	return newProgram(env, ast, key)
 }
 
 // envFor returns the environment in which `it` has the given type.
@@ -122,8 +163,14 @@ func newProgram(env *cel.Env, ast *cel.Ast, key string) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Program{key: key, compiled: run, ast: ast.NativeRep(), output: ast.OutputType()}, nil
+	return &Program{key: key, source: ast.Source().Content(), compiled: run, ast: ast.NativeRep(), output: ast.OutputType()}, nil
 }
+
+// The sizes that cost estimates assume.
+const (
+	typicalListLength = 100
+	typicalTextBytes  = 4096
+)
 
 // costEstimator estimates an expression's cost for values of typical size.
 type costEstimator struct{}
@@ -144,95 +191,24 @@ func (costEstimator) EstimateCallCost(string, string, *cost.AstNode, []cost.AstN
 	return nil
 }
 
-// Mentions reports whether the expression selects a member called name, or has name as a string
-// literal.
-func (p *Program) Mentions(name string) bool {
-	return len(celast.MatchDescendants(celast.NavigateAST(p.ast), func(e celast.NavigableExpr) bool {
-		return e.Kind() == celast.SelectKind && e.AsSelect().FieldName() == name ||
-			e.Kind() == celast.LiteralKind && e.AsLiteral() == types.String(name)
-	})) > 0
-}
-
-// Eval evaluates the expression with the given value of `it`.
-func (p *Program) Eval(it value.Value) (value.Value, *Problem) {
-	size := sizeOf(it)
-	if size > MaxBytes {
-		return value.Null(), &Problem{Code: CodeSize, Message: fmt.Sprintf("%s: the input has %d bytes, limit %d", p.key, size, MaxBytes)}
-	}
-	out, _, err := p.compiled.Eval(map[string]any{"it": toCEL(it)})
-	if err != nil {
-		return value.Null(), p.explain(err, size)
-	}
-	v, err := fromCEL(out, 0)
-	if err != nil {
-		return value.Null(), p.explain(err, size)
-	}
-	if n := sizeOf(v); n > MaxBytes {
-		return value.Null(), &Problem{Code: CodeSize, Message: fmt.Sprintf("%s: the result has %d bytes, limit %d", p.key, n, MaxBytes)}
-	}
-	return v, nil
-}
-
-// EvalExact is like Eval, for results that are stored. It returns a problem instead of rounding a
-// decimal that a double cannot represent.
-func (p *Program) EvalExact(it value.Value) (value.Value, *Problem) {
-	if !survivesDouble(it) {
-		return value.Null(), &Problem{
-			Code: CodeExpression, Message: p.key + ": the number has more digits than an expression keeps",
-			Suggestion: "map the field without an expression",
+// costReason explains what makes the expression expensive.
+func (p *Program) costReason() string {
+	root := celast.NavigateAST(p.ast)
+	deepest := 0
+	for _, e := range celast.MatchDescendants(root, celast.KindMatcher(celast.ComprehensionKind)) {
+		depth := 0
+		for up, ok := e, true; ok; up, ok = up.Parent() {
+			if up.Kind() == celast.ComprehensionKind {
+				depth++
+			}
 		}
-	}
-	return p.Eval(it)
-}
-
-func survivesDouble(v value.Value) bool {
-	if v.Kind() == value.KindDecimal {
-		back, err := fromCEL(toCEL(v), 0)
-		return err == nil && back.Equal(v)
-	}
-	for i := range v.Len() {
-		if !survivesDouble(v.At(i)) {
-			return false
-		}
-	}
-	return true
-}
-
-// explain converts an evaluation error to a problem. CEL's messages may quote field values, so they
-// are classified and never repeated.
-func (p *Program) explain(err error, size int) *Problem {
-	text := err.Error()
-	out := &Problem{
-		Code: CodeExpression, Message: p.key + ": the expression failed on this value",
-		Suggestion: "try it on the record's value; guard missing parts with has()",
+		deepest = max(deepest, depth)
 	}
 	switch {
-	case strings.Contains(text, "cost limit"):
-		out.Message = fmt.Sprintf("%s: the expression costs more than %d steps on an input of %d bytes", p.key, maxCost, size)
-		out.Suggestion = p.costReason() + "; use a table or a simpler expression"
-	case strings.Contains(text, "memory limit"):
-		out.Message = fmt.Sprintf("%s: the expression builds more than it may hold on an input of %d bytes", p.key, size)
-		out.Suggestion = "it may return at most " + maxBytesText
-	case strings.HasPrefix(text, "no such key"):
-		out.Message = p.key + ": the expression reads a part that is not there"
-	case strings.HasPrefix(text, "no such overload"):
-		out.Message = p.key + ": the expression mixes types"
-		out.Suggestion = "convert with string(), int(), double()"
+	case deepest > 1:
+		return fmt.Sprintf("%d loops stand inside each other: the cost is the product of their sizes", deepest)
+	case deepest == 1:
+		return "it loops over all elements: the cost grows with their number and size"
 	}
-	return out
-}
-
-// sizeOf returns the number of content bytes in v, plus one for each nested value.
-func sizeOf(v value.Value) int {
-	n := 1 + len(v.AsText())
-	if v.Kind() == value.KindBytes {
-		n += len(v.AsBytes())
-	}
-	for i := range v.Len() {
-		n += sizeOf(v.At(i))
-	}
-	for _, k := range v.Keys() {
-		n += len(k)
-	}
-	return n
+	return "it works on long texts: the cost grows with their length"
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -103,7 +104,7 @@ func (g *Binding) demoteInvalid(s *System, p *pact.Pact) bool {
 func (b *Binding) missingRequired(s *System) []string {
 	written := map[string]bool{}
 	for _, m := range b.Matches {
-		if m.Certain && m.local != nil && direction(m.field, s.Site) != string(binding.Send) {
+		if m.Certain && m.local != nil && direction(m.field, s.Site) != string(mapping.Send) {
 			written[m.Local] = true
 		}
 	}

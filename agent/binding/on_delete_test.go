@@ -6,19 +6,20 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
 func TestOnDelete(t *testing.T) {
 	for text, want := range map[string]struct {
-		want  binding.OnDelete
+		want  model.DeletePolicy
 		fails string
 	}{
 		"":                  {},
 		"on_delete: hold":   {},
-		"on_delete: ignore": {want: binding.OnDelete{Ignore: true}},
-		"on_delete: delete": {want: binding.OnDelete{Delete: true}},
-		"on_delete: {comment: deleted by the partner, set: {status: Closed}}": {want: binding.OnDelete{
+		"on_delete: ignore": {want: model.DeletePolicy{Ignore: true}},
+		"on_delete: delete": {want: model.DeletePolicy{Delete: true}},
+		"on_delete: {comment: deleted by the partner, set: {status: Closed}}": {want: model.DeletePolicy{
 			Comment: "deleted by the partner", Set: map[string]value.Value{"status": value.Text("Closed")},
 		}},
 		"on_delete: destroy":         {fails: "/on_delete: on_delete cannot be destroy (hold, ignore, delete"},

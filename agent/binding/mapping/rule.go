@@ -1,15 +1,44 @@
-package binding
+// Package mapping converts values between a system's local fields and a pact's fields.
+//
+// A Rule maps one field and a CollectionRule maps one child collection. Package binding builds
+// and validates them from a binding file. The conversions cover tables, expressions, people, sets,
+// rich text formats and length limits. They are pure functions. A value that cannot be converted
+// results in a model.Problem, which quotes no field values other than those looked up in a table.
+package mapping
 
 import (
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
+	"strconv"
 	"time"
 
+	"github.com/entente-sync/entente/agent/binding/expr"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Direction specifies in which direction a field syncs.
+type Direction string
+
+// The directions of a field.
+const (
+	Both    Direction = "both"
+	Send    Direction = "send"    // only from the system to the pact
+	Receive Direction = "receive" // only from the pact to the system
+)
+
+// The codes of a model.Problem. See also the codes of package expr.
+const (
+	CodeUnmapped    = "value.unmapped"     // no table row or person matches the value
+	CodeType        = "value.type"         // the value has the wrong type
+	CodeInvalid     = "value.invalid"      // the pact's field does not allow the value
+	CodeNotReturned = "value.not_returned" // the system did not return the field
+	CodeNoPath      = "value.no_path"      // no transitions lead to the status
+	CodeTooComplex  = "value.too_complex"  // a text exceeds the limits of package markup
 )
 
 // Rule maps one pact field to one or more local fields, by a table, by read and write expressions,
@@ -32,34 +61,23 @@ type Rule struct {
 	Table          *Table
 	ExplicitTable  bool            // Table is written in the file
 	Except         map[string]bool // set elements that do not sync
-	Read           *Program
-	Write          *Program
+	Read           *expr.Program
+	Write          *expr.Program
 	With           map[string]map[string]value.Value // extra writes, by pact value
 	ViaTransition  bool                              // via: transition
 	Workflow       connectors.Workflow               // the binding's workflow key
 	Debounce       time.Duration
-	files          markup.Attachments // of one record; see ForAttachments
+	files          markup.Attachments // of one record; see WithAttachments
 }
 
-func (r *Rule) blame(p *Problem) *Problem {
-	if p == nil {
-		return nil
-	}
-	out := *p
-	out.Field = r.Field.Name
-	if out.Local == "" && len(r.Locals) == 1 {
-		out.Local = r.Locals[0]
-	}
-	return &out
-}
-
-func (r *Rule) Get(local map[string]value.Value) (value.Value, *Problem) {
+// Get converts local values to the pact's value and validates it.
+func (r *Rule) Get(local map[string]value.Value) (value.Value, *model.Problem) {
 	current := make([]value.Value, 0, 4)
 	for _, name := range r.Locals {
 		v, ok := local[name]
 		if !ok {
-			return value.Null(), &Problem{
-				Code: CodeNotReturned, Local: name, Keep: true,
+			return value.Null(), &model.Problem{
+				Code: CodeNotReturned, Keep: true,
 				Message: fmt.Sprintf("the system did not show %q", name),
 			}
 		}
@@ -73,13 +91,13 @@ func (r *Rule) Get(local map[string]value.Value) (value.Value, *Problem) {
 		return value.Null(), p
 	}
 	if err := r.Checker.Check(v); err != nil {
-		return value.Null(), &Problem{Code: CodeInvalid, Message: err.Error()}
+		return value.Null(), &model.Problem{Code: CodeInvalid, Message: err.Error()}
 	}
 	return v, nil
 }
 
 // Decode converts one value per local field to the pact's value, without validating it.
-func (r *Rule) Decode(current []value.Value) (value.Value, *Problem) {
+func (r *Rule) Decode(current []value.Value) (value.Value, *model.Problem) {
 	for i := range current {
 		r, current[i] = r.forValue(current[i])
 	}
@@ -117,11 +135,11 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *Problem) {
 
 // unmapped returns the problem for a value without a mapping, or nil if such values are treated as
 // empty.
-func (r *Rule) unmapped(message string) *Problem {
+func (r *Rule) unmapped(message string) *model.Problem {
 	if r.ClearUnmapped {
 		return nil
 	}
-	p := &Problem{Code: CodeUnmapped, Message: message, Keep: r.KeepUnmapped}
+	p := &model.Problem{Code: CodeUnmapped, Message: message, Keep: r.KeepUnmapped}
 	if r.KeepUnmapped && r.Field.Type == pact.TypePerson {
 		// Keeping the previous person elsewhere would assign the record to the wrong one.
 		p.Keep, p.Clear = !r.Field.Required, !r.Field.Required
@@ -151,13 +169,13 @@ func (r *Rule) readInput(current []value.Value) value.Value {
 // Put returns the local values to write for the pact's value v. local holds the current values, or
 // is nil before a create. The result has only the fields that differ, and no empty ones for a
 // create. It is empty if local already reads as v.
-func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
+func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
 	if r.Field.Type.IsSet() {
 		return r.putSet(v, local)
 	}
 	v = r.canonicalMarkdown(Canonical(v))
 	if err := r.Checker.Check(v); err != nil {
-		return nil, &Problem{Code: CodeInvalid, Message: err.Error()}
+		return nil, &model.Problem{Code: CodeInvalid, Message: err.Error()}
 	}
 	if current, p := r.Get(local); p == nil && current.Equal(v) {
 		return map[string]value.Value{}, nil
@@ -194,7 +212,7 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 // Encode converts a pact value to one value per local field. Null clears the fields unless the
 // table has a row for it. If a row reads empty fields as a value, null reads back as that value,
 // like a write-only row; the core's shadow keeps that from being sent as an edit.
-func (r *Rule) Encode(v value.Value) ([]value.Value, *Problem) {
+func (r *Rule) Encode(v value.Value) ([]value.Value, *model.Problem) {
 	switch {
 	case r.Table != nil:
 		if out, ok := r.Table.Write(v); ok {
@@ -219,7 +237,7 @@ func (r *Rule) Encode(v value.Value) ([]value.Value, *Problem) {
 
 // encodePerson returns the local name of a person. A person without a row keeps the address, unless
 // the table gives that address to another person.
-func (r *Rule) encodePerson(v value.Value) ([]value.Value, *Problem) {
+func (r *Rule) encodePerson(v value.Value) ([]value.Value, *model.Problem) {
 	if name, ok := r.People.write(v); ok {
 		return []value.Value{name}, nil
 	}
@@ -229,7 +247,7 @@ func (r *Rule) encodePerson(v value.Value) ([]value.Value, *Problem) {
 	return []value.Value{v}, nil
 }
 
-func (r *Rule) evalWrite(v value.Value) ([]value.Value, *Problem) {
+func (r *Rule) evalWrite(v value.Value) ([]value.Value, *model.Problem) {
 	out, p := r.Write.EvalExact(v)
 	if p != nil {
 		return nil, p
@@ -238,8 +256,8 @@ func (r *Rule) evalWrite(v value.Value) ([]value.Value, *Problem) {
 		return []value.Value{out}, nil
 	}
 	if out.Kind() != value.KindList || out.Len() != len(r.Locals) {
-		return nil, &Problem{
-			Code:    CodeExpression,
+		return nil, &model.Problem{
+			Code:    expr.CodeExpression,
 			Message: fmt.Sprintf("write: gives %s, want a list of %d", out.Kind(), len(r.Locals)),
 		}
 	}
@@ -254,14 +272,28 @@ func allNull(vs []value.Value) bool {
 	return !slices.ContainsFunc(vs, func(v value.Value) bool { return !Canonical(v).IsNull() })
 }
 
-// Labels formats values for a message, and truncates long ones.
-func Labels(vs []value.Value) string {
-	const bytesMax = 80
-	parts := make([]string, len(vs))
-	for i, v := range vs {
-		if parts[i] = v.String(); len(parts[i]) > bytesMax {
-			parts[i] = strings.ToValidUTF8(parts[i][:bytesMax], "") + "..."
+// IsWriteOnly reports whether v has a write-only row, and therefore reads back as another value.
+func (r *Rule) IsWriteOnly(v value.Value) bool {
+	if r.Table == nil {
+		return false
+	}
+	for _, row := range r.Table.Rows {
+		if row.WriteOnly && row.Value.Equal(v) {
+			return true
 		}
 	}
-	return strings.Join(parts, ", ")
+	return false
+}
+
+// IntermediateWrite returns the write for a status on a transition path, with the extra fields of
+// its row. The status is written as a number if the local value like is one.
+func (r *Rule) IntermediateWrite(status string, like value.Value) map[string]value.Value {
+	writes := map[string]value.Value{r.Locals[0]: value.Text(status)}
+	if n, err := strconv.ParseInt(status, 10, 64); err == nil && like.Kind() == value.KindInt {
+		writes[r.Locals[0]] = value.Int(n)
+	}
+	if v, p := r.Get(writes); p == nil {
+		maps.Copy(writes, r.With[v.AsText()])
+	}
+	return writes
 }

@@ -1,17 +1,14 @@
-package binding
+package mapping
 
 import (
 	"cmp"
 	"fmt"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"cel.dev/cel-go/cel"
-
+	"github.com/entente-sync/entente/agent/binding/expr"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/notemark"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
@@ -25,17 +22,17 @@ type CollectionRule struct {
 	Name      crdt.Field
 	Local     connectors.Collection
 	Direction Direction
-	Filter    *Program // the send expression; nil sends every entry that is not internal
+	Filter    *expr.Program // the send expression; nil sends every entry that is not internal
 	// FilterInternal is set if Filter decides about internal entries too. That requires that it
 	// mentions it.internal or it.kind, and that the pact's visibility allows them.
 	FilterInternal bool
-	Byline         *Program       // nil means "name (site, time):"
+	Byline         *expr.Program  // nil means "name (site, time):"
 	MaxBytes       int64          // of an attachment
 	Zone           *time.Location // of the time in a byline
 	format         markup.Format  // the format in which entries are written, or "" if unknown
 	FormatOverride markup.Format  // the binding's format key, or ""
 	limit          limit
-	files          markup.Attachments // of one record; see ForAttachments
+	files          markup.Attachments // of one record; see WithAttachments
 }
 
 // Field returns the pact's field.
@@ -52,7 +49,7 @@ func (r CollectionRule) Receives() bool { return r.Direction != Send }
 
 // Sends reports whether a local entry is sent. An internal entry is sent only if FilterInternal is
 // set and Filter accepts it. If Sends returns a problem, the entry is held.
-func (r CollectionRule) Sends(entry connectors.Entry) (bool, *Problem) {
+func (r CollectionRule) Sends(entry connectors.Entry) (bool, *model.Problem) {
 	if r.Direction == Receive || entry.Internal && !r.FilterInternal {
 		return false, nil
 	}
@@ -60,28 +57,23 @@ func (r CollectionRule) Sends(entry connectors.Entry) (bool, *Problem) {
 		return r.isConvertible(entry)
 	}
 	author := map[string]value.Value{"name": value.Text(entry.Author.Name), "email": value.Text(entry.Author.Email)}
-	v, p := r.Filter.Eval(value.Map(map[string]value.Value{
+	accepted, p := r.Filter.EvalBool(value.Map(map[string]value.Value{
 		"internal": value.Bool(entry.Internal), "kind": value.Text(r.kindOf(entry)), "body": value.Text(entry.Body), "author": value.Map(author),
 		"name": value.Text(entry.Name), "media": value.Text(entry.Media), "bytes": value.Int(entry.Bytes),
 	}))
-	switch {
-	case p != nil:
+	if p != nil || !accepted {
 		return false, p
-	case v.Kind() != value.KindBool:
-		return false, &Problem{Code: CodeExpression, Message: fmt.Sprintf("send: gives %s, want bool", v.Kind())}
-	case !v.AsBool():
-		return false, nil
 	}
 	return r.isConvertible(entry)
 }
 
 // isConvertible reports whether the body of an entry can be converted to CommonMark.
-func (r CollectionRule) isConvertible(entry connectors.Entry) (bool, *Problem) {
+func (r CollectionRule) isConvertible(entry connectors.Entry) (bool, *model.Problem) {
 	_, p := r.read(entry.Body, entry.Format)
 	return p == nil, p
 }
 
-func (r CollectionRule) read(body string, format connectors.TextFormat) (value.Value, *Problem) {
+func (r CollectionRule) read(body string, format connectors.TextFormat) (value.Value, *model.Problem) {
 	text := Rule{Field: &pact.Field{Type: pact.TypeRichText}, Format: cmp.Or(r.FormatOverride, markup.Format(format), r.format), files: r.files}
 	return text.fromMarkup(Canonical(value.Text(body)))
 }
@@ -157,98 +149,55 @@ func (r CollectionRule) bylineOf(author string, site crdt.Site, at time.Time) st
 	return author + " (" + string(site) + ", " + when + "):"
 }
 
+// BylineInput returns `it` for a byline expression.
 func BylineInput(author string, site crdt.Site, when string) value.Value {
 	return value.Map(map[string]value.Value{
 		"author": value.Map(map[string]value.Value{"name": value.Text(author)}), "site": value.Text(string(site)), "time": value.Text(when),
 	})
 }
 
-// CollectionOf returns the system's collection for a pact field of type t.
-func CollectionOf(t pact.FieldType) connectors.Collection {
-	switch t {
-	case pact.TypeWorklogs:
-		return connectors.Worklogs
-	case pact.TypeAttachments:
-		return connectors.Attachments
+// Try reports whether a local entry is sent, and the reason if it is not.
+func (r CollectionRule) Try(e connectors.Entry) (sent bool, reason string) {
+	switch sends, p := r.Sends(e); {
+	case p != nil:
+		return false, p.Message
+	case r.Direction == Receive:
+		return false, "the field is only received"
+	case !sends && e.Internal && !r.FilterInternal:
+		return false, "it is internal"
+	case !sends:
+		return false, "send keeps it"
+	case r.Local == connectors.Attachments && e.Bytes > r.MaxBytes:
+		return false, fmt.Sprintf("it has more than the %d bytes of max", r.MaxBytes)
 	}
-	return connectors.Comments
+	return true, ""
 }
 
-// defaultMaxAttachmentBytes is the default of the max key.
-const defaultMaxAttachmentBytes = 100 << 20
-
-// sendMembers returns the members of `it` in a send expression.
-func sendMembers(collection connectors.Collection) []string {
-	if collection == connectors.Attachments {
-		return []string{"internal", "kind", "author", "name", "media", "bytes"}
-	}
-	return []string{"internal", "kind", "body", "author"}
+// ForSystem returns a copy of r that uses the collection's text format and length limit.
+func (r CollectionRule) ForSystem(c connectors.CollectionCapabilities) CollectionRule {
+	r.format, r.limit = markup.Format(c.Format), limit{characters: c.MaxLength, bytes: c.MaxBytes}
+	return r
 }
 
-// maxBytes loads the max key, which is a number of bytes, KiB, MiB or GiB.
-func (l *loader) maxBytes(rule *CollectionRule, in *fieldFile) {
-	if in.Max.Shape() == yamlfile.Absent {
-		return
+// WithAttachments is like Rule.WithAttachments. It affects only comments.
+func (r CollectionRule) WithAttachments(files markup.Attachments) CollectionRule {
+	if r.Local == connectors.Comments {
+		r.files = files
 	}
-	if rule.Local != connectors.Attachments {
-		in.Max.Fail("binding.comments", "remove the key", "only a log of attachments has it")
-		return
-	}
-	text, isText := in.Max.Text()
-	if !isText {
-		var plain int64
-		if !in.Max.Decode(&plain) {
-			return // Decode added a finding
-		}
-		text = strconv.FormatInt(plain, 10)
-	}
-	number, unit := strings.TrimRight(text, " KMGiB"), int64(1)
-	for i, name := range []string{"KiB", "MiB", "GiB"} {
-		if strings.HasSuffix(text, name) {
-			unit = 1 << (10 * (i + 1))
-		}
-	}
-	n, err := strconv.ParseInt(number, 10, 64)
-	if err != nil || n < 1 || n > (1<<40)/unit || unit == 1 && number != text {
-		in.Max.Fail("binding.max", "write 25 MiB", "%q is no size", text)
-		return
-	}
-	rule.MaxBytes = n * unit
+	return r
 }
 
-func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
-	collection := CollectionOf(f.Type)
-	for _, key := range []string{"map", "with", "read", "write", "default", "except", "people", "via", "workflow", "debounce"} {
-		if other, isSet := n.Get(key); isSet {
-			other.Fail("binding.comments", "remove the key", "a log has no such rule")
-		}
+// ImageNames returns the names of the attachments that the CommonMark text of an entry
+// displays, if the system's format needs a URL for an image.
+func (r CollectionRule) ImageNames(text string) []string {
+	if r.Local != connectors.Comments || !markup.NeedsImageURL(cmp.Or(r.FormatOverride, r.format)) {
+		return nil
 	}
-	if in.Field == "" {
-		n.Fail("binding.local_field", "state field: "+string(collection), "%s are one local field", collection)
-		return
-	}
-	if i := slices.IndexFunc(l.b.collections, func(r CollectionRule) bool { return r.Local == collection }); i >= 0 {
-		n.Fail("binding.comments", "keep one of them", "%s are bound twice: also to %s", collection, l.b.collections[i].Name)
-		return
-	}
-	text := &Rule{Field: f, Locals: []string{in.Field}}
-	rule := CollectionRule{Name: f.Name, Local: collection, Direction: in.Direction, MaxBytes: defaultMaxAttachmentBytes, Zone: l.timeZone(n, f, in)}
-	if in.Format != "" && l.format(n, text, in) {
-		rule.FormatOverride = text.FormatOverride
-	}
-	l.maxBytes(&rule, in)
-	if in.Send.Shape() != yamlfile.Absent {
-		rule.Filter = l.compiler.compile(in.Send, "send", mapType(), cel.BoolType)
-		rule.FilterInternal = rule.Filter.CheckMembers(in.Send, sendMembers(collection)...) && (rule.Filter.Mentions("internal") || rule.Filter.Mentions("kind"))
-		rule.FilterInternal = rule.FilterInternal && f.Visibility != pact.VisibilityPublic
-	}
-	if in.Byline.Shape() != yamlfile.Absent {
-		rule.Byline = l.compiler.compile(in.Byline, "byline", mapType(), cel.StringType)
-		if rule.Byline.CheckMembers(in.Byline, "author", "site", "time") {
-			if v, p := rule.Byline.Eval(BylineInput("Ann", "acme", "2026-03-01 14:05 UTC")); p != nil || v.Kind() != value.KindText {
-				in.Byline.Fail("binding.expression", "use it.author.name, it.site and it.time", "byline gives no text")
-			}
-		}
-	}
-	l.b.collections = append(l.b.collections, rule)
+	return markup.ImageNames(text)
+}
+
+// DiffersOnlyInURLs reports whether two bodies in the system's format differ, but only in
+// the URLs of the attachments that they display.
+func (r CollectionRule) DiffersOnlyInURLs(a, b string) bool {
+	return r.files.DiffersOnlyInURLs(cmp.Or(r.FormatOverride, r.format), a, b)
 }

@@ -1,7 +1,6 @@
-package binding
+package expr
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -111,10 +110,10 @@ func (p *Program) CheckMembers(n yamlfile.Node, known ...string) (ok bool) {
 		return false
 	}
 	ok = true
-	for _, part := range p.Members() {
-		if !slices.Contains(known, part.Name) {
-			n.FailAt(n.InnerPosition(part.Line, part.Column), "binding.expression", yamlfile.DidYouMean(part.Name, known),
-				"%s: it has no part %q", p.key, part.Name)
+	for _, member := range p.Members() {
+		if !slices.Contains(known, member.Name) {
+			n.FailAt(n.InnerPosition(member.Line, member.Column), "binding.expression", yamlfile.DidYouMean(member.Name, known),
+				"%s: it has no part %q", p.key, member.Name)
 			ok = false
 		}
 	}
@@ -123,52 +122,54 @@ func (p *Program) CheckMembers(n yamlfile.Node, known ...string) (ok bool) {
 
 // CheckFields returns the type errors of the expression if the members of `it` are local fields of
 // the given kinds. Comparisons with null are allowed.
-func mistyped(source string, parts map[string]*cel.Type) (messages []string) {
+func (p *Program) CheckFields(kinds map[string]connectors.FieldKind) []string {
+	declared := []cel.EnvOption{cel.Variable("it", mapType())}
+	for _, name := range slices.Sorted(maps.Keys(kinds)) {
+		declared = append(declared, cel.Variable("it."+name, localType(kinds[name]))) // CEL resolves the longest matching name
+	}
+	return slices.DeleteFunc(p.typeErrors(declared...), func(message string) bool { return strings.Contains(message, "null") })
+}
+
+// CheckValue returns the type errors of a read expression if it.value is a local field of kind k.
+func (p *Program) CheckValue(k connectors.FieldKind) []string {
+	return p.typeErrors(cel.Variable("it", cel.MapType(cel.StringType, localType(k))))
+}
+
+// ResultFits returns the result type of a write expression, and whether it fits a local field of kind k.
+func (p *Program) ResultFits(k connectors.FieldKind) (resultType string, ok bool) {
+	return p.output.String(), assignable(p.output, writeTypes(k))
+}
+
+// typeErrors compiles the expression again with the given variables, and returns its errors.
+func (p *Program) typeErrors(variables ...cel.EnvOption) (messages []string) {
 	c, err := NewCompiler()
 	if err != nil {
 		return []string{err.Error()}
 	}
-	declared := []cel.EnvOption{cel.Variable("it", mapType())}
-	for _, name := range slices.Sorted(maps.Keys(parts)) {
-		declared = append(declared, cel.Variable("it."+name, parts[name])) // CEL resolves the longest matching name
-	}
-	env, err := c.base.Extend(declared...)
+	env, err := c.base.Extend(variables...)
 	if err != nil {
 		return []string{err.Error()}
 	}
-	_, issues := env.Compile(source)
+	_, issues := env.Compile(p.source)
 	for _, e := range issues.Errors() {
-		if message, _, _ := strings.Cut(e.Message, "\n"); !strings.Contains(message, "null") {
-			messages = append(messages, message)
-		}
+		message, _, _ := strings.Cut(e.Message, "\n")
+		messages = append(messages, message)
 	}
 	return messages
 }
 
-// The sizes that cost estimates assume.
-const (
-	typicalListLength = 100
-	typicalTextBytes  = 4096
-)
+// Mentions reports whether the expression selects a member called name, or has name as a string
+// literal.
+func (p *Program) Mentions(name string) bool {
+	return len(celast.MatchDescendants(celast.NavigateAST(p.ast), func(e celast.NavigableExpr) bool {
+		return e.Kind() == celast.SelectKind && e.AsSelect().FieldName() == name ||
+			e.Kind() == celast.LiteralKind && e.AsLiteral() == types.String(name)
+	})) > 0
+}
 
-// costReason explains what makes the expression expensive.
-func (p *Program) costReason() string {
-	root := celast.NavigateAST(p.ast)
-	deepest := 0
-	for _, e := range celast.MatchDescendants(root, celast.KindMatcher(celast.ComprehensionKind)) {
-		depth := 0
-		for up, ok := e, true; ok; up, ok = up.Parent() {
-			if up.Kind() == celast.ComprehensionKind {
-				depth++
-			}
-		}
-		deepest = max(deepest, depth)
-	}
-	switch {
-	case deepest > 1:
-		return fmt.Sprintf("%d loops stand inside each other: the cost is the product of their sizes", deepest)
-	case deepest == 1:
-		return "it loops over all elements: the cost grows with their number and size"
-	}
-	return "it works on long texts: the cost grows with their length"
+// UsesOfIt counts the occurrences of the variable `it`.
+func (p *Program) UsesOfIt() int {
+	return len(celast.MatchDescendants(celast.NavigateAST(p.ast), func(e celast.NavigableExpr) bool {
+		return e.Kind() == celast.IdentKind && e.AsIdent() == "it"
+	}))
 }

@@ -1,9 +1,7 @@
-package binding
+package mapping
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
@@ -11,27 +9,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// ForSystem returns a copy of b that uses the text formats and length limits of a system. A format
-// key in the binding takes precedence. Without ForSystem, a text with no format key is neither
-// converted nor shortened.
-func (b *Binding) ForSystem(schema connectors.Schema, caps connectors.Capabilities) *Binding {
-	out := *b
-	out.fields, out.collections = maps.Clone(b.fields), slices.Clone(b.collections)
-	for name, r := range b.fields {
-		at := slices.IndexFunc(schema.Fields, func(f connectors.FieldSchema) bool { return f.Name == r.Locals[0] })
-		if at >= 0 && len(r.Locals) == 1 {
-			// A shortened key could identify another record.
-			out.fields[name] = r.ForField(schema.Fields[at], slices.Contains(b.pact.Key, name))
-		}
-	}
-	for i := range out.collections {
-		l := &out.collections[i]
-		c := caps.Collections[l.Local]
-		l.format, l.limit = markup.Format(c.Format), limit{characters: c.MaxLength, bytes: c.MaxBytes}
-	}
-	return &out
-}
-
+// ForField returns a copy of r that uses the type, text format and length limit of the local
+// field f. A field of the natural key is never shortened, because it could then identify another record.
 func (r *Rule) ForField(f connectors.FieldSchema, isKey bool) *Rule {
 	out := *r
 	out.localKind = f.Kind

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -23,17 +24,17 @@ var numberAndURLFields = []connectors.FieldSchema{
 	{Name: localURL, Label: "the record's page", Kind: connectors.FieldText, ReadOnly: true},
 }
 
-func (r *Rule) usesNumberOrURL() bool {
+func readsNumberOrURL(r *mapping.Rule) bool {
 	return slices.Contains(r.Locals, localNumber) || slices.Contains(r.Locals, localURL)
 }
 
 // checkNumberOrURL requires that a rule that reads the record's number or URL is send-only.
-func (l *loader) checkNumberOrURL(n yamlfile.Node, r *Rule) {
-	if !r.usesNumberOrURL() {
+func (l *loader) checkNumberOrURL(n yamlfile.Node, r *mapping.Rule) {
+	if !readsNumberOrURL(r) {
 		return
 	}
 	l.b.usesNumberOrURL = true
-	if r.Direction != Send || len(r.Field.Writers) != 1 {
+	if r.Direction != mapping.Send || len(r.Field.Writers) != 1 {
 		n.Fail("binding.number_or_url", "state direction: send, with this site as the one writer in the pact",
 			"a record's number and URL are its system's own: nobody else can write them")
 	}
@@ -42,7 +43,7 @@ func (l *loader) checkNumberOrURL(n yamlfile.Node, r *Rule) {
 // UsesNumberOrURL reports whether f is derived from the record's number or URL.
 func (b *Binding) UsesNumberOrURL(f crdt.Field) bool {
 	r := b.fields[f]
-	return r != nil && r.usesNumberOrURL()
+	return r != nil && readsNumberOrURL(r)
 }
 
 // WithNumberAndURL returns a copy of rec that has its number, URL and restriction among its fields.
@@ -53,15 +54,29 @@ func (b *Binding) WithNumberAndURL(rec *connectors.Record) *connectors.Record {
 	}
 	out := *rec
 	out.Fields = map[string]value.Value{
-		localNumber: value.Text(cmp.Or(rec.Number, string(rec.Key))), localURL: Canonical(value.Text(rec.URL)),
+		localNumber: value.Text(cmp.Or(rec.Number, string(rec.Key))), localURL: mapping.Canonical(value.Text(rec.URL)),
 		localRestricted: value.Bool(rec.Restricted),
 	}
 	maps.Copy(out.Fields, rec.Fields)
 	return &out
 }
 
-// SharesNumber reports whether the other members may see each record's number and URL.
-func (b *Binding) SharesNumber() bool { return b.shareNumber }
+// localRestricted is the name under which match sees Record.Restricted.
+const localRestricted = "$restricted"
 
-// WriteOnly reports whether the binding is for a system that cannot be read.
-func (b *Binding) WriteOnly() bool { return b.writeOnly }
+// IsRestricted reports whether rec must stay at its site because it is restricted and the binding
+// does not set share_restricted. That takes precedence over match and on_out_of_scope.
+func (b *Binding) IsRestricted(rec *connectors.Record) bool {
+	return rec.Restricted && !b.shareRestricted
+}
+
+// matchInput returns the fields that match sees. A record without $restricted, as in a test case,
+// is not restricted.
+func (b *Binding) matchInput(local map[string]value.Value) map[string]value.Value {
+	if _, given := local[localRestricted]; given || !b.matchesRestricted {
+		return local
+	}
+	input := map[string]value.Value{localRestricted: value.Bool(false)}
+	maps.Copy(input, local)
+	return input
+}

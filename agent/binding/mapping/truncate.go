@@ -1,4 +1,4 @@
-package binding
+package mapping
 
 import (
 	"sort"
@@ -71,11 +71,10 @@ func cutAtBreak(text string, n int) string {
 	return text[:n]
 }
 
-// Shortened returns the local values that represent v as field f, if v exceeds the limit that the
+// Shortened returns the local values that represent v, if v exceeds the limit that the
 // system declares.
-func (b *Binding) Shortened(f crdt.Field, v value.Value) (local map[string]value.Value, ok bool) {
-	r := b.fields[f]
-	if r == nil || r.limit == (limit{}) {
+func (r *Rule) Shortened(v value.Value) (local map[string]value.Value, ok bool) {
+	if r.limit == (limit{}) {
 		return nil, false
 	}
 	unlimited := *r
@@ -88,12 +87,11 @@ func (b *Binding) Shortened(f crdt.Field, v value.Value) (local map[string]value
 }
 
 // Truncated reports whether local has the start of the text v, without its end.
-func (b *Binding) Truncated(f crdt.Field, v value.Value, local map[string]value.Value) bool {
-	r := b.fields[f]
-	return r != nil && r.isText() && r.Truncated(v, local)
+func (r *Rule) Truncated(v value.Value, local map[string]value.Value) bool {
+	return r.isText() && r.truncated(v, local)
 }
 
-func (r *Rule) Truncated(v value.Value, local map[string]value.Value) bool {
+func (r *Rule) truncated(v value.Value, local map[string]value.Value) bool {
 	visible, p := r.Get(local)
 	if p != nil {
 		return false
@@ -109,10 +107,9 @@ func (r *Rule) Truncated(v value.Value, local map[string]value.Value) bool {
 	return ok
 }
 
-// Clipped returns the value of the text field f cut to the pact's max, if it exceeds it.
-func (b *Binding) Clipped(f crdt.Field, local map[string]value.Value) (v value.Value, ok bool) {
-	r := b.fields[f]
-	if r == nil || !r.isText() {
+// Clipped returns the value of the text field cut to the pact's max, if it exceeds it.
+func (r *Rule) Clipped(local map[string]value.Value) (v value.Value, ok bool) {
+	if !r.isText() {
 		return v, false
 	}
 	whole, p := r.Decode([]value.Value{local[r.Locals[0]]})
@@ -205,7 +202,7 @@ func (r *Rule) keepPushedOut(base value.Value, before, after map[string]value.Va
 	name := r.Locals[0]
 	old, edited := before[name].AsText(), after[name].AsText()
 	atLimit := !r.limit.allows(edited+"x") || r.limit.bytes > 0 && len(edited) > r.limit.bytes-utf8.UTFMax
-	if !atLimit || r.Format != "" && r.Format != markup.Plain || r.Truncated(base, before) {
+	if !atLimit || r.Format != "" && r.Format != markup.Plain || r.truncated(base, before) {
 		return after
 	}
 	end, _ := pushedOut(old, edited)

@@ -5,7 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -38,7 +41,7 @@ type testRun struct {
 
 // Test runs the test cases in file order. The results quote only values from the cases.
 func (b *Binding) Test() []TestResult {
-	results, _ := b.runTests()
+	results, _ := runTests(b)
 	return results
 }
 
@@ -53,7 +56,8 @@ func (b *Binding) TestFindings() []Finding {
 	return yamlfile.Sort(out)
 }
 
-func (b *Binding) runTests() ([]TestResult, map[string]bool) {
+// runTests returns the results of the test cases, and the paths of the table rows that they cover.
+func runTests(b *Binding) ([]TestResult, map[string]bool) {
 	seen := map[string]bool{}
 	var out []TestResult
 	for _, c := range b.tests {
@@ -141,7 +145,7 @@ func (run *testRun) checkSteps() {
 			continue
 		}
 		run.markCovered(f, v)
-		if got, p := run.b.transitionPath(f, v, run.c.local); p != nil {
+		if got, p := run.transitionPath(f, v); p != nil {
 			run.fail(path, name, fmt.Sprint(want), "", "%s", p.Message)
 		} else if !slices.Equal(got, want) {
 			run.fail(path, name, fmt.Sprint(want), fmt.Sprint(got), "got %q, want %q", got, want)
@@ -173,7 +177,7 @@ func (run *testRun) markCovered(f crdt.Field, v value.Value) {
 		return
 	}
 	for _, row := range r.Table.Rows {
-		if row.Value.Equal(v) || slices.Contains(Texts(v), row.Value.AsText()) {
+		if row.Value.Equal(v) || slices.Contains(mapping.Texts(v), row.Value.AsText()) {
 			run.coveredRows[row.Path] = true
 		}
 	}
@@ -185,8 +189,28 @@ func matchesExpected(got, want value.Value) bool {
 	if k := got.Kind(); k == value.KindDate || k == value.KindTime {
 		return got.String() == want.AsText()
 	}
-	if want.Kind() == value.KindList && got.Kind() == value.KindList && len(Texts(got)) == got.Len() {
-		return SetOf(Texts(got)).Equal(SetOf(Texts(want)))
+	if want.Kind() == value.KindList && got.Kind() == value.KindList && len(mapping.Texts(got)) == got.Len() {
+		return mapping.SetOf(mapping.Texts(got)).Equal(mapping.SetOf(mapping.Texts(want)))
 	}
-	return SameLocal(got, want)
+	return mapping.SameLocal(got, want)
+}
+
+// transitionPath returns the statuses that are written, in order, when the case receives v.
+func (run *testRun) transitionPath(f crdt.Field, v value.Value) ([]string, *model.Problem) {
+	b, local := run.b, run.c.local
+	rec, name := &connectors.Record{Fields: maps.Clone(local)}, b.Locals(f)[0]
+	var out []string
+	var passed []value.Value
+	for {
+		writes, p := b.Put(f, v, rec.Fields)
+		if p != nil || len(writes) == 0 || slices.ContainsFunc(passed, rec.Fields[name].Equal) {
+			return out, p
+		}
+		passed = append(passed, rec.Fields[name])
+		if writes, p = b.NextTransition(f, writes, rec, passed); p != nil {
+			return out, p
+		}
+		maps.Copy(rec.Fields, writes)
+		out = append(out, mapping.StatusText(writes[name]))
+	}
 }

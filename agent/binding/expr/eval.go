@@ -1,0 +1,123 @@
+package expr
+
+import (
+	"fmt"
+	"strings"
+
+	"cel.dev/cel-go/cel"
+	celast "cel.dev/cel-go/common/ast"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// The codes of a model.Problem from an expression.
+const (
+	CodeExpression = "value.expression" // the expression failed
+	CodeSize       = "value.size"       // the input or result exceeds MaxBytes
+)
+
+// Program is a compiled expression over the variable `it`. It is safe for concurrent use.
+type Program struct {
+	key      string // the YAML key, such as "read", for messages
+	source   string
+	compiled cel.Program
+	ast      *celast.AST
+	output   *cel.Type
+}
+
+// Eval evaluates the expression with the given value of `it`.
+func (p *Program) Eval(it value.Value) (value.Value, *model.Problem) {
+	size := sizeOf(it)
+	if size > MaxBytes {
+		return value.Null(), &model.Problem{Code: CodeSize, Message: fmt.Sprintf("%s: the input has %d bytes, limit %d", p.key, size, MaxBytes)}
+	}
+	out, _, err := p.compiled.Eval(map[string]any{"it": toCEL(it)})
+	if err != nil {
+		return value.Null(), p.explain(err, size)
+	}
+	v, err := fromCEL(out, 0)
+	if err != nil {
+		return value.Null(), p.explain(err, size)
+	}
+	if n := sizeOf(v); n > MaxBytes {
+		return value.Null(), &model.Problem{Code: CodeSize, Message: fmt.Sprintf("%s: the result has %d bytes, limit %d", p.key, n, MaxBytes)}
+	}
+	return v, nil
+}
+
+// EvalBool is like Eval for a condition.
+func (p *Program) EvalBool(it value.Value) (bool, *model.Problem) {
+	v, problem := p.Eval(it)
+	if problem != nil {
+		return false, problem
+	}
+	if v.Kind() != value.KindBool {
+		return false, &model.Problem{Code: CodeExpression, Message: fmt.Sprintf("%s: returns %s, want bool", p.key, v.Kind())}
+	}
+	return v.AsBool(), nil
+}
+
+// EvalExact is like Eval, for results that are stored. It returns a problem instead of rounding a
+// decimal that a double cannot represent.
+func (p *Program) EvalExact(it value.Value) (value.Value, *model.Problem) {
+	if !survivesDouble(it) {
+		return value.Null(), &model.Problem{
+			Code: CodeExpression, Message: p.key + ": the number has more digits than an expression keeps",
+			Suggestion: "map the field without an expression",
+		}
+	}
+	return p.Eval(it)
+}
+
+func survivesDouble(v value.Value) bool {
+	if v.Kind() == value.KindDecimal {
+		back, err := fromCEL(toCEL(v), 0)
+		return err == nil && back.Equal(v)
+	}
+	for i := range v.Len() {
+		if !survivesDouble(v.At(i)) {
+			return false
+		}
+	}
+	return true
+}
+
+// explain converts an evaluation error to a problem. CEL's messages may quote field values, so they
+// are classified and never repeated.
+func (p *Program) explain(err error, size int) *model.Problem {
+	text := err.Error()
+	out := &model.Problem{
+		Code: CodeExpression, Message: p.key + ": the expression failed on this value",
+		Suggestion: "try it on the record's value; guard missing parts with has()",
+	}
+	switch {
+	case strings.Contains(text, "cost limit"):
+		out.Message = fmt.Sprintf("%s: the expression costs more than %d steps on an input of %d bytes", p.key, maxCost, size)
+		out.Suggestion = p.costReason() + "; use a table or a simpler expression"
+	case strings.Contains(text, "memory limit"):
+		out.Message = fmt.Sprintf("%s: the expression builds more than it may hold on an input of %d bytes", p.key, size)
+		out.Suggestion = "it may return at most " + maxBytesText
+	case strings.HasPrefix(text, "no such key"):
+		out.Message = p.key + ": the expression reads a part that is not there"
+	case strings.HasPrefix(text, "no such overload"):
+		out.Message = p.key + ": the expression mixes types"
+		out.Suggestion = "convert with string(), int(), double()"
+	}
+	return out
+}
+
+// sizeOf returns the number of content bytes in v, plus one for each nested value.
+func sizeOf(v value.Value) int {
+	n := 1 + len(v.AsText())
+	if v.Kind() == value.KindBytes {
+		n += len(v.AsBytes())
+	}
+	for i := range v.Len() {
+		n += sizeOf(v.At(i))
+	}
+	for _, k := range v.Keys() {
+		n += len(k)
+	}
+	return n
+}

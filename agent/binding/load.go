@@ -1,0 +1,324 @@
+package binding
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding/expr"
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Sources provides the pacts, files and connectors that a binding may refer to.
+type Sources struct {
+	Pacts []*pact.Pact
+	// Read returns a file that the binding names, by a path relative to the binding file. Its error
+	// appears in a finding. If Read is nil, no file can be read.
+	Read func(path string) ([]byte, error)
+	// Connectors lists the valid connector names. Nil allows any name.
+	Connectors []string
+}
+
+// loader compiles one file and adds its findings to doc.
+type loader struct {
+	read     func(path string) ([]byte, error)
+	doc      *yamlfile.Document
+	compiler expr.Compiler
+	pact     *pact.Pact
+	b        *Binding
+}
+
+// Load compiles the binding in src, which is the content of the named file. The binding selects one
+// of pacts by name. Load returns either a binding or findings; use LoadFrom to get warnings too.
+func Load(name string, src []byte, pacts ...*pact.Pact) (*Binding, []Finding) {
+	b, findings := LoadFrom(name, src, Sources{Pacts: pacts})
+	if b != nil {
+		return b, nil
+	}
+	return nil, findings
+}
+
+// LoadFrom is like Load, but can read the files that the binding names, and also returns warnings.
+// The binding is nil if any finding is an error.
+func LoadFrom(name string, src []byte, from Sources) (*Binding, []Finding) {
+	var in file
+	doc, findings := yamlfile.Load(name, src, Kind, &in)
+	if len(findings) > 0 {
+		return nil, findings
+	}
+	c, err := expr.NewCompiler()
+	if err != nil {
+		doc.Fail("binding.expression", "", "", "%s", err)
+		return nil, doc.Findings()
+	}
+	l := &loader{doc: doc, compiler: c, read: from.Read, b: &Binding{
+		doc: doc, name: in.Metadata.Name, system: in.System, onInitialSync: in.OnInitialSync, fields: map[crdt.Field]*mapping.Rule{},
+	}}
+	if c := in.System.Connector; c != "" && from.Connectors != nil && !slices.Contains(from.Connectors, c) {
+		doc.Fail("binding.connector", "/system/connector", yamlfile.DidYouMean(c, from.Connectors), "there is no connector %q", c)
+	}
+	if l.b.system.Name = cmp.Or(in.System.Name, in.System.Connection, in.System.Connector); l.b.system.Name == "" {
+		doc.Fail("binding.system", "/system", "state name: as the agent's file calls it", "names neither a system nor a connector")
+	}
+	l.b.scope = readScope(in.System.Scope)
+	if l.choosePact(in.Pact, from.Pacts) {
+		l.header(&in)
+		l.fields(in.Fields)
+		l.notes(in.Notes)
+		l.b.tests = l.tests(in.Tests)
+		l.lint()
+	}
+	if findings = doc.Findings(); len(yamlfile.Errors(findings)) > 0 {
+		return nil, findings
+	}
+	bundled, more := Bundle(name, src, from.Read)
+	if len(more) > 0 {
+		return nil, more
+	}
+	l.b.selection = findSelection(l.b)
+	sum := sha256.Sum256(bundled)
+	l.b.source, l.b.revision = bundled, max(binary.BigEndian.Uint32(sum[:]), 1)
+	return l.b, findings
+}
+
+// readScope returns a scope as text, with the elements of a list separated by
+// commas. The connector's own types are applied when the object is opened.
+func readScope(n yamlfile.Node) map[string]string {
+	if n.Shape() == yamlfile.Absent || !n.Want(yamlfile.Mapping) {
+		return nil
+	}
+	scope := map[string]string{}
+	for _, e := range n.Entries() {
+		items := []yamlfile.Node{e.Value}
+		if e.Value.Shape() == yamlfile.List {
+			items = e.Value.Items()
+		}
+		var texts []string
+		for _, item := range items {
+			// A number must be quoted, so that an id such as 007 keeps its digits.
+			var text string
+			if v, _ := item.Scalar(); v == true || v == false {
+				text = fmt.Sprint(v)
+			} else {
+				item.Decode(&text)
+			}
+			if e.Value.Shape() == yamlfile.List && strings.Contains(text, ",") {
+				item.Fail("binding.system", "", "an element of a scope list cannot contain a comma")
+			}
+			texts = append(texts, text)
+		}
+		scope[e.Key] = strings.Join(texts, ",")
+	}
+	return scope
+}
+
+// choosePact selects the pact that text names, as "name" or "name@version".
+func (l *loader) choosePact(text string, pacts []*pact.Pact) bool {
+	name, version, isSet := strings.Cut(text, "@")
+	var known []string
+	for _, p := range pacts {
+		known = append(known, string(p.Name))
+		if string(p.Name) != name {
+			continue
+		}
+		if isSet && version != strconv.FormatUint(uint64(p.Version), 10) {
+			l.doc.Fail("binding.pact", "/pact", "check the fields against the new version, then state @"+
+				strconv.FormatUint(uint64(p.Version), 10), "the binding is for version %s of the pact, in force is %d", version, p.Version)
+			if n, ok := l.doc.Get("/pact"); ok {
+				n.FixByReplacing(name + "@" + strconv.FormatUint(uint64(p.Version), 10))
+			}
+			return false
+		}
+		l.pact, l.b.pact = p, p
+		return true
+	}
+	l.doc.Fail("binding.pact", "/pact", yamlfile.DidYouMean(name, known), "no pact %q is known here", name)
+	return false
+}
+
+func (l *loader) header(in *file) {
+	if in.Match.Shape() != yamlfile.Absent {
+		l.b.match = l.compiler.Condition(in.Match, "match")
+		source, _ := in.Match.Text()
+		l.b.matchesRestricted = strings.Contains(source, localRestricted)
+	}
+	l.b.shareNumber, l.b.shareHolds = in.ShareNumber, in.ShareHolds
+	l.b.manual = in.Manual
+	l.b.shareRestricted = in.ShareRestricted
+	l.b.writeOnly = in.WriteOnly
+	l.onOutOfScope(in)
+	l.onDelete(in.OnDelete)
+	l.b.onCreate = l.values(in.OnCreate)
+	l.brakes(in.Brakes)
+	site, prefers := strings.CutPrefix(in.OnInitialSync, preferPrefix)
+	switch {
+	case in.OnInitialSync == "", in.OnInitialSync == initialSyncNewest, in.OnInitialSync == initialSyncHold:
+	case !prefers:
+		l.doc.Fail("binding.on_initial_sync", "/on_initial_sync", "newest, prefer <site>, or hold", "on_initial_sync is %q", in.OnInitialSync)
+	case !l.pact.IsMember(crdt.Site(site)):
+		var members []string
+		for _, m := range l.pact.Members {
+			members = append(members, string(m))
+		}
+		n, _ := l.doc.Get("/on_initial_sync")
+		n.FailAt(n.InnerPosition(1, len(preferPrefix)), "binding.on_initial_sync", yamlfile.DidYouMean(site, members), "%q is no member of the pact", site)
+	}
+}
+
+// values loads a mapping from local fields to values. The result is empty if n is absent.
+func (l *loader) values(n yamlfile.Node) map[string]value.Value {
+	out := map[string]value.Value{}
+	if n.Shape() != yamlfile.Absent {
+		n.Want(yamlfile.Mapping)
+	}
+	for _, e := range n.Entries() {
+		out[e.Key] = l.value(e.Value)
+	}
+	return out
+}
+
+// value converts a node of any shape to a value.
+func (l *loader) value(n yamlfile.Node) value.Value {
+	switch n.Shape() {
+	case yamlfile.Null, yamlfile.Absent:
+		return value.Null()
+	case yamlfile.Mapping:
+		return value.Map(l.values(n))
+	case yamlfile.List:
+		var list []value.Value
+		for _, item := range n.Items() {
+			list = append(list, l.value(item))
+		}
+		return value.List(list...)
+	}
+	scalar, ok := n.Scalar()
+	switch s := scalar.(type) {
+	case string:
+		return value.Text(s)
+	case int64:
+		if ok {
+			return value.Int(s)
+		}
+	case bool:
+		return value.Bool(s)
+	case float64:
+		if v, fits := value.Float(s); fits && ok {
+			return v
+		}
+	}
+	n.Fail("yaml.range", "", "the number is out of range")
+	return value.Null()
+}
+
+// fieldNames returns the names of the pact's fields, for suggestions.
+func (l *loader) fieldNames() []string {
+	names := make([]string, len(l.pact.Fields))
+	for i, f := range l.pact.Fields {
+		names[i] = string(f.Name)
+	}
+	return slices.Clip(names)
+}
+
+func (l *loader) onOutOfScope(in *file) {
+	switch in.OnOutOfScope {
+	case "", outOfScopeDetach, outOfScopeKeep:
+	default:
+		l.doc.Fail("binding.on_out_of_scope", "/on_out_of_scope", "detach, which deletes nothing, or keep to go on sharing it", "on_out_of_scope is %q", in.OnOutOfScope)
+		return
+	}
+	if in.OnOutOfScope != "" && in.Match.Shape() == yamlfile.Absent {
+		l.doc.Warn("binding.on_out_of_scope", "/on_out_of_scope", "remove the key, or state a match", "without match no record ever leaves")
+	}
+	l.b.onOutOfScope = in.OnOutOfScope
+}
+
+// onDelete loads the on_delete key.
+func (l *loader) onDelete(n yamlfile.Node) {
+	const hint = "hold, ignore, delete, or {set: {FIELD: VALUE}, comment: TEXT}"
+	switch n.Shape() {
+	case yamlfile.Absent:
+		return
+	case yamlfile.Mapping:
+		var in onDeleteFile
+		if !n.Decode(&in) {
+			return
+		}
+		l.b.onDelete.Comment = in.Comment
+		if in.Set.Shape() != yamlfile.Absent {
+			l.b.onDelete.Set = l.values(in.Set)
+		}
+		if in.Comment == "" && len(l.b.onDelete.Set) == 0 {
+			n.Fail("binding.on_delete", hint, "says nothing to set and nothing to comment")
+		}
+		return
+	}
+	switch word, ok := n.Text(); word {
+	case deleteHold:
+	case deleteIgnore:
+		l.b.onDelete.Ignore = true
+	case deleteDelete:
+		l.b.onDelete.Delete = true
+	default:
+		if !ok {
+			word = n.Shape().String()
+		}
+		n.Fail("binding.on_delete", hint, "on_delete cannot be %s", word)
+	}
+}
+
+// brakes loads the hourly limits.
+func (l *loader) brakes(n yamlfile.Node) {
+	if n.Shape() == yamlfile.Absent {
+		return
+	}
+	if !n.Want(yamlfile.Mapping) {
+		return
+	}
+	l.b.brakes = map[string]int{}
+	known := map[string]bool{}
+	for _, kind := range brakeKinds {
+		known[kind] = true
+	}
+	for _, e := range n.Entries() {
+		if !known[e.Key] {
+			e.Value.FailKey("binding.brake", yamlfile.DidYouMean(e.Key, brakeKinds), "there is no brake %q", e.Key)
+			continue
+		}
+		scalar, _ := e.Value.Scalar()
+		switch limit := scalar.(type) {
+		case string:
+			if limit == noLimit {
+				l.b.brakes[e.Key] = -1
+				continue
+			}
+		case int64:
+			if limit > 0 && limit <= maxBrakeLimit {
+				l.b.brakes[e.Key] = int(limit)
+				continue
+			}
+		}
+		e.Value.Fail("binding.brake", "a number of 1 or more in an hour, or none", "the limit cannot be read")
+	}
+}
+
+const linkFieldPath = "/notes/link_field"
+
+// notes loads the notes key. It must run after the fields are loaded.
+func (l *loader) notes(n Notes) {
+	n.Links = n.Links || n.LinkField != ""
+	l.b.notes = n
+	for _, name := range l.b.names {
+		if slices.Contains(l.b.fields[name].Locals, n.LinkField) {
+			l.doc.Fail("binding.local_field", linkFieldPath, "use a field that only shows the links",
+				"local field %q is also bound to %s", n.LinkField, name)
+		}
+	}
+}

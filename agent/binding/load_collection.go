@@ -1,0 +1,103 @@
+package binding
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// CollectionOf returns the system's collection for a pact field of type t.
+func CollectionOf(t pact.FieldType) connectors.Collection {
+	switch t {
+	case pact.TypeWorklogs:
+		return connectors.Worklogs
+	case pact.TypeAttachments:
+		return connectors.Attachments
+	}
+	return connectors.Comments
+}
+
+// defaultMaxAttachmentBytes is the default of the max key.
+const defaultMaxAttachmentBytes = 100 << 20
+
+func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
+	collection := CollectionOf(f.Type)
+	for _, key := range []string{"map", "with", "read", "write", "default", "except", "people", "via", "workflow", "debounce"} {
+		if other, isSet := n.Get(key); isSet {
+			other.Fail("binding.comments", "remove the key", "a log has no such rule")
+		}
+	}
+	if in.Field == "" {
+		n.Fail("binding.local_field", "state field: "+string(collection), "%s are one local field", collection)
+		return
+	}
+	if i := slices.IndexFunc(l.b.collections, func(r mapping.CollectionRule) bool { return r.Local == collection }); i >= 0 {
+		n.Fail("binding.comments", "keep one of them", "%s are bound twice: also to %s", collection, l.b.collections[i].Name)
+		return
+	}
+	text := &mapping.Rule{Field: f, Locals: []string{in.Field}}
+	rule := mapping.CollectionRule{Name: f.Name, Local: collection, Direction: in.Direction, MaxBytes: defaultMaxAttachmentBytes, Zone: l.timeZone(n, f, in)}
+	if in.Format != "" && l.format(n, text, in) {
+		rule.FormatOverride = text.FormatOverride
+	}
+	l.maxBytes(&rule, in)
+	if in.Send.Shape() != yamlfile.Absent {
+		rule.Filter = l.compiler.Condition(in.Send, "send")
+		rule.FilterInternal = rule.Filter.CheckMembers(in.Send, sendMembers(collection)...) && (rule.Filter.Mentions("internal") || rule.Filter.Mentions("kind"))
+		rule.FilterInternal = rule.FilterInternal && f.Visibility != pact.VisibilityPublic
+	}
+	if in.Byline.Shape() != yamlfile.Absent {
+		rule.Byline = l.compiler.Text(in.Byline, "byline")
+		if rule.Byline.CheckMembers(in.Byline, "author", "site", "time") {
+			if v, p := rule.Byline.Eval(mapping.BylineInput("Ann", "acme", "2026-03-01 14:05 UTC")); p != nil || v.Kind() != value.KindText {
+				in.Byline.Fail("binding.expression", "use it.author.name, it.site and it.time", "byline gives no text")
+			}
+		}
+	}
+	l.b.collections, l.b.modelCollections = append(l.b.collections, rule), append(l.b.modelCollections, rule)
+}
+
+// sendMembers returns the members of `it` in a send expression.
+func sendMembers(collection connectors.Collection) []string {
+	if collection == connectors.Attachments {
+		return []string{"internal", "kind", "author", "name", "media", "bytes"}
+	}
+	return []string{"internal", "kind", "body", "author"}
+}
+
+// maxBytes loads the max key, which is a number of bytes, KiB, MiB or GiB.
+func (l *loader) maxBytes(rule *mapping.CollectionRule, in *fieldFile) {
+	if in.Max.Shape() == yamlfile.Absent {
+		return
+	}
+	if rule.Local != connectors.Attachments {
+		in.Max.Fail("binding.comments", "remove the key", "only a log of attachments has it")
+		return
+	}
+	text, isText := in.Max.Text()
+	if !isText {
+		var plain int64
+		if !in.Max.Decode(&plain) {
+			return // Decode added a finding
+		}
+		text = strconv.FormatInt(plain, 10)
+	}
+	number, unit := strings.TrimRight(text, " KMGiB"), int64(1)
+	for i, name := range []string{"KiB", "MiB", "GiB"} {
+		if strings.HasSuffix(text, name) {
+			unit = 1 << (10 * (i + 1))
+		}
+	}
+	n, err := strconv.ParseInt(number, 10, 64)
+	if err != nil || n < 1 || n > (1<<40)/unit || unit == 1 && number != text {
+		in.Max.Fail("binding.max", "write 25 MiB", "%q is no size", text)
+		return
+	}
+	rule.MaxBytes = n * unit
+}

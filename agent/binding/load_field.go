@@ -1,0 +1,402 @@
+package binding
+
+import (
+	"slices"
+	"strings"
+	"time"
+	_ "time/tzdata" // a binding must load on a machine without zone files
+
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/connectors/markup"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+func (l *loader) fields(n yamlfile.Node) {
+	if !n.Want(yamlfile.Mapping) {
+		return
+	}
+	if len(n.Entries()) == 0 {
+		n.Fail("binding.empty", "map one: "+strings.Join(l.fieldNames()[:1], "")+": LOCAL_FIELD", "the binding maps no field")
+	}
+	for _, e := range n.Entries() {
+		f, ok := l.pact.Field(crdt.Field(e.Key))
+		if !ok {
+			e.Value.FailKey("binding.unknown_field", yamlfile.DidYouMean(e.Key, l.fieldNames()),
+				"pact %s has no field %q", l.pact.Name, e.Key)
+			continue
+		}
+		var in fieldFile
+		if text, short := e.Value.Text(); short {
+			in.Field = text
+		} else if !e.Value.Decode(&in) {
+			continue
+		}
+		if l.checkCommon(e.Value, f, &in) {
+			l.field(e.Value, f, &in)
+		}
+	}
+}
+
+// checkCommon validates the keys that fields of all types have.
+func (l *loader) checkCommon(n yamlfile.Node, f *pact.Field, in *fieldFile) bool {
+	if in.Transform.Shape() != yamlfile.Absent {
+		in.Transform.FailKey("binding.unsupported", "use map, or read and write; scripts are left out, since nothing here could bound their memory",
+			"transform is not available: no agent would do it")
+		in.Transform.FixByRemoving()
+	}
+	if (in.Field == "") == (len(in.Fields) == 0) {
+		n.Fail("binding.local_field", "state field: LOCAL_FIELD", "names no local field, or both field and fields")
+		return false
+	}
+	l.direction(n, f, in)
+	if in.Unmapped != "" && !slices.Contains(unmappedValues, in.Unmapped) {
+		l.doc.FailKeyword("binding.unmapped", n.Path+"/unmapped", in.Unmapped, unmappedValues, "unmapped is %q", in.Unmapped)
+	}
+	if in.Unmapped == unmappedClear && f.Required {
+		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", "hold or keep", "the pact requires a value: it cannot be cleared")
+		if word, ok := n.Get("unmapped"); ok {
+			word.FixByReplacing(unmappedHold)
+		}
+	}
+	return true
+}
+
+// direction validates in.Direction and sets its default. A field may be one-way only if the pact
+// names its writers.
+func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
+	path := n.Path + "/direction"
+	if l.b.writeOnly { // users cannot edit such a system, so it cannot diverge
+		if in.Direction != "" && in.Direction != mapping.Receive {
+			l.doc.Fail("binding.direction", path, "remove direction", "direction is %q, but the binding is write_only", in.Direction)
+		}
+		in.Direction = mapping.Receive
+		return
+	}
+	switch in.Direction {
+	case mapping.Both, mapping.Send, mapping.Receive:
+	case "":
+		if len(f.Writers) > 0 && len(f.Writers) < len(l.pact.Members) {
+			n.Fail("binding.one_writer", "state direction: send where the writer is you, otherwise direction: receive",
+				"the pact lets only %v write this field", f.Writers)
+			suggestKey(n, "direction", string(mapping.Receive))
+		}
+		in.Direction = mapping.Both
+		return
+	default:
+		l.doc.FailKeyword("binding.direction", path, string(in.Direction), directions, "direction is %q", in.Direction)
+		return
+	}
+	if in.Direction != mapping.Both && len(f.Writers) == 0 {
+		l.doc.Fail("binding.one_writer", path, "name a writer in the pact, or let it travel both ways",
+			"the field is one-way here, but the pact lets every member write it")
+		if word, ok := n.Get("direction"); ok {
+			word.FixByReplacing(string(mapping.Both))
+		}
+	}
+}
+
+// suggestKey attaches a fix to the latest finding, which adds `key: word` to the rule at n.
+func suggestKey(n yamlfile.Node, key, word string) {
+	if _, short := n.Text(); short {
+		local := n.Raw()
+		if strings.ContainsAny(local, ",[]{}") {
+			local = yamlfile.Quote(local)
+		}
+		n.FixByReplacing("{field: " + local + ", " + key + ": " + word + "}")
+		return
+	}
+	n.FixByAdding(key, word)
+}
+
+func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
+	if f.Type.IsCollection() {
+		l.collection(n, f, in)
+		return
+	}
+	for _, only := range []yamlfile.Node{in.Send, in.Byline, in.Max} {
+		if only.Shape() != yamlfile.Absent {
+			only.Fail("binding.comments", "remove the key", "only a log has it")
+			only.FixByRemoving()
+		}
+	}
+	check, err := pact.NewChecker(withTextRefs(f))
+	if err != nil {
+		n.Fail("binding.pact", "", "%s", err)
+		return
+	}
+	r := &mapping.Rule{
+		Field: f, Checker: check, Path: n.Path, Direction: in.Direction, Locals: in.Fields, Zone: l.timeZone(n, f, in),
+		KeepUnmapped:  in.Unmapped == unmappedKeep || in.Unmapped == "" && f.Type == pact.TypePerson,
+		ClearUnmapped: in.Unmapped == unmappedClear,
+	}
+	if in.Field != "" {
+		r.Locals = []string{in.Field}
+	}
+	for i, name := range r.Locals {
+		if name == "" || slices.Contains(r.Locals[:i], name) {
+			n.Fail("binding.local_field", "", "names local field %q twice or not at all", name)
+			return
+		}
+	}
+	if (f.Type == pact.TypePerson) != (in.MatchBy == "email") {
+		n.Fail("binding.match_by", "state match_by: email for a person, and for nothing else", "a person is matched by email")
+		if f.Type == pact.TypePerson {
+			suggestKey(n, "match_by", "email")
+		}
+		return
+	}
+	if !l.people(r, in) || !l.defaultValue(n, r, in) || !l.format(n, r, in) {
+		return
+	}
+	if !l.checkType(n, r, in) {
+		return
+	}
+	mapped, computed := in.Map.Shape() != yamlfile.Absent, hasExpressions(in)
+	switch {
+	case mapped && computed:
+		in.Map.Fail("binding.map", "keep one of them", "map and read/write are both given")
+		return
+	case mapped:
+		l.table(r, in)
+	case computed:
+		l.expressions(n, r, in)
+	case len(r.Locals) > 1:
+		n.Fail("binding.local_field", "give a map, or read and write", "several local fields need a rule")
+	case f.Type == pact.TypeEnum:
+		r.Table = identityTable(f, n.Path)
+	}
+	if in.With.Shape() != yamlfile.Absent {
+		r.With = l.with(f, in.With)
+	}
+	l.via(n, r, in)
+	l.debounce(r, in)
+	l.checkNumberOrURL(n, r)
+	l.addField(f.Name, r)
+}
+
+// checkType validates the keys that depend on the field's type.
+func (l *loader) checkType(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
+	if r.Field.Type.IsRef() && !l.checkRef(n, in) {
+		return false
+	}
+	if r.Field.Type.IsSet() {
+		return l.set(n, r, in)
+	}
+	if in.Except.Shape() != yamlfile.Absent {
+		in.Except.FailKey("binding.except", "remove the key", "only a set leaves elements out")
+		in.Except.FixByRemoving()
+	}
+	if whole := r.Field.Type == pact.TypeCounter || r.Field.Type == pact.TypeJSON; whole && (in.Map.Shape() != yamlfile.Absent || hasExpressions(in) ||
+		in.Default.Shape() != yamlfile.Absent || len(r.Locals) > 1) {
+		n.Fail("binding.rule_not_allowed", "keep field and direction", "a %s is one local field, as it is", r.Field.Type)
+		return false
+	}
+	return true
+}
+
+// people loads the people table of a person field, either inline or from another file.
+func (l *loader) people(r *mapping.Rule, in *fieldFile) bool {
+	path, isText := in.People.Text()
+	switch {
+	case in.People.Shape() == yamlfile.Absent:
+		return true
+	case r.Field.Type != pact.TypePerson || in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent:
+		in.People.FailKey("binding.people", "remove the key", "only a person without map, read and write has a table of people")
+		in.People.FixByRemoving()
+	case isText:
+		r.People = namedPeople(in.People, path, l.read)
+	default:
+		r.People = readPeople(in.People)
+	}
+	return r.People != nil
+}
+
+// defaultValue loads the default key, which is the pact value of an empty local field.
+func (l *loader) defaultValue(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
+	if in.Default.Shape() == yamlfile.Absent {
+		return true
+	}
+	path := n.Path + "/default"
+	v, p := mapping.Coerce(r.Field.Type, l.value(in.Default))
+	switch {
+	case r.Direction == mapping.Receive:
+		l.doc.Fail("binding.default", path, "remove the key", "the field is not sent: nothing reads what is empty")
+		in.Default.FixByRemoving()
+	case p != nil || v.IsNull() || r.Checker.Check(v) != nil:
+		l.doc.Fail("binding.default", path, valueHint(r.Field, in.Default), "the pact's field %s does not allow this value", r.Field.Name)
+	default:
+		r.Default = v
+		return true
+	}
+	return false
+}
+
+// valueHint suggests a valid value of f to replace the one at n.
+func valueHint(f *pact.Field, n yamlfile.Node) string {
+	if text, ok := n.Text(); ok && f.Type == pact.TypeEnum {
+		return yamlfile.DidYouMean(text, f.Values)
+	}
+	if all := samples(f); len(all) > 0 {
+		return "write a " + string(f.Type) + ", such as " + mapping.Labels(all[:1])
+	}
+	return "write a " + string(f.Type)
+}
+
+func (l *loader) expressions(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
+	if in.Read.Shape() == yamlfile.Absent {
+		n.Fail("binding.expression", "add read: the agent compares what is shown before it writes", "write has no read")
+		return
+	}
+	r.Read = l.compiler.Read(in.Read, r.Field.Type)
+	switch {
+	case in.Write.Shape() != yamlfile.Absent:
+		r.Write = l.compiler.Write(in.Write, r.Field.Type)
+	case r.Direction != mapping.Send:
+		n.Fail("binding.expression", "add write, or state direction: send", "read has no write")
+	}
+}
+
+func (l *loader) addField(f crdt.Field, r *mapping.Rule) {
+	l.b.fields[f] = r
+	l.b.names = append(l.b.names, f)
+	slices.Sort(l.b.names)
+}
+
+// withTextRefs returns f with a reference type replaced by the corresponding text type. A binding
+// sees a reference as the local key of the target record; the core converts between keys and record
+// IDs.
+func withTextRefs(f *pact.Field) *pact.Field {
+	out := *f
+	switch f.Type {
+	case pact.TypeRef:
+		out.Type = pact.TypeText
+	case pact.TypeRefSet:
+		out.Type = pact.TypeTextSet
+	default:
+		return f
+	}
+	return &out
+}
+
+// checkRef rejects the keys that a reference field cannot have.
+func (l *loader) checkRef(n yamlfile.Node, in *fieldFile) bool {
+	if in.Map.Shape() == yamlfile.Absent && in.Default.Shape() == yamlfile.Absent && in.Except.Shape() == yamlfile.Absent && in.Unmapped == "" {
+		return true
+	}
+	n.Fail("binding.ref", "keep field and direction, and read and write where the system does not show bare keys",
+		"a link names records: it has no map, default, except or unmapped")
+	return false
+}
+
+// set validates the rule of a set and loads its except key, which lists the elements that sync in
+// neither direction.
+func (l *loader) set(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
+	r.Except = map[string]bool{}
+	for _, item := range in.Except.Items() {
+		text, ok := item.Text()
+		if !ok || strings.TrimSpace(text) == "" {
+			item.Fail("binding.except", "", "is no element")
+			continue
+		}
+		r.Except[strings.TrimSpace(text)] = true
+	}
+	if in.Except.Shape() != yamlfile.Absent {
+		in.Except.Want(yamlfile.List)
+	}
+	if len(r.Locals) > 1 || in.Unmapped != "" || in.Default.Shape() != yamlfile.Absent || hasExpressions(in) {
+		n.Fail("binding.set", "keep field, direction, except and map", "a set is one local field, whose elements are mapped one by one")
+		return false
+	}
+	return true
+}
+
+func hasExpressions(in *fieldFile) bool {
+	return in.Read.Shape() != yamlfile.Absent || in.Write.Shape() != yamlfile.Absent
+}
+
+// format loads the format key, which overrides the format that the connector reports.
+func (l *loader) format(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
+	if in.Format == "" {
+		return true
+	}
+	path := n.Path + "/format"
+	var known []string
+	for _, f := range markup.Formats() {
+		known = append(known, string(f))
+	}
+	switch {
+	case r.Field.Type != pact.TypeRichText && r.Field.Type != pact.TypeComments:
+		l.doc.Fail("binding.format", path, "remove the key, or make the pact's field richtext", "%s has no markup", r.Field.Type)
+		if word, ok := n.Get("format"); ok {
+			word.FixByRemoving()
+		}
+	case !slices.Contains(known, in.Format):
+		l.doc.FailKeyword("binding.format", path, in.Format, known, "format %q is not known", in.Format)
+	case in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent || len(r.Locals) != 1:
+		l.doc.Fail("binding.format", path, "keep one of them", "a text with markup stands in one field, without map and without read")
+	default:
+		r.Format, r.FormatOverride = markup.Format(in.Format), markup.Format(in.Format)
+		return true
+	}
+	return false
+}
+
+// The limits of the debounce key. Systems report times in whole seconds.
+const (
+	minDebounce = time.Second
+	maxDebounce = time.Hour
+)
+
+// debounce loads the debounce key.
+func (l *loader) debounce(r *mapping.Rule, in *fieldFile) {
+	if in.Debounce.Shape() == yamlfile.Absent {
+		return
+	}
+	text, _ := in.Debounce.Text()
+	switch d, err := time.ParseDuration(text); {
+	case r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter || r.Direction == mapping.Receive:
+		in.Debounce.FailKey("binding.debounce", "remove the key", "only a single value that is sent can wait")
+		in.Debounce.FixByRemoving()
+	case err != nil || d < minDebounce || d > maxDebounce:
+		in.Debounce.Fail("binding.debounce", "write it with its unit, such as 30s or 2m", "want a time of 1s to 1h")
+		in.Debounce.FixByReplacing("30s")
+	default:
+		r.Debounce = d
+	}
+}
+
+// timeZone reads the time_zone key of a field. The default is UTC.
+func (l *loader) timeZone(n yamlfile.Node, f *pact.Field, in *fieldFile) *time.Location {
+	path := n.Path + "/time_zone"
+	zone, err := time.LoadLocation(in.TimeZone)
+	switch {
+	case in.TimeZone != "" && f.Type != pact.TypeDate && f.Type != pact.TypeComments:
+		l.doc.Fail("binding.time_zone", path, "remove the key", "only comments and dates have a time zone")
+	case err != nil || zone == time.Local:
+		l.doc.Fail("binding.time_zone", path, "use an IANA name such as Europe/Berlin", "unknown time zone %q", in.TimeZone)
+	default:
+		return zone
+	}
+	return time.UTC
+}
+
+// via loads the via and workflow keys.
+func (l *loader) via(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
+	word, _ := n.Get("via")
+	switch {
+	case in.Via == "":
+		if isSet, ok := n.Get("workflow"); ok {
+			isSet.FailKey("binding.via", "state via: transition", "nothing walks this workflow")
+			n.FixByAdding("via", viaTransition)
+		}
+	case in.Via != viaTransition:
+		l.doc.FailKeyword("binding.via", word.Path, in.Via, []string{viaTransition}, "via is %q", in.Via)
+	case r.Field.Type != pact.TypeEnum || len(r.Locals) != 1 || r.Direction == mapping.Send:
+		word.FailKey("binding.via", "remove the key", "only an enum that is written to one local field has transitions")
+		word.FixByRemoving()
+	default:
+		r.ViaTransition, r.Workflow = true, l.statuses(in.Workflow)
+	}
+}

@@ -1,0 +1,147 @@
+package binding
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// identityTable returns the table of an enum whose local values equal the pact's.
+func identityTable(f *pact.Field, path string) *mapping.Table {
+	var rows []mapping.Row
+	for _, v := range f.Values {
+		rows = append(rows, mapping.Row{Value: value.Text(v), Tuples: [][]value.Value{{value.Text(v)}}, Path: path})
+	}
+	return mapping.NewTable(rows)
+}
+
+// table loads the map key. A row is `value: cell`, `value: [cells]` or `value: {write: cell}`. With
+// several local fields, a cell is a list with one element per field.
+func (l *loader) table(r *mapping.Rule, in *fieldFile) {
+	if !in.Map.Want(yamlfile.Mapping) {
+		return
+	}
+	var rows []mapping.Row
+	for _, e := range in.Map.Entries() {
+		v, ok := l.rowKey(r.Field, e)
+		if !ok {
+			continue
+		}
+		row := mapping.Row{Value: v, Path: e.Value.Path}
+		cells := []yamlfile.Node{e.Value}
+		if write, special := e.Value.Get("write"); special {
+			row.WriteOnly = true
+			cells[0] = write
+			for _, other := range e.Value.Entries() {
+				if other.Key != "write" {
+					other.Value.UnknownKey(other.Key, []string{"write"})
+				}
+			}
+		} else if e.Value.Shape() == yamlfile.List {
+			cells = e.Value.Items()
+		}
+		if len(r.Locals) > 1 && len(cells) == len(r.Locals) && !slices.ContainsFunc(cells, func(n yamlfile.Node) bool { return n.Shape() == yamlfile.List }) {
+			e.Value.Fail("binding.map", "write [[A, B]]: a list of ways to say it, each with one element for every local field",
+				"%s is said by %d local fields together", e.Key, len(r.Locals))
+			e.Value.FixByReplacing("[" + e.Value.Raw() + "]")
+			continue
+		}
+		for _, cell := range cells {
+			if tuple, ok := l.cell(cell, len(r.Locals)); ok {
+				row.Tuples = append(row.Tuples, tuple)
+			}
+		}
+		if len(row.Tuples) == 0 {
+			if len(cells) == 0 {
+				e.Value.Fail("binding.map", "", "the row is empty")
+			}
+			continue
+		}
+		rows = append(rows, row)
+	}
+	r.Table, r.ExplicitTable = mapping.NewTable(rows), true
+}
+
+// rowKey parses the pact value of a table row according to the field's type.
+func (l *loader) rowKey(f *pact.Field, e yamlfile.Entry) (value.Value, bool) {
+	v := value.Text(e.Key)
+	switch f.Type {
+	case pact.TypeNumber:
+		if n, err := strconv.ParseInt(e.Key, 10, 64); err == nil {
+			v = value.Int(n)
+		}
+	case pact.TypeBool:
+		if e.Key == "true" || e.Key == "false" {
+			v = value.Bool(e.Key == "true")
+		}
+	}
+	if f.Type == pact.TypeEnum && !slices.Contains(f.Values, e.Key) {
+		e.Value.FailKey("binding.enum_value", yamlfile.DidYouMean(e.Key, f.Values), "the pact's %s has no value %q", f.Name, e.Key)
+		return v, false
+	}
+	if err := pact.CheckValue(f, v); err != nil {
+		e.Value.FailKey("binding.enum_value", "", "the pact does not allow this value: %s", err)
+		return v, false
+	}
+	return v, true
+}
+
+func (l *loader) cell(n yamlfile.Node, width int) ([]value.Value, bool) {
+	if width == 1 {
+		if s := n.Shape(); s != yamlfile.Scalar && s != yamlfile.Null {
+			n.Fail("binding.map", "write one value, or a list of values that all mean the same", "is %s, want one local value", s)
+			return nil, false
+		}
+		return []value.Value{l.value(n)}, true
+	}
+	if items := n.Items(); len(items) != width {
+		n.Fail("binding.map", "write it as [[a, b], [c, d]]: one inner list for each way to say it",
+			"want a list of %d local values, one for each of fields", width)
+		return nil, false
+	}
+	tuple := make([]value.Value, width)
+	for i, item := range n.Items() {
+		tuple[i] = l.value(item)
+	}
+	return tuple, true
+}
+
+// with loads the extra local fields that are written together with each enum value.
+func (l *loader) with(f *pact.Field, n yamlfile.Node) map[string]map[string]value.Value {
+	if f.Type != pact.TypeEnum {
+		n.Fail("binding.with", "", "only rows of an enum have extras")
+		return nil
+	}
+	out := map[string]map[string]value.Value{}
+	for _, e := range n.Entries() {
+		if !slices.Contains(f.Values, e.Key) {
+			e.Value.FailKey("binding.enum_value", yamlfile.DidYouMean(e.Key, f.Values), "the pact's %s has no value %q", f.Name, e.Key)
+			continue
+		}
+		out[e.Key] = l.values(e.Value)
+	}
+	return out
+}
+
+// statuses loads a mapping from names to lists of statuses, which may be numbers. It returns nil if
+// n is absent.
+func (l *loader) statuses(n yamlfile.Node) map[string][]string {
+	if n.Shape() == yamlfile.Absent || !n.Want(yamlfile.Mapping) {
+		return nil
+	}
+	out := map[string][]string{}
+	for _, e := range n.Entries() {
+		out[e.Key] = nil
+		e.Value.Want(yamlfile.List)
+		for _, item := range e.Value.Items() {
+			if item.Want(yamlfile.Scalar) {
+				out[e.Key] = append(out[e.Key], mapping.StatusText(l.value(item)))
+			}
+		}
+	}
+	return out
+}

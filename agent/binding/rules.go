@@ -1,0 +1,160 @@
+package binding
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/markup"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Get converts local values to the pact's value of f. If it returns a problem, the field is held.
+func (b *Binding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
+	if r := b.fields[f]; r != nil {
+		return r.Get(local)
+	}
+	return value.Null(), notMapped()
+}
+
+// Put returns the local values to write for the pact's value v of f; see mapping.Rule.Put. If it
+// returns a problem, the field is held.
+func (b *Binding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+	if r := b.fields[f]; r != nil {
+		return r.Put(v, local)
+	}
+	return nil, notMapped()
+}
+
+// Equivalent reports whether local already represents v, so that Put would write nothing.
+func (b *Binding) Equivalent(f crdt.Field, v value.Value, local map[string]value.Value) bool {
+	writes, p := b.Put(f, v, local)
+	return p == nil && len(writes) == 0
+}
+
+func notMapped() *model.Problem {
+	return &model.Problem{Code: mapping.CodeUnmapped, Message: "the binding does not map this field", Keep: true}
+}
+
+// Merge calls mapping.Rule.Merge for the rule of f.
+func (b *Binding) Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
+	if r := b.fields[f]; r != nil {
+		return r.Merge(base, before, after)
+	}
+	return value.Null(), notMapped()
+}
+
+// Shortened calls mapping.Rule.Shortened for the rule of f.
+func (b *Binding) Shortened(f crdt.Field, v value.Value) (local map[string]value.Value, ok bool) {
+	if r := b.fields[f]; r != nil {
+		return r.Shortened(v)
+	}
+	return nil, false
+}
+
+// Truncated calls mapping.Rule.Truncated for the rule of f.
+func (b *Binding) Truncated(f crdt.Field, v value.Value, local map[string]value.Value) bool {
+	if r := b.fields[f]; r != nil {
+		return r.Truncated(v, local)
+	}
+	return false
+}
+
+// Clipped calls mapping.Rule.Clipped for the rule of f.
+func (b *Binding) Clipped(f crdt.Field, local map[string]value.Value) (v value.Value, ok bool) {
+	if r := b.fields[f]; r != nil {
+		return r.Clipped(local)
+	}
+	return value.Null(), false
+}
+
+// LinkImages calls mapping.Rule.LinkImages for the rule of f.
+func (b *Binding) LinkImages(f crdt.Field, v value.Value, local map[string]value.Value) map[string]value.Value {
+	if r := b.fields[f]; r != nil {
+		return r.LinkImages(v, local)
+	}
+	return nil
+}
+
+// ForSystem returns a copy of b that uses the text formats and length limits of a system. A format
+// key in the binding takes precedence. Without ForSystem, a text with no format key is neither
+// converted nor shortened.
+func (b *Binding) ForSystem(schema connectors.Schema, caps connectors.Capabilities) *Binding {
+	return withRules(b, func(r *mapping.Rule) *mapping.Rule {
+		at := slices.IndexFunc(schema.Fields, func(f connectors.FieldSchema) bool { return f.Name == r.Locals[0] })
+		if at < 0 || len(r.Locals) != 1 {
+			return r
+		}
+		return r.ForField(schema.Fields[at], slices.Contains(b.pact.Key, r.Field.Name))
+	}, func(r mapping.CollectionRule) mapping.CollectionRule { return r.ForSystem(caps.Collections[r.Local]) })
+}
+
+// ForAttachments returns a binding for one record, in whose rich text an image refers to
+// the URL of the attachment with its name. It returns b if no attachment has a URL.
+func (b *Binding) ForAttachments(attachments []connectors.Entry) model.Binding {
+	var files markup.Attachments
+	for i := range attachments {
+		if a := &attachments[i]; a.URL != "" {
+			files = append(files, markup.Attachment{Name: a.Name, URL: a.URL, Synced: a.Author.Self})
+		}
+	}
+	if len(files) == 0 {
+		return b
+	}
+	return withRules(b,
+		func(r *mapping.Rule) *mapping.Rule { return r.WithAttachments(files) },
+		func(r mapping.CollectionRule) mapping.CollectionRule { return r.WithAttachments(files) })
+}
+
+// UsesTransitions reports whether f is a status that changes only by transitions.
+func (b *Binding) UsesTransitions(f crdt.Field) bool {
+	r := b.fields[f]
+	return r != nil && r.ViaTransition
+}
+
+// NextTransition returns the next write toward goal, which is the result of Put for f. It returns
+// goal if that is one transition away, or if the transitions from the record's status are unknown.
+// The path avoids the statuses in passed, and those that would take the record out of scope.
+func (b *Binding) NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *model.Problem) {
+	if !b.UsesTransitions(f) {
+		return goal, nil
+	}
+	r := b.fields[f]
+	local := r.Locals[0]
+	from, to := rec.Fields[local], goal[local]
+	workflow := connectors.Workflow{}
+	maps.Copy(workflow, r.Workflow)
+	maps.Copy(workflow, rec.Workflows[local])
+	if _, known := workflow[mapping.StatusText(from)]; !known || to.IsNull() {
+		return goal, nil
+	}
+	path := workflow.Path(mapping.StatusText(from), mapping.StatusText(to), func(status string) bool {
+		return !slices.ContainsFunc(passed, func(v value.Value) bool { return mapping.StatusText(v) == status }) &&
+			!b.leavesScope(rec.Fields, r.IntermediateWrite(status, from))
+	})
+	switch len(path) {
+	case 0:
+		return nil, &model.Problem{
+			Code:       mapping.CodeNoPath,
+			Message:    fmt.Sprintf("no known transitions lead from %s to %s", mapping.Labels([]value.Value{from}), mapping.Labels([]value.Value{to})),
+			Suggestion: "state them under workflow, or move the record by hand",
+		}
+	case 1:
+		return goal, nil
+	}
+	return r.IntermediateWrite(path[0], from), nil
+}
+
+// leavesScope reports whether writes would stop a record from syncing.
+func (b *Binding) leavesScope(local, writes map[string]value.Value) bool {
+	after := map[string]value.Value{}
+	maps.Copy(after, local)
+	maps.Copy(after, writes)
+	was, _ := b.InScope(local)
+	is, _ := b.InScope(after)
+	return was && !is && !b.KeepsOutOfScope()
+}
