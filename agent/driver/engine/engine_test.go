@@ -126,7 +126,7 @@ func TestErrorStopsEnginePermanently(t *testing.T) {
 	effects = 0
 	d.fail = full
 	err := e.Step(handshake)
-	if !errors.Is(err, engine.ErrStopped) || !errors.Is(err, full) || !strings.Contains(err.Error(), "core.Handshake") {
+	if !errors.Is(err, engine.ErrStopped) || !errors.Is(err, full) || !strings.Contains(err.Error(), "event.Handshake") {
 		t.Errorf("got %v", err)
 	}
 	d.fail = nil
