@@ -94,7 +94,7 @@ func (s *Service) ChangeLink(ctx context.Context, req *adminv1.ChangeLinkRequest
 }
 
 func (c *linkChange) refusalError(r effect.Refusal) error {
-	return service.RefusalError(r, "entente trace "+c.record.Record.String())
+	return service.RefusalError(r, "entente record trace "+c.record.Record.String())
 }
 
 func (s *Service) preview(tx store.Tx, action adminv1.LinkAction, c *linkChange) (*adminv1.ChangeLinkResponse, error) {

@@ -41,7 +41,7 @@ func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequ
 	case req.Undo != 0:
 		u, err := service.Read(s.env, func(tx store.Tx) (undone.Undo, error) { return undone.Get(tx, uint64(req.Undo)) })
 		if errors.Is(err, undone.ErrUnknown) {
-			return nil, adminrpc.Errorf(adminrpc.NotFound, "undo.unknown", "there is no undo number %d", req.Undo).WithHint("entente undo ls")
+			return nil, adminrpc.Errorf(adminrpc.NotFound, "undo.unknown", "there is no undo number %d", req.Undo).WithHint("entente record undo ls")
 		}
 		if err != nil {
 			return nil, err
