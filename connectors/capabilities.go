@@ -37,11 +37,11 @@ type Capabilities struct {
 	// Normalizes lists the fields and collections whose text the system rewrites,
 	// for example by trimming it or changing line endings.
 	Normalizes []string
-	// Quiet means that a create or an update with Write.Quiet notifies nobody, whatever
+	// Quiet means that a create or an update with Write.Quiet sends no notifications, regardless of
 	// the account's permissions. A system that has no notifications declares it too.
 	Quiet bool
-	// QuietAdvice is a sentence that tells an administrator how to avoid the
-	// notifications that the connector cannot suppress. Plans show it at all sites.
+	// QuietAdvice is one sentence that explains how an administrator can turn off the notifications
+	// that the connector cannot suppress. Backfill plans show it at all sites.
 	QuietAdvice string
 
 	// Collections lists the child collections that can be read.
@@ -69,7 +69,7 @@ type CollectionCapabilities struct {
 	// Complete means that a Read returns every entry, fails, or lists the
 	// collection in Record.Partial. An entry that disappears then counts as deleted.
 	Complete bool
-	// Quiet means that adding an entry with Write.Quiet notifies nobody.
+	// Quiet means that adding an entry with Write.Quiet sends no notifications.
 	Quiet bool
 	// Format is the markup of EntryInput.Body.
 	Format TextFormat

@@ -13,7 +13,7 @@ type Priority uint8
 // Priorities, highest first.
 const (
 	PriorityLive     Priority = iota // edits that users are waiting for; the default
-	PriorityBackfill                 // the first load and jobs
+	PriorityBackfill                 // the initial sync and jobs
 	PrioritySweep                    // periodic verification
 )
 

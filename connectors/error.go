@@ -58,7 +58,7 @@ type Error struct {
 	// Message explains the failure to an operator. It is one short line without
 	// field values or secrets.
 	Message string
-	// Hint tells an operator what to do, if the usual advice for Class would mislead.
+	// Hint is advice for an operator. It is set if the usual advice for Class would mislead.
 	Hint string
 	Err  error
 }

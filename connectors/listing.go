@@ -56,17 +56,17 @@ type Page struct {
 // Item is a record in a listing.
 type Item struct {
 	Key Key
-	// Revision is as in Record, or "" if the listing does not include it. A sweep
-	// does not read a record whose revision it knows, so Scan must leave this empty
-	// if a selected collection can change without a new revision.
+	// Revision is as in Record, or "" if the listing does not include it. A sweep does not read a
+	// record whose revision is unchanged, so Scan must leave this empty if a selected collection
+	// can change without a new revision.
 	Revision string
-	// Provisional means that the record may change again without a new revision,
-	// because the revision is a coarse timestamp. The caller reads the record even
-	// if it knows the revision.
+	// Provisional means that the record may change again without a new revision, because the
+	// revision is a coarse timestamp. The caller reads the record even if the revision is
+	// unchanged.
 	Provisional bool
-	// Record saves the caller a Read. It is nil unless it is as complete and as
-	// recent as the result of a Read that started when the listing call did. A
-	// record from a lagging search index or from a log does not qualify.
+	// Record saves the caller a Read. It is nil unless it is as complete and as recent as the
+	// result of a Read that started when the listing call did. A record from a lagging search index
+	// or from a change log does not qualify.
 	Record *Record
 	// Deleted is set if the system reported that the record was deleted. A later
 	// Read of the key may return ClassNotFound. If it returns a record, that record

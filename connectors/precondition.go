@@ -6,17 +6,17 @@ import (
 	"sync/atomic"
 )
 
-// Guards reports whether a user's edit of the field survives a write that was planned
-// before that edit: the system rejects the write, or its history keeps the edit.
+// Guards reports whether the system protects a user's concurrent edit of the field from being lost
+// to a write: either it rejects the write, or its history records the edit.
 func (c *Capabilities) Guards(field string) bool {
 	return c.Conditional || c.History && (c.HistoryFields == nil || slices.Contains(c.HistoryFields, field))
 }
 
-// Precondition is the agent's last check before it overwrites fields that the system does
-// not guard; see [Capabilities.Guards]. It reads the record again if the write has waited.
-// It narrows the race with a user's edit, and cannot remove it.
+// Precondition is the agent's last check before it overwrites fields that the system does not
+// guard; see [Capabilities.Guards]. The check reads the record again if the write was delayed. That
+// narrows the race with a user's edit but cannot eliminate it.
 //
-// Package httpx runs it for every connector. A Sink must therefore hold no lock that Read
+// Package httpx runs the check for every connector. A Sink must therefore hold no lock that Read
 // needs while it sends a request. The methods do nothing on a nil Precondition.
 type Precondition struct {
 	check   func(context.Context) error
@@ -25,8 +25,8 @@ type Precondition struct {
 
 type preconditionKey struct{}
 
-// WithPrecondition returns a context for one call of Sink.Write whose first change of the
-// system is made only if check returns nil. check may run several times.
+// WithPrecondition returns a context for one call of Sink.Write. The first request that changes the
+// system is sent only if check returns nil. check may run several times.
 func WithPrecondition(ctx context.Context, check func(context.Context) error) context.Context {
 	return context.WithValue(ctx, preconditionKey{}, &Precondition{check: check})
 }
@@ -37,8 +37,8 @@ func PreconditionOf(ctx context.Context) *Precondition {
 	return p
 }
 
-// Check is called right before a request that changes the system, after any wait for a rate
-// limit. If it returns an error, the request must fail with that error and not be sent.
+// Check runs the check. Call it right before a request that changes the system, after any wait for
+// a rate limit. If it returns an error, the request must fail with that error and not be sent.
 func (p *Precondition) Check(ctx context.Context) error {
 	if p == nil || p.written.Load() {
 		return nil
@@ -46,9 +46,9 @@ func (p *Precondition) Check(ctx context.Context) error {
 	return p.check(context.WithValue(ctx, preconditionKey{}, nil))
 }
 
-// Written is called when a request may have changed the system. Later checks would see
-// that change, so they are skipped.
-func (p *Precondition) Written() {
+// MarkWritten records that a request may have changed the system. Later checks are skipped, because
+// they would mistake that change for a user's edit.
+func (p *Precondition) MarkWritten() {
 	if p != nil {
 		p.written.Store(true)
 	}

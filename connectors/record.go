@@ -10,9 +10,9 @@ import (
 // Record is the current state of one record in its system.
 type Record struct {
 	Key Key
-	// KeySpace changes when the system may have given Key to another record, as after
-	// a table was truncated. The agent then holds a record whose values differ, unless
-	// its natural key is the same. It is "" if keys are not reused.
+	// KeySpace changes when the system may have reused Key for another record, as after a table was
+	// truncated. The agent then opens a hold for a record whose values differ, unless its natural
+	// key is the same. It is "" if keys are never reused.
 	KeySpace string
 	// Number is the id that users see ("OPS-12"), or "" if that is Key.
 	Number string
@@ -25,9 +25,9 @@ type Record struct {
 	// Fields holds the selected fields that the account may see. An empty field is
 	// present and null. A missing field is unknown, not empty.
 	Fields map[string]value.Value
-	// FieldSerials numbers the object's fields from 1 in the order in which they were
-	// added, so that a field that was removed and added again can be recognized. It is
-	// nil if the system does not tell, and read-only.
+	// FieldSerials numbers the object's fields from 1 in the order in which they were added, so
+	// that a field that was removed and added again can be recognized. It is nil if the system does
+	// not report the order. Callers must not modify it.
 	FieldSerials map[string]int
 	// People describes the people that person fields refer to, by Person.Ref. It
 	// may be incomplete.

@@ -48,8 +48,8 @@ const (
 	FieldJSON     FieldKind = "json"   // any value, including lists and maps
 	FieldPerson   FieldKind = "person" // a Person.Ref as text
 	FieldSet      FieldKind = "set"    // unordered texts; see SetOf
-	FieldLink     FieldKind = "link"   // the Key of another record, as text
-	FieldLinks    FieldKind = "links"  // a set of such keys
+	FieldRef      FieldKind = "ref"    // a reference: the Key of another record, as text
+	FieldRefs     FieldKind = "refs"   // a set of references
 )
 
 // TextFormat is the markup of a text. The values match those of package markup.

@@ -41,12 +41,12 @@ func (r *Record) Rewind(deltas map[string]Delta) {
 		if !ok {
 			continue
 		}
-		now, later := values[c.Field]
-		if !later {
-			now = r.Fields[c.Field]
+		current, seen := values[c.Field]
+		if !seen {
+			current = r.Fields[c.Field]
 		}
-		c.New = now
-		c.Old = SetOf(Elements(Delta{Add: d.Remove, Remove: d.Add}.Apply(now)))
+		c.New = current
+		c.Old = SetOf(Elements(Delta{Add: d.Remove, Remove: d.Add}.Apply(current)))
 		values[c.Field] = c.Old
 	}
 }

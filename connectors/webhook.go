@@ -23,8 +23,8 @@ type Hint struct {
 	Partition string
 	// Key is the record to read. If it is empty, the agent calls Changes.
 	Key Key
-	// Revision is the revision of Key that includes the reported change, or "". The
-	// agent does not read a record whose revision it knows.
+	// Revision is the revision of Key that includes the reported change, or "". The agent skips the
+	// read if it already has this revision.
 	Revision string
 }
 

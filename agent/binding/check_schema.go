@@ -218,9 +218,9 @@ func Compatible(t pact.FieldType, k connectors.FieldKind) bool {
 	case pact.TypeTextSet:
 		return k == connectors.FieldSet
 	case pact.TypeRef:
-		return k == connectors.FieldLink
+		return k == connectors.FieldRef
 	case pact.TypeRefSet:
-		return k == connectors.FieldLinks
+		return k == connectors.FieldRefs
 	case pact.TypeJSON:
 		return true
 	case pact.TypeNumber, pact.TypeDecimal, pact.TypeCounter:

@@ -72,7 +72,7 @@ func TestRefsNeedLinkFields(t *testing.T) {
 		t.Fatal(findings)
 	}
 	schema := connectors.Schema{Fields: []connectors.FieldSchema{
-		{Name: "stops", Kind: connectors.FieldLinks}, {Name: "up", Kind: connectors.FieldLink},
+		{Name: "stops", Kind: connectors.FieldRefs}, {Name: "up", Kind: connectors.FieldRef},
 	}}
 	if got := b.CheckSchema(schema); len(got) > 0 {
 		t.Error(got)

@@ -82,7 +82,7 @@ func TestDeclaredNormalizationIsNotAnEdit(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.History, c.WriteRevision, c.Conditional, c.Revisions = false, false, false, false
 	})
-	fold := memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormFold}
+	fold := memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormLower}
 	globex.sys.SetFaults(fold)
 	globex.cfg.Systems = map[string]model.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
 	acme.edit(a, "description", "It **Smokes**")
@@ -138,7 +138,7 @@ func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
 // A write that had no effect is retried, even if the old value differs from the new one only in
 // punctuation.
 func TestUnchangedValueDoesNotConfirmAWrite(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormTrim})
+	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormTrim})
 	globex.cfg.Systems = map[string]model.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
 	globex.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallUpdate}, Times: 1,

@@ -166,7 +166,7 @@ func TestUnavailableFileBlocksNothing(t *testing.T) {
 // A lost response to a successful upload does not cause a second one.
 func TestAmbiguousUploadIsNotRepeated(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
-	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAppend}, Times: 1})
+	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
 	acme.attach(a, "plan.txt", "the plan", false)
 	globex.wantFiles(b, "plan.txt=the plan")
 	globex.wantWrites(connectors.WriteAddEntry, 1)

@@ -134,7 +134,7 @@ func TestRespelledCommentIsWrittenOnce(t *testing.T) {
 	const rules = "title: title, comments: {field: comments, format: markdown}"
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
 	a, _ := w.share()
-	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalise, Field: "comments", Form: memory.FormMarkup}, memory.Fault{Kind: memory.FailAfter, Times: 1})
+	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalize, Field: "comments", Form: memory.FormMarkup}, memory.Fault{Kind: memory.FailAfter, Times: 1})
 	acme.comment(a, "it **smokes**", false)
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteAddEntry, 1)

@@ -25,7 +25,7 @@ func (s *site) comment(key connectors.Key, body string, internal bool) string {
 
 // editEntry changes an entry of any author, and syncs it.
 func (s *site) editEntry(key connectors.Key, collection connectors.Collection, d connectors.EntryInput) {
-	s.w.must(s.sys.AmendEntry(key, collection, d))
+	s.w.must(s.sys.UpdateEntry(key, collection, d))
 	s.w.runUntilIdle()
 }
 
@@ -215,9 +215,9 @@ func TestSuddenlyEmptyCollectionIsBraked(t *testing.T) {
 
 func TestWorklogIsWrittenOnce(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAppend, memory.CallAmend, memory.CallWithdraw}, Times: 3})
+	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry, memory.CallUpdateEntry, memory.CallDeleteEntry}, Times: 3})
 	at := time.UnixMilli(w.now).Add(-time.Hour).UTC()
-	key, err := acme.sys.AddWork("jane", a, 90*time.Minute, "new fan", at)
+	key, err := acme.sys.AddWorklog("jane", a, 90*time.Minute, "new fan", at)
 	w.must(err)
 	w.runUntilIdle()
 	globex.wantEntries(b, worklogs, "new fan")

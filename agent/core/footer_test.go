@@ -28,7 +28,7 @@ func TestAmbiguousCommentWithFooterIsAddedOnce(t *testing.T) {
 			_, acme, globex, a, b := newSharedTicket(t, nil)
 			globex.conn = footerClient{globex.conn}
 			acme.comment(a, "yes", false)
-			fault.Calls, fault.Times = []memory.Call{memory.CallAppend}, 1
+			fault.Calls, fault.Times = []memory.Call{memory.CallAddEntry}, 1
 			globex.sys.SetFaults(fault)
 			acme.comment(a, "yes", false)
 			acme.wantEntries(a, comments, "yes", "yes")

@@ -161,7 +161,7 @@ func TestOneCreateAfterALostResponse(t *testing.T) {
 
 func TestOneCommentAfterALostResponse(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAppend}, Times: 1})
+	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
 	_, err := acme.sys.AddComment("jane", a, "still smokes", false, time.Time{})
 	w.must(err)
 	_, err = acme.sys.AddComment("jane", a, "not for you", true, time.Time{})

@@ -153,7 +153,7 @@ func TestCreateThatLandsAfterItsRetryIsDeleted(t *testing.T) {
 }
 
 func TestFirstAttemptThatLandsWhileTheRetryIsAmbiguousIsUpdated(t *testing.T) {
-	for _, call := range []memory.Call{memory.CallCreate, memory.CallAppend} {
+	for _, call := range []memory.Call{memory.CallCreate, memory.CallAddEntry} {
 		t.Run(string(call), func(t *testing.T) {
 			w, acme, globex, a, b := newLateWriteWorld(t, nil, call, 0)
 			globex.sys.SetFaults(memory.Fault{Kind: memory.Late, Calls: []memory.Call{call}, Duration: 3 * time.Minute, Times: 2})
@@ -162,7 +162,7 @@ func TestFirstAttemptThatLandsWhileTheRetryIsAmbiguousIsUpdated(t *testing.T) {
 			w.must(err)
 			w.runFor(time.Minute)
 			acme.edit(key, "title", "loud fan")
-			w.must(acme.sys.AmendEntry(a, comments, connectors.EntryInput{Key: entry, Body: "burns"}))
+			w.must(acme.sys.UpdateEntry(a, comments, connectors.EntryInput{Key: entry, Body: "burns"}))
 			w.runFor(6 * time.Minute)
 			for _, s := range w.sites {
 				s.wantTitles("loud fan", "printer")
@@ -219,7 +219,7 @@ var addEntry = map[connectors.Collection]func(*site, connectors.Key) (string, er
 		return s.sys.AddComment("jane", key, "smokes", false, time.Time{})
 	},
 	worklogs: func(s *site, key connectors.Key) (string, error) {
-		return s.sys.AddWork("jane", key, time.Hour, "new fan", time.Time{})
+		return s.sys.AddWorklog("jane", key, time.Hour, "new fan", time.Time{})
 	},
 	connectors.Attachments: func(s *site, key connectors.Key) (string, error) {
 		return s.sys.AddAttachment("jane", key, "log.txt", []byte("boom"), false, time.Time{})
@@ -246,7 +246,7 @@ func TestLateEntryIsNeverExported(t *testing.T) {
 	for collection, add := range addEntry {
 		for name, c := range cases {
 			t.Run(string(collection)+" "+name, func(t *testing.T) {
-				w, acme, globex, a, b := newLateWriteWorld(t, c.change, memory.CallAppend, c.delay)
+				w, acme, globex, a, b := newLateWriteWorld(t, c.change, memory.CallAddEntry, c.delay)
 				_, err := add(acme, a)
 				w.must(err)
 				w.runFor(4 * time.Minute)
@@ -267,7 +267,7 @@ func TestLateEntryIsNeverExported(t *testing.T) {
 }
 
 func TestUnknownEntryOfTheAgentsAccountIsHeldAfterAnAmbiguousWrite(t *testing.T) {
-	w, acme, globex, a, b := newLateWriteWorld(t, nil, memory.CallAppend, 1000*time.Hour)
+	w, acme, globex, a, b := newLateWriteWorld(t, nil, memory.CallAddEntry, 1000*time.Hour)
 	acme.comment(a, "smokes", false)
 	_, err := globex.conn.WriteOne(t.Context(), connectors.Write{
 		Kind: connectors.WriteAddEntry, Key: b, Collection: comments, Entry: connectors.EntryInput{Body: "rewritten"},
@@ -282,7 +282,7 @@ func TestUnknownEntryOfTheAgentsAccountIsHeldAfterAnAmbiguousWrite(t *testing.T)
 }
 
 func TestLateUpdateOfAnEntryIsUndone(t *testing.T) {
-	w, acme, globex, a, b := newLateWriteWorld(t, nil, memory.CallAmend, 3*time.Minute)
+	w, acme, globex, a, b := newLateWriteWorld(t, nil, memory.CallUpdateEntry, 3*time.Minute)
 	entry := acme.comment(a, "smokes", false)
 	acme.editEntry(a, comments, connectors.EntryInput{Key: entry, Body: "burns"})
 	acme.editEntry(a, comments, connectors.EntryInput{Key: entry, Body: "exploded"})

@@ -60,7 +60,7 @@ func TestLostStoreKeepsEditOfPartlySharedRecord(t *testing.T) {
 func TestLostStoreDeletesCopyOfInternalComment(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	entry := acme.comment(a, "for all", false)
-	w.must(acme.sys.AmendEntry(a, comments, connectors.EntryInput{Key: entry, Body: "for us", Internal: true}))
+	w.must(acme.sys.UpdateEntry(a, comments, connectors.EntryInput{Key: entry, Body: "for us", Internal: true}))
 	acme.loseStore()
 	w.runUntilIdle()
 	acme.wantEntries(a, comments, "for us")

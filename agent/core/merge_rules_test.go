@@ -307,7 +307,7 @@ func TestCompareAndSetProtectsConcurrentEdit(t *testing.T) {
 
 func TestAutomationAfterOwnWriteIsNotSent(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
-		Kind: memory.Automation, Field: "description", Form: memory.FormFold, Duration: 2 * time.Second,
+		Kind: memory.Automation, Field: "description", Form: memory.FormLower, Duration: 2 * time.Second,
 	})
 	acme.edit(a, "description", "LOUD")
 	w.runUntilIdle()
@@ -342,7 +342,7 @@ func TestUndeclaredNormalizationConverges(t *testing.T) {
 	bare := func(c *connectors.Capabilities) {
 		c.History, c.Conditional, c.WriteRevision, c.Revisions = false, false, false, false
 	}
-	fold := memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormMarkup}
+	fold := memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormMarkup}
 	w, acme, _, a, _ := newSharedTicket(t, bare, fold)
 	for _, s := range w.sites { // the system does not declare its normalization
 		sys := s.cfg.Systems["desk"]

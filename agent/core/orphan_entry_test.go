@@ -24,7 +24,7 @@ func TestLostStoreRecognizesEntriesFromBeforeMove(t *testing.T) {
 	w.must(err)
 	w.runUntilIdle()
 	globex.comment(b, "ok", false)
-	w.must(globex.sys.AmendEntry(b, comments, connectors.EntryInput{Key: hidden, Body: "oops", Internal: true}))
+	w.must(globex.sys.UpdateEntry(b, comments, connectors.EntryInput{Key: hidden, Body: "oops", Internal: true}))
 	globex.loseStore()
 	w.runUntilIdle()
 	globex.editEntry(b, comments, connectors.EntryInput{Key: again, Body: "still mine"})

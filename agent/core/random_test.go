@@ -51,19 +51,19 @@ type worldConfig struct {
 }
 
 var flakyFaults = []memory.Fault{
-	{Kind: memory.FailAfter, Share: 0.2, Calls: []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAppend}},
+	{Kind: memory.FailAfter, Share: 0.2, Calls: []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAddEntry}},
 	{Kind: memory.FailBefore, Share: 0.1, Class: connectors.ClassUnavailable},
 	{
 		Kind: memory.FailBefore, Share: 0.1, Class: connectors.ClassAmbiguous,
-		Calls: []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAppend},
+		Calls: []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAddEntry},
 	},
 	{Kind: memory.Touch, Share: 0.05},
 	{Kind: memory.Lag, Share: 0.5, Duration: 3 * time.Second},
 }
 
-var trimsDescription = memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormTrim}
+var trimsDescription = memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormTrim}
 
-var lowercasesLabels = memory.Fault{Kind: memory.Normalise, Field: "labels", Form: memory.FormFold}
+var lowercasesLabels = memory.Fault{Kind: memory.Normalize, Field: "labels", Form: memory.FormLower}
 
 func worldConfigs() []worldConfig {
 	return []worldConfig{
@@ -80,7 +80,7 @@ func worldConfigs() []worldConfig {
 		{name: "no correlation", crashes: true, faults: flakyFaults, caps: func(c *connectors.Capabilities) { c.Correlation = false }},
 		{name: "labels in lower case", crashes: true, faults: append(slices.Clone(flakyFaults), lowercasesLabels)},
 		{name: "labels in lower case, undeclared", crashes: true, faults: []memory.Fault{lowercasesLabels}, undeclared: true},
-		{name: "markup", crashes: true, faults: []memory.Fault{{Kind: memory.Normalise, Field: "description", Form: memory.FormMarkup}}},
+		{name: "markup", crashes: true, faults: []memory.Fault{{Kind: memory.Normalize, Field: "description", Form: memory.FormMarkup}}},
 		{name: "runaway clock", crashes: true, drift: true},
 		{name: "hub restored", crashes: true, restoreHub: true},
 		{name: "operators restore values", crashes: true, restoreValues: true, faults: []memory.Fault{trimsDescription}},
@@ -222,7 +222,7 @@ func (w *world) clearFaults() {
 	for _, s := range w.sites {
 		var stay []memory.Fault
 		for _, f := range s.cfg.Systems["desk"].Capabilities.Normalizes {
-			stay = append(stay, memory.Fault{Kind: memory.Normalise, Field: f, Form: memory.FormTrim})
+			stay = append(stay, memory.Fault{Kind: memory.Normalize, Field: f, Form: memory.FormTrim})
 		}
 		s.sys.SetFaults(stay...)
 	}

@@ -197,7 +197,7 @@ func (b trimmingBinding) Get(f crdt.Field, local map[string]value.Value) (value.
 
 func TestNormalizedLabelRemovedDuringItsWrite(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalise, Field: "labels", Form: memory.FormFold})
+	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalize, Field: "labels", Form: memory.FormLower})
 	acme.setLabels(a, "Hot")
 	acme.readAndPublish(a)
 	globex.runUntilWrite(b)

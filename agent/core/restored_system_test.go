@@ -56,7 +56,7 @@ func TestDiscardedRestoredCommentIsNotSent(t *testing.T) {
 
 // A label that the pact never had may be the system's spelling of one that was removed.
 func TestDiscardRemovesLabelsThatPactLacks(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Normalise, Field: "labels", Form: memory.FormFold})
+	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Normalize, Field: "labels", Form: memory.FormLower})
 	globex.sys.SetFaults()
 	globex.setLabels(b, "Urgent")
 	w.runUntilIdle()

@@ -66,7 +66,7 @@ func TestSideEffectOfACommentIsReverted(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			eachTrigger(t, trigger(memory.CallAppend, "status", "open"), func(t *testing.T, rule memory.Fault) {
+			eachTrigger(t, trigger(memory.CallAddEntry, "status", "open"), func(t *testing.T, rule memory.Fault) {
 				w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 				globex.sys.SetFaults(rule)
 				a, b := act(w)
@@ -79,7 +79,7 @@ func TestSideEffectOfACommentIsReverted(t *testing.T) {
 }
 
 func TestSideEffectOfAnyWriteIsReverted(t *testing.T) {
-	for _, call := range []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAppend} {
+	for _, call := range []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAddEntry} {
 		for field, to := range map[string]string{"assignee": kim, "status": "waiting"} {
 			rule := trigger(call, field, to)
 			rule.Times = 1
@@ -105,13 +105,13 @@ func TestSideEffectOfAnyWriteIsReverted(t *testing.T) {
 }
 
 func TestSideEffectOfAFileIsReverted(t *testing.T) {
-	w, acme, _, a, b := newSharedTicket(t, nil, trigger(memory.CallAppend, "status", "open"))
+	w, acme, _, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "open"))
 	acme.attach(a, "plan.txt", "the plan", false)
 	w.wantEverywhere(a, b, "status", "new")
 }
 
 func TestCommentsAreWrittenBeforeTheStatus(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAppend, "status", "open"))
+	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "open"))
 	acme.edit(a, "status", "done")
 	acme.addComment(a, "Fixed.")
 	acme.observe(a)
@@ -125,7 +125,7 @@ func TestCommentsAreWrittenBeforeTheStatus(t *testing.T) {
 
 func TestFailingCommentDoesNotBlockTheStatus(t *testing.T) {
 	for _, class := range []connectors.Class{connectors.ClassUnavailable, connectors.ClassAmbiguous} {
-		w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.FailBefore, Class: class, Calls: []memory.Call{memory.CallAppend}})
+		w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.FailBefore, Class: class, Calls: []memory.Call{memory.CallAddEntry}})
 		acme.edit(a, "status", "done")
 		acme.addComment(a, "Fixed.")
 		for range 4 {
@@ -138,7 +138,7 @@ func TestFailingCommentDoesNotBlockTheStatus(t *testing.T) {
 
 // Of several local values that map to one, the user's choice is restored.
 func TestSideEffectRevertKeepsTheLocalValue(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAppend, "status", "new"))
+	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "new"))
 	globex.edit(b, "status", "waiting")
 	w.runUntilIdle()
 	acme.comment(a, "hello", false)
@@ -148,7 +148,7 @@ func TestSideEffectRevertKeepsTheLocalValue(t *testing.T) {
 
 func TestSideEffectDoesNotHideAnUnreadEdit(t *testing.T) {
 	for _, to := range []string{"new", "open"} { // "new" makes the field look unchanged
-		w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAppend, "status", to))
+		w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", to))
 		acme.addComment(a, "hello")
 		acme.observe(a)
 		for acme.publish() {
@@ -162,7 +162,7 @@ func TestSideEffectDoesNotHideAnUnreadEdit(t *testing.T) {
 }
 
 func TestSideEffectIsRevertedAfterALostStore(t *testing.T) {
-	rule := trigger(memory.CallAppend, "status", "open")
+	rule := trigger(memory.CallAddEntry, "status", "open")
 	rule.Duration = time.Minute
 	w, acme, globex, a, b := newSharedTicket(t, nil, rule)
 	acme.comment(a, "hello", false)
@@ -175,7 +175,7 @@ func TestSideEffectIsRevertedAfterALostStore(t *testing.T) {
 }
 
 func TestSideEffectIsRevertedAlongAWorkflow(t *testing.T) {
-	eachTrigger(t, trigger(memory.CallAppend, "status", "new"), func(t *testing.T, rule memory.Fault) {
+	eachTrigger(t, trigger(memory.CallAddEntry, "status", "new"), func(t *testing.T, rule memory.Fault) {
 		w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules,
 			"title: title, status: {field: status, via: transition}, comments: comments")
 		globex.sys.SetWorkflows(map[string]connectors.Workflow{"status": {"": {"new"}, "new": {"open"}, "open": {"waiting"}, "waiting": {"done"}}})
@@ -223,7 +223,7 @@ func TestIgnoredWriteOpensAHold(t *testing.T) {
 }
 
 func TestSideEffectOnAnUnsetFieldIsShared(t *testing.T) {
-	for _, call := range []memory.Call{memory.CallCreate, memory.CallAppend} {
+	for _, call := range []memory.Call{memory.CallCreate, memory.CallAddEntry} {
 		eachTrigger(t, trigger(call, "assignee", kim), func(t *testing.T, rule memory.Fault) {
 			w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 			globex.sys.SetFaults(rule)
@@ -236,7 +236,7 @@ func TestSideEffectOnAnUnsetFieldIsShared(t *testing.T) {
 
 func TestSideEffectLosesToAnEarlierConcurrentEdit(t *testing.T) {
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
-	globex.sys.SetFaults(trigger(memory.CallAppend, "assignee", kim))
+	globex.sys.SetFaults(trigger(memory.CallAddEntry, "assignee", kim))
 	a, b := w.share()
 	acme.addComment(a, "hello")
 	acme.observe(a)

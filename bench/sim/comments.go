@@ -73,7 +73,7 @@ func (w *world) revise(p place, rec *connectors.Record) {
 		err = p.desk.sys.DeleteEntry(p.key, connectors.Comments, e.Key)
 	} else {
 		text, internal := w.word(c)
-		err = p.desk.sys.AmendEntry(p.key, connectors.Comments, connectors.EntryInput{Key: e.Key, Body: text, Internal: internal})
+		err = p.desk.sys.UpdateEntry(p.key, connectors.Comments, connectors.EntryInput{Key: e.Key, Body: text, Internal: internal})
 	}
 	if err != nil {
 		w.fail("world", nil, "revise: %v", err)

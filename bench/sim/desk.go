@@ -43,7 +43,7 @@ func newDesk(w *world, p *deskPlan, name string, seed uint64) *desk {
 		binding: w.agreed.bindings[p.vocabulary], known: map[fieldAt][]string{},
 	}
 	d.sys = memory.New(memory.Config{
-		Name: name, Capabilities: &p.caps, Schema: d.words.schema, Seed: seed, CommentKeys: p.commentKeys,
+		Name: name, Capabilities: &p.caps, Schema: d.words.schema, Seed: seed, EntryCorrelation: p.commentKeys,
 		Tombstones: p.caps.DeleteEvidence && w.seed%5 == 1,
 		Faults:     append(append([]memory.Fault{}, p.standing...), p.faults...),
 		Now:        func() time.Time { return time.UnixMilli(w.nowMillis).Add(p.skew).UTC() },
@@ -201,8 +201,8 @@ func (d *desk) find(e effect.Find) task {
 func (d *desk) normal(field string, v value.Value, answered bool) value.Value {
 	var faults []memory.Fault
 	for _, f := range d.plan.standing {
-		if f.Kind == memory.Normalise || answered && f.Kind == memory.Automation {
-			faults = append(faults, memory.Fault{Kind: memory.Normalise, Field: f.Field, Form: f.Form})
+		if f.Kind == memory.Normalize || answered && f.Kind == memory.Automation {
+			faults = append(faults, memory.Fault{Kind: memory.Normalize, Field: f.Field, Form: f.Form})
 		}
 	}
 	v = d.spelled(map[string]value.Value{field: v})[field]

@@ -27,7 +27,7 @@ func (p *plan) drawLateWrites(seed uint64) {
 	p.lateWrites = true
 	for i := range p.desks {
 		d := &p.desks[i]
-		calls := []memory.Call{memory.CallAppend}
+		calls := []memory.Call{memory.CallAddEntry}
 		if d.caps.Correlation && p.sequel != sequelMoved { // with a natural key, a twin of the same time is held as key.duplicate
 			calls = append(calls, memory.CallCreate)
 		}

@@ -111,11 +111,11 @@ func (d *deskPlan) habits(rng *rand.Rand, v *vocabulary) {
 			d.words = append(d.words, strings.TrimSpace(fmt.Sprint(f.Kind, " ", f.Form)))
 		}
 	}
-	forms := []memory.Form{memory.FormTrim, memory.FormCRLF, memory.FormFold, memory.FormMarkup}
-	add(2, memory.Fault{Kind: memory.Normalise, Field: v.description, Form: forms[rng.IntN(len(forms))]})
-	add(4, memory.Fault{Kind: memory.Normalise, Field: v.title, Form: forms[rng.IntN(len(forms))]})
-	add(4, memory.Fault{Kind: memory.Normalise, Field: "comments", Form: []memory.Form{memory.FormTrim, memory.FormCRLF}[rng.IntN(2)]})
-	add(3, memory.Fault{Kind: memory.Normalise, Field: v.labels, Form: []memory.Form{memory.FormTrim, memory.FormFold}[rng.IntN(2)]})
+	forms := []memory.Form{memory.FormTrim, memory.FormCRLF, memory.FormLower, memory.FormMarkup}
+	add(2, memory.Fault{Kind: memory.Normalize, Field: v.description, Form: forms[rng.IntN(len(forms))]})
+	add(4, memory.Fault{Kind: memory.Normalize, Field: v.title, Form: forms[rng.IntN(len(forms))]})
+	add(4, memory.Fault{Kind: memory.Normalize, Field: "comments", Form: []memory.Form{memory.FormTrim, memory.FormCRLF}[rng.IntN(2)]})
+	add(3, memory.Fault{Kind: memory.Normalize, Field: v.labels, Form: []memory.Form{memory.FormTrim, memory.FormLower}[rng.IntN(2)]})
 	add(8, memory.Fault{Kind: memory.ClockCoarse, Duration: time.Second})
 	if d.caps.History && d.caps.HistoryFields == nil {
 		add(6, memory.Fault{Kind: memory.Automation, Field: v.description, Form: memory.FormMarkup, Duration: 700 * time.Millisecond})
@@ -124,7 +124,7 @@ func (d *deskPlan) habits(rng *rand.Rand, v *vocabulary) {
 
 // mishaps are what goes wrong for a time.
 func (d *deskPlan) mishaps(rng *rand.Rand) {
-	writes := []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAppend}
+	writes := []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAddEntry}
 	add := func(share int, f memory.Fault) {
 		if rng.IntN(share) == 0 {
 			d.faults = append(d.faults, f)

@@ -18,7 +18,7 @@ func (p *plan) drawTriggers(seed uint64) {
 		words := vocabularies()[d.vocabulary]
 		d.words = append(d.words, "comments set the status")
 		d.standing = append(d.standing, memory.Fault{
-			Kind: memory.Trigger, Calls: []memory.Call{memory.CallAppend}, Target: words.status, Value: words.statuses[1],
+			Kind: memory.Trigger, Calls: []memory.Call{memory.CallAddEntry}, Target: words.status, Value: words.statuses[1],
 			Duration: time.Duration(rng.IntN(2)) * 700 * time.Millisecond,
 		})
 	}

@@ -59,7 +59,7 @@ func vocabularies() []*vocabulary {
 				field("description", connectors.FieldRichText),
 				enum("status", "new", "open", "waiting", "done"), enum("priority", "low", "normal", "high", "urgent"),
 				field("due", connectors.FieldDate), field("notes", connectors.FieldText), field(reference, connectors.FieldText), field(assignee, connectors.FieldPerson),
-				field("labels", connectors.FieldSet), field("stock", connectors.FieldNumber), field("parent", connectors.FieldLink), field(audience, connectors.FieldText),
+				field("labels", connectors.FieldSet), field("stock", connectors.FieldNumber), field("parent", connectors.FieldRef), field(audience, connectors.FieldText),
 			},
 		},
 		{
@@ -71,7 +71,7 @@ func vocabularies() []*vocabulary {
 				field("details", connectors.FieldRichText),
 				enum("state", "Open", "Pending", "On hold", "Solved"), field("level", connectors.FieldNumber),
 				field("deadline", connectors.FieldDate), field("memo", connectors.FieldText), field(reference, connectors.FieldText), field(assignee, connectors.FieldPerson),
-				field("tags", connectors.FieldSet), field("quantity", connectors.FieldNumber), field("belongs_to", connectors.FieldLink), field(audience, connectors.FieldText),
+				field("tags", connectors.FieldSet), field("quantity", connectors.FieldNumber), field("belongs_to", connectors.FieldRef), field(audience, connectors.FieldText),
 			},
 		},
 		{
@@ -83,7 +83,7 @@ func vocabularies() []*vocabulary {
 				field("text", connectors.FieldRichText),
 				enum("column", "Inbox", "Triage", "Doing", "Parked", "Done"), enum("flag", "red", "none", "blue", "pink"),
 				field("until", connectors.FieldDate), field("scratch", connectors.FieldText), field(reference, connectors.FieldText), field(assignee, connectors.FieldPerson),
-				field("marks", connectors.FieldSet), field("amount", connectors.FieldNumber), field("within", connectors.FieldLink), field(audience, connectors.FieldText), field("lane", connectors.FieldText),
+				field("marks", connectors.FieldSet), field("amount", connectors.FieldNumber), field("within", connectors.FieldRef), field(audience, connectors.FieldText), field("lane", connectors.FieldText),
 			},
 		},
 	}

@@ -16,7 +16,7 @@ import (
 
 func newClient(env connectors.Env) (*httpx.Client, error) {
 	return httpx.New(httpx.Config{
-		Env: env, Classify: classify, ReadQuota: httpx.RateLimitHeaders, BodyBytesMax: maxResponseBytes,
+		Env: env, Classify: classify, ReadQuota: httpx.RateLimitHeaders, MaxBodyBytes: maxResponseBytes,
 		// The header asks for status 401 instead of the sign-in page. Proxies may drop it.
 		Header: http.Header{"X-Tfs-Fedauthredirect": {"Suppress"}}, SignInStatus: http.StatusNonAuthoritativeInfo,
 	})

@@ -102,7 +102,7 @@ func (o *object) writeComment(ctx context.Context, w connectors.Write) connector
 		return o.sendInScope(ctx, w.Key, o.commentRequest("delete a comment", http.MethodDelete, w.Key, w.Entry.Key))
 	}
 	r := o.commentRequest("update a comment", http.MethodPatch, w.Key, w.Entry.Key)
-	r.Body, r.Repeatable = map[string]string{"text": w.Entry.Body}, true
+	r.Body, r.Idempotent = map[string]string{"text": w.Entry.Body}, true
 	return o.sendInScope(ctx, w.Key, r)
 }
 

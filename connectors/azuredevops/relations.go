@@ -25,11 +25,11 @@ type linkField struct {
 
 func linkFields() []linkField {
 	return []linkField{
-		{"parent", "Parent", "System.LinkTypes.Hierarchy-Reverse", connectors.FieldLink},
-		{"children", "Child", "System.LinkTypes.Hierarchy-Forward", connectors.FieldLinks},
-		{"related", "Related", "System.LinkTypes.Related", connectors.FieldLinks},
-		{"predecessors", "Predecessor", "System.LinkTypes.Dependency-Reverse", connectors.FieldLinks},
-		{"successors", "Successor", "System.LinkTypes.Dependency-Forward", connectors.FieldLinks},
+		{"parent", "Parent", "System.LinkTypes.Hierarchy-Reverse", connectors.FieldRef},
+		{"children", "Child", "System.LinkTypes.Hierarchy-Forward", connectors.FieldRefs},
+		{"related", "Related", "System.LinkTypes.Related", connectors.FieldRefs},
+		{"predecessors", "Predecessor", "System.LinkTypes.Dependency-Reverse", connectors.FieldRefs},
+		{"successors", "Successor", "System.LinkTypes.Dependency-Forward", connectors.FieldRefs},
 	}
 }
 
@@ -57,7 +57,7 @@ func (l linkField) targets(relations []relation) (ids []string) {
 
 func (l linkField) value(w *workItem) value.Value {
 	ids := l.targets(w.Relations)
-	if l.kind == connectors.FieldLink && len(ids) > 0 {
+	if l.kind == connectors.FieldRef && len(ids) > 0 {
 		return value.Text(ids[0])
 	}
 	return connectors.SetOf(ids)
@@ -72,9 +72,9 @@ func (l linkField) wanted(w connectors.Write, current []string) ([]string, error
 	var ids []string
 	switch {
 	case v.IsNull():
-	case l.kind == connectors.FieldLink && v.Kind() == value.KindText:
+	case l.kind == connectors.FieldRef && v.Kind() == value.KindText:
 		ids = []string{v.AsText()}
-	case l.kind == connectors.FieldLinks && v.Kind() == value.KindList:
+	case l.kind == connectors.FieldRefs && v.Kind() == value.KindList:
 		ids = connectors.Elements(v)
 	default:
 		return nil, fmt.Errorf("the value is %s, want %s", v.Kind(), l.kind)

@@ -62,7 +62,7 @@ func (o *object) RegisterWebhook(ctx context.Context, url string, secret connect
 		if i := slices.IndexFunc(existing, s.replaces); i >= 0 {
 			s.ID = existing[i].ID
 			r = o.request("update a service hook", http.MethodPut, path+"/"+httpx.Path(s.ID))
-			r.Repeatable = true
+			r.Idempotent = true
 		}
 		r.Body = s
 		if _, err := o.client.Do(ctx, r); err != nil {

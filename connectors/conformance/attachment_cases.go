@@ -21,9 +21,9 @@ func attachmentCases() []testCase {
 		{"attachment-empty", testAttachmentEmpty, attaches(), "users attach empty files too"},
 		{"attachment-names", testAttachmentNames, attaches(), "a file name must never end a header or act as a path"},
 		{"attachment-urls", testAttachmentURLs, attaches(), "an inline image must show its own file"},
-		{"attachment-authors", testAttachmentAuthors, attaches(twoAccounts, user("Attach")), "our own files must not come back as new ones"},
-		{"attachment-internal", testAttachmentInternal, attaches(), "an internal file that reaches a partner cannot be taken back"},
-		{"attachment-incomplete", testAttachmentIncomplete, attaches(), "half a file would pass for the whole"},
+		{"attachment-authors", testAttachmentAuthors, attaches(twoAccounts, user("Attach")), "the connector's own files must not be synced back as new ones"},
+		{"attachment-internal", testAttachmentInternal, attaches(), "an internal file that reaches a partner cannot be recalled"},
+		{"attachment-incomplete", testAttachmentIncomplete, attaches(), "a truncated file would be mistaken for a complete one"},
 		{"attachment-lost-response", testAttachmentLostResponse, attaches(isHTTP), "a file that was attached but reported as failed is attached twice"},
 		{"attachment-streamed", testAttachmentStreamed, attaches(isHTTP), "a file may be larger than the agent's memory"},
 	}

@@ -26,7 +26,7 @@ type check struct {
 
 // execute runs f in its own goroutine, so that fatalf and skip can end it.
 func (s *session) execute(ctx context.Context, f func(*check)) *check {
-	ctx, cancel := context.WithTimeout(ctx, caseTimeout+10*s.patience())
+	ctx, cancel := context.WithTimeout(ctx, caseTimeout+10*s.listingTimeout())
 	defer cancel()
 	c := &check{session: s, ctx: ctx}
 	done := make(chan struct{})
@@ -46,9 +46,9 @@ func (s *session) execute(ctx context.Context, f func(*check)) *check {
 	return c
 }
 
-// executePatiently is like execute, but waits and starts over if a rate limit
-// interrupts f. A run can exceed the hourly quota of a real system.
-func (s *session) executePatiently(ctx context.Context, f func(*check)) *check {
+// executeWithRetry is like execute, but waits and starts over if a rate limit interrupts f. A run
+// can exceed the hourly quota of a real system.
+func (s *session) executeWithRetry(ctx context.Context, f func(*check)) *check {
 	const attempts, maxWait = 4, time.Hour
 	for attempt := 1; ; attempt++ {
 		c := s.execute(ctx, f)
@@ -94,14 +94,14 @@ func (c *check) must(op string, err error) {
 	}
 }
 
-// patience is how long a change may take to be listed.
-func (s *session) patience() time.Duration { return s.caps.MaxStaleness + s.driver.Settle }
+// listingTimeout is how long a change may take to be listed.
+func (s *session) listingTimeout() time.Duration { return s.caps.MaxStaleness + s.driver.ListingDelay }
 
 // eventually polls cond until it holds, and reports whether it did in time.
 func (c *check) eventually(limit time.Duration, cond func() bool) bool {
 	deadline := time.Now().Add(limit)
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		late := time.Now().After(deadline) // only an attempt that starts late proves absence
+		late := time.Now().After(deadline) // only an attempt that starts after the deadline proves absence
 		if cond() {
 			return true
 		}

@@ -14,12 +14,12 @@ func commentCases() []testCase {
 	return []testCase{
 		{"comment-add", testCommentAdd, writing(adds(comments)), "each comment must be synced exactly once"},
 		{"comment-order", testCommentOrder, writing(adds(comments)), "comments of the same second must keep their order at the partner"},
-		{"comment-authors", testCommentAuthors, writing(adds(comments), twoAccounts, user("Comment")), "our own comments must not come back as new ones"},
-		{"comment-internal", testCommentInternal, writing(adds(comments), internal), "an internal note that reaches a partner cannot be taken back"},
+		{"comment-authors", testCommentAuthors, writing(adds(comments), twoAccounts, user("Comment")), "the connector's own comments must not be synced back as new ones"},
+		{"comment-internal", testCommentInternal, writing(adds(comments), internal), "an internal note that reaches a partner cannot be recalled"},
 		{"undeclared-comment-internal", testUndeclaredInternal, writing(adds(comments), not(internal, "comments can be internal")), "an internal note would become public"},
 		{"worklog-add", testWorklogAdd, writing(adds(worklogs)), "time that is logged twice is billed twice"},
 		{"worklog-day", testWorklogDay, writing(adds(worklogs)), "work is billed by the day on which it was done"},
-		{"worklog-authors", testWorklogAuthors, writing(adds(worklogs), twoAccounts, user("Work")), "our own worklogs must not come back as new ones"},
+		{"worklog-authors", testWorklogAuthors, writing(adds(worklogs), twoAccounts, user("AddWorklog")), "the connector's own worklogs must not be synced back as new ones"},
 	}
 }
 
@@ -118,7 +118,7 @@ func testWorklogDay(c *check) {
 func testWorklogAuthors(c *check) {
 	key := c.create(nil)
 	c.addEntries(key, connectors.Worklogs, "ours")
-	c.must("Users.Work", c.scope.Users.Work(c.ctx, key, 2*workSeconds, c.body(connectors.Worklogs, "theirs")))
+	c.must("Users.AddWorklog", c.scope.Users.AddWorklog(c.ctx, key, 2*workSeconds, c.body(connectors.Worklogs, "theirs")))
 	got := c.entries(key, connectors.Worklogs, 2)
 	own, user := got[0], got[1]
 	if own.Seconds != workSeconds { // entries of one day may be in any order

@@ -27,8 +27,8 @@ func connectionCases() []testCase {
 		{"bad-credentials", testBadCredentials, needs(hook("BadAuth")), "an expired token must pause the connection, not open a hold for every record"},
 		{"discover-stable", testDiscover, needs(is[connectors.Discoverer]()), "bindings are validated against the schema, and break if names change"},
 		{"formats-declared", testFormatsDeclared, nil, "text in an unknown format cannot be converted for another system"},
-		{"cancellation", testCancellation, nil, "an agent that is stopping waits for its calls"},
-		{"goroutine-leak", testGoroutineLeak, nil, "an agent runs for months"},
+		{"cancellation", testCancellation, nil, "a call that ignores cancellation delays the shutdown of the agent"},
+		{"goroutine-leak", testGoroutineLeak, nil, "leaked goroutines accumulate in an agent that runs for months"},
 	}
 }
 
@@ -222,7 +222,7 @@ func testCancellation(c *check) {
 
 func testGoroutineLeak(c *check) {
 	const restarts, tolerated = 6, 3 // a library may start a few workers once
-	// Goroutines inherit the label, which tells them from those of parallel tests.
+	// Goroutines inherit the label, which distinguishes them from those of parallel tests.
 	id := fmt.Sprintf("%p", c)
 	cycle := func() {
 		pprof.Do(c.ctx, pprof.Labels(leakLabel, id), func(context.Context) {

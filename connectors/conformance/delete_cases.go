@@ -7,7 +7,7 @@ func deleteCases() []testCase {
 		return s.scope.Users.Delete != nil || s.sink != nil && s.caps.Deletes
 	}}
 	return []testCase{
-		{"delete", testDelete, writing(declares("Deletes")), "a delete that does not show is repeated"},
+		{"delete", testDelete, writing(declares("Deletes")), "the agent repeats a delete if the record can still be read"},
 		{"undeclared-delete", testUndeclaredDelete, writing(lacks("Deletes")), whyUndeclared},
 		{"delete-evidence", testDeleteEvidence, reading(declares("DeleteEvidence"), deletable), "a deletion is synced only on positive evidence"},
 		{"undeclared-delete-evidence", testUndeclaredDeleteEvidence, reading(lacks("DeleteEvidence"), deletable), "a missing record is not proof of a deletion"},
@@ -50,7 +50,7 @@ func testDeleteEvidence(c *check) {
 		return listed && (marked || item.Deleted != nil)
 	})
 	if !ok {
-		c.errorf("within %s, Changes listed neither a tombstone nor a record whose Read has Deleted set", c.patience())
+		c.errorf("within %s, Changes listed neither a tombstone nor a record whose Read has Deleted set", c.listingTimeout())
 	}
 	if found[kept].Deleted != nil {
 		c.errorf("Changes lists a tombstone for a record that exists")

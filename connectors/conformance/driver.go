@@ -27,10 +27,10 @@ type Driver struct {
 	// Fields names the fields that the cases write. If Fields.Text is empty, the
 	// suite chooses them from the object's schema with [PickFields].
 	Fields Fields
-	// Settle is how long a change may take to be listed, in addition to
+	// ListingDelay is how long a change may take to be listed, in addition to
 	// Capabilities.MaxStaleness. Zero means 5 seconds. Only failing cases wait
 	// that long.
-	Settle time.Duration
+	ListingDelay time.Duration
 	// Except maps the name of a case to the reason why it cannot pass on this
 	// system. The case still runs and must fail, so that an obsolete exception
 	// is noticed.
@@ -85,32 +85,29 @@ type Delivery struct {
 	Body   []byte
 }
 
-// Users acts as a person who works in the system under another account than the
-// connector's. Fields and texts have the form in which the connector writes them.
-// Functions that use the system directly find more bugs than [UsersOf], where a
-// bug in writing can hide the same bug in reading.
+// Users simulates a user who works in the system under an account other than the connector's.
+// Fields and texts have the form in which the connector writes them. Functions that use the system
+// directly find more bugs than [UsersOf], where a bug in writing can hide the same bug in reading.
 //
-// Without Create and Edit, the suite makes all changes through the object under
-// test. They are therefore required if the object is not a Sink, or if Changes
-// leaves out the object's own writes.
+// Without Create and Edit, the suite makes all changes through the object under test. They are
+// therefore required if the object is not a Sink, or if Changes leaves out the object's own writes.
 type Users struct {
-	// SameAccount means that these functions use the connector's own account, so
-	// that authors cannot be told apart.
+	// SameAccount means that these functions use the connector's own account, so that authors
+	// cannot be distinguished.
 	SameAccount bool
 
-	Create  func(ctx context.Context, fields map[string]value.Value) (connectors.Key, error)
-	Edit    func(ctx context.Context, key connectors.Key, fields map[string]value.Value) error
-	Delete  func(ctx context.Context, key connectors.Key) error
-	Comment func(ctx context.Context, key connectors.Key, body string, internal bool) error
-	Attach  func(ctx context.Context, key connectors.Key, name string, content []byte, internal bool) error
-	// Work adds a worklog.
-	Work func(ctx context.Context, key connectors.Key, seconds int64, body string) error
+	Create     func(ctx context.Context, fields map[string]value.Value) (connectors.Key, error)
+	Edit       func(ctx context.Context, key connectors.Key, fields map[string]value.Value) error
+	Delete     func(ctx context.Context, key connectors.Key) error
+	Comment    func(ctx context.Context, key connectors.Key, body string, internal bool) error
+	Attach     func(ctx context.Context, key connectors.Key, name string, content []byte, internal bool) error
+	AddWorklog func(ctx context.Context, key connectors.Key, seconds int64, body string) error
 	// DeleteEntry deletes an entry that the connector's account added.
 	DeleteEntry func(ctx context.Context, key connectors.Key, c connectors.Collection, entry string) error
 	// Restrict hides a record from some users, but not from the connector's account.
 	Restrict func(ctx context.Context, key connectors.Key) error
-	// MoveOut takes a record out of the scope, for example to another project.
-	// MoveBack returns it under the same key.
+	// MoveOut moves a record out of the scope, for example to another project. MoveBack returns it
+	// under the same key.
 	MoveOut, MoveBack func(ctx context.Context, key connectors.Key) error
 	// Merge merges the record key into the record into.
 	Merge func(ctx context.Context, key, into connectors.Key) error
@@ -158,7 +155,7 @@ func UsersOf(o connectors.Object) Users {
 		}
 	}
 	if caps.Collections[connectors.Worklogs].Add {
-		u.Work = func(ctx context.Context, key connectors.Key, seconds int64, body string) error {
+		u.AddWorklog = func(ctx context.Context, key connectors.Key, seconds int64, body string) error {
 			return write(ctx, addWrite(key, connectors.Worklogs, connectors.EntryInput{Body: body, Seconds: seconds, At: time.Now()}))
 		}
 	}

@@ -18,7 +18,7 @@ func entryCases() []testCase {
 		{"entry-listed", testEntryListed, reading(isSink, some("the object cannot add entries", canAdd)), "a new entry is synced only if its record is listed"},
 		{"entry-update", testEntryUpdate, writing(some("the object cannot update entries", canUpdate)), "an edit must reach the copy of the edited entry and no other"},
 		{"entry-delete", testEntryDelete, writing(some("the object cannot delete entries", canDelete)), "a deletion must remove the copy of the deleted entry and no other"},
-		{"entry-change-listed", testEntryChangeListed, reading(isSink, some("the object cannot change entries", canChange)), "if the record is not listed, the other side keeps the old text"},
+		{"entry-change-listed", testEntryChangeListed, reading(isSink, some("the object cannot change entries", canChange)), "an edited or deleted entry is synced only if its record is listed"},
 		{"collection-complete", testCollectionComplete, writing(some("no collection is Complete", isComplete), user("DeleteEntry")), "an entry that is missing from a complete collection is deleted everywhere"},
 		{"undeclared-entry-add", testUndeclaredAdd, writing(), whyUndeclared},
 		{"undeclared-entry-update", testUndeclaredUpdate, writing(some("no collection lacks Update", cannotUpdate)), whyUndeclared},
@@ -144,11 +144,11 @@ func testEntryFields(c *check) {
 	}
 }
 
-// ownWritesListed reports whether Changes lists the object's own updates, which
-// the port leaves open. Only cases that cannot make a change as a user ask.
+// ownWritesListed probes whether Changes lists the object's own updates, which the port does not
+// require. Only cases that cannot make a change as a user call it.
 func (c *check) ownWritesListed() bool {
 	if c.scope.Users.Create == nil {
-		return true // see Users
+		return true // a requirement; see Users
 	}
 	_, keys := c.createListed(1)
 	cursor := c.cursor
@@ -164,8 +164,8 @@ func testEntryListed(c *check) {
 		switch {
 		case name == connectors.Comments && users.Comment != nil:
 			c.userComment(key, "listed", false)
-		case name == connectors.Worklogs && users.Work != nil:
-			c.must("Users.Work", users.Work(c.ctx, key, workSeconds, c.body(name, "listed")))
+		case name == connectors.Worklogs && users.AddWorklog != nil:
+			c.must("Users.AddWorklog", users.AddWorklog(c.ctx, key, workSeconds, c.body(name, "listed")))
 		case name == connectors.Attachments && users.Attach != nil:
 			c.must("Users.Attach", users.Attach(c.ctx, key, "listed.txt", []byte("listed"), false))
 		case c.ownWritesListed():
@@ -242,7 +242,7 @@ func testEntryChangeListed(c *check) {
 // overlap by minutes, so it gives up after a few seconds.
 func (c *check) quiesce(key connectors.Key) connectors.Cursor {
 	c.catchUp()
-	c.eventually(min(c.driver.Settle, defaultSettle), func() bool {
+	c.eventually(min(c.driver.ListingDelay, defaultListingDelay), func() bool {
 		item, listed := c.changes(connectors.Query{Cursor: c.cursor, KeysOnly: true})[key]
 		return !listed || item.Revision != "" && !item.Provisional
 	})

@@ -24,9 +24,9 @@ type Fields struct {
 	EnumValues [2]string
 	// PersonRef is a valid value of Person. Empty means the connector's account.
 	PersonRef string
-	// LongBytesMax is the size of the largest text to write to Long. Zero means
+	// MaxLongBytes is the size of the largest text to write to Long. Zero means
 	// 32 kB or FieldSchema.MaxLength, whichever is less.
-	LongBytesMax int
+	MaxLongBytes int
 
 	// OnCreate holds the values that every create needs besides Text.
 	OnCreate map[string]value.Value

@@ -13,7 +13,7 @@ func historyCases() []testCase {
 	}}
 	return []testCase{
 		{"history-complete", testHistory, reading(hasHistory), "the history provides edit times, and proves which value a write replaced"},
-		{"history-actors", testHistoryActors, reading(isSink, hasHistory, twoAccounts, user("Edit")), "the actor distinguishes our writes from users' edits"},
+		{"history-actors", testHistoryActors, reading(isSink, hasHistory, twoAccounts, user("Edit")), "the actor distinguishes the connector's writes from users' edits"},
 		{"undeclared-history", testUndeclaredHistory, reading(lacks("History")), whyUndeclared},
 	}
 }
@@ -72,17 +72,17 @@ func testHistoryActors(c *check) {
 	c.wantAuthors("edit", changes[len(changes)-2].Actor, changes[len(changes)-1].Actor)
 }
 
-// wantAuthors checks the authors of two things, the first made by the connector
-// and the second by a user.
-func (c *check) wantAuthors(thing string, own, user connectors.Actor) {
+// wantAuthors checks the authors of two edits or entries, the first made by the connector and the
+// second by a user. kind names them in failures.
+func (c *check) wantAuthors(kind string, own, user connectors.Actor) {
 	if !own.Self {
-		c.errorf("Actor.Self is false for the connector's own %s, which would come back as an echo", thing)
+		c.errorf("Actor.Self is false for the connector's own %s, which would be synced back as an echo", kind)
 	}
 	if user.Self {
-		c.errorf("Actor.Self is true for a user's %s, which would be dropped as an echo", thing)
+		c.errorf("Actor.Self is true for a user's %s, which would be dropped as an echo", kind)
 	}
 	if user.Person == (connectors.Person{}) {
-		c.errorf("the author of a user's %s has no ID, e-mail address or name", thing)
+		c.errorf("the author of a user's %s has no ID, e-mail address or name", kind)
 	}
 }
 

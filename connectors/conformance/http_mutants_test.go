@@ -22,7 +22,7 @@ func TestHTTPMutants(t *testing.T) {
 		t.Run(m.caughtBy+"/"+m.bug, func(t *testing.T) {
 			t.Parallel()
 			d, _ := conformance.Simulated(t, jira.Spec(), jirasim.Cloud(), simkit.Config{Quota: -1}, nil)
-			d.Settle = time.Minute
+			d.ListingDelay = time.Minute
 			wantCaught(t, m, d)
 		})
 	}

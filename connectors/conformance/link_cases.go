@@ -12,7 +12,7 @@ import (
 func linkCases() []testCase {
 	linker := is[connectors.Linker]()
 	return []testCase{
-		{"link-changes-nothing", testLinkChangesNothing, writing(linker), "a link that changes a field or adds a comment would be synced as an edit"},
+		{"link-no-side-effects", testLinkNoSideEffects, writing(linker), "a link that changes a field or adds a comment would be synced as an edit"},
 		{"link-replaced", testLinkReplaced, writing(linker, hook("Links")), "the agent repeats SetLink after errors and restarts"},
 		{"link-hostile-text", testLinkHostileText, writing(linker, hook("Links")), "the number and the URL of a link come from another company"},
 		{"link-scope-enforced", testLinkScopeEnforced, writing(linker, hasOutside), "a partner must never reach the records of another customer"},
@@ -57,7 +57,7 @@ func (c *check) wantLinks(key connectors.Key, after string, want ...connectors.L
 	}
 }
 
-func testLinkChangesNothing(c *check) {
+func testLinkNoSideEffects(c *check) {
 	key := c.createRich()
 	before := c.read(key)
 	c.setFirstLink(key, sampleLink("globex", "OPS-12"))

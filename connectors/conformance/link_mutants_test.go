@@ -77,9 +77,9 @@ func linkMutants() []mutant {
 		})
 	}
 	return []mutant{
-		{"link-changes-nothing", "writes a field", writes(write{Kind: connectors.WriteUpdate, Fields: map[string]value.Value{"description": value.Text("link")}})},
-		{"link-changes-nothing", "adds a comment", writes(write{Kind: connectors.WriteAddEntry, Collection: connectors.Comments, Entry: connectors.EntryInput{Body: "link"}})},
-		{"link-changes-nothing", "unsupported without a class", onSetLink(func(linkCall) error { return errors.ErrUnsupported })},
+		{"link-no-side-effects", "writes a field", writes(write{Kind: connectors.WriteUpdate, Fields: map[string]value.Value{"description": value.Text("link")}})},
+		{"link-no-side-effects", "adds a comment", writes(write{Kind: connectors.WriteAddEntry, Collection: connectors.Comments, Entry: connectors.EntryInput{Body: "link"}})},
+		{"link-no-side-effects", "unsupported without a class", onSetLink(func(linkCall) error { return errors.ErrUnsupported })},
 		{"link-replaced", "identifies a link by its URL", onLink(func(l *connectors.Link) { l.ID = l.URL })},
 		{"link-replaced", "overwrites another link", onLink(func(l *connectors.Link) { l.ID = "" })},
 		{"link-hostile-text", "escapes plain text", onLink(func(l *connectors.Link) { l.Number = html.EscapeString(l.Number) })},

@@ -10,12 +10,12 @@ func listingCases() []testCase {
 		{"changes-complete", testChangesComplete, reading(), "a change that no page lists is lost until the next sweep"},
 		{"changes-during-edits", testChangesDuringEdits, reading(), "records move within a listing while it is being read"},
 		{"changes-after-restart", testChangesAfterRestart, reading(), "an agent may restart between any two pages"},
-		{"scan-complete", testScanComplete, reading(), "a sweep suspects that a record which a scan omits was deleted"},
+		{"scan-complete", testScanComplete, reading(), "a sweep treats a record that a scan omits as possibly deleted"},
 		{"scan-during-edits", testScanDuringEdits, reading(), "users keep working during a sweep"},
-		{"scan-no-side-effects", testScanNoSideEffects, reading(), "a sweep must not consume the changes that the agent has yet to see"},
+		{"scan-no-side-effects", testScanNoSideEffects, reading(), "a sweep must not consume the changes that the agent has not read yet"},
 		{"item-record", testItemRecord, reading(), "the agent uses an item's record instead of reading it"},
 		{"ack", testAck, reading(is[connectors.Acker]()), "the system may discard only the changes that the agent has stored"},
-		{"cursor-malformed", testCursorMalformed, needs(isSource), "a damaged cursor must cause a rescan, not a silent gap"},
+		{"cursor-malformed", testCursorMalformed, needs(isSource), "a malformed cursor must cause a rescan, not a silent gap"},
 		{"cursor-expired", testCursorExpired, reading(hook("ExpireCursors")), "an expired cursor must cause a rescan, not a silent gap"},
 	}
 }
@@ -34,11 +34,11 @@ func (c *check) createListed(n int) (connectors.Cursor, []connectors.Key) {
 
 // awaitScan scans until a scan lists all keys.
 func (c *check) awaitScan(source connectors.Source, q connectors.Query, keys ...connectors.Key) (found listing) {
-	if !c.eventually(c.patience(), func() bool {
+	if !c.eventually(c.listingTimeout(), func() bool {
 		found = c.scan(source, q)
 		return found.missing(keys...) == nil
 	}) {
-		c.fatalf("Scan with Limit %d did not list %v within %s", q.Limit, found.missing(keys...), c.patience())
+		c.fatalf("Scan with Limit %d did not list %v within %s", q.Limit, found.missing(keys...), c.listingTimeout())
 	}
 	return found
 }

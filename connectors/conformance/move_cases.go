@@ -8,7 +8,7 @@ import (
 
 func moveCases() []testCase {
 	return []testCase{
-		{"moved-out", testMovedOut, reading(user("MoveOut")), "the partners are told when their edits no longer reach a record"},
+		{"moved-out", testMovedOut, reading(user("MoveOut")), "partners must be notified when their edits no longer reach a record"},
 		{"moved-back", testMovedBack, reading(user("MoveOut"), user("MoveBack")), "a record that is back in the scope syncs with the next poll"},
 		{"merged", testMerged, reading(user("Merge"), user("Comment")), "the comments of a merged record must not be shared twice"},
 	}
@@ -55,7 +55,7 @@ func testMerged(c *check) {
 		c.errorf("Error.MergedInto is %q, want the survivor %q", e.MergedInto, survivor)
 	}
 	if _, ok := c.poll(connectors.Query{Cursor: cursor}, func(l listing) bool { return l[survivor].Key != "" || l[merged].Key != "" }); !ok {
-		c.errorf("within %s, Changes listed neither record of a merge", c.patience())
+		c.errorf("within %s, Changes listed neither record of a merge", c.listingTimeout())
 	}
 	after := c.read(survivor)
 	for name, entries := range after.Children {

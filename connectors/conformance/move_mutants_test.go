@@ -33,6 +33,6 @@ func moveMutants() []mutant {
 			})
 		})},
 		{"merged", "does not name the survivor", onNotFound(func(_ *connectors.ReadResult, e *connectors.Error) { e.MergedInto = "" })},
-		{"merged", "does not mark carried entries", onEntry(func(e *connectors.Entry) { e.MergedFrom = "" })},
+		{"merged", "does not set MergedFrom", onEntry(func(e *connectors.Entry) { e.MergedFrom = "" })},
 	}
 }

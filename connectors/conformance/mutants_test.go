@@ -261,7 +261,7 @@ func readMutants() []mutant {
 		{"revision-stable", "changes with each read", onRecord(func(r *record) { reads++; r.Revision += fmt.Sprint("~", reads) })},
 		{"clock", "wrong time zone", onRecord(func(r *record) { r.Created = r.Created.Add(-2 * time.Hour) })},
 		{"history-complete", "newest first", onRecord(func(r *record) { slices.Reverse(r.History) })},
-		{"history-actors", "everyone is Self", onRecord(func(r *record) {
+		{"history-actors", "every author is Self", onRecord(func(r *record) {
 			for i := range r.History {
 				r.History[i].Actor.Self = true
 			}
@@ -367,7 +367,7 @@ func textMutants() []mutant {
 		{"text-unicode", "three-byte UTF-8", both(normalizes, onText(func(s string) string { return strings.ReplaceAll(s, "😀", "?") }))},
 		{"text-large", "truncates at 20 kB", both(normalizes, truncate(20_000))},
 		{"text-markup", "undeclared normalization", onText(func(s string) string { return strings.ReplaceAll(s, "\r\n", "\n") })},
-		{"text-markup", "normalization never settles", both(normalizes, onText(func(s string) string { return s + "\n" }))},
+		{"text-markup", "normalization is not idempotent", both(normalizes, onText(func(s string) string { return s + "\n" }))},
 		{"text-limits", "declares too high a limit", both(declareLimit, truncate(255))},
 		{"text-limits-multibyte", "counts bytes", both(declareLimit, truncate(300))},
 	}
@@ -410,11 +410,11 @@ func entryMutants() []mutant {
 			slices.Reverse(comments)
 			r.SetEntries(connectors.Comments, comments)
 		})},
-		{"comment-authors", "nobody is Self", onEntry(func(e *connectors.Entry) { e.Author.Self = false })},
+		{"comment-authors", "no author is Self", onEntry(func(e *connectors.Entry) { e.Author.Self = false })},
 		{"comment-internal", "always public", onWrite(func(w *write) { w.Entry.Internal = false })},
 		{"worklog-add", "also a comment", onRecord(func(r *record) { r.SetEntries(connectors.Comments, r.Worklogs()) })},
 		{"worklog-day", "always today", onWrite(func(w *write) { w.Entry.At = time.Time{} })},
-		{"worklog-authors", "everyone is Self", onEntry(func(e *connectors.Entry) { e.Author.Self = true })},
+		{"worklog-authors", "every author is Self", onEntry(func(e *connectors.Entry) { e.Author.Self = true })},
 		{"entry-fields", "drops the fields", onWrite(func(w *write) { w.Entry.Fields = nil })},
 		{"entry-update", "adds a new entry", onWrite(func(w *write) {
 			if w.Kind == connectors.WriteUpdateEntry {
@@ -433,7 +433,7 @@ func entryMutants() []mutant {
 
 func attachmentMutants() []mutant {
 	return []mutant{
-		{"attachment-urls", "makes the URL of the name", onRecord(func(rec *connectors.Record) {
+		{"attachment-urls", "derives the URL from the name", onRecord(func(rec *connectors.Record) {
 			for i := range rec.Attachments() {
 				rec.Attachments()[i].URL = "https://example.org/files/" + rec.Attachments()[i].Name
 			}
@@ -452,9 +452,9 @@ func attachmentMutants() []mutant {
 				e.Name = ""
 			}
 		})},
-		{"attachment-authors", "nobody is Self", onEntry(func(e *connectors.Entry) { e.Author.Self = false })},
+		{"attachment-authors", "no author is Self", onEntry(func(e *connectors.Entry) { e.Author.Self = false })},
 		{"attachment-internal", "always public", onWrite(func(w *write) { w.Entry.Internal = false })},
-		{"attachment-incomplete", "attaches what arrived", onWrite(bufferContent)},
+		{"attachment-incomplete", "attaches partial content", onWrite(bufferContent)},
 	}
 }
 
@@ -467,7 +467,7 @@ func bufferContent(w *write) {
 
 func undeclaredMutants() []mutant {
 	type collection = connectors.CollectionCapabilities
-	const bug = "works"
+	const bug = "behavior differs from the declaration"
 	return []mutant{
 		{"undeclared-revisions", bug, onCaps(func(c *caps) { c.Revisions = false })},
 		{"undeclared-conditional", bug, onCaps(func(c *caps) { c.Conditional = false })},

@@ -30,18 +30,18 @@ var (
 	isHTTP      = need{"the system is not reached over HTTP", func(s *session) bool { return strings.HasPrefix(s.scope.Env.URL, "http") }}
 )
 
-// reading returns the needs of a case that tests a Source, and writing those of
-// a case that tests a Sink and verifies the result.
+// reading returns the preconditions of a case that tests a Source, and writing those of a case that
+// tests a Sink and verifies the result.
 func reading(more ...need) []need { return append(needs(isSource, canWrite), more...) }
 func writing(more ...need) []need { return append(needs(isSink, canRead), more...) }
 
-// is needs an object with the optional interface I.
+// is requires an object with the optional interface I.
 func is[I any]() need {
 	return need{"the object does not implement " + reflect.TypeFor[I]().Name(), func(s *session) bool { return implements[I](s.object) }}
 }
 
-// declares needs the boolean field of Capabilities with the given name, and
-// lacks needs it unset.
+// declares requires that the named boolean field of Capabilities is set, and lacks that it is
+// unset.
 func declares(capability string) need {
 	return need{"the object does not declare " + capability, func(s *session) bool {
 		return reflect.ValueOf(s.caps).FieldByName(capability).Bool()
@@ -56,17 +56,17 @@ func not(n need, unmet string) need {
 	return need{unmet, func(s *session) bool { return !n.met(s) }}
 }
 
-// field needs the member of Fields with the given name.
+// field requires that the named member of Fields is set.
 func field(name string) need {
 	return need{"no field was chosen for Fields." + name, func(s *session) bool { return isSet(s.fields, name) }}
 }
 
-// hook needs the member of Scope with the given name.
+// hook requires that the named member of Scope is set.
 func hook(name string) need {
 	return need{"only a test can provide Scope." + name, func(s *session) bool { return isSet(s.scope, name) }}
 }
 
-// user needs the member of Users with the given name.
+// user requires that the named member of Users is set.
 func user(name string) need {
 	return need{"the driver has no Users." + name, func(s *session) bool { return isSet(s.scope.Users, name) }}
 }

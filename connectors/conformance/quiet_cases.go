@@ -5,7 +5,7 @@ import "github.com/entente-sync/entente/connectors"
 func quietCases() []testCase {
 	return []testCase{
 		{"quiet-write", testQuietWrite, writing(), "a backfill sets Write.Quiet for every system"},
-		{"quiet-notifies-nobody", testQuietNotifiesNobody, writing(hook("Notifications")), "the plan of a backfill warns only of writes that are not declared Quiet"},
+		{"quiet-no-notifications", testQuietNoNotifications, writing(hook("Notifications")), "the plan of a backfill warns only of writes that are not declared Quiet"},
 	}
 }
 
@@ -28,7 +28,7 @@ func testQuietWrite(c *check) {
 	}
 }
 
-func testQuietNotifiesNobody(c *check) {
+func testQuietNoNotifications(c *check) {
 	write := func(w connectors.Write, declared bool) connectors.Key {
 		before := c.scope.Notifications()
 		key := c.write(quietly(w)).Key

@@ -3,6 +3,6 @@ package conformance_test
 func quietMutants() []mutant {
 	return []mutant{
 		{"quiet-write", "hides the entry to avoid mail", onWrite(func(w *write) { w.Entry.Internal = w.Quiet })},
-		{"quiet-notifies-nobody", "ignores the flag", onWrite(func(w *write) { w.Quiet = false })},
+		{"quiet-no-notifications", "ignores the flag", onWrite(func(w *write) { w.Quiet = false })},
 	}
 }

@@ -17,7 +17,7 @@ func readCases() []testCase {
 		{"read-batch", testReadBatch, reading(), "the agent matches results to keys by position"},
 		{"selection", testSelection, reading(), "data that was left out must not look empty or deleted"},
 		{"restricted", testRestricted, reading(user("Restrict")), "a confidential record must not leave the company by default"},
-		{"revision-stable", testRevision, reading(declares("Revisions")), "the agent skips records whose revision it knows"},
+		{"revision-stable", testRevision, reading(declares("Revisions")), "the agent skips records whose revision is unchanged"},
 		{"undeclared-revisions", testUndeclaredRevisions, reading(lacks("Revisions")), whyUndeclared},
 		{"clock", testClock, reading(is[connectors.Clocked]()), "edit times from different systems are compared"},
 	}

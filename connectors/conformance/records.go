@@ -45,7 +45,7 @@ func (s *session) newText() values {
 func (s *session) newCorrelation() string {
 	s.serial++
 	sum := sha256.Sum256(fmt.Append(nil, s.id, s.serial))
-	return "c" + hex.EncodeToString(sum[:16])[1:] // a letter, so that the key has an upper case
+	return "c" + hex.EncodeToString(sum[:16])[1:] // starts with a letter, so that the key differs from its uppercase form
 }
 
 // newRecord returns the fields that a create needs, overridden by extra.
@@ -205,7 +205,7 @@ func (c *check) changes(q connectors.Query) listing {
 	return found
 }
 
-// catchUp returns a cursor that follows everything that is listed now.
+// catchUp lists all pending changes and returns the cursor after them.
 func (c *check) catchUp() connectors.Cursor {
 	c.changes(connectors.Query{Cursor: c.cursor, KeysOnly: true})
 	return c.cursor
@@ -214,7 +214,7 @@ func (c *check) catchUp() connectors.Cursor {
 // poll continues Changes from q.Cursor until done accepts the items so far.
 func (c *check) poll(q connectors.Query, done func(listing) bool) (listing, bool) {
 	found := listing{}
-	ok := c.eventually(c.patience(), func() bool {
+	ok := c.eventually(c.listingTimeout(), func() bool {
 		maps.Copy(found, c.changes(q))
 		q.Cursor = c.cursor
 		return done(found)
@@ -226,7 +226,7 @@ func (c *check) poll(q connectors.Query, done func(listing) bool) (listing, bool
 func (c *check) await(q connectors.Query, keys ...connectors.Key) listing {
 	found, ok := c.poll(q, func(l listing) bool { return l.missing(keys...) == nil })
 	if !ok {
-		c.fatalf("Changes did not list %v within %s, although they changed after the cursor was returned", found.missing(keys...), c.patience())
+		c.fatalf("Changes did not list %v within %s, although they changed after the cursor was returned", found.missing(keys...), c.listingTimeout())
 	}
 	return found
 }
@@ -245,6 +245,6 @@ func (c *check) awaitChange(cursor connectors.Cursor, change string, before ...c
 		return keys
 	}
 	if found, ok := c.poll(connectors.Query{Cursor: cursor}, func(l listing) bool { return stale(l) == nil }); !ok {
-		c.fatalf("after %s, Changes did not list %v with a new revision or as Provisional within %s", change, stale(found), c.patience())
+		c.fatalf("after %s, Changes did not list %v with a new revision or as Provisional within %s", change, stale(found), c.listingTimeout())
 	}
 }

@@ -13,8 +13,8 @@ type Status string
 const (
 	Passed Status = "passed"
 	Failed Status = "failed"
-	// Skipped means that the case does not apply to the object, or that the Driver
-	// lacks something that it needs.
+	// Skipped means that the case does not apply to the object, or that the Driver lacks a hook or
+	// field that the case needs.
 	Skipped Status = "skipped"
 	// Excepted means that the case failed, as Driver.Except predicts.
 	Excepted Status = "excepted"
@@ -24,7 +24,7 @@ const (
 type Result struct {
 	Name   string `json:"name"`
 	Status Status `json:"status"`
-	// Why explains what goes wrong in a sync if the case fails.
+	// Why explains the consequence for a sync if the case fails.
 	Why string `json:"why"`
 	// Reason is set for a skipped or excepted case.
 	Reason   string   `json:"reason,omitempty"`
@@ -160,7 +160,7 @@ func (s *session) skipResult(tc testCase) (Result, bool) {
 }
 
 func (s *session) run(ctx context.Context, tc testCase) Result {
-	c := s.executePatiently(ctx, tc.run)
+	c := s.executeWithRetry(ctx, tc.run)
 	result := Result{Name: tc.name, Why: tc.why, Status: Passed, Failures: c.failures}
 	reason, excepted := s.driver.Except[tc.name]
 	switch failed := len(c.failures) > 0; {

@@ -163,7 +163,7 @@ func TestPickFields(t *testing.T) {
 	if want := "title description priority labels effort assignee type"; err != nil || got != want {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
-	schema.Fields = append(schema.Fields, connectors.FieldSchema{Name: "customer", Kind: connectors.FieldLink, Required: true})
+	schema.Fields = append(schema.Fields, connectors.FieldSchema{Name: "customer", Kind: connectors.FieldRef, Required: true})
 	if _, err := conformance.PickFields(schema); err == nil || !strings.Contains(err.Error(), "customer") {
 		t.Errorf("got %v, want an error that names the required field", err)
 	}

@@ -85,7 +85,7 @@ func testSeveralObjects(c *check) {
 	rec, err := connectors.ReadOne(c.ctx, other.source, theirs, connectors.Selection{})
 	c.must("Read in Scope.Other", err)
 	if !c.sameText(rec.Fields, otherText) {
-		c.errorf("the second object reads another text than it wrote")
+		c.errorf("the second object reads a different text than it wrote")
 	}
 	c.awaitScan(other.source, connectors.Query{KeysOnly: true}, theirs)
 	if rec, err := connectors.ReadOne(c.ctx, other.source, mine, connectors.Selection{}); err == nil && c.sameText(rec.Fields, myText) {

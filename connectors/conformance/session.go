@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	defaultSettle = 5 * time.Second
+	defaultListingDelay = 5 * time.Second
 	// caseTimeout limits one case, in addition to the time it waits for listings.
 	caseTimeout = 10 * time.Minute
 )
@@ -29,7 +29,7 @@ type session struct {
 	schema map[string]connectors.FieldSchema // empty unless the object is a Discoverer
 	instance
 
-	// id appears in the records of this run, to tell them from those of earlier runs.
+	// id appears in the records of this run, to distinguish them from those of earlier runs.
 	id     string
 	serial int
 	// cursor is the latest cursor of Changes. The cases share it because an object
@@ -85,7 +85,7 @@ func newSession(ctx context.Context, d Driver) (*session, error) {
 			return nil, fmt.Errorf("the driver names the unknown case %q", name)
 		}
 	}
-	d.Settle = cmp.Or(d.Settle, defaultSettle)
+	d.ListingDelay = cmp.Or(d.ListingDelay, defaultListingDelay)
 	s := &session{
 		driver: d, scope: d.Scope, fields: d.Fields, id: strings.ToLower(rand.Text()[:8]),
 		schema: map[string]connectors.FieldSchema{}, created: map[connectors.Key]bool{},
@@ -136,7 +136,7 @@ func (s *session) finish(ctx context.Context, report *Report) {
 	}
 	for key, exists := range s.created {
 		if exists && s.driver.Cleanup && s.sink != nil && s.caps.Deletes {
-			exists = len(s.executePatiently(ctx, func(c *check) {
+			exists = len(s.executeWithRetry(ctx, func(c *check) {
 				if err := c.tryWrite(deleteWrite(key)); connectors.ClassOf(err) != connectors.ClassNotFound {
 					c.must("delete", err)
 				}
@@ -149,8 +149,8 @@ func (s *session) finish(ctx context.Context, report *Report) {
 	}
 }
 
-// findUntracked adds the records whose create response a case discarded. They
-// are recognized by the run's id.
+// findUntracked adds to c.created the records whose create response a case discarded. It recognizes
+// them by the run's id.
 func (c *check) findUntracked() {
 	if c.source == nil {
 		return

@@ -12,11 +12,11 @@ import (
 
 func textCases() []testCase {
 	return []testCase{
-		{"text-unicode", testTextUnicode, writing(), "a text that comes back changed looks like an edit"},
+		{"text-unicode", testTextUnicode, writing(), "a text that changes in a round trip looks like an edit"},
 		{"text-large", testTextLarge, writing(field("Long")), "a truncated text would be synced back to its origin"},
 		{"text-markup", testTextMarkup, writing(field("Long")), "a system's rewriting of white space and markup must be declared or undone"},
 		{"text-limits", testTextLimits, writing(), "the agent shortens texts to the declared limits, which must therefore be accepted"},
-		{"text-limits-multibyte", testTextLimitsMultibyte, writing(), "a limit in bytes that is declared in characters would reject or truncate other scripts"},
+		{"text-limits-multibyte", testTextLimitsMultibyte, writing(), "a limit in bytes that is declared in characters would reject or truncate non-ASCII text"},
 	}
 }
 
@@ -25,8 +25,8 @@ func (s *session) longText(markdown string) value.Value {
 	return value.Text(encode(s.schema[s.fields.Long].Format, markdown))
 }
 
-// roundTrip writes a text to a field and returns what a Read shows. If the system
-// rewrites the text, that must be declared and must be idempotent.
+// roundTrip writes a text to a field and returns the text that is read back. If the system rewrites
+// the text, that must be declared and must be idempotent.
 func (c *check) roundTrip(key connectors.Key, field, text string) string {
 	format := c.schema[field].Format
 	store := func(text string) string {
@@ -37,7 +37,7 @@ func (c *check) roundTrip(key connectors.Key, field, text string) string {
 	switch {
 	case c.unchanged(format, text, got):
 	case !c.normalizes(field):
-		c.errorf("a text of %d bytes comes back with %d bytes and differs at byte %d; add %q to Normalizes, or undo the change in the connector",
+		c.errorf("a text of %d bytes is read back with %d bytes and differs at byte %d; add %q to Normalizes, or undo the change in the connector",
 			len(text), len(got), commonPrefix(text, got), field)
 	case !c.unchanged(format, got, store(got)):
 		c.errorf("writing back the value of %q changes it again; normalization must be idempotent", field)
@@ -81,7 +81,7 @@ func testTextUnicode(c *check) {
 		got := c.entries(key, connectors.Comments, 1)[0]
 		wantAstral("a comment", got.Format, got.Body)
 		if got.Format == comments.Format && !c.unchanged(got.Format, body, got.Body) && !c.normalizes(string(connectors.Comments)) {
-			c.errorf("a comment comes back changed, but Normalizes lacks %q", connectors.Comments)
+			c.errorf("a comment is read back changed, but Normalizes lacks %q", connectors.Comments)
 		}
 	}
 }
@@ -89,7 +89,7 @@ func testTextUnicode(c *check) {
 func testTextLarge(c *check) {
 	const line = "0123456789 abcde "
 	field := c.schema[c.fields.Long]
-	size := min(cmp.Or(c.fields.LongBytesMax, 32<<10), cmp.Or(field.MaxLength, 32<<10))
+	size := min(cmp.Or(c.fields.MaxLongBytes, 32<<10), cmp.Or(field.MaxLength, 32<<10))
 	size -= len(encode(field.Format, "end")) // a limit may include the markup
 	text := encode(field.Format, strings.Repeat(line, max(size, 0)/len(line))+"end")
 	if got := c.roundTrip(c.create(nil), c.fields.Long, text); !strings.HasSuffix(c.decode(field.Format, got), "end") {

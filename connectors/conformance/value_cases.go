@@ -13,9 +13,9 @@ func valueCases() []testCase {
 	setDeltas := need{"Deltas does not list Fields.Set", func(s *session) bool { return slices.Contains(s.caps.Deltas, s.fields.Set) }}
 	numberDeltas := need{"Deltas does not list Fields.Number", func(s *session) bool { return slices.Contains(s.caps.Deltas, s.fields.Number) }}
 	return []testCase{
-		{"set-replace", testSetReplace, writing(field("Set")), "an element that does not come back looks removed by a user"},
-		{"delta-set", testDeltaSet, writing(field("Set"), setDeltas), "a label that a user adds during our write must survive"},
-		{"delta-number", testDeltaNumber, writing(field("Number"), numberDeltas), "a quantity that a user subtracts during our write must stay subtracted"},
+		{"set-replace", testSetReplace, writing(field("Set")), "an element that is missing from the read-back looks as if a user removed it"},
+		{"delta-set", testDeltaSet, writing(field("Set"), setDeltas), "a label that a user adds during the connector's write must be kept"},
+		{"delta-number", testDeltaNumber, writing(field("Number"), numberDeltas), "a quantity that a user subtracts during the connector's write must not be restored"},
 		{"undeclared-delta", testUndeclaredDelta, needs(isSink, field("Set"), not(setDeltas, "Deltas lists Fields.Set")), "a delta that is silently dropped is a lost edit"},
 		{"person", testPerson, writing(field("Person")), "people are mapped between systems by the text in a person field"},
 	}

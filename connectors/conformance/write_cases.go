@@ -15,17 +15,17 @@ func writeCases() []testCase {
 		{"update-idempotent", testUpdateIdempotent, writing(), "an update may be repeated after a crash"},
 		{"write-batch", testWriteBatch, writing(), "the agent matches results to writes by position, and one bad record must not block the rest"},
 		{"write-record", testWriteRecord, needs(isSink, isSource), "the agent uses a write's record instead of reading it back"},
-		{"dry-run", testDryRun, writing(isSource, is[connectors.DryRunner]()), "a dry run promises to predict rejections and to write nothing"},
-		{"write-revision", testWriteRevision, writing(declares("WriteRevision")), "the receipt proves that a read-back shows only our write"},
+		{"dry-run", testDryRun, writing(isSource, is[connectors.DryRunner]()), "a dry run must predict rejections without writing anything"},
+		{"write-revision", testWriteRevision, writing(declares("WriteRevision")), "the receipt proves that a read-back shows only the connector's write"},
 		{"undeclared-write-revision", testUndeclaredWriteRevision, needs(isSink, lacks("WriteRevision")), whyUndeclared},
-		{"conditional-conflict", testConditional, writing(declares("Conditional")), "only the system can detect an edit between our read and our write"},
+		{"conditional-conflict", testConditional, writing(declares("Conditional")), "only the system can detect an edit between the agent's read and its write"},
 		{"undeclared-conditional", testUndeclaredConditional, writing(declares("Revisions"), lacks("Conditional")), whyUndeclared},
 		{"find-created", testFindCreated, writing(declares("Correlation")), "after an ambiguous create, the agent looks for the record instead of creating a duplicate"},
 		{"find-exact", testFindExact, needs(isSink, declares("Correlation")), "a record that is mistaken for another is overwritten"},
 		{"idempotent-create", testIdempotentCreate, writing(declares("IdempotentCreate")), "the agent repeats an ambiguous create without waiting for it"},
 		{"undeclared-correlation", testUndeclaredCorrelation, needs(isSink, is[connectors.Finder](), lacks("Correlation")), whyUndeclared},
-		{"unknown-enum-value", testUnknownEnumValue, writing(field("Enum")), "an error must name the field, or the whole record is held"},
-		{"create-in-any-status", testCreateInAnyStatus, writing(field("Enum")), "a closed record is created without its status only if the error names that field"},
+		{"unknown-enum-value", testUnknownEnumValue, writing(field("Enum")), "if the error does not name the field, the agent opens a hold for the whole record"},
+		{"create-in-any-status", testCreateInAnyStatus, writing(field("Enum")), "the agent retries a rejected create without its status only if the error names that field"},
 		{"unknown-field", testUnknownField, needs(isSink), "a write that is silently dropped looks applied"},
 	}
 }
@@ -282,8 +282,8 @@ func testUnknownField(c *check) {
 func testDryRun(c *check) {
 	runner := c.object.(connectors.DryRunner)
 	key := c.create(nil)
-	before, cursor, never := c.read(key), c.catchUp(), c.newText()
-	for _, w := range []connectors.Write{createWrite(c.newRecord(never)), updateWrite(key, never)} {
+	before, cursor, dryRunText := c.read(key), c.catchUp(), c.newText()
+	for _, w := range []connectors.Write{createWrite(c.newRecord(dryRunText)), updateWrite(key, dryRunText)} {
 		c.must("the dry run of a valid "+w.Kind.String(), runner.DryRun(c.ctx, w))
 	}
 	invalid := c.invalidFields()
@@ -296,7 +296,7 @@ func testDryRun(c *check) {
 		if _, known := c.created[key]; known {
 			continue
 		}
-		if rec, err := c.tryRead(key); err == nil && c.sameText(rec.Fields, never) {
+		if rec, err := c.tryRead(key); err == nil && c.sameText(rec.Fields, dryRunText) {
 			c.errorf("a dry run created the record %s", key)
 		}
 	}

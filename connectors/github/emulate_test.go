@@ -80,7 +80,7 @@ func TestEmulate(t *testing.T) {
 	userEnv.Auth.Secret = connectors.NewSecret("user-token")
 	scope := github.Scope{Repository: "sync/app"}
 	conformance.Run(t, conformance.Driver{
-		Spec: github.Spec(), Fields: conformanceFields, Settle: time.Second,
+		Spec: github.Spec(), Fields: conformanceFields, ListingDelay: time.Second,
 		Scope: conformance.Scope{
 			Env: env, Object: connectors.ObjectConfig{Name: "emulate", Scope: scope},
 			Other: &connectors.ObjectConfig{Name: "other", Scope: github.Scope{Repository: "sync/other"}},

@@ -37,7 +37,7 @@ func (o *object) fields() []connectors.FieldSchema {
 		{Name: fieldClosedAt, Label: "Closed at", Kind: connectors.FieldTime, ReadOnly: true},
 		{Name: fieldLabels, Label: "Labels", Kind: connectors.FieldSet},
 		{Name: fieldMilestone, Label: "Milestone", Kind: connectors.FieldEnum},
-		{Name: fieldParent, Label: "Parent", Kind: connectors.FieldLink},
+		{Name: fieldParent, Label: "Parent", Kind: connectors.FieldRef},
 		{Name: fieldState, Label: "Status", Kind: connectors.FieldEnum, Values: []string{"open", "closed"}},
 		{Name: fieldStateReason, Label: "State reason", Kind: connectors.FieldEnum, Values: []string{"completed", "not_planned", "duplicate", "reopened"}},
 		{Name: fieldTitle, Label: "Title", Kind: connectors.FieldText, MaxLength: 256, Required: true},

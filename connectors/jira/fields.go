@@ -85,7 +85,7 @@ func (c *connection) newSystemFields() fieldTable {
 		newField("components", "Components", connectors.FieldSet, schema.Set(byName)),
 		newField("fixVersions", "Fix versions", connectors.FieldSet, schema.Set(byName)),
 		newField("versions", "Affects versions", connectors.FieldSet, schema.Set(byName)),
-		newField(fieldParent, "Parent", connectors.FieldLink, schema.Member("id")),
+		newField(fieldParent, "Parent", connectors.FieldRef, schema.Member("id")),
 	} {
 		table[f.Name] = f
 	}

@@ -157,7 +157,7 @@ func openConnection(env connectors.Env, service bool) (connectors.Connection, er
 		env.Auth.OAuth.Scopes = slices.DeleteFunc(slices.Clone(env.Auth.OAuth.Scopes), func(s string) bool { return s == "offline_access" })
 	}
 	var err error
-	c.client, err = httpx.New(httpx.Config{Env: env, Classify: classify, ReadQuota: httpx.RateLimitHeaders, BodyBytesMax: maxResponseBytes})
+	c.client, err = httpx.New(httpx.Config{Env: env, Classify: classify, ReadQuota: httpx.RateLimitHeaders, MaxBodyBytes: maxResponseBytes})
 	if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func (c *connection) loadLinkFields(ctx context.Context) (fieldTable, error) {
 		if _, taken := table[name]; taken {
 			name += "_" + end.typeID
 		}
-		f := newField(name, phrase, connectors.FieldLinks, schema.Codec{})
+		f := newField(name, phrase, connectors.FieldRefs, schema.Codec{})
 		f.link = &end
 		table[name] = f
 	}

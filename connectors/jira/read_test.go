@@ -173,7 +173,7 @@ func TestDiscover(t *testing.T) {
 			{Name: "resolution", Label: "Resolution", Kind: connectors.FieldEnum, Values: []string{"Done", "Won't Do", "Duplicate", "Cannot Reproduce"}},
 			{Name: "reporter", Label: "Reporter", Kind: connectors.FieldPerson},
 			{Name: "customfield_10055", Label: "Severity", Kind: connectors.FieldEnum, Values: []string{"Critical", "Major", "Minor"}, Custom: true},
-			{Name: "link_is_blocked_by", Label: "is blocked by", Kind: connectors.FieldLinks},
+			{Name: "link_is_blocked_by", Label: "is blocked by", Kind: connectors.FieldRefs},
 		} {
 			if !slices.ContainsFunc(schema.Fields, func(f connectors.FieldSchema) bool { return reflect.DeepEqual(f, want) }) {
 				s.Errorf("the schema lacks %+v", want)

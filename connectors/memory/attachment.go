@@ -22,7 +22,7 @@ type file struct {
 func (s *System) AddAttachment(user string, key connectors.Key, name string, content []byte, internal bool, at time.Time) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r, err := s.live(key)
+	r, err := s.liveRecord(key)
 	if err != nil {
 		return "", err
 	}
@@ -49,12 +49,12 @@ func (r *record) file(key string) *file {
 	return nil
 }
 
-func (s *System) attach(r *record, actor string, d connectors.EntryInput, content []byte, correlation string, at time.Time) string {
+func (s *System) attach(r *record, actor string, in connectors.EntryInput, content []byte, correlation string, at time.Time) string {
 	s.changes++
 	key := fmt.Sprint(s.changes)
 	r.files = append(r.files, file{connectors.Entry{
-		Key: key, At: at, Author: actorNamed(actor), Name: d.Name, Media: d.Media,
-		Bytes: int64(len(content)), Internal: d.Internal, Correlation: correlation,
+		Key: key, At: at, Author: actorNamed(actor), Name: in.Name, Media: in.Media,
+		Bytes: int64(len(content)), Internal: in.Internal, Correlation: correlation,
 	}, content})
 	s.touch(r, at)
 	return key
@@ -69,7 +69,7 @@ func (s *System) detach(r *record, i int) {
 func (s *System) DeleteAttachment(key connectors.Key, attachment string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r, err := s.live(key)
+	r, err := s.liveRecord(key)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (c *Connector) readContent(w *connectors.Write) ([]byte, error) {
 		return nil, nil
 	}
 	fail := func(class connectors.Class, message string, err error) error {
-		return &connectors.Error{Class: class, System: c.s.name, Op: string(CallAppend), Message: message, Err: err}
+		return &connectors.Error{Class: class, System: c.s.name, Op: string(CallAddEntry), Message: message, Err: err}
 	}
 	if w.Entry.Content == nil {
 		return nil, fail(connectors.ClassInvalid, "no content", nil)
@@ -98,7 +98,7 @@ func (c *Connector) readContent(w *connectors.Write) ([]byte, error) {
 		err = errors.New("the length differs from EntryInput.Bytes")
 	}
 	if err != nil {
-		return nil, fail(connectors.ClassUnavailable, "the content did not arrive", err)
+		return nil, fail(connectors.ClassUnavailable, "cannot read the content", err)
 	}
 	return content, nil
 }
@@ -123,7 +123,7 @@ func (c *Connector) writeAttachment(call Call, r *record, w connectors.Write, co
 		return "", c.fail(connectors.ClassInvalid, call, "", "the attachment has no name")
 	}
 	correlation := ""
-	if c.s.cfg.CommentKeys {
+	if c.s.cfg.EntryCorrelation {
 		correlation = w.Correlation
 	}
 	return c.s.attach(r, c.account, w.Entry, content, correlation, c.s.clock()), nil
@@ -145,7 +145,7 @@ func (c *Connector) Download(ctx context.Context, key connectors.Key, attachment
 		return nil, c.fail(connectors.ClassNotFound, CallDownload, "", "no such attachment")
 	}
 	from := io.Reader(bytes.NewReader(f.content))
-	if c.s.hit(Cut, CallDownload, key, "") != nil {
+	if c.s.fire(CutDownload, CallDownload, key, "") != nil {
 		cut := &connectors.Error{Class: connectors.ClassUnavailable, System: c.s.name, Op: string(CallDownload), Err: io.ErrUnexpectedEOF}
 		from = io.MultiReader(bytes.NewReader(f.content[:len(f.content)/2]), errorReader{cut})
 	}

@@ -15,7 +15,7 @@ import (
 func allSwitches() memory.Config {
 	return memory.Config{
 		ItemRecords: true, Tombstones: true, WriteRecords: true, ReadBatch: 50, WriteBatch: 10, Select: true, Ack: true,
-		CommentKeys: true, Format: connectors.FormatADF,
+		EntryCorrelation: true, Format: connectors.FormatADF,
 		Capabilities: capabilities(func(c *connectors.Capabilities) {
 			c.Collections["line_items"] = connectors.CollectionCapabilities{Add: true, Update: true, Delete: true, Complete: true}
 		}),
@@ -75,10 +75,10 @@ func TestConformanceVariants(t *testing.T) {
 		"coarse clock":        {Faults: []memory.Fault{{Kind: memory.ClockCoarse, Duration: time.Second}}},
 		"skewed clock":        {Faults: []memory.Fault{{Kind: memory.ClockSkew, Duration: -10 * time.Minute}}},
 		"normalized text": {Faults: []memory.Fault{
-			{Kind: memory.Normalise, Field: "description", Form: memory.FormCRLF},
-			{Kind: memory.Normalise, Field: "description", Form: memory.FormTrim},
-			{Kind: memory.Normalise, Field: "description", Form: memory.FormMarkup},
-			{Kind: memory.Normalise, Field: "comments", Form: memory.FormTrim},
+			{Kind: memory.Normalize, Field: "description", Form: memory.FormCRLF},
+			{Kind: memory.Normalize, Field: "description", Form: memory.FormTrim},
+			{Kind: memory.Normalize, Field: "description", Form: memory.FormMarkup},
+			{Kind: memory.Normalize, Field: "comments", Form: memory.FormTrim},
 		}},
 		"shifting pages": {
 			Faults: []memory.Fault{{Kind: memory.Touch, Calls: []memory.Call{memory.CallList}, Times: 50}}, Capabilities: noRevisions,

@@ -56,20 +56,20 @@ func (c *Connector) begin(ctx context.Context, call Call, key connectors.Key) er
 		c.s.counts.Requests++
 	}
 	wrongSecret := c.secret != nil && c.s.cfg.Secret != "" && c.secret.Reveal() != c.s.cfg.Secret
-	if wrongSecret || c.s.hit(Unauthenticated, call, key, "") != nil {
+	if wrongSecret || c.s.fire(Unauthenticated, call, key, "") != nil {
 		return c.fail(connectors.ClassUnauthenticated, call, "", "the credentials were rejected")
 	}
-	if f := c.s.hit(FailBefore, call, key, ""); f != nil {
+	if f := c.s.fire(FailBefore, call, key, ""); f != nil {
 		class := cmp.Or(f.Class, connectors.ClassUnavailable)
 		if isRead(call) && class == connectors.ClassAmbiguous {
 			class = connectors.ClassUnavailable
 		}
 		return &connectors.Error{Class: class, System: c.s.name, Op: string(call), RetryAfter: f.Duration, Message: "fault before the call"}
 	}
-	if f := c.s.hit(Denied, call, key, ""); f != nil {
+	if f := c.s.fire(Denied, call, key, ""); f != nil {
 		return c.fail(connectors.ClassDenied, call, "", "no permission")
 	}
-	if key != "" && c.s.hit(Hidden, call, key, "") != nil {
+	if key != "" && c.s.fire(Hidden, call, key, "") != nil {
 		return c.fail(connectors.ClassNotFound, call, "", "no such record")
 	}
 	return nil
@@ -86,10 +86,10 @@ func (c *Connector) fail(class connectors.Class, call Call, field, message strin
 // reportedRevision returns the revision of r with the revision faults applied.
 func (s *System) reportedRevision(r *record) string {
 	text := s.revision(r)
-	if text == "" || s.hit(RevisionNull, "", r.key, "") != nil {
+	if text == "" || s.fire(RevisionNull, "", r.key, "") != nil {
 		return ""
 	}
-	if s.hit(RevisionFlaky, "", r.key, "") != nil {
+	if s.fire(RevisionFlaky, "", r.key, "") != nil {
 		text += fmt.Sprintf("~%d", s.random.Uint32())
 	}
 	return text
@@ -127,16 +127,16 @@ func (c *Connector) read(ctx context.Context, key connectors.Key, sel connectors
 	if err != nil {
 		return connectors.Record{}, err
 	}
-	rec := c.present(r, sel)
+	rec := c.visibleRecord(r, sel)
 	rec.Revision = c.s.reportedRevision(r)
-	if f := c.s.hit(Touch, CallRead, key, ""); f != nil {
+	if f := c.s.fire(Touch, CallRead, key, ""); f != nil {
 		c.s.touchAny(key)
 	}
 	return *rec, nil
 }
 
-// present returns the parts of r that the capabilities and the selection allow.
-func (c *Connector) present(r *record, sel connectors.Selection) *connectors.Record {
+// visibleRecord returns the parts of r that the capabilities and the selection allow.
+func (c *Connector) visibleRecord(r *record, sel connectors.Selection) *connectors.Record {
 	caps := &c.s.caps
 	if !c.s.cfg.Select {
 		sel = connectors.Selection{}

@@ -6,7 +6,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// Counts lets tests prove that there were no echoes and no duplicates.
+// Counts holds the numbers of calls and writes. Tests use it to prove that there were no echoes and
+// no duplicates.
 type Counts struct {
 	// Calls counts the calls of all connectors, including failed ones. A batch
 	// counts once per record.
@@ -18,18 +19,18 @@ type Counts struct {
 	Scans int
 
 	// The remaining fields count only the applied writes of the system's account.
-	Notifications int // writes, except the quiet ones that the capabilities allow
+	Notifications int // writes that would notify users; see Capabilities.Quiet
 	Kinds         map[connectors.WriteKind]int
 	Records       map[connectors.Key]map[connectors.WriteKind]int
 	Fields        map[connectors.Key]map[string]int // writes that named the field
-	Vain          map[connectors.Key]int            // updates that changed nothing (echoes)
+	NoOps         map[connectors.Key]int            // updates that changed nothing (echoes)
 }
 
 func newCounts() Counts {
 	return Counts{
 		Calls: map[Call]int{}, Kinds: map[connectors.WriteKind]int{},
 		Records: map[connectors.Key]map[connectors.WriteKind]int{},
-		Fields:  map[connectors.Key]map[string]int{}, Vain: map[connectors.Key]int{},
+		Fields:  map[connectors.Key]map[string]int{}, NoOps: map[connectors.Key]int{},
 	}
 }
 
@@ -65,7 +66,7 @@ func (s *System) Counts() Counts {
 	c.Requests, c.Scans, c.Notifications = s.counts.Requests, s.counts.Scans, s.counts.Notifications
 	maps.Copy(c.Calls, s.counts.Calls)
 	maps.Copy(c.Kinds, s.counts.Kinds)
-	maps.Copy(c.Vain, s.counts.Vain)
+	maps.Copy(c.NoOps, s.counts.NoOps)
 	for key, m := range s.counts.Records {
 		c.Records[key] = maps.Clone(m)
 	}

@@ -26,12 +26,12 @@ func (l collections) clone() collections {
 }
 
 // addEntry adds an entry as actor and returns its key.
-func (s *System) addEntry(r *record, actor string, name connectors.Collection, d connectors.EntryInput, correlation string, at time.Time) string {
+func (s *System) addEntry(r *record, actor string, name connectors.Collection, input connectors.EntryInput, correlation string, at time.Time) string {
 	s.changes++
 	e := connectors.Entry{Key: fmt.Sprint(s.changes), At: at, Author: actorNamed(actor), Correlation: correlation}
-	s.setContent(&e, name, d)
-	if name == connectors.Worklogs && !d.At.IsZero() {
-		e.At = s.truncate(d.At.UTC())
+	s.setContent(&e, name, input)
+	if name == connectors.Worklogs && !input.At.IsZero() {
+		e.At = s.truncate(input.At.UTC())
 	}
 	r.collections[name] = append(r.collections[name], e)
 	s.touch(r, at)
@@ -39,14 +39,14 @@ func (s *System) addEntry(r *record, actor string, name connectors.Collection, d
 }
 
 // setContent copies the parts of d that the collection stores.
-func (s *System) setContent(e *connectors.Entry, name connectors.Collection, d connectors.EntryInput) {
-	e.Body, e.Internal = s.normalize(string(name), value.Text(d.Body)).AsText(), d.Internal
+func (s *System) setContent(e *connectors.Entry, name connectors.Collection, input connectors.EntryInput) {
+	e.Body, e.Internal = s.normalize(string(name), value.Text(input.Body)).AsText(), input.Internal
 	if name == connectors.Worklogs {
-		e.Seconds = d.Seconds
+		e.Seconds = input.Seconds
 	}
 	e.Format = s.caps.Collections[name].Format
 	if !slices.Contains(connectors.StandardCollections(), name) {
-		e.Fields = maps.Clone(d.Fields)
+		e.Fields = maps.Clone(input.Fields)
 	}
 }
 
@@ -56,11 +56,11 @@ func (r *record) entry(name connectors.Collection, key string) int {
 }
 
 // updateEntry replaces the content of an entry, and touches the record if it differed.
-func (s *System) updateEntry(r *record, name connectors.Collection, i int, d connectors.EntryInput, at time.Time) {
-	was := r.collections[name][i]
-	s.setContent(&r.collections[name][i], name, d)
-	if e := r.collections[name][i]; e.Body != was.Body || e.Internal != was.Internal || e.Seconds != was.Seconds ||
-		!maps.EqualFunc(e.Fields, was.Fields, value.Value.Equal) {
+func (s *System) updateEntry(r *record, name connectors.Collection, i int, input connectors.EntryInput, at time.Time) {
+	old := r.collections[name][i]
+	s.setContent(&r.collections[name][i], name, input)
+	if e := r.collections[name][i]; e.Body != old.Body || e.Internal != old.Internal || e.Seconds != old.Seconds ||
+		!maps.EqualFunc(e.Fields, old.Fields, value.Value.Equal) {
 		r.collections[name][i].Edited = at
 		s.touch(r, at)
 	}
@@ -102,7 +102,7 @@ func (c *Connector) writeEntry(call Call, r *record, w connectors.Write) (string
 		return "", nil
 	}
 	correlation := ""
-	if s.cfg.CommentKeys {
+	if s.cfg.EntryCorrelation {
 		correlation = w.Correlation
 	}
 	return s.addEntry(r, c.account, w.Collection, w.Entry, correlation, s.clock()), nil

@@ -19,8 +19,8 @@ const (
 	// FailAfter applies a write and then fails it with ClassAmbiguous, as if the
 	// response was lost.
 	FailAfter Kind = "fail-after"
-	// Late fails a write with ClassAmbiguous and applies it after Duration, as if a
-	// gateway timed out while the system had the request in its queue.
+	// Late fails a write with ClassAmbiguous and applies it after Duration, as if a gateway timed
+	// out while the request was queued in the system.
 	Late Kind = "late"
 	// HalfWrite applies the first half of the fields, in the order of their names,
 	// and then fails with ClassAmbiguous.
@@ -49,11 +49,11 @@ const (
 	// ListRepeat lists an item twice.
 	ListRepeat Kind = "list-repeat"
 
-	// Normalise rewrites Field by Form, whoever writes it. The name of a collection
-	// selects the bodies of its entries.
-	Normalise Kind = "normalise"
-	// Truncate cuts the text of Field to Length characters, whoever writes it, and
-	// declares nothing. The name of a collection selects the bodies of its entries.
+	// Normalize rewrites Field by Form, for all writers. The name of a collection selects the
+	// bodies of its entries.
+	Normalize Kind = "normalize"
+	// Truncate shortens the text of Field to Length characters, for all writers, without declaring
+	// a limit. The name of a collection selects the bodies of its entries.
 	Truncate Kind = "truncate"
 	// ReadOnly rejects writes of Field and marks it in the schema.
 	ReadOnly Kind = "read-only"
@@ -61,20 +61,20 @@ const (
 	Refuse Kind = "refuse"
 	// Ignore drops Field from a write without an error.
 	Ignore Kind = "ignore"
-	// EnumGone removes Value from the enum Field. Records that have it keep it.
-	EnumGone Kind = "enum-gone"
+	// EnumRemoved removes Value from the enum Field. Records that have it keep it.
+	EnumRemoved Kind = "enum-removed"
 
-	// Cut fails a download halfway.
-	Cut Kind = "cut"
+	// CutDownload fails a download halfway.
+	CutDownload Kind = "cut-download"
 
 	// UserEdit sets Field to Value as User just before a write is applied.
 	UserEdit Kind = "user-edit"
 	// Automation reacts to a connector's write of Field after Duration. It sets
 	// Target, or else Field, to Value, or rewrites it by Form.
 	Automation Kind = "automation"
-	// Trigger reacts to the connector's writes in Calls after Duration. It sets Target
-	// to Value, as a rule does that reopens a ticket when it gets a comment. The history
-	// names User, or else the automation.
+	// Trigger reacts to the connector's writes in Calls after Duration. It sets Target to Value,
+	// like a rule that reopens a ticket when it gets a comment. The history attributes the change
+	// to User or, if that is empty, to the automation.
 	Trigger Kind = "trigger"
 
 	// HistoryGap leaves a change out of the history.
@@ -90,17 +90,17 @@ type Call string
 
 // Calls.
 const (
-	CallList     Call = "list"
-	CallRead     Call = "read"
-	CallFind     Call = "find"
-	CallCreate   Call = "create"
-	CallUpdate   Call = "update"
-	CallAppend   Call = "add entry"
-	CallDelete   Call = "delete"
-	CallAmend    Call = "update entry"
-	CallWithdraw Call = "delete entry"
-	CallDownload Call = "download"
-	CallAck      Call = "ack"
+	CallList        Call = "list"
+	CallRead        Call = "read"
+	CallFind        Call = "find"
+	CallCreate      Call = "create"
+	CallUpdate      Call = "update"
+	CallAddEntry    Call = "add entry"
+	CallDelete      Call = "delete"
+	CallUpdateEntry Call = "update entry"
+	CallDeleteEntry Call = "delete entry"
+	CallDownload    Call = "download"
+	CallAck         Call = "ack"
 )
 
 // Form is a way in which a system rewrites a value.
@@ -111,7 +111,7 @@ const (
 	FormTrim   Form = "trim"   // removes leading and trailing space
 	FormCRLF   Form = "crlf"   // line ends become CR LF
 	FormLF     Form = "lf"     // line ends become LF
-	FormFold   Form = "fold"   // lower case
+	FormLower  Form = "lower"  // lower case
 	FormMarkup Form = "markup" // **bold** becomes __bold__, "* " lists become "- "
 	FormRound  Form = "round"  // numbers lose their fraction, times their seconds
 )
@@ -153,9 +153,9 @@ func (s *System) SetFaults(faults ...Fault) {
 	}
 }
 
-// hit returns the first fault of the kind that fires now, or nil. An empty call,
-// key or field matches all.
-func (s *System) hit(kind Kind, call Call, key connectors.Key, field string) *fault {
+// fire counts a match for the faults of the kind, and returns the first one that fires now, or nil.
+// An empty call, key or field matches all.
+func (s *System) fire(kind Kind, call Call, key connectors.Key, field string) *fault {
 	for _, f := range s.faults {
 		if !f.matches(kind, call, key, field) {
 			continue
@@ -189,7 +189,7 @@ func (f *fault) matches(kind Kind, call Call, key connectors.Key, field string) 
 }
 
 func (s *System) lag() time.Duration {
-	if f := s.hit(Lag, "", "", ""); f != nil {
+	if f := s.fire(Lag, "", "", ""); f != nil {
 		return time.Duration(s.random.Int64N(int64(max(1, f.Duration))))
 	}
 	return 0

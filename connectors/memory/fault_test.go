@@ -191,17 +191,17 @@ func TestContentFaults(t *testing.T) {
 		class     connectors.Class
 		shown     string
 	}{
-		{memory.Fault{Kind: memory.Normalise, Form: memory.FormTrim}, "title", " x ", "", "x"},
-		{memory.Fault{Kind: memory.Normalise, Form: memory.FormCRLF}, "description", "a\nb\r\nc", "", "a\r\nb\r\nc"},
-		{memory.Fault{Kind: memory.Normalise, Form: memory.FormLF}, "description", "a\r\nb", "", "a\nb"},
-		{memory.Fault{Kind: memory.Normalise, Form: memory.FormFold}, "title", "ÄB", "", "äb"},
-		{memory.Fault{Kind: memory.Normalise, Form: memory.FormMarkup}, "description", "* a\n**b**", "", "- a\n__b__"},
+		{memory.Fault{Kind: memory.Normalize, Form: memory.FormTrim}, "title", " x ", "", "x"},
+		{memory.Fault{Kind: memory.Normalize, Form: memory.FormCRLF}, "description", "a\nb\r\nc", "", "a\r\nb\r\nc"},
+		{memory.Fault{Kind: memory.Normalize, Form: memory.FormLF}, "description", "a\r\nb", "", "a\nb"},
+		{memory.Fault{Kind: memory.Normalize, Form: memory.FormLower}, "title", "ÄB", "", "äb"},
+		{memory.Fault{Kind: memory.Normalize, Form: memory.FormMarkup}, "description", "* a\n**b**", "", "- a\n__b__"},
 		{memory.Fault{Kind: memory.ReadOnly}, "title", "x", connectors.ClassInvalid, "old"},
 		{memory.Fault{Kind: memory.Refuse}, "title", "x", connectors.ClassInvalid, "old"},
 		{memory.Fault{Kind: memory.Refuse, Value: value.Text("y")}, "title", "x", "", "x"},
 		{memory.Fault{Kind: memory.Ignore}, "title", "x", "", "old"},
-		{memory.Fault{Kind: memory.EnumGone, Value: value.Text("done")}, "status", "done", connectors.ClassInvalid, "open"},
-		{memory.Fault{Kind: memory.EnumGone, Value: value.Text("open")}, "status", "done", "", "done"},
+		{memory.Fault{Kind: memory.EnumRemoved, Value: value.Text("done")}, "status", "done", connectors.ClassInvalid, "open"},
+		{memory.Fault{Kind: memory.EnumRemoved, Value: value.Text("open")}, "status", "done", "", "done"},
 	} {
 		t.Run(fmt.Sprintf("%s %s", c.fault.Kind, c.fault.Form), func(t *testing.T) {
 			s := memory.New(memory.Config{})
@@ -218,7 +218,7 @@ func TestContentFaults(t *testing.T) {
 		})
 	}
 	half, _ := value.ParseDecimal("2.75")
-	s := memory.New(memory.Config{Faults: []memory.Fault{{Kind: memory.Normalise, Field: "effort", Form: memory.FormRound}}})
+	s := memory.New(memory.Config{Faults: []memory.Fault{{Kind: memory.Normalize, Field: "effort", Form: memory.FormRound}}})
 	key := s.Create("jane", map[string]value.Value{"title": value.Text("a"), "effort": half}, time.Time{})
 	if got := read(t, s, key).Fields["effort"].AsDecimal(); got != "2" {
 		t.Errorf("rounded to %s", got)
@@ -252,7 +252,7 @@ func TestUserEditAndAutomation(t *testing.T) {
 	if rec.Fields["status"].AsText() != "waiting" || !last.Actor.Automation || last.Actor.Self {
 		t.Errorf("automation: %v by %+v", rec.Fields["status"], last.Actor)
 	}
-	if err := s.Edit("jane", key, text("title", "by hand"), time.Time{}); err != nil {
+	if err := s.Edit("jane", key, text("title", "edited"), time.Time{}); err != nil {
 		t.Fatal(err)
 	}
 	c.advance(time.Hour)
@@ -347,7 +347,7 @@ func TestCounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := s.Counts()
-	if c.Writes() != 3 || c.Records[r.Key][connectors.WriteUpdate] != 2 || c.Vain[r.Key] != 1 || c.Fields[r.Key]["title"] != 3 {
+	if c.Writes() != 3 || c.Records[r.Key][connectors.WriteUpdate] != 2 || c.NoOps[r.Key] != 1 || c.Fields[r.Key]["title"] != 3 {
 		t.Errorf("%+v", c)
 	}
 }

@@ -28,7 +28,7 @@ func (c LinkConnector) SetLink(ctx context.Context, key connectors.Key, link con
 	others := slices.DeleteFunc(slices.Clone(r.links), func(l connectors.Link) bool { return l.ID == link.ID })
 	if len(others) >= c.s.cfg.LinkSlots {
 		return &connectors.Error{
-			Class: connectors.ClassInvalid, System: c.s.name, Op: string(CallSetLink), Message: "all link slots are taken", Err: errors.ErrUnsupported,
+			Class: connectors.ClassInvalid, System: c.s.name, Op: string(CallSetLink), Message: "all link slots are in use", Err: errors.ErrUnsupported,
 		}
 	}
 	r.links = append(others, link)

@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// A cursor is a version byte, the number of the last change before which a Lag
-// fault hides nothing, and the generation unless that is zero.
+// A cursor consists of a version byte, the sequence number up to which all changes were listed
+// (none is still hidden by a Lag fault), and the generation unless that is zero.
 const (
 	cursorVersion   = 1
 	cursorSize      = 9
@@ -82,7 +82,7 @@ func (c *Connector) Changes(ctx context.Context, q connectors.Query) (connectors
 	return c.list(after, c.s.generation, q), nil
 }
 
-// List is Changes with its arguments spelled out.
+// List calls Changes with only a cursor and a limit.
 func (c *Connector) List(ctx context.Context, cursor connectors.Cursor, limit int) (connectors.Page, error) {
 	return c.Changes(ctx, connectors.Query{Cursor: cursor, Limit: limit})
 }
@@ -110,18 +110,18 @@ func (c *Connector) list(after uint64, generation byte, q connectors.Query) conn
 		if !gap {
 			next = r.seq
 		}
-		if r.deleted && !s.caps.DeleteEvidence || s.hit(Hidden, CallList, r.key, "") != nil ||
-			s.hit(ListSkip, CallList, r.key, "") != nil {
+		if r.deleted && !s.caps.DeleteEvidence || s.fire(Hidden, CallList, r.key, "") != nil ||
+			s.fire(ListSkip, CallList, r.key, "") != nil {
 			continue
 		}
 		item := c.item(r, q, now)
 		page.Items = append(page.Items, item)
-		if s.hit(ListRepeat, CallList, r.key, "") != nil {
+		if s.fire(ListRepeat, CallList, r.key, "") != nil {
 			page.Items = append(page.Items, item)
 		}
 	}
 	page.Next = encodeCursor(next, generation)
-	if f := s.hit(Touch, CallList, "", ""); f != nil {
+	if f := s.fire(Touch, CallList, "", ""); f != nil {
 		s.touchAny(f.Key)
 	}
 	return page
@@ -133,7 +133,7 @@ func (c *Connector) item(r *record, q connectors.Query, now time.Time) connector
 	case r.deleted && c.s.cfg.Tombstones:
 		item.Deleted = &connectors.Tombstone{At: r.updated}
 	case c.s.cfg.ItemRecords && !q.KeysOnly:
-		item.Record = c.present(r, q.Select)
+		item.Record = c.visibleRecord(r, q.Select)
 		item.Record.Revision = item.Revision
 	}
 	return item

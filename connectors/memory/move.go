@@ -12,7 +12,7 @@ import (
 func (s *System) SetProject(key connectors.Key, project string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r, err := s.live(key)
+	r, err := s.liveRecord(key)
 	if err != nil {
 		return err
 	}
@@ -26,11 +26,11 @@ func (s *System) SetProject(key connectors.Key, project string) error {
 func (s *System) Merge(key, into connectors.Key) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	merged, err := s.live(key)
+	merged, err := s.liveRecord(key)
 	if err != nil {
 		return err
 	}
-	survivor, err := s.live(into)
+	survivor, err := s.liveRecord(into)
 	if err != nil {
 		return err
 	}

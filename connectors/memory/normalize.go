@@ -13,7 +13,7 @@ import (
 // as in most ticket systems.
 func (s *System) normalize(field string, v value.Value) value.Value {
 	for _, f := range s.faults {
-		if f.matches(Normalise, "", "", field) {
+		if f.matches(Normalize, "", "", field) {
 			v = f.Form.apply(v)
 		}
 		if f.matches(Truncate, "", "", field) && utf8.RuneCountInString(v.AsText()) > f.Length {
@@ -23,7 +23,7 @@ func (s *System) normalize(field string, v value.Value) value.Value {
 	if v.Kind() == value.KindText && v.AsText() == "" {
 		return value.Null()
 	}
-	if k := s.schema[field].Kind; k == connectors.FieldSet || k == connectors.FieldLinks {
+	if k := s.schema[field].Kind; k == connectors.FieldSet || k == connectors.FieldRefs {
 		return connectors.SetOf(connectors.Elements(v))
 	}
 	return v
@@ -59,7 +59,7 @@ func (f Form) text(t string) string {
 		return strings.ReplaceAll(t, "\r\n", "\n")
 	case FormCRLF:
 		return strings.ReplaceAll(strings.ReplaceAll(t, "\r\n", "\n"), "\n", "\r\n")
-	case FormFold:
+	case FormLower:
 		return strings.ToLower(t)
 	case FormMarkup:
 		t = strings.ReplaceAll(t, "**", "__")

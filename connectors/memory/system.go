@@ -1,11 +1,10 @@
-// Package memory is a ticket system in memory with a connector that follows every
-// rule of the port. It is the reference implementation, and the system that the
-// agent's tests and simulations run against. A [Fault] makes it misbehave as real
-// systems do.
+// Package memory implements an in-memory ticket system, with a connector that follows every rule of
+// package connectors. It is the reference implementation, and the system that the agent's tests and
+// simulations run against. A [Fault] makes it misbehave as real systems do.
 //
-// It is deterministic: times and random choices depend only on the [Config] and
-// the order of calls. Seeded simulations rely on that, so a change must not add,
-// remove or reorder clock reads or random draws under an existing Config.
+// It is deterministic: times and random choices depend only on the [Config] and the order of calls.
+// Seeded simulations rely on that, so a change must not add, remove or reorder clock reads or
+// random draws under an existing Config.
 package memory
 
 import (
@@ -39,9 +38,9 @@ type Config struct {
 	Seed uint64
 	// Account is the connector's user name. Empty means "sync".
 	Account string
-	// CommentKeys stores Write.Correlation with the entries of all collections.
-	CommentKeys bool
-	Faults      []Fault
+	// EntryCorrelation stores Write.Correlation with the entries of all collections.
+	EntryCorrelation bool
+	Faults           []Fault
 
 	// ItemRecords sets Item.Record in listings, unless Query.KeysOnly is set.
 	ItemRecords bool
@@ -60,12 +59,13 @@ type Config struct {
 	// Ack makes the objects of [System.Spec] and [System.Object] Ackers. Cursors
 	// before an acknowledged one expire.
 	Ack bool
-	// LinkSlots, if positive, makes those objects Linkers that show so many links on a
+	// LinkSlots, if positive, makes those objects Linkers that show at most this many links on a
 	// record. It cannot be combined with Ack.
 	LinkSlots int
 	// Format, if set, is declared for all rich text fields and for comments.
 	Format connectors.TextFormat
-	// AttachmentURL, if set, is followed by an attachment's key in its Entry.URL.
+	// AttachmentURL, if set, is the prefix of each attachment's Entry.URL. The attachment's key
+	// follows it.
 	AttachmentURL string
 	// Secret, if set, is the only credential that connections of [System.Spec] accept.
 	Secret string
@@ -89,12 +89,12 @@ func All() connectors.Capabilities {
 func Tickets() []connectors.FieldSchema {
 	return []connectors.FieldSchema{
 		{Name: "assignee", Kind: connectors.FieldPerson},
-		{Name: "blocks", Kind: connectors.FieldLinks},
+		{Name: "blocks", Kind: connectors.FieldRefs},
 		{Name: "description", Kind: connectors.FieldRichText},
 		{Name: "due", Kind: connectors.FieldDate},
 		{Name: "effort", Kind: connectors.FieldNumber},
 		{Name: "labels", Kind: connectors.FieldSet},
-		{Name: "parent", Kind: connectors.FieldLink},
+		{Name: "parent", Kind: connectors.FieldRef},
 		{Name: "priority", Kind: connectors.FieldEnum, Values: []string{"low", "normal", "high"}},
 		{Name: "status", Kind: connectors.FieldEnum, Values: []string{"new", "open", "waiting", "done"}},
 		{Name: "title", Kind: connectors.FieldText, Required: true},
@@ -198,7 +198,7 @@ func tickingClock() func() time.Time {
 }
 
 // Capabilities returns the configured capabilities, adjusted for the active faults:
-// Normalise adds its field to Normalizes, and ClockCoarse turns off the features
+// Normalize adds its field to Normalizes, and ClockCoarse turns off the features
 // that need exact revisions.
 func (s *System) Capabilities() connectors.Capabilities {
 	s.mu.Lock()
@@ -211,7 +211,7 @@ func (s *System) capabilities() connectors.Capabilities {
 	fields := slices.Clone(caps.Normalizes)
 	for _, f := range s.faults {
 		switch f.Kind {
-		case Normalise:
+		case Normalize:
 			fields = append(fields, f.Field)
 		case ClockCoarse:
 			caps.Conditional, caps.WriteRevision = false, false
@@ -268,7 +268,7 @@ func (s *System) set(r *record, actor, field string, v value.Value, at time.Time
 		return false
 	}
 	r.fields[field] = v
-	if s.hit(HistoryGap, "", r.key, field) == nil {
+	if s.fire(HistoryGap, "", r.key, field) == nil {
 		s.changes++
 		r.history = append(r.history, connectors.Change{
 			ID: fmt.Sprintf("%08d", s.changes), At: at, Actor: actorNamed(actor), Field: field, Old: old, New: v,

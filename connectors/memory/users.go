@@ -30,7 +30,7 @@ func (s *System) Create(user string, fields map[string]value.Value, at time.Time
 func (s *System) Edit(user string, key connectors.Key, fields map[string]value.Value, at time.Time) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r, err := s.live(key)
+	r, err := s.liveRecord(key)
 	if err != nil {
 		return err
 	}
@@ -40,14 +40,14 @@ func (s *System) Edit(user string, key connectors.Key, fields map[string]value.V
 
 // AddEntry adds an entry as user and returns its key. For attachments, use
 // AddAttachment.
-func (s *System) AddEntry(user string, key connectors.Key, name connectors.Collection, d connectors.EntryInput, at time.Time) (string, error) {
+func (s *System) AddEntry(user string, key connectors.Key, name connectors.Collection, input connectors.EntryInput, at time.Time) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r, err := s.live(key)
+	r, err := s.liveRecord(key)
 	if err != nil {
 		return "", err
 	}
-	return s.addEntry(r, user, name, d, "", s.timeOrNow(at)), nil
+	return s.addEntry(r, user, name, input, "", s.timeOrNow(at)), nil
 }
 
 // AddComment adds a comment as user and returns its key.
@@ -55,8 +55,8 @@ func (s *System) AddComment(user string, key connectors.Key, body string, intern
 	return s.AddEntry(user, key, connectors.Comments, connectors.EntryInput{Body: body, Internal: internal}, at)
 }
 
-// AddWork adds a worklog as user and returns its key.
-func (s *System) AddWork(user string, key connectors.Key, spent time.Duration, body string, at time.Time) (string, error) {
+// AddWorklog adds a worklog as user and returns its key.
+func (s *System) AddWorklog(user string, key connectors.Key, spent time.Duration, body string, at time.Time) (string, error) {
 	return s.AddEntry(user, key, connectors.Worklogs, connectors.EntryInput{Body: body, Seconds: int64(spent / time.Second)}, at)
 }
 
@@ -64,7 +64,7 @@ func (s *System) AddWork(user string, key connectors.Key, spent time.Duration, b
 func (s *System) SetRestricted(key connectors.Key, restricted bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r, err := s.live(key)
+	r, err := s.liveRecord(key)
 	if err != nil {
 		return err
 	}
@@ -73,9 +73,9 @@ func (s *System) SetRestricted(key connectors.Key, restricted bool) error {
 	return nil
 }
 
-// AmendEntry replaces the content of the entry d.Key, regardless of its author.
-func (s *System) AmendEntry(key connectors.Key, name connectors.Collection, d connectors.EntryInput) error {
-	return s.withEntry(key, name, d.Key, func(r *record, i int) { s.updateEntry(r, name, i, d, s.clock()) })
+// UpdateEntry replaces the content of the entry d.Key, regardless of its author.
+func (s *System) UpdateEntry(key connectors.Key, name connectors.Collection, input connectors.EntryInput) error {
+	return s.withEntry(key, name, input.Key, func(r *record, i int) { s.updateEntry(r, name, i, input, s.clock()) })
 }
 
 // DeleteEntry deletes an entry, regardless of its author. For attachments, use
@@ -87,7 +87,7 @@ func (s *System) DeleteEntry(key connectors.Key, name connectors.Collection, ent
 func (s *System) withEntry(key connectors.Key, name connectors.Collection, entry string, do func(*record, int)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r, err := s.live(key)
+	r, err := s.liveRecord(key)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (s *System) withEntry(key connectors.Key, name connectors.Collection, entry
 func (s *System) Delete(key connectors.Key) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r, err := s.live(key)
+	r, err := s.liveRecord(key)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (s *System) Delete(key connectors.Key) error {
 func (s *System) Move(key connectors.Key) (connectors.Key, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	old, err := s.live(key)
+	old, err := s.liveRecord(key)
 	if err != nil {
 		return "", err
 	}
@@ -186,7 +186,7 @@ func keyNumber(k connectors.Key) int {
 	return n
 }
 
-func (s *System) live(key connectors.Key) (*record, error) {
+func (s *System) liveRecord(key connectors.Key) (*record, error) {
 	s.runAutomations()
 	if r := s.records[key]; r != nil && !r.deleted {
 		return r, nil

@@ -19,10 +19,10 @@ func (s *System) SetWorkflows(byField map[string]connectors.Workflow) {
 
 // allowsTransition reports whether a field of r may be set to v. r is nil for a create.
 func (s *System) allowsTransition(r *record, field string, v value.Value) bool {
-	w, bound := s.workflows[field]
+	w, restricted := s.workflows[field]
 	from := ""
 	if r != nil {
 		from = r.fields[field].AsText()
 	}
-	return !bound || from == v.AsText() || slices.Contains(w[from], v.AsText())
+	return !restricted || from == v.AsText() || slices.Contains(w[from], v.AsText())
 }

@@ -23,7 +23,7 @@ type automationRun struct {
 	fault *fault
 }
 
-// lateWrite is a write that a Late fault has put off.
+// lateWrite is a write that a Late fault has delayed.
 type lateWrite struct {
 	at      time.Time
 	by      *Connector
@@ -57,7 +57,7 @@ func (c *Connector) write(ctx context.Context, w connectors.Write) connectors.Wr
 	if err != nil {
 		return connectors.WriteResult{Err: err}
 	}
-	if f := c.s.hit(Late, call, w.Key, ""); f != nil {
+	if f := c.s.fire(Late, call, w.Key, ""); f != nil {
 		c.s.late = append(c.s.late, lateWrite{c.s.exactTime().Add(f.Duration), c, w, content})
 		return connectors.WriteResult{Err: c.fail(connectors.ClassAmbiguous, call, "", "the gateway timed out")}
 	}
@@ -65,7 +65,7 @@ func (c *Connector) write(ctx context.Context, w connectors.Write) connectors.Wr
 	if err != nil {
 		return connectors.WriteResult{Err: err}
 	}
-	if f := c.s.hit(FailAfter, call, receipt.Key, ""); f != nil || half {
+	if f := c.s.fire(FailAfter, call, receipt.Key, ""); f != nil || half {
 		e := &connectors.Error{Class: connectors.ClassAmbiguous, System: c.s.name, Op: string(call), Message: "fault after the write"}
 		if f != nil {
 			e.RetryAfter = f.Duration
@@ -74,7 +74,7 @@ func (c *Connector) write(ctx context.Context, w connectors.Write) connectors.Wr
 	}
 	result := connectors.WriteResult{Receipt: receipt}
 	if c.s.cfg.WriteRecords && w.Kind != connectors.WriteDelete {
-		result.Record = c.present(c.s.records[receipt.Key], w.Select)
+		result.Record = c.visibleRecord(c.s.records[receipt.Key], w.Select)
 	}
 	return result
 }
@@ -88,7 +88,7 @@ func (c *Connector) apply(call Call, w connectors.Write, content []byte) (receip
 		if r, err = c.find(call, w.Key); err != nil {
 			return receipt, false, err
 		}
-		if f := s.hit(UserEdit, call, w.Key, ""); f != nil && s.set(r, f.User, f.Field, f.Value, s.clock()) {
+		if f := s.fire(UserEdit, call, w.Key, ""); f != nil && s.set(r, f.User, f.Field, f.Value, s.clock()) {
 			s.touch(r, s.clock())
 		}
 		if w.IfRevision != "" && s.capabilities().Conditional && baseRevision(w.IfRevision) != s.revision(r) {
@@ -121,7 +121,7 @@ func (c *Connector) apply(call Call, w connectors.Write, content []byte) (receip
 	}
 	if c.account == s.account {
 		s.counts.add(r.key, w.Kind)
-		if f := s.hit(Trigger, call, r.key, ""); f != nil {
+		if f := s.fire(Trigger, call, r.key, ""); f != nil {
 			s.due = append(s.due, automationRun{s.exactTime().Add(f.Duration), r.key, f.Target, f})
 			slices.SortStableFunc(s.due, func(a, b automationRun) int { return a.at.Compare(b.at) })
 		}
@@ -136,7 +136,7 @@ func (c *Connector) apply(call Call, w connectors.Write, content []byte) (receip
 	return receipt, half, nil
 }
 
-// isQuiet reports whether a write notifies nobody.
+// isQuiet reports whether a write sends no notifications.
 func (s *System) isQuiet(w connectors.Write) bool {
 	if w.Collection != "" {
 		return w.Quiet && s.caps.Collections[w.Collection].Quiet
@@ -195,13 +195,13 @@ func (c *Connector) writeFields(call Call, r *record, w connectors.Write) (*reco
 	if err != nil {
 		return nil, false, err
 	}
-	half := s.hit(HalfWrite, call, w.Key, "") != nil
+	half := s.fire(HalfWrite, call, w.Key, "") != nil
 	if half {
 		names = names[:(len(names)+1)/2]
 	}
 	kept := map[string]value.Value{}
 	for _, name := range names {
-		if s.hit(Ignore, call, w.Key, name) == nil {
+		if s.fire(Ignore, call, w.Key, name) == nil {
 			kept[name] = w.Fields[name]
 		}
 	}
@@ -214,14 +214,14 @@ func (c *Connector) writeFields(call Call, r *record, w connectors.Write) (*reco
 		r = s.create(c.account, correlation, kept, at)
 		r.project = c.project
 	} else if !s.setAll(r, c.account, kept, at) && c.account == s.account {
-		s.counts.Vain[r.key]++
+		s.counts.NoOps[r.key]++
 	}
 	for _, name := range slices.Sorted(maps.Keys(kept)) { // the order of random draws must be stable
 		if c.account != s.account {
 			continue
 		}
 		s.counts.addField(r.key, name)
-		if f := s.hit(Automation, call, r.key, name); f != nil {
+		if f := s.fire(Automation, call, r.key, name); f != nil {
 			s.due = append(s.due, automationRun{s.exactTime().Add(f.Duration), r.key, name, f})
 		}
 	}
@@ -273,7 +273,7 @@ func (c *Connector) validate(call Call, name string, v value.Value) error {
 		return reject("no such field")
 	case field.ReadOnly || c.s.active(ReadOnly, name) != nil:
 		return reject("read-only")
-	case !fits(field.Kind, v):
+	case !fitsKind(field.Kind, v):
 		return reject("a %s field cannot hold a %s", field.Kind, v.Kind())
 	case field.Kind == connectors.FieldEnum && !v.IsNull() &&
 		(!slices.Contains(field.Values, v.AsText()) || c.s.enumValueRemoved(name, v.AsText())):
@@ -283,7 +283,7 @@ func (c *Connector) validate(call Call, name string, v value.Value) error {
 	case v.Kind() == value.KindText && !validText(v.AsText(), field.Format, field.MaxLength):
 		return reject("too long, or malformed for its format")
 	}
-	for _, key := range linkedKeys(field.Kind, v) {
+	for _, key := range referencedKeys(field.Kind, v) {
 		if r := c.s.records[key]; r == nil || r.deleted {
 			return reject("refers to a record that does not exist")
 		}
@@ -317,21 +317,21 @@ func (c *Connector) validateRequired(call Call, w connectors.Write) error {
 
 func (s *System) enumValueRemoved(field, text string) bool {
 	for _, f := range s.faults {
-		if f.Kind == EnumGone && f.Field == field && f.Value.AsText() == text {
+		if f.Kind == EnumRemoved && f.Field == field && f.Value.AsText() == text {
 			return true
 		}
 	}
 	return false
 }
 
-// linkedKeys returns the keys in the value of a link field.
-func linkedKeys(kind connectors.FieldKind, v value.Value) (keys []connectors.Key) {
+// referencedKeys returns the keys in the value of a reference field.
+func referencedKeys(kind connectors.FieldKind, v value.Value) (keys []connectors.Key) {
 	switch kind {
-	case connectors.FieldLink:
+	case connectors.FieldRef:
 		if !v.IsNull() {
 			keys = append(keys, connectors.Key(v.AsText()))
 		}
-	case connectors.FieldLinks:
+	case connectors.FieldRefs:
 		for i := range v.Len() {
 			keys = append(keys, connectors.Key(v.At(i).AsText()))
 		}
@@ -339,7 +339,7 @@ func linkedKeys(kind connectors.FieldKind, v value.Value) (keys []connectors.Key
 	return keys
 }
 
-func fits(kind connectors.FieldKind, v value.Value) bool {
+func fitsKind(kind connectors.FieldKind, v value.Value) bool {
 	if v.IsNull() {
 		return true
 	}
@@ -352,13 +352,13 @@ func fits(kind connectors.FieldKind, v value.Value) bool {
 		return v.Kind() == value.KindDate
 	case connectors.FieldTime:
 		return v.Kind() == value.KindTime
-	case connectors.FieldSet, connectors.FieldLinks:
+	case connectors.FieldSet, connectors.FieldRefs:
 		return v.Kind() == value.KindList
 	}
 	return v.Kind() == value.KindText
 }
 
-// LateWrites returns the number of writes that a Late fault has put off and that are not due yet.
+// LateWrites returns the number of writes that a Late fault has delayed and that are not due yet.
 func (s *System) LateWrites() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -373,7 +373,7 @@ func (s *System) runAutomations() {
 		if l.at.After(now) {
 			return false
 		}
-		_, _, _ = l.by.apply(Call(l.write.Kind.String()), l.write, l.content) // the caller is gone
+		_, _, _ = l.by.apply(Call(l.write.Kind.String()), l.write, l.content) // the caller has already received an error
 		return true
 	})
 	for len(s.due) > 0 && !s.due[0].at.After(now) {

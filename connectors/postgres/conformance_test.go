@@ -46,7 +46,7 @@ func TestConformance(t *testing.T) {
 				f.exec("ALTER ROLE $ROLE NOREPLICATION; DROP PUBLICATION entente; REVOKE ALL ON ALL FUNCTIONS IN SCHEMA pg_catalog FROM $ROLE")
 			}
 			conformance.Run(t, conformance.Driver{
-				Spec: postgres.Spec(), Scope: scope, Settle: 30 * time.Second,
+				Spec: postgres.Spec(), Scope: scope, ListingDelay: 30 * time.Second,
 				Fields: conformance.Fields{Text: "title", Long: "body", Enum: "priority", EnumValues: [2]string{"low", "high"}, Set: "labels", Number: "stock"},
 			})
 		})

@@ -62,21 +62,21 @@ func newInstance(name string) (*instance, error) {
 func webUser() (*syscall.Credential, error) {
 	u, err := user.Lookup("www-data")
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrAbsent, err)
+		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	if os.Geteuid() != 0 {
-		return nil, fmt.Errorf("%w: starting a server as www-data requires root", ErrAbsent)
+		return nil, fmt.Errorf("%w: starting a server as www-data requires root", ErrUnavailable)
 	}
 	uid, errUID := strconv.ParseUint(u.Uid, 10, 32)
 	gid, errGID := strconv.ParseUint(u.Gid, 10, 32)
 	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, errors.Join(errUID, errGID)
 }
 
-// requireFiles returns ErrAbsent when one of paths is missing.
+// requireFiles returns ErrUnavailable when one of paths is missing.
 func requireFiles(system string, paths ...string) error {
 	for _, p := range paths {
 		if _, err := os.Stat(p); err != nil {
-			return fmt.Errorf("%w: %s: %w", ErrAbsent, system, err)
+			return fmt.Errorf("%w: %s: %w", ErrUnavailable, system, err)
 		}
 	}
 	return nil
@@ -113,7 +113,7 @@ func (in *instance) write(name string, content []byte) error {
 func (in *instance) copyDatabase(from, name string) error {
 	b, err := os.ReadFile(from)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrAbsent, err)
+		return fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	return in.write(name, b)
 }
@@ -166,8 +166,8 @@ func (in *instance) tryStart(ctx context.Context, build func(port int) (*exec.Cm
 	return in.waitReady(ctx, in.url()+ready)
 }
 
-// listen opens the listener that the server inherits. A port that is only free now
-// could be taken in the seconds that the server needs to start.
+// listen opens the listener that the server inherits. Passing only a free port number would let
+// another process bind it during the seconds that the server needs to start.
 func (in *instance) listen() (*os.File, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -241,7 +241,7 @@ func (in *instance) terminate(remove bool) {
 func (in *instance) Close() error {
 	in.terminate(true)
 	if _, err := os.Stat(in.dir); err == nil {
-		return fmt.Errorf("%s is still there", in.dir)
+		return fmt.Errorf("%s was not removed", in.dir)
 	}
 	return nil
 }

@@ -21,9 +21,9 @@ import (
 	"time"
 )
 
-// ErrAbsent means that a system is not installed, or that this process lacks the
+// ErrUnavailable means that a system is not installed, or that this process lacks the
 // privileges to start it.
-var ErrAbsent = errors.New("real system not available")
+var ErrUnavailable = errors.New("real system not available")
 
 // Account is a user of a system.
 type Account struct {
@@ -57,7 +57,7 @@ func startForTest[S interface{ Close() error }](t testing.TB, start func(context
 	defer cancel()
 	s, err := start(ctx)
 	switch {
-	case errors.Is(err, ErrAbsent) && os.Getenv("CI") != "true":
+	case errors.Is(err, ErrUnavailable) && os.Getenv("CI") != "true":
 		t.Skipf("SKIPPED, NOTHING WAS TESTED: %v; run .ci/setup-real as root on Debian 12", err)
 	case err != nil:
 		t.Fatal(err)

@@ -124,7 +124,7 @@ func TestServerDiesWithItsParent(t *testing.T) {
 
 const starterEnv = "ENTENTE_REALTEST_STARTER"
 
-// closeAndVerify closes in and checks that nothing of it is left.
+// closeAndVerify closes in and checks that its processes and its directory are gone.
 func closeAndVerify(t *testing.T, in *instance) {
 	t.Helper()
 	pid := in.cmd.Process.Pid
@@ -146,7 +146,7 @@ func waitUntilGone(t *testing.T, pid int, dir string) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("process group %d or %s is still there", pid, dir)
+			t.Fatalf("process group %d or %s still exists", pid, dir)
 		}
 		time.Sleep(10 * time.Millisecond)
 	}

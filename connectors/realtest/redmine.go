@@ -37,7 +37,7 @@ type RedmineServer struct {
 // StartRedmine starts a Redmine with a project, a custom text field for the
 // correlation key, the list fields "Region" (north, south) and "Labels" (several of
 // one, two, two words, three, four), the activity "Development", and three accounts.
-// ctx limits only the start. It returns ErrAbsent if Redmine is not available.
+// ctx limits only the start. It returns ErrUnavailable if Redmine is not available.
 func StartRedmine(ctx context.Context) (*RedmineServer, error) {
 	if err := requireFiles("redmine", redmineRoot, redmineDatabase, "/usr/bin/puma"); err != nil {
 		return nil, err
@@ -178,8 +178,8 @@ func (s *RedmineServer) Attach(ctx context.Context, account Account, issue, name
 	return s.Edit(ctx, account, issue, map[string]any{"uploads": []map[string]any{{"token": created.Upload.Token}}})
 }
 
-// Work logs time on an issue as the account.
-func (s *RedmineServer) Work(ctx context.Context, account Account, issue string, seconds int64, comment string) error {
+// AddWorklog logs time on an issue as the account.
+func (s *RedmineServer) AddWorklog(ctx context.Context, account Account, issue string, seconds int64, comment string) error {
 	return s.api.call(ctx, account, http.MethodPost, "/time_entries.json", nil, map[string]any{"time_entry": map[string]any{
 		"issue_id": issue, "hours": float64(seconds) / 3600, "comments": comment, "activity_id": 9, // Development, of Redmine's default data
 	}}, nil)

@@ -40,7 +40,7 @@ type RTServer struct {
 // StartRT starts a Request Tracker with a queue, custom fields for the
 // correlation key, "Description" (text), "Region" (north, south) and "Labels"
 // (several texts), and three accounts. ctx limits only the start. It returns
-// ErrAbsent if RT is not available.
+// ErrUnavailable if RT is not available.
 func StartRT(ctx context.Context) (*RTServer, error) {
 	if err := requireFiles("request-tracker5", rtProgram, rtDatabase); err != nil {
 		return nil, err
@@ -196,12 +196,12 @@ func (s *RTServer) Mail(ctx context.Context, ticket, message string) (string, er
 		return "", err
 	}
 	defer res.Body.Close()
-	answer, err := io.ReadAll(res.Body)
+	response, err := io.ReadAll(res.Body)
 	if err != nil {
 		return "", err
 	}
-	if !bytes.HasPrefix(answer, []byte("ok")) {
-		return "", fmt.Errorf("mail gateway: HTTP %d: %s", res.StatusCode, answer)
+	if !bytes.HasPrefix(response, []byte("ok")) {
+		return "", fmt.Errorf("mail gateway: HTTP %d: %s", res.StatusCode, response)
 	}
 	if ticket != "" {
 		return ticket, nil
@@ -235,8 +235,8 @@ func (s *RTServer) Attach(ctx context.Context, account Account, ticket, name str
 	return s.api.send(ctx, account, http.MethodPost, "/ticket/"+ticket+"/"+verb, nil, w.FormDataContentType(), form.Bytes(), nil)
 }
 
-// Work logs time on a ticket as the account, in an internal comment.
-func (s *RTServer) Work(ctx context.Context, account Account, ticket string, seconds int64, comment string) error {
+// AddWorklog logs time on a ticket as the account, in an internal comment.
+func (s *RTServer) AddWorklog(ctx context.Context, account Account, ticket string, seconds int64, comment string) error {
 	return s.api.call(ctx, account, http.MethodPost, "/ticket/"+ticket+"/comment", nil,
 		map[string]any{"Content": comment, "ContentType": "text/plain", "TimeTaken": seconds / 60}, nil)
 }

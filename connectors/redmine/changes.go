@@ -22,15 +22,15 @@ const (
 
 // position is the content of a cursor. Times are Unix seconds.
 type position struct {
-	// Settled: every issue updated up to this time was listed in its final state.
-	Settled int64 `json:"s,omitempty"`
-	// Target is the value of Settled after the current pass by id, or 0 between
-	// passes. It is fixed when the pass starts, because later updates may affect ids
-	// that the pass has already listed.
+	// Watermark is the time up to which all updated issues were listed in their final state.
+	Watermark int64 `json:"s,omitempty"`
+	// Target is the value of Watermark after the current pass by id, or 0 between passes. It is
+	// fixed when the pass starts, because later updates may affect ids that the pass has already
+	// listed.
 	Target int64 `json:"n,omitempty"`
 	LastID int   `json:"l,omitempty"`
-	// TimeEntries: every time entry created up to this time was listed. It is 0 if
-	// time entries are not synced.
+	// TimeEntries is the time up to which all new time entries were listed. It is 0 if time entries
+	// are not synced.
 	TimeEntries int64 `json:"t,omitempty"`
 	// InTimeEntries means that the next page lists time entries instead of issues.
 	InTimeEntries bool `json:"w,omitempty"`
@@ -46,8 +46,8 @@ type issueList struct {
 // isLast uses the total, because a server may return fewer rows than requested.
 func (l issueList) isLast() bool { return len(l.Issues) == 0 || *l.Total <= len(l.Issues) }
 
-// items omits the issues that were settled at the time from, and marks those that
-// are not settled at the time to.
+// items returns the issues that were updated after the watermark from. Those updated after the
+// watermark to are marked Provisional.
 func (l issueList) items(from, to int64) []connectors.Item {
 	var items []connectors.Item
 	for _, i := range l.Issues {
@@ -125,10 +125,10 @@ func (p *project) issueChanges(ctx context.Context, pos position, limit int) ([]
 		if len(list.Issues) == 0 {
 			return nil, pos, nil
 		}
-		pos.Target = max(pos.Settled, p.settled(list.timing, list.Issues[0].Updated))
+		pos.Target = max(pos.Watermark, p.watermarkOf(list.timing, list.Issues[0].Updated))
 		if list.isLast() {
 			slices.Reverse(list.Issues)
-			return list.items(pos.Settled, pos.Target), position{Settled: pos.Target, TimeEntries: pos.TimeEntries}, nil
+			return list.items(pos.Watermark, pos.Target), position{Watermark: pos.Target, TimeEntries: pos.TimeEntries}, nil
 		}
 	}
 	list, err := p.listIssues(ctx, p.queryAfter(pos, "id", limit))
@@ -136,19 +136,19 @@ func (p *project) issueChanges(ctx context.Context, pos position, limit int) ([]
 		return nil, pos, err
 	}
 	if list.isLast() {
-		return list.items(pos.Settled, pos.Target), position{Settled: pos.Target, TimeEntries: pos.TimeEntries}, nil
+		return list.items(pos.Watermark, pos.Target), position{Watermark: pos.Target, TimeEntries: pos.TimeEntries}, nil
 	}
 	pos.LastID = list.Issues[len(list.Issues)-1].ID
-	return list.items(pos.Settled, pos.Target), pos, nil
+	return list.items(pos.Watermark, pos.Target), pos, nil
 }
 
-// settled returns the last second that is final in a listing. It is never 0.
-func (p *project) settled(l cursor.Listing, newest time.Time) int64 {
+// watermarkOf returns the last second for which a listing is final. It is never 0.
+func (p *project) watermarkOf(l cursor.Listing, newest time.Time) int64 {
 	l.Newest = newest
-	return max(1, p.watermark.Settled(l).Unix())
+	return max(1, p.watermark.Compute(l).Unix())
 }
 
-// list makes a listing call and returns what the watermark needs to know about it.
+// list makes a listing call and returns its timing, from which the watermark is computed.
 func (p *project) list(ctx context.Context, op, path string, query url.Values, out any) (cursor.Listing, error) {
 	sent := p.conn.env.Now()
 	res, err := p.conn.http.JSON(ctx, httpx.Request{Op: op, Path: path, Query: query}, out)
@@ -180,9 +180,9 @@ func (p *project) issueQuery(sort string, limit int) url.Values {
 
 func (p *project) queryAfter(pos position, sort string, limit int) url.Values {
 	query := p.issueQuery(sort, limit)
-	if pos.Settled > 0 {
-		// ">=T" means "after T-1s", so the result repeats the settled second.
-		addFilter(query, "updated_on", ">=", time.Unix(pos.Settled+1, 0).UTC().Format(time.RFC3339))
+	if pos.Watermark > 0 {
+		// ">=T" means "after T-1s", so the result can repeat the watermark's second.
+		addFilter(query, "updated_on", ">=", time.Unix(pos.Watermark+1, 0).UTC().Format(time.RFC3339))
 	}
 	if pos.LastID > 0 {
 		addFilter(query, "issue_id", ">=", strconv.Itoa(pos.LastID+1))

@@ -14,10 +14,10 @@ func TestRecentUpdatesAreProvisional(t *testing.T) {
 	for _, c := range []struct {
 		name, date  string
 		provisional bool // of issue 2
-		settled     time.Time
+		watermark   time.Time
 	}{
 		{"recent", "Mon, 23 Nov 2026 12:00:02 GMT", true, noon.Add(-3 * time.Second)},
-		{"settled", "Mon, 23 Nov 2026 12:01:00 GMT", false, noon},
+		{"final", "Mon, 23 Nov 2026 12:01:00 GMT", false, noon},
 		{"no Date header", "", true, noon.Add(-overlap)},
 	} {
 		f, p := newFake(t, Options{})
@@ -26,7 +26,7 @@ func TestRecentUpdatesAreProvisional(t *testing.T) {
 		if len(page.Items) != 2 || page.Items[0].Key != "1" || page.Items[0].Provisional || page.Items[1].Provisional != c.provisional || page.More {
 			t.Errorf("%s: page = %+v", c.name, page)
 		}
-		if pos, err := cursor.Decode[position]("", cursorVersion, page.Next); err != nil || pos.Settled != c.settled.Unix() {
+		if pos, err := cursor.Decode[position]("", cursorVersion, page.Next); err != nil || pos.Watermark != c.watermark.Unix() {
 			t.Errorf("%s: position = %+v, %v", c.name, pos, err)
 		}
 		if again := changes(t, p, page.Next, 0); len(again.Items) > 0 != c.provisional {
@@ -35,7 +35,7 @@ func TestRecentUpdatesAreProvisional(t *testing.T) {
 	}
 }
 
-func TestNewestIssueSettlesWithoutDateHeader(t *testing.T) {
+func TestWatermarkAdvancesWithoutDateHeader(t *testing.T) {
 	f, p := newFake(t, Options{})
 	f.bodies["GET issues.json"] = twoIssues
 	page := changes(t, p, nil, 0)
@@ -48,8 +48,8 @@ func TestNewestIssueSettlesWithoutDateHeader(t *testing.T) {
 	}
 }
 
-// An issue can be updated behind a running pass, in the second in which the pass began.
-func TestPassSettlesAtItsStart(t *testing.T) {
+// An issue that a pass has already listed can be updated in the second in which the pass began.
+func TestWatermarkIsFixedAtStartOfPass(t *testing.T) {
 	f, p := newFake(t, Options{})
 	f.date, f.bodies["GET issues.json"] = "Mon, 23 Nov 2026 12:00:00 GMT", `{"issues":[{"id":2,"updated_on":"2026-11-23T12:00:00Z"}],"total_count":2}`
 	first := changes(t, p, nil, 1)

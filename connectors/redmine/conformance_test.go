@@ -71,8 +71,8 @@ func users(s *realtest.RedmineServer) conformance.Users {
 		Attach: func(ctx context.Context, key connectors.Key, name string, content []byte, _ bool) error {
 			return s.Attach(ctx, s.Human, string(key), name, content)
 		},
-		Work: func(ctx context.Context, key connectors.Key, seconds int64, body string) error {
-			return s.Work(ctx, s.Human, string(key), seconds, body)
+		AddWorklog: func(ctx context.Context, key connectors.Key, seconds int64, body string) error {
+			return s.AddWorklog(ctx, s.Human, string(key), seconds, body)
 		},
 		DeleteEntry: func(ctx context.Context, _ connectors.Key, c connectors.Collection, entry string) error {
 			resources := map[connectors.Collection]string{connectors.Comments: "journals", connectors.Worklogs: "time_entries", connectors.Attachments: "attachments"}

@@ -22,7 +22,7 @@ var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 type fake struct {
 	// bodies holds the responses by method and last path segment: "GET 12.json".
 	bodies map[string]string
-	// handle, if set, is asked first.
+	// handle, if set, takes precedence over bodies.
 	handle func(*http.Request) (body string, ok bool)
 	status int    // of writes; 0 means 200
 	date   string // the Date header

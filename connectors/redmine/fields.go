@@ -32,7 +32,7 @@ var derivedFields = []string{fieldPriority, fieldDueDate, fieldDoneRatio}
 // isDerived reports whether Redmine computes the field for this issue. Such a field
 // is neither read nor written.
 func (p *project) isDerived(i *issue, field string) bool {
-	return len(i.Children) > 0 && slices.Contains(derivedFields, field) && !slices.Contains(p.conn.options.ParentsKeep, field)
+	return len(i.Children) > 0 && slices.Contains(derivedFields, field) && !slices.Contains(p.conn.options.IndependentFields, field)
 }
 
 // customField is a custom field, with its value if it comes from an issue.
@@ -63,7 +63,7 @@ func (p *project) table(m *metadata, custom []customField) schema.Table {
 		{FieldSchema: def{Name: fieldAssignee, Label: "Assignee", Kind: connectors.FieldPerson}, Path: "assigned_to.id", WritePath: "assigned_to_id", Codec: asText},
 		{FieldSchema: def{Name: fieldDoneRatio, Label: "% Done", Kind: connectors.FieldNumber}, Codec: asText},
 		{FieldSchema: def{Name: fieldDueDate, Label: "Due date", Kind: connectors.FieldDate}, Codec: asText},
-		{FieldSchema: def{Name: fieldParent, Label: "Parent task", Kind: connectors.FieldLink}, Path: "parent.id", WritePath: "parent_issue_id", Codec: asText},
+		{FieldSchema: def{Name: fieldParent, Label: "Parent task", Kind: connectors.FieldRef}, Path: "parent.id", WritePath: "parent_issue_id", Codec: asText},
 	}
 	for _, c := range custom {
 		if _, taken := table.Lookup(c.Name); taken || c.Name == p.conn.options.CorrelationField {

@@ -88,8 +88,8 @@ func (p *project) partialCollections(ctx context.Context, i *issue, rec *connect
 	return partial, nil
 }
 
-// entryList identifies one collection of one issue.
-type entryList struct {
+// collectionID identifies one collection of one issue.
+type collectionID struct {
 	issue connectors.Key
 	name  connectors.Collection
 }
@@ -104,7 +104,7 @@ func (p *project) seesAllEntries(ctx context.Context, rec *connectors.Record, na
 	for _, e := range rec.Children[name] {
 		keys[e.Key] = true
 	}
-	maxAge, seen := cacheTTL, p.seenEntries.Peek(entryList{rec.Key, name})
+	maxAge, seen := cacheTTL, p.seenEntries.Peek(collectionID{rec.Key, name})
 	if seen == nil {
 		maxAge = permissionsMaxAge
 	}
@@ -118,7 +118,7 @@ func (p *project) seesAllEntries(ctx context.Context, rec *connectors.Record, na
 	}
 	granted, err := p.permissions.GetFresh(ctx, maxAge, p.loadPermissions)
 	if granted[name] {
-		p.seenEntries.Put(entryList{rec.Key, name}, keys)
+		p.seenEntries.Put(collectionID{rec.Key, name}, keys)
 	}
 	return granted[name], err
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Redmine runs macros and finds mentions and issue links even if text formatting is off.
-// The agent makes them inert only in formats with markup, so the connector does it for
-// plain text, and undoes it when it reads.
+// Redmine runs macros and detects mentions and issue links even if text formatting is off. The
+// agent neutralizes them only in formats with markup, so the connector does so for plain text, and
+// reverses it when it reads.
 
 // toStored returns the text to send. current is the text that it replaces, or "".
 func (o Options) toStored(text, current string) string {

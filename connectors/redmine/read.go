@@ -61,7 +61,7 @@ func (p *project) Read(ctx context.Context, keys []connectors.Key, sel connector
 }
 
 func (p *project) readIncludes() string {
-	if p.conn.options.Workflow == "ask" {
+	if p.conn.options.ReadTransitions {
 		return "journals,attachments,children,allowed_statuses"
 	}
 	return "journals,attachments,children"

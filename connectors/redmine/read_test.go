@@ -13,7 +13,7 @@ import (
 
 func TestOpenValidatesSettings(t *testing.T) {
 	for field, options := range map[string]Options{
-		"options.parents_keep": {ParentsKeep: []string{"subject"}}, "options.workflow": {Workflow: "yes"}, "options.text_format": {TextFormat: "html"},
+		"options.independent_fields": {IndependentFields: []string{"subject"}}, "options.text_format": {TextFormat: "html"},
 		"scope.project": {},
 	} {
 		conn, err := open(connectors.Env{URL: "http://redmine.test", Options: options})
@@ -80,12 +80,12 @@ func TestHiddenEmailReadsAsID(t *testing.T) {
 // Redmine computes these fields without a journal entry, which would look like an edit.
 func TestDerivedFieldsOfParents(t *testing.T) {
 	for _, keep := range [][]string{nil, {fieldDoneRatio, fieldPriority}} {
-		f, p := newFake(t, Options{ParentsKeep: keep})
+		f, p := newFake(t, Options{IndependentFields: keep})
 		f.editIssue(`"id":12,`, `"id":12,"children":[{"id":13}],`)
 		rec := read(t, p, "12")
 		for _, field := range derivedFields {
 			if _, ok := rec.Fields[field]; ok != slices.Contains(keep, field) {
-				t.Errorf("parents_keep %v: %s present = %t", keep, field, ok)
+				t.Errorf("independent_fields %v: %s present = %t", keep, field, ok)
 			}
 		}
 		if f.count("children") != 1 {
@@ -99,14 +99,14 @@ func TestDerivedFieldsOfParents(t *testing.T) {
 	}
 }
 
-func TestWorkflowOption(t *testing.T) {
-	for option, want := range map[string][]string{"": nil, "ask": {"New"}} {
-		f, p := newFake(t, Options{Workflow: option})
-		if option != "" {
+func TestReadTransitionsOption(t *testing.T) {
+	for option, want := range map[bool][]string{false: nil, true: {"New"}} {
+		f, p := newFake(t, Options{ReadTransitions: option})
+		if option {
 			f.editIssue(`"subject"`, `"allowed_statuses":[{"id":1,"name":"New"}],"subject"`)
 		}
 		if rec := read(t, p, "12"); !slices.Equal(rec.Workflows[fieldStatus]["In Progress"], want) || f.count("allowed_statuses") != len(want) {
-			t.Errorf("workflow %q: got %v after %v", option, rec.Workflows, f.calls)
+			t.Errorf("read_transitions %t: got %v after %v", option, rec.Workflows, f.calls)
 		}
 	}
 }

@@ -16,11 +16,11 @@ import (
 
 // Options holds the settings of a connection.
 type Options struct {
-	CorrelationField string   `yaml:"correlation_field" doc:"custom field that stores the correlation key of a new issue; default Entente key"`
-	TextFormat       string   `yaml:"text_format" enum:"textile,markdown,plain" doc:"Redmine's text formatting setting; default textile"`
-	Activity         string   `yaml:"activity" doc:"activity of new time entries, such as Development; without it, time entries are not synced"`
-	ParentsKeep      []string `yaml:"parents_keep" doc:"which of priority, due_date and done_ratio are set to be independent of subtasks; default none"`
-	Workflow         string   `yaml:"workflow" enum:"ask" doc:"ask reads the allowed next statuses with every issue"`
+	CorrelationField  string   `yaml:"correlation_field" doc:"custom field that stores the correlation key of a new issue; default Entente key"`
+	TextFormat        string   `yaml:"text_format" enum:"textile,markdown,plain" doc:"Redmine's text formatting setting; default textile"`
+	Activity          string   `yaml:"activity" doc:"activity of new time entries, such as Development; without it, time entries are not synced"`
+	IndependentFields []string `yaml:"independent_fields" doc:"those of priority, due_date and done_ratio that Redmine is configured not to compute from subtasks; default none"`
+	ReadTransitions   bool     `yaml:"read_transitions" doc:"read the allowed next statuses with every issue; default false"`
 }
 
 // Scope selects the issues of an object.
@@ -67,10 +67,8 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	switch {
 	case !slices.Contains([]string{"", "textile", "markdown", "plain"}, options.TextFormat):
 		return nil, connectors.BadSetting(env.Name, "options.text_format", "must be textile, markdown or plain")
-	case options.Workflow != "" && options.Workflow != "ask":
-		return nil, connectors.BadSetting(env.Name, "options.workflow", "must be ask or unset")
-	case slices.ContainsFunc(options.ParentsKeep, func(field string) bool { return !slices.Contains(derivedFields, field) }):
-		return nil, connectors.BadSetting(env.Name, "options.parents_keep", "may only list %s", strings.Join(derivedFields, ", "))
+	case slices.ContainsFunc(options.IndependentFields, func(field string) bool { return !slices.Contains(derivedFields, field) }):
+		return nil, connectors.BadSetting(env.Name, "options.independent_fields", "may only list %s", strings.Join(derivedFields, ", "))
 	}
 	client, err := httpx.New(httpx.Config{Env: env, TokenHeader: "X-Redmine-API-Key"})
 	if err != nil {
@@ -111,8 +109,8 @@ type project struct {
 	watermark   cursor.Watermark
 	metadata    cache.Value[*metadata]
 	permissions cache.Value[permissions]
-	members     cache.Map[string, int]                // user ids by e-mail address
-	seenEntries cache.Map[entryList, map[string]bool] // entry keys; see seesAllEntries
+	members     cache.Map[string, int]                   // user ids by e-mail address
+	seenEntries cache.Map[collectionID, map[string]bool] // entry keys; see seesAllEntries
 }
 
 func (p *project) Capabilities() connectors.Capabilities {

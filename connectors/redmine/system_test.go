@@ -147,7 +147,7 @@ func testInvalidValues(t *testing.T, s *realtest.RedmineServer, p *project) {
 // Allowed statuses depend on the issue: one with an open subtask cannot be closed.
 func testWorkflow(t *testing.T, s *realtest.RedmineServer) {
 	env := serverEnv(s)
-	env.Options = Options{Workflow: "ask"}
+	env.Options = Options{ReadTransitions: true}
 	p := openProject(t, env, s.Project)
 	parent := userCreates(t, s, map[string]any{"subject": "parent"})
 	child := userCreates(t, s, map[string]any{"subject": "child", "parent_issue_id": parent})

@@ -131,18 +131,19 @@ func (p *project) timeEntriesStart(ctx context.Context) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return p.settled(timing, newest), nil
+	return p.watermarkOf(timing, newest), nil
 }
 
-// timeEntryChanges lists the issues with new time entries, which do not change an
-// issue's updated_on. A page ends only between settled seconds, so it can exceed limit.
+// timeEntryChanges lists the issues with new time entries, which do not change an issue's
+// updated_on. A page ends only between two seconds that are at or before the watermark, so it can
+// exceed limit.
 func (p *project) timeEntryChanges(ctx context.Context, pos position, limit int) (connectors.Page, error) {
 	rows, timing, err := p.listProjectTimeEntries(ctx, func(t timeEntry) bool { return t.Created.Unix() > pos.TimeEntries })
 	if err != nil {
 		return connectors.Page{}, err
 	}
 	if len(rows) > 0 {
-		pos.TimeEntries = max(pos.TimeEntries, p.settled(timing, rows[len(rows)-1].Created))
+		pos.TimeEntries = max(pos.TimeEntries, p.watermarkOf(timing, rows[len(rows)-1].Created))
 	}
 	var page connectors.Page
 	listed := map[int]bool{0: true}

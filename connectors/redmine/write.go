@@ -70,13 +70,13 @@ func (p *project) create(ctx context.Context, w connectors.Write) (connectors.Ke
 	}
 	// A new issue has no journals, files or subtasks, so the response is complete
 	// except for the allowed statuses.
-	if rec, err := p.record(ctx, i, w.Select); err == nil && p.conn.options.Workflow == "" {
+	if rec, err := p.record(ctx, i, w.Select); err == nil && !p.conn.options.ReadTransitions {
 		return i.key(), &rec, nil
 	}
 	return i.key(), nil, nil
 }
 
-// update makes three calls. The first checks the scope and rejects what Redmine is
+// update makes three calls. The first checks the scope and rejects the changes that Redmine is
 // known to ignore. The last reads the issue back and detects other ignored fields.
 func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.Record, error) {
 	before, err := p.getIssue(ctx, w.Key, "allowed_statuses,children")
@@ -95,7 +95,7 @@ func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.R
 	}
 	for _, field := range derivedFields {
 		if _, ok := w.Fields[field]; ok && p.isDerived(before, field) {
-			return nil, p.fail(op, connectors.ClassInvalid, field, "Redmine computes this field from the issue's subtasks; see options.parents_keep")
+			return nil, p.fail(op, connectors.ClassInvalid, field, "Redmine computes this field from the issue's subtasks; see options.independent_fields")
 		}
 	}
 	// Redmine 4 does not report the allowed statuses.
@@ -185,7 +185,7 @@ func (p *project) writeEntry(ctx context.Context, w connectors.Write) (string, e
 }
 
 func (p *project) changeEntry(ctx context.Context, op, method, resource, id string, body any) error {
-	_, err := p.conn.http.Do(ctx, httpx.Request{Op: op, Method: method, Path: httpx.Path(resource, id+".json"), Body: body, Repeatable: true})
+	_, err := p.conn.http.Do(ctx, httpx.Request{Op: op, Method: method, Path: httpx.Path(resource, id+".json"), Body: body, Idempotent: true})
 	return err
 }
 

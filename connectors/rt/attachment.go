@@ -31,8 +31,8 @@ type file struct {
 	Creator                        user
 }
 
-// extensions names the files that arrive without a name. Package mime is not used,
-// because its answers depend on the machine.
+// extensions maps MIME types to the extensions of files that arrive without a name. Package mime is
+// not used, because its results depend on the machine.
 var extensions = map[string]string{
 	"image/png": ".png", "image/jpeg": ".jpg", "image/gif": ".gif", "image/webp": ".webp", "image/svg+xml": ".svg", "image/bmp": ".bmp",
 	"application/pdf": ".pdf", "text/calendar": ".ics", "text/csv": ".csv", "message/delivery-status": ".txt", "text/rfc822-headers": ".txt",

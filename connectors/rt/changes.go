@@ -24,9 +24,10 @@ const (
 
 // position is the content of a cursor.
 type position struct {
-	// Settled: every transaction up to this id was listed, and none can still appear.
-	Settled int64 `json:"s"`
-	// After is the last transaction of the previous page. It is at least Settled.
+	// Watermark is the id up to which all transactions were listed. No lower id can still be
+	// committed.
+	Watermark int64 `json:"s"`
+	// After is the last transaction of the previous page. It is at least Watermark.
 	After int64 `json:"p"`
 	// Scanning means that the next page lists the tickets after LastTicket.
 	Scanning   bool  `json:"w,omitempty"`
@@ -72,27 +73,27 @@ func (q *queue) Scan(ctx context.Context, query connectors.Query) (connectors.Pa
 	return page, q.addRevisions(ctx, m, page.Items)
 }
 
-// Changes lists all tickets first, and then those with new transactions. It notes
-// the end of the transaction log before it lists any ticket.
+// Changes lists all tickets first, and then those with new transactions. It records the end of the
+// transaction log before it lists any ticket.
 func (q *queue) Changes(ctx context.Context, query connectors.Query) (connectors.Page, error) {
 	m, pos, limit, err := q.beginListing(ctx, query)
 	if err != nil {
 		return connectors.Page{}, err
 	}
 	if len(query.Cursor) == 0 {
-		if pos.Settled, err = q.lastSettled(ctx, m); err != nil {
+		if pos.Watermark, err = q.initialWatermark(ctx, m); err != nil {
 			return connectors.Page{}, err
 		}
-		pos.After, pos.Scanning = pos.Settled, true
+		pos.After, pos.Scanning = pos.Watermark, true
 	}
 	if pos.Scanning {
 		return q.ticketPage(ctx, m, pos, limit)
 	}
-	rows, settled, err := q.listTransactions(ctx, m, fmt.Sprintf("id > %d", pos.After), "ASC", limit)
+	rows, finalUntil, err := q.listTransactions(ctx, m, fmt.Sprintf("id > %d", pos.After), "ASC", limit)
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	return transactionPage(pos, rows, settled, limit), nil
+	return transactionPage(pos, rows, finalUntil, limit), nil
 }
 
 func (q *queue) ticketPage(ctx context.Context, m *metadata, pos position, limit int) (connectors.Page, error) {
@@ -109,9 +110,9 @@ func (q *queue) ticketPage(ctx context.Context, m *metadata, pos position, limit
 	return page, nil
 }
 
-// addRevisions finds the newest transaction of each ticket, which saves the caller
-// several calls per unchanged ticket. Every call resolves
-// at least one ticket, and the next call leaves out the resolved ones.
+// addRevisions finds the newest transaction of each ticket, which saves the caller several calls
+// per unchanged ticket. Every call resolves at least one ticket, and the next call leaves out the
+// resolved ones.
 func (q *queue) addRevisions(ctx context.Context, m *metadata, items []connectors.Item) error {
 	for range items {
 		var pending []string
@@ -139,13 +140,13 @@ func (q *queue) addRevisions(ctx context.Context, m *metadata, items []connector
 	return nil
 }
 
-// lastSettled returns a transaction id below which nothing can still be committed.
-func (q *queue) lastSettled(ctx context.Context, m *metadata) (int64, error) {
-	rows, settled, err := q.listTransactions(ctx, m, "id > 0", "DESC", pageSize)
+// initialWatermark returns a transaction id below which nothing can still be committed.
+func (q *queue) initialWatermark(ctx context.Context, m *metadata) (int64, error) {
+	rows, finalUntil, err := q.listTransactions(ctx, m, "id > 0", "DESC", pageSize)
 	if err != nil {
 		return 0, err
 	}
-	if n := slices.IndexFunc(rows, func(r row) bool { return !r.Created.After(settled) }); n >= 0 {
+	if n := slices.IndexFunc(rows, func(r row) bool { return !r.Created.After(finalUntil) }); n >= 0 {
 		return number(rows[n].ID), nil
 	}
 	if len(rows) == pageSize {
@@ -154,9 +155,10 @@ func (q *queue) lastSettled(ctx context.Context, m *metadata) (int64, error) {
 	return 0, nil
 }
 
-// transactionPage lists each ticket once, with its last transaction in rows as the
-// revision. After the last page, the cursor returns to the last settled transaction.
-func transactionPage(pos position, rows []row, settled time.Time, limit int) connectors.Page {
+// transactionPage lists each ticket once, with its last transaction in rows as the revision. The
+// watermark advances over the transactions that were created up to finalUntil. After the last page,
+// the cursor returns to the watermark.
+func transactionPage(pos position, rows []row, finalUntil time.Time, limit int) connectors.Page {
 	page := connectors.Page{More: len(rows) == limit}
 	for _, r := range rows {
 		item := connectors.Item{Key: connectors.Key(r.Ticket), Revision: r.ID.String()}
@@ -165,20 +167,20 @@ func transactionPage(pos position, rows []row, settled time.Time, limit int) con
 		} else {
 			page.Items = append(page.Items, item)
 		}
-		if pos.Settled == pos.After && !r.Created.After(settled) {
-			pos.Settled = number(r.ID)
+		if pos.Watermark == pos.After && !r.Created.After(finalUntil) {
+			pos.Watermark = number(r.ID)
 		}
 		pos.After = number(r.ID)
 	}
 	if !page.More {
-		pos.After = pos.Settled
+		pos.After = pos.Watermark
 	}
 	page.Next = cursor.Encode(cursorVersion, pos)
 	return page
 }
 
-// listTransactions searches the transactions of the queue's tickets. It also returns
-// the time up to which they are settled.
+// listTransactions searches the transactions of the queue's tickets. It also returns the time up to
+// which the listing is final.
 func (q *queue) listTransactions(ctx context.Context, m *metadata, condition, order string, limit int) ([]row, time.Time, error) {
 	// Records of outgoing mail need a right of their own, and would shorten pages.
 	sql := "ObjectType = 'RT::Ticket' AND TicketType = 'ticket' AND TicketQueue = " + m.queueID +
@@ -198,7 +200,7 @@ func (q *queue) listTransactions(ctx context.Context, m *metadata, condition, or
 			listing.Newest = r.Created
 		}
 	}
-	return rows, q.watermark.Settled(listing), nil
+	return rows, q.watermark.Compute(listing), nil
 }
 
 // search returns the first page of a TicketSQL or TransactionSQL query, by id.

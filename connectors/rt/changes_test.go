@@ -21,9 +21,9 @@ func TestTransactionPage(t *testing.T) {
 		rows         []row
 		limit, items int
 	}{
-		{"last page", position{Settled: 10, After: 10}, position{Settled: 12, After: 12}, rows, 5, 3},
-		{"full page", position{Settled: 10, After: 10}, position{Settled: 12, After: 15}, rows, 4, 3},
-		{"after unsettled rows", position{Settled: 12, After: 15}, position{Settled: 12, After: 12}, []row{tx("16", "4", time.Hour)}, 4, 1},
+		{"last page", position{Watermark: 10, After: 10}, position{Watermark: 12, After: 12}, rows, 5, 3},
+		{"full page", position{Watermark: 10, After: 10}, position{Watermark: 12, After: 15}, rows, 4, 3},
+		{"after rows beyond the watermark", position{Watermark: 12, After: 15}, position{Watermark: 12, After: 12}, []row{tx("16", "4", time.Hour)}, 4, 1},
 	} {
 		page := transactionPage(c.from, c.rows, noon.Add(-overlap), c.limit)
 		if len(page.Items) != c.items || page.More != (len(c.rows) == c.limit) || !bytes.Equal(page.Next, cursor.Encode(cursorVersion, c.to)) {

@@ -75,8 +75,8 @@ func users(s *realtest.RTServer) conformance.Users {
 		Merge: func(ctx context.Context, key, into connectors.Key) error {
 			return s.Edit(ctx, s.Human, string(key), map[string]any{"MergeInto": string(into)})
 		},
-		Work: func(ctx context.Context, key connectors.Key, seconds int64, body string) error {
-			return s.Work(ctx, s.Human, string(key), seconds, body)
+		AddWorklog: func(ctx context.Context, key connectors.Key, seconds int64, body string) error {
+			return s.AddWorklog(ctx, s.Human, string(key), seconds, body)
 		},
 	}
 }

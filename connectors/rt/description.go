@@ -19,9 +19,9 @@ const (
 	descriptionRemoved = "The description of this ticket was removed."
 )
 
-// updatesDescription reports whether tx is an update of the field Content. Only the
-// account's own comments qualify: a user's comment takes the ticket's subject by default,
-// so the partner could otherwise have internal comments shared by renaming the ticket.
+// updatesDescription reports whether tx is an update of the field Content. Only the account's own
+// comments qualify: a user's comment has the ticket's subject by default, so a partner could
+// otherwise obtain internal comments by renaming the ticket.
 func (m *metadata) updatesDescription(tx transaction) bool {
 	return tx.Type == typeComment && tx.Creator.Login == m.login && strings.TrimSpace(tx.Data) == descriptionSubject
 }
@@ -32,9 +32,9 @@ func (m *metadata) readDescription(history []transaction, bodies map[string]body
 	for _, tx := range history {
 		b := bodies[tx.ID.String()]
 		switch {
-		case tx.Type == typeCreate && tx.isOf(rec.Key):
+		case tx.Type == typeCreate && tx.belongsTo(rec.Key):
 			current = b.value()
-		case m.updatesDescription(tx) && tx.isOf(rec.Key):
+		case m.updatesDescription(tx) && tx.belongsTo(rec.Key):
 			updated := value.Null()
 			if text, ok := strings.CutPrefix(b.text, descriptionPrefix); ok {
 				updated = body{text, connectors.FormatPlain}.value()

@@ -115,7 +115,7 @@ func newMetadata(options Options, queueID, login string, custom []customField) *
 		{FieldSchema: def{Name: fieldDue, Label: "Due", Kind: connectors.FieldTime}, Codec: schema.Codec{Decode: decodeTime, Encode: encodeTime}},
 	}}
 	for _, name := range linkFields() {
-		m.table = append(m.table, schema.Field{FieldSchema: def{Name: name, Label: name, Kind: connectors.FieldLinks}})
+		m.table = append(m.table, schema.Field{FieldSchema: def{Name: name, Label: name, Kind: connectors.FieldRefs}})
 	}
 	for _, c := range custom {
 		m.custom[c.ID.String()] = c.Name

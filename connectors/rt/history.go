@@ -30,14 +30,14 @@ type transaction struct {
 	Creator   user
 }
 
-// isOf reports whether tx happened on the ticket itself, not on one merged into it.
-func (tx transaction) isOf(key connectors.Key) bool {
+// belongsTo reports whether tx happened on the ticket itself, not on one merged into it.
+func (tx transaction) belongsTo(key connectors.Key) bool {
 	return tx.Ticket == "" || tx.Ticket.String() == string(key)
 }
 
 // mergedFrom returns the ticket that tx happened on, or "" if that is key.
 func (tx transaction) mergedFrom(key connectors.Key) connectors.Key {
-	if tx.isOf(key) {
+	if tx.belongsTo(key) {
 		return ""
 	}
 	return connectors.Key(tx.Ticket)
@@ -99,14 +99,14 @@ func (q *queue) readChanges(ctx context.Context, m *metadata, history []transact
 	deltas := map[string]connectors.Delta{} // of sets, by Change.ID
 	for _, tx := range history {
 		f, ok := m.changedField(tx)
-		if _, visible := rec.Fields[f.Name]; !ok || !visible || !tx.isOf(rec.Key) {
+		if _, visible := rec.Fields[f.Name]; !ok || !visible || !tx.belongsTo(rec.Key) {
 			continue
 		}
 		change := connectors.Change{ID: tx.ID.String(), At: tx.Created.UTC(), Actor: tx.Creator.actor(m), Field: f.Name}
-		if f.Kind == connectors.FieldLinks {
+		if f.Kind == connectors.FieldRefs {
 			tx.OldValue, tx.NewValue = linkedTicket(tx.OldValue), linkedTicket(tx.NewValue)
 		}
-		if f.Kind == connectors.FieldLinks || f.Kind == connectors.FieldSet {
+		if f.Kind == connectors.FieldRefs || f.Kind == connectors.FieldSet {
 			if tx.OldValue != tx.NewValue {
 				deltas[change.ID] = connectors.Delta{Add: []string{tx.NewValue}, Remove: []string{tx.OldValue}} // Rewind drops ""
 				rec.History = append(rec.History, change)

@@ -194,8 +194,8 @@ func header(headers, name string) string {
 	return ""
 }
 
-// joinBodies makes one text of several. HTML documents cannot be concatenated, so a
-// message that has one among other parts becomes Markdown.
+// joinBodies joins several texts into one. HTML documents cannot be concatenated, so a message that
+// has one among other parts becomes Markdown.
 func joinBodies(parts []body) body {
 	if len(parts) == 1 {
 		return parts[0]

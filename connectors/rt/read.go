@@ -39,7 +39,7 @@ type ticket struct {
 	revision string // the ETag without quotes
 }
 
-// isBehind reports whether the ticket changed between its own response and history's.
+// isBehind reports whether the ticket changed after it was read and before its history was.
 func (t *ticket) isBehind(history []transaction) bool {
 	return len(history) > 0 && number(history[len(history)-1].ID) > number(json.Number(t.revision))
 }

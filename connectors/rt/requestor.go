@@ -29,7 +29,7 @@ func (c *connection) requestors(ctx context.Context, t *ticket) ([]user, error) 
 		if err != nil {
 			return nil, err
 		}
-		if u.Login != login { // hidden, or a numeric name that RT took for an id
+		if u.Login != login { // hidden, or a numeric name that RT interpreted as an id
 			u = user{Login: login}
 		}
 		users = append(users, u)
@@ -37,8 +37,8 @@ func (c *connection) requestors(ctx context.Context, t *ticket) ([]user, error) 
 	return users, nil
 }
 
-// readRequestor fills in the field Requestor and its history. Of several requestors it is
-// the one who was added first, so that adding another is no change.
+// readRequestor fills in the field Requestor and its history. If there are several requestors, the
+// field holds the one who was added first, so that adding another does not change it.
 func (q *queue) readRequestor(ctx context.Context, m *metadata, t *ticket, history []transaction, rec *connectors.Record) error {
 	type event struct {
 		tx  transaction
@@ -46,7 +46,7 @@ func (q *queue) readRequestor(ctx context.Context, m *metadata, t *ticket, histo
 	}
 	var events []event
 	for _, tx := range history {
-		if tx.Field != fieldRequestor || tx.Type != typeAddWatcher && tx.Type != typeDeleteWatcher || !tx.isOf(rec.Key) {
+		if tx.Field != fieldRequestor || tx.Type != typeAddWatcher && tx.Type != typeDeleteWatcher || !tx.belongsTo(rec.Key) {
 			continue
 		}
 		u, err := q.conn.user(ctx, tx.NewValue+tx.OldValue) // one of them is empty
@@ -94,9 +94,9 @@ func (q *queue) readRequestor(ctx context.Context, m *metadata, t *ticket, histo
 	return nil
 }
 
-// encodeRequestor returns the list of requestors for a Person.Ref, or for "". RT creates
-// a user for an unknown address. Other texts are rejected, because RT would take a number
-// for the id of any user or group.
+// encodeRequestor returns the list of requestors for a Person.Ref, or for "". RT creates a user for
+// an unknown address. Other texts are rejected, because RT would interpret a number as the id of
+// any user or group.
 func (c *connection) encodeRequestor(ref string) ([]string, error) {
 	if ref == "" {
 		return []string{}, nil

@@ -114,8 +114,8 @@ func (q *queue) update(ctx context.Context, op string, t *ticket, w connectors.W
 	if _, ok := body[fieldRequestor]; ok && len(t.Requestor) > 1 {
 		return nil, q.conn.fail(op, connectors.ClassInvalid, fieldRequestor, "the ticket has several requestors, which a write would remove; change them in RT")
 	}
-	description, describes := w.Fields[fieldContent]
-	if describes {
+	description, setsDescription := w.Fields[fieldContent]
+	if setsDescription {
 		w.Fields = maps.Clone(w.Fields)
 		delete(w.Fields, fieldContent)
 		delete(body, fieldContent)
@@ -125,7 +125,7 @@ func (q *queue) update(ctx context.Context, op string, t *ticket, w connectors.W
 		body[customValues] = custom
 	}
 	rec, err := q.put(ctx, op, w, body, changes) // even without changes, to check IfRevision
-	if err != nil || !describes {
+	if err != nil || !setsDescription {
 		return rec, err
 	}
 	return nil, q.addDescription(ctx, op, w.Key, description.AsText(), changes > 0)

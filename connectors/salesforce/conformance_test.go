@@ -59,7 +59,7 @@ func newDriver(t *testing.T, scope map[string]string) conformance.Driver {
 	def := salesforcesim.Definition()
 	def.Scope, def.SyncAuth = scope, clientCredentials("sync", "sync-secret")
 	d, sim := conformance.Simulated(t, Spec(), def, simkit.Config{Quota: -1}, nil)
-	d.Settle = time.Millisecond // the simulator has no lag; see TestChanges for what happens after the overlap
+	d.ListingDelay = time.Millisecond // the simulator has no lag; see TestChanges for what happens after the overlap
 	bad := clientCredentials("sync", "wrong-secret")
 	d.Scope.BadAuth = &bad
 	d.Except = map[string]string{"attachment-empty": "Salesforce does not store empty files"}

@@ -50,7 +50,7 @@ func newField(c *column) *field {
 		f.Kind = connectors.FieldTime
 	case "reference":
 		if !slices.Contains(c.ReferenceTo, "User") && !slices.Contains(c.ReferenceTo, "RecordType") {
-			f.Kind = connectors.FieldLink
+			f.Kind = connectors.FieldRef
 		}
 	default:
 		f.MaxLength = c.Length
@@ -222,7 +222,7 @@ func (f *field) encode(v value.Value) (any, error) {
 	switch s := v.AsText(); f.Kind {
 	case connectors.FieldEnum:
 		return s, f.checkChoices(s)
-	case connectors.FieldText, connectors.FieldRichText, connectors.FieldLink, connectors.FieldPerson:
+	case connectors.FieldText, connectors.FieldRichText, connectors.FieldRef, connectors.FieldPerson:
 		if f.column.Type == "reference" && !idSyntax.MatchString(s) {
 			return nil, errors.New("want a record id of 18 characters")
 		}

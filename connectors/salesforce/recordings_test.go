@@ -58,7 +58,7 @@ func TestRecordedDescription(t *testing.T) {
 		"Owner": connectors.FieldPerson, "Checkbox_Field": connectors.FieldBool, "Currency_Field": connectors.FieldNumber,
 		"Date_Field": connectors.FieldDate, "DateTime_Field": connectors.FieldTime, "Picklist_Field": connectors.FieldEnum,
 		"Picklist_Multiselect_Field": connectors.FieldSet, "TextAreaRich_Field": connectors.FieldRichText,
-		"URL_Field": connectors.FieldText, "ParentWhizbang__c": connectors.FieldLink,
+		"URL_Field": connectors.FieldText, "ParentWhizbang__c": connectors.FieldRef,
 	} {
 		if f := m.fields[name]; f == nil || f.Kind != kind {
 			t.Fatalf("%s is %+v, want the kind %s", name, f, kind)

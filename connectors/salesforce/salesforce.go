@@ -154,7 +154,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	c.userIDs.TTL, c.userIDs.Now = metadataTTL, env.Now
 	var err error
 	c.client, err = httpx.New(httpx.Config{
-		Env: env, Classify: classify, ReadQuota: readQuota, BodyBytesMax: maxResponseBytes,
+		Env: env, Classify: classify, ReadQuota: readQuota, MaxBodyBytes: maxResponseBytes,
 		Header: http.Header{"Sforce-Call-Options": {"client=" + c.clientName}},
 	})
 	if err != nil {

@@ -100,7 +100,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, list func(context.
 	encoded, ours := strings.CutPrefix(query.Get("since"), s.cursorPrefix)
 	since, err := base64.RawURLEncoding.DecodeString(encoded)
 	if err != nil || !ours && encoded != "" {
-		respondError(w, http.StatusGone, connectors.ClassCursorExpired, "", "the cursor is damaged, or the sandbox was restarted")
+		respondError(w, http.StatusGone, connectors.ClassCursorExpired, "", "the cursor is malformed, or the sandbox was restarted")
 		return
 	}
 	page, err := list(r.Context(), connectors.Query{Cursor: since, Limit: limit, KeysOnly: true})

@@ -72,5 +72,5 @@ func (p *page) attach(w http.ResponseWriter, r *http.Request) {
 }
 
 func (p *page) download(w http.ResponseWriter, r *http.Request) {
-	p.s.serveFile(w, r, p.s.system.ConnectorOf(p.s.cfg.People[0]))
+	p.s.serveFile(w, r, p.s.system.ConnectorOf(p.s.cfg.Users[0]))
 }

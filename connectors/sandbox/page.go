@@ -36,7 +36,7 @@ type page struct {
 // viewData is the data of all templates.
 type viewData struct {
 	Company, System string
-	People          []string
+	Users           []string
 	Form            []input
 	Tickets         []row
 	Ticket          *connectors.Record
@@ -73,7 +73,7 @@ func show(v value.Value) string {
 }
 
 func (p *page) data() viewData {
-	return viewData{Company: p.s.cfg.Company, System: p.s.cfg.Vocabulary.Name, People: p.s.cfg.People}
+	return viewData{Company: p.s.cfg.Company, System: p.s.cfg.Vocabulary.Name, Users: p.s.cfg.Users}
 }
 
 // form returns an input for each field, starting with the title.
@@ -147,7 +147,7 @@ func (p *page) formFields(r *http.Request) map[string]value.Value {
 		}
 		text := strings.ReplaceAll(r.PostForm.Get("f-"+f.Name), "\r\n", "\n")
 		switch {
-		case f.Kind == connectors.FieldSet, f.Kind == connectors.FieldLinks:
+		case f.Kind == connectors.FieldSet, f.Kind == connectors.FieldRefs:
 			fields[f.Name] = splitSet(text)
 		case text == "":
 			fields[f.Name] = value.Null()
@@ -174,11 +174,11 @@ func splitSet(text string) value.Value {
 
 // write performs a write as the user chosen in the form.
 func (p *page) write(r *http.Request, w connectors.Write) (connectors.Receipt, error) {
-	who := r.PostForm.Get("as")
-	if !slices.Contains(p.s.cfg.People, who) {
+	user := r.PostForm.Get("as")
+	if !slices.Contains(p.s.cfg.Users, user) {
 		return connectors.Receipt{}, &connectors.Error{Class: connectors.ClassInvalid, Op: "write", Message: "choose a user"}
 	}
-	return p.s.system.ConnectorOf(who).WriteOne(r.Context(), w)
+	return p.s.system.ConnectorOf(user).WriteOne(r.Context(), w)
 }
 
 // parse parses the form. If it fails, it responds with an error and returns false.

@@ -122,7 +122,7 @@ func apiUsers(t *testing.T, base string) conformance.Users {
 			}
 			return nil
 		},
-		Work: func(ctx context.Context, key connectors.Key, seconds int64, body string) error {
+		AddWorklog: func(ctx context.Context, key connectors.Key, seconds int64, body string) error {
 			_, err := call(ctx, "POST", "/"+string(key)+"/worklogs", map[string]any{"body": body, "seconds": seconds})
 			return err
 		},
@@ -215,7 +215,7 @@ func TestPage(t *testing.T) {
 		t.Errorf("stored %v by %s", rec.Fields, rec.CreatedBy.Name)
 	}
 
-	edit := jane("f-title", "calm", "f-status", "On Hold", "f-description", "one\r\ntwo", "revision", rec.Revision)
+	edit := jane("f-title", "edited", "f-status", "On Hold", "f-description", "one\r\ntwo", "revision", rec.Revision)
 	if status, body, _ = browser(t, h.URL, "POST", "/tickets/1", edit); status != 200 || !strings.Contains(body, "On Hold") {
 		t.Errorf("edit: %d", status)
 	}
@@ -238,7 +238,7 @@ func TestPage(t *testing.T) {
 		want   int
 	}{
 		"another site's form": {"/tickets/1/delete", jane(), []string{"Origin", "https://evil.example", "Sec-Fetch-Site", "cross-site"}, 403},
-		"unknown person":      {"/tickets/1/delete", url.Values{"as": {"mallory"}}, nil, 422},
+		"unknown user":        {"/tickets/1/delete", url.Values{"as": {"mallory"}}, nil, 422},
 		"unknown option":      {"/tickets/1", jane("f-status", "Lost", "revision", rec.Revision), nil, 422},
 		"empty title":         {"/tickets", jane("f-title", ""), nil, 422},
 		"empty comment":       {"/tickets/1/comments", jane("body", ""), nil, 422},

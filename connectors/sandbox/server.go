@@ -34,9 +34,9 @@ type Config struct {
 	Token connectors.Secret
 	// UserTokens maps further API tokens to user names.
 	UserTokens map[string]string
-	// People lists the users that the web page offers as authors. Nil means one user.
+	// Users lists the users that the web page offers as authors. Nil means one user.
 	// The page asks for no password, so serve it only on loopback.
-	People []string
+	Users []string
 	// Now returns the current time. Nil means time.Now.
 	Now func() time.Time
 }
@@ -55,12 +55,12 @@ func New(cfg Config) *Server {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if len(cfg.People) == 0 {
-		cfg.People = []string{"jane@example.com"}
+	if len(cfg.Users) == 0 {
+		cfg.Users = []string{"jane@example.com"}
 	}
 	caps := capabilities()
 	s := &Server{cfg: cfg, cursorPrefix: rand.Text()[:8] + ".", system: memory.New(memory.Config{
-		Capabilities: &caps, Name: cfg.Vocabulary.Name, Schema: cfg.Vocabulary.Fields, Now: cfg.Now, Account: Account, CommentKeys: true,
+		Capabilities: &caps, Name: cfg.Vocabulary.Name, Schema: cfg.Vocabulary.Fields, Now: cfg.Now, Account: Account, EntryCorrelation: true,
 	})}
 	api, page := http.NewServeMux(), http.NewServeMux()
 	s.routeAPI(api)

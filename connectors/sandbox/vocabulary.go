@@ -27,7 +27,7 @@ func Tracker() Vocabulary {
 			{Name: "assignee", Label: "Assignee (e-mail)", Kind: connectors.FieldPerson},
 			{Name: "description", Label: "Description", Kind: connectors.FieldRichText, Format: textFormat},
 			{Name: "labels", Label: "Labels (comma separated)", Kind: connectors.FieldSet},
-			{Name: "parent", Label: "Parent ticket (the number in its URL)", Kind: connectors.FieldLink},
+			{Name: "parent", Label: "Parent ticket (the number in its URL)", Kind: connectors.FieldRef},
 			{Name: "priority", Label: "Priority", Kind: connectors.FieldEnum, Values: []string{"Low", "Normal", "High", "Urgent"}},
 			{Name: "status", Label: "Status", Kind: connectors.FieldEnum, Values: []string{"New", "In Progress", "On Hold", "Resolved", "Closed"}},
 			{Name: "title", Label: "Title", Kind: connectors.FieldText, Required: true},
@@ -43,7 +43,7 @@ func Desk() Vocabulary {
 		Fields: []connectors.FieldSchema{
 			{Name: "details", Label: "Details", Kind: connectors.FieldRichText, Format: textFormat},
 			{Name: "owner", Label: "Owner (e-mail)", Kind: connectors.FieldPerson},
-			{Name: "part_of", Label: "Parent ticket (the number in its URL)", Kind: connectors.FieldLink},
+			{Name: "part_of", Label: "Parent ticket (the number in its URL)", Kind: connectors.FieldRef},
 			{Name: "priority", Label: "Priority", Kind: connectors.FieldEnum, Values: []string{"1", "2", "3", "4"}},
 			{Name: "status", Label: "Status", Kind: connectors.FieldEnum, Values: []string{"open", "pending", "on-hold", "solved", "closed"}},
 			{Name: "subject", Label: "Subject", Kind: connectors.FieldText, Required: true},

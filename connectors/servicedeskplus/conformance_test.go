@@ -73,7 +73,7 @@ func runConformance(t *testing.T, def simkit.Definition, m *module, wrap func(ht
 	}
 	if m == changes {
 		const why = "a change has no update time, so only a webhook or a sweep finds its new notes and files"
-		d.Fields.Person, d.Settle = "change_owner", time.Millisecond // the simulator has no lag
+		d.Fields.Person, d.ListingDelay = "change_owner", time.Millisecond // the simulator has no lag
 		d.Except = map[string]string{"entry-listed": why, "entry-change-listed": why}
 	}
 	conformance.Run(t, d)

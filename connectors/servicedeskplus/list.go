@@ -112,7 +112,7 @@ func (o *object) settled(page rowPage) int64 {
 			page.timing.Newest = t
 		}
 	}
-	return max(0, o.watermark.Settled(page.timing).UnixMilli())
+	return max(0, o.watermark.Compute(page.timing).UnixMilli())
 }
 
 // listItems returns one page of rows, and an item for each.

@@ -42,7 +42,7 @@ func runConformance(t *testing.T, source string) {
 			h.ServeHTTP(w, r)
 		}))
 	})
-	d.Settle = 200 * time.Millisecond // the simulator has no lag
+	d.ListingDelay = 200 * time.Millisecond // the simulator has no lag
 	d.Fields = conformance.Fields{
 		Text: "short_description", Long: "description", Set: "watch_list", Number: "u_effort",
 		Enum: "state", EnumValues: [2]string{"1", "2"}, Person: "assigned_to", PersonRef: "bob@example.com",

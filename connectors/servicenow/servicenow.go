@@ -84,7 +84,7 @@ type connection struct {
 func open(env connectors.Env) (connectors.Connection, error) {
 	env = env.WithDefaults()
 	client, err := httpx.New(httpx.Config{
-		Env: env, TokenHeader: "x-sn-apikey", Classify: classify, ReadQuota: httpx.RateLimitHeaders, BodyBytesMax: maxResponseBytes,
+		Env: env, TokenHeader: "x-sn-apikey", Classify: classify, ReadQuota: httpx.RateLimitHeaders, MaxBodyBytes: maxResponseBytes,
 	})
 	if err != nil {
 		return nil, err

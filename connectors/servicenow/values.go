@@ -42,7 +42,7 @@ func typeOf(e row, lineage []string) (f schema.Field, ok bool) {
 		if e["reference"] == "sys_user" {
 			f.Kind = connectors.FieldPerson
 		} else if slices.Contains(lineage, e["reference"]) {
-			f.Kind = connectors.FieldLink
+			f.Kind = connectors.FieldRef
 		}
 	default:
 		if f.MaxLength = e.number("max_length"); f.MaxLength > maxLineLength {

@@ -79,7 +79,7 @@ func (c *channel) listRequest(method string, query url.Values) httpx.Request {
 func (c *channel) writeRequest(method string, form url.Values) httpx.Request {
 	form.Set("channel", c.id)
 	return httpx.Request{
-		Op: method, Method: http.MethodPost, Path: "api/" + method, Repeatable: method != methodPost,
+		Op: method, Method: http.MethodPost, Path: "api/" + method, Idempotent: method != methodPost,
 		Body: []byte(form.Encode()), ContentType: "application/x-www-form-urlencoded",
 	}
 }

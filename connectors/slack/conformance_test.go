@@ -117,7 +117,7 @@ func TestConformance(t *testing.T) {
 	d, _ := conformance.Simulated(t, slack.Spec(), slacksim.Definition(), simkit.Config{Quota: -1}, func(h http.Handler) http.Handler {
 		return validate(t, h)
 	})
-	d.Fields, d.Except, d.Settle = conformance.Fields{Text: "title"}, exceptions, time.Millisecond
+	d.Fields, d.Except, d.ListingDelay = conformance.Fields{Text: "title"}, exceptions, time.Millisecond
 	d.Scope.Object.Scope = conformanceScope(slacksim.Channel)
 	d.Scope.Other = &connectors.ObjectConfig{Scope: conformanceScope(slacksim.OtherChannel)}
 	d.Scope.Users = conformance.Users{Read: threadReader(d.Scope.Env)}

@@ -90,7 +90,7 @@ func TestEmulate(t *testing.T) {
 	}
 	object := connectors.ObjectConfig{Scope: conformanceScope(list.Channels[0].ID)}
 	conformance.Run(t, conformance.Driver{
-		Spec: slack.Spec(), Fields: conformance.Fields{Text: "title"}, Except: exceptions, Settle: time.Second,
+		Spec: slack.Spec(), Fields: conformance.Fields{Text: "title"}, Except: exceptions, ListingDelay: time.Second,
 		Scope: conformance.Scope{
 			Env: env, Object: object, Other: &connectors.ObjectConfig{Scope: conformanceScope(list.Channels[1].ID)},
 			Users: conformance.Users{Read: threadReader(env)},

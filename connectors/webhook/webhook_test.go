@@ -124,7 +124,7 @@ func TestConformance(t *testing.T) {
 	rc := &receiver{records: map[connectors.Key]*connectors.Record{}}
 	bad := token("whsec_" + strings.Repeat("A", 32))
 	conformance.Run(t, conformance.Driver{
-		Spec: webhook.Spec(), Fields: conformance.Fields{Text: "title", Long: "description"}, Settle: time.Millisecond,
+		Spec: webhook.Spec(), Fields: conformance.Fields{Text: "title", Long: "description"}, ListingDelay: time.Millisecond,
 		Scope: conformance.Scope{Env: serve(t, rc), BadAuth: &bad, Users: conformance.Users{Read: rc.read}},
 		Except: map[string]string{
 			"unknown-field": "an event may have any field",

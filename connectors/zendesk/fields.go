@@ -72,11 +72,11 @@ func (m *metadata) buildTable() {
 		field(fieldRequester, "requester_id", connectors.FieldPerson, schema.Codec{Decode: decodeText}),
 		field(fieldTags, "tags", connectors.FieldSet, schema.Codec{Decode: m.decodeTags, Encode: m.encodeTags}),
 		field("due_at", "due_at", connectors.FieldTime, schema.Codec{Decode: timeDecoder(value.Time)}),
-		field("problem", "problem_id", connectors.FieldLink, schema.Codec{Decode: decodeText, Encode: encodeID}),
+		field("problem", "problem_id", connectors.FieldRef, schema.Codec{Decode: decodeText, Encode: encodeID}),
 		readOnly("organization_id", "organization_id", connectors.FieldText),
 		readOnly("brand_id", "brand_id", connectors.FieldText),
 		readOnly("ticket_form_id", "ticket_form_id", connectors.FieldText),
-		readOnly("followup_source", "followup_source_id", connectors.FieldLink),
+		readOnly("followup_source", "followup_source_id", connectors.FieldRef),
 	}
 	var groups, statuses []choice
 	for _, g := range m.groups {

@@ -95,7 +95,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if env.Auth.Method == connectors.AuthBasic && !strings.HasSuffix(env.Auth.Username, "/token") {
 		env.Auth.Username += "/token"
 	}
-	client, err := httpx.New(httpx.Config{Env: env, Classify: classify, ReadQuota: readQuota, BodyBytesMax: maxResponseBytes})
+	client, err := httpx.New(httpx.Config{Env: env, Classify: classify, ReadQuota: readQuota, MaxBodyBytes: maxResponseBytes})
 	if err != nil {
 		return nil, err
 	}

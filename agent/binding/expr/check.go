@@ -33,13 +33,13 @@ func pactType(t pact.FieldType) *cel.Type {
 func localType(k connectors.FieldKind) *cel.Type {
 	switch k {
 	case connectors.FieldText, connectors.FieldRichText, connectors.FieldEnum, connectors.FieldPerson, connectors.FieldDate,
-		connectors.FieldLink:
+		connectors.FieldRef:
 		return cel.StringType
 	case connectors.FieldBool:
 		return cel.BoolType
 	case connectors.FieldTime:
 		return cel.TimestampType
-	case connectors.FieldSet, connectors.FieldLinks:
+	case connectors.FieldSet, connectors.FieldRefs:
 		return cel.ListType(cel.StringType)
 	}
 	return cel.DynType

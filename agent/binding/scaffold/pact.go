@@ -113,9 +113,9 @@ func typeOf(f *connectors.FieldSchema) string {
 		return "type: person, share: [email]"
 	case connectors.FieldSet:
 		return "type: set<text>"
-	case connectors.FieldLink:
+	case connectors.FieldRef:
 		return "type: ref"
-	case connectors.FieldLinks:
+	case connectors.FieldRefs:
 		return "type: set<ref>"
 	case connectors.FieldText:
 		if f.Required {

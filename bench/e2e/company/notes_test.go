@@ -209,7 +209,7 @@ func TestLostEditGetsOneNoteThatNeverSyncs(t *testing.T) {
 	awaitNote(t, acme, "kept in sync")
 
 	acme.Stop()
-	acme.Desk.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAppend}, Times: 1})
+	acme.Desk.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
 	edit(t, acme, "1", "title", "Ana's title")
 	time.Sleep(editGap)
 	edit(t, globex, "1", "title", "Bo's title")
@@ -259,7 +259,7 @@ func TestHeldEditGetsOneNote(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {edits: true}"}, site{})
 	acme := all[0]
 	share(t, "Printer", all...)
-	acme.Desk.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallAppend}, Times: 1})
+	acme.Desk.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
 	edit(t, acme, "1", "priority", "high")
 	awaitNote(t, acme, "change to priority was not sent", "high", "choose another value")
 	if _, err := acme.Desk.AddAttachment("ana", "1", "dump.zip", []byte("more than ten bytes"), false, time.Time{}); err != nil {
@@ -313,15 +313,15 @@ func TestManyHoldsOfOneCauseGetFewNotes(t *testing.T) {
 }
 
 func TestRefusedNoteOpensNoHoldAndIsRetriedOnRequest(t *testing.T) {
-	denied := memory.Fault{Kind: memory.Denied, Calls: []memory.Call{memory.CallAppend}}
+	denied := memory.Fault{Kind: memory.Denied, Calls: []memory.Call{memory.CallAddEntry}}
 	all := startSites(t, site{binding: "notes: {links: true}", desk: memory.Config{Faults: []memory.Fault{denied}}}, site{})
 	acme := all[0]
 	share(t, "Printer", all...)
-	company.Eventually(t, "the note is refused", func() bool { return acme.Desk.Counts().Calls[memory.CallAppend] > 0 })
+	company.Eventually(t, "the note is refused", func() bool { return acme.Desk.Counts().Calls[memory.CallAddEntry] > 0 })
 	acme.Retitle("Printer", "Scanner")
 	waitForTitle(t, all[1], "Scanner", 1)
 	requireNoHolds(t, all...)
-	if n := acme.Desk.Counts().Calls[memory.CallAppend]; n != 1 {
+	if n := acme.Desk.Counts().Calls[memory.CallAddEntry]; n != 1 {
 		t.Errorf("%d attempts, want 1", n)
 	}
 	acme.Desk.SetFaults()
@@ -348,7 +348,7 @@ func TestPublicNotesNeedAnOptInAndNeverSync(t *testing.T) {
 }
 
 func TestNoteDoesNotReopenATicket(t *testing.T) {
-	reopen := memory.Fault{Kind: memory.Trigger, Calls: []memory.Call{memory.CallAppend}, Target: "status", Value: value.Text("open")}
+	reopen := memory.Fault{Kind: memory.Trigger, Calls: []memory.Call{memory.CallAddEntry}, Target: "status", Value: value.Text("open")}
 	all := startSites(t, site{binding: "notes: {edits: true}", desk: memory.Config{Faults: []memory.Fault{reopen}}}, site{})
 	share(t, "Printer", all...)
 	status := func(c *company.Company) (text string, changes int) {

@@ -19,7 +19,7 @@ func ForTest(t *testing.T, root string, n int, limit time.Duration) (context.Con
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	t.Cleanup(cancel)
 	p, err := Start(ctx, root, t.TempDir(), os.Stderr)
-	if errors.Is(err, realtest.ErrAbsent) && os.Getenv("CI") != "true" {
+	if errors.Is(err, realtest.ErrUnavailable) && os.Getenv("CI") != "true" {
 		t.Skipf("SKIPPED, NOTHING WAS TESTED: %v; run .ci/setup-real as root on Debian 12", err)
 	}
 	if err != nil {

@@ -113,7 +113,7 @@ func start(t *testing.T) *world {
 	w := &world{T: t, ctx: ctx, dir: t.TempDir(), charged: map[time.Time]int64{}}
 	var pacts []*pact.Pact
 	for i := range customerCount {
-		c := &customer{name: fmt.Sprintf("customer-%02d", i), desk: memory.New(memory.Config{Now: time.Now, CommentKeys: true})}
+		c := &customer{name: fmt.Sprintf("customer-%02d", i), desk: memory.New(memory.Config{Now: time.Now, EntryCorrelation: true})}
 		p, findings := pactfile.Load(c.name, fmt.Appendf(nil, pactFile, c.name))
 		if p == nil {
 			t.Fatal(findings)

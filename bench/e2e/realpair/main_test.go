@@ -21,7 +21,7 @@ func TestRunReal(t *testing.T) {
 	defer cancel()
 	out := &interrupter{at: "Ctrl-C", stop: cancel}
 	err := run(ctx, out)
-	if errors.Is(err, realtest.ErrAbsent) && os.Getenv("CI") != "true" {
+	if errors.Is(err, realtest.ErrUnavailable) && os.Getenv("CI") != "true" {
 		t.Skipf("SKIPPED, NOTHING WAS TESTED: %v; run .ci/setup-real as root on Debian 12", err)
 	}
 	if err != nil {

@@ -92,7 +92,7 @@ func TestFromFiles(t *testing.T) {
 		return tracker.has("title", "from the desk", 2) && desk.has("status", "closed", 2)
 	})
 	for _, s := range []*ticketSystem{tracker, desk} {
-		if redundant := s.System().Counts().Vain; len(redundant) > 0 {
+		if redundant := s.System().Counts().NoOps; len(redundant) > 0 {
 			t.Errorf("%s: writes that changed nothing: %v", s.name, redundant)
 		}
 	}

@@ -69,7 +69,7 @@ func (w *SandboxDemo) openSide(c company, port int) error {
 	}
 	s.Sandbox = sandbox.New(sandbox.Config{
 		Company: c.name, Vocabulary: c.vocabulary, Token: connectors.NewSecret(account),
-		UserTokens: map[string]string{s.Token: c.users[0]}, People: c.users,
+		UserTokens: map[string]string{s.Token: c.users[0]}, Users: c.users,
 	})
 	if err := addSeeds(s.Sandbox, c, c.seeds); err != nil {
 		return err

@@ -263,7 +263,7 @@ func (c *checker) checkQuiet(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("writes while idle: %v became %v within %s", before, after, quietPeriod)
 	}
 	for _, s := range c.demo.Sides {
-		if redundant := s.Sandbox.System().Counts().Vain; len(redundant) > 0 {
+		if redundant := s.Sandbox.System().Counts().NoOps; len(redundant) > 0 {
 			return "", fmt.Errorf("%d writes to %s changed nothing: echoes", total(redundant), s.name)
 		}
 	}

@@ -32,7 +32,7 @@ func OpenSystem(site, address string, token connectors.Secret) (*System, error) 
 			continue
 		}
 		return listenOnLoopback(address, sandbox.New(sandbox.Config{
-			Company: c.name, Vocabulary: c.vocabulary, Token: token, People: c.users,
+			Company: c.name, Vocabulary: c.vocabulary, Token: token, Users: c.users,
 		}))
 	}
 	return nil, fmt.Errorf("%w: %q is neither acme nor globex", ErrSystem, site)

@@ -33,20 +33,20 @@ type Listing struct {
 	Sent, Received time.Time
 }
 
-// Settled returns the latest time, at most l.Newest, such that all rows up to that
+// Compute returns the latest time, at most l.Newest, such that all rows up to that
 // time were committed before the listing was made. The result can decrease from
 // one call to the next; callers keep the maximum in their cursor.
 //
 // The system's clock is taken from the Date header. Without that header, it is at
 // least a timestamp seen earlier plus the local time that has passed since. The
 // local clock thus only measures durations, and its offset does not matter.
-func (w *Watermark) Settled(l Listing) time.Time {
+func (w *Watermark) Compute(l Listing) time.Time {
 	clock, err := http.ParseTime(l.Header.Get("Date"))
 	if err != nil {
 		clock = w.estimateClock(l)
 	}
-	if settled := clock.Add(-w.Overlap); settled.Before(l.Newest) {
-		return settled
+	if final := clock.Add(-w.Overlap); final.Before(l.Newest) {
+		return final
 	}
 	return l.Newest
 }

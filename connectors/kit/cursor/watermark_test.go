@@ -26,8 +26,8 @@ func TestWatermark(t *testing.T) {
 			if p.date != noDate {
 				l.Header.Set("Date", system.Add(time.Duration(p.date)*time.Second).Format(http.TimeFormat))
 			}
-			if got := int(w.Settled(l).Sub(system).Seconds()); got != p.want {
-				t.Errorf("%s, poll %d: settled at %d, want %d", name, i, got, p.want)
+			if got := int(w.Compute(l).Sub(system).Seconds()); got != p.want {
+				t.Errorf("%s, poll %d: watermark %d, want %d", name, i, got, p.want)
 			}
 		}
 	}

@@ -22,7 +22,7 @@ func TestWriteStaysAmbiguousAfterRetry(t *testing.T) {
 		}
 		w.WriteHeader(409)
 	})
-	_, err := newClient(t, s.URL, newFakeClock()).Do(t.Context(), Request{Op: "update", Method: "PUT", Path: "x", Repeatable: true})
+	_, err := newClient(t, s.URL, newFakeClock()).Do(t.Context(), Request{Op: "update", Method: "PUT", Path: "x", Idempotent: true})
 	if connectors.ClassOf(err) != connectors.ClassAmbiguous {
 		t.Errorf("%v, want class ambiguous", err)
 	}
@@ -46,7 +46,7 @@ func TestWriteStaysAmbiguousAfterCancellation(t *testing.T) {
 			return nil
 		}
 	})
-	_, err := client.Do(t.Context(), Request{Op: "update", Method: "PUT", Path: "x", Repeatable: true})
+	_, err := client.Do(t.Context(), Request{Op: "update", Method: "PUT", Path: "x", Idempotent: true})
 	if connectors.ClassOf(err) != connectors.ClassAmbiguous || calls.Load() != 2 {
 		t.Errorf("%v after %d calls, want class ambiguous after 2", err, calls.Load())
 	}
@@ -99,7 +99,7 @@ func TestLoginPageDoesNotConfirmWrite(t *testing.T) {
 	}
 }
 
-// The caller of Do may ignore the body, and would take the status for success.
+// The caller of Do may ignore the body, and would treat the status as success.
 func TestIncompleteJSONDoesNotConfirmWrite(t *testing.T) {
 	for body, want := range map[string]connectors.Class{`{"tags":["a`: connectors.ClassAmbiguous, `{"tags":[]}`: "", "": "", "ok": ""} {
 		s := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(body)) })

@@ -45,7 +45,7 @@ func newBudget(cfg Config) *budget {
 	perSecond := cfg.Env.RatePerSecond
 	return &budget{
 		limiter: rate.NewLimiter(rate.Limit(perSecond), max(1, int(math.Ceil(perSecond)))),
-		now:     cfg.Env.Now, sleep: cfg.Sleep, random: cfg.Random, maxWait: cfg.WaitMax,
+		now:     cfg.Env.Now, sleep: cfg.Sleep, random: cfg.Random, maxWait: cfg.MaxWait,
 	}
 }
 

@@ -69,7 +69,7 @@ func (c *Client) statusError(r Request, resp *Response) *connectors.Error {
 	if c.cfg.Classify != nil {
 		c.cfg.Classify(resp, e)
 	}
-	if e.Class == class && isGatewayRefusal(r, resp) {
+	if e.Class == class && isGatewayRejection(r, resp) {
 		e.Class = connectors.ClassUnavailable
 	}
 	if e.Class == connectors.ClassThrottled {
@@ -82,12 +82,13 @@ func (c *Client) statusError(r Request, resp *Response) *connectors.Error {
 	return e
 }
 
-// isGatewayRefusal reports whether a refusal came from a proxy or firewall instead of the
-// API, which would answer in JSON. Such a refusal says nothing about the request, so it is
-// retried. A read that gets a 404 page is left out: it usually means that the URL is wrong.
-func isGatewayRefusal(r Request, resp *Response) bool {
-	refused := resp.Status == http.StatusBadRequest || resp.Status == http.StatusForbidden || resp.Status == http.StatusNotFound && !r.isRead()
-	return refused && r.Header.Get("Accept") == "" && isHTML(resp.Body)
+// isGatewayRejection reports whether an error response came from a proxy or firewall instead of the
+// API, which would respond in JSON. Such a response does not mean that the request is invalid, so
+// the request is retried. A 404 page for a read does not count: it usually means that the URL is
+// wrong.
+func isGatewayRejection(r Request, resp *Response) bool {
+	rejected := resp.Status == http.StatusBadRequest || resp.Status == http.StatusForbidden || resp.Status == http.StatusNotFound && !r.isRead()
+	return rejected && r.Header.Get("Accept") == "" && isHTML(resp.Body)
 }
 
 // transportError classifies a call that got no response. sent is false if the

@@ -25,9 +25,8 @@ import (
 
 // Defaults of a Config.
 const (
-	RateDefault    = 10.0                      // calls per second
-	TimeoutDefault = connectors.DefaultTimeout // for one attempt
-	BodyBytesMax   = 16 << 20                  // of one response, after decompression
+	DefaultRate         = 10.0     // calls per second
+	DefaultMaxBodyBytes = 16 << 20 // of one response, after decompression
 )
 
 const (
@@ -62,7 +61,7 @@ type Config struct {
 	OtherOrigins []string
 	// Header is sent with every request.
 	Header http.Header
-	// RatePerSecond is used if Env.RatePerSecond is zero. Zero means RateDefault.
+	// RatePerSecond is used if Env.RatePerSecond is zero. Zero means DefaultRate.
 	RatePerSecond float64
 	// Classify may adjust the class, field, message and RetryAfter that were derived
 	// from an error status. The message is redacted and truncated afterward.
@@ -70,11 +69,11 @@ type Config struct {
 	// SignInStatus is a 2xx status with which the system serves its sign-in page to a
 	// client with bad credentials. It is ClassUnauthenticated. Zero means none.
 	SignInStatus int
-	// BodyBytesMax limits the body of a response. Zero means the constant BodyBytesMax.
-	BodyBytesMax int64
-	// WaitMax limits how long a request waits for the rate limit or the quota before
+	// MaxBodyBytes limits the body of a response. Zero means DefaultMaxBodyBytes.
+	MaxBodyBytes int64
+	// MaxWait limits how long a request waits for the rate limit or the quota before
 	// it fails with ClassThrottled. Zero means 10 seconds.
-	WaitMax time.Duration
+	MaxWait time.Duration
 	// Sleep and Random replace the timer and the source of jitter in [0,1) in tests.
 	Sleep  func(context.Context, time.Duration) error
 	Random func() float64
@@ -123,13 +122,13 @@ func setDefaults(cfg *Config) {
 		cfg.Env.RatePerSecond = cfg.RatePerSecond
 	}
 	if cfg.Env.RatePerSecond <= 0 {
-		cfg.Env.RatePerSecond = RateDefault
+		cfg.Env.RatePerSecond = DefaultRate
 	}
-	if cfg.BodyBytesMax <= 0 {
-		cfg.BodyBytesMax = BodyBytesMax
+	if cfg.MaxBodyBytes <= 0 {
+		cfg.MaxBodyBytes = DefaultMaxBodyBytes
 	}
-	if cfg.WaitMax <= 0 {
-		cfg.WaitMax = defaultMaxWait
+	if cfg.MaxWait <= 0 {
+		cfg.MaxWait = defaultMaxWait
 	}
 	if cfg.Sleep == nil {
 		cfg.Sleep = sleep
@@ -140,7 +139,7 @@ func setDefaults(cfg *Config) {
 }
 
 // Do sends r and returns the response if its status is 2xx or 304. Every error is a
-// *connectors.Error. Reads and Repeatable writes are tried up to three times.
+// *connectors.Error. Reads and Idempotent writes are tried up to three times.
 func (c *Client) Do(ctx context.Context, r Request) (*Response, error) {
 	out, err := c.prepare(r)
 	if err != nil {
@@ -194,8 +193,8 @@ func (c *Client) JSON(ctx context.Context, r Request, out any) (*Response, error
 	return resp, nil
 }
 
-// ClockOffset returns how far the system's clock is ahead of the local one, going by
-// its Date headers. ok is false before the first response.
+// ClockOffset returns how far the system's clock is ahead of the local one, estimated from its Date
+// headers. ok is false before the first response.
 func (c *Client) ClockOffset() (offset time.Duration, ok bool) { return c.clock.offset() }
 
 // Close waits for a token refresh in progress and closes idle connections. The
@@ -308,12 +307,12 @@ func (c *Client) roundTrip(ctx context.Context, client *http.Client, r Request, 
 var errTooLarge = errors.New("the response is too large")
 
 func (c *Client) readBody(body io.Reader) ([]byte, error) {
-	b, err := io.ReadAll(io.LimitReader(body, c.cfg.BodyBytesMax+1))
+	b, err := io.ReadAll(io.LimitReader(body, c.cfg.MaxBodyBytes+1))
 	if err != nil {
 		return b, err
 	}
-	if int64(len(b)) > c.cfg.BodyBytesMax {
-		return nil, fmt.Errorf("%w: the limit is %d bytes", errTooLarge, c.cfg.BodyBytesMax)
+	if int64(len(b)) > c.cfg.MaxBodyBytes {
+		return nil, fmt.Errorf("%w: the limit is %d bytes", errTooLarge, c.cfg.MaxBodyBytes)
 	}
 	return b, nil
 }

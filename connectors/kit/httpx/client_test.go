@@ -130,7 +130,7 @@ func TestClassOfStatus(t *testing.T) {
 func TestOutcomes(t *testing.T) {
 	post := Request{Op: "create", Method: "POST", Path: "x", Body: map[string]string{"title": "hello"}}
 	get := Request{Op: "read", Path: "x"}
-	put := Request{Op: "update", Method: "PUT", Path: "x", Body: map[string]string{}, Repeatable: true}
+	put := Request{Op: "update", Method: "PUT", Path: "x", Body: map[string]string{}, Idempotent: true}
 	status := func(code int) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) }
 	}
@@ -167,7 +167,7 @@ func TestOutcomes(t *testing.T) {
 		{"read empty", get, body(``), connectors.ClassMalformed, 1},
 		{"read wrong kind", get, body(`{"a":"x"}`), connectors.ClassMalformed, 1},
 		{"read huge", get, body(`{"b":"` + strings.Repeat("x", 2000) + `"}`), connectors.ClassMalformed, 1},
-		{"read deep", get, body(strings.Repeat("[", DepthMax+1) + strings.Repeat("]", DepthMax+1)), connectors.ClassMalformed, 1},
+		{"read deep", get, body(strings.Repeat("[", MaxDepth+1) + strings.Repeat("]", MaxDepth+1)), connectors.ClassMalformed, 1},
 		{"write ok", post, body(`{"a":1}`), "", 1},
 		{"write 500", post, status(500), connectors.ClassAmbiguous, 1},
 		{"write 503", post, status(503), connectors.ClassAmbiguous, 1},
@@ -178,14 +178,14 @@ func TestOutcomes(t *testing.T) {
 		{"write truncated error", post, cut(strings.Replace(half, "200 OK", "422 No", 1)), connectors.ClassInvalid, 1},
 		{"write 429", post, status(429), connectors.ClassThrottled, 1},
 		{"write 412", post, status(412), connectors.ClassConflict, 1},
-		{"repeatable write", put, status(502), connectors.ClassAmbiguous, 3},
-		{"repeatable write cut", put, cut(""), connectors.ClassAmbiguous, 3},
+		{"idempotent write", put, status(502), connectors.ClassAmbiguous, 3},
+		{"idempotent write cut", put, cut(""), connectors.ClassAmbiguous, 3},
 		{"search by POST", Request{Op: "search", Method: "POST", Path: "x", Safe: true}, status(502), connectors.ClassUnavailable, 3},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var calls atomic.Int32
 			s := serve(t, func(w http.ResponseWriter, r *http.Request) { calls.Add(1); c.server(w, r) })
-			client := newClient(t, s.URL, newFakeClock(), func(cfg *Config) { cfg.BodyBytesMax = 1000 })
+			client := newClient(t, s.URL, newFakeClock(), func(cfg *Config) { cfg.MaxBodyBytes = 1000 })
 			var out struct{ A int }
 			_, err := client.JSON(t.Context(), c.request, &out)
 			if got := connectors.ClassOf(err); got != c.want {
@@ -278,7 +278,7 @@ func TestRetryAfterIsObeyed(t *testing.T) {
 					rw.WriteHeader(c.status)
 				}
 			})
-			client := newClient(t, s.URL, w, func(cfg *Config) { cfg.WaitMax = 48 * time.Hour })
+			client := newClient(t, s.URL, w, func(cfg *Config) { cfg.MaxWait = 48 * time.Hour })
 			for len(times) < 2 {
 				if _, err := client.Do(t.Context(), Request{Op: "read", Path: "x", RetryAfterOnOK: c.ok}); err != nil {
 					t.Fatal(err)

@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// DepthMax limits the nesting of a JSON response. It leaves room for rich text trees:
+// MaxDepth limits the nesting of a JSON response. It leaves room for rich text trees:
 // each level of a list in a Jira comment takes four.
-const DepthMax = 128
+const MaxDepth = 128
 
 // Decode parses the body as exactly one JSON value into out. Numbers in untyped
 // targets become json.Number. Errors contain positions but never values.
@@ -23,8 +23,8 @@ func DecodeJSON(b []byte, out any) error {
 	if isHTML(b) {
 		return errHTML
 	}
-	if depth(b) > DepthMax {
-		return fmt.Errorf("the JSON is nested more than %d levels deep", DepthMax)
+	if depth(b) > MaxDepth {
+		return fmt.Errorf("the JSON is nested more than %d levels deep", MaxDepth)
 	}
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()

@@ -29,7 +29,7 @@ func (c *Client) withPrecondition(ctx context.Context, r Request, send func(cred
 		}
 		e := send(credential)
 		if e == nil || e.Class == connectors.ClassAmbiguous {
-			p.Written()
+			p.MarkWritten()
 		}
 		return e
 	}

@@ -113,7 +113,7 @@ func TestExhaustedBucketDoesNotPauseOthers(t *testing.T) {
 
 func TestRateIsGrantedByPriority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cfg := Config{RatePerSecond: 1, WaitMax: time.Minute}
+		cfg := Config{RatePerSecond: 1, MaxWait: time.Minute}
 		setDefaults(&cfg)
 		b := newBudget(cfg)
 		b.charge()

@@ -146,24 +146,24 @@ func requestValues(r Request) []string {
 	if b, err := json.Marshal(r.Body); err == nil && r.Body != nil {
 		var v any
 		if DecodeJSON(b, &v) == nil {
-			walk(v, keep)
+			visitValues(v, keep)
 		}
 	}
 	slices.SortFunc(texts, longestFirst)
 	return slices.Compact(texts)
 }
 
-func walk(v any, keep func(string)) {
+func visitValues(v any, keep func(string)) {
 	switch v := v.(type) {
 	case string:
 		keep(v)
 	case []any:
 		for _, e := range v {
-			walk(e, keep)
+			visitValues(e, keep)
 		}
 	case map[string]any:
 		for _, e := range v {
-			walk(e, keep)
+			visitValues(e, keep)
 		}
 	case json.Number:
 		keep(v.String())

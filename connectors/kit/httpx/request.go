@@ -40,8 +40,8 @@ type Request struct {
 	// Safe marks a request as a read regardless of its method, such as a search by
 	// POST. GET and HEAD are always reads.
 	Safe bool
-	// Repeatable marks a write as idempotent, so that it may be retried.
-	Repeatable bool
+	// Idempotent marks a write as idempotent, so that it may be retried.
+	Idempotent bool
 	// NoAuth sends the request without the connection's credentials. It does not
 	// count against the account's quota.
 	NoAuth bool
@@ -78,7 +78,7 @@ func (r Request) isRead() bool {
 	return r.Safe || r.method() == http.MethodGet || r.method() == http.MethodHead
 }
 
-func (r Request) isRetryable() bool { return r.Content == nil && (r.isRead() || r.Repeatable) }
+func (r Request) isRetryable() bool { return r.Content == nil && (r.isRead() || r.Idempotent) }
 
 // outgoing is an encoded request.
 type outgoing struct {

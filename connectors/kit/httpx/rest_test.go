@@ -117,7 +117,7 @@ func TestHTMLInsteadOfJSON(t *testing.T) {
 	}
 }
 
-func TestGatewayPageIsNotARefusal(t *testing.T) {
+func TestGatewayErrorPageIsUnavailable(t *testing.T) {
 	for _, status := range []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound} {
 		s := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(status)

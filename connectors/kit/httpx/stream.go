@@ -63,7 +63,7 @@ func (c *Client) downloadError(r Request, resp *http.Response) *connectors.Error
 		body, _ := c.readBody(resp.Body) // only for the error message
 		return c.statusError(r, &Response{Status: resp.StatusCode, Header: resp.Header, Body: body})
 	}
-	// The other host got no credentials, so its status says nothing about the account.
+	// The other host got no credentials, so its status must not be attributed to the account.
 	e := c.newError(r, connectors.ClassUnavailable)
 	e.Status, e.Message = resp.StatusCode, "the download was redirected to "+resp.Request.URL.Host
 	switch {

@@ -89,7 +89,7 @@ func testUpload(t *testing.T) {
 	})
 	send := func(content io.Reader, size int) error {
 		_, err := client.Do(t.Context(), Request{
-			Op: "upload", Method: "POST", Path: "files", Content: content, ContentBytes: int64(size), Repeatable: true,
+			Op: "upload", Method: "POST", Path: "files", Content: content, ContentBytes: int64(size), Idempotent: true,
 		})
 		return err
 	}
@@ -121,7 +121,7 @@ func testUpload(t *testing.T) {
 func TestOpen(t *testing.T) { synctest.Test(t, testOpen) }
 
 func testOpen(t *testing.T) {
-	large := bytes.Repeat([]byte("entente "), 4<<20) // more than BodyBytesMax
+	large := bytes.Repeat([]byte("entente "), 4<<20) // more than DefaultMaxBodyBytes
 	stalled := make(chan struct{})
 	t.Cleanup(func() { close(stalled) })
 	client := newPipeClient(t, func(w http.ResponseWriter, r *http.Request) {

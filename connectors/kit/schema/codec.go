@@ -31,7 +31,7 @@ func CodecOf(kind connectors.FieldKind) Codec {
 		return Codec{timeDecoder(time.DateOnly, value.Date), timeEncoder(time.DateOnly, value.KindDate)}
 	case connectors.FieldTime:
 		return Time(time.RFC3339)
-	case connectors.FieldSet, connectors.FieldLinks:
+	case connectors.FieldSet, connectors.FieldRefs:
 		return Set(CodecOf(connectors.FieldText))
 	}
 	return Codec{decodeText, encodeText}

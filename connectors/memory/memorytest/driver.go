@@ -59,8 +59,8 @@ func users(s *memory.System) conformance.Users {
 			_, err := s.AddAttachment(user, key, name, content, internal, now)
 			return err
 		},
-		Work: func(_ context.Context, key connectors.Key, seconds int64, body string) error {
-			_, err := s.AddWork(user, key, time.Duration(seconds)*time.Second, body, now)
+		AddWorklog: func(_ context.Context, key connectors.Key, seconds int64, body string) error {
+			_, err := s.AddWorklog(user, key, time.Duration(seconds)*time.Second, body, now)
 			return err
 		},
 		DeleteEntry: func(_ context.Context, key connectors.Key, name connectors.Collection, entry string) error {
