@@ -2,6 +2,7 @@ package inbox
 
 import (
 	"crypto/sha256"
+	"reflect"
 
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
@@ -28,16 +29,19 @@ func decodeRegister(d *table.Decoder, m *agentv1.Register) crdt.Register {
 }
 
 func encodeFeed(f Feed) *agentv1.Feed {
-	return &agentv1.Feed{
+	m := &agentv1.Feed{
 		Epoch: uint64(f.Epoch), Offset: uint64(f.Offset), Head: uint64(f.Head), Lineage: table.Map(f.Lineage, encodeFork),
 		CaughtUp: f.CaughtUp, HandledIncarnation: f.HandledIncarnation, RestoreHead: uint64(f.RestoreHead),
 		CompleteThrough: uint64(f.CompleteThrough), PastEpochs: table.Map(f.PastEpochs, table.EncodePosition),
 		RestartMillis: f.RestartMillis, FirstHead: uint64(f.FirstHead),
-		Reseed: &agentv1.Reseed{
-			Active: f.Reseed.Active, Next: f.Reseed.Next, Head: uint64(f.Reseed.Head),
-			PrevLineage: table.Map(f.Reseed.PrevLineage, encodeFork), Accepted: f.Reseed.Accepted, Refused: f.Reseed.Refused,
-		},
 	}
+	if r := f.Reseed; !reflect.ValueOf(r).IsZero() { // saves an allocation in each of the many reads
+		m.Reseed = &agentv1.Reseed{
+			Active: r.Active, Next: r.Next, Head: uint64(r.Head),
+			PrevLineage: table.Map(r.PrevLineage, encodeFork), Accepted: r.Accepted, Refused: r.Refused,
+		}
+	}
+	return m
 }
 
 func decodeFeed(d *table.Decoder, m *agentv1.Feed) Feed {

@@ -128,7 +128,8 @@ func Pending(tx store.Tx, key crdt.Key) ([]Entry, error) {
 
 // PendingOf returns the entries of key's record, oldest first. It ignores key.Field.
 func PendingOf(tx store.Tx, key crdt.Key) (out []Entry, err error) {
-	if s, err := GetState(tx, key.Pact); err != nil || s.Len == 0 {
+	var state agentv1.OutboxLen
+	if err := states.At(string(key.Pact)).Peek(tx, &state); err != nil || state.Len == 0 {
 		return nil, err
 	}
 	windows := table.OutboxWindows.Range(string(key.Pact), string(key.Type), table.ID(key.Record))

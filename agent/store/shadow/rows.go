@@ -95,8 +95,11 @@ func decodeField(d *table.Decoder, m *agentv1.ShadowField) Field {
 	return f
 }
 
-// EncodeVersion converts v to its stored form.
+// EncodeVersion converts v to its stored form. The zero Version becomes nil.
 func EncodeVersion(v Version) *agentv1.Version {
+	if v == (Version{}) {
+		return nil
+	}
 	return &agentv1.Version{
 		Site: string(v.ID.Author.Site), Agent: string(v.ID.Author.Agent), Incarnation: v.ID.Author.Incarnation, Seq: uint64(v.ID.Seq),
 		Stamp: uint64(v.Stamp), OriginEpoch: uint64(v.Origin.Epoch), OriginOffset: uint64(v.Origin.Offset),

@@ -487,6 +487,51 @@ func (x *OutboxState) GetLen() uint64 {
 	return 0
 }
 
+// OutboxLen decodes only the len of an OutboxState.
+type OutboxLen struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Len           uint64                 `protobuf:"varint,4,opt,name=len" json:"len,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutboxLen) Reset() {
+	*x = OutboxLen{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OutboxLen) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OutboxLen) ProtoMessage() {}
+
+func (x *OutboxLen) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OutboxLen.ProtoReflect.Descriptor instead.
+func (*OutboxLen) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *OutboxLen) GetLen() uint64 {
+	if x != nil {
+		return x.Len
+	}
+	return 0
+}
+
 // OutboxEntry is an emitted op that the hub's feed does not cover yet.
 type OutboxEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -504,7 +549,7 @@ type OutboxEntry struct {
 
 func (x *OutboxEntry) Reset() {
 	*x = OutboxEntry{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -516,7 +561,7 @@ func (x *OutboxEntry) String() string {
 func (*OutboxEntry) ProtoMessage() {}
 
 func (x *OutboxEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -529,7 +574,7 @@ func (x *OutboxEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxEntry.ProtoReflect.Descriptor instead.
 func (*OutboxEntry) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OutboxEntry) GetPosition() uint64 {
@@ -598,7 +643,7 @@ type OutboxAuthor struct {
 
 func (x *OutboxAuthor) Reset() {
 	*x = OutboxAuthor{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -610,7 +655,7 @@ func (x *OutboxAuthor) String() string {
 func (*OutboxAuthor) ProtoMessage() {}
 
 func (x *OutboxAuthor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -623,7 +668,7 @@ func (x *OutboxAuthor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxAuthor.ProtoReflect.Descriptor instead.
 func (*OutboxAuthor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *OutboxAuthor) GetFirstPosition() uint64 {
@@ -643,7 +688,7 @@ type OutboxWindow struct {
 
 func (x *OutboxWindow) Reset() {
 	*x = OutboxWindow{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +700,7 @@ func (x *OutboxWindow) String() string {
 func (*OutboxWindow) ProtoMessage() {}
 
 func (x *OutboxWindow) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +713,7 @@ func (x *OutboxWindow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxWindow.ProtoReflect.Descriptor instead.
 func (*OutboxWindow) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{8}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OutboxWindow) GetPositions() uint64 {
@@ -702,7 +747,7 @@ type Shadow struct {
 
 func (x *Shadow) Reset() {
 	*x = Shadow{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -714,7 +759,7 @@ func (x *Shadow) String() string {
 func (*Shadow) ProtoMessage() {}
 
 func (x *Shadow) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -727,7 +772,7 @@ func (x *Shadow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shadow.ProtoReflect.Descriptor instead.
 func (*Shadow) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{9}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Shadow) GetRevision() string {
@@ -845,7 +890,7 @@ type ShadowRevision struct {
 
 func (x *ShadowRevision) Reset() {
 	*x = ShadowRevision{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -857,7 +902,7 @@ func (x *ShadowRevision) String() string {
 func (*ShadowRevision) ProtoMessage() {}
 
 func (x *ShadowRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -870,7 +915,7 @@ func (x *ShadowRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowRevision.ProtoReflect.Descriptor instead.
 func (*ShadowRevision) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ShadowRevision) GetRevision() string {
@@ -899,7 +944,7 @@ type ShadowField struct {
 
 func (x *ShadowField) Reset() {
 	*x = ShadowField{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +956,7 @@ func (x *ShadowField) String() string {
 func (*ShadowField) ProtoMessage() {}
 
 func (x *ShadowField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +969,7 @@ func (x *ShadowField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowField.ProtoReflect.Descriptor instead.
 func (*ShadowField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ShadowField) GetName() string {
@@ -1010,7 +1055,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1022,7 +1067,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1035,7 +1080,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Transition) GetTarget() *OpID {
@@ -1072,7 +1117,7 @@ type Debounce struct {
 
 func (x *Debounce) Reset() {
 	*x = Debounce{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1084,7 +1129,7 @@ func (x *Debounce) String() string {
 func (*Debounce) ProtoMessage() {}
 
 func (x *Debounce) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1097,7 +1142,7 @@ func (x *Debounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Debounce.ProtoReflect.Descriptor instead.
 func (*Debounce) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Debounce) GetDigest() string {
@@ -1139,7 +1184,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1196,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1209,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Link) GetRecord() []byte {
@@ -1192,7 +1237,7 @@ type LinkCount struct {
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1204,7 +1249,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1217,7 +1262,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -1251,7 +1296,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1263,7 +1308,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1276,7 +1321,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -1345,7 +1390,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1402,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1415,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -1390,7 +1435,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1447,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1460,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -1435,7 +1480,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1447,7 +1492,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1460,7 +1505,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -1480,7 +1525,7 @@ type JournalLines struct {
 
 func (x *JournalLines) Reset() {
 	*x = JournalLines{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1537,7 @@ func (x *JournalLines) String() string {
 func (*JournalLines) ProtoMessage() {}
 
 func (x *JournalLines) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +1550,7 @@ func (x *JournalLines) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
 func (*JournalLines) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JournalLines) GetLines() []*JournalLine {
@@ -1537,7 +1582,7 @@ type JournalLine struct {
 
 func (x *JournalLine) Reset() {
 	*x = JournalLine{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1549,7 +1594,7 @@ func (x *JournalLine) String() string {
 func (*JournalLine) ProtoMessage() {}
 
 func (x *JournalLine) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1562,7 +1607,7 @@ func (x *JournalLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLine.ProtoReflect.Descriptor instead.
 func (*JournalLine) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JournalLine) GetKind() string {
@@ -1673,7 +1718,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +1730,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1743,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -1770,7 +1815,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1782,7 +1827,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1795,7 +1840,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -1828,7 +1873,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1840,7 +1885,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1853,7 +1898,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -1918,7 +1963,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +1975,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +1988,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -2017,6 +2062,8 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x04next\x18\x01 \x01(\x04R\x04next\x12.\n" +
 	"\x06newest\x18\x02 \x01(\v2\x16.entente.agent.v1.OpIDR\x06newest\x12*\n" +
 	"\x04last\x18\x03 \x01(\v2\x16.entente.agent.v1.OpIDR\x04last\x12\x10\n" +
+	"\x03len\x18\x04 \x01(\x04R\x03len\"\x1d\n" +
+	"\tOutboxLen\x12\x10\n" +
 	"\x03len\x18\x04 \x01(\x04R\x03len\"\x82\x02\n" +
 	"\vOutboxEntry\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x0e\n" +
@@ -2156,7 +2203,7 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Feed)(nil),            // 0: entente.agent.v1.Feed
 	(*Fork)(nil),            // 1: entente.agent.v1.Fork
@@ -2164,53 +2211,54 @@ var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Register)(nil),        // 3: entente.agent.v1.Register
 	(*KeyFields)(nil),       // 4: entente.agent.v1.KeyFields
 	(*OutboxState)(nil),     // 5: entente.agent.v1.OutboxState
-	(*OutboxEntry)(nil),     // 6: entente.agent.v1.OutboxEntry
-	(*OutboxAuthor)(nil),    // 7: entente.agent.v1.OutboxAuthor
-	(*OutboxWindow)(nil),    // 8: entente.agent.v1.OutboxWindow
-	(*Shadow)(nil),          // 9: entente.agent.v1.Shadow
-	(*ShadowRevision)(nil),  // 10: entente.agent.v1.ShadowRevision
-	(*ShadowField)(nil),     // 11: entente.agent.v1.ShadowField
-	(*Transition)(nil),      // 12: entente.agent.v1.Transition
-	(*Debounce)(nil),        // 13: entente.agent.v1.Debounce
-	(*Link)(nil),            // 14: entente.agent.v1.Link
-	(*LinkCount)(nil),       // 15: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),       // 16: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),       // 17: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil), // 18: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),  // 19: entente.agent.v1.UnlinkedRecord
-	(*JournalLines)(nil),    // 20: entente.agent.v1.JournalLines
-	(*JournalLine)(nil),     // 21: entente.agent.v1.JournalLine
-	(*BindingVersion)(nil),  // 22: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),   // 23: entente.agent.v1.ActiveBinding
-	(*Undo)(nil),            // 24: entente.agent.v1.Undo
-	(*UndoItem)(nil),        // 25: entente.agent.v1.UndoItem
-	(*Position)(nil),        // 26: entente.agent.v1.Position
-	(*OpID)(nil),            // 27: entente.agent.v1.OpID
-	(*Base)(nil),            // 28: entente.agent.v1.Base
-	(*LocalValue)(nil),      // 29: entente.agent.v1.LocalValue
-	(*Version)(nil),         // 30: entente.agent.v1.Version
+	(*OutboxLen)(nil),       // 6: entente.agent.v1.OutboxLen
+	(*OutboxEntry)(nil),     // 7: entente.agent.v1.OutboxEntry
+	(*OutboxAuthor)(nil),    // 8: entente.agent.v1.OutboxAuthor
+	(*OutboxWindow)(nil),    // 9: entente.agent.v1.OutboxWindow
+	(*Shadow)(nil),          // 10: entente.agent.v1.Shadow
+	(*ShadowRevision)(nil),  // 11: entente.agent.v1.ShadowRevision
+	(*ShadowField)(nil),     // 12: entente.agent.v1.ShadowField
+	(*Transition)(nil),      // 13: entente.agent.v1.Transition
+	(*Debounce)(nil),        // 14: entente.agent.v1.Debounce
+	(*Link)(nil),            // 15: entente.agent.v1.Link
+	(*LinkCount)(nil),       // 16: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),       // 17: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),       // 18: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil), // 19: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),  // 20: entente.agent.v1.UnlinkedRecord
+	(*JournalLines)(nil),    // 21: entente.agent.v1.JournalLines
+	(*JournalLine)(nil),     // 22: entente.agent.v1.JournalLine
+	(*BindingVersion)(nil),  // 23: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),   // 24: entente.agent.v1.ActiveBinding
+	(*Undo)(nil),            // 25: entente.agent.v1.Undo
+	(*UndoItem)(nil),        // 26: entente.agent.v1.UndoItem
+	(*Position)(nil),        // 27: entente.agent.v1.Position
+	(*OpID)(nil),            // 28: entente.agent.v1.OpID
+	(*Base)(nil),            // 29: entente.agent.v1.Base
+	(*LocalValue)(nil),      // 30: entente.agent.v1.LocalValue
+	(*Version)(nil),         // 31: entente.agent.v1.Version
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	1,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	26, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	27, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	2,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
 	1,  // 3: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
-	27, // 4: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	27, // 5: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
-	27, // 6: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
-	28, // 7: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
-	11, // 8: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
-	29, // 9: entente.agent.v1.ShadowField.observed:type_name -> entente.agent.v1.LocalValue
-	30, // 10: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
-	12, // 11: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
-	13, // 12: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
-	27, // 13: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	21, // 14: entente.agent.v1.JournalLines.lines:type_name -> entente.agent.v1.JournalLine
-	27, // 15: entente.agent.v1.JournalLine.op:type_name -> entente.agent.v1.OpID
-	27, // 16: entente.agent.v1.JournalLine.base:type_name -> entente.agent.v1.OpID
-	25, // 17: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	27, // 18: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	27, // 19: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	28, // 4: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	28, // 5: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	28, // 6: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
+	29, // 7: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
+	12, // 8: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
+	30, // 9: entente.agent.v1.ShadowField.observed:type_name -> entente.agent.v1.LocalValue
+	31, // 10: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
+	13, // 11: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
+	14, // 12: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
+	28, // 13: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	22, // 14: entente.agent.v1.JournalLines.lines:type_name -> entente.agent.v1.JournalLine
+	28, // 15: entente.agent.v1.JournalLine.op:type_name -> entente.agent.v1.OpID
+	28, // 16: entente.agent.v1.JournalLine.base:type_name -> entente.agent.v1.OpID
+	26, // 17: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	28, // 18: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	28, // 19: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
 	20, // [20:20] is the sub-list for method output_type
 	20, // [20:20] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name
@@ -2230,7 +2278,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
