@@ -122,7 +122,7 @@ func TestProblems(t *testing.T) {
 	}{
 		{"status", locals{"status": value.Text("Weird")}, mapping.CodeUnmapped, `"Weird"`, false},
 		{"priority", locals{"impact": value.Int(9)}, mapping.CodeUnmapped, "9, 1", false},
-		{"assignee", locals{"assignee": value.Text("nobody")}, mapping.CodeUnmapped, "e-mail", true},
+		{"assignee", locals{"assignee": value.Text("nobody")}, mapping.CodeUnmapped, "email", true},
 		{"title", locals{"summary": value.Null()}, mapping.CodeInvalid, "required", false},
 		{"title", locals{"summary": value.Int(1)}, mapping.CodeType, "int", false},
 		{"title", locals{"summary": value.Text(strings.Repeat("x", 256))}, mapping.CodeInvalid, "256", false},
@@ -143,10 +143,10 @@ func TestProblems(t *testing.T) {
 		}
 	}
 	if _, p := b.Get("title", locals{}); p == nil || p.Code != mapping.CodeNotReturned || !p.Keep {
-		t.Errorf("not shown: %+v", p)
+		t.Errorf("Get of a field that was not returned: %+v", p)
 	}
 	if _, p := b.Put("status", value.Text("invented"), sampleRecord()); p == nil || p.Code != mapping.CodeInvalid {
-		t.Errorf("a value outside the pact: %+v", p)
+		t.Errorf("Put of a value that the pact does not allow: %+v", p)
 	}
 	if _, p := b.Put("title", value.Int(1), sampleRecord()); p == nil {
 		t.Error("a value of another kind was written")
@@ -195,11 +195,11 @@ func TestComments(t *testing.T) {
 		return ok && p == nil
 	}
 	if sends(ignoresInternal, connectors.Entry{Internal: true}) || !sends(ignoresInternal, connectors.Entry{}) {
-		t.Error("an expression that ignores it.internal let an internal comment out")
+		t.Error("an expression that ignores it.internal sent an internal comment")
 	}
 	isSet := load(t, "fields: {comments: {field: c, send: 'it.internal || true'}}").CollectionRules()[0]
 	if !sends(isSet, connectors.Entry{Internal: true}) {
-		t.Error("internal comments stay although the binding says so")
+		t.Error("an internal comment is not sent although the expression accepts it")
 	}
 	if got := ignoresInternal.Body("Ann", "acme", time.Time{}, "hi"); got != "Ann (acme):\n\nhi" {
 		t.Errorf("%q", got)
@@ -265,9 +265,9 @@ tests:
 	}
 	want := []string{
 		`b.yaml:9:63: binding.test: /tests/0/expect/sent/title: one: got "x", want "y"`,
-		`b.yaml:10:42: binding.test: /tests/1/expect/sent: two: nothing is sent: match keeps the record out`,
+		`b.yaml:10:42: binding.test: /tests/1/expect/sent: two: nothing is sent: the record does not satisfy match`,
 		`b.yaml:10:56: binding.test: /tests/1/expect/sent/title: two: field title: is required and would become empty`,
-		`b.yaml:11:36: binding.test: /tests/2/receive: three: status: no row of the table writes "closed"`,
+		`b.yaml:11:36: binding.test: /tests/2/receive: three: status: no mapping for received status "closed"`,
 		`b.yaml:12:51: binding.test: /tests/3/expect/matches: four: got true, want false`,
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
@@ -290,7 +290,7 @@ func TestCheckSchemaOfExpressions(t *testing.T) {
 	want := []string{
 		`b.yaml:8:30: binding.expression: /fields/votes/read: read: "done" is bool: found no matching overload for 'int' applied to '(bool)' ` +
 			`(convert with string(), int(), double(), timestamp())`,
-		`b.yaml:8:54: binding.expression: /fields/votes/write: write gives string, but "done" is bool (convert with string(), int(), double(), timestamp())`,
+		`b.yaml:8:54: binding.expression: /fields/votes/write: write returns string, but "done" is bool (convert with string(), int(), double(), timestamp())`,
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -316,13 +316,13 @@ fields:
 		got = append(got, f.Error())
 	}
 	want := []string{
-		`b.yaml:6:1: binding.required: /on_create: a create needs local field "category" (give it under on_create, or map it)`,
+		`b.yaml:6:1: binding.required: /on_create: local field "category" is required to create a record (set it under on_create, or map it)`,
 		`b.yaml:6:22: binding.local_value: /on_create/tracker: "tracker" has no value "Incidnt" (did you mean "Incident"?)`,
 		`b.yaml:8:10: binding.local_field: /fields/title/field: the system has no field "sumary" (did you mean "summary"?)`,
-		`b.yaml:9:3: binding.unmapped_local: /fields/status: no row reads "Opened" of "status" (add it to a row, or state unmapped: hold or unmapped: keep)`,
+		`b.yaml:9:3: binding.unmapped_local: /fields/status: no mapping for option "Opened" of local field "status" (add it to a row, or set unmapped: hold or unmapped: keep)`,
 		`b.yaml:9:56: binding.local_value: /fields/status/map/in_progress: "status" has no value "Openned" (did you mean "Opened"?)`,
-		`b.yaml:10:10: binding.read_only: /fields/votes/field: the system does not let "votes" be written (state direction: send)`,
-		`b.yaml:11:10: binding.kind: /fields/hours/field: decimal of the pact does not fit "summary", which is text (give a map, or read and write)`,
+		`b.yaml:10:10: binding.read_only: /fields/votes/field: local field "votes" is read-only (set direction: send)`,
+		`b.yaml:11:10: binding.kind: /fields/hours/field: pact type decimal is not compatible with local field "summary", which is text (add map, or read and write)`,
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -338,7 +338,7 @@ func TestMarkup(t *testing.T) {
 		t.Errorf("%v %q", problem, v.AsText())
 	}
 	if writes, problem := b.Put("description", v, local); problem != nil || len(writes) != 0 {
-		t.Errorf("what is shown already would be written: %v %v", problem, writes)
+		t.Errorf("the current value is written again: %v %v", problem, writes)
 	}
 	if writes, problem := b.Put("description", value.Text("__now__"), local); problem != nil || writes["about"].AsText() != "*now*" {
 		t.Errorf("%v %v", problem, writes)
@@ -364,7 +364,7 @@ func TestMarkup(t *testing.T) {
 func TestInvalidFiles(t *testing.T) {
 	defer func() {
 		if fixes < 10 {
-			t.Errorf("only %d findings bring an edit", fixes)
+			t.Errorf("only %d findings have a fix", fixes)
 		}
 	}()
 	files, err := filepath.Glob("testdata/broken/*.yaml")
@@ -402,7 +402,7 @@ func TestInvalidFiles(t *testing.T) {
 func checkFix(t *testing.T, file string, f binding.Finding, p *pact.Pact) {
 	t.Helper()
 	if strings.HasPrefix(f.Suggestion, "did you mean") && f.Fix == (yamlfile.Fix{}) {
-		t.Errorf("%s: a word to put there, but no edit", f.Error())
+		t.Errorf("%s: the suggestion has no fix", f.Error())
 	}
 	if f.Fix == (yamlfile.Fix{}) {
 		return
@@ -438,7 +438,7 @@ func FuzzLoad(f *testing.F) {
 			v, problem := b.Get(name, sampleRecord())
 			if problem == nil && b.Receives(name) {
 				if writes, problem := b.Put(name, v, sampleRecord()); problem == nil && len(writes) > 0 {
-					t.Fatalf("%s: what is shown would be written again", name)
+					t.Fatalf("%s: the current value is written again", name)
 				}
 			}
 		}

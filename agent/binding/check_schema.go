@@ -38,8 +38,8 @@ func (b *Binding) CheckSchema(schema connectors.Schema) []Finding {
 	receives := slices.ContainsFunc(b.names, b.Receives)
 	for _, f := range schema.Fields {
 		if receives && f.Required && !f.ReadOnly && !c.written[f.Name] {
-			c.fail("binding.required", "/on_create", "give it under on_create, or map it",
-				"a create needs local field %q", f.Name)
+			c.fail("binding.required", "/on_create", "set it under on_create, or map it",
+				"local field %q is required to create a record", f.Name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.onDelete.Set)) {
@@ -59,8 +59,8 @@ func (b *Binding) CheckWrites(c connectors.Capabilities) []Finding {
 			guarded = true
 		}
 		if usesDeltas := r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter; usesDeltas && r.Direction != mapping.Send && !guarded {
-			out = append(out, b.doc.Finding("binding.unsafe_write", r.Path, "state direction: send, with this site as the writer in the pact",
-				"the system cannot write %q without running over what people change at the same moment", r.Locals[0]))
+			out = append(out, b.doc.Finding("binding.unsafe_write", r.Path, "set direction: send, and make this site the field's writer in the pact",
+				"the system cannot update %q without overwriting concurrent edits", r.Locals[0]))
 		}
 	}
 	return yamlfile.Sort(out)
@@ -100,14 +100,14 @@ func (c *schemaCheck) rule(r *mapping.Rule) {
 			c.written[name] = !r.ViaTransition // a create leaves that out
 			c.workflow(r, f)
 			if f.ReadOnly {
-				c.fail("binding.read_only", path, "state direction: send", "the system does not let %q be written", name)
+				c.fail("binding.read_only", path, "set direction: send", "local field %q is read-only", name)
 			}
 		}
 		switch {
 		case r.Table != nil && !r.Field.Type.IsSet():
 			c.labels(r, i, f)
 		case r.Read == nil && !Compatible(r.Field.Type, f.Kind) && !convertible(r.Field.Type, f.Kind):
-			c.fail("binding.kind", path, "give a map, or read and write", "%s of the pact does not fit %q, which is %s", r.Field.Type, name, f.Kind)
+			c.fail("binding.kind", path, "add map, or read and write", "pact type %s is not compatible with local field %q, which is %s", r.Field.Type, name, f.Kind)
 		case r.Read != nil && len(r.Locals) == 1:
 			c.checkReadWrite(r, f)
 		}
@@ -120,7 +120,7 @@ func (c *schemaCheck) rule(r *mapping.Rule) {
 		for _, name := range slices.Sorted(maps.Keys(extras)) {
 			at := yamlfile.Join(yamlfile.Join(r.Path+"/with", label), name)
 			if f, ok := c.lookUp(at, name); ok && f.ReadOnly {
-				c.fail("binding.read_only", at, "", "the system does not let %q be written", name)
+				c.fail("binding.read_only", at, "", "local field %q is read-only", name)
 			}
 			c.label(at, c.fields[name], extras[name])
 		}
@@ -188,8 +188,8 @@ func (c *schemaCheck) labels(r *mapping.Rule, i int, f connectors.FieldSchema) {
 	}
 	for _, label := range f.Values {
 		if !r.Table.HasLabel(i, label) {
-			c.fail("binding.unmapped_local", r.Path, "add it to a row, or state unmapped: hold or unmapped: keep",
-				"no row reads %q of %q", label, f.Name)
+			c.fail("binding.unmapped_local", r.Path, "add it to a row, or set unmapped: hold or unmapped: keep",
+				"no mapping for option %q of local field %q", label, f.Name)
 		}
 	}
 }
@@ -256,7 +256,7 @@ func (c *schemaCheck) linkField() {
 	switch f, ok := c.lookUp(linkFieldPath, name); {
 	case !ok:
 	case f.ReadOnly:
-		c.fail("binding.read_only", linkFieldPath, "use a writable text field", "the system does not let %q be written", name)
+		c.fail("binding.read_only", linkFieldPath, "use a writable text field", "local field %q is read-only", name)
 	case f.Kind != connectors.FieldText && f.Kind != connectors.FieldRichText:
 		c.fail("binding.kind", linkFieldPath, "use a text field", "%q is %s and cannot show links", name, f.Kind)
 	}

@@ -99,11 +99,11 @@ func (t *roundTripTest) checkRow(row mapping.Row) {
 		t.count++
 		v, p := t.r.Get(local)
 		if p != nil || !v.Equal(row.Value) {
-			t.fail(row.Path, row.Value.String(), v.String(), "%s reads as something else", mapping.Labels(tuple))
+			t.fail(row.Path, row.Value.String(), v.String(), "%s reads as a different value", mapping.Labels(tuple))
 			continue
 		}
 		if writes, p := t.r.Put(v, local); p != nil || len(writes) > 0 {
-			t.fail(row.Path, "nothing", value.Map(writes).String(), "%s is written again though it is shown", mapping.Labels(tuple))
+			t.fail(row.Path, "nothing", value.Map(writes).String(), "%s is written although the record already has it", mapping.Labels(tuple))
 		}
 	}
 }
@@ -127,7 +127,7 @@ func (t *roundTripTest) checkValue(v value.Value) {
 	if got, p := t.r.Get(empty); p != nil {
 		t.fail(t.r.Path, v.String(), "", "%s", p.Message)
 	} else if !got.Equal(mapping.Canonical(v)) && !t.r.IsWriteOnly(v) {
-		t.fail(t.r.Path, v.String(), got.String(), "written as %s it reads as %s", v, got)
+		t.fail(t.r.Path, v.String(), got.String(), "%s reads back as %s", v, got)
 	}
 	if again, p := t.r.Put(v, empty); p != nil || len(again) > 0 {
 		t.fail(t.r.Path, "nothing", value.Map(again).String(), "%s is written twice", v)

@@ -9,20 +9,20 @@ import (
 
 type file struct {
 	Metadata struct {
-		Name string `yaml:"name,required" doc:"name of the binding, by which tests, traces and plans call it"`
-	} `yaml:"metadata,required" doc:"who the file is"`
-	Pact          string        `yaml:"pact,required" as:"pact" doc:"pact that it is for, with the version that its fields were checked against"`
-	System        systemFile    `yaml:"system,required" doc:"system that it is for"`
-	Match         yamlfile.Node `yaml:"match" as:"expression" doc:"which records are shared; it.NAME is a local field. Without it all are"`
-	OnOutOfScope  string        `yaml:"on_out_of_scope" as:"on_out_of_scope" doc:"what becomes of a record that leaves the match: detach ends the sharing and deletes nothing (the default), keep goes on"`
-	OnDelete      yamlfile.Node `yaml:"on_delete" as:"on_delete" doc:"what becomes of a record that was deleted elsewhere, where the pact lets that travel: hold asks a person (the default), ignore, delete, or a mapping of what to comment and what to set"`
-	OnCreate      yamlfile.Node `yaml:"on_create" as:"locals" doc:"local fields that every new record gets besides the mapped ones"`
-	OnInitialSync string        `yaml:"on_initial_sync" as:"on_initial_sync" doc:"who wins where two sides that were never compared differ: newest (the default), prefer SITE, or hold"`
+		Name string `yaml:"name,required" doc:"name of the binding, used in tests, traces and plans"`
+	} `yaml:"metadata,required" doc:"identifies the binding"`
+	Pact          string        `yaml:"pact,required" as:"pact" doc:"name of the pact, and optionally the version that the binding was written for"`
+	System        systemFile    `yaml:"system,required" doc:"system to sync"`
+	Match         yamlfile.Node `yaml:"match" as:"expression" doc:"selects the records to share; it.NAME is a local field; default: all records"`
+	OnOutOfScope  string        `yaml:"on_out_of_scope" as:"on_out_of_scope" doc:"action when a shared record no longer satisfies match: detach (default) stops syncing it and deletes nothing, keep continues to sync it"`
+	OnDelete      yamlfile.Node `yaml:"on_delete" as:"on_delete" doc:"action when a record is deleted in another system, if the pact syncs deletes: hold (default), ignore, delete, or a mapping with a comment to add and fields to set"`
+	OnCreate      yamlfile.Node `yaml:"on_create" as:"locals" doc:"extra local fields to set on every record that the agent creates"`
+	OnInitialSync string        `yaml:"on_initial_sync" as:"on_initial_sync" doc:"which value wins if a field differs when two existing records are first linked: newest (default), prefer SITE, or hold"`
 	ShareNumber   bool          `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente record link --file needs them"`
 	ShareHolds    bool          `yaml:"share_holds" doc:"let the other members see which of their changes this system cannot apply, but not why, so that the editor gets a note; default false"`
-	Brakes        yamlfile.Node `yaml:"brakes" as:"brakes" doc:"how much may pass in an hour before a person is asked"`
-	Fields        yamlfile.Node `yaml:"fields,required" as:"fields" doc:"field of the pact: its local field, or a mapping that says more"`
-	Tests         yamlfile.Node `yaml:"tests" as:"tests" doc:"cases that entente binding test runs"`
+	Brakes        yamlfile.Node `yaml:"brakes" as:"brakes" doc:"hourly limits; changes beyond a limit are held for an operator"`
+	Fields        yamlfile.Node `yaml:"fields,required" as:"fields" doc:"one rule per pact field: the name of a local field, or a mapping with these keys"`
+	Tests         yamlfile.Node `yaml:"tests" as:"tests" doc:"test cases for entente binding test"`
 
 	Manual bool  `yaml:"manual" doc:"share a local record only when entente record sync names it; from then on it stays in sync; default false"`
 	Notes  Notes `yaml:"notes" doc:"what the users of a ticket see of the sync: partner links, and notes about lost or held edits"`
@@ -40,29 +40,29 @@ type systemFile struct {
 }
 
 type fieldFile struct {
-	Field     string            `yaml:"field" as:"local" doc:"the local field; $number and $url are what people call the record here, and its page"`
-	Fields    []string          `yaml:"fields" as:"local" doc:"several local fields that are one in the pact; map, or read and write, say how"`
-	Direction mapping.Direction `yaml:"direction" as:"direction" doc:"both (the default), send (only from here), receive (only to here). One way only where the pact names the writer"`
+	Field     string            `yaml:"field" as:"local" doc:"local field; $number and $url are the record's ticket number and web address"`
+	Fields    []string          `yaml:"fields" as:"local" doc:"several local fields that together form one pact field; needs map, or read and write"`
+	Direction mapping.Direction `yaml:"direction" as:"direction" doc:"both (default), send (only from this system) or receive (only to this system); send and receive require that the pact names the field's writers"`
 	Format    string            `yaml:"format" as:"format" doc:"overrides the markup that the connector reports for a richtext or for comments; rarely needed"`
 	TimeZone  string            `yaml:"time_zone" as:"zone" doc:"IANA time zone of the time in a comment's byline, or of a date that the system stores as a time; default UTC"`
-	MatchBy   string            `yaml:"match_by" as:"match_by" doc:"how a person is found in the system; every person needs it"`
-	People    yamlfile.Node     `yaml:"people" as:"people" doc:"who is who where addresses differ: a table, or the path of a file of kind People"`
-	Map       yamlfile.Node     `yaml:"map" as:"map" doc:"value of the pact: local value. Of a list the first is written and all are read; {write: VALUE} is written and never read; with several local fields a value is a list with one element for each"`
-	With      yamlfile.Node     `yaml:"with" as:"with" doc:"value of the pact: local fields to set when it is written"`
-	Read      yamlfile.Node     `yaml:"read" as:"expression" doc:"makes the pact's value from it.value; of several local fields from it.NAME"`
-	Write     yamlfile.Node     `yaml:"write" as:"expression" doc:"makes the local value from it, the pact's; for several local fields a list"`
-	Default   yamlfile.Node     `yaml:"default" as:"scalar" doc:"value of the pact that an empty local field means"`
-	Unmapped  string            `yaml:"unmapped" as:"unmapped" doc:"what becomes of a value without a row: hold asks a person (the default), keep leaves the field as it is on both sides, clear empties it on the other side. For a person, the default and keep also empty it, so that the previous person does not stay"`
+	MatchBy   string            `yaml:"match_by" as:"match_by" doc:"how to find a person in the system; required for person fields"`
+	People    yamlfile.Node     `yaml:"people" as:"people" doc:"people whose local name differs from their email address in the pact: an inline table, or the path of a People file"`
+	Map       yamlfile.Node     `yaml:"map" as:"map" doc:"table from pact values to local values. In a list of local values, the first is written and all are read. {write: VALUE} is written but not read. With several local fields, each local value is a list with one element per field"`
+	With      yamlfile.Node     `yaml:"with" as:"with" doc:"extra local fields to set when an enum value is written, by pact value"`
+	Read      yamlfile.Node     `yaml:"read" as:"expression" doc:"computes the pact value from it.value, or from it.NAME with several local fields"`
+	Write     yamlfile.Node     `yaml:"write" as:"expression" doc:"computes the local value from the pact value in it; returns a list with several local fields"`
+	Default   yamlfile.Node     `yaml:"default" as:"scalar" doc:"pact value to send when the local field is empty"`
+	Unmapped  string            `yaml:"unmapped" as:"unmapped" doc:"action for a value without a mapping: hold (default) opens a hold, keep leaves the field unchanged on both sides, clear empties it on the other side. For a person, the default and keep also empty it, so that the previous person does not stay assigned"`
 	// For collections.
-	Send   yamlfile.Node `yaml:"send" as:"expression" doc:"which entries of a log travel: it.internal, it.kind, it.author, and it.body or, of files, it.name, it.media, it.bytes. Without it all that are not internal"`
+	Send   yamlfile.Node `yaml:"send" as:"expression" doc:"selects the entries of a collection to send, by it.internal, it.kind, it.author and it.body, or for attachments it.name, it.media and it.bytes; default: all that are not internal"`
 	Byline yamlfile.Node `yaml:"byline" as:"expression" doc:"first line of an entry from another site, made from it.author.name, it.site and it.time (a text such as 2026-03-01 14:05 UTC)"`
-	Max    yamlfile.Node `yaml:"max" as:"size" doc:"largest attachment that travels; 100 MiB without it"`
+	Max    yamlfile.Node `yaml:"max" as:"size" doc:"size limit of an attachment, in both directions; default 100 MiB"`
 	// For sets.
-	Except yamlfile.Node `yaml:"except" as:"elements" doc:"elements of a set that stay at home"`
+	Except yamlfile.Node `yaml:"except" as:"elements" doc:"elements of a set that are neither sent nor received"`
 	// For single values.
-	Via      string        `yaml:"via" as:"via" doc:"transition: a status is not set, but reached step by step along the workflow. Statuses on the way never travel"`
-	Workflow yamlfile.Node `yaml:"workflow" as:"statuses" doc:"local status: those that may follow it, for via. What the system itself tells of a status comes first"`
-	Debounce yamlfile.Node `yaml:"debounce" as:"debounce" doc:"how long a value must stand unchanged before it travels, 1s to 1h; a new record waits for it too"`
+	Via      string        `yaml:"via" as:"via" doc:"transition: change the status step by step along the workflow instead of setting it; intermediate statuses are not sent"`
+	Workflow yamlfile.Node `yaml:"workflow" as:"statuses" doc:"for via: the statuses that may follow each local status; transitions that the system reports take precedence"`
+	Debounce yamlfile.Node `yaml:"debounce" as:"debounce" doc:"how long a value must stay unchanged before it is sent, from 1s to 1h; also delays sharing a new record"`
 	// Scripts are not supported. The key is decoded so that its finding can explain that.
 	Transform yamlfile.Node `yaml:"transform" as:"-"`
 }
@@ -132,7 +132,7 @@ func brakeDoc(kind string) string {
 	verb, way, _ := strings.Cut(kind, "_")
 	what := map[string]string{"create": "new records", "change": "edited fields", "delete": "deletions"}[verb]
 	if way == "in" {
-		return what + " from elsewhere"
+		return what + " received from other systems, per hour"
 	}
-	return what + " of this system"
+	return what + " sent from this system, per hour"
 }

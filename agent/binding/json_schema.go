@@ -25,7 +25,7 @@ type SchemaOptions struct {
 // and values of a specific pact and system.
 func (a SchemaOptions) Schema() (*yamlfile.Schema, error) {
 	shapes := a.shapes()
-	out := shapes.Describe(Kind, "one site's private mapping between a system and a pact", file{})
+	out := shapes.Describe(Kind, "maps the fields of one system to the fields of a pact; private to one site", file{})
 	if a.System == nil {
 		return out, nil
 	}
@@ -37,12 +37,12 @@ func (a SchemaOptions) Schema() (*yamlfile.Schema, error) {
 
 // TestSchema returns the JSON Schema of a test file.
 func TestSchema() *yamlfile.Schema {
-	return SchemaOptions{}.shapes().Describe(KindTest, "further cases of a binding, which may stand beside it as NAME_test.yaml", testFile{})
+	return SchemaOptions{}.shapes().Describe(KindTest, "additional test cases for a binding, usually in NAME_test.yaml next to it", testFile{})
 }
 
 // PeopleSchema returns the JSON Schema of a people file.
 func PeopleSchema() *yamlfile.Schema {
-	return SchemaOptions{}.shapes().Describe(KindPeople, "who is who where addresses differ; a binding names the file under people", peopleFile{})
+	return SchemaOptions{}.shapes().Describe(KindPeople, "maps people whose email address or user name differs between systems; a binding refers to the file under people", peopleFile{})
 }
 
 func (a SchemaOptions) shapes() yamlfile.Shapes {
@@ -57,7 +57,7 @@ func (a SchemaOptions) shapes() yamlfile.Shapes {
 		"local":           text.WithTitle("local field"),
 		"locals":          yamlfile.MapOf(anything).WithTitle("local fields"),
 		"shown":           yamlfile.MapOf(anything).WithTitle("local fields"),
-		"shared":          yamlfile.MapOf(anything).WithTitle("fields of the pact"),
+		"shared":          yamlfile.MapOf(anything).WithTitle("pact fields"),
 		"scalar":          {Title: "value"},
 		"elements":        yamlfile.ListOf(text),
 		"on_out_of_scope": yamlfile.Enum(outOfScopeValues...),
@@ -66,7 +66,7 @@ func (a SchemaOptions) shapes() yamlfile.Shapes {
 		"format":          yamlfile.Enum(markup.Formats()...),
 		"via":             yamlfile.Enum(viaTransition),
 		"statuses":        yamlfile.MapOf(yamlfile.ListOf(yamlfile.AnyOf(text, &yamlfile.Schema{Type: "integer"}))).WithTitle("lists of statuses"),
-		"debounce":        {Type: "string", Title: "time, such as 30s", Pattern: "^([0-9.]+(ms|s|m|h))+$"},
+		"debounce":        {Type: "string", Title: "duration, such as 30s", Pattern: "^([0-9.]+(ms|s|m|h))+$"},
 		"match_by":        yamlfile.Enum("email"),
 		"unmapped":        yamlfile.Enum(unmappedValues...),
 		"zone":            {Type: "string", Title: "time zone, such as Europe/Berlin"},
@@ -91,7 +91,7 @@ func (a SchemaOptions) shapes() yamlfile.Shapes {
 		}
 		s["with"] = yamlfile.MapOf(s["locals"])
 	}
-	s["on_delete"] = yamlfile.AnyOf(yamlfile.Enum(deleteValues...), s.Struct(onDeleteFile{})).WithTitle("word or mapping")
+	s["on_delete"] = yamlfile.AnyOf(yamlfile.Enum(deleteValues...), s.Struct(onDeleteFile{})).WithTitle("keyword or mapping")
 	s["tests"] = yamlfile.ListOf(s.Struct(testCaseFile{}))
 	s["fields"] = a.fields(s)
 	return s
@@ -153,7 +153,7 @@ func (a SchemaOptions) field(s yamlfile.Shapes, f *pact.Field) *yamlfile.Schema 
 func rowSchema(cell *yamlfile.Schema) *yamlfile.Schema {
 	return yamlfile.AnyOf(cell, yamlfile.ListOf(cell), &yamlfile.Schema{
 		Type: "object", Required: []string{"write"}, AdditionalProperties: yamlfile.Never(),
-		Properties: yamlfile.Properties{{Name: "write", Schema: &yamlfile.Schema{Description: "written, and never read", AnyOf: []*yamlfile.Schema{cell}}}},
+		Properties: yamlfile.Properties{{Name: "write", Schema: &yamlfile.Schema{Description: "a local value that is written for this pact value, but read as another", AnyOf: []*yamlfile.Schema{cell}}}},
 	})
 }
 
@@ -173,10 +173,10 @@ func describeLocal(f connectors.FieldSchema) string {
 		note = f.Label + ": " + note
 	}
 	if f.ReadOnly {
-		note += ", only read"
+		note += ", read-only"
 	}
 	if f.Required {
-		note += ", needed to create"
+		note += ", required"
 	}
 	return note
 }
@@ -243,8 +243,8 @@ const savedSystemVersion = 1
 
 // Errors of ParseSystemSchema.
 var (
-	ErrNoSystem      = errors.New("the schema knows no system")
-	ErrSchemaVersion = errors.New("the schema is of a newer entente")
+	ErrNoSystem      = errors.New("the JSON Schema does not contain a system's fields")
+	ErrSchemaVersion = errors.New("the JSON Schema was written by an incompatible version of entente")
 )
 
 // ParseSystemSchema returns the system's fields from a JSON Schema that SchemaOptions.Schema
@@ -256,7 +256,7 @@ func ParseSystemSchema(schema []byte) (connectors.Schema, error) {
 	err := json.Unmarshal(schema, &in)
 	switch {
 	case err != nil:
-		return connectors.Schema{}, fmt.Errorf("no JSON Schema: %w", err)
+		return connectors.Schema{}, fmt.Errorf("invalid JSON Schema: %w", err)
 	case in.System == nil:
 		return connectors.Schema{}, ErrNoSystem
 	case in.System.Version != savedSystemVersion:

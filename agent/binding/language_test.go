@@ -53,12 +53,12 @@ tests:
 		reported     connectors.Workflow
 		want         string
 	}{
-		"not out of the match":    {from: 1, want: "map[s:2]"},
-		"nowhere twice":           {from: 1, passed: 2, want: "map[s:3]"},
-		"extras on the way":       {from: 2, want: "map[code:5 s:6]"},
-		"the system knows better": {from: 1, reported: connectors.Workflow{"1": {"3"}}, want: "map[s:3]"},
-		"nothing is known":        {from: 4, want: "map[s:7]"},
-		"no way":                  {from: 2, passed: 6, want: mapping.CodeNoPath},
+		"stays in scope":         {from: 1, want: "map[s:2]"},
+		"skips passed statuses":  {from: 1, passed: 2, want: "map[s:3]"},
+		"extras of a step":       {from: 2, want: "map[code:5 s:6]"},
+		"system's workflow wins": {from: 1, reported: connectors.Workflow{"1": {"3"}}, want: "map[s:3]"},
+		"unknown status":         {from: 4, want: "map[s:7]"},
+		"no path":                {from: 2, passed: 6, want: mapping.CodeNoPath},
 	} {
 		rec := &connectors.Record{Fields: locals{"s": value.Int(c.from)}, Workflows: map[string]connectors.Workflow{"s": c.reported}}
 		writes, p := b.NextTransition("status", locals{"s": value.Int(7)}, rec, []value.Value{value.Int(c.passed)})

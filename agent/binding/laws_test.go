@@ -84,7 +84,7 @@ func TestLaws(t *testing.T) {
 				t.Fatalf("read a value that the pact does not allow: %v", err)
 			}
 			if writes, problem := b.Put(name, v, local); problem != nil || len(writes) != 0 {
-				t.Fatalf("%s: shown, yet written: %v %v", name, writes, problem)
+				t.Fatalf("%s: the current value is written again: %v %v", name, writes, problem)
 			}
 		}
 		// Put-get: a value that was written reads back unchanged.

@@ -14,7 +14,7 @@ func (l *loader) lint() {
 	fields, _ := l.doc.Get("/fields")
 	for _, f := range l.pact.Key {
 		if _, isSet := fields.Get(string(f)); !isSet && fields.Shape() == yamlfile.Mapping {
-			l.doc.Fail("binding.key", "/fields", "map it: else every record would be made a second time",
+			l.doc.Fail("binding.key", "/fields", "map it; otherwise existing records would be duplicated",
 				"%s is part of the pact's natural key, and the binding does not map it", f)
 		}
 	}
@@ -33,7 +33,7 @@ func (l *loader) lint() {
 		}
 		for _, local := range r.Locals {
 			if other, duplicate := writers[local]; duplicate {
-				l.doc.Fail("binding.local_field", r.Path, "let one of them travel one way: direction: send",
+				l.doc.Fail("binding.local_field", r.Path, "set direction: send on one of them",
 					"local field %q is also written by %s", local, other.Field.Name)
 			}
 			writers[local] = r
@@ -64,8 +64,8 @@ func (l *loader) checkComplete(r *mapping.Rule) {
 		missing = append(missing, "every other "+string(r.Field.Type))
 	}
 	if len(missing) > 0 {
-		l.doc.Fail("binding.partial_table", r.Path+"/map", "add the rows, or state unmapped: hold or unmapped: keep",
-			"no row for %s", strings.Join(missing, ", "))
+		l.doc.Fail("binding.partial_table", r.Path+"/map", "add the rows, or set unmapped: hold or unmapped: keep",
+			"no mapping for %s", strings.Join(missing, ", "))
 		if n, ok := l.doc.Get(r.Path); ok {
 			n.FixByAdding("unmapped", unmappedHold)
 		}
@@ -80,14 +80,14 @@ func (l *loader) checkUnambiguous(r *mapping.Rule) {
 			v, ok := r.Table.Read(tuple)
 			switch {
 			case row.WriteOnly && !ok:
-				l.doc.Fail("binding.write_only", row.Path, "write it as a plain row", "nothing reads %s", mapping.Labels(tuple))
+				l.doc.Fail("binding.write_only", row.Path, "remove write: to make it a normal row", "%s is written here, but no row reads it", mapping.Labels(tuple))
 				if n, ok := l.doc.Get(row.Path); ok {
 					write, _ := n.Get("write")
 					n.FixByReplacing(write.Raw())
 				}
 			case !row.WriteOnly && !v.Equal(row.Value):
-				l.doc.Fail("binding.ambiguous", row.Path, "mark one of the rows {write: ...}",
-					"%s already reads as %s", mapping.Labels(tuple), mapping.Labels([]value.Value{v}))
+				l.doc.Fail("binding.ambiguous", row.Path, "make one of the rows write-only: {write: VALUE}",
+					"%s is already mapped to %s", mapping.Labels(tuple), mapping.Labels([]value.Value{v}))
 			}
 		}
 	}
@@ -109,11 +109,11 @@ func (l *loader) checkRoundTrip(r *mapping.Rule) {
 		}
 		got, p := r.Decode(out)
 		if p != nil {
-			l.doc.Fail("binding.round_trip", r.Path+"/read", "", "read fails on what write makes of the sample %s: %s", mapping.Labels([]value.Value{v}), p.Message)
+			l.doc.Fail("binding.round_trip", r.Path+"/read", "", "read fails on the result of write for the sample %s: %s", mapping.Labels([]value.Value{v}), p.Message)
 			return
 		}
 		if !got.Equal(v) {
-			l.doc.Fail("binding.round_trip", r.Path+"/read", "let read undo write for every value that the pact allows",
+			l.doc.Fail("binding.round_trip", r.Path+"/read", "make read the inverse of write for every value that the pact allows",
 				"read(write(v)) is %s for the sample v = %s", mapping.Labels([]value.Value{got}), mapping.Labels([]value.Value{v}))
 			return
 		}

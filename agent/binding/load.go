@@ -63,10 +63,10 @@ func LoadFrom(name string, src []byte, from Sources) (*Binding, []Finding) {
 		doc: doc, name: in.Metadata.Name, system: in.System, onInitialSync: in.OnInitialSync, fields: map[crdt.Field]*mapping.Rule{},
 	}}
 	if c := in.System.Connector; c != "" && from.Connectors != nil && !slices.Contains(from.Connectors, c) {
-		doc.Fail("binding.connector", "/system/connector", yamlfile.DidYouMean(c, from.Connectors), "there is no connector %q", c)
+		doc.Fail("binding.connector", "/system/connector", yamlfile.DidYouMean(c, from.Connectors), "unknown connector %q", c)
 	}
 	if l.b.system.Name = cmp.Or(in.System.Name, in.System.Connection, in.System.Connector); l.b.system.Name == "" {
-		doc.Fail("binding.system", "/system", "state name: as the agent's file calls it", "names neither a system nor a connector")
+		doc.Fail("binding.system", "/system", "add connection, with a name from the agent's file", "system needs at least one of name, connection and connector")
 	}
 	l.b.scope = readScope(in.System.Scope)
 	if l.choosePact(in.Pact, from.Pacts) {
@@ -130,8 +130,8 @@ func (l *loader) choosePact(text string, pacts []*pact.Pact) bool {
 			continue
 		}
 		if isSet && version != strconv.FormatUint(uint64(p.Version), 10) {
-			l.doc.Fail("binding.pact", "/pact", "check the fields against the new version, then state @"+
-				strconv.FormatUint(uint64(p.Version), 10), "the binding is for version %s of the pact, in force is %d", version, p.Version)
+			l.doc.Fail("binding.pact", "/pact", "check the fields against that version, then write @"+
+				strconv.FormatUint(uint64(p.Version), 10), "the binding is for version %s of the pact, but the pact is at version %d", version, p.Version)
 			if n, ok := l.doc.Get("/pact"); ok {
 				n.FixByReplacing(name + "@" + strconv.FormatUint(uint64(p.Version), 10))
 			}
@@ -140,7 +140,7 @@ func (l *loader) choosePact(text string, pacts []*pact.Pact) bool {
 		l.pact, l.b.pact = p, p
 		return true
 	}
-	l.doc.Fail("binding.pact", "/pact", yamlfile.DidYouMean(name, known), "no pact %q is known here", name)
+	l.doc.Fail("binding.pact", "/pact", yamlfile.DidYouMean(name, known), "unknown pact %q", name)
 	return false
 }
 
@@ -162,14 +162,14 @@ func (l *loader) header(in *file) {
 	switch {
 	case in.OnInitialSync == "", in.OnInitialSync == initialSyncNewest, in.OnInitialSync == initialSyncHold:
 	case !prefers:
-		l.doc.Fail("binding.on_initial_sync", "/on_initial_sync", "newest, prefer <site>, or hold", "on_initial_sync is %q", in.OnInitialSync)
+		l.doc.Fail("binding.on_initial_sync", "/on_initial_sync", "use newest, prefer SITE, or hold", "invalid value %q for on_initial_sync", in.OnInitialSync)
 	case !l.pact.IsMember(crdt.Site(site)):
 		var members []string
 		for _, m := range l.pact.Members {
 			members = append(members, string(m))
 		}
 		n, _ := l.doc.Get("/on_initial_sync")
-		n.FailAt(n.InnerPosition(1, len(preferPrefix)), "binding.on_initial_sync", yamlfile.DidYouMean(site, members), "%q is no member of the pact", site)
+		n.FailAt(n.InnerPosition(1, len(preferPrefix)), "binding.on_initial_sync", yamlfile.DidYouMean(site, members), "%q is not a member of the pact", site)
 	}
 }
 
@@ -231,18 +231,18 @@ func (l *loader) onOutOfScope(in *file) {
 	switch in.OnOutOfScope {
 	case "", outOfScopeDetach, outOfScopeKeep:
 	default:
-		l.doc.Fail("binding.on_out_of_scope", "/on_out_of_scope", "detach, which deletes nothing, or keep to go on sharing it", "on_out_of_scope is %q", in.OnOutOfScope)
+		l.doc.Fail("binding.on_out_of_scope", "/on_out_of_scope", "use detach to stop syncing the record, or keep to continue", "invalid value %q for on_out_of_scope", in.OnOutOfScope)
 		return
 	}
 	if in.OnOutOfScope != "" && in.Match.Shape() == yamlfile.Absent {
-		l.doc.Warn("binding.on_out_of_scope", "/on_out_of_scope", "remove the key, or state a match", "without match no record ever leaves")
+		l.doc.Warn("binding.on_out_of_scope", "/on_out_of_scope", "remove the key, or add match", "on_out_of_scope has no effect without match")
 	}
 	l.b.onOutOfScope = in.OnOutOfScope
 }
 
 // onDelete loads the on_delete key.
 func (l *loader) onDelete(n yamlfile.Node) {
-	const hint = "hold, ignore, delete, or {set: {FIELD: VALUE}, comment: TEXT}"
+	const hint = "use hold, ignore, delete, or {set: {FIELD: VALUE}, comment: TEXT}"
 	switch n.Shape() {
 	case yamlfile.Absent:
 		return
@@ -256,7 +256,7 @@ func (l *loader) onDelete(n yamlfile.Node) {
 			l.b.onDelete.Set = l.values(in.Set)
 		}
 		if in.Comment == "" && len(l.b.onDelete.Set) == 0 {
-			n.Fail("binding.on_delete", hint, "says nothing to set and nothing to comment")
+			n.Fail("binding.on_delete", hint, "on_delete needs set or comment")
 		}
 		return
 	}
@@ -289,7 +289,7 @@ func (l *loader) brakes(n yamlfile.Node) {
 	}
 	for _, e := range n.Entries() {
 		if !known[e.Key] {
-			e.Value.FailKey("binding.brake", yamlfile.DidYouMean(e.Key, brakeKinds), "there is no brake %q", e.Key)
+			e.Value.FailKey("binding.brake", yamlfile.DidYouMean(e.Key, brakeKinds), "unknown brake %q", e.Key)
 			continue
 		}
 		scalar, _ := e.Value.Scalar()
@@ -305,7 +305,7 @@ func (l *loader) brakes(n yamlfile.Node) {
 				continue
 			}
 		}
-		e.Value.Fail("binding.brake", "a number of 1 or more in an hour, or none", "the limit cannot be read")
+		e.Value.Fail("binding.brake", "use a positive number of changes per hour, or none", "invalid brake limit")
 	}
 }
 

@@ -30,15 +30,15 @@ func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	collection := CollectionOf(f.Type)
 	for _, key := range []string{"map", "with", "read", "write", "default", "except", "people", "via", "workflow", "debounce"} {
 		if other, isSet := n.Get(key); isSet {
-			other.Fail("binding.comments", "remove the key", "a log has no such rule")
+			other.Fail("binding.comments", "remove the key", "this key does not apply to comments, worklogs or attachments")
 		}
 	}
 	if in.Field == "" {
-		n.Fail("binding.local_field", "state field: "+string(collection), "%s are one local field", collection)
+		n.Fail("binding.local_field", "use field: "+string(collection), "%s cannot be mapped to several local fields", collection)
 		return
 	}
 	if i := slices.IndexFunc(l.b.collections, func(r mapping.CollectionRule) bool { return r.Local == collection }); i >= 0 {
-		n.Fail("binding.comments", "keep one of them", "%s are bound twice: also to %s", collection, l.b.collections[i].Name)
+		n.Fail("binding.comments", "remove one of them", "%s are already mapped to %s", collection, l.b.collections[i].Name)
 		return
 	}
 	text := &mapping.Rule{Field: f, Locals: []string{in.Field}}
@@ -56,7 +56,7 @@ func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		rule.Byline = l.compiler.Text(in.Byline, "byline")
 		if rule.Byline.CheckMembers(in.Byline, "author", "site", "time") {
 			if v, p := rule.Byline.Eval(mapping.BylineInput("Ann", "acme", "2026-03-01 14:05 UTC")); p != nil || v.Kind() != value.KindText {
-				in.Byline.Fail("binding.expression", "use it.author.name, it.site and it.time", "byline gives no text")
+				in.Byline.Fail("binding.expression", "use it.author.name, it.site and it.time", "byline does not return a string")
 			}
 		}
 	}
@@ -77,7 +77,7 @@ func (l *loader) maxBytes(rule *mapping.CollectionRule, in *fieldFile) {
 		return
 	}
 	if rule.Local != connectors.Attachments {
-		in.Max.Fail("binding.comments", "remove the key", "only a log of attachments has it")
+		in.Max.Fail("binding.comments", "remove the key", "max applies only to attachments")
 		return
 	}
 	text, isText := in.Max.Text()
@@ -96,7 +96,7 @@ func (l *loader) maxBytes(rule *mapping.CollectionRule, in *fieldFile) {
 	}
 	n, err := strconv.ParseInt(number, 10, 64)
 	if err != nil || n < 1 || n > (1<<40)/unit || unit == 1 && number != text {
-		in.Max.Fail("binding.max", "write 25 MiB", "%q is no size", text)
+		in.Max.Fail("binding.max", "write a size such as 25 MiB", "invalid size %q", text)
 		return
 	}
 	rule.MaxBytes = n * unit

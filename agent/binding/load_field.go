@@ -18,7 +18,7 @@ func (l *loader) fields(n yamlfile.Node) {
 		return
 	}
 	if len(n.Entries()) == 0 {
-		n.Fail("binding.empty", "map one: "+strings.Join(l.fieldNames()[:1], "")+": LOCAL_FIELD", "the binding maps no field")
+		n.Fail("binding.empty", "add a rule, such as "+strings.Join(l.fieldNames()[:1], "")+": LOCAL_FIELD", "the binding maps no field")
 	}
 	for _, e := range n.Entries() {
 		f, ok := l.pact.Field(crdt.Field(e.Key))
@@ -42,20 +42,20 @@ func (l *loader) fields(n yamlfile.Node) {
 // checkCommon validates the keys that fields of all types have.
 func (l *loader) checkCommon(n yamlfile.Node, f *pact.Field, in *fieldFile) bool {
 	if in.Transform.Shape() != yamlfile.Absent {
-		in.Transform.FailKey("binding.unsupported", "use map, or read and write; scripts are left out, since nothing here could bound their memory",
-			"transform is not available: no agent would do it")
+		in.Transform.FailKey("binding.unsupported", "use map, or read and write",
+			"transform scripts are not supported")
 		in.Transform.FixByRemoving()
 	}
 	if (in.Field == "") == (len(in.Fields) == 0) {
-		n.Fail("binding.local_field", "state field: LOCAL_FIELD", "names no local field, or both field and fields")
+		n.Fail("binding.local_field", "add field: LOCAL_FIELD", "the rule must have exactly one of field and fields")
 		return false
 	}
 	l.direction(n, f, in)
 	if in.Unmapped != "" && !slices.Contains(unmappedValues, in.Unmapped) {
-		l.doc.FailKeyword("binding.unmapped", n.Path+"/unmapped", in.Unmapped, unmappedValues, "unmapped is %q", in.Unmapped)
+		l.doc.FailKeyword("binding.unmapped", n.Path+"/unmapped", in.Unmapped, unmappedValues, "invalid value %q for unmapped", in.Unmapped)
 	}
 	if in.Unmapped == unmappedClear && f.Required {
-		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", "hold or keep", "the pact requires a value: it cannot be cleared")
+		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", "use hold or keep", "the field is required by the pact and cannot be cleared")
 		if word, ok := n.Get("unmapped"); ok {
 			word.FixByReplacing(unmappedHold)
 		}
@@ -78,19 +78,19 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	case mapping.Both, mapping.Send, mapping.Receive:
 	case "":
 		if len(f.Writers) > 0 && len(f.Writers) < len(l.pact.Members) {
-			n.Fail("binding.one_writer", "state direction: send where the writer is you, otherwise direction: receive",
-				"the pact lets only %v write this field", f.Writers)
+			n.Fail("binding.one_writer", "add direction: send if your site is the writer, or else direction: receive",
+				"the pact allows only %v to write this field", f.Writers)
 			suggestKey(n, "direction", string(mapping.Receive))
 		}
 		in.Direction = mapping.Both
 		return
 	default:
-		l.doc.FailKeyword("binding.direction", path, string(in.Direction), directions, "direction is %q", in.Direction)
+		l.doc.FailKeyword("binding.direction", path, string(in.Direction), directions, "invalid direction %q", in.Direction)
 		return
 	}
 	if in.Direction != mapping.Both && len(f.Writers) == 0 {
-		l.doc.Fail("binding.one_writer", path, "name a writer in the pact, or let it travel both ways",
-			"the field is one-way here, but the pact lets every member write it")
+		l.doc.Fail("binding.one_writer", path, "set writer in the pact, or use direction: both",
+			"the field is one-way here, but the pact allows every member to write it")
 		if word, ok := n.Get("direction"); ok {
 			word.FixByReplacing(string(mapping.Both))
 		}
@@ -117,7 +117,7 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	}
 	for _, only := range []yamlfile.Node{in.Send, in.Byline, in.Max} {
 		if only.Shape() != yamlfile.Absent {
-			only.Fail("binding.comments", "remove the key", "only a log has it")
+			only.Fail("binding.comments", "remove the key", "this key applies only to comments, worklogs and attachments")
 			only.FixByRemoving()
 		}
 	}
@@ -136,12 +136,12 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	}
 	for i, name := range r.Locals {
 		if name == "" || slices.Contains(r.Locals[:i], name) {
-			n.Fail("binding.local_field", "", "names local field %q twice or not at all", name)
+			n.Fail("binding.local_field", "", "local field name %q is empty or listed twice", name)
 			return
 		}
 	}
 	if (f.Type == pact.TypePerson) != (in.MatchBy == "email") {
-		n.Fail("binding.match_by", "state match_by: email for a person, and for nothing else", "a person is matched by email")
+		n.Fail("binding.match_by", "use match_by: email on person fields only", "match_by: email is required for a person field and not allowed for others")
 		if f.Type == pact.TypePerson {
 			suggestKey(n, "match_by", "email")
 		}
@@ -156,14 +156,14 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	mapped, computed := in.Map.Shape() != yamlfile.Absent, hasExpressions(in)
 	switch {
 	case mapped && computed:
-		in.Map.Fail("binding.map", "keep one of them", "map and read/write are both given")
+		in.Map.Fail("binding.map", "remove one of them", "map cannot be combined with read or write")
 		return
 	case mapped:
 		l.table(r, in)
 	case computed:
 		l.expressions(n, r, in)
 	case len(r.Locals) > 1:
-		n.Fail("binding.local_field", "give a map, or read and write", "several local fields need a rule")
+		n.Fail("binding.local_field", "add map, or read and write", "several local fields need a table or expressions")
 	case f.Type == pact.TypeEnum:
 		r.Table = identityTable(f, n.Path)
 	}
@@ -185,12 +185,12 @@ func (l *loader) checkType(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool
 		return l.set(n, r, in)
 	}
 	if in.Except.Shape() != yamlfile.Absent {
-		in.Except.FailKey("binding.except", "remove the key", "only a set leaves elements out")
+		in.Except.FailKey("binding.except", "remove the key", "except applies only to sets")
 		in.Except.FixByRemoving()
 	}
 	if whole := r.Field.Type == pact.TypeCounter || r.Field.Type == pact.TypeJSON; whole && (in.Map.Shape() != yamlfile.Absent || hasExpressions(in) ||
 		in.Default.Shape() != yamlfile.Absent || len(r.Locals) > 1) {
-		n.Fail("binding.rule_not_allowed", "keep field and direction", "a %s is one local field, as it is", r.Field.Type)
+		n.Fail("binding.rule_not_allowed", "use only field and direction", "a %s field maps to one local field, without map, read, write or default", r.Field.Type)
 		return false
 	}
 	return true
@@ -203,7 +203,7 @@ func (l *loader) people(r *mapping.Rule, in *fieldFile) bool {
 	case in.People.Shape() == yamlfile.Absent:
 		return true
 	case r.Field.Type != pact.TypePerson || in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent:
-		in.People.FailKey("binding.people", "remove the key", "only a person without map, read and write has a table of people")
+		in.People.FailKey("binding.people", "remove the key", "people applies only to person fields without map or read")
 		in.People.FixByRemoving()
 	case isText:
 		r.People = namedPeople(in.People, path, l.read)
@@ -222,10 +222,10 @@ func (l *loader) defaultValue(n yamlfile.Node, r *mapping.Rule, in *fieldFile) b
 	v, p := mapping.Coerce(r.Field.Type, l.value(in.Default))
 	switch {
 	case r.Direction == mapping.Receive:
-		l.doc.Fail("binding.default", path, "remove the key", "the field is not sent: nothing reads what is empty")
+		l.doc.Fail("binding.default", path, "remove the key", "default has no effect on a field that is only received")
 		in.Default.FixByRemoving()
 	case p != nil || v.IsNull() || r.Checker.Check(v) != nil:
-		l.doc.Fail("binding.default", path, valueHint(r.Field, in.Default), "the pact's field %s does not allow this value", r.Field.Name)
+		l.doc.Fail("binding.default", path, valueHint(r.Field, in.Default), "invalid value for pact field %s", r.Field.Name)
 	default:
 		r.Default = v
 		return true
@@ -246,7 +246,7 @@ func valueHint(f *pact.Field, n yamlfile.Node) string {
 
 func (l *loader) expressions(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	if in.Read.Shape() == yamlfile.Absent {
-		n.Fail("binding.expression", "add read: the agent compares what is shown before it writes", "write has no read")
+		n.Fail("binding.expression", "add read; the agent reads the current value before it writes", "write requires read")
 		return
 	}
 	r.Read = l.compiler.Read(in.Read, r.Field.Type)
@@ -254,7 +254,7 @@ func (l *loader) expressions(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	case in.Write.Shape() != yamlfile.Absent:
 		r.Write = l.compiler.Write(in.Write, r.Field.Type)
 	case r.Direction != mapping.Send:
-		n.Fail("binding.expression", "add write, or state direction: send", "read has no write")
+		n.Fail("binding.expression", "add write, or set direction: send", "read requires write, unless the field is only sent")
 	}
 }
 
@@ -285,8 +285,8 @@ func (l *loader) checkRef(n yamlfile.Node, in *fieldFile) bool {
 	if in.Map.Shape() == yamlfile.Absent && in.Default.Shape() == yamlfile.Absent && in.Except.Shape() == yamlfile.Absent && in.Unmapped == "" {
 		return true
 	}
-	n.Fail("binding.ref", "keep field and direction, and read and write where the system does not show bare keys",
-		"a link names records: it has no map, default, except or unmapped")
+	n.Fail("binding.ref", "use only field and direction, and read and write if the system does not return plain record keys",
+		"a ref field cannot have map, default, except or unmapped")
 	return false
 }
 
@@ -297,7 +297,7 @@ func (l *loader) set(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	for _, item := range in.Except.Items() {
 		text, ok := item.Text()
 		if !ok || strings.TrimSpace(text) == "" {
-			item.Fail("binding.except", "", "is no element")
+			item.Fail("binding.except", "", "must be a non-empty string")
 			continue
 		}
 		r.Except[strings.TrimSpace(text)] = true
@@ -306,7 +306,7 @@ func (l *loader) set(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 		in.Except.Want(yamlfile.List)
 	}
 	if len(r.Locals) > 1 || in.Unmapped != "" || in.Default.Shape() != yamlfile.Absent || hasExpressions(in) {
-		n.Fail("binding.set", "keep field, direction, except and map", "a set is one local field, whose elements are mapped one by one")
+		n.Fail("binding.set", "use only field, direction, except and map", "a set maps to one local field, without read, write, default or unmapped")
 		return false
 	}
 	return true
@@ -328,14 +328,14 @@ func (l *loader) format(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	}
 	switch {
 	case r.Field.Type != pact.TypeRichText && r.Field.Type != pact.TypeComments:
-		l.doc.Fail("binding.format", path, "remove the key, or make the pact's field richtext", "%s has no markup", r.Field.Type)
+		l.doc.Fail("binding.format", path, "remove the key, or make the pact's field richtext", "format does not apply to a %s field", r.Field.Type)
 		if word, ok := n.Get("format"); ok {
 			word.FixByRemoving()
 		}
 	case !slices.Contains(known, in.Format):
-		l.doc.FailKeyword("binding.format", path, in.Format, known, "format %q is not known", in.Format)
+		l.doc.FailKeyword("binding.format", path, in.Format, known, "unknown format %q", in.Format)
 	case in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent || len(r.Locals) != 1:
-		l.doc.Fail("binding.format", path, "keep one of them", "a text with markup stands in one field, without map and without read")
+		l.doc.Fail("binding.format", path, "remove one of them", "format cannot be combined with map, read or several local fields")
 	default:
 		r.Format, r.FormatOverride = markup.Format(in.Format), markup.Format(in.Format)
 		return true
@@ -357,10 +357,10 @@ func (l *loader) debounce(r *mapping.Rule, in *fieldFile) {
 	text, _ := in.Debounce.Text()
 	switch d, err := time.ParseDuration(text); {
 	case r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter || r.Direction == mapping.Receive:
-		in.Debounce.FailKey("binding.debounce", "remove the key", "only a single value that is sent can wait")
+		in.Debounce.FailKey("binding.debounce", "remove the key", "debounce does not apply to sets, counters or fields that are only received")
 		in.Debounce.FixByRemoving()
 	case err != nil || d < minDebounce || d > maxDebounce:
-		in.Debounce.Fail("binding.debounce", "write it with its unit, such as 30s or 2m", "want a time of 1s to 1h")
+		in.Debounce.Fail("binding.debounce", "write a duration such as 30s or 2m", "debounce must be between 1s and 1h")
 		in.Debounce.FixByReplacing("30s")
 	default:
 		r.Debounce = d
@@ -388,13 +388,13 @@ func (l *loader) via(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	switch {
 	case in.Via == "":
 		if isSet, ok := n.Get("workflow"); ok {
-			isSet.FailKey("binding.via", "state via: transition", "nothing walks this workflow")
+			isSet.FailKey("binding.via", "add via: transition", "workflow has no effect without via")
 			n.FixByAdding("via", viaTransition)
 		}
 	case in.Via != viaTransition:
-		l.doc.FailKeyword("binding.via", word.Path, in.Via, []string{viaTransition}, "via is %q", in.Via)
+		l.doc.FailKeyword("binding.via", word.Path, in.Via, []string{viaTransition}, "invalid value %q for via", in.Via)
 	case r.Field.Type != pact.TypeEnum || len(r.Locals) != 1 || r.Direction == mapping.Send:
-		word.FailKey("binding.via", "remove the key", "only an enum that is written to one local field has transitions")
+		word.FailKey("binding.via", "remove the key", "via applies only to an enum that is written to one local field")
 		word.FixByRemoving()
 	default:
 		r.ViaTransition, r.Workflow = true, l.statuses(in.Workflow)

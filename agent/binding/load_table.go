@@ -45,8 +45,8 @@ func (l *loader) table(r *mapping.Rule, in *fieldFile) {
 			cells = e.Value.Items()
 		}
 		if len(r.Locals) > 1 && len(cells) == len(r.Locals) && !slices.ContainsFunc(cells, func(n yamlfile.Node) bool { return n.Shape() == yamlfile.List }) {
-			e.Value.Fail("binding.map", "write [[A, B]]: a list of ways to say it, each with one element for every local field",
-				"%s is said by %d local fields together", e.Key, len(r.Locals))
+			e.Value.Fail("binding.map", "write [[A, B]]: a list of combinations, each with one value per local field",
+				"the row for %s needs combinations of %d local values", e.Key, len(r.Locals))
 			e.Value.FixByReplacing("[" + e.Value.Raw() + "]")
 			continue
 		}
@@ -80,7 +80,7 @@ func (l *loader) rowKey(f *pact.Field, e yamlfile.Entry) (value.Value, bool) {
 		}
 	}
 	if f.Type == pact.TypeEnum && !slices.Contains(f.Values, e.Key) {
-		e.Value.FailKey("binding.enum_value", yamlfile.DidYouMean(e.Key, f.Values), "the pact's %s has no value %q", f.Name, e.Key)
+		e.Value.FailKey("binding.enum_value", yamlfile.DidYouMean(e.Key, f.Values), "pact field %s has no value %q", f.Name, e.Key)
 		return v, false
 	}
 	if err := pact.CheckValue(f, v); err != nil {
@@ -93,14 +93,14 @@ func (l *loader) rowKey(f *pact.Field, e yamlfile.Entry) (value.Value, bool) {
 func (l *loader) cell(n yamlfile.Node, width int) ([]value.Value, bool) {
 	if width == 1 {
 		if s := n.Shape(); s != yamlfile.Scalar && s != yamlfile.Null {
-			n.Fail("binding.map", "write one value, or a list of values that all mean the same", "is %s, want one local value", s)
+			n.Fail("binding.map", "write one value, or a list of equivalent values", "is %s, want one local value", s)
 			return nil, false
 		}
 		return []value.Value{l.value(n)}, true
 	}
 	if items := n.Items(); len(items) != width {
-		n.Fail("binding.map", "write it as [[a, b], [c, d]]: one inner list for each way to say it",
-			"want a list of %d local values, one for each of fields", width)
+		n.Fail("binding.map", "write [[a, b], [c, d]]: one inner list per combination",
+			"want a list of %d local values, one per local field", width)
 		return nil, false
 	}
 	tuple := make([]value.Value, width)
@@ -113,13 +113,13 @@ func (l *loader) cell(n yamlfile.Node, width int) ([]value.Value, bool) {
 // with loads the extra local fields that are written together with each enum value.
 func (l *loader) with(f *pact.Field, n yamlfile.Node) map[string]map[string]value.Value {
 	if f.Type != pact.TypeEnum {
-		n.Fail("binding.with", "", "only rows of an enum have extras")
+		n.Fail("binding.with", "", "with applies only to enum fields")
 		return nil
 	}
 	out := map[string]map[string]value.Value{}
 	for _, e := range n.Entries() {
 		if !slices.Contains(f.Values, e.Key) {
-			e.Value.FailKey("binding.enum_value", yamlfile.DidYouMean(e.Key, f.Values), "the pact's %s has no value %q", f.Name, e.Key)
+			e.Value.FailKey("binding.enum_value", yamlfile.DidYouMean(e.Key, f.Values), "pact field %s has no value %q", f.Name, e.Key)
 			continue
 		}
 		out[e.Key] = l.values(e.Value)

@@ -22,8 +22,8 @@ func TestOnDelete(t *testing.T) {
 		"on_delete: {comment: deleted by the partner, set: {status: Closed}}": {want: model.DeletePolicy{
 			Comment: "deleted by the partner", Set: map[string]value.Value{"status": value.Text("Closed")},
 		}},
-		"on_delete: destroy":         {fails: "/on_delete: on_delete cannot be destroy (hold, ignore, delete"},
-		"on_delete: {}":              {fails: "/on_delete: says nothing"},
+		"on_delete: destroy":         {fails: "/on_delete: on_delete cannot be destroy (use hold, ignore, delete"},
+		"on_delete: {}":              {fails: "/on_delete: on_delete needs set or comment"},
 		"on_delete: {sets: {a: b}}":  {fails: `unknown key "sets"`},
 		"on_delete: [delete, close]": {fails: "/on_delete: on_delete cannot be a list"},
 	} {

@@ -17,7 +17,7 @@ const KindPeople = "People"
 const maxPeople = 100_000
 
 type peopleFile struct {
-	People yamlfile.Node `yaml:"people,required" as:"table" doc:"person of the pact: who that is here; of several the first is written, all are read"`
+	People yamlfile.Node `yaml:"people,required" as:"table" doc:"table from a person's email address in the pact to the local user name or address. In a list, the first is written and all are read"`
 }
 
 // LoadPeople loads a people file. The table is nil if there are findings.
@@ -49,7 +49,7 @@ func readPeople(n yamlfile.Node) *mapping.People {
 		row := mapping.Row{Path: e.Value.Path}
 		who, p := mapping.ParsePerson(e.Key)
 		if p != nil || who.AsText() != e.Key {
-			e.Value.FailKey("people.person", "write a lower-case e-mail address", "%q is no person of a pact", e.Key)
+			e.Value.FailKey("people.person", "write an email address in lower case", "%q is not a valid email address for a pact", e.Key)
 			continue
 		}
 		row.Value = who
@@ -60,12 +60,12 @@ func readPeople(n yamlfile.Node) *mapping.People {
 		for _, name := range names {
 			text, ok := name.Text()
 			if text = strings.TrimSpace(text); !ok || text == "" {
-				name.Fail("yaml.type", "", "is no name or address")
+				name.Fail("yaml.type", "", "must be a user name or email address")
 				continue
 			}
 			key := strings.ToLower(text)
 			if other, duplicate := local[key]; duplicate {
-				name.Fail("people.duplicate", "remove one of them", "%q is also %s", text, other)
+				name.Fail("people.duplicate", "remove one of them", "%q is already mapped to %s", text, other)
 				continue
 			}
 			local[key] = e.Key
@@ -122,7 +122,7 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 			return src, doc.Findings()
 		}
 		if src, ok = n.Replacement(inlinePeople(people)).Apply(src); !ok {
-			n.Fail("binding.people", "write the path on one line", "the path cannot be read as it is written")
+			n.Fail("binding.people", "write the path on one line", "the path spans several lines")
 			return src, doc.Findings()
 		}
 	}
@@ -132,7 +132,7 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 // namedPeople loads the people file at path.
 func namedPeople(n yamlfile.Node, path string, read func(path string) ([]byte, error)) *mapping.People {
 	if read == nil {
-		n.Fail("binding.people", "", "%q cannot be read here", path)
+		n.Fail("binding.people", "", "cannot read people file %q: the table must be inline here", path)
 		return nil
 	}
 	src, err := read(path)
@@ -142,7 +142,7 @@ func namedPeople(n yamlfile.Node, path string, read func(path string) ([]byte, e
 	}
 	people, findings := LoadPeople(path, src)
 	if len(findings) > 0 {
-		n.Fail("binding.people", "mend the table: entente config lint "+path, "%s", findings[0].Error())
+		n.Fail("binding.people", "for all errors, run entente config lint "+path, "%s", findings[0].Error())
 		return nil
 	}
 	return people

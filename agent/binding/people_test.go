@@ -49,7 +49,7 @@ func TestPeople(t *testing.T) {
 			t.Errorf("%s reads as %s %v", local, got, p)
 		}
 		if writes, p := b.Put("assignee", got, locals{"a": value.Text(local)}); p != nil || len(writes) > 0 {
-			t.Errorf("%s is shown, yet written: %v %v", local, writes, p)
+			t.Errorf("the current value %s is written again: %v %v", local, writes, p)
 		}
 	}
 	for person, want := range map[string]string{
@@ -62,14 +62,14 @@ func TestPeople(t *testing.T) {
 	// This address is Bob's local name, so writing it would assign Bob.
 	writes, p := b.Put("assignee", value.Text("bob@corp.example"), locals{"a": value.Text("asmith")})
 	if cleared, ok := writes["a"]; p != nil || !ok || !cleared.IsNull() {
-		t.Errorf("a person whose address is somebody else here is written as %v, %+v; want the field cleared", writes, p)
+		t.Errorf("a person whose address is another user's local name is written as %v, %+v; want the field cleared", writes, p)
 	}
 	if _, p := b.Get("assignee", locals{"a": value.Text("nobody")}); p == nil || !p.Clear {
 		t.Errorf("no person: %+v", p)
 	}
 	other, _ := loadFiles(t, fields, map[string]string{"people.yaml": strings.Replace(peopleText, "asmith", "ann", 1)})
 	if other.Revision() == b.Revision() {
-		t.Error("another table of people, the same revision")
+		t.Error("changing the people table did not change the revision")
 	}
 	// The stored source compiles to the same binding without the people file.
 	_, text := b.Source()
@@ -85,10 +85,10 @@ func TestPeople(t *testing.T) {
 func TestInvalidPeopleFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"people: [a]": `p.yaml:3:1: yaml.type: /people: is a list, want a mapping (write KEY: VALUE, without dashes)`,
-		"people: {Ann@acme.example: ann, bob: b}": `p.yaml:3:10: people.person: /people/Ann@acme.example: "Ann@acme.example" is no person of a pact (write a lower-case e-mail address)
-p.yaml:3:33: people.person: /people/bob: "bob" is no person of a pact (write a lower-case e-mail address)`,
-		"people: {a@x.example: ann, b@x.example: [bob, ANN]}": `p.yaml:3:47: people.duplicate: /people/b@x.example/1: "ANN" is also a@x.example (remove one of them)`,
-		"people: {a@x.example: 7}":                            `p.yaml:3:23: yaml.type: /people/a@x.example: is no name or address`,
+		"people: {Ann@acme.example: ann, bob: b}": `p.yaml:3:10: people.person: /people/Ann@acme.example: "Ann@acme.example" is not a valid email address for a pact (write an email address in lower case)
+p.yaml:3:33: people.person: /people/bob: "bob" is not a valid email address for a pact (write an email address in lower case)`,
+		"people: {a@x.example: ann, b@x.example: [bob, ANN]}": `p.yaml:3:47: people.duplicate: /people/b@x.example/1: "ANN" is already mapped to a@x.example (remove one of them)`,
+		"people: {a@x.example: 7}":                            `p.yaml:3:23: yaml.type: /people/a@x.example: must be a user name or email address`,
 	} {
 		p, findings := binding.LoadPeople("p.yaml", []byte("apiVersion: entente/v1\nkind: People\n"+text))
 		if got := yamlfile.Err(findings); p != nil || got == nil || got.Error() != want {
@@ -115,7 +115,7 @@ func TestUnmappedClear(t *testing.T) {
 		t.Errorf("%v %v", writes, p)
 	}
 	if writes, p := b.Put("status", value.Null(), locals{"s": value.Text("Odd")}); p != nil || len(writes) > 0 {
-		t.Errorf("what reads as nothing was cleared: %v %v", writes, p)
+		t.Errorf("a value that reads as empty was cleared: %v %v", writes, p)
 	}
 }
 
@@ -140,7 +140,7 @@ func TestDefault(t *testing.T) {
 func TestExpensiveExpressionWarns(t *testing.T) {
 	_, findings := loadFiles(t, `match: it.labels.exists(a, it.labels.exists(b, it.labels.exists(c, a + b == c)))
 fields: {title: t}`, nil)
-	if len(findings) != 1 || !findings[0].Warning || findings[0].Code != "binding.expensive" || !strings.Contains(findings[0].Message, "3 loops stand inside each other") {
+	if len(findings) != 1 || !findings[0].Warning || findings[0].Code != "binding.expensive" || !strings.Contains(findings[0].Message, "3 loops are nested") {
 		t.Errorf("%v", yamlfile.Err(findings))
 	}
 	for _, cheap := range []string{`"todev" in it.labels`, `it.labels.exists(l, l == "todev")`, `it.a != "" && it.b.startsWith("x") || it.c.matches("^a.*b$")`} {

@@ -20,8 +20,8 @@ const (
 
 // numberAndURLFields is the schema of the pseudo-fields.
 var numberAndURLFields = []connectors.FieldSchema{
-	{Name: localNumber, Label: "what people call the record", Kind: connectors.FieldText, ReadOnly: true},
-	{Name: localURL, Label: "the record's page", Kind: connectors.FieldText, ReadOnly: true},
+	{Name: localNumber, Label: "Ticket number", Kind: connectors.FieldText, ReadOnly: true},
+	{Name: localURL, Label: "Web address", Kind: connectors.FieldText, ReadOnly: true},
 }
 
 func readsNumberOrURL(r *mapping.Rule) bool {
@@ -35,8 +35,8 @@ func (l *loader) checkNumberOrURL(n yamlfile.Node, r *mapping.Rule) {
 	}
 	l.b.usesNumberOrURL = true
 	if r.Direction != mapping.Send || len(r.Field.Writers) != 1 {
-		n.Fail("binding.number_or_url", "state direction: send, with this site as the one writer in the pact",
-			"a record's number and URL are its system's own: nobody else can write them")
+		n.Fail("binding.number_or_url", "set direction: send, and make this site the field's only writer in the pact",
+			"$number and $url are read-only, so the field can only be sent")
 	}
 }
 

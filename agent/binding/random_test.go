@@ -123,7 +123,7 @@ func TestLawsOfRandomBindings(t *testing.T) {
 // checkLaws checks the mapping laws for one random value, and applies the writes to local.
 func (r *drawnRule) checkLaws(t *rapid.T, b *binding.Binding, f *pact.Field, local locals) {
 	if v, p := b.Get(f.Name, local); p == nil && !b.Equivalent(f.Name, v, local) {
-		t.Fatalf("get-put: %s is shown, yet written", v)
+		t.Fatalf("get-put: the current value %s is written again", v)
 	}
 	v := drawPactValue(t, f)
 	writes, p := b.Put(f.Name, v, local)

@@ -54,7 +54,7 @@ func TestRefsAreLocalKeys(t *testing.T) {
 		t.Errorf("blocks is %s, %v", v, p)
 	}
 	if w, p := b.Put("parent", value.Text("7"), local); p != nil || len(w) > 0 {
-		t.Errorf("what stands is written: %v, %v", w, p)
+		t.Errorf("the current value is written again: %v, %v", w, p)
 	}
 	if w, p := b.Put("parent", value.Text("8"), local); p != nil || !w["up"].Equal(value.Text("/i/8")) {
 		t.Errorf("writes %v, %v", w, p)
@@ -79,7 +79,7 @@ func TestRefsNeedLinkFields(t *testing.T) {
 	}
 	schema.Fields[0].Kind, schema.Fields[1].Kind = connectors.FieldSet, connectors.FieldText
 	if got := b.CheckSchema(schema); len(got) != 2 || got[0].Code != "binding.kind" {
-		t.Errorf("texts are taken for links: %v", got)
+		t.Errorf("text fields are accepted for references: %v", got)
 	}
 }
 

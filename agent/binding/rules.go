@@ -141,7 +141,7 @@ func (b *Binding) NextTransition(f crdt.Field, goal map[string]value.Value, rec 
 		return nil, &model.Problem{
 			Code:       mapping.CodeNoPath,
 			Message:    fmt.Sprintf("no known transitions lead from %s to %s", mapping.Labels([]value.Value{from}), mapping.Labels([]value.Value{to})),
-			Suggestion: "state them under workflow, or move the record by hand",
+			Suggestion: "add the transitions under workflow, or change the status manually",
 		}
 	case 1:
 		return goal, nil

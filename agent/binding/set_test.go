@@ -87,10 +87,10 @@ func TestCheckWrites(t *testing.T) {
 
 func TestSetCases(t *testing.T) {
 	b := load(t, Labels+`tests:
-  - name: a private label stays home
+  - name: an excepted label is not sent
     local: {tags: [todev, Fault]}
     expect: {sent: {labels: [bug]}}
-  - name: and survives what arrives
+  - name: an excepted label survives a write
     local: {tags: [todev, Fault]}
     receive: {labels: [new]}
     expect: {writes: {tags: [new, todev]}}

@@ -29,31 +29,31 @@ type testCase struct {
 }
 
 type testCaseFile struct {
-	Name    string        `yaml:"name,required" doc:"what the case shows"`
-	Local   yamlfile.Node `yaml:"local" as:"shown" doc:"what the system shows: local field, value"`
-	Receive yamlfile.Node `yaml:"receive" as:"shared" doc:"what arrives from elsewhere: field of the pact, value"`
-	Entry   *entryFile    `yaml:"entry" doc:"an entry of one of the record's logs: a comment, a file"`
+	Name    string        `yaml:"name,required" doc:"name of the test case"`
+	Local   yamlfile.Node `yaml:"local" as:"shown" doc:"values of the local record, by local field"`
+	Receive yamlfile.Node `yaml:"receive" as:"shared" doc:"values received from other systems, by pact field"`
+	Entry   *entryFile    `yaml:"entry" doc:"a local comment, worklog or attachment"`
 	Expect  struct {
-		Sent   yamlfile.Node `yaml:"sent" as:"shared" doc:"fields of the pact as they are sent"`
-		Writes yamlfile.Node `yaml:"writes" as:"shown" doc:"exactly what is written to the system; {} is nothing"`
-		Steps  yamlfile.Node `yaml:"steps" as:"statuses" doc:"field of the pact with via: the local statuses that are written, in their order"`
-		Enters *bool         `yaml:"matches" doc:"whether the record matches"`
-		Leaves *bool         `yaml:"entry_sent" doc:"whether the entry travels"`
-	} `yaml:"expect,required" doc:"what is to come of it, at least one of them"`
+		Sent   yamlfile.Node `yaml:"sent" as:"shared" doc:"expected pact values for local"`
+		Writes yamlfile.Node `yaml:"writes" as:"shown" doc:"all local values expected to be written for receive; {} expects no write"`
+		Steps  yamlfile.Node `yaml:"steps" as:"statuses" doc:"expected local statuses in the order they are written, by pact field; needs via: transition"`
+		Enters *bool         `yaml:"matches" doc:"whether the record satisfies match"`
+		Leaves *bool         `yaml:"entry_sent" doc:"whether the entry is sent"`
+	} `yaml:"expect,required" doc:"expected results; at least one key is required"`
 }
 
 // entryFile is a comment, worklog or attachment in a test case.
 type entryFile struct {
-	Collection crdt.Field `yaml:"collection,required" doc:"field of the pact that the log is"`
+	Collection crdt.Field `yaml:"collection,required" doc:"pact field of the collection, such as comments"`
 	Body       string     `yaml:"body" doc:"text of a comment or worklog"`
-	Internal   bool       `yaml:"internal" doc:"whether only the system's own people see it"`
+	Internal   bool       `yaml:"internal" doc:"whether the entry is internal, that is, hidden from customers"`
 	Author     struct {
-		Name  string `yaml:"name" doc:"as the system shows it"`
-		Email string `yaml:"email" doc:"e-mail address"`
-	} `yaml:"author" doc:"who wrote it"`
-	Name  string `yaml:"name" doc:"name of a file"`
-	Media string `yaml:"media" doc:"media type of a file"`
-	Bytes int64  `yaml:"bytes" doc:"size of a file"`
+		Name  string `yaml:"name" doc:"display name"`
+		Email string `yaml:"email" doc:"email address"`
+	} `yaml:"author" doc:"author of the entry"`
+	Name  string `yaml:"name" doc:"file name of an attachment"`
+	Media string `yaml:"media" doc:"media type of an attachment"`
+	Bytes int64  `yaml:"bytes" doc:"size of an attachment"`
 }
 
 // tests loads the list of test cases at n.
@@ -77,7 +77,7 @@ func (l *loader) tests(n yamlfile.Node) []testCase {
 		}
 		l.entry(item, &in, &c)
 		if c.sent == nil && c.writes == nil && c.matches == nil && c.entrySent == nil && len(c.steps) == 0 {
-			item.Fail("binding.test", "state under expect what is sent, what it writes, whether it enters, or whether the entry leaves", "the case expects nothing")
+			item.Fail("binding.test", "add sent, writes, steps, matches or entry_sent under expect", "the test case has no expectation")
 		}
 		out = append(out, c)
 	}
@@ -87,7 +87,7 @@ func (l *loader) tests(n yamlfile.Node) []testCase {
 // entry loads the collection entry of a test case into c.
 func (l *loader) entry(item yamlfile.Node, in *testCaseFile, c *testCase) {
 	if (in.Entry == nil) != (in.Expect.Leaves == nil) {
-		item.Fail("binding.test", "state both", "an entry and whether it leaves belong together")
+		item.Fail("binding.test", "add the missing key", "entry and expect.entry_sent must be used together")
 	}
 	if c.entrySent = in.Expect.Leaves; in.Entry == nil {
 		return
@@ -100,7 +100,7 @@ func (l *loader) entry(item yamlfile.Node, in *testCaseFile, c *testCase) {
 			known = append(known, string(r.Name))
 		}
 		n, _ := item.Get("entry")
-		n.Fail("binding.unknown_field", yamlfile.DidYouMean(string(e.Collection), known), "the binding maps no log %q", e.Collection)
+		n.Fail("binding.unknown_field", yamlfile.DidYouMean(string(e.Collection), known), "the binding maps no collection %q", e.Collection)
 		return
 	}
 	c.collection = l.b.collections[at]
@@ -125,7 +125,7 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 		}
 		if _, isSet := l.doc.Get("/fields/" + name); l.b.fields[f.Name] == nil {
 			if !isSet { // otherwise its rule already has a finding
-				at.FailKey("binding.unknown_field", "map it under fields, or leave it out of the case", "the binding does not map %s", name)
+				at.FailKey("binding.unknown_field", "map it under fields, or remove it from the test case", "the binding does not map %s", name)
 			}
 			continue
 		}
@@ -144,8 +144,8 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 const KindTest = "BindingTest"
 
 type testFile struct {
-	Binding string        `yaml:"binding,required" doc:"metadata.name of the binding that is tested"`
-	Tests   yamlfile.Node `yaml:"tests,required" as:"tests" doc:"cases, as in a binding's file"`
+	Binding string        `yaml:"binding,required" doc:"metadata.name of the binding to test"`
+	Tests   yamlfile.Node `yaml:"tests,required" as:"tests" doc:"test cases, as under tests in a binding"`
 }
 
 // TestedBinding returns the name of the binding that a test file is for, or "" if it names none.

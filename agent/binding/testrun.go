@@ -86,7 +86,7 @@ func (run *testRun) checkMatch() {
 	case c.matches != nil && *c.matches != matches:
 		run.fail("/expect/matches", "match", fmt.Sprint(*c.matches), fmt.Sprint(matches), "got %t, want %t", matches, *c.matches)
 	case len(c.sent) > 0 && !matches:
-		run.fail("/expect/sent", "match", "true", "false", "nothing is sent: match keeps the record out")
+		run.fail("/expect/sent", "match", "true", "false", "nothing is sent: the record does not satisfy match")
 	}
 }
 
@@ -141,7 +141,7 @@ func (run *testRun) checkSteps() {
 		f, want, path := crdt.Field(name), run.c.steps[name], yamlfile.Join("/expect/steps", name)
 		v, received := run.c.receive[f]
 		if !received || !run.b.UsesTransitions(f) {
-			run.fail(path, name, "", "", "%s is not received via transition", name)
+			run.fail(path, name, "", "", "steps needs a value for %s under receive, and a rule with via: transition", name)
 			continue
 		}
 		run.markCovered(f, v)
@@ -164,7 +164,7 @@ func (run *testRun) checkEntrySent() {
 		run.fail("/entry", field, fmt.Sprint(want), "", "%s", p.Message)
 	} else if got != want {
 		if why == "" {
-			why = "nothing keeps it"
+			why = "no rule excludes it"
 		}
 		run.fail("/expect/entry_sent", field, fmt.Sprint(want), fmt.Sprint(got), "got %t, want %t: %s", got, want, why)
 	}

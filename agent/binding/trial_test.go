@@ -61,16 +61,16 @@ func TestTryEntryGivesReason(t *testing.T) {
 		why   string
 	}{
 		{connectors.Entry{Body: "hello"}, ""},
-		{connectors.Entry{Body: "hello", Internal: true}, "send keeps it"},
-		{connectors.Entry{Body: "[home] hello"}, "send keeps it"},
+		{connectors.Entry{Body: "hello", Internal: true}, "the send expression excludes it"},
+		{connectors.Entry{Body: "[home] hello"}, "the send expression excludes it"},
 	} {
 		if sent, why := comments.Try(c.entry); why != c.why || sent != (why == "") {
-			t.Errorf("%+v: leaves %t, because %q", c.entry, sent, why)
+			t.Errorf("%+v: sent %t, reason %q", c.entry, sent, why)
 		}
 	}
 	plain := load(t, "fields: {title: a, comments: {field: comments}}").CollectionRules()[0]
 	if sent, why := plain.Try(connectors.Entry{Internal: true}); sent || why != "it is internal" {
-		t.Errorf("leaves %t, because %q", sent, why)
+		t.Errorf("sent %t, reason %q", sent, why)
 	}
 }
 
@@ -79,8 +79,8 @@ func TestCasesWithEntries(t *testing.T) {
 	for src, want := range map[string]string{
 		"  - {name: a, entry: {collection: comments, body: hi}, expect: {entry_sent: true}}":      "",
 		"  - {name: a, entry: {collection: comments, body: secret}, expect: {entry_sent: false}}": "",
-		"  - {name: a, entry: {collection: comments, body: secret}, expect: {entry_sent: true}}":  "got false, want true: send keeps it",
-		"  - {name: a, entry: {collection: comments, body: hi}, expect: {entry_sent: false}}":     "got true, want false: nothing keeps it",
+		"  - {name: a, entry: {collection: comments, body: secret}, expect: {entry_sent: true}}":  "got false, want true: the send expression excludes it",
+		"  - {name: a, entry: {collection: comments, body: hi}, expect: {entry_sent: false}}":     "got true, want false: no rule excludes it",
 	} {
 		failed := load(t, fields+src).TestFindings()
 		if (want == "") != (len(failed) == 0) || want != "" && !strings.Contains(failed[0].Message, want) {
@@ -88,9 +88,9 @@ func TestCasesWithEntries(t *testing.T) {
 		}
 	}
 	for src, want := range map[string]string{
-		"  - {name: a, entry: {collection: comments}, expect: {matches: true}}":   "belong together",
-		"  - {name: a, expect: {entry_sent: true}}":                               "belong together",
-		"  - {name: a, entry: {collection: coments}, expect: {entry_sent: true}}": `no log "coments"`,
+		"  - {name: a, entry: {collection: comments}, expect: {matches: true}}":   "used together",
+		"  - {name: a, expect: {entry_sent: true}}":                               "used together",
+		"  - {name: a, entry: {collection: coments}, expect: {entry_sent: true}}": `no collection "coments"`,
 	} {
 		text := "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: ops-incidents\nsystem: {name: s}\n" + fields + src
 		if _, findings := binding.Load("b.yaml", []byte(text), samplePact(t)); len(findings) == 0 || !strings.Contains(findings[0].Message, want) {

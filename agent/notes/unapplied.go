@@ -110,7 +110,7 @@ func unappliedNote(h *holds.Hold, field string, from crdt.Site, text string) *no
 	case h.Code == mapping.CodeUnmapped:
 		reason, action = "The sync has no matching value in this system.", "ask your administrator to add this value to the sync."
 	case h.Code == mapping.CodeNoPath:
-		reason, action = "The sync knows no way to it in this ticket's workflow.", "move the ticket there by hand, or ask your administrator."
+		reason, action = "This ticket's workflow has no known path to that status.", "move the ticket there by hand, or ask your administrator."
 	case h.Code == "value.stuck", h.Code == "value.overridden":
 		reason = "This system did not keep the value."
 	}

@@ -54,7 +54,7 @@ func (c *Config) message(e entry, records []string) Message {
 	title, cleared, command := describe(e.Problem)
 	if e.cleared() {
 		m.Type, title = TypeCleared, "cleared: "+cleared
-		m.Text = "The problem that began at " + since + " no longer waits for you."
+		m.Text = "The problem that began at " + since + " no longer needs attention."
 	} else {
 		m.Records, m.Command = records, command+" --socket "+shellWord(c.Socket)
 		var lines []string

@@ -17,45 +17,45 @@ const Kind = "Pact"
 
 type file struct {
 	Metadata struct {
-		Name    crdt.Pact `yaml:"name,required" doc:"name of the pact: lower-case letters, digits, inner hyphens"`
-		Version uint32    `yaml:"version,required" doc:"version of the pact, from 1; each change is one more"`
-	} `yaml:"metadata,required" doc:"which pact the file is"`
-	Members []crdt.Site `yaml:"members,required" doc:"sites that share it, 2 to 64"`
-	Record  crdt.Type   `yaml:"record,required" doc:"what one record is: ticket, contact"`
+		Name    crdt.Pact `yaml:"name,required" doc:"name of the pact: lower-case letters, digits and inner hyphens"`
+		Version uint32    `yaml:"version,required" doc:"version of the pact; starts at 1 and increases by 1 with each change"`
+	} `yaml:"metadata,required" doc:"identifies the pact"`
+	Members []crdt.Site `yaml:"members,required" doc:"sites that share records under this pact; 2 to 64"`
+	Record  crdt.Type   `yaml:"record,required" doc:"type of the shared records, such as ticket or contact"`
 	Delete  struct {
-		Grant []crdt.Site `yaml:"grant,required" doc:"sites whose deletes travel; [] is nobody's"`
-	} `yaml:"delete" doc:"who may delete for everybody. Without it nobody's delete travels"`
+		Grant []crdt.Site `yaml:"grant,required" doc:"sites whose deletes are synced; [] for none"`
+	} `yaml:"delete" doc:"permission to delete a record at all sites; by default, deletes are not synced"`
 	Merge struct {
-		Grant []crdt.Site `yaml:"grant,required" doc:"sites that may"`
-	} `yaml:"merge" doc:"who may say that two records are one, and take that back"`
-	Key    []crdt.Field     `yaml:"key" doc:"fields whose values together name a record, such as an article number: sites that hold the same thing already meet in one record. Each is required"`
-	Limits limits           `yaml:"limits" doc:"limits of this pact; without them the hub's hold"`
-	Fields map[string]field `yaml:"fields,required" doc:"shared field: what it is"`
+		Grant []crdt.Site `yaml:"grant,required" doc:"sites that may merge records"`
+	} `yaml:"merge" doc:"permission to merge two records and to undo a merge"`
+	Key    []crdt.Field     `yaml:"key" doc:"natural key: required fields that together identify a record, such as a SKU. Existing records with the same key are linked instead of duplicated"`
+	Limits limits           `yaml:"limits" doc:"limits for this pact; default: the hub's limits"`
+	Fields map[string]field `yaml:"fields,required" doc:"definitions of the shared fields, by name"`
 }
 
 type limits struct {
-	OpsPerSecond   int `yaml:"ops_per_second" as:"limit" doc:"changes a second, of each member"`
-	BytesPerSecond int `yaml:"bytes_per_second" as:"limit" doc:"bytes a second, of each member"`
-	Records        int `yaml:"records" as:"limit" doc:"records, with their comments, worklogs and attachments"`
-	Registers      int `yaml:"registers" as:"limit" doc:"values of fields, with the kept losers of conflicts"`
-	HistoryDays    int `yaml:"history_days" as:"limit" doc:"days for which values are kept that were replaced; 0 keeps none"`
+	OpsPerSecond   int `yaml:"ops_per_second" as:"limit" doc:"changes per second for each member"`
+	BytesPerSecond int `yaml:"bytes_per_second" as:"limit" doc:"bytes per second for each member"`
+	Records        int `yaml:"records" as:"limit" doc:"number of records, including comments, worklogs and attachments"`
+	Registers      int `yaml:"registers" as:"limit" doc:"number of stored field values, including values that lost a conflict"`
+	HistoryDays    int `yaml:"history_days" as:"limit" doc:"days to keep replaced values; 0 disables history"`
 }
 
 type field struct {
-	Type     pact.FieldType `yaml:"type,required" as:"type" doc:"what its values are"`
-	Values   []string       `yaml:"values" doc:"values of an enum, in the order in which people see them"`
-	Writer   crdt.Site      `yaml:"writer" doc:"the one site that may write it; without writer and writers every member may"`
-	Writers  []crdt.Site    `yaml:"writers" doc:"the sites that may write it"`
-	Max      int            `yaml:"max" as:"limit" doc:"longest text, in characters"`
-	Required bool           `yaml:"required" doc:"it is never empty"`
-	Default  string         `yaml:"default" doc:"what an empty field is understood as; a binding's default makes it so"`
+	Type     pact.FieldType `yaml:"type,required" as:"type" doc:"type of the field"`
+	Values   []string       `yaml:"values" doc:"values of an enum, in display order"`
+	Writer   crdt.Site      `yaml:"writer" doc:"the only site that may write the field; default: every member"`
+	Writers  []crdt.Site    `yaml:"writers" doc:"sites that may write the field"`
+	Max      int            `yaml:"max" as:"limit" doc:"maximum length of a text, in characters"`
+	Required bool           `yaml:"required" doc:"whether the field must have a value"`
+	Default  string         `yaml:"default" doc:"agreed meaning of an empty field; it takes effect only through default in a binding"`
 	Pattern  string         `yaml:"pattern" doc:"regular expression (RE2) that a text must match"`
-	Conflict pact.Policy    `yaml:"conflict" as:"conflict" doc:"who settles two edits at the same time: newest (the default), prefer SITE, ask a person, or merge texts"`
-	Share    []string       `yaml:"share" as:"share" doc:"what of a person travels"`
-	Withdraw bool           `yaml:"withdraw" doc:"who may write a log may delete entries of it"`
-	Since    uint32         `yaml:"since" doc:"version of the pact in which the field changed last; older edits of it are refused"`
+	Conflict pact.Policy    `yaml:"conflict" as:"conflict" doc:"how to resolve concurrent edits: newest (default), prefer SITE, ask (open a hold), or merge (texts)"`
+	Share    []string       `yaml:"share" as:"share" doc:"attributes of a person that are shared"`
+	Withdraw bool           `yaml:"withdraw" doc:"whether the writers of a collection may delete its entries"`
+	Since    uint32         `yaml:"since" doc:"pact version in which the field last changed; edits made under older versions are rejected"`
 
-	Visibility pact.Visibility `yaml:"visibility" as:"visibility" doc:"class of comments or attachments inside the members' systems. public: internal ones never travel, whatever a binding says. internal: every copy is written as an internal one, or held. Without it each stays what it was. Every member and the hub can read all that travels"`
+	Visibility pact.Visibility `yaml:"visibility" as:"visibility" doc:"visibility of comments or attachments in the members' systems. public: internal entries are never sent, regardless of bindings. internal: every copy is written as internal, or else held. By default, each entry keeps its visibility. Every member and the hub can read all entries that are sent"`
 }
 
 // Load loads the pact in src, which is the content of the named file. It returns either a valid
@@ -96,7 +96,7 @@ func (l limits) limits(doc *yamlfile.Document) pact.Limits {
 	switch _, isSet := doc.Get("/limits/history_days"); {
 	case l.HistoryDays < 0:
 		out.HistoryDays = 0
-		doc.Fail("pact.invalid", "/limits/history_days", "0 keeps no history", "%d days", l.HistoryDays)
+		doc.Fail("pact.invalid", "/limits/history_days", "use 0 to disable history", "history_days is %d, but must not be negative", l.HistoryDays)
 		days, _ := doc.Get("/limits/history_days")
 		days.FixByReplacing("0")
 	case isSet && l.HistoryDays == 0:
@@ -112,17 +112,17 @@ func (f field) field(doc *yamlfile.Document, name string) pact.Field {
 	list, listed := doc.Get(path + "/writers")
 	switch {
 	case single && listed:
-		doc.Fail("pact.writers", path+"/writer", "keep one of them", "writer and writers are both given")
+		doc.Fail("pact.writers", path+"/writer", "remove one of them", "writer cannot be combined with writers")
 		one, _ := doc.Get(path + "/writer")
 		one.FixByRemoving()
 	case single:
 		writers = []crdt.Site{f.Writer}
 	case listed && len(writers) == 0:
-		list.Fail("pact.writers", "remove the key to let every member write", "nobody could write this field")
+		list.Fail("pact.writers", "remove the key to let every member write", "writers is empty, so no site could write this field")
 	}
 	if f.Type == pact.TypePerson && len(f.Share) == 0 {
-		doc.Fail("pact.person", path, "state share: [email]",
-			"a person needs share: [email]: person tokens are not available yet, so what travels is the e-mail address")
+		doc.Fail("pact.person", path, "add share: [email]",
+			"a person field needs share: [email], because people are identified by their email address")
 		person, _ := doc.Get(path)
 		person.FixByAdding("share", "[email]")
 	}

@@ -67,9 +67,9 @@ func reportProblem(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 
 // suggestionByPath has the suggestions for problems that quote no value.
 var suggestionByPath = map[string]string{
-	"/metadata/version": "write 1, and one more with each change",
-	"/members":          "name every site that takes part, yours too",
-	"/fields":           "name what is shared",
+	"/metadata/version": "start at 1, and increase it with each change",
+	"/members":          "list every participating site, including yours",
+	"/fields":           "define at least one field",
 	"/limits":           "write a number, or remove the key",
 }
 
@@ -88,7 +88,7 @@ func reportKey(doc *yamlfile.Document, p *pact.Pact, n yamlfile.Node, message, w
 				n = item
 			}
 		}
-		n.Fail("pact.invalid", "state required: true for "+field, "%s may be empty", field)
+		n.Fail("pact.invalid", "add required: true to "+field, "%s may be empty", field)
 		rule, _ := doc.Get(yamlfile.Join("/fields", field))
 		rule.FixByAdding("required", "true")
 		return
@@ -105,7 +105,7 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 	switch part {
 	case "type":
 		if known, ok := synonyms[strings.ToLower(string(f.Type))]; ok {
-			n.Fail("pact.invalid", "here that is "+string(known), "%s", message)
+			n.Fail("pact.invalid", "use the type "+string(known), "%s", message)
 			n.FixByReplacing(string(known))
 			return
 		}
@@ -123,16 +123,16 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 			n.Fail("pact.invalid", yamlfile.DidYouMean(f.Default, f.Values), "%s", message)
 			return
 		}
-		n.Fail("pact.invalid", "write one that fits, or remove the key", "%s", message)
+		n.Fail("pact.invalid", "use a valid value for the field, or remove the key", "%s", message)
 	case "conflict":
 		if site, prefers := f.Conflict.Preferred(); prefers {
 			n.FailAt(n.InnerPosition(1, len("prefer ")), "pact.invalid", yamlfile.DidYouMean(string(site), siteNames(p.Members)), "%s", message)
 			return
 		}
-		n.Fail("pact.invalid", "newest, ask, merge, or prefer SITE", "%q settles no conflict", f.Conflict)
+		n.Fail("pact.invalid", "use newest, ask, merge, or prefer SITE", "invalid conflict policy %q for this field", f.Conflict)
 	case "values":
 		if f.Type == pact.TypeEnum {
-			n.Fail("pact.invalid", "list different ones: values: [new, closed]", "%s", message)
+			n.Fail("pact.invalid", "list distinct values: values: [new, closed]", "%s", message)
 			return
 		}
 		fallthrough
@@ -142,9 +142,9 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 	case "visibility":
 		instead := "remove the key"
 		if f.Type.HasVisibility() {
-			instead = "public or internal"
+			instead = "use public or internal"
 		}
-		n.Fail("pact.invalid", instead+"; what only some members may read needs a pact of those members", "%s", message)
+		n.Fail("pact.invalid", instead+"; to hide entries from some members, use a separate pact", "%s", message)
 	case "pattern":
 		n.Fail("pact.invalid", "write a regular expression (RE2), such as '^[A-Z]+-[0-9]+$'", "%s", message)
 	default:

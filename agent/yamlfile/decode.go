@@ -39,7 +39,7 @@ func (n Node) decodeValue(v reflect.Value, skip []string) {
 		return
 	}
 	if n.Shape() == Null {
-		n.Fail("yaml.null", "give a value or remove the key", "has no value")
+		n.Fail("yaml.null", "add a value or remove the key", "has no value")
 		return
 	}
 	switch {
@@ -75,7 +75,7 @@ func (n Node) Want(shape Shape) bool {
 	joined := keyWithoutSpace.FindStringSubmatch(raw)
 	switch {
 	case shape == Mapping && joined != nil:
-		suggestion, text = "write a space behind the colon", joined[1]+": "+joined[2]
+		suggestion, text = "add a space after the colon", joined[1]+": "+joined[2]
 		if n.doc.keys[n.Path].Line == n.yaml.Line { // on the line of its key
 			text = "{" + text + "}"
 		}
@@ -87,9 +87,9 @@ func (n Node) Want(shape Shape) bool {
 		text = "[" + raw + "]"
 		suggestion = "write " + clip(text)
 	case shape == List:
-		suggestion = "write [A, B], or each in a line that begins with a dash"
+		suggestion = "write [A, B], or one element per line after a dash"
 	case shape == Scalar:
-		suggestion = "give one value"
+		suggestion = "write a single value"
 	}
 	n.Fail("yaml.type", suggestion, "is %s, want %s", n.Shape(), shape)
 	if text != "" {
@@ -131,7 +131,7 @@ func (n Node) decodeStruct(v reflect.Value, skip []string) {
 	}
 	for _, name := range required {
 		if _, ok := n.Get(name); !ok {
-			n.Fail("yaml.missing_key", missingKeySuggestion(v.Type().Field(index[name]), name), "lacks the key %q", name)
+			n.Fail("yaml.missing_key", missingKeySuggestion(v.Type().Field(index[name]), name), "missing key %q", name)
 		}
 	}
 }
@@ -187,7 +187,7 @@ func (n Node) decodeDuration(v reflect.Value) {
 	text, ok := n.Text()
 	d, err := time.ParseDuration(text)
 	if !ok || err != nil {
-		n.Fail("yaml.type", `write it with a unit: "30s", "5m", "1h"`, "is no duration")
+		n.Fail("yaml.type", `write it with a unit: "30s", "5m", "1h"`, "is not a duration")
 		return
 	}
 	v.SetInt(int64(d))
@@ -229,7 +229,7 @@ func (n Node) decodeScalar(v reflect.Value) {
 		if b, fits := got.(bool); fits {
 			v.SetBool(b)
 		} else {
-			n.Fail("yaml.type", "true or false", "is %s, want a boolean", n.describe())
+			n.Fail("yaml.type", "write true or false", "is %s, want a boolean", n.describe())
 			if word, ok := map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}[strings.ToLower(n.yaml.Value)]; ok {
 				n.FixByReplacing(word)
 				n.doc.markFixSafe()

@@ -55,7 +55,7 @@ func Parse(file string, src []byte) (*Document, []Finding) {
 	}
 	if err := decoder.Decode(&second); err == nil {
 		d.positions[""] = Position{max(second.Line, 1), max(second.Column, 1)}
-		d.fail("yaml.documents", "", "one file, one document", "a second document begins here")
+		d.fail("yaml.documents", "", "move it to its own file", "the file has a second YAML document")
 	} else if !errors.Is(err, io.EOF) {
 		d.findings = append(d.findings, d.syntaxFinding(err, src))
 	}
@@ -85,7 +85,7 @@ func Load(file string, src []byte, kind string, out any) (*Document, []Finding) 
 func (d *Document) Decode(kind string, out any) []Finding {
 	root := d.Root()
 	if root.yaml.Kind != yaml.MappingNode {
-		root.Fail("yaml.type", "", "the file is no mapping of keys to values")
+		root.Fail("yaml.type", "", "the file must be a mapping of keys to values")
 		return d.Findings()
 	}
 	d.checkHeader("apiVersion", APIVersion)
@@ -100,7 +100,7 @@ func (d *Document) checkHeader(key, want string) {
 	case !ok:
 		d.fail("yaml.header", "", fmt.Sprintf("add %s: %s", key, want), "%s is missing", key)
 	case n.yaml.Value != want || n.yaml.Kind != yaml.ScalarNode:
-		n.Fail("yaml.header", fmt.Sprintf("want %s: %s", key, want), "%s is %q", key, clip(n.yaml.Value))
+		n.Fail("yaml.header", fmt.Sprintf("write %s: %s", key, want), "%s is %q", key, clip(n.yaml.Value))
 		n.FixByReplacing(want)
 	}
 }
@@ -198,10 +198,10 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 		d.fail("yaml.depth", path, "", "nested deeper than %d levels", maxDepth)
 		return
 	case n.Kind == yaml.AliasNode || n.Anchor != "":
-		d.fail("yaml.alias", path, "write the value out", "anchors and aliases are not read")
+		d.fail("yaml.alias", path, "repeat the value instead", "anchors and aliases are not supported")
 		return
 	case n.Style&yaml.TaggedStyle != 0:
-		d.fail("yaml.tag", path, "quote the value if it is text", "what begins with ! is a tag, and tags such as %s are not read", clip(n.Tag))
+		d.fail("yaml.tag", path, "quote a value that starts with !", "YAML tags such as %s are not supported", clip(n.Tag))
 		if whole := d.taggedText(n); strings.HasPrefix(whole, "!!") {
 			_, value, _ := strings.Cut(whole, " ")
 			d.setFix(Fix{Line: n.Line, Column: n.Column, Old: whole, New: Quote(value)})
@@ -224,13 +224,13 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 		keyPath := Join(path, k.Value)
 		if k.Kind != yaml.ScalarNode || k.Anchor != "" || k.Style&yaml.TaggedStyle != 0 {
 			d.positions[path+"/?"] = Position{k.Line, k.Column}
-			d.fail("yaml.key", path+"/?", "", "a key is a plain word or text")
+			d.fail("yaml.key", path+"/?", "", "a key must be a string")
 			continue
 		}
 		if line, duplicate := seen[k.Value]; duplicate {
 			first := d.positions[keyPath]
 			d.positions[keyPath] = Position{k.Line, k.Column}
-			d.fail("yaml.duplicate_key", keyPath, "keep one of them", "the key %q is also in line %d", clip(k.Value), line)
+			d.fail("yaml.duplicate_key", keyPath, "remove one of them", "the key %q is already defined on line %d", clip(k.Value), line)
 			d.setFix(d.removalFix(Position{k.Line, k.Column}, n.Content[i+1]))
 			d.positions[keyPath] = first
 			continue
@@ -262,7 +262,7 @@ func (d *Document) syntaxFinding(err error, src []byte) Finding {
 	}
 	f := Finding{
 		Code: code, File: d.File, Line: 1, Column: 1, Message: strings.TrimPrefix(err.Error(), "yaml: "),
-		Suggestion: "look at the lines above, too: a quote, a bracket or a space is off",
+		Suggestion: "check quotes, brackets and indentation on this line and the ones above",
 	}
 	m := regexp.MustCompile(`^(?:unmarshal errors:\s*)?line (\d+): (.*)`).FindStringSubmatch(f.Message)
 	if m != nil {

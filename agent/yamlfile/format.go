@@ -27,11 +27,11 @@ func Format(file string, src []byte, s *Schema) ([]byte, []Finding) {
 	}
 	l := layout{doc: d}
 	if d.root.Kind != yaml.MappingNode || d.root.Style&yaml.FlowStyle != 0 {
-		return src, []Finding{d.Finding("yaml.type", "", "write KEY: VALUE in lines of their own", "the file is no mapping of keys to values")}
+		return src, []Finding{d.Finding("yaml.type", "", "write each KEY: VALUE on its own line", "the file must be a mapping of keys to values")}
 	}
 	out := renderRows(l.mapping(d.root, s, 0, -1, 0, len(d.lines)))
 	if l.unsupported || !l.preserves(out) {
-		return src, []Finding{d.Finding("yaml.layout", "", "write it plainly: KEY: VALUE, or a dash and the element, each on its line", "the file is laid out as nothing here writes it, and stays so")}
+		return src, []Finding{d.Finding("yaml.layout", "", "write each KEY: VALUE and each list element on its own line", "the formatter does not support this layout; the file is unchanged")}
 	}
 	return out, nil
 }

@@ -10,7 +10,7 @@ import (
 func FromJSON(text []byte) ([]byte, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil { // JSON is YAML
-		return nil, fmt.Errorf("yaml of JSON: %w", err)
+		return nil, fmt.Errorf("convert JSON to YAML: %w", err)
 	}
 	clearStyle(&doc)
 	return yaml.Marshal(&doc)

@@ -41,7 +41,7 @@ func diagnoseSyntax(file string, src []byte) (Finding, bool) {
 			continue
 		}
 		if tab := strings.IndexByte(line[:indent], '\t'); tab >= 0 && s.quote.text == "" {
-			return s.finding(file, token{i, tab, "\t"}, "  ", "indent with spaces", "a tab stands in the indentation"), true
+			return s.finding(file, token{i, tab, "\t"}, "  ", "indent with spaces", "the indentation contains a tab"), true
 		}
 		if key := keyLine.FindStringSubmatch(line); key != nil {
 			if f, ok := s.checkKey(file, i, key); ok {
@@ -80,14 +80,14 @@ func (s *syntaxScanner) checkKey(file string, line int, key []string) (Finding, 
 		level = s.levels[len(s.levels)-1]
 	}
 	if deeper && s.hasInlineValue || !deeper && level != indent {
-		f := s.finding(file, token{line, 0, key[1]}, strings.Repeat(" ", level), "indent it like the keys beside it", "the line is indented like none above")
+		f := s.finding(file, token{line, 0, key[1]}, strings.Repeat(" ", level), "align it with the other keys of its mapping", "the indentation does not match any line above")
 		f.Column = indent + 1
 		return f, true
 	}
 	value, _, _ := strings.Cut(key[4], " #")
 	if value = strings.TrimRight(value, " "); value != "" && strings.IndexByte("\"'{[|>&*!#", value[0]) < 0 && strings.Contains(value, ": ") {
 		at := token{line, strings.LastIndex(s.lines[line], key[4]), value}
-		return s.finding(file, at, Quote(value), "put the text into quotes", "a text with a colon is read as another key"), true
+		return s.finding(file, at, Quote(value), "quote the value", "a colon in an unquoted value starts another key"), true
 	}
 	s.levels = append(s.levels, indent)
 	if key[2] != "" {
@@ -121,7 +121,7 @@ func (s *syntaxScanner) scan(file string, n, from int) (Finding, bool) {
 			if rest != "" && strings.IndexByte(",}]:#", rest[0]) < 0 && began.line == n && len(s.open) == 0 {
 				whole, _, _ := strings.Cut(line[began.column:], " #")
 				whole = strings.TrimRight(whole, " ")
-				return s.finding(file, token{n, began.column, whole}, Quote(whole), "put the whole value into quotes", "text goes on behind the closing quote"), true
+				return s.finding(file, token{n, began.column, whole}, Quote(whole), "quote the whole value", "unexpected text after the closing quote"), true
 			}
 		case s.quote.text != "":
 		case c == '#' && start:

@@ -14,10 +14,10 @@ import (
 func Update(src, text []byte) ([]byte, error) {
 	var old, want yaml.Node
 	if err := yaml.Unmarshal(src, &old); err != nil {
-		return nil, fmt.Errorf("revise: %w", err)
+		return nil, fmt.Errorf("update YAML: %w", err)
 	}
 	if err := yaml.Unmarshal(text, &want); err != nil { // JSON is YAML
-		return nil, fmt.Errorf("revise: %w", err)
+		return nil, fmt.Errorf("update YAML: %w", err)
 	}
 	if clearStyle(&want); len(old.Content) == 0 || len(want.Content) == 0 {
 		return yaml.Marshal(&want)
@@ -29,7 +29,7 @@ func Update(src, text []byte) ([]byte, error) {
 	e := yaml.NewEncoder(&out)
 	e.SetIndent(2)
 	if err := e.Encode(&old); err != nil {
-		return nil, fmt.Errorf("revise: %w", err)
+		return nil, fmt.Errorf("update YAML: %w", err)
 	}
 	return out.Bytes(), e.Close()
 }

@@ -18,8 +18,8 @@ contexts:
   acme: {hub: x}
 `
 	for _, c := range []struct{ name, text, want string }{
-		{"the same", `{"contexts": {"acme": {"hub": "x"}, "office": {"agents": ["a", "b"]}}, "kind": "Contexts", "selected": "acme"}`, src},
-		{"another", `{"kind": "Contexts", "selected": "9", "previous": "acme", "contexts": {"office": {"agents": ["b", "c"]}}}`, `# Mine.
+		{"unchanged", `{"contexts": {"acme": {"hub": "x"}, "office": {"agents": ["a", "b"]}}, "kind": "Contexts", "selected": "acme"}`, src},
+		{"changed", `{"kind": "Contexts", "selected": "9", "previous": "acme", "contexts": {"office": {"agents": ["b", "c"]}}}`, `# Mine.
 kind: Contexts # as ever
 selected: "9"
 contexts:
@@ -34,6 +34,6 @@ previous: acme
 		}
 	}
 	if got, err := yamlfile.Update(nil, []byte(`{"a": "b"}`)); err != nil || string(got) != "a: b\n" {
-		t.Errorf("of nothing: %v\n%s", err, got)
+		t.Errorf("empty source: %v\n%s", err, got)
 	}
 }

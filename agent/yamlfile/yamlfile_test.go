@@ -65,28 +65,28 @@ func TestFindings(t *testing.T) {
 		{"", `a.yaml:1:1: yaml.empty: the file is empty`},
 		{"# only a comment\n", `a.yaml:1:1: yaml.empty: the file is empty`},
 		{"name: [", `a.yaml:1:7: yaml.syntax: [ is never closed (close it with ])`},
-		{"a: b: c", `a.yaml:1:4: yaml.syntax: a text with a colon is read as another key (put the text into quotes)`},
-		{"- a", `a.yaml:1:1: yaml.type: the file is no mapping of keys to values`},
+		{"a: b: c", `a.yaml:1:4: yaml.syntax: a colon in an unquoted value starts another key (quote the value)`},
+		{"- a", `a.yaml:1:1: yaml.type: the file must be a mapping of keys to values`},
 		{"name: x", `a.yaml:1:1: yaml.header: apiVersion is missing (add apiVersion: entente/v1)`},
-		{"apiVersion: entente/v2\nkind: Agent\nname: x", `a.yaml:1:13: yaml.header: /apiVersion: apiVersion is "entente/v2" (want apiVersion: entente/v1)`},
-		{"apiVersion: entente/v1\nkind: Agnt\nname: x", `a.yaml:2:7: yaml.header: /kind: kind is "Agnt" (want kind: Agent)`},
+		{"apiVersion: entente/v2\nkind: Agent\nname: x", `a.yaml:1:13: yaml.header: /apiVersion: apiVersion is "entente/v2" (write apiVersion: entente/v1)`},
+		{"apiVersion: entente/v1\nkind: Agnt\nname: x", `a.yaml:2:7: yaml.header: /kind: kind is "Agnt" (write kind: Agent)`},
 		{header + "name: x\nprot: 1", `a.yaml:4:1: yaml.unknown_key: /prot: unknown key "prot" (did you mean "port"?)`},
 		{header + "name: x\nsystems:\n  - ulr: y", `a.yaml:5:5: yaml.unknown_key: /systems/0/ulr: unknown key "ulr" (did you mean "url"?)`},
-		{header + "name: x\nname: y", `a.yaml:4:1: yaml.duplicate_key: /name: the key "name" is also in line 3 (keep one of them)`},
+		{header + "name: x\nname: y", `a.yaml:4:1: yaml.duplicate_key: /name: the key "name" is already defined on line 3 (remove one of them)`},
 		{header + "name: 12", `a.yaml:3:7: yaml.type: /name: is a number, want text (quote it)`},
 		{header + "name: [x]", `a.yaml:3:1: yaml.type: /name: is a list, want a single value`},
-		{header + "name:", `yaml.null: /name: has no value (give a value or remove the key)`},
-		{header + "port: 1", `a.yaml:1:1: yaml.missing_key: lacks the key "name"`},
+		{header + "name:", `yaml.null: /name: has no value (add a value or remove the key)`},
+		{header + "port: 1", `a.yaml:1:1: yaml.missing_key: missing key "name"`},
 		{header + "name: x\nport: 70000", `a.yaml:4:7: yaml.range: /port: the number is out of range`},
 		{header + "name: x\nport: -1", `a.yaml:4:7: yaml.range: /port: the number is out of range`},
 		{header + "name: x\nport: 1.5", `a.yaml:4:7: yaml.type: /port: is a number, want a whole number`},
-		{header + "name: x\non: yes", `a.yaml:4:5: yaml.type: /on: is text, want a boolean (true or false)`},
-		{header + "name: x\nevery: 30", `a.yaml:4:8: yaml.type: /every: is no duration (write it with a unit: "30s", "5m", "1h")`},
+		{header + "name: x\non: yes", `a.yaml:4:5: yaml.type: /on: is text, want a boolean (write true or false)`},
+		{header + "name: x\nevery: 30", `a.yaml:4:8: yaml.type: /every: is not a duration (write it with a unit: "30s", "5m", "1h")`},
 		{header + "name: x\nsystems: {url: y}", `a.yaml:4:1: yaml.type: /systems: is a mapping, want a list`},
-		{header + "name: &n x", `a.yaml:3:7: yaml.alias: /name: anchors and aliases are not read (write the value out)`},
-		{header + "name: !!str 12", `a.yaml:3:7: yaml.tag: /name: what begins with ! is a tag, and tags such as !!str are not read (quote the value if it is text)`},
-		{header + "? [a]\n: b", `a.yaml:3:3: yaml.key: /?: a key is a plain word or text`},
-		{header + "name: x\n---\nname: y", `a.yaml:4:1: yaml.documents: a second document begins here (one file, one document)`},
+		{header + "name: &n x", `a.yaml:3:7: yaml.alias: /name: anchors and aliases are not supported (repeat the value instead)`},
+		{header + "name: !!str 12", `a.yaml:3:7: yaml.tag: /name: YAML tags such as !!str are not supported (quote a value that starts with !)`},
+		{header + "? [a]\n: b", `a.yaml:3:3: yaml.key: /?: a key must be a string`},
+		{header + "name: x\n---\nname: y", `a.yaml:4:1: yaml.documents: the file has a second YAML document (move it to its own file)`},
 		{header + "name: x\nany: " + deep, `yaml.depth: /any/0`},
 		{strings.Repeat("#", yamlfile.MaxBytes+1), `a.yaml:1:1: yaml.size: the file has 1048577 bytes, limit 1048576`},
 	} {
@@ -156,7 +156,7 @@ func FuzzLoad(f *testing.F) {
 		}
 		for _, x := range findings {
 			if x.Line < 1 || x.Column < 1 || x.File == "" || x.Code == "" {
-				t.Fatalf("%+v names no place", x)
+				t.Fatalf("%+v has no position", x)
 			}
 		}
 	})

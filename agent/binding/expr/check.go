@@ -113,7 +113,7 @@ func (p *Program) CheckMembers(n yamlfile.Node, known ...string) (ok bool) {
 	for _, member := range p.Members() {
 		if !slices.Contains(known, member.Name) {
 			n.FailAt(n.InnerPosition(member.Line, member.Column), "binding.expression", yamlfile.DidYouMean(member.Name, known),
-				"%s: it has no part %q", p.key, member.Name)
+				"%s: it.%s does not exist", p.key, member.Name)
 			ok = false
 		}
 	}

@@ -135,7 +135,7 @@ func (c Compiler) compile(n yamlfile.Node, key string, it *cel.Type, want ...*ce
 		return nil
 	}
 	if got := ast.OutputType(); !assignable(got, want) {
-		n.Fail("binding.expression", typeSuggestion(want), "%s gives %s, want %s", key, got, typeNames(want))
+		n.Fail("binding.expression", typeSuggestion(want), "%s returns %s, want %s", key, got, typeNames(want))
 		return nil
 	}
 	p, err := newProgram(env, ast, key)
@@ -144,7 +144,7 @@ func (c Compiler) compile(n yamlfile.Node, key string, it *cel.Type, want ...*ce
 		return nil
 	}
 	if steps, err := env.EstimateCost(ast, costEstimator{}); err == nil && steps.Max > maxCost {
-		n.Warn("binding.expensive", "use a table, or fewer loops", "%s: on ordinary values (texts of %d bytes, lists of %d) it may cost %d steps, limit %d: %s",
+		n.Warn("binding.expensive", "use a table, or fewer loops", "%s: for typical values (texts of %d bytes, lists of %d elements) it may take %d steps, but the limit is %d: %s",
 			key, typicalTextBytes, typicalListLength, steps.Max, maxCost, p.costReason())
 	}
 	return p
@@ -153,7 +153,7 @@ func (c Compiler) compile(n yamlfile.Node, key string, it *cel.Type, want ...*ce
 // typeSuggestion suggests how to make an expression return one of the types.
 func typeSuggestion(types []*cel.Type) string {
 	if len(types) == 1 && types[0].Kind() == cel.BoolKind {
-		return "say what must hold, such as it.NAME == VALUE"
+		return "write a condition, such as it.NAME == VALUE"
 	}
 	return "convert with string(), int(), double(), timestamp()"
 }
@@ -206,9 +206,9 @@ func (p *Program) costReason() string {
 	}
 	switch {
 	case deepest > 1:
-		return fmt.Sprintf("%d loops stand inside each other: the cost is the product of their sizes", deepest)
+		return fmt.Sprintf("%d loops are nested: the cost is the product of their sizes", deepest)
 	case deepest == 1:
 		return "it loops over all elements: the cost grows with their number and size"
 	}
-	return "it works on long texts: the cost grows with their length"
+	return "it processes long texts: the cost grows with their length"
 }

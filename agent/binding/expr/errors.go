@@ -36,17 +36,17 @@ func explainCompileError(source string, row, column int, message string, isMap b
 		return m.undeclaredName(text, name[1], name[2], isMap)
 	}
 	if strings.HasPrefix(message, "Syntax error") {
-		m.message, m.suggestion = "this is no CEL expression from here on", "compare with ==, join with && and ||, put texts into quotes"
+		m.message, m.suggestion = "invalid CEL syntax", "compare with ==, combine conditions with && and ||, and quote strings"
 		for _, op := range foreignOperators {
 			if rest, ok := strings.CutPrefix(string(text[column:]), op.was); ok && !strings.HasPrefix(rest, "=") && (op.was == "=" || strings.HasPrefix(rest, " ") || strings.HasPrefix(rest, "(")) {
-				m.message = "CEL has no " + op.was
+				m.message = "CEL has no operator " + op.was
 				m.suggestion, m.old, m.replacement = "write "+op.text, op.was, op.text
 				break
 			}
 		}
 		return m
 	}
-	m.suggestion = "use a table, or say less"
+	m.suggestion = "simplify the expression, or use map"
 	if strings.Contains(message, "overload") {
 		m.suggestion = "convert with string(), int(), double(), timestamp()"
 	}
@@ -65,13 +65,13 @@ func (m compileError) undeclaredName(text []rune, name, similar string, isMap bo
 	m.old = name
 	switch {
 	case similar != "":
-		m.message, m.suggestion, m.replacement = "there is no "+name, `did you mean "`+similar+`"?`, similar
+		m.message, m.suggestion, m.replacement = "unknown name "+name, `did you mean "`+similar+`"?`, similar
 	case called || method:
-		m.message, m.suggestion, m.old = "there is no function "+name, "use those of CEL; none of them knows the time or reads anything", ""
+		m.message, m.suggestion, m.old = "unknown function "+name, "use CEL's standard and string functions; expressions cannot access the clock, files or the network", ""
 	case isMap:
-		m.message, m.suggestion, m.replacement = "nothing is called "+name, "write it."+name, "it."+name
+		m.message, m.suggestion, m.replacement = "unknown name "+name, "write it."+name, "it."+name
 	default:
-		m.message, m.suggestion, m.replacement = "nothing is called "+name, "the value is called it", "it"
+		m.message, m.suggestion, m.replacement = "unknown name "+name, "the value is in the variable it", "it"
 	}
 	return m
 }

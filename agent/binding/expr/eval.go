@@ -63,7 +63,7 @@ func (p *Program) EvalBool(it value.Value) (bool, *model.Problem) {
 func (p *Program) EvalExact(it value.Value) (value.Value, *model.Problem) {
 	if !survivesDouble(it) {
 		return value.Null(), &model.Problem{
-			Code: CodeExpression, Message: p.key + ": the number has more digits than an expression keeps",
+			Code: CodeExpression, Message: p.key + ": the number has too many digits for an expression, which would round it",
 			Suggestion: "map the field without an expression",
 		}
 	}
@@ -89,17 +89,17 @@ func (p *Program) explain(err error, size int) *model.Problem {
 	text := err.Error()
 	out := &model.Problem{
 		Code: CodeExpression, Message: p.key + ": the expression failed on this value",
-		Suggestion: "try it on the record's value; guard missing parts with has()",
+		Suggestion: "run entente binding try on the record; check optional fields with has()",
 	}
 	switch {
 	case strings.Contains(text, "cost limit"):
-		out.Message = fmt.Sprintf("%s: the expression costs more than %d steps on an input of %d bytes", p.key, maxCost, size)
+		out.Message = fmt.Sprintf("%s: the expression takes more than %d steps on an input of %d bytes", p.key, maxCost, size)
 		out.Suggestion = p.costReason() + "; use a table or a simpler expression"
 	case strings.Contains(text, "memory limit"):
-		out.Message = fmt.Sprintf("%s: the expression builds more than it may hold on an input of %d bytes", p.key, size)
+		out.Message = fmt.Sprintf("%s: the expression exceeds its memory limit on an input of %d bytes", p.key, size)
 		out.Suggestion = "it may return at most " + maxBytesText
 	case strings.HasPrefix(text, "no such key"):
-		out.Message = p.key + ": the expression reads a part that is not there"
+		out.Message = p.key + ": the expression reads a missing field or key"
 	case strings.HasPrefix(text, "no such overload"):
 		out.Message = p.key + ": the expression mixes types"
 		out.Suggestion = "convert with string(), int(), double()"

@@ -103,7 +103,7 @@ func toCEL(v value.Value) ref.Val {
 	return types.NullValue
 }
 
-var errResult = errors.New("the result is of a type that no field holds")
+var errResult = errors.New("the result has an unsupported type")
 
 // fromCEL converts a result. It fails for types, durations and values that are nested too deeply.
 func fromCEL(v ref.Val, depth int) (value.Value, error) {

@@ -166,9 +166,9 @@ func (r CollectionRule) Try(e connectors.Entry) (sent bool, reason string) {
 	case !sends && e.Internal && !r.FilterInternal:
 		return false, "it is internal"
 	case !sends:
-		return false, "send keeps it"
+		return false, "the send expression excludes it"
 	case r.Local == connectors.Attachments && e.Bytes > r.MaxBytes:
-		return false, fmt.Sprintf("it has more than the %d bytes of max", r.MaxBytes)
+		return false, fmt.Sprintf("it is larger than max (%d bytes)", r.MaxBytes)
 	}
 	return true, ""
 }

@@ -81,14 +81,14 @@ func Coerce(t pact.FieldType, v value.Value) (value.Value, *model.Problem) {
 			return value.Time(at), nil
 		}
 	}
-	return value.Null(), &model.Problem{Code: CodeType, Message: fmt.Sprintf("%s cannot be read as %s", v.Kind(), t)}
+	return value.Null(), &model.Problem{Code: CodeType, Message: fmt.Sprintf("cannot convert %s to %s", v.Kind(), t)}
 }
 
 // ParsePerson normalizes an email address. It returns a problem if text is not one.
 func ParsePerson(text string) (value.Value, *model.Problem) {
 	text = strings.ToLower(strings.TrimSpace(text))
 	if at := strings.IndexByte(text, '@'); at < 1 || at == len(text)-1 {
-		return value.Null(), &model.Problem{Code: CodeUnmapped, Message: "the person has no e-mail address"}
+		return value.Null(), &model.Problem{Code: CodeUnmapped, Message: "the person has no email address"}
 	}
 	return value.Text(text), nil
 }

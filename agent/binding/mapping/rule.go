@@ -78,7 +78,7 @@ func (r *Rule) Get(local map[string]value.Value) (value.Value, *model.Problem) {
 		if !ok {
 			return value.Null(), &model.Problem{
 				Code: CodeNotReturned, Keep: true,
-				Message: fmt.Sprintf("the system did not show %q", name),
+				Message: fmt.Sprintf("the system did not return field %q", name),
 			}
 		}
 		current = append(current, v)
@@ -109,7 +109,7 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *model.Problem) {
 		if allNull(current) {
 			return r.Default, nil
 		}
-		return value.Null(), r.unmapped("no row of the table reads " + Labels(current))
+		return value.Null(), r.unmapped(fmt.Sprintf("no mapping for %s %s", r.Field.Name, Labels(current)))
 	case allNull(current) && !r.Default.IsNull():
 		return r.Default, nil
 	case r.People != nil && current[0].Kind() == value.KindText:
@@ -145,7 +145,7 @@ func (r *Rule) unmapped(message string) *model.Problem {
 		p.Keep, p.Clear = !r.Field.Required, !r.Field.Required
 	}
 	if !r.KeepUnmapped {
-		p.Suggestion = "add a row, or state unmapped: keep"
+		p.Suggestion = "add it to the binding, or set unmapped: keep"
 	}
 	return p
 }
@@ -221,7 +221,7 @@ func (r *Rule) Encode(v value.Value) ([]value.Value, *model.Problem) {
 		if v.IsNull() {
 			break
 		}
-		if p := r.unmapped(fmt.Sprintf("no row of the table writes %s", Labels([]value.Value{v}))); p != nil {
+		if p := r.unmapped(fmt.Sprintf("no mapping for received %s %s", r.Field.Name, Labels([]value.Value{v}))); p != nil {
 			return nil, p
 		}
 	case v.IsNull(): // expressions never see null
@@ -242,7 +242,7 @@ func (r *Rule) encodePerson(v value.Value) ([]value.Value, *model.Problem) {
 		return []value.Value{name}, nil
 	}
 	if other, ok := r.People.read(v.AsText()); ok && !other.Equal(v) {
-		return make([]value.Value, 1), r.unmapped("the table of people gives this person's address to somebody else")
+		return make([]value.Value, 1), r.unmapped("the people table assigns this person's address to another person")
 	}
 	return []value.Value{v}, nil
 }
@@ -258,7 +258,7 @@ func (r *Rule) evalWrite(v value.Value) ([]value.Value, *model.Problem) {
 	if out.Kind() != value.KindList || out.Len() != len(r.Locals) {
 		return nil, &model.Problem{
 			Code:    expr.CodeExpression,
-			Message: fmt.Sprintf("write: gives %s, want a list of %d", out.Kind(), len(r.Locals)),
+			Message: fmt.Sprintf("write: returns %s, want a list of %d", out.Kind(), len(r.Locals)),
 		}
 	}
 	list := make([]value.Value, out.Len())

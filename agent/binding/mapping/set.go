@@ -36,7 +36,7 @@ func (r *Rule) encodeElement(text string) (local string, ok bool) {
 // getSet returns the elements that sync, sorted and without duplicates.
 func (r *Rule) getSet(current value.Value) (value.Value, *model.Problem) {
 	if current.Kind() != value.KindList && !current.IsNull() {
-		return value.Null(), &model.Problem{Code: CodeType, Message: current.Kind().String() + " cannot be read as a set"}
+		return value.Null(), &model.Problem{Code: CodeType, Message: "cannot convert " + current.Kind().String() + " to a set"}
 	}
 	var out []string
 	for _, local := range Texts(current) {

@@ -17,9 +17,9 @@ type Match struct {
 	Field crdt.Field `json:"field"`
 	Local string     `json:"local,omitempty"` // "" if there is no candidate
 	// Certain means that the field is bound. Otherwise its rule is commented out.
-	Certain      bool     `json:"sure"`
+	Certain      bool     `json:"certain"`
 	Reason       string   `json:"reason"`
-	Alternatives []string `json:"others,omitempty"` // the next best local fields
+	Alternatives []string `json:"alternatives,omitempty"` // the next best local fields
 	// Required means that the field is required or is part of the natural key.
 	Required bool `json:"required,omitempty"`
 
@@ -83,7 +83,7 @@ func matchFields(p *pact.Pact, schema connectors.Schema) []Match {
 		}
 		one, ok := m.found[f.Name]
 		if !ok {
-			one = Match{field: f, Reason: "nothing looks like it"}
+			one = Match{field: f, Reason: "no similar local field"}
 		}
 		one.Field, one.Required = f.Name, f.Required || slices.Contains(p.Key, f.Name)
 		out = append(out, one)
@@ -101,7 +101,7 @@ func (m *matcher) decide(i int) {
 	out := Match{Local: best.local.Name, Reason: best.reason, field: best.field, local: best.local, table: best.table}
 	ambiguity := ""
 	if competitor, ok := m.proposed[best.local.Name]; ok {
-		ambiguity = "it may as well be " + string(competitor)
+		ambiguity = "it could also be " + string(competitor)
 	}
 	for _, other := range m.candidates[i+1:] {
 		near := other.score > best.score-minLead
@@ -112,10 +112,10 @@ func (m *matcher) decide(i int) {
 				out.Alternatives = append(out.Alternatives, other.local.Name)
 			}
 			if near {
-				ambiguity = quote(other.local.Name) + " is as likely"
+				ambiguity = quote(other.local.Name) + " is equally likely"
 			}
 		case other.local == best.local && !decided && near:
-			ambiguity = "it may as well be " + string(other.field.Name)
+			ambiguity = "it could also be " + string(other.field.Name)
 		}
 	}
 	out.Certain = best.score >= minCertainScore && !best.needsManualRule && ambiguity == ""
@@ -144,12 +144,12 @@ func compare(p *pact.Pact, f *pact.Field, schema *connectors.Schema, j int) (can
 		t := matchOptions(values, local.Values)
 		out.table = &t
 		if out.score < scoreSameOptions && t.matchedRows() >= 2 && 3*t.matchedRows() >= 2*len(values) {
-			out.score, out.reason = scoreSameOptions, "its options read like the values of "+string(f.Name)
+			out.score, out.reason = scoreSameOptions, "its options resemble the values of "+string(f.Name)
 		}
 	}
 	fits := binding.Compatible(f.Type, local.Kind)
 	if out.score == 0 && fits && isDistinctive(f.Type) && isOnlyOfKind(p, f, schema, local) {
-		out.score, out.reason = scoreOnlyOfKind, fmt.Sprintf("it is the only %s on both sides", local.Kind)
+		out.score, out.reason = scoreOnlyOfKind, fmt.Sprintf("it is the only %s field on both sides", local.Kind)
 	}
 	if out.score == 0 {
 		return out, false
@@ -173,17 +173,17 @@ func scoreName(name string, local *connectors.FieldSchema) (score int, reason st
 	case want == own:
 		return scoreSameName, "same name"
 	case want == label:
-		return scoreSameLabel, "its label says so"
+		return scoreSameLabel, "its label matches"
 	}
 	for _, other := range []string{own, label} {
 		if a, b := fieldSynonyms[want], fieldSynonyms[other]; len(a) > 0 && len(b) > 0 && a[0] == b[0] {
-			return scoreSynonym, quote(other) + " is another word for " + name
+			return scoreSynonym, quote(other) + " is a synonym of " + name
 		}
 	}
 	for _, other := range []string{own, label} {
 		for word := range strings.FieldsSeq(want) {
 			if len(word) > 2 && slices.Contains(strings.Fields(other), word) {
-				return scoreSharedWord, "both speak of " + quote(word)
+				return scoreSharedWord, "both names contain " + quote(word)
 			}
 		}
 	}
@@ -194,17 +194,17 @@ func scoreName(name string, local *connectors.FieldSchema) (score int, reason st
 func manualRuleReason(f *pact.Field, local *connectors.FieldSchema, t *table, fits bool) string {
 	switch {
 	case t != nil && t.matchedRows() == 0 && t.numeric:
-		return "its options are bare numbers: say which end is the highest"
+		return "its options are plain numbers: map each value to one"
 	case t != nil && t.matchedRows() == 0:
-		return "none of its options means a value of the pact"
+		return "none of its options matches a pact value"
 	case t != nil && t.numeric:
-		return "its options are bare numbers: look which end is the highest"
+		return "its options are plain numbers: check which one is the highest"
 	case t != nil:
 		return ""
 	case f.Type == pact.TypeEnum || f.Type == pact.TypeBool && !fits:
-		return fmt.Sprintf("it has the kind %s and no list of options: say which one is which value", local.Kind)
+		return fmt.Sprintf("it is a %s field with no list of options: fill in the map", local.Kind)
 	case !fits:
-		return fmt.Sprintf("it has the kind %s, which needs read and write to become %s", local.Kind, f.Type)
+		return fmt.Sprintf("it is a %s field, which needs read and write expressions to become %s", local.Kind, f.Type)
 	}
 	return ""
 }

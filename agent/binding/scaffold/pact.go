@@ -12,14 +12,14 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-const pactHeader = `# A proposal of what %s and %s may share: only what most partners need. Lines with a # before
-# the field travel when you take it away. Both sides and the hub must hold the same text.
+const pactHeader = `# Proposed pact between %s and %s, with the fields that most partners need. Uncomment other
+# fields to share them. Both sites and the hub must use the same pact.
 apiVersion: entente/v1
 kind: Pact
 metadata: {name: %s, version: 1}
 members: [%s, %s]
 record: ticket
-delete: {grant: []}   # nobody's delete travels
+delete: {grant: []}   # deletes are not synced
 fields:
 `
 

@@ -33,9 +33,9 @@ type Binding struct {
 	Text    []byte  `json:"-"`
 	Matches []Match `json:"matches"` // one per pact field, sorted by name
 	// MissingRequired lists the local fields that a create requires and that no rule sets.
-	MissingRequired []string `json:"needed,omitempty"`
+	MissingRequired []string `json:"missing_required,omitempty"`
 	// Findings lists the errors that the user must correct before Text can be used.
-	Findings []yamlfile.Finding `json:"faults,omitempty"`
+	Findings []yamlfile.Finding `json:"findings,omitempty"`
 }
 
 // BindingName returns the metadata.name of the system's binding.
@@ -67,7 +67,7 @@ func matchCollections(p *pact.Pact, c connectors.Capabilities) []Match {
 		collection := binding.CollectionOf(f.Type)
 		m := Match{Field: f.Name, Required: f.Required, field: f, Reason: "the system has no " + string(collection)}
 		if c.Has(collection) {
-			m.Local, m.Certain, m.Reason = string(collection), true, "the system has them"
+			m.Local, m.Certain, m.Reason = string(collection), true, "the system supports it"
 		}
 		out = append(out, m)
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-var update = flag.Bool("update", false, "rewrite the drafts in testdata")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 func field(name, label string, kind connectors.FieldKind, values ...string) connectors.FieldSchema {
 	return connectors.FieldSchema{Name: name, Label: label, Kind: kind, Values: values}
@@ -123,30 +123,30 @@ func TestMatch(t *testing.T) {
 		reason string
 	}{
 		{"title: {type: text}", []connectors.FieldSchema{field("title", "", text)}, "title", "same name"},
-		{"title: {type: text}", []connectors.FieldSchema{field("subject", "", text)}, "subject", "another word"},
-		{"title: {type: text}", []connectors.FieldSchema{field("short_description", "", text)}, "short_description", "another word"},
+		{"title: {type: text}", []connectors.FieldSchema{field("subject", "", text)}, "subject", "synonym"},
+		{"title: {type: text}", []connectors.FieldSchema{field("short_description", "", text)}, "short_description", "synonym"},
 		{"title: {type: text}", []connectors.FieldSchema{field("f17", "Title", text)}, "f17", "its label"},
-		{"title: {type: text}", []connectors.FieldSchema{field("customfield_1", "Summary", text)}, "customfield_1", "another word"},
-		{"title: {type: text}", []connectors.FieldSchema{field("subject", "", text), field("summary", "", text)}, "subject?", "summary is as likely"},
+		{"title: {type: text}", []connectors.FieldSchema{field("customfield_1", "Summary", text)}, "customfield_1", "synonym"},
+		{"title: {type: text}", []connectors.FieldSchema{field("subject", "", text), field("summary", "", text)}, "subject?", "summary is equally likely"},
 		{"title: {type: text}", []connectors.FieldSchema{field("subject", "", text), field("title", "", text)}, "title", "same name"},
-		{"title: {type: text}", []connectors.FieldSchema{field("colour", "", text)}, "", "nothing"},
+		{"title: {type: text}", []connectors.FieldSchema{field("colour", "", text)}, "", "no similar"},
 		{"orderNumber: {type: text}", nil, "", ""}, // not a valid pact field name
 		{"order_number: {type: text}", []connectors.FieldSchema{field("OrderNumber", "", text)}, "OrderNumber", "same name"},
-		{"order_number: {type: text}", []connectors.FieldSchema{field("u_order_no", "", text)}, "u_order_no?", `both speak of order`},
-		{"status: {type: enum, values: [open, closed]}", []connectors.FieldSchema{field("state", "", enum, "Open", "Closed")}, "state", "another word"},
+		{"order_number: {type: text}", []connectors.FieldSchema{field("u_order_no", "", text)}, "u_order_no?", `both names contain order`},
+		{"status: {type: enum, values: [open, closed]}", []connectors.FieldSchema{field("state", "", enum, "Open", "Closed")}, "state", "synonym"},
 		{"status: {type: enum, values: [open, closed]}", []connectors.FieldSchema{field("phase", "", enum, "Open", "Closed")}, "phase?", "its options"},
 		{"status: {type: enum, values: [open, closed]}", []connectors.FieldSchema{field("status", "", text)}, "status?", "no list of options"},
 		{"status: {type: enum, values: [open, closed]}", []connectors.FieldSchema{field("status", "", enum, "Red", "Blue")}, "status?", "none of its options"},
-		{"priority: {type: enum, values: [high, low]}", []connectors.FieldSchema{field("priority", "", enum, "1", "2", "3", "4")}, "priority?", "bare numbers"},
+		{"priority: {type: enum, values: [high, low]}", []connectors.FieldSchema{field("priority", "", enum, "1", "2", "3", "4")}, "priority?", "plain numbers"},
 		{"priority: {type: enum, values: ['1', '2']}", []connectors.FieldSchema{field("priority", "", enum, "1", "2")}, "priority", "same name"},
-		{"priority: {type: enum, values: [high, low]}", []connectors.FieldSchema{field("priority", "", connectors.FieldNumber)}, "priority?", "kind number and no list"},
+		{"priority: {type: enum, values: [high, low]}", []connectors.FieldSchema{field("priority", "", connectors.FieldNumber)}, "priority?", "number field with no list"},
 		{"expert: {type: person, share: [email]}", []connectors.FieldSchema{field("who", "", person)}, "who?", "the only person"},
-		{"expert: {type: person, share: [email]}", []connectors.FieldSchema{field("who", "", person), field("whom", "", person)}, "", "nothing"},
+		{"expert: {type: person, share: [email]}", []connectors.FieldSchema{field("who", "", person), field("whom", "", person)}, "", "no similar"},
 		{"report: {type: richtext}", []connectors.FieldSchema{field("words", "", rich), field("subject", "", text)}, "words?", "the only richtext"},
 		{"paid: {type: bool}", []connectors.FieldSchema{field("paid", "", enum, "Yes", "No")}, "paid", "same name"},
 		{"due: {type: date}", []connectors.FieldSchema{field("deadline", "", text)}, "deadline?", "needs read and write"},
-		{"serial: {type: text}", []connectors.FieldSchema{{Name: "serial", Kind: text, ReadOnly: true}}, "serial?", "does not let"},
-		{"stock: {type: counter}", []connectors.FieldSchema{field("quantity", "", connectors.FieldNumber)}, "quantity?", "running over"},
+		{"serial: {type: text}", []connectors.FieldSchema{{Name: "serial", Kind: text, ReadOnly: true}}, "serial?", "read-only"},
+		{"stock: {type: counter}", []connectors.FieldSchema{field("quantity", "", connectors.FieldNumber)}, "quantity?", "concurrent edits"},
 	} {
 		p, findings := pactfile.Load("pact.yaml", []byte("apiVersion: entente/v1\nkind: Pact\nmetadata: {name: p, version: 1}\nmembers: [acme, globex]\nrecord: r\nfields:\n  "+c.field+"\n"))
 		if p == nil {
@@ -174,7 +174,7 @@ func TestAnySchemaGivesValidBinding(t *testing.T) {
 		p := drawPact(t, &s)
 		d := scaffold.New(&s, p)
 		if again := scaffold.New(&s, p); !bytes.Equal(again.Text, d.Text) {
-			t.Fatalf("two drafts:\n%s\n%s", d.Text, again.Text)
+			t.Fatalf("the output is not deterministic:\n%s\n%s", d.Text, again.Text)
 		}
 		b, findings := binding.Load("draft.yaml", d.Text, p)
 		sure := slices.ContainsFunc(d.Matches, func(m scaffold.Match) bool { return m.Certain })
@@ -182,7 +182,7 @@ func TestAnySchemaGivesValidBinding(t *testing.T) {
 		case b == nil && sure && len(p.Key) == 0:
 			t.Fatalf("%v\n%s", findings, d.Text)
 		case b == nil && len(d.Findings) == 0:
-			t.Fatalf("no fault is named: %v\n%s", findings, d.Text)
+			t.Fatalf("the binding is invalid, but has no findings: %v\n%s", findings, d.Text)
 		case b != nil:
 			left := b.CheckSchema(s.Schema)
 			if len(left) != len(d.MissingRequired) || slices.ContainsFunc(left, func(f binding.Finding) bool { return f.Code != "binding.required" }) {

@@ -15,8 +15,8 @@ import (
 // UnsureMarker marks every generated comment that the user must review.
 const UnsureMarker = "UNSURE"
 
-const bindingHeader = `# A proposal for system %s of %s. What says ` + UnsureMarker + ` waits for you and does nothing: read the
-# reason, then take the # away, choose something else, or remove it.
+const bindingHeader = `# Generated binding for system %s of site %s. Suggestions marked ` + UnsureMarker + ` are not active.
+# Review each one, then uncomment, change or delete it.
 apiVersion: entente/v1
 kind: Binding
 metadata: {name: %s}
@@ -43,7 +43,7 @@ func (g *Binding) write(s *System, p *pact.Pact) []byte {
 				example = quote(f.Values[0])
 			}
 		}
-		fmt.Fprintf(&b, "# %s the system creates no record without %s, and no field below fills it:\n# on_create: {%s: %s}\n", UnsureMarker, quote(name), quote(name), example)
+		fmt.Fprintf(&b, "# %s the system requires %s to create a record, and no rule below sets it:\n# on_create: {%s: %s}\n", UnsureMarker, quote(name), quote(name), example)
 	}
 	b.WriteString("fields:\n")
 	for i := range g.Matches {
@@ -63,7 +63,7 @@ func (m *Match) write(b *strings.Builder, site crdt.Site) {
 		fmt.Fprintf(b, "  # %s %s%s: %s", UnsureMarker, m.Field, wants, strings.Join(strings.Fields(m.Reason), " "))
 		others := slices.DeleteFunc(quoteAll(m.Alternatives), func(name string) bool { return strings.Contains(m.Reason, name) })
 		if len(others) > 0 {
-			fmt.Fprintf(b, "; next best: %s", strings.Join(others, ", "))
+			fmt.Fprintf(b, "; alternatives: %s", strings.Join(others, ", "))
 		}
 		b.WriteString("\n")
 	}
@@ -135,11 +135,11 @@ func (t *table) write() []string {
 		case len(r.certain) > 0:
 			line += cells(r.certain)
 		case len(r.possible) > 0:
-			line += cells(r.possible) + "   # " + UnsureMarker + ": it may also mean something else"
+			line += cells(r.possible) + "   # " + UnsureMarker + ": check that the meanings match"
 		case r.fallback != "":
-			line += "{write: " + quote(r.fallback) + "}   # " + UnsureMarker + ": nothing here means just that"
+			line += "{write: " + quote(r.fallback) + "}   # " + UnsureMarker + ": no exact match; this is the closest option"
 		default:
-			line += "VALUE   # " + UnsureMarker + ": nothing here means it; it is held when it arrives"
+			line += "VALUE   # " + UnsureMarker + ": no matching option; receiving this value opens a hold"
 		}
 		out = append(out, line)
 	}
@@ -148,7 +148,7 @@ func (t *table) write() []string {
 		if n < len(t.unmatched) {
 			names += fmt.Sprintf(" and %d more", len(t.unmatched)-n)
 		}
-		out = append(out, "    # no row reads "+names+": such a value is held")
+		out = append(out, "    # not mapped: "+names+"; these values open a hold")
 	}
 	return out
 }

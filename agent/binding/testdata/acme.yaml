@@ -3,7 +3,7 @@ kind: Binding
 metadata: {name: acme-redmine}
 pact: ops-incidents@3
 system: {name: redmine, connector: redmine, object: issue, scope: {project: ops}}
-match: '"todev" in it.labels'          # CEL: enters the sync
+match: '"todev" in it.labels'          # selects the records to share
 on_out_of_scope: detach
 on_create: {tracker: Incident}
 on_initial_sync: prefer acme
@@ -52,7 +52,7 @@ tests:
     local:   {status: Done, resolution: Fixed}
     receive: {status: closed}
     expect:  {writes: {}}
-  - name: resolved brings its reason
+  - name: resolved sets the resolution
     local:   {status: To Do, impact: 3, urgency: 3, points: 3}
     receive: {status: resolved, priority: p2, effort: 5 pts, due: 2026-11-23}
     expect:  {writes: {status: Done, resolution: Fixed, impact: 1, urgency: 2, points: 5, due_on: 2026-11-23}}

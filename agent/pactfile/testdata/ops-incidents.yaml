@@ -3,7 +3,7 @@ kind: Pact
 metadata: {name: ops-incidents, version: 3}
 members: [acme, globex]
 record: ticket
-delete: {grant: []}                    # nobody's delete travels
+delete: {grant: []}                    # deletes are not synced
 limits: {ops_per_second: 500, records: 100000}
 fields:
   title:        {type: text, max: 255, required: true}

@@ -82,7 +82,7 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 	}
 	out := &System{Name: part.Connection, Scope: part.Scope}
 	if site, ok := r.doc.Get("/metadata/site"); !ok {
-		r.doc.Fail("yaml.missing_key", "/metadata", "", "lacks the key %q", "site")
+		r.doc.Fail("yaml.missing_key", "/metadata", "", "missing key %q", "site")
 	} else if site.Decode(&out.Site) {
 		if _, err := crdt.ParseSite(string(out.Site)); err != nil {
 			site.Fail("config.agent", "", "%v", err)

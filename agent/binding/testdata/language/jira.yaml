@@ -4,7 +4,7 @@ kind: Binding
 metadata: {name: acme-jira}
 pact: ops-incidents@3
 system: {connector: jira, object: issue, scope: {project: OPS}}
-match: '"todev" in it.labels'          # CEL: enters the sync
+match: '"todev" in it.labels'          # selects the records to share
 on_out_of_scope: detach                       # label removed: stop, delete nothing
 on_create: {issuetype: Incident}
 fields:
@@ -12,7 +12,7 @@ fields:
   description: {field: description, format: adf}  # unknown nodes kept opaque
   status:
     field: status
-    via: transition                    # walk the workflow, do not set
+    via: transition                    # follow the workflow
     map:
       new:         [To Do, Backlog]    # the first is written, all are read
       in_progress: In Progress
@@ -28,11 +28,11 @@ fields:
     field: assignee
     match_by: email
     people: people/acme.yaml           # alias table, reviewed like code
-    unmapped: keep                     # never clears a person
-  labels: {field: labels, except: [todev]}        # private labels stay home
+    unmapped: keep                     # opens no alerting hold
+  labels: {field: labels, except: [todev]}        # private labels are not sent
   comments:
     field: comments
-    send: '!it.internal'               # internal notes never leave
+    send: '!it.internal'               # internal notes are not sent
     format: adf
     byline: '"**" + it.author.name + "** (" + it.site + "):"'
   impact_note: {field: customfield_10231, direction: receive}

@@ -4,7 +4,7 @@ kind: Pact
 metadata: {name: ops-incidents, version: 3}
 members: [acme, globex]
 record: ticket
-delete: {grant: []}                    # nobody's delete travels
+delete: {grant: []}                    # deletes are not synced
 fields:
   title:        {type: text, max: 255, required: true}
   description:  {type: richtext}       # CommonMark (GFM) in between

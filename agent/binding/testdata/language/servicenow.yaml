@@ -18,5 +18,5 @@ fields:
     map: {p1: [[1, 1]], p2: [[1, 2], [2, 1]], p3: [[2, 2], [1, 3], [3, 1]], p4: [[2, 3], [3, 2], [3, 3]]}
     unmapped: hold
   assignee: {field: assigned_to, match_by: email, unmapped: keep}
-  comments: {field: comments, format: plain, send: 'it.kind == "comment"'}  # work_notes stay home
+  comments: {field: comments, format: plain, send: 'it.kind == "comment"'}  # work_notes are not sent
   impact_note: {field: u_impact_note, direction: send}

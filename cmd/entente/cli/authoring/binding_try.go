@@ -178,6 +178,9 @@ func (f *tryFlags) mapRecord(out *tryResult, b *binding.Binding, record *connect
 	out.Restricted = b.IsRestricted(record)
 	if out.Matches = matches && !out.Restricted; p != nil {
 		out.Problem = p.Code + ": " + p.Message
+		if p.Suggestion != "" {
+			out.Problem += " (" + p.Suggestion + ")"
+		}
 	}
 	for _, t := range b.Try(record.Fields, arriving) {
 		one := tryField{

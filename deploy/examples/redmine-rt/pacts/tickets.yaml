@@ -5,7 +5,7 @@ kind: Pact
 metadata: {name: tickets, version: 1}
 members: [acme, globex]
 record: ticket
-delete: {grant: []}                     # nobody's delete travels
+delete: {grant: []}                     # deletes are not synced
 limits: {history_days: 30}              # so long can edits be looked up and taken back
 fields:
   title:       {type: text, max: 200, required: true}

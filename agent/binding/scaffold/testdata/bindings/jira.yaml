@@ -1,5 +1,5 @@
 # A proposal for system ops of acme. What says UNSURE waits for you and does nothing: read the
-# reason, then take the # away, choose something else, or remove it.
+# Review each one, then uncomment, change or delete it.
 apiVersion: entente/v1
 kind: Binding
 metadata: {name: acme-ops}
@@ -14,8 +14,8 @@ fields:
       false: "No"
     unmapped: hold
   comments: {field: comments}
-  # UNSURE description: nothing looks like it
-  # UNSURE due: nothing looks like it
+  # UNSURE description: no similar local field
+  # UNSURE due: no similar local field
   files: {field: attachments}
   impact_note: {field: customfield_10231, direction: send}
   labels: labels
@@ -34,7 +34,7 @@ fields:
       in_progress: In Progress
       on_hold: Blocked
       resolved: Done
-      # closed: {write: Done}   # UNSURE: nothing here means just that
+      # closed: {write: Done}   # UNSURE: no exact match; this is the closest option
     unmapped: hold
   title: summary
-  # UNSURE version: nothing looks like it
+  # UNSURE version: no similar local field

@@ -1,5 +1,5 @@
 # A proposal for system tracker of acme. What says UNSURE waits for you and does nothing: read the
-# reason, then take the # away, choose something else, or remove it.
+# Review each one, then uncomment, change or delete it.
 apiVersion: entente/v1
 kind: Binding
 metadata: {name: acme-tracker}
@@ -17,7 +17,7 @@ fields:
   # UNSURE files: the system has no attachments
   # UNSURE impact_note: both speak of impact
   # impact_note: {field: Impact, direction: send}
-  # UNSURE labels: nothing looks like it
+  # UNSURE labels: no similar local field
   priority:
     field: priority
     map:
@@ -36,4 +36,4 @@ fields:
       closed: Closed   # UNSURE: or [Closed, Rejected]
     unmapped: hold
   title: subject
-  # UNSURE version: nothing looks like it
+  # UNSURE version: no similar local field

@@ -1,11 +1,11 @@
 # A proposal of what acme and initech may share: only what most partners need. Lines with a # before
-# the field travel when you take it away. Both sides and the hub must hold the same text.
+# fields to share them. Both sites and the hub must use the same pact.
 apiVersion: entente/v1
 kind: Pact
 metadata: {name: tickets, version: 1}
 members: [acme, initech]
 record: ticket
-delete: {grant: []}   # nobody's delete travels
+delete: {grant: []}   # deletes are not synced
 fields:
   title: {type: text, required: true}
   description: {type: richtext}
