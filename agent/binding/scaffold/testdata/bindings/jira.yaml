@@ -1,4 +1,4 @@
-# A proposal for system ops of acme. What says UNSURE waits for you and does nothing: read the
+# Generated binding for system ops of site acme. Suggestions marked UNSURE are not active.
 # Review each one, then uncomment, change or delete it.
 apiVersion: entente/v1
 kind: Binding

@@ -1,21 +1,21 @@
-# A proposal for system tracker of acme. What says UNSURE waits for you and does nothing: read the
+# Generated binding for system tracker of site acme. Suggestions marked UNSURE are not active.
 # Review each one, then uncomment, change or delete it.
 apiVersion: entente/v1
 kind: Binding
 metadata: {name: acme-tracker}
 pact: tickets@1
 system: {name: tracker, connector: redmine, scope: {project: shop}}
-# UNSURE the system creates no record without tracker, and no field below fills it:
+# UNSURE the system requires tracker to create a record, and no rule below sets it:
 # on_create: {tracker: Bug}
 fields:
   assignee: {field: assigned_to, match_by: email, unmapped: keep}
-  # UNSURE billed: same name, but it has the kind text and no list of options: say which one is which value
+  # UNSURE billed: same name, but it is a text field with no list of options: fill in the map
   # billed: {field: Billed, map: {true: VALUE, false: VALUE}, unmapped: hold}
   comments: {field: comments}
   description: description
   due: due_date
   # UNSURE files: the system has no attachments
-  # UNSURE impact_note: both speak of impact
+  # UNSURE impact_note: both names contain impact
   # impact_note: {field: Impact, direction: send}
   # UNSURE labels: no similar local field
   priority:

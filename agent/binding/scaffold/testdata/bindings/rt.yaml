@@ -1,4 +1,4 @@
-# A proposal for system desk of globex. What says UNSURE waits for you and does nothing: read the
+# Generated binding for system desk of site globex. Suggestions marked UNSURE are not active.
 # Review each one, then uncomment, change or delete it.
 apiVersion: entente/v1
 kind: Binding
@@ -9,13 +9,13 @@ fields:
   assignee: {field: Owner, match_by: email, unmapped: keep}
   # UNSURE billed: no similar local field
   comments: {field: comments}
-  # UNSURE description: content is another word for description, but the system does not let "Content" be written: state direction: send
+  # UNSURE description: content is a synonym of description, but local field "Content" is read-only: set direction: send
   # description: Content
   # UNSURE due: no similar local field
   # UNSURE files: the system has no attachments
   # UNSURE impact_note: no similar local field
   # UNSURE labels: no similar local field
-  # UNSURE priority: same name, but it has the kind number and no list of options: say which one is which value
+  # UNSURE priority: same name, but it is a number field with no list of options: fill in the map
   # priority: {field: Priority, map: {urgent: VALUE, high: VALUE, normal: VALUE, low: VALUE}, unmapped: hold}
   status:
     field: Status
@@ -25,7 +25,7 @@ fields:
       on_hold: stalled
       resolved: resolved
       # closed: rejected   # UNSURE: check that the meanings match
-      # no row reads deleted: such a value is held
+      # not mapped: deleted; these values open a hold
     unmapped: hold
   title: Subject
   version: {field: Fixed in, direction: send}

@@ -1,4 +1,4 @@
-# A proposal of what acme and initech may share: only what most partners need. Lines with a # before
+# Proposed pact between acme and initech, with the fields that most partners need. Uncomment other
 # fields to share them. Both sites and the hub must use the same pact.
 apiVersion: entente/v1
 kind: Pact
