@@ -56,7 +56,7 @@ func (a SchemaOptions) shapes() yamlfile.Shapes {
 		"expression":      text.WithTitle("CEL expression"),
 		"local":           text.WithTitle("local field"),
 		"locals":          yamlfile.MapOf(anything).WithTitle("local fields"),
-		"shown":           yamlfile.MapOf(anything).WithTitle("local fields"),
+		"record":          yamlfile.MapOf(anything).WithTitle("local fields"),
 		"shared":          yamlfile.MapOf(anything).WithTitle("pact fields"),
 		"scalar":          {Title: "value"},
 		"elements":        yamlfile.ListOf(text),

@@ -184,11 +184,10 @@ func TestLinterAgreesWithNaiveTables(t *testing.T) {
 			}
 		}
 		good := isSet || len(rows) == len(status.Values)
-		for v, cells := range rows {
+		for _, cells := range rows {
 			for _, c := range cells {
 				good = good && readers[c] == 1
 			}
-			_ = v
 		}
 		b, findings := binding.Load("t.yaml", []byte(src.String()), p)
 		if (len(findings) == 0) != good {

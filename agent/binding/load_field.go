@@ -56,8 +56,8 @@ func (l *loader) checkCommon(n yamlfile.Node, f *pact.Field, in *fieldFile) bool
 	}
 	if in.Unmapped == unmappedClear && f.Required {
 		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", "use hold or keep", "the field is required by the pact and cannot be cleared")
-		if word, ok := n.Get("unmapped"); ok {
-			word.FixByReplacing(unmappedHold)
+		if node, ok := n.Get("unmapped"); ok {
+			node.FixByReplacing(unmappedHold)
 		}
 	}
 	return true
@@ -91,8 +91,8 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	if in.Direction != mapping.Both && len(f.Writers) == 0 {
 		l.doc.Fail("binding.one_writer", path, "set writer in the pact, or use direction: both",
 			"the field is one-way here, but the pact allows every member to write it")
-		if word, ok := n.Get("direction"); ok {
-			word.FixByReplacing(string(mapping.Both))
+		if node, ok := n.Get("direction"); ok {
+			node.FixByReplacing(string(mapping.Both))
 		}
 	}
 }
@@ -329,8 +329,8 @@ func (l *loader) format(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	switch {
 	case r.Field.Type != pact.TypeRichText && r.Field.Type != pact.TypeComments:
 		l.doc.Fail("binding.format", path, "remove the key, or make the pact's field richtext", "format does not apply to a %s field", r.Field.Type)
-		if word, ok := n.Get("format"); ok {
-			word.FixByRemoving()
+		if node, ok := n.Get("format"); ok {
+			node.FixByRemoving()
 		}
 	case !slices.Contains(known, in.Format):
 		l.doc.FailKeyword("binding.format", path, in.Format, known, "unknown format %q", in.Format)
@@ -384,7 +384,7 @@ func (l *loader) timeZone(n yamlfile.Node, f *pact.Field, in *fieldFile) *time.L
 
 // via loads the via and workflow keys.
 func (l *loader) via(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
-	word, _ := n.Get("via")
+	node, _ := n.Get("via")
 	switch {
 	case in.Via == "":
 		if isSet, ok := n.Get("workflow"); ok {
@@ -392,10 +392,10 @@ func (l *loader) via(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 			n.FixByAdding("via", viaTransition)
 		}
 	case in.Via != viaTransition:
-		l.doc.FailKeyword("binding.via", word.Path, in.Via, []string{viaTransition}, "invalid value %q for via", in.Via)
+		l.doc.FailKeyword("binding.via", node.Path, in.Via, []string{viaTransition}, "invalid value %q for via", in.Via)
 	case r.Field.Type != pact.TypeEnum || len(r.Locals) != 1 || r.Direction == mapping.Send:
-		word.FailKey("binding.via", "remove the key", "via applies only to an enum that is written to one local field")
-		word.FixByRemoving()
+		node.FailKey("binding.via", "remove the key", "via applies only to an enum that is written to one local field")
+		node.FixByRemoving()
 	default:
 		r.ViaTransition, r.Workflow = true, l.statuses(in.Workflow)
 	}

@@ -30,12 +30,12 @@ type testCase struct {
 
 type testCaseFile struct {
 	Name    string        `yaml:"name,required" doc:"name of the test case"`
-	Local   yamlfile.Node `yaml:"local" as:"shown" doc:"values of the local record, by local field"`
+	Local   yamlfile.Node `yaml:"local" as:"record" doc:"values of the local record, by local field"`
 	Receive yamlfile.Node `yaml:"receive" as:"shared" doc:"values received from other systems, by pact field"`
 	Entry   *entryFile    `yaml:"entry" doc:"a local comment, worklog or attachment"`
 	Expect  struct {
 		Sent   yamlfile.Node `yaml:"sent" as:"shared" doc:"expected pact values for local"`
-		Writes yamlfile.Node `yaml:"writes" as:"shown" doc:"all local values expected to be written for receive; {} expects no write"`
+		Writes yamlfile.Node `yaml:"writes" as:"record" doc:"all local values expected to be written for receive; {} expects no write"`
 		Steps  yamlfile.Node `yaml:"steps" as:"statuses" doc:"expected local statuses in the order they are written, by pact field; needs via: transition"`
 		Enters *bool         `yaml:"matches" doc:"whether the record satisfies match"`
 		Leaves *bool         `yaml:"entry_sent" doc:"whether the entry is sent"`

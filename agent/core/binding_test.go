@@ -73,7 +73,7 @@ func (b testBinding) Get(f crdt.Field, local map[string]value.Value) (value.Valu
 	}
 	to, ok := table[v.AsText()]
 	if !ok {
-		return v, &model.Problem{Code: "value.unmapped", Message: "no row for this status"}
+		return v, &model.Problem{Code: "value.unmapped", Message: "no mapping for this status"}
 	}
 	return value.Text(to), nil
 }

@@ -42,20 +42,20 @@ type Document struct {
 func Parse(file string, src []byte) (*Document, []Finding) {
 	d := &Document{File: file, positions: map[string]Position{"": {1, 1}}, keys: map[string]Position{}}
 	if len(src) > MaxBytes {
-		d.fail("yaml.size", "", "", "the file has %d bytes, limit %d", len(src), MaxBytes)
+		d.Fail("yaml.size", "", "", "the file has %d bytes, limit %d", len(src), MaxBytes)
 		return nil, d.findings
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(src))
 	var doc, second yaml.Node
 	if err := decoder.Decode(&doc); errors.Is(err, io.EOF) {
-		d.fail("yaml.empty", "", "", "the file is empty")
+		d.Fail("yaml.empty", "", "", "the file is empty")
 		return nil, d.findings
 	} else if err != nil {
 		return nil, []Finding{d.syntaxFinding(err, src)}
 	}
 	if err := decoder.Decode(&second); err == nil {
 		d.positions[""] = Position{max(second.Line, 1), max(second.Column, 1)}
-		d.fail("yaml.documents", "", "move it to its own file", "the file has a second YAML document")
+		d.Fail("yaml.documents", "", "move it to its own file", "the file has a second YAML document")
 	} else if !errors.Is(err, io.EOF) {
 		d.findings = append(d.findings, d.syntaxFinding(err, src))
 	}
@@ -98,7 +98,7 @@ func (d *Document) checkHeader(key, want string) {
 	n, ok := d.Root().Get(key)
 	switch {
 	case !ok:
-		d.fail("yaml.header", "", fmt.Sprintf("add %s: %s", key, want), "%s is missing", key)
+		d.Fail("yaml.header", "", fmt.Sprintf("add %s: %s", key, want), "%s is missing", key)
 	case n.yaml.Value != want || n.yaml.Kind != yaml.ScalarNode:
 		n.Fail("yaml.header", fmt.Sprintf("write %s: %s", key, want), "%s is %q", key, clip(n.yaml.Value))
 		n.FixByReplacing(want)
@@ -134,7 +134,7 @@ func (d *Document) Get(path string) (Node, bool) {
 }
 
 // Findings returns the findings so far, in file order.
-func (d *Document) Findings() []Finding { return slices.Clone(Sort(slices.Clone(d.findings))) }
+func (d *Document) Findings() []Finding { return Sort(slices.Clone(d.findings)) }
 
 // At returns the position of the scalar at path, or of the key of a list or mapping. For a path
 // that does not exist, it returns the position of the nearest ancestor.
@@ -149,10 +149,6 @@ func (d *Document) At(path string) Position {
 
 // Fail adds an error at path (see At).
 func (d *Document) Fail(code, path, suggestion, format string, args ...any) {
-	d.fail(code, path, suggestion, format, args...)
-}
-
-func (d *Document) fail(code, path, suggestion, format string, args ...any) {
 	if len(d.findings) >= maxFindings {
 		return
 	}
@@ -162,7 +158,7 @@ func (d *Document) fail(code, path, suggestion, format string, args ...any) {
 // Warn adds a warning at path.
 func (d *Document) Warn(code, path, suggestion, format string, args ...any) {
 	before := len(d.findings)
-	d.fail(code, path, suggestion, format, args...)
+	d.Fail(code, path, suggestion, format, args...)
 	for i := before; i < len(d.findings); i++ {
 		d.findings[i].Warning = true
 	}
@@ -195,13 +191,13 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 	d.positions[path] = Position{at.Line, at.Column}
 	switch {
 	case depth > maxDepth:
-		d.fail("yaml.depth", path, "", "nested deeper than %d levels", maxDepth)
+		d.Fail("yaml.depth", path, "", "nested deeper than %d levels", maxDepth)
 		return
 	case n.Kind == yaml.AliasNode || n.Anchor != "":
-		d.fail("yaml.alias", path, "repeat the value instead", "anchors and aliases are not supported")
+		d.Fail("yaml.alias", path, "repeat the value instead", "anchors and aliases are not supported")
 		return
 	case n.Style&yaml.TaggedStyle != 0:
-		d.fail("yaml.tag", path, "quote a value that starts with !", "YAML tags such as %s are not supported", clip(n.Tag))
+		d.Fail("yaml.tag", path, "quote a value that starts with !", "YAML tags such as %s are not supported", clip(n.Tag))
 		if whole := d.taggedText(n); strings.HasPrefix(whole, "!!") {
 			_, value, _ := strings.Cut(whole, " ")
 			d.setFix(Fix{Line: n.Line, Column: n.Column, Old: whole, New: Quote(value)})
@@ -224,13 +220,13 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 		keyPath := Join(path, k.Value)
 		if k.Kind != yaml.ScalarNode || k.Anchor != "" || k.Style&yaml.TaggedStyle != 0 {
 			d.positions[path+"/?"] = Position{k.Line, k.Column}
-			d.fail("yaml.key", path+"/?", "", "a key must be a string")
+			d.Fail("yaml.key", path+"/?", "", "a key must be a string")
 			continue
 		}
 		if line, duplicate := seen[k.Value]; duplicate {
 			first := d.positions[keyPath]
 			d.positions[keyPath] = Position{k.Line, k.Column}
-			d.fail("yaml.duplicate_key", keyPath, "remove one of them", "the key %q is already defined on line %d", clip(k.Value), line)
+			d.Fail("yaml.duplicate_key", keyPath, "remove one of them", "the key %q is already defined on line %d", clip(k.Value), line)
 			d.setFix(d.removalFix(Position{k.Line, k.Column}, n.Content[i+1]))
 			d.positions[keyPath] = first
 			continue

@@ -119,7 +119,7 @@ func (n Node) FixByRemoving() { n.doc.setFix(n.doc.removalFix(n.doc.keys[n.Path]
 
 // FailKeyword adds a finding that word, the value at path, is not one of the known keywords.
 func (d *Document) FailKeyword(code, path, word string, known []string, format string, args ...any) {
-	d.fail(code, path, DidYouMean(word, known), format, args...)
+	d.Fail(code, path, DidYouMean(word, known), format, args...)
 	if _, only := onlySimilar(word, known); only {
 		d.markFixSafe()
 	}

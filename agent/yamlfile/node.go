@@ -150,7 +150,7 @@ func (d *Document) indent(line int) int {
 
 // Fail adds an error at the node to its document.
 func (n Node) Fail(code, suggestion, format string, args ...any) {
-	n.doc.fail(code, n.Path, suggestion, format, args...)
+	n.doc.Fail(code, n.Path, suggestion, format, args...)
 }
 
 // Warn adds a warning at the node to its document.
@@ -161,7 +161,7 @@ func (n Node) Warn(code, suggestion, format string, args ...any) {
 // FailAt is like Fail, with an explicit position.
 func (n Node) FailAt(at Position, code, suggestion, format string, args ...any) {
 	before := len(n.doc.findings)
-	n.doc.fail(code, n.Path, suggestion, format, args...)
+	n.doc.Fail(code, n.Path, suggestion, format, args...)
 	for i := before; i < len(n.doc.findings); i++ {
 		n.doc.findings[i].Line, n.doc.findings[i].Column = at.Line, at.Column
 		n.doc.findings[i].Fix = n.doc.typoFix(at, suggestion)

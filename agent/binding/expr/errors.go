@@ -19,7 +19,7 @@ var (
 	undeclared = regexp.MustCompile(`^undeclared reference to '([^']+)'(?: \(did you mean '([^']+)'\?\))?`)
 
 	// foreignOperators maps operators of other languages to CEL's.
-	foreignOperators = []struct{ was, text string }{{"and", "&&"}, {"or", "||"}, {"not", "!"}, {"AND", "&&"}, {"OR", "||"}, {"NOT", "!"}, {"<>", "!="}, {"=", "=="}}
+	foreignOperators = []struct{ foreign, cel string }{{"and", "&&"}, {"or", "||"}, {"not", "!"}, {"AND", "&&"}, {"OR", "||"}, {"NOT", "!"}, {"<>", "!="}, {"=", "=="}}
 )
 
 // explainCompileError rewords a compiler error by inspecting the source at its position. isMap is
@@ -38,9 +38,9 @@ func explainCompileError(source string, row, column int, message string, isMap b
 	if strings.HasPrefix(message, "Syntax error") {
 		m.message, m.suggestion = "invalid CEL syntax", "compare with ==, combine conditions with && and ||, and quote strings"
 		for _, op := range foreignOperators {
-			if rest, ok := strings.CutPrefix(string(text[column:]), op.was); ok && !strings.HasPrefix(rest, "=") && (op.was == "=" || strings.HasPrefix(rest, " ") || strings.HasPrefix(rest, "(")) {
-				m.message = "CEL has no operator " + op.was
-				m.suggestion, m.old, m.replacement = "write "+op.text, op.was, op.text
+			if rest, ok := strings.CutPrefix(string(text[column:]), op.foreign); ok && !strings.HasPrefix(rest, "=") && (op.foreign == "=" || strings.HasPrefix(rest, " ") || strings.HasPrefix(rest, "(")) {
+				m.message = "CEL has no operator " + op.foreign
+				m.suggestion, m.old, m.replacement = "write "+op.cel, op.foreign, op.cel
 				break
 			}
 		}

@@ -19,7 +19,7 @@ import (
 // CollectionRule selects the entries of a child collection that are sent, and renders the entries
 // that are received. It implements model.CollectionRule.
 type CollectionRule struct {
-	Name      crdt.Field
+	Name      crdt.Field // the pact's field
 	Local     connectors.Collection
 	Direction Direction
 	Filter    *expr.Program // the send expression; nil sends every entry that is not internal

@@ -54,8 +54,6 @@ type Rule struct {
 	Default        value.Value   // the pact value of empty local fields
 	Format         markup.Format // of the local text; "" means no conversion
 	FormatOverride markup.Format // the binding's format key, or ""
-	limit          limit         // of the local field
-	localKind      connectors.FieldKind
 	Zone           *time.Location
 	People         *People // nil if every person has one address
 	Table          *Table
@@ -67,7 +65,11 @@ type Rule struct {
 	ViaTransition  bool                              // via: transition
 	Workflow       connectors.Workflow               // the binding's workflow key
 	Debounce       time.Duration
-	files          markup.Attachments // of one record; see WithAttachments
+
+	// ForField sets limit and localKind, and WithAttachments sets files.
+	limit     limit
+	localKind connectors.FieldKind
+	files     markup.Attachments
 }
 
 // Get converts local values to the pact's value and validates it.

@@ -43,17 +43,17 @@ func NewPact(name crdt.Pact, s *System, partner crdt.Site) []byte {
 		fmt.Fprintf(&b, "%s%s: {%s}\n", mark, f.name, f.definition)
 	}
 	for _, collection := range []struct {
-		name string
-		log  connectors.Collection
-		t    pact.FieldType
+		name  string
+		local connectors.Collection
+		t     pact.FieldType
 	}{
 		{"comments", connectors.Comments, pact.TypeComments},
 		{"files", connectors.Attachments, pact.TypeAttachments},
 		{"work", connectors.Worklogs, pact.TypeWorklogs},
 	} {
 		taken := slices.ContainsFunc(proposed, func(f proposal) bool { return f.name == collection.name })
-		if mark := "  "; s.Capabilities.Has(collection.log) && !taken {
-			if collection.log != connectors.Comments {
+		if mark := "  "; s.Capabilities.Has(collection.local) && !taken {
+			if collection.local != connectors.Comments {
 				mark = "  # "
 			}
 			fmt.Fprintf(&b, "%s%s: {type: %s}\n", mark, collection.name, collection.t)

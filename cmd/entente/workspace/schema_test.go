@@ -113,7 +113,7 @@ func TestSchemasRejectWhatLintRejects(t *testing.T) {
 	all, refused := compileSchemas(t), map[string]bool{}
 	for _, f := range w.Findings() {
 		at := slices.IndexFunc(sources, func(s source) bool { return s.file == f.File })
-		if at < 0 || !slices.Contains(codes, f.Code) || strings.HasPrefix(f.Message, "text has no markup") || strings.Contains(f.Message, "is no member") || strings.Contains(f.Message, "is not a member") {
+		if at < 0 || !slices.Contains(codes, f.Code) || strings.HasPrefix(f.Message, "format does not apply") || strings.Contains(f.Message, "is not a member") {
 			continue // not a source, or the error depends on the pact
 		}
 		doc, _ := yamlfile.Parse(f.File, sources[at].src)
