@@ -93,9 +93,6 @@ func TestLaws(t *testing.T) {
 		if problem != nil {
 			t.Fatalf("%s: an allowed value cannot be written: %v", name, problem)
 		}
-		if b.Equivalent(name, v, local) != (len(writes) == 0) {
-			t.Fatal("Equivalent and Put disagree")
-		}
 		after := maps.Clone(local)
 		maps.Copy(after, writes)
 		want := v
@@ -268,4 +265,10 @@ func TestConcurrentUse(t *testing.T) {
 	for range 4 {
 		<-done
 	}
+}
+
+// writesNothing reports whether local already represents the pact value v of f.
+func writesNothing(b *binding.Binding, f crdt.Field, v value.Value, local locals) bool {
+	writes, p := b.Put(f, v, local)
+	return p == nil && len(writes) == 0
 }

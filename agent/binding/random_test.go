@@ -122,7 +122,7 @@ func TestLawsOfRandomBindings(t *testing.T) {
 
 // checkLaws checks the mapping laws for one random value, and applies the writes to local.
 func (r *drawnRule) checkLaws(t *rapid.T, b *binding.Binding, f *pact.Field, local locals) {
-	if v, p := b.Get(f.Name, local); p == nil && !b.Equivalent(f.Name, v, local) {
+	if v, p := b.Get(f.Name, local); p == nil && !writesNothing(b, f.Name, v, local) {
 		t.Fatalf("get-put: the current value %s is written again", v)
 	}
 	v := drawPactValue(t, f)
@@ -146,7 +146,7 @@ func (r *drawnRule) checkLaws(t *rapid.T, b *binding.Binding, f *pact.Field, loc
 	if p != nil || !r.lossy && !got.Equal(want) {
 		t.Fatalf("put-get: wrote %s, reads %s (%v)", v, got, p)
 	}
-	if !b.Equivalent(f.Name, v, local) || !b.Equivalent(f.Name, got, local) {
+	if !writesNothing(b, f.Name, v, local) || !writesNothing(b, f.Name, got, local) {
 		t.Fatalf("idempotence: %s, read as %s, is written again", v, got)
 	}
 }

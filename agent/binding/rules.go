@@ -30,12 +30,6 @@ func (b *Binding) Put(f crdt.Field, v value.Value, local map[string]value.Value)
 	return nil, notMapped()
 }
 
-// Equivalent reports whether local already represents v, so that Put would write nothing.
-func (b *Binding) Equivalent(f crdt.Field, v value.Value, local map[string]value.Value) bool {
-	writes, p := b.Put(f, v, local)
-	return p == nil && len(writes) == 0
-}
-
 func notMapped() *model.Problem {
 	return &model.Problem{Code: mapping.CodeUnmapped, Message: "the binding does not map this field", Keep: true}
 }

@@ -137,7 +137,7 @@ func TestShortenedRichTextKeepsItsEndAfterAnEdit(t *testing.T) {
 		if n := utf8.RuneCountInString(before["x"].AsText()); p != nil || n > 900 || n < 450 {
 			t.Fatalf("%s: Put wrote %d characters, %v", format, n, p)
 		}
-		if !b.Equivalent("description", value.Text(full), before) {
+		if !writesNothing(b, "description", value.Text(full), before) {
 			t.Errorf("%s: the shortened text would be written again", format)
 		}
 		after := recordWith(value.Text(strings.Replace(before["x"].AsText(), "smokes", "burns", 1)))
