@@ -1,15 +1,89 @@
 // Package core implements an agent's sync logic as a deterministic function. [Step] takes one event
 // and a transaction, writes all state changes through that transaction, and returns the effects
 // that the driver must perform. It uses no clock, randomness, goroutines or I/O, so a simulator can
-// replay a whole run from one seed.
+// replay a whole run from one seed. docs/glossary.md defines the terms, and docs/semantics.md the
+// rules.
+//
+// # The driver's contract
 //
 // The driver must:
 //
-//   - apply events one at a time, each within a transaction;
-//   - perform effects only after that transaction has committed, except for reads;
-//   - answer every [Read] with one [Observed] or [ReadFailed], every [Write] with one [Written],
-//     and every [Find] with one [Found], unless the process exits.
+//   - send [event.Opened] first, and then apply events one at a time, each within a transaction;
+//   - roll the transaction back if Step fails, and use [event.OversizeFallback] if it was too large;
+//   - perform effects only after the transaction has committed, except for reads;
+//   - answer each of the following effects with exactly one event, unless the process exits.
 //
-// Effects that are lost in a crash are recovered: the step for [Opened] repeats outstanding reads
-// and treats every write that was in flight as ambiguous.
+// The effects and their answers are:
+//
+//	Read             Observed or ReadFailed
+//	Write            Written
+//	Find             Found
+//	List             JobListed
+//	ReadAttachment   AttachmentRead
+//	FetchAttachment  AttachmentFetched
+//
+// Wake asks for a Woken event, and Publish for the outbox to be sent to the hub. Notices and command
+// results need no answer. The driver itself polls the systems (Listed, Hinted), talks to the hub
+// (Handshake, FeedBatch, Acked, ReseedAcked) and forwards the operator's commands.
+//
+// Effects that are lost in a crash are recovered: the step for Opened repeats outstanding reads and
+// treats every write that was in flight as ambiguous.
+//
+// Each step handles its event, then starts the due work of every system, and finally stores the
+// changed shadows and the journal lines.
+//
+// # From a system to the hub
+//
+//  1. Listed or Hinted names a changed record, and package queue stores a work item for it.
+//  2. scheduleWork starts the item with a Read.
+//  3. Observed returns the record, and [pipeline.IngestRecord] compares it with its shadow.
+//  4. Packages fields and children pass each edit to [ops.Emit], which appends an op to the outbox.
+//     The step returns a Publish.
+//  5. Acked reports the hub's decision. The op leaves the outbox once the feed covers it.
+//
+// # From the hub to a system
+//
+//  1. FeedBatch delivers a register. [hubsync.HandleFeedBatch] stores it in the inbox and enqueues
+//     its record. If the record has no link yet, package creates plans a create, and step 3 follows.
+//  2. The record is read and ingested as above. Local edits are captured first, so that the write
+//     overwrites none.
+//  3. [intents.StartWrite] stores an intent, and the step returns a Write.
+//  4. Written returns the result and the record as read back. Ingesting that record confirms the
+//     write, updates the shadow and deletes the intent.
+//
+// # Packages
+//
+// Each package imports only packages above it in this table. Its package comment lists its tables.
+//
+//	model       configuration, the Binding interface, and the values that all packages share
+//	history     edit times and side effects, from a record's change history
+//	notifiers   the notifications that a backfill would cause
+//	effect      the outputs of Step
+//	event       the inputs of Step
+//	txn         the state of one step, and the agent's identity
+//	checkpoint  the value of a link register, from which a lost store is rebuilt
+//	queue       the work queue of each system, with backoff
+//	holds       fields and records whose syncing is stopped
+//	brakes      hourly limits on mass changes
+//	intents     writes that are not confirmed yet
+//	ops         stamping ops and appending them to the outbox
+//	record      the context of the record being processed
+//	refs        references between records
+//	conflicts   concurrent edits of one field
+//	loops       the sync loop detector
+//	fields      capturing, writing and confirming scalars, sets and counters
+//	links       links between shared and local records; natural keys; merges
+//	children    comments, worklogs and attachments
+//	lifecycle   deletes, scope, restrictions, and systems restored from backup
+//	creates     creating local copies, and ambiguous creates
+//	published   record numbers and unapplied values, reported to other sites
+//	pipeline    the order of all stages for one record that was read
+//	dryrun      previews of what syncing a record would do
+//	jobs        backfills, resyncs, rebinds and sweeps
+//	pauses      paused systems
+//	hubsync     handshake, feed, acknowledgments, lease and reseed
+//	operator    the operator's commands
+//
+// Package core itself dispatches events, schedules work, and handles the results of reads, writes
+// and lookups. Its tests exercise all packages through Step, against a model hub.
 package core

@@ -21,8 +21,8 @@ type DryRunResult struct {
 	Writes []connectors.Write // the writes that would be made to the system
 }
 
-// DryRunCommand evaluates a command that produces a effect.CommandResult, without writing to tx. rec is
-// the affected local record, or nil. ahead is how far the system's clock is ahead.
+// DryRunCommand evaluates a command that produces an [effect.CommandResult], without writing to tx.
+// rec is the affected local record, or nil. ahead is how far the system's clock is ahead.
 func DryRunCommand(tx store.Tx, cfg *model.Config, ev event.Event, system string, rec *connectors.Record, ahead time.Duration) (out DryRunResult, err error) {
 	t, err := txn.NewDryRun(tx, cfg, ev.Now())
 	if err != nil {
@@ -32,8 +32,8 @@ func DryRunCommand(tx store.Tx, cfg *model.Config, ev event.Event, system string
 		return out, err
 	}
 	for _, e := range t.Effects() {
-		if a, ok := e.(effect.CommandResult); ok {
-			out.Result = a
+		if result, ok := e.(effect.CommandResult); ok {
+			out.Result = result
 		}
 	}
 	if rec != nil && out.Result == (effect.CommandResult{}) {
@@ -41,14 +41,11 @@ func DryRunCommand(tx store.Tx, cfg *model.Config, ev event.Event, system string
 			return out, err
 		}
 	}
-	if t.Err() != nil {
-		return out, t.Err()
-	}
 	for _, e := range t.Effects() {
 		if w, ok := e.(effect.Write); ok {
 			out.Writes = append(out.Writes, w.Write)
 		}
 	}
 	out.Ops = t.CollectedOps()
-	return out, nil
+	return out, t.Err()
 }

@@ -1,8 +1,6 @@
 package core
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
@@ -19,7 +17,10 @@ func handleFound(t *txn.Txn, e event.Found) error {
 		return err
 	}
 	in.State = intents.StateInDoubt
-	if err := errors.Join(queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallFind)), intents.Save(t, system, in)); err != nil {
+	if err := queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallFind)); err != nil {
+		return err
+	}
+	if err := intents.Save(t, system, in); err != nil {
 		return err
 	}
 	it := queue.RecordItem(in.Record)
@@ -42,11 +43,14 @@ func handleFound(t *txn.Txn, e event.Found) error {
 			return err
 		}
 		in.State, in.SinceMillis = intents.StateDone, t.Now
-		return errors.Join(intents.Save(t, system, in), queue.EnqueueNow(t, system, queue.KeyItem(key)))
+		if err := intents.Save(t, system, in); err != nil {
+			return err
+		}
+		return queue.EnqueueNow(t, system, queue.KeyItem(key))
 	}
 	// Use the start time of the lookup, because its result may be stale.
 	if in.CalledMillis > t.Now {
-		return queue.EnqueueAt(t, system, it, t.Now+t.Config.MinRetryDelay().Milliseconds()) // the clock went back
+		return queue.EnqueueSoon(t, system, it) // the clock went back
 	}
 	if wait := intents.AmbiguityDeadline(t, system, in) - in.CalledMillis; wait > 0 {
 		return queue.EnqueueAt(t, system, it, t.Now+min(wait, max(t.Config.MinRetryDelay().Milliseconds(), wait/4)))
@@ -58,9 +62,12 @@ func handleFound(t *txn.Txn, e event.Found) error {
 // held or retried, and the intent is deleted, so that intents do not pile up while a system is
 // down.
 func failPrecautionLookup(t *txn.Txn, e event.Found, in *intents.Intent) error {
-	it, err := queue.RecordItem(in.Record), intents.Delete(t, e.System, in)
-	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
-		return errors.Join(err, handleWriteRejected(t, event.Written{System: e.System, Fault: e.Fault}, in, it))
+	if err := intents.Delete(t, e.System, in); err != nil {
+		return err
 	}
-	return errors.Join(err, queue.RetryLater(t, e.System, it, in.Attempts, e.Fault.RetryAfter))
+	it := queue.RecordItem(in.Record)
+	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
+		return handleWriteRejected(t, event.Written{System: e.System, Fault: e.Fault}, in, it)
+	}
+	return queue.RetryLater(t, e.System, it, in.Attempts, e.Fault.RetryAfter)
 }

@@ -46,7 +46,7 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		}
 	}
 	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		if err := intents.NoteConnected(t, system, restartMillis == 0 && t.Self.Generation > 1); err != nil {
+		if err := intents.InitBackfillTimes(t, system, restartMillis == 0 && t.Self.Generation > 1); err != nil {
 			return err
 		}
 		if err := recoverCalls(t, system); err != nil {

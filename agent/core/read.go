@@ -1,7 +1,6 @@
 package core
 
 import (
-	"errors"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/creates"
@@ -71,32 +70,46 @@ func enqueueListed(t *txn.Txn, system string, ref connectors.Item, fresh bool) e
 	return queue.EnqueueRevision(t, system, ref.Key, ref.Revision, fresh, cause)
 }
 
+func handleHinted(t *txn.Txn, e event.Hinted) error {
+	if _, ok := t.Config.Systems[e.System]; !ok {
+		return nil
+	}
+	for _, key := range e.Keys {
+		if err := queue.EnqueueNamed(t, e.System, key, e.Revisions[key], queue.CauseHint); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// handleObserved ingests the record that a Read returned, unless a write may have changed it since.
 func handleObserved(t *txn.Txn, e event.Observed) error {
 	if t.PactOf(e.System) == nil {
 		return nil
 	}
 	it := queue.KeyItem(e.Record.Key)
-	k, err := queue.FinishRead(t, e.System, it)
+	state, err := queue.FinishRead(t, e.System, it)
 	if err != nil {
 		return err
 	}
-	if k.Stale {
+	if state.Stale {
 		return jobs.ShareRead(t, e.System, e.Record.Key)
 	}
 	if busy, err := intents.WriteInFlight(t, e.System, e.Record.Key); err != nil {
 		return err
 	} else if busy {
-		return errors.Join(
-			jobs.ShareRead(t, e.System, e.Record.Key),
-			queue.EnqueueAt(t, e.System, it, t.Now+t.Config.MinRetryDelay().Milliseconds()))
+		if err := jobs.ShareRead(t, e.System, e.Record.Key); err != nil {
+			return err
+		}
+		return queue.EnqueueSoon(t, e.System, it)
 	}
 	// With Requeue set, the tombstone may be newer than this read.
-	if !e.Record.Deleted && !k.Requeue {
+	if !e.Record.Deleted && !state.Requeue {
 		if err := queue.DropTombstone(t, e.System, e.Record.Key); err != nil {
 			return err
 		}
 	}
-	read := record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: k.Attempts, ReadStartMillis: k.DueMillis}
+	read := record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: state.Attempts, ReadStartMillis: state.DueMillis}
 	if handled, err := jobs.FinishRead(t, &e, read); err != nil || handled {
 		return err
 	}
@@ -126,7 +139,7 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 	if before.Stale {
 		return jobs.ShareRead(t, e.System, e.Key)
 	}
-	if own, err := jobs.FailRead(t, &e); err != nil || own {
+	if jobOnly, err := jobs.FailRead(t, &e); err != nil || jobOnly {
 		return err
 	}
 	id, linked, err := t.RecordByKey(e.System, e.Key)
@@ -149,58 +162,55 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 		// that a live edit of the same record can bring the read forward.
 		return queue.EnqueueItem(t, e.System, it, t.Now+max(e.Fault.RetryAfter, t.Config.MinRetryDelay()).Milliseconds(), false, before.Cause)
 	}
-	retry := func(wait time.Duration) error { return queue.BackOffMissing(t, e.System, it, before, wait) }
-	switch e.Fault.Class {
-	case connectors.ClassNotFound, connectors.ClassDenied:
-		sh, err := t.LoadShadow(e.System, id)
-		if err != nil {
-			return err
-		}
-		if !linked || sh.State() != shadow.Synced { // not synced, but it may have come back
-			if before.Attempts >= queue.MaxUnlinkedReads {
-				return links.ForgetUnlinked(t, e.System, e.Key)
-			}
-			return retry(0)
-		}
-		if ours, err := lifecycle.ConfirmOwnDelete(t, e.System, id); err != nil || ours {
-			return err
-		}
-		if h, _, err := holds.Load(t, e.System, id, ""); err != nil || h.Code == model.BrakeRestored.Code() {
-			return errors.Join(err, retry(t.Config.MaxRetryDelay())) // keep that hold and its resolution
-		}
-		poll, err := links.HoldAbsent(t, e.System, sh, &e.Fault)
-		if err != nil {
-			return err
-		}
-		if !poll {
-			return nil
-		}
-		if key, ok, err := links.FindReplacement(t, e.System, t.PactOf(e.System), id); err != nil {
-			return err
-		} else if ok && e.Fault.Class == connectors.ClassNotFound {
-			return queue.EnqueueNow(t, e.System, queue.KeyItem(key))
-		}
-		return retry(t.Config.MaxRetryDelay())
+	if e.Fault.Class != connectors.ClassNotFound && e.Fault.Class != connectors.ClassDenied {
+		return queue.RetryRead(t, e.System, it, before, e.Fault.RetryAfter)
 	}
-	return queue.RetryRead(t, e.System, it, before, e.Fault.RetryAfter)
+	return handleMissingRecord(t, &e, id, before)
+}
+
+// handleMissingRecord handles a record that the system does not return, because it is not found or
+// access is denied. id is zero if the record is not linked. before is the work state of the read.
+func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, before queue.State) error {
+	retry := func(wait time.Duration) error {
+		return queue.BackOffMissing(t, e.System, queue.KeyItem(e.Key), before, wait)
+	}
+	sh, err := t.LoadShadow(e.System, id)
+	if err != nil {
+		return err
+	}
+	if sh == nil || sh.State() != shadow.Synced { // not synced, but it may have come back
+		if before.Attempts >= queue.MaxUnlinkedReads {
+			return links.ForgetUnlinked(t, e.System, e.Key)
+		}
+		return retry(0)
+	}
+	if confirmed, err := lifecycle.ConfirmOwnDelete(t, e.System, id); err != nil || confirmed {
+		return err
+	}
+	h, _, err := holds.Load(t, e.System, id, "")
+	if err != nil {
+		return err
+	}
+	if h.Code == model.BrakeRestored.Code() {
+		return retry(t.Config.MaxRetryDelay()) // keep that hold and its resolution
+	}
+	if poll, err := links.HoldAbsent(t, e.System, sh, &e.Fault); err != nil || !poll {
+		return err
+	}
+	key, replaced, err := links.FindReplacement(t, e.System, t.PactOf(e.System), id)
+	if err != nil {
+		return err
+	}
+	if replaced && e.Fault.Class == connectors.ClassNotFound {
+		return queue.EnqueueNow(t, e.System, queue.KeyItem(key))
+	}
+	return retry(t.Config.MaxRetryDelay())
 }
 
 // handleHinted enqueues reads for the keys of a webhook. A webhook reaches every binding of a
 // partition, and most of them may not have the key in scope. So an unlinked key that is queued only
 // for queue.CauseHint is dropped at the first read that does not find it. Any other reason to read it
 // restores the retries.
-
-func handleHinted(t *txn.Txn, e event.Hinted) error {
-	if _, ok := t.Config.Systems[e.System]; !ok {
-		return nil
-	}
-	for _, key := range e.Keys {
-		if err := queue.EnqueueNamed(t, e.System, key, e.Revisions[key], queue.CauseHint); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // holdOversize holds a record until a later read fits in a transaction.
 func holdOversize(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, linked bool) error {
@@ -212,6 +222,6 @@ func holdOversize(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, linked bool
 	}
 	return holds.Open(t, holds.Hold{
 		System: e.System, Record: id, Key: e.Key, Code: holds.CodeRecordOversize, Outgoing: true,
-		Message: "more changed in its fields at once than the agent can store in one step; nothing travels from it or to it",
+		Message: "the record's changes are too large to store at once, so it is not synced; shorten its longest texts",
 	})
 }

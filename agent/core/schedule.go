@@ -1,14 +1,11 @@
 package core
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/jobs"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -30,28 +27,6 @@ func scheduleSystem(t *txn.Txn, system string) error {
 		return err
 	}
 	return children.ScheduleTransfers(t, system)
-}
-
-// pickNextItem chooses between the live queue and the backlog, and counts the turn. It returns the
-// item to start now, or else the one that is due first, with its due time.
-func pickNextItem(t *txn.Txn, system string, st *queue.SystemState) (queue.Item, int64, bool, error) {
-	live, liveDue, hasLive, err := queue.NextItem(t, queue.Live, system)
-	if err != nil {
-		return queue.Item{}, 0, false, err
-	}
-	backlog, backlogDue, hasBacklog, err := queue.NextItem(t, queue.Backlog, system)
-	if err == nil && hasBacklog && backlog.Kind == queue.ItemRecord {
-		hasBacklog, err = intents.CanStartCreate(t, system)
-	}
-	switch {
-	case err != nil || !hasBacklog || hasLive && queue.IsNotYetDue(t, backlogDue) && (liveDue < backlogDue || !queue.IsNotYetDue(t, liveDue)):
-		return live, liveDue, hasLive, err
-	case !hasLive || queue.IsNotYetDue(t, liveDue):
-		return backlog, backlogDue, true, nil
-	case st.Overtaken < queue.MaxBacklogSkips:
-		return live, liveDue, true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.Overtaken++ })
-	}
-	return backlog, backlogDue, true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.Overtaken = 0 })
 }
 
 // scheduleWork starts a system's due items, up to its capacity.
@@ -84,43 +59,72 @@ func scheduleWork(t *txn.Txn, system string) error {
 	return nil
 }
 
+// pickNextItem chooses between the live queue and the backlog, and counts the turn. It returns the
+// item to start now, or else the one that is due first, with its due time.
+func pickNextItem(t *txn.Txn, system string, st *queue.SystemState) (queue.Item, int64, bool, error) {
+	live, liveDue, hasLive, err := queue.NextItem(t, queue.Live, system)
+	if err != nil {
+		return queue.Item{}, 0, false, err
+	}
+	backlog, backlogDue, hasBacklog, err := queue.NextItem(t, queue.Backlog, system)
+	if err == nil && hasBacklog && backlog.Kind == queue.ItemRecord {
+		hasBacklog, err = intents.CanStartCreate(t, system)
+	}
+	switch {
+	case err != nil || !hasBacklog || hasLive && queue.IsNotYetDue(t, backlogDue) && (liveDue < backlogDue || !queue.IsNotYetDue(t, liveDue)):
+		return live, liveDue, hasLive, err
+	case !hasLive || queue.IsNotYetDue(t, liveDue):
+		return backlog, backlogDue, true, nil
+	case st.Overtaken < queue.MaxBacklogSkips:
+		return live, liveDue, true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.Overtaken++ })
+	}
+	return backlog, backlogDue, true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.Overtaken = 0 })
+}
+
+// startWorkItem starts the read of a local record, or the create of a shared one.
 func startWorkItem(t *txn.Txn, system string, it queue.Item) error {
-	k, _, err := queue.Load(t, system, it)
+	state, _, err := queue.Load(t, system, it)
 	if err != nil {
 		return err
 	}
-	old := k
 	if it.Kind == queue.ItemRecord {
-		if err := queue.Put(t, system, it, &old, nil); err != nil {
-			return err
-		}
-		before := len(t.Effects())
-		if err := creates.SyncRemoteRecord(t, system, crdt.RecordID([]byte(it.Name)), k.Attempts, nil); err != nil {
-			return err
-		}
-		added := t.Effects()[before:]
-		for i, eff := range added {
-			if w, ok := eff.(effect.Write); ok {
-				w.Priority = k.Priority(t.Now)
-				added[i] = w
-			}
-		}
-		return nil
+		return startRemoteRecord(t, system, it, state)
 	}
-	if busy, err := intents.WriteInFlight(t, system, connectors.Key(it.Name)); err != nil {
+	key := connectors.Key(it.Name)
+	busy, err := intents.WriteInFlight(t, system, key)
+	if err != nil {
 		return err
-	} else if busy { // a read concurrent with a write may return the state before or after it
-		k.DueMillis = t.Now + t.Config.MinRetryDelay().Milliseconds()
-		return queue.Put(t, system, it, &old, &k)
 	}
-	known, err := t.IsKnownRevision(system, connectors.Item{Key: connectors.Key(it.Name), Revision: k.Revision})
+	if busy { // a read concurrent with a write may return the state before or after it
+		return queue.Postpone(t, system, it, state)
+	}
+	known, err := t.IsKnownRevision(system, connectors.Item{Key: key, Revision: state.Revision})
 	if err != nil {
 		return err
 	}
 	if known {
-		return queue.Put(t, system, it, &old, nil)
+		return queue.Remove(t, system, it, state)
 	}
-	t.AddEffect(effect.Read{System: system, Key: connectors.Key(it.Name), Priority: k.Priority(t.Now), Listed: k.Cause == queue.CauseListing})
-	k.Issued, k.Requeue, k.Stale, k.DueMillis, k.Revision = true, false, false, t.Now, ""
-	return errors.Join(queue.AddInFlight(t, system, t.Config.Cost(system, model.CallRead)), queue.Put(t, system, it, &old, &k))
+	t.AddEffect(effect.Read{System: system, Key: key, Priority: state.Priority(t.Now), Listed: state.Cause == queue.CauseListing})
+	return queue.StartRead(t, system, it, &state)
+}
+
+// startRemoteRecord syncs a shared record that has no local key yet. Its write gets the priority of
+// the work item.
+func startRemoteRecord(t *txn.Txn, system string, it queue.Item, state queue.State) error {
+	if err := queue.Remove(t, system, it, state); err != nil {
+		return err
+	}
+	before := len(t.Effects())
+	if err := creates.SyncRemoteRecord(t, system, crdt.RecordID([]byte(it.Name)), state.Attempts, nil); err != nil {
+		return err
+	}
+	added := t.Effects()[before:]
+	for i, e := range added {
+		if w, ok := e.(effect.Write); ok {
+			w.Priority = state.Priority(t.Now)
+			added[i] = w
+		}
+	}
+	return nil
 }

@@ -80,6 +80,7 @@ func handleEvent(t *txn.Txn, ev event.Event) error {
 	return dispatchEvent(t, ev)
 }
 
+// dispatchEvent passes any event except Opened to its handler.
 func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	ev, err := pauses.DeferIfPaused(t, ev)
 	if err != nil {
@@ -122,7 +123,7 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.SetJobStateCommand:
 		return jobs.HandleSetState(t, e)
 	case event.RereadFeed:
-		return jobs.HandleRereadFeed(t, e)
+		return hubsync.HandleRereadFeed(t, e)
 	case event.JobListed:
 		return jobs.HandleListed(t, e)
 	case event.ResolveHoldCommand:
@@ -152,7 +153,7 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 }
 
 // refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and
-// reports whether it did. After such an op, hubsync.hubHasUnknownOps could not detect the ops of earlier
+// reports whether it did. After such an op, the handshake could not detect the ops of earlier
 // incarnations.
 func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error) {
 	var p *pact.Pact
@@ -181,7 +182,7 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 	if f, err := inbox.GetFeed(t.Tx, p.Name); err != nil || f.HeadKnown() {
 		return false, err
 	}
-	t.AddEffect(effect.CommandResult{Refusal: effect.Refusal{Code: effect.RefusedNoHandshake, Message: "no hub has answered for this pact since the agent started", Temporary: true}})
+	t.AddEffect(effect.RefuseForNow(effect.RefusedNoHandshake, "the agent has not reached the hub for this pact since it started; try again when it is connected"))
 	return true, nil
 }
 

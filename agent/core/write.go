@@ -1,8 +1,6 @@
 package core
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -53,6 +51,7 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 }
 
 // readBackWrite confirms a write with the record that was read after it, or enqueues that read.
+// attempts is the failure count for a retry that the record causes.
 func readBackWrite(t *txn.Txn, e event.Written, in *intents.Intent, attempts uint64) error {
 	if err := queue.InvalidateRead(t, e.System, in.Key); err != nil {
 		return err
@@ -73,7 +72,10 @@ func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
 		}
 		return readBackWithBackoff(t, e, in)
 	}
-	if err := errors.Join(intents.Delete(t, e.System, in), children.ClearFetchedFile(t, e.System, in)); err != nil {
+	if err := intents.Delete(t, e.System, in); err != nil {
+		return err
+	}
+	if err := children.ClearFetchedFile(t, e.System, in); err != nil {
 		return err
 	}
 	it := in.WorkItem()
@@ -91,14 +93,14 @@ func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
 		}
 		return links.HoldWriteNotFound(t, e, in)
 	}
-	k, _, err := queue.Load(t, e.System, it)
+	state, _, err := queue.Load(t, e.System, it)
 	if err != nil {
 		return err
 	}
-	if k.Issued {
+	if state.Issued {
 		return nil // the read in flight leads to a retry
 	}
-	return queue.RetryLater(t, e.System, it, max(k.Attempts, in.Attempts), e.Fault.RetryAfter)
+	return queue.RetryLater(t, e.System, it, max(state.Attempts, in.Attempts), e.Fault.RetryAfter)
 }
 
 // handleWriteRejected holds the part of a write that the system rejected, and retries the rest.
@@ -111,7 +113,7 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 	if in.AppliesDelete() {
 		return holds.Open(t, holds.Hold{
 			System: e.System, Record: in.Record, Key: in.Key, Code: holds.CodeDeletedElsewhere, Version: in.Fields[crdt.FieldLifecycle].Version.ID,
-			Message: "the other side deleted this record, and the system refuses what the binding does then: " + e.Fault.Message,
+			Message: "the record was deleted at another site, and this system rejected the binding's on_delete action: " + e.Fault.Message,
 		})
 	}
 	if in.IsEntryWrite() {
@@ -125,10 +127,13 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 			return fields.DeferFields(t, e, in, f)
 		}
 		if len(names) == 1 && in.Kind == connectors.WriteUpdate || writes {
-			return errors.Join(holds.Open(t, holds.Hold{
+			if err := holds.Open(t, holds.Hold{
 				System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message,
 				Version: w.Version.ID,
-			}), queue.EnqueueNow(t, e.System, it))
+			}); err != nil {
+				return err
+			}
+			return queue.EnqueueNow(t, e.System, it)
 		}
 	}
 	if in.Kind == connectors.WriteUpdate {
@@ -173,12 +178,12 @@ func readBackWithBackoff(t *txn.Txn, e event.Written, in *intents.Intent) error 
 		return readBackWrite(t, e, in, 0) // creates and new entries wait before their retry
 	}
 	it := queue.KeyItem(in.Key)
-	k, _, err := queue.Load(t, e.System, it)
+	state, _, err := queue.Load(t, e.System, it)
 	if err != nil {
 		return err
 	}
 	switch {
-	case k.Issued: // readBackWrite replaces the read in progress
+	case state.Issued: // readBackWrite replaces the read in progress
 	case in.Attempts > 0:
 		return queue.RetryLater(t, e.System, it, in.Attempts, e.Fault.RetryAfter)
 	case e.Record == nil:

@@ -1,7 +1,14 @@
+// Package brakes limits how many records a system may create, change or delete per hour in each
+// direction, so that a mistake such as a mass delete does not spread.
+//
+// A sync package calls [Apply] before each such change. Above the limit the brake engages, and
+// every further change of that kind is held. When an operator releases a held change, it gets a
+// [Pass].
+//
+// The package owns the tables Brakes and BrakePasses.
 package brakes
 
 import (
-	"errors"
 	"math"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -11,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
-	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
@@ -27,15 +33,6 @@ const (
 
 // hourMillis is the length of the window in which a brake counts.
 const hourMillis = int64(60 * 60 * 1000)
-
-// Reset disengages a brake and clears its count.
-func Reset(t *txn.Txn, system string, kind model.BrakeKind) error {
-	return brakeRow(system, kind).Delete(t.Tx)
-}
-
-func brakeRow(system string, kind model.BrakeKind) table.Row[*agentv1.Brake] {
-	return table.Brakes.At(system, string(kind))
-}
 
 // Apply counts the change that h describes against a brake. If the brake stops the change,
 // Apply opens the hold and returns true. The hold stays until an operator resolves it: a brake
@@ -57,7 +54,10 @@ func Apply(t *txn.Txn, kind model.BrakeKind, h holds.Hold) (bool, error) {
 	if exceeded, err := countAgainstBrake(t, h.System, kind, st); err != nil || !exceeded {
 		return false, err
 	}
-	return true, errors.Join(holds.Open(t, h), engageBrake(t, h.System, kind, st))
+	if err := holds.Open(t, h); err != nil {
+		return true, err
+	}
+	return true, engageBrake(t, h.System, kind, st)
 }
 
 // countAgainstBrake counts one change. It returns true, without counting, if the change must be
@@ -123,70 +123,11 @@ func engageBrake(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Br
 	return brakeRow(system, kind).Put(t.Tx, st)
 }
 
-// Pass exempts a change that an operator released: it is neither counted nor stopped.
-type Pass struct {
-	Kind    model.BrakeKind
-	Version crdt.OpID // the hold's Version
+// Reset disengages a brake and clears its count.
+func Reset(t *txn.Txn, system string, kind model.BrakeKind) error {
+	return brakeRow(system, kind).Delete(t.Tx)
 }
 
-var passes = table.Convert(table.BrakePasses,
-	func(p Pass) *agentv1.BrakePass {
-		return &agentv1.BrakePass{Kind: string(p.Kind), Version: table.EncodeOpID(p.Version)}
-	},
-	func(d *table.Decoder, m *agentv1.BrakePass) Pass {
-		return Pass{Kind: model.BrakeKind(m.Kind), Version: d.OpID(m.Version)}
-	})
-
-func passRow(system string, record crdt.RecordID, field crdt.Field) table.Row[Pass] {
-	return passes.At(system, table.ID(record), string(field))
-}
-
-// PassOf returns the pass of a field, or of the whole record if field is "".
-func PassOf(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (Pass, bool, error) {
-	return passRow(system, record, field).Get(t.Tx)
-}
-
-// GrantPass exempts the change that h describes from a brake. The pass for an incoming version
-// stays until that version is written, because the write may fail.
-func GrantPass(t *txn.Txn, kind model.BrakeKind, h *holds.Hold) error {
-	return passRow(h.System, h.Record, h.Field).Put(t.Tx, Pass{Kind: kind, Version: h.Version})
-}
-
-// UsePass reports whether there is a pass for the change that h describes. It consumes the
-// pass of an outgoing change.
-func UsePass(t *txn.Txn, kind model.BrakeKind, h *holds.Hold) (bool, error) {
-	row := passRow(h.System, h.Record, h.Field)
-	if p, err := row.Load(t.Tx); err != nil || p != (Pass{Kind: kind, Version: h.Version}) {
-		return false, err
-	}
-	if !h.Outgoing {
-		return true, nil
-	}
-	return true, row.Delete(t.Tx)
-}
-
-// DropPass deletes the pass of a change that has been applied.
-func DropPass(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) error {
-	_, err := passRow(system, record, field).Remove(t.Tx)
-	return err
-}
-
-// PassKindLink is the kind of the pass for a record that an operator confirmed as new.
-const PassKindLink model.BrakeKind = "link"
-
-// HoldUnrecognized opens h, a hold on a record or entry that may be a late write, if suspect
-// is set or the hold is open already. It reports false once an operator has released the hold.
-func HoldUnrecognized(t *txn.Txn, h holds.Hold, suspect bool) (held bool, err error) {
-	h.Code, h.Outgoing = holds.CodeUnrecognized, true
-	old, _, err := holds.Load(t, h.System, h.Record, h.Field)
-	if err != nil {
-		return false, err
-	}
-	if !suspect && old.Code != holds.CodeUnrecognized {
-		return false, nil
-	}
-	if released, err := UsePass(t, PassKindLink, &h); err != nil || released {
-		return false, err
-	}
-	return true, holds.Open(t, h)
+func brakeRow(system string, kind model.BrakeKind) table.Row[*agentv1.Brake] {
+	return table.Brakes.At(system, string(kind))
 }

@@ -2,7 +2,6 @@ package children
 
 import (
 	"bytes"
-	"errors"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -75,7 +74,7 @@ func requestFileSum(t *txn.Txn, rc *record.Context, rule model.CollectionRule, c
 	}
 	child := t.EntryID(rc.System, rc.Shadow.Key, rule.Collection(), c.Key)
 	if c.Bytes > rule.BytesMax() {
-		return true, holdEntry(t, rc, rule, child, holds.CodeFileSize, "the file is larger than the binding lets leave", true)
+		return true, holdEntry(t, rc, rule, child, holds.CodeFileSize, "the file is not sent, because it exceeds the binding's size limit", true)
 	}
 	if h, held, err := holds.Load(t, rc.System, child, rule.Field()); err != nil || held && h.Code == holds.CodeFileSize {
 		return true, err
@@ -102,7 +101,7 @@ func ensureFileFetched(t *txn.Txn, rc *record.Context, rule model.CollectionRule
 	if e.content["bytes"].AsInt() > rule.BytesMax() {
 		return false, holds.Open(t, holds.Hold{
 			System: rc.System, Record: e.child, Key: rc.Shadow.Key, Code: holds.CodeFileSize, Version: e.version, Quiet: true,
-			Message: "the file is larger than the binding lets in",
+			Message: "the file is not copied, because it exceeds the binding's size limit",
 		})
 	}
 	if waits, err := mayBeUnreadLocalFile(t, rc, e); err != nil || waits {
@@ -166,18 +165,19 @@ func ScheduleTransfers(t *txn.Txn, system string) error {
 
 func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it queue.Item) error {
 	queueName := queue.TransferQueue(system)
-	k, _, err := queue.Load(t, queueName, it)
+	state, _, err := queue.Load(t, queueName, it)
 	if err != nil {
 		return err
 	}
-	old := k
-	eff, err := transferEffect(t, system, rule, it)
-	if err != nil || eff == nil {
-		return errors.Join(err, queue.Put(t, queueName, it, &old, nil))
+	transfer, err := transferEffect(t, system, rule, it)
+	if err != nil {
+		return err
 	}
-	k.Issued, k.Requeue, k.Stale, k.DueMillis = true, false, false, t.Now
-	t.AddEffect(eff)
-	return errors.Join(queue.AddInFlight(t, queueName, 1), queue.Put(t, queueName, it, &old, &k))
+	if transfer == nil {
+		return queue.Remove(t, queueName, it, state)
+	}
+	t.AddEffect(transfer)
+	return queue.StartRead(t, queueName, it, &state)
 }
 
 // transferEffect returns the effect for a queued transfer, or nil if it is no longer needed.
@@ -186,10 +186,11 @@ func transferEffect(t *txn.Txn, system string, rule model.CollectionRule, it que
 		name := table.Key(it.Name)
 		return effect.ReadAttachment{System: system, Key: connectors.Key(name.Text(0)), Attachment: name.Text(1), BytesMax: rule.BytesMax()}, nil
 	}
-	rc := &record.Context{System: system, Sys: t.Config.Systems[system], Pact: t.PactOf(system), Shadow: &shadow.Record{ID: crdt.RecordID([]byte(it.Name[:16]))}}
+	rc := record.NewContext(t, system)
+	rc.Shadow = &shadow.Record{ID: crdt.RecordID([]byte(it.Name[:16]))}
 	child := crdt.RecordID([]byte(it.Name[16:]))
 	e, ok, err := loadEntry(t, rc, rule, child)
-	if err != nil || !ok || e.Deleted {
+	if err != nil || !ok || e.deleted {
 		return nil, err
 	}
 	return effect.FetchAttachment{
@@ -205,14 +206,15 @@ func HandleAttachmentRead(t *txn.Txn, e event.AttachmentRead) error {
 		return nil
 	}
 	it, queueName := queue.ReadFileItem(e.Key, e.Attachment), queue.TransferQueue(e.System)
-	k, err := queue.FinishRead(t, queueName, it)
+	state, err := queue.FinishRead(t, queueName, it)
 	if err != nil {
 		return err
 	}
 	if e.Fault == nil {
-		return errors.Join(
-			table.FileSums.At(e.System, string(e.Key), e.Attachment).Put(t.Tx, &agentv1.FileSum{Sha256: e.Sum[:], Bytes: e.Bytes}),
-			queue.EnqueueNow(t, e.System, queue.KeyItem(e.Key)))
+		if err := table.FileSums.At(e.System, string(e.Key), e.Attachment).Put(t.Tx, &agentv1.FileSum{Sha256: e.Sum[:], Bytes: e.Bytes}); err != nil {
+			return err
+		}
+		return queue.EnqueueNow(t, e.System, queue.KeyItem(e.Key))
 	}
 	rule := attachmentRule(t, e.System)
 	switch {
@@ -226,7 +228,7 @@ func HandleAttachmentRead(t *txn.Txn, e event.AttachmentRead) error {
 			Code: holds.CodeFileSize, Message: e.Fault.Message, Outgoing: true, Quiet: true,
 		})
 	}
-	return queue.RetryLater(t, queueName, it, k.Attempts, e.Fault.RetryAfter)
+	return queue.RetryLater(t, queueName, it, state.Attempts, e.Fault.RetryAfter)
 }
 
 // HandleAttachmentFetched marks a content as fetched, or opens a quiet hold and schedules a retry.
@@ -236,7 +238,7 @@ func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
 	}
 	child := e.Entry.Record
 	it, queueName := queue.FetchFileItem(e.Parent, child), queue.TransferQueue(e.System)
-	k, err := queue.FinishRead(t, queueName, it)
+	state, err := queue.FinishRead(t, queueName, it)
 	if err != nil {
 		return err
 	}
@@ -245,12 +247,15 @@ func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
 		return err
 	}
 	if e.Fault == nil {
-		return errors.Join(
-			table.FetchedFiles.At(e.System, table.ID(child)).Put(t.Tx, nil),
-			holds.CloseWithCode(t, e.System, child, holds.CodeFileUnavailable),
-			queue.EnqueueNow(t, e.System, queue.KeyItem(sh.Key)))
+		if err := table.FetchedFiles.At(e.System, table.ID(child)).Put(t.Tx, nil); err != nil {
+			return err
+		}
+		if err := holds.CloseWithCode(t, e.System, child, holds.CodeFileUnavailable); err != nil {
+			return err
+		}
+		return queue.EnqueueNow(t, e.System, queue.KeyItem(sh.Key))
 	}
-	if k.Attempts == 0 { // a comment may be waiting for this file
+	if state.Attempts == 0 { // a comment may be waiting for this file
 		if err := queue.EnqueueNow(t, e.System, queue.KeyItem(sh.Key)); err != nil {
 			return err
 		}
@@ -259,11 +264,12 @@ func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(
-		holds.Open(t, holds.Hold{
-			System: e.System, Record: child, Key: sh.Key, Code: holds.CodeFileUnavailable, Message: e.Fault.Message, Quiet: true, Version: r.Op.ID(),
-		}),
-		queue.RetryLater(t, queueName, it, k.Attempts, e.Fault.RetryAfter))
+	if err := holds.Open(t, holds.Hold{
+		System: e.System, Record: child, Key: sh.Key, Code: holds.CodeFileUnavailable, Message: e.Fault.Message, Quiet: true, Version: r.Op.ID(),
+	}); err != nil {
+		return err
+	}
+	return queue.RetryLater(t, queueName, it, state.Attempts, e.Fault.RetryAfter)
 }
 
 // sanitizeFileName replaces path separators and control characters, and limits the length.
@@ -316,7 +322,7 @@ func LocateAttachment(tx store.Tx, cfg *model.Config, entry crdt.Key, sum [32]by
 		}
 		rc := &record.Context{System: system, Sys: cfg.Systems[system], Pact: p, Shadow: &shadow.Record{ID: id}}
 		e, complete, err := loadEntry(t, rc, rule, entry.Record)
-		if err != nil || !complete || e.Deleted || string(e.content["sha256"].AsBytes()) != string(sum[:]) {
+		if err != nil || !complete || e.deleted || string(e.content["sha256"].AsBytes()) != string(sum[:]) {
 			return at, false, err
 		}
 		link, hasLink, err := shadow.EntryLinkOf(tx, system, id, entry.Record)
@@ -327,7 +333,7 @@ func LocateAttachment(tx store.Tx, cfg *model.Config, entry crdt.Key, sum [32]by
 			return at, false, err
 		} else if hasLink && linked && link.Key != "" && !sh.State().IsRestricted() {
 			key, err := links.CurrentKey(t, system, sh)
-			return AttachmentLocation{system, key, link.Key, rule.BytesMax()}, err == nil, err
+			return AttachmentLocation{System: system, Key: key, Attachment: link.Key, BytesMax: rule.BytesMax()}, err == nil, err
 		}
 	}
 	return at, false, nil

@@ -1,8 +1,6 @@
 package children
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -45,7 +43,7 @@ func brakeOutgoingEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRul
 	}
 	return brakes.Apply(t, model.BrakeChangeOut, holds.Hold{
 		System: rc.System, Record: child, Field: rule.Field(), Key: rc.Shadow.Key, Outgoing: true,
-		Message: "more was written or changed here within an hour than the brake lets travel",
+		Message: "the entry is not sent, because local changes exceeded the brake's hourly limit",
 	})
 }
 
@@ -62,7 +60,7 @@ func brakeIncomingEntry(t *txn.Txn, rc *record.Context, e *entry, kind connector
 	}
 	return brakes.Apply(t, model.BrakeChangeIn, holds.Hold{
 		System: rc.System, Record: e.child, Key: rc.Shadow.Key, Version: e.version,
-		Message: "more was to be written or changed here within an hour than the brake allows",
+		Message: "the entry is not written, because incoming changes exceeded the brake's hourly limit",
 	})
 }
 
@@ -115,12 +113,19 @@ func moveHold(t *txn.Txn, rc *record.Context, f crdt.Field, from, to crdt.Record
 		return err
 	}
 	resolution, resolved, err := holds.ResolutionOf(t.Tx, &h)
+	if err != nil {
+		return err
+	}
 	if from != to {
-		err = errors.Join(err, holds.Close(t, rc.System, from, f))
+		if err := holds.Close(t, rc.System, from, f); err != nil {
+			return err
+		}
 		if resolved {
-			err = errors.Join(err, holds.Resolve(t, rc.System, to, f, resolution))
+			if err := holds.Resolve(t, rc.System, to, f, resolution); err != nil {
+				return err
+			}
 		}
 	}
 	h.Record, h.Key = to, rc.Rec.Key
-	return errors.Join(err, holds.Open(t, h))
+	return holds.Open(t, h)
 }

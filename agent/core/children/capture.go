@@ -2,7 +2,6 @@ package children
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -26,12 +25,6 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// putEntryLink stores a new or changed entry link and charges it to the step's budget.
-func putEntryLink(t *txn.Txn, rc *record.Context, link *shadow.EntryLink) error {
-	t.SpendRow()
-	return shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, link)
-}
-
 // collectionCtx holds one child collection of a freshly read record, with its entry links.
 type collectionCtx struct {
 	rule       model.CollectionRule
@@ -42,6 +35,11 @@ type collectionCtx struct {
 	// Computed on first use:
 	candidates []entry                        // shared entries that an unlinked entry may match
 	byContent  map[string][]*connectors.Entry // observed entries by content digest
+}
+
+func (l *collectionCtx) isUnlinked(c *connectors.Entry) bool {
+	link, linked := l.entryLinks[c.Key]
+	return !linked || entryKeyReused(&link, c)
 }
 
 // Capture emits ops for the entries that users added, changed or deleted in a record's
@@ -77,6 +75,8 @@ func Capture(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 	return nil
 }
 
+// captureEntry compares a linked entry with its link. It links an unlinked one if that is a copy,
+// and otherwise emits it as new.
 func captureEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.Intent, c *connectors.Entry) error {
 	if link, linked := l.entryLinks[c.Key]; linked && !entryKeyReused(&link, c) {
 		if link.Duplicate {
@@ -112,7 +112,7 @@ func captureEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.
 		if caughtUp, err := t.FeedCaughtUp(rc.Pact.Name); err != nil {
 			return err
 		} else if !caughtUp {
-			return queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Now+t.Config.MinRetryDelay().Milliseconds())
+			return queue.EnqueueSoon(t, rc.System, queue.KeyItem(rc.Rec.Key))
 		}
 	}
 	if problem == nil {
@@ -130,10 +130,17 @@ func captureEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.
 // sent it while it was still public, it is linked again so that it can be withdrawn.
 func captureLocalOnlyEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.Entry) error {
 	link := &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: childIDOf(t, rc, l, c), AtMillis: model.Millis(c.At), CreatedHere: true}
-	if _, emitted, err := loadEntry(t, rc, l.rule, link.Child); err != nil || !emitted {
-		return errors.Join(err, holds.Close(t, rc.System, link.Child, l.rule.Field()))
+	_, emitted, err := loadEntry(t, rc, l.rule, link.Child)
+	if err != nil {
+		return err
 	}
-	return errors.Join(putEntryLink(t, rc, link), compareEntry(t, rc, l, nil, c, link))
+	if !emitted {
+		return holds.Close(t, rc.System, link.Child, l.rule.Field())
+	}
+	if err := putEntryLink(t, rc, link); err != nil {
+		return err
+	}
+	return compareEntry(t, rc, l, nil, c, link)
 }
 
 // childIDOf returns the ID of the child record for an unlinked entry.
@@ -168,7 +175,7 @@ func matchOwnEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connecto
 		switch input := entryInputOf(l.rule, e); {
 		case linked && link.Key != "" && link.Key != c.Key:
 			continue
-		case !e.Deleted && entryMatches(rc, l.rule.Collection(), c, &input):
+		case !e.deleted && entryMatches(rc, l.rule.Collection(), c, &input):
 			sourceDigest = model.Digest(e.content)
 		case c.Correlation == e.child.String(), linked && link.Key == c.Key && !link.Gone, // changed or deleted since
 			slices.Contains(saved.Copies, checkpoint.CopyHash(c.Key, e.child)):
@@ -190,7 +197,7 @@ func matchOwnEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connecto
 
 // candidateEntries returns the shared entries, except those with a valid link to a local key.
 func candidateEntries(t *txn.Txn, rc *record.Context, l *collectionCtx) ([]entry, error) {
-	known, err := LoadEntries(t, rc, l.rule)
+	known, err := loadEntries(t, rc, l.rule)
 	if err != nil {
 		return nil, err
 	}
@@ -275,17 +282,20 @@ func emitNewEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connector
 	}
 	t.SpendBytes(len(c.Body))
 	t.AddEffect(effect.Notice{Kind: effect.NoticeEdit, System: rc.System, Pact: rc.Pact.Name, Record: child, Field: rule.Field()})
-	return errors.Join(linkEntry(t, rc, l, c, child, model.Digest(content)), queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID))
+	if err := linkEntry(t, rc, l, c, child, model.Digest(content)); err != nil {
+		return err
+	}
+	return queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID)
 }
 
 // entryValue returns the pact value of a local entry.
-func entryValue(rc *record.Context, field *pact.Field, c *connectors.Entry, content model.Tuple, key time.Time) value.Value {
+func entryValue(rc *record.Context, field *pact.Field, c *connectors.Entry, content model.Tuple, at time.Time) value.Value {
 	author := map[string]value.Value{"name": value.Text(c.Author.Name)}
 	if c.Author.Email != "" && slices.Contains(field.Share, "email") {
 		author["email"] = value.Text(c.Author.Email)
 	}
 	all := maps.Clone(content)
-	all["parent"], all["author"], all["at"] = value.Bytes(rc.Shadow.ID[:]), value.Map(author), value.Time(key)
+	all["parent"], all["author"], all["at"] = value.Bytes(rc.Shadow.ID[:]), value.Map(author), value.Time(at)
 	return value.Map(all)
 }
 
@@ -295,11 +305,6 @@ func holdEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, child 
 		System: rc.System, Record: child, Field: rule.Field(), Key: rc.Shadow.Key,
 		Code: code, Message: message, Outgoing: true, Quiet: quiet,
 	})
-}
-
-func (l *collectionCtx) isUnlinked(c *connectors.Entry) bool {
-	link, linked := l.entryLinks[c.Key]
-	return !linked || entryKeyReused(&link, c)
 }
 
 // entryTime returns the time that the pact stores for the new local entry c. Other sites
@@ -338,4 +343,10 @@ func entryTime(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.E
 func IsDeleteComment(rc *record.Context, collection connectors.Collection, c *connectors.Entry) bool {
 	note := connectors.EntryInput{Body: rc.Sys.OnDelete.Comment}
 	return note.Body != "" && collection == connectors.Comments && c.Author.Self && entryMatches(rc, collection, c, &note)
+}
+
+// putEntryLink stores a new or changed entry link and charges it to the step's budget.
+func putEntryLink(t *txn.Txn, rc *record.Context, link *shadow.EntryLink) error {
+	t.SpendRow()
+	return shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, link)
 }

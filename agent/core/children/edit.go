@@ -1,7 +1,6 @@
 package children
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -61,13 +60,16 @@ func compareEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.
 		if late, err := undoLateEntryUpdate(t, rc, l.rule.Field(), c, link); err != nil || late {
 			return err
 		}
-		return holdEntry(t, rc, l.rule, link.Child, holds.CodeEntryCopyChanged, "somebody changed the copy of an entry from elsewhere; that stays here", true)
+		return holdEntry(t, rc, l.rule, link.Child, holds.CodeEntryCopyChanged, "a user changed the copy of an entry from another system; the change is not synced", true)
 	}
 	if link.SharedDigest == "" || entryMatches(rc, link.Collection, c, &input) {
 		link.SharedDigest = model.Digest(e.content)
 	}
 	link.ObservedDigest = observed
-	return errors.Join(putEntryLink(t, rc, link), holds.Close(t, rc.System, link.Child, l.rule.Field()))
+	if err := putEntryLink(t, rc, link); err != nil {
+		return err
+	}
+	return holds.Close(t, rc.System, link.Child, l.rule.Field())
 }
 
 // captureEntryChange emits the update or withdrawal of an original entry. e is its shared version.
@@ -78,18 +80,21 @@ func captureEntryChange(t *txn.Txn, rc *record.Context, rule model.CollectionRul
 	switch {
 	case problem != nil:
 		return holdEntry(t, rc, rule, e.child, problem.Code, problem.Message, problem.Keep)
-	case !sends && !e.Deleted: // it became internal, or the binding no longer sends such entries
+	case !sends && !e.deleted: // it became internal, or the binding no longer sends such entries
 		if done, err := emitEntryDelete(t, rc, rule, e, model.BrakeDeleteOut, true); err != nil || !done {
 			return err
 		}
-	case sends && (changed || e.Deleted):
+	case sends && (changed || e.deleted):
 		if done, err := emitEntryUpdate(t, rc, rule, c, e, content, changed); err != nil || !done {
 			return err
 		}
 	}
 	t.SpendBytes(len(c.Body))
 	link.ObservedDigest, link.SharedDigest = model.Digest(entryContent(link.Collection, c)), model.Digest(content)
-	return errors.Join(putEntryLink(t, rc, link), holds.Close(t, rc.System, e.child, rule.Field()))
+	if err := putEntryLink(t, rc, link); err != nil {
+		return err
+	}
+	return holds.Close(t, rc.System, e.child, rule.Field())
 }
 
 // emitEntryUpdate emits the new content of an entry, and undeletes the entry if it was deleted. It
@@ -123,7 +128,7 @@ func emitEntryUpdate(t *txn.Txn, rc *record.Context, rule model.CollectionRule, 
 			return false, err
 		}
 	}
-	if e.Deleted {
+	if e.deleted {
 		life, err := t.DesiredRegister(at.Sibling(crdt.FieldLifecycle))
 		if err != nil {
 			return false, err
@@ -170,9 +175,9 @@ func entryEditTime(rc *record.Context, edited time.Time) history.EditTime {
 func emitEntryDelete(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry, brake model.BrakeKind, hidden bool) (done bool, err error) {
 	field, ok := rc.Pact.Field(rule.Field())
 	if !ok || !field.MayWrite(t.Config.Site) || !field.Withdraw && !rc.Pact.MayDelete(t.Config.Site) {
-		message := "it was deleted here; the pact does not let that travel"
+		message := "the entry was deleted here, but the pact does not allow this site to delete its copies"
 		if hidden {
-			message = "it is not for others any more; the pact does not let it be taken back from them"
+			message = "the entry should no longer be shared, but the pact does not allow withdrawing it; ask the other sites to delete their copies"
 		}
 		return false, holdEntry(t, rc, rule, e.child, holds.CodeEntryDeleteDenied, message, !hidden)
 	}
@@ -183,7 +188,7 @@ func emitEntryDelete(t *txn.Txn, rc *record.Context, rule model.CollectionRule, 
 	}
 	if stopped, err := brakes.Apply(t, brake, holds.Hold{
 		System: rc.System, Record: e.child, Field: rule.Field(), Key: rc.Shadow.Key, Outgoing: true, Version: e.version,
-		Message: "more was deleted here at once than the brake lets travel",
+		Message: "the delete is not sent, because too many entries or records were deleted here at once",
 	}); err != nil || stopped {
 		return false, err
 	}
@@ -269,17 +274,23 @@ func captureMissingEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, link 
 		err = holds.Close(t, rc.System, link.Child, "")
 	case !ok:
 	case isLocalOriginal(t, rc, link):
-		if !e.Deleted {
+		if !e.deleted {
 			if done, err := emitEntryDelete(t, rc, l.rule, &e, brake, false); err != nil || !done {
 				return err
 			}
 		}
 		err = holds.Close(t, rc.System, link.Child, l.rule.Field())
-	case e.Deleted: // a user deleted the copy that the agent could not
+	case e.deleted: // a user deleted the copy that the agent could not
 		t.SpendRow()
-		return errors.Join(shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, link), holds.Close(t, rc.System, link.Child, ""))
+		if err := shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, link); err != nil {
+			return err
+		}
+		return holds.Close(t, rc.System, link.Child, "")
 	default:
-		err = holdEntry(t, rc, l.rule, link.Child, holds.CodeEntryCopyChanged, "somebody deleted the copy of an entry from elsewhere; that stays here", true)
+		err = holdEntry(t, rc, l.rule, link.Child, holds.CodeEntryCopyChanged, "a user deleted the copy of an entry from another system; the delete is not synced", true)
 	}
-	return errors.Join(err, putEntryLink(t, rc, link))
+	if err != nil {
+		return err
+	}
+	return putEntryLink(t, rc, link)
 }

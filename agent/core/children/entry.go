@@ -1,3 +1,15 @@
+// Package children syncs the child collections of a linked record: comments, worklogs and
+// attachments.
+//
+// In the pact, each entry is a child record with two registers, its content and its lifecycle. In a
+// system, an entry link (shadow.EntryLink) connects that child record to the local entry, which is
+// either the original or a copy. Changes sync only from the original.
+//
+// For each read, package pipeline calls [ConfirmWrite] for an open write, [Capture] to emit local
+// changes, and [Reconcile] to write remote ones. A record may have thousands of entries, so these
+// stop when the step's write budget is used up, and enqueue the record again.
+//
+// The package owns the tables FileSums and FetchedFiles.
 package children
 
 import (
@@ -28,7 +40,7 @@ type entry struct {
 	site          crdt.Site // the site that wrote it
 	atMillis      int64
 	content       map[string]value.Value // see entryContent
-	Deleted       bool
+	deleted       bool
 	forceInternal bool // the pact makes every copy internal
 	// version is the op that set the entry's current state: its lifecycle op if it is deleted, or
 	// else its content op.
@@ -66,11 +78,11 @@ func isImmutablePart(part string) bool { return part == "parent" || part == "aut
 // entryInputOf returns the input for writing a local copy of an entry.
 func entryInputOf(rule model.CollectionRule, e *entry) connectors.EntryInput {
 	if rule.Collection() == connectors.Attachments {
-		d := connectors.EntryInput{
+		input := connectors.EntryInput{
 			At: time.UnixMilli(e.atMillis).UTC(), Internal: e.internal(), Name: e.text("name"), Media: e.text("media"), Bytes: e.content["bytes"].AsInt(),
 		}
-		copy(d.Sum[:], e.content["sha256"].AsBytes())
-		return d
+		copy(input.Sum[:], e.content["sha256"].AsBytes())
+		return input
 	}
 	at := time.UnixMilli(e.atMillis).UTC()
 	return connectors.EntryInput{
@@ -82,20 +94,20 @@ func entryInputOf(rule model.CollectionRule, e *entry) connectors.EntryInput {
 // minutes, or hundredths of an hour.
 const secondsTolerance = 60
 
-// entryMatches reports whether the local entry c is the result of writing d. It ignores changes to
+// entryMatches reports whether the local entry c is the result of writing input. It ignores changes to
 // white space, line ends, and the spelling of the binding's markup.
-func entryMatches(rc *record.Context, collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
-	diff := c.Seconds - d.Seconds
-	same := model.TrimText(c.Body) == model.TrimText(d.Body) || slices.ContainsFunc(rc.Sys.Binding.Collections(), func(rule model.CollectionRule) bool {
-		return rule.Collection() == collection && (rule.Text(c.Body, c.Format) == rule.Text(d.Body, "") || differsOnlyInURLs(rule, c.Body, d.Body))
+func entryMatches(rc *record.Context, collection connectors.Collection, c *connectors.Entry, input *connectors.EntryInput) bool {
+	diff := c.Seconds - input.Seconds
+	same := model.TrimText(c.Body) == model.TrimText(input.Body) || slices.ContainsFunc(rc.Sys.Binding.Collections(), func(rule model.CollectionRule) bool {
+		return rule.Collection() == collection && (rule.Text(c.Body, c.Format) == rule.Text(input.Body, "") || differsOnlyInURLs(rule, c.Body, input.Body))
 	})
 	return same && -secondsTolerance < diff && diff < secondsTolerance &&
-		c.Bytes == d.Bytes && model.NormalizeText(value.Text(c.Name)).Equal(model.NormalizeText(value.Text(d.Name)))
+		c.Bytes == input.Bytes && model.NormalizeText(value.Text(c.Name)).Equal(model.NormalizeText(value.Text(input.Name)))
 }
 
-// LoadEntries returns the pact's entries in one collection of a record, including deleted ones,
+// loadEntries returns the pact's entries in one collection of a record, including deleted ones,
 // oldest first.
-func LoadEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) ([]entry, error) {
+func loadEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) ([]entry, error) {
 	children, err := inbox.Children(t.Tx, rc.Pact.Name, rc.Shadow.ID)
 	if err != nil {
 		return nil, err
@@ -151,7 +163,7 @@ func loadEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, child 
 	e = decodeEntry(child, &r, val)
 	e.forceInternal = field.Visibility == pact.VisibilityInternal
 	if l.Deleted {
-		e.Deleted, e.version = true, life.Op.ID()
+		e.deleted, e.version = true, life.Op.ID()
 	}
 	return e, true, nil
 }
@@ -211,7 +223,7 @@ func CutoffValue(t *txn.Txn, rc *record.Context, e event.PairCommand) (value.Val
 		for _, c := range e.Entries[rule.Collection()] {
 			add(t.EntryID(rc.System, e.Key, rule.Collection(), c.Key), model.Millis(c.At)-e.ClockAhead.Milliseconds())
 		}
-		shared, err := LoadEntries(t, rc, rule)
+		shared, err := loadEntries(t, rc, rule)
 		if err != nil {
 			return value.Value{}, err
 		}
@@ -222,7 +234,7 @@ func CutoffValue(t *txn.Txn, rc *record.Context, e event.PairCommand) (value.Val
 	return value.List(list...), nil
 }
 
-// ownsEntry reports whether an entry with the given parent belongs in v's collections.
+// ownsEntry reports whether an entry with the given parent belongs in rc's collections.
 func ownsEntry(t *txn.Txn, rc *record.Context, parent []byte) (bool, error) {
 	if len(parent) != len(rc.Shadow.ID) {
 		return false, nil
@@ -234,7 +246,7 @@ func ownsEntry(t *txn.Txn, rc *record.Context, parent []byte) (bool, error) {
 	return survivor == rc.Shadow.ID, err
 }
 
-// mergedEntries returns the entries of the records that were merged into v's.
+// mergedEntries returns the entries of the records that were merged into rc's.
 func mergedEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) ([]entry, error) {
 	ids, err := links.MergedInto(t, rc.System, rc.Shadow.ID)
 	if err != nil {
@@ -264,7 +276,7 @@ func mergedEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) ([
 	return out, nil
 }
 
-// skipCarriedEntry reports whether a merge carried c into v's record after it was synced
+// skipCarriedEntry reports whether a merge carried c into rc's record after it was synced
 // as part of the merged record. An entry that was not synced yet is new to the survivor.
 func skipCarriedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.Entry) (bool, error) {
 	if c.MergedFrom == "" {
@@ -291,7 +303,7 @@ func skipCarriedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *conne
 			return true, err
 		}
 	}
-	if c.Author.Self { // a copy, which is never exported
+	if c.Author.Self { // a copy, which is never shared
 		_, err := matchOwnEntry(t, rc, l, c)
 		return true, err
 	}
@@ -299,8 +311,8 @@ func skipCarriedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *conne
 	if err != nil {
 		return false, err
 	}
-	parent, exported := EntryParent(rc.Pact, &r)
-	if !exported || parent == rc.Shadow.ID {
+	parent, shared := EntryParent(rc.Pact, &r)
+	if !shared || parent == rc.Shadow.ID {
 		return false, nil
 	}
 	if _, linked, err := shadow.EntryLinkOf(t.Tx, rc.System, parent, child); err != nil || linked {

@@ -35,13 +35,13 @@ func writeImagesFirst(t *txn.Txn, rc *record.Context, comments model.CollectionR
 	if rc.Attempts > 0 || rc.EntryFailed || t.IsPreview() { // a dry run downloads nothing
 		return false, nil
 	}
-	files, err := LoadEntries(t, rc, rule)
+	files, err := loadEntries(t, rc, rule)
 	if err != nil {
 		return false, err
 	}
 	for i := range files {
 		file := &files[i]
-		if file.Deleted || !slices.Contains(names, file.text("name")) {
+		if file.deleted || !slices.Contains(names, file.text("name")) {
 			continue
 		}
 		if opened, err := reconcileEntry(t, rc, rule, file); err != nil || opened {

@@ -63,7 +63,7 @@ func captureLateEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *inte
 	return true, markDuplicateEntry(t, rc, l, c)
 }
 
-// markDuplicateEntry links c to a child record that no pact has, so that it is never exported.
+// markDuplicateEntry links c to a child record that no pact has, so that it is never shared.
 func markDuplicateEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.Entry) error {
 	link := shadow.EntryLink{
 		Collection: l.rule.Collection(), Key: c.Key, Child: childIDOf(t, rc, l, c), Duplicate: true,
@@ -74,7 +74,7 @@ func markDuplicateEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *con
 	return putEntryLink(t, rc, &link)
 }
 
-// holdPossibleCopy keeps a new entry of the agent's account from being exported if a write of the
+// holdPossibleCopy keeps a new entry of the agent's account from being shared if a write of the
 // agent may have added it: the collection has an ambiguous write whose content the system may have
 // rewritten, or the entry repeats the copy of an entry from another site. It reports whether c is
 // held.
@@ -83,23 +83,23 @@ func holdPossibleCopy(t *txn.Txn, rc *record.Context, l *collectionCtx, in *inte
 		return false, nil
 	}
 	collection, child := l.rule.Collection(), childIDOf(t, rc, l, c)
-	known, err := LoadEntries(t, rc, l.rule)
+	known, err := loadEntries(t, rc, l.rule)
 	if err != nil {
 		return false, err
 	}
 	if slices.ContainsFunc(known, func(e entry) bool { return e.child == child }) {
-		return false, nil // exported already
+		return false, nil // shared already
 	}
 	mayHaveAdded := func(w *intents.Intent) bool {
 		return w != nil && w.Kind == connectors.WriteAddEntry && w.Collection == collection && w.Ambiguous() && isAfterMark(l.observed, w.Mark, c.Key)
 	}
 	repeats := func(e entry) bool {
 		input := entryInputOf(l.rule, &e)
-		return c.Correlation == e.child.String() || e.site != t.Config.Site && !e.Deleted && entryMatches(rc, collection, c, &input)
+		return c.Correlation == e.child.String() || e.site != t.Config.Site && !e.deleted && entryMatches(rc, collection, c, &input)
 	}
 	return brakes.HoldUnrecognized(t, holds.Hold{
 		System: rc.System, Record: child, Field: l.rule.Field(), Key: rc.Shadow.Key,
-		Message: "the agent's account added entry " + c.Key + ", and it may duplicate one that is synced already; it is not exported",
+		Message: "the agent's account added entry " + c.Key + ", and it may duplicate one that is synced already; it is not shared",
 	}, mayHaveAdded(in) || slices.ContainsFunc(rc.Unconfirmed, mayHaveAdded) || slices.ContainsFunc(known, repeats))
 }
 

@@ -29,10 +29,10 @@ func IsKeylessOwnComment(collection connectors.Collection, c *connectors.Entry) 
 // normalizedBody returns a comment's text without differences in case, white space and markup.
 func normalizedBody(body string) string { return model.NormalizeText(value.Text(body)).AsText() }
 
-// enclosesEntry reports whether c may be a copy of d with a header or footer.
-func enclosesEntry(collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
-	words := normalizedBody(d.Body)
-	return IsKeylessOwnComment(collection, c) && words != "" && strings.Contains(normalizedBody(c.Body), words)
+// enclosesEntry reports whether c may be a copy of input with a header or footer.
+func enclosesEntry(collection connectors.Collection, c *connectors.Entry, input *connectors.EntryInput) bool {
+	text := normalizedBody(input.Body)
+	return IsKeylessOwnComment(collection, c) && text != "" && strings.Contains(normalizedBody(c.Body), text)
 }
 
 // findEnclosedEntry returns the unlinked entry of another site with the longest text that c
@@ -47,8 +47,8 @@ func findEnclosedEntry(t *txn.Txn, l *collectionCtx, c *connectors.Entry, unlink
 		if e.site != t.Config.Site && best == nil && isTruncatedCopy(l.rule.Collection(), c, &input) {
 			best = e
 		}
-		if words := normalizedBody(input.Body); e.site != t.Config.Site && len(words) > longest && strings.Contains(body, words) {
-			best, longest = e, len(words)
+		if text := normalizedBody(input.Body); e.site != t.Config.Site && len(text) > longest && strings.Contains(body, text) {
+			best, longest = e, len(text)
 		}
 	}
 	return best
@@ -57,7 +57,7 @@ func findEnclosedEntry(t *txn.Txn, l *collectionCtx, c *connectors.Entry, unlink
 // addedAfterDeletion reports whether c was added after e was deleted. If c were linked as a copy of
 // e, it would be deleted too.
 func addedAfterDeletion(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.Entry, e *entry) (bool, error) {
-	if !e.Deleted {
+	if !e.deleted {
 		return false, nil
 	}
 	life, err := t.DesiredRegister(rc.ChildKey(l.rule.Field(), e.child, crdt.FieldLifecycle))
@@ -87,7 +87,7 @@ func adoptOrphans(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.
 	if err != nil || len(unsent) == 0 {
 		return err
 	}
-	known, err := LoadEntries(t, rc, l.rule)
+	known, err := loadEntries(t, rc, l.rule)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func adoptOrphans(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.
 	}
 	for i := 0; i < len(known) && !t.BudgetExhausted(); i++ {
 		e := &known[i]
-		if e.Deleted || e.site != t.Config.Site || shared[e.child] || in != nil && in.Child == e.child {
+		if e.deleted || e.site != t.Config.Site || shared[e.child] || in != nil && in.Child == e.child {
 			continue
 		}
 		if err := adoptOrphan(t, rc, l, e, unsent[model.Digest(e.content)], wasOriginal[e.child], storeLost); err != nil {
@@ -169,8 +169,8 @@ func mayBeUnreadLocalFile(t *txn.Txn, rc *record.Context, e *entry) (bool, error
 	return false, nil
 }
 
-// isTruncatedCopy reports whether c may be a copy of d that the system truncated.
-func isTruncatedCopy(collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
-	words := normalizedBody(c.Body)
-	return IsKeylessOwnComment(collection, c) && len(words) >= fields.MinTruncatedBytes && strings.HasPrefix(normalizedBody(d.Body), words)
+// isTruncatedCopy reports whether c may be a copy of input that the system truncated.
+func isTruncatedCopy(collection connectors.Collection, c *connectors.Entry, input *connectors.EntryInput) bool {
+	text := normalizedBody(c.Body)
+	return IsKeylessOwnComment(collection, c) && len(text) >= fields.MinTruncatedBytes && strings.HasPrefix(normalizedBody(input.Body), text)
 }

@@ -1,7 +1,6 @@
 package children
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // maxEntryRelinks limits the entry links that one step changes, to keep the transaction small.
@@ -127,7 +127,10 @@ func MoveCollections(t *txn.Txn, rc *record.Context) (more bool, err error) {
 	if more, err := RelinkEntries(t, rc, false); err != nil || more {
 		return more, err
 	}
-	if err := errors.Join(copyFileSums(t, rc), moveEntryHolds(t, rc)); err != nil || !t.BudgetExhausted() {
+	if err := copyFileSums(t, rc); err != nil {
+		return false, err
+	}
+	if err := moveEntryHolds(t, rc); err != nil || !t.BudgetExhausted() {
 		return false, err
 	}
 	return true, queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key))
@@ -140,10 +143,18 @@ func relinkByContent(t *txn.Txn, rc *record.Context, l *collectionCtx, link shad
 	if old.AtMillis == 0 {
 		old.AtMillis = -1 // any later entry with this key is a different one
 	}
-	err := errors.Join(
-		shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, &old), holds.Close(t, rc.System, link.Child, ""), holds.Close(t, rc.System, link.Child, l.rule.Field()))
+	if err := shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, &old); err != nil {
+		return err
+	}
+	for _, f := range []crdt.Field{"", l.rule.Field()} {
+		if err := holds.Close(t, rc.System, link.Child, f); err != nil {
+			return err
+		}
+	}
 	if link.Collection == connectors.Attachments { // a later file with this key is a different one
-		err = errors.Join(err, table.FileSums.At(rc.System, string(rc.Shadow.Key), link.Key).Delete(t.Tx))
+		if err := table.FileSums.At(rc.System, string(rc.Shadow.Key), link.Key).Delete(t.Tx); err != nil {
+			return err
+		}
 	}
 	delete(l.entryLinks, link.Key)
 	if l.byContent == nil {
@@ -157,10 +168,10 @@ func relinkByContent(t *txn.Txn, rc *record.Context, l *collectionCtx, link shad
 		if _, linked := l.entryLinks[c.Key]; !linked {
 			link.Key, link.AtMillis = c.Key, model.Millis(c.At)
 			l.entryLinks[c.Key] = link
-			return errors.Join(err, shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, &link))
+			return shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, &link)
 		}
 	}
-	return err
+	return nil
 }
 
 // UnlinkMissingCopies unlinks the copies of entries that the system no longer has. The agent may

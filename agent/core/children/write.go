@@ -1,7 +1,6 @@
 package children
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/brakes"
@@ -11,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -30,7 +30,7 @@ func Reconcile(t *txn.Txn, rc *record.Context) error {
 		if !rule.Receives() || !rc.Sys.Capabilities.Collections[rule.Collection()].Add {
 			continue
 		}
-		known, err := LoadEntries(t, rc, rule)
+		known, err := loadEntries(t, rc, rule)
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func reconcileEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e
 	}
 	w := connectors.Write{Key: rc.Rec.Key, Collection: rule.Collection(), Entry: entryInputOf(rule, e)}
 	if !linked {
-		if e.Deleted {
+		if e.deleted {
 			return false, nil
 		}
 		if old, err := beforeCutoff(t, rc, e.child, e.atMillis); err != nil || old {
@@ -70,7 +70,7 @@ func reconcileEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e
 		}
 		w.Entry.Key, w.Entry.Internal = link.Key, w.Entry.Internal || observed[at].Internal // a copy that a user made internal stays internal
 		switch {
-		case e.Deleted:
+		case e.deleted:
 			w.Kind = connectors.WriteDeleteEntry
 		case link.SharedDigest == model.Digest(e.content):
 			return false, nil
@@ -112,19 +112,20 @@ func holdUnwritableEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRu
 	c := rc.Sys.Capabilities.Collections[w.Collection]
 	switch {
 	case w.Kind == connectors.WriteDeleteEntry && !c.Delete:
-		h.Code, h.Message = holds.CodeEntryDeleteUnsupported, "its author took it back; this system does not let the agent delete the copy: do it by hand"
+		h.Code, h.Message = holds.CodeEntryDeleteUnsupported, "the original entry was deleted or withdrawn, but the agent cannot delete the copy in this system; delete it by hand"
 	case w.Kind == connectors.WriteUpdateEntry && !c.Update:
-		h.Code, h.Message, h.Quiet = holds.CodeEntryUpdateUnsupported, "its author changed it; this system does not let the agent change the copy", true
+		h.Code, h.Message, h.Quiet = holds.CodeEntryUpdateUnsupported, "the original entry changed, but the agent cannot update the copy in this system", true
 	case w.Kind != connectors.WriteDeleteEntry && e.internal() && !c.Internal:
-		h.Code, h.Message = holds.CodeEntryInternal, "it is internal, and this system cannot keep it so"
+		h.Code, h.Message = holds.CodeEntryInternal, "the entry is not copied, because it is internal and this system has no internal entries"
 	case w.Kind != connectors.WriteDeleteEntry && w.Entry.Body == "" && e.text("body") != "":
-		h.Code, h.Message = holds.CodeTooComplex, "its text cannot be converted to this system's format; ask its author to simplify it"
+		h.Code, h.Message = holds.CodeTooComplex, "the entry's text cannot be converted to this system's format; ask its author to simplify it"
 	default:
 		return false, nil
 	}
 	return true, holds.Open(t, h)
 }
 
+// LastEntryKey returns the key of the newest entry, or "" if there is none.
 func LastEntryKey(observed []connectors.Entry) string {
 	if len(observed) == 0 {
 		return ""
@@ -160,8 +161,11 @@ func ConfirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.
 		return confirmEntryAdd(t, rc, in)
 	}
 	link, linked, err := shadow.EntryLinkOf(t.Tx, rc.System, rc.Shadow.ID, in.Child)
-	if err != nil || !linked {
-		return nil, errors.Join(err, intents.Delete(t, rc.System, in))
+	if err != nil {
+		return nil, err
+	}
+	if !linked {
+		return nil, intents.Delete(t, rc.System, in)
 	}
 	observed := rc.Rec.Children[in.Collection]
 	at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == in.Entry.Key })
@@ -174,7 +178,10 @@ func ConfirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.
 	default:
 		return nil, intents.Abandon(t, rc.System, in) // it had no effect, and is safe to repeat
 	}
-	return nil, errors.Join(err, finishEntryWrite(t, rc, in))
+	if err != nil {
+		return nil, err
+	}
+	return nil, finishEntryWrite(t, rc, in)
 }
 
 // finishEntryWrite closes the intent of an entry write that took effect.
@@ -182,7 +189,16 @@ func finishEntryWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) error 
 	rc.EntryFailed = false
 	fields.ResetReverts(rc)
 	t.AddEffect(effect.Notice{Kind: effect.NoticeEntryWritten, System: rc.System, Pact: rc.Pact.Name, Record: in.Child})
-	return errors.Join(holds.Close(t, rc.System, in.Child, ""), brakes.DropPass(t, rc.System, in.Child, ""), ClearFetchedFile(t, rc.System, in), intents.Delete(t, rc.System, in))
+	if err := holds.Close(t, rc.System, in.Child, ""); err != nil {
+		return err
+	}
+	if err := brakes.DropPass(t, rc.System, in.Child, ""); err != nil {
+		return err
+	}
+	if err := ClearFetchedFile(t, rc.System, in); err != nil {
+		return err
+	}
+	return intents.Delete(t, rc.System, in)
 }
 
 // confirmEntryAdd looks for the entry that a write should have added. It returns the intent if that
@@ -234,7 +250,10 @@ func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*inten
 	if err := markCommentsMissingImages(t, rc, in); err != nil {
 		return nil, err
 	}
-	return nil, errors.Join(shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, &link), finishEntryWrite(t, rc, in))
+	if err := shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, &link); err != nil {
+		return nil, err
+	}
+	return nil, finishEntryWrite(t, rc, in)
 }
 
 // HoldRejectedEntry holds an entry write that the system rejected, until the entry changes again.
@@ -256,8 +275,8 @@ func HoldRejectedEntry(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	})
 }
 
-// ChildNeedsSync reports whether a system must read the parent again to sync a child record.
-func ChildNeedsSync(t *txn.Txn, system string, parent crdt.RecordID, content *crdt.Register, life *crdt.Register) (bool, error) {
+// NeedsSync reports whether a system must read the parent again to sync a child record.
+func NeedsSync(t *txn.Txn, system string, parent crdt.RecordID, content *crdt.Register, life *crdt.Register) (bool, error) {
 	link, linked, err := shadow.EntryLinkOf(t.Tx, system, parent, content.Op.Key.Record)
 	if err != nil || !linked {
 		return true, err
@@ -300,4 +319,20 @@ func WriteEntriesFirst(t *txn.Txn, rc *record.Context) (opened bool, err error) 
 	}
 	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
 	return in != nil, err
+}
+
+// CountIncoming adds the entries that would be copied to a newly created record to count.
+func CountIncoming(t *txn.Txn, rc *record.Context, count *notifiers.WriteCount) error {
+	for _, rule := range rc.Sys.Binding.Collections() {
+		entries, err := loadEntries(t, rc, rule)
+		if err != nil {
+			return err
+		}
+		for i := range entries {
+			if !entries[i].deleted {
+				count.AddEntry(rule.Collection())
+			}
+		}
+	}
+	return nil
 }

@@ -34,7 +34,7 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 	p := t.Config.Pacts[e.Pact]
 	systems := t.SystemsOf(e.Pact)
 	if p == nil || len(systems) == 0 {
-		return refuse(effect.RefusedUnknown, "this agent does not serve the pact")
+		return refuse(effect.RefusedUnknown, "this agent does not sync the pact")
 	}
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
 	c, found, err := findConflictByLoser(t, key, e.Op)

@@ -3,12 +3,9 @@ package dryrun
 import (
 	"cmp"
 
-	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/notifiers"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
@@ -43,7 +40,7 @@ func collectPlannedActions(t *txn.Txn, system string, out *Result) error {
 	for _, rec := range t.JournalLines() {
 		for i := range rec.Lines {
 			l := &rec.Lines[i]
-			d := PlannedAction{Kind: l.Kind, Field: p.FieldOf(crdt.Key{Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
+			action := PlannedAction{Kind: l.Kind, Field: p.FieldOf(crdt.Key{Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
 			switch l.Kind {
 			case journal.Shared, journal.LeftScope, journal.ReenteredScope:
 			case journal.Held:
@@ -51,11 +48,11 @@ func collectPlannedActions(t *txn.Txn, system string, out *Result) error {
 				if err != nil {
 					return err
 				}
-				d.Outgoing, d.Internal = h.Outgoing, !open
+				action.Outgoing, action.Internal = h.Outgoing, !open
 			default:
 				continue
 			}
-			out.Actions = append(out.Actions, d)
+			out.Actions = append(out.Actions, action)
 		}
 	}
 	for _, e := range t.Effects() {
@@ -71,20 +68,20 @@ func collectPlannedActions(t *txn.Txn, system string, out *Result) error {
 }
 
 func actionOfOp(p *pact.Pact, op *crdt.Op) PlannedAction {
-	d := PlannedAction{Kind: journal.Edited, Field: p.FieldOf(op.Key), Register: op.Key.Field, Outgoing: true, Internal: op.Key.Field.Reserved()}
+	action := PlannedAction{Kind: journal.Edited, Field: p.FieldOf(op.Key), Register: op.Key.Field, Outgoing: true, Internal: op.Key.Field.Reserved()}
 	v, err := crdt.OpenPlain(op.Value)
 	switch {
 	case err != nil:
-		return d
+		return action
 	case op.Key.Field == crdt.FieldLifecycle:
 		if l, err := crdt.DecodeLifecycle(op.Value); err == nil && l.Deleted {
-			v, d.Internal = value.Text("(deleted)"), false
+			v, action.Internal = value.Text("(deleted)"), false
 		}
 	case op.Key.Type != p.Record:
 		v = value.Text(EntryText(v))
 	}
-	d.Value = &v
-	return d
+	action.Value = &v
+	return action
 }
 
 // EntryText returns the text of an entry, or the file name of an attachment.
@@ -99,13 +96,13 @@ func actionsOfWrite(t *txn.Txn, w *effect.Write, in *intents.Intent) (out []Plan
 		return []PlannedAction{{Kind: journal.Created, Value: new(value.Map(w.Write.Fields))}}
 	}
 	if in.IsEntryWrite() {
-		d := PlannedAction{Kind: journal.Writing, Value: new(value.Text(cmp.Or(in.Entry.Body, in.Entry.Name)))}
+		action := PlannedAction{Kind: journal.Writing, Value: new(value.Text(cmp.Or(in.Entry.Body, in.Entry.Name)))}
 		for _, rule := range t.Config.Systems[w.System].Binding.Collections() {
 			if rule.Collection() == in.Collection {
-				d.Field = rule.Field()
+				action.Field = rule.Field()
 			}
 		}
-		return []PlannedAction{d}
+		return []PlannedAction{action}
 	}
 	for _, f := range intents.SortedFields(in.Fields) {
 		v := value.Map(in.Fields[f].Writes)
@@ -117,21 +114,4 @@ func actionsOfWrite(t *txn.Txn, w *effect.Write, in *intents.Intent) (out []Plan
 		out = append(out, PlannedAction{Kind: journal.Writing, Field: t.PactOf(w.System).FieldOf(crdt.Key{Field: f}), Register: f, Value: &v})
 	}
 	return out
-}
-
-// incomingWrites counts the writes that copy a record of the pact to a system.
-func incomingWrites(t *txn.Txn, rc *record.Context) (notifiers.WriteCount, error) {
-	count := notifiers.WriteCount{Records: 1}
-	for _, rule := range rc.Sys.Binding.Collections() {
-		entries, err := children.LoadEntries(t, rc, rule)
-		if err != nil {
-			return count, err
-		}
-		for i := range entries {
-			if !entries[i].Deleted {
-				count.AddEntry(rule.Collection())
-			}
-		}
-	}
-	return count, nil
 }

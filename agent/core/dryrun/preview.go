@@ -1,9 +1,12 @@
+// Package dryrun reports what syncing a record would do. It runs the real sync code on a
+// transaction whose writes stay in memory, and describes the resulting ops, writes and holds as a
+// list of [PlannedAction]. The package has no tables.
 package dryrun
 
 import (
-	"errors"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -34,12 +37,25 @@ type Result struct {
 
 // Preview returns what syncing a record would do under cfg, which may have a different binding from
 // the active one. It only reads tx. clockAhead is how far the system's clock is ahead of nowMillis.
-func Preview(tx store.Tx, cfg *model.Config, nowMillis int64, system string, rec *connectors.Record, clockAhead time.Duration) (Result, error) {
+func Preview(tx store.Tx, cfg *model.Config, nowMillis int64, system string, rec *connectors.Record, clockAhead time.Duration) (out Result, err error) {
 	t, err := txn.NewDryRun(tx, cfg, nowMillis)
 	if err != nil {
-		return Result{}, err
+		return out, err
 	}
-	return previewRecord(t, system, rec, clockAhead)
+	if out.Busy, err = intents.WriteInFlight(t, system, rec.Key); err != nil || out.Busy {
+		return out, err
+	}
+	outcome, err := pipeline.IngestAndReport(t, system, rec, record.ReadInfo{ClockAhead: clockAhead})
+	if err != nil {
+		return out, err
+	}
+	out.AddOutcome(outcome)
+	out.Out = outcome.Writes
+	if out.Record, _, err = t.RecordByKey(system, rec.Key); err != nil {
+		return out, err
+	}
+	err = collectPlannedActions(t, system, &out)
+	return out, err
 }
 
 // PreviewCreate returns how a shared record would be created in a system, assuming that no local
@@ -49,24 +65,32 @@ func PreviewCreate(tx store.Tx, cfg *model.Config, nowMillis int64, system strin
 	if err != nil {
 		return out, err
 	}
-	rc := &record.Context{System: system, Sys: cfg.Systems[system], Pact: t.PactOf(system), Rec: &connectors.Record{}}
+	rc := record.NewContext(t, system)
+	rc.Rec = &connectors.Record{}
 	if needed, err := needsCreate(t, rc, id); err != nil || !needed {
 		return out, err
 	}
 	in, err := creates.Plan(t, rc, id)
-	if err == nil && in != nil {
-		err = creates.Start(t, rc, in)
-	}
-	if err == nil && in != nil {
-		rc.Shadow = &shadow.Record{ID: id}
-		out.In, err = incomingWrites(t, rc)
+	if err != nil {
+		return out, err
 	}
 	out.Record = id
-	err = errors.Join(err, t.Err(), collectPlannedActions(t, system, &out))
-	return out, err
+	if in != nil {
+		if err := creates.Start(t, rc, in); err != nil {
+			return out, err
+		}
+		rc.Shadow, out.In.Records = &shadow.Record{ID: id}, 1
+		if err := children.CountIncoming(t, rc, &out.In); err != nil {
+			return out, err
+		}
+	}
+	if err := collectPlannedActions(t, system, &out); err != nil {
+		return out, err
+	}
+	return out, t.Err()
 }
 
-// needsCreate reports whether a shared record is live and was never linked in v's system.
+// needsCreate reports whether a shared record is live and was never linked in rc's system.
 func needsCreate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (bool, error) {
 	if sh, err := t.LoadShadow(rc.System, id); err != nil || sh != nil {
 		return false, err
@@ -80,19 +104,4 @@ func needsCreate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (bool, error)
 	}
 	linked, err := creates.CheckEarlierLink(t, rc, id, &life)
 	return !linked, err
-}
-
-func previewRecord(t *txn.Txn, system string, rec *connectors.Record, clockAhead time.Duration) (out Result, err error) {
-	if out.Busy, err = intents.WriteInFlight(t, system, rec.Key); err != nil || out.Busy {
-		return out, err
-	}
-	f, err := pipeline.IngestAndReport(t, system, rec, record.ReadInfo{ClockAhead: clockAhead})
-	if err != nil {
-		return out, err
-	}
-	out.AddOutcome(f)
-	out.Out = f.Writes
-	out.Record, _, err = t.RecordByKey(system, rec.Key)
-	err = errors.Join(err, collectPlannedActions(t, system, &out))
-	return out, err
 }

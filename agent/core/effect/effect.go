@@ -1,3 +1,5 @@
+// Package effect defines the outputs of core.Step: the calls that the driver must make, the notices
+// that it logs and counts, and the results of an operator's commands. Effects are plain values.
 package effect
 
 import (
@@ -47,6 +49,15 @@ type Write struct {
 	Priority connectors.Priority
 }
 
+// Unguarded lists the fields of an update that the system would overwrite without a trace
+// if a user edited them after the read that the update was planned from.
+type Unguarded struct {
+	// Fields holds their values in that read.
+	Fields map[string]value.Value
+	// ReadAt is its Record.ReadAt.
+	ReadAt time.Time
+}
+
 // Find requests Finder.Find. The driver answers with Found.
 type Find struct {
 	System      string
@@ -59,53 +70,6 @@ type Find struct {
 type Wake struct {
 	AtMillis int64
 }
-
-// Notice is an occurrence to log and count. It contains no field values.
-type Notice struct {
-	Kind   NoticeKind
-	System string // "" if it concerns no system
-	Pact   crdt.Pact
-	Record crdt.RecordID
-	Field  crdt.Field
-	Code   string // of a hold or a refusal; from a bounded set
-}
-
-// NoticeKind is a bounded set, usable as a metric label.
-type NoticeKind string
-
-// Kinds of notices.
-const (
-	NoticeHoldOpened   NoticeKind = "held"            // a hold was opened
-	NoticeHoldClosed   NoticeKind = "hold_closed"     // a hold was closed
-	NoticeShared       NoticeKind = "shared"          // a local record was shared
-	NoticeEdit         NoticeKind = "edited"          // a local edit became an op
-	NoticeUnsent       NoticeKind = "unsent"          // a local edit of a receive-only field was not sent
-	NoticeClamped      NoticeKind = "clamped"         // an edit was dated in the future and counts as made now
-	NoticeCreated      NoticeKind = "created"         // a record from the feed was created here
-	NoticeUpdated      NoticeKind = "confirmed"       // an update was confirmed
-	NoticeEntryWritten NoticeKind = "entry_confirmed" // a write of an entry was confirmed
-	NoticeInDoubt      NoticeKind = "in_doubt"        // a write has an ambiguous result
-	NoticeLateWrite    NoticeKind = "late"            // an ambiguous write took effect after its wait
-	NoticeRefused      NoticeKind = "refused"         // the hub refused an op permanently
-	NoticeStaleStore   NoticeKind = "stale_store"     // the hub has ops of this agent that the store lacks
-	NoticeNewEpoch     NoticeKind = "new_epoch"
-	NoticeRestored     NoticeKind = "restored" // an operator restored a losing value
-	NoticeBraked       NoticeKind = "braked"   // a brake engaged
-	NoticeResumed      NoticeKind = "resumed"  // a pause expired
-	// NoticeOversize means that a local file is too large to be sent. Its hold is quiet.
-	NoticeOversize NoticeKind = "oversize"
-	// NoticeUnapplied means that a received version cannot be applied; see [published.UnappliedHolds].
-	NoticeUnapplied NoticeKind = "unapplied"
-	// NoticeSuperseded means that another copy of this agent has taken over.
-	NoticeSuperseded NoticeKind = "superseded"
-)
-
-func (Publish) effect() {}
-func (Read) effect()    {}
-func (Write) effect()   {}
-func (Find) effect()    {}
-func (Wake) effect()    {}
-func (Notice) effect()  {}
 
 // ReadAttachment requests that a local attachment be read and hashed. The driver answers with
 // event.AttachmentRead.
@@ -126,9 +90,6 @@ type FetchAttachment struct {
 	Bytes  int64
 }
 
-func (ReadAttachment) effect()  {}
-func (FetchAttachment) effect() {}
-
 // List requests Source.Scan for a job, or for the sweep if Job is 0. The driver answers with
 // event.JobListed.
 type List struct {
@@ -137,13 +98,14 @@ type List struct {
 	Cursor connectors.Cursor
 }
 
-func (List) effect() {}
-
-// Unguarded lists the fields of an update that the system would overwrite without a trace
-// if a user edited them after the read that the update was planned from.
-type Unguarded struct {
-	// Fields holds their values in that read.
-	Fields map[string]value.Value
-	// ReadAt is its Record.ReadAt.
-	ReadAt time.Time
-}
+func (Publish) effect()            {}
+func (Read) effect()               {}
+func (Write) effect()              {}
+func (Find) effect()               {}
+func (Wake) effect()               {}
+func (ReadAttachment) effect()     {}
+func (FetchAttachment) effect()    {}
+func (List) effect()               {}
+func (Notice) effect()             {}
+func (CommandResult) effect()      {}
+func (ResolveBrakeResult) effect() {}

@@ -4,13 +4,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// ResolveBrakeResult is the result of a event.ResolveBrakeCommand.
+// ResolveBrakeResult is the result of an event.ResolveBrakeCommand.
 type ResolveBrakeResult struct {
 	Done int
 	Next []byte // nil after the last batch
 }
-
-func (ResolveBrakeResult) effect() {}
 
 // CommandResult is the result of an operator's command. The step of a command that documents this
 // result produces exactly one.
@@ -20,8 +18,6 @@ type CommandResult struct {
 	Op          crdt.OpID // the op that carries out the command, if any
 }
 
-func (CommandResult) effect() {}
-
 // Refusal explains why a command was rejected. A refused command changes nothing.
 type Refusal struct {
 	Code      string // stable, from a bounded set
@@ -29,7 +25,22 @@ type Refusal struct {
 	Temporary bool   // a retry may succeed
 }
 
-// Codes of refusals, in addition to the pact's reasons.
+// Refuse returns the result of a command that was rejected.
+func Refuse(code, message string) CommandResult {
+	return CommandResult{Refusal: Refusal{Code: code, Message: message}}
+}
+
+// RefuseForNow returns the result of a command that was rejected but may succeed later.
+func RefuseForNow(code, message string) CommandResult {
+	return CommandResult{Refusal: Refusal{Code: code, Message: message, Temporary: true}}
+}
+
+// RefuseUnknownSystem returns the result of a command for a system that is not syncing.
+func RefuseUnknownSystem() CommandResult {
+	return Refuse(RefusedSystem, "the agent has no such system, or the system's pact is not active")
+}
+
+// Codes of refusals to restore a conflict's value. A command may also be refused with a pact's reason.
 const (
 	RefusedUnknown  = "conflict.unknown"
 	RefusedResolved = "conflict.resolved"
@@ -39,7 +50,7 @@ const (
 	RefusedValue    = "conflict.unreadable"
 )
 
-// Codes of refusals of a event.ResolveHoldCommand.
+// Codes of refusals of an event.ResolveHoldCommand.
 const (
 	RefusedNoHold      = "hold.unknown"
 	RefusedWholeRecord = "hold.not_skippable"
@@ -53,15 +64,15 @@ const (
 	RefusedJobEnded   = "job.ended"
 )
 
-// Codes of refusals to undo a counter delta.
+// Codes of refusals of an event.UndoCommand.
 const (
-	// RefusedAlreadyUndone means that the delta has been undone before.
+	RefusedFieldChanged  = "undo.changed" // the field has a newer version
 	RefusedAlreadyUndone = "undo.already_reverted"
 	RefusedForeignDelta  = "undo.other_agent"
 	RefusedUndoUnknown   = "undo.ambiguous"
 )
 
-// Codes of refusals of a event.MergeCommand.
+// Codes of refusals of an event.MergeCommand.
 const (
 	RefusedMergeDenied = "merge.denied"
 	RefusedSameRecord  = "merge.same"
@@ -73,9 +84,11 @@ const (
 // first handshake. Forgotten ops that were still in flight, or that a partner reseeds to a restored
 // hub, are detected in the feed.
 
+// RefusedNoHandshake refuses a command that would emit an op before the first handshake after a
+// start. The store may have been restored from a backup, and only the hub can reveal that.
 const RefusedNoHandshake = "agent.hub_unreachable"
 
-// Codes of refusals of a event.LinkCommand.
+// Codes of refusals of an event.LinkCommand.
 const (
 	RefusedNoRecord      = "link.unknown_record"
 	RefusedRecordDeleted = "link.deleted"
@@ -83,6 +96,3 @@ const (
 	RefusedWriteOpen     = "link.busy"
 	RefusedNotLinked     = "link.not_linked"
 )
-
-// RefusedFieldChanged means that the field has a newer version.
-const RefusedFieldChanged = "undo.changed"

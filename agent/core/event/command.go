@@ -9,7 +9,7 @@ import (
 )
 
 // ResolveBrakeCommand releases or discards the changes that a brake holds. One event handles one
-// batch and produces a effect.ResolveBrakeResult with the cursor for the next. The last batch disengages
+// batch and produces an effect.ResolveBrakeResult with the cursor for the next. The last batch disengages
 // the brake.
 type ResolveBrakeCommand struct {
 	NowMillis  int64
@@ -23,10 +23,11 @@ type ResolveBrakeCommand struct {
 	BeforeMillis int64
 }
 
+// Now implements Event.
 func (e ResolveBrakeCommand) Now() int64 { return e.NowMillis }
 
 // RestoreCommand restores the value of an edit that lost a conflict. It emits an op based on both
-// the current version and the loser, which closes the conflict. It produces a effect.CommandResult.
+// the current version and the loser, which closes the conflict. It produces an effect.CommandResult.
 type RestoreCommand struct {
 	NowMillis int64
 	Pact      crdt.Pact
@@ -35,6 +36,7 @@ type RestoreCommand struct {
 	Op        crdt.OpID // the edit that lost
 }
 
+// Now implements Event.
 func (e RestoreCommand) Now() int64 { return e.NowMillis }
 
 // ReleaseHoldCommand retries a held field or record after an operator fixed the cause. It is not an
@@ -46,12 +48,13 @@ type ReleaseHoldCommand struct {
 	Field     crdt.Field // "" for the hold of the whole record
 }
 
+// Now implements Event.
 func (e ReleaseHoldCommand) Now() int64 { return e.NowMillis }
 
 // ResolveHoldCommand acknowledges or skips a hold whose cause is not fixed. An acknowledged hold
 // stays open but stops alerting. With Skip, the held change is discarded: an incoming version is
 // ignored until a newer one arrives, and a local edit stays unsent until the field is overwritten
-// or edited again. It produces a effect.CommandResult.
+// or edited again. It produces an effect.CommandResult.
 type ResolveHoldCommand struct {
 	NowMillis  int64
 	System     string
@@ -61,10 +64,11 @@ type ResolveHoldCommand struct {
 	By, Reason string
 }
 
+// Now implements Event.
 func (e ResolveHoldCommand) Now() int64 { return e.NowMillis }
 
 // StartJobCommand starts a job. A rebind that cannot start now runs after the current job. It
-// produces a effect.CommandResult.
+// produces an effect.CommandResult.
 type StartJobCommand struct {
 	NowMillis   int64
 	System      string
@@ -77,21 +81,24 @@ type StartJobCommand struct {
 	Key         connectors.Key // the only record to read; "" means all
 }
 
+// Now implements Event.
+func (e StartJobCommand) Now() int64 { return e.NowMillis }
+
 // SetJobStateCommand pauses, resumes (model.JobRunning) or cancels a job. It is not an error if the job
-// is in that state already. It produces a effect.CommandResult.
+// is in that state already. It produces an effect.CommandResult.
 type SetJobStateCommand struct {
 	NowMillis int64
 	System    string
 	State     model.JobState
 }
 
-func (e StartJobCommand) Now() int64    { return e.NowMillis }
+// Now implements Event.
 func (e SetJobStateCommand) Now() int64 { return e.NowMillis }
 
 // MergeCommand merges two records of a pact at an operator's request, or undoes that if Unmerge is
 // set. The record with the smaller ID is the merge target. It takes over the newer field values of
 // the other, the merge source, which stops syncing. Nothing is created or deleted in any system.
-// The result is a [effect.CommandResult].
+// The result is an [effect.CommandResult].
 type MergeCommand struct {
 	NowMillis     int64
 	Pact          crdt.Pact
@@ -101,11 +108,12 @@ type MergeCommand struct {
 	Oversize bool // too large for one transaction; see OversizeFallback
 }
 
+// Now implements Event.
 func (e MergeCommand) Now() int64 { return e.NowMillis }
 
 // PairCommand links a local record to a shared record that another tool kept in sync with it. Their
 // fields are compared as for [LinkCommand]. Their existing comments, attachments and worklogs are
-// not synced, because that tool has copied them. The result is a [effect.CommandResult].
+// not synced, because that tool has copied them. The result is an [effect.CommandResult].
 type PairCommand struct {
 	NowMillis int64
 	System    string
@@ -118,7 +126,10 @@ type PairCommand struct {
 	SinceMillis int64
 }
 
-// ExcludeCommand keeps an unlinked local record out of the pact until it is linked. The result is a
+// Now implements Event.
+func (e PairCommand) Now() int64 { return e.NowMillis }
+
+// ExcludeCommand keeps an unlinked local record out of the pact until it is linked. The result is an
 // [effect.CommandResult].
 type ExcludeCommand struct {
 	NowMillis int64
@@ -128,11 +139,11 @@ type ExcludeCommand struct {
 	Record crdt.RecordID
 }
 
-func (e PairCommand) Now() int64    { return e.NowMillis }
+// Now implements Event.
 func (e ExcludeCommand) Now() int64 { return e.NowMillis }
 
 // PauseCommand pauses a system. If it is already paused, the pause keeps its start time and takes
-// the other values. The result is a [effect.CommandResult].
+// the other values. The result is an [effect.CommandResult].
 type PauseCommand struct {
 	NowMillis   int64
 	System      string
@@ -141,18 +152,21 @@ type PauseCommand struct {
 	Notice      string
 }
 
-// ResumeCommand ends a system's pause. The result is a [effect.CommandResult].
+// Now implements Event.
+func (e PauseCommand) Now() int64 { return e.NowMillis }
+
+// ResumeCommand ends a system's pause. The result is an [effect.CommandResult].
 type ResumeCommand struct {
 	NowMillis int64
 	System    string
 }
 
-func (e PauseCommand) Now() int64  { return e.NowMillis }
+// Now implements Event.
 func (e ResumeCommand) Now() int64 { return e.NowMillis }
 
 // LinkCommand links a shared record to a local one at an operator's request, or unlinks them if
 // Unlink is set. Nothing is created or deleted. Linked records go through an initial sync; unlinked
-// ones stay as they are. The result is a [effect.CommandResult].
+// ones stay as they are. The result is an [effect.CommandResult].
 type LinkCommand struct {
 	NowMillis int64
 	System    string
@@ -161,10 +175,11 @@ type LinkCommand struct {
 	Unlink    bool
 }
 
+// Now implements Event.
 func (e LinkCommand) Now() int64 { return e.NowMillis }
 
 // UndoCommand sets a field back to an earlier value at an operator's request. It emits an op based
-// on the undone version, and is refused if that version is no longer current. The result is a
+// on the undone version, and is refused if that version is no longer current. The result is an
 // [effect.CommandResult].
 type UndoCommand struct {
 	NowMillis int64
@@ -180,4 +195,5 @@ type UndoCommand struct {
 	Note  string // for the journal
 }
 
+// Now implements Event.
 func (e UndoCommand) Now() int64 { return e.NowMillis }

@@ -1,3 +1,5 @@
+// Package event defines the inputs of core.Step: the results of the driver's calls to a system, the
+// hub's responses, and the commands of an operator. Events are plain values.
 package event
 
 import (
@@ -33,83 +35,8 @@ type Opened struct {
 	Pauses []PauseCommand
 }
 
-// AuthorState is a hub's record of one author in one pact.
-type AuthorState struct {
-	Author   crdt.Author
-	Seen     crdt.Seq // the last seq that was applied or refused
-	Applied  crdt.Seq
-	Reseeded crdt.Seq // the last seq among the ops that members reseeded
-}
-
-// Handshake reports that a hub accepted the agent for one pact. A new epoch resets the feed cursor
-// and starts a reseed. The driver must finish that (see [hubsync.NextReseedPart]) before it publishes, and
-// then subscribe from [txn.Cursor].
-type Handshake struct {
-	NowMillis int64
-	HubMillis int64 // the hub's clock, zero if unknown
-	Pact      crdt.Pact
-	Epoch     crdt.Epoch
-	Head      crdt.Offset
-	Lineage   crdt.Lineage
-	// Authors are the hub's records of this agent's newest incarnations, at most
-	// MaxHandshakeAuthors.
-	Authors []AuthorState
-}
-
-// MaxHandshakeAuthors limits Handshake.Authors. If the list is full, the hub is assumed to have all
-// ops of older incarnations, because an outbox is sent in order.
-const MaxHandshakeAuthors = 64
-
-// FeedBatch is a part of a pact's feed, in offset order.
-type FeedBatch struct {
-	NowMillis int64
-	Pact      crdt.Pact
-	Entries   []crdt.Register // with their origins
-	// Cursor is the position after the batch, and Head is the feed's head at that time. The feed is
-	// caught up when the offsets are equal.
-	Cursor crdt.Position
-	Head   crdt.Offset
-	// Lineage is the hub's knowledge of older epochs, or nil if it is unchanged.
-	Lineage crdt.Lineage
-}
-
-// ReseedAcked is the hub's response to one [hubsync.ReseedPart]. It may be delivered more than once.
-type ReseedAcked struct {
-	NowMillis         int64
-	Pact              crdt.Pact
-	Epoch             crdt.Epoch
-	Next              []byte // hubsync.ReseedPart.Next of that part
-	Accepted, Refused int    // numbers of registers
-	Done              bool   // the hub accepted the last part
-}
-
-// Outcome is the hub's decision on one op.
-type Outcome uint8
-
-// Outcomes. Zero is invalid.
-const (
-	OutcomeApplied Outcome = iota + 1
-	OutcomeRefused         // permanent; the seq is used up, and Reason is set
-	OutcomeRetry           // not processed: send the same bytes later
-	OutcomeGap             // the op's predecessor is unknown: resend from the first op
-)
-
-// OpResult is the hub's result for one op.
-type OpResult struct {
-	Op      crdt.OpID
-	Outcome Outcome
-	Reason  string      // of a refusal: a stable code such as "stamp.future"
-	Offset  crdt.Offset // of an applied op: the feed position that covers it
-}
-
-// Acked is the hub's response to a published batch. It may be delivered more than once.
-type Acked struct {
-	NowMillis int64
-	HubMillis int64 // the hub's clock at the response, zero if unknown
-	Pact      crdt.Pact
-	Epoch     crdt.Epoch
-	Results   []OpResult // in the order of the ops
-}
+// Now implements Event.
+func (e Opened) Now() int64 { return e.NowMillis }
 
 // Listed is one page of Connector.Changes.
 type Listed struct {
@@ -126,6 +53,9 @@ type Listed struct {
 	Rescan bool
 }
 
+// Now implements Event.
+func (e Listed) Now() int64 { return e.NowMillis }
+
 // Hinted reports keys that may have changed, for example from a webhook. It only makes the agent
 // read sooner: an unlinked key that is not found is left to the next listing.
 type Hinted struct {
@@ -136,6 +66,9 @@ type Hinted struct {
 	Revisions map[connectors.Key]string
 }
 
+// Now implements Event.
+func (e Hinted) Now() int64 { return e.NowMillis }
+
 // Observed is the result of a successful Read.
 type Observed struct {
 	NowMillis int64
@@ -145,6 +78,9 @@ type Observed struct {
 	// while unknown.
 	ClockAhead time.Duration
 }
+
+// Now implements Event.
+func (e Observed) Now() int64 { return e.NowMillis }
 
 // ReadFailed is the result of a Read that failed for any reason.
 type ReadFailed struct {
@@ -158,6 +94,9 @@ type ReadFailed struct {
 	ClockAhead time.Duration
 	Oversize   bool // the record was read but is too large to store: see OversizeFallback
 }
+
+// Now implements Event.
+func (e ReadFailed) Now() int64 { return e.NowMillis }
 
 // Written is the result of a Write. If the write happened or may have, the driver reads the record
 // back and includes it. Without Record, the core requests a Read.
@@ -173,6 +112,9 @@ type Written struct {
 	Calls string
 }
 
+// Now implements Event.
+func (e Written) Now() int64 { return e.NowMillis }
+
 // Found is the result of a Find.
 type Found struct {
 	NowMillis int64
@@ -182,26 +124,19 @@ type Found struct {
 	Fault     *model.Fault
 }
 
+// Now implements Event.
+func (e Found) Now() int64 { return e.NowMillis }
+
 // Woken reports that time has passed; the core has no timers of its own. Send it at the time that
 // [effect.Wake] requests, or every second.
 type Woken struct {
 	NowMillis int64
 }
 
-func (e Opened) Now() int64      { return e.NowMillis }
-func (e Handshake) Now() int64   { return e.NowMillis }
-func (e FeedBatch) Now() int64   { return e.NowMillis }
-func (e ReseedAcked) Now() int64 { return e.NowMillis }
-func (e Acked) Now() int64       { return e.NowMillis }
-func (e Listed) Now() int64      { return e.NowMillis }
-func (e Hinted) Now() int64      { return e.NowMillis }
-func (e Observed) Now() int64    { return e.NowMillis }
-func (e ReadFailed) Now() int64  { return e.NowMillis }
-func (e Written) Now() int64     { return e.NowMillis }
-func (e Found) Now() int64       { return e.NowMillis }
-func (e Woken) Now() int64       { return e.NowMillis }
+// Now implements Event.
+func (e Woken) Now() int64 { return e.NowMillis }
 
-// AttachmentRead is the result of a effect.ReadAttachment.
+// AttachmentRead is the result of an effect.ReadAttachment.
 type AttachmentRead struct {
 	NowMillis  int64
 	System     string
@@ -213,7 +148,10 @@ type AttachmentRead struct {
 	Fault *model.Fault
 }
 
-// AttachmentFetched is the result of a effect.FetchAttachment. If Fault is nil, the content is in the
+// Now implements Event.
+func (e AttachmentRead) Now() int64 { return e.NowMillis }
+
+// AttachmentFetched is the result of an effect.FetchAttachment. If Fault is nil, the content is in the
 // spool.
 type AttachmentFetched struct {
 	NowMillis int64
@@ -223,16 +161,8 @@ type AttachmentFetched struct {
 	Fault     *model.Fault
 }
 
-func (e AttachmentRead) Now() int64    { return e.NowMillis }
+// Now implements Event.
 func (e AttachmentFetched) Now() int64 { return e.NowMillis }
-
-// RereadFeed resets a pact's feed cursor to the start. Nothing is captured until the feed is caught
-// up again. It must be sent between two subscriptions, because a batch from the old one would move
-// the cursor.
-type RereadFeed struct {
-	NowMillis int64
-	Pact      crdt.Pact
-}
 
 // JobListed is the result of a List.
 type JobListed struct {
@@ -245,8 +175,8 @@ type JobListed struct {
 	Fault     *model.Fault // nil on success
 }
 
-func (e RereadFeed) Now() int64 { return e.NowMillis }
-func (e JobListed) Now() int64  { return e.NowMillis }
+// Now implements Event.
+func (e JobListed) Now() int64 { return e.NowMillis }
 
 // SyncRequested asks to sync one local record now. The record is read, and is shared even if its
 // system is manual or it is older than System.BackfillBefore. The binding's scope, restrictions and
@@ -257,6 +187,7 @@ type SyncRequested struct {
 	Key       connectors.Key
 }
 
+// Now implements Event.
 func (e SyncRequested) Now() int64 { return e.NowMillis }
 
 // OversizeFallback returns the event to process instead of one whose step exceeded a transaction,

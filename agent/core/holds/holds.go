@@ -1,8 +1,15 @@
+// Package holds stores holds: the fields, entries and records whose syncing is stopped, each with a
+// code and a message for the operator. Everything else keeps syncing.
+//
+// A sync package calls [Open] each time it finds the cause, and [Close] when the cause is gone. An
+// operator may acknowledge or skip a hold, which stores a [Resolution]. A hold alerts unless it is
+// quiet or resolved.
+//
+// The package owns the tables Holds, Resolutions and AlertCounts.
 package holds
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 
@@ -18,9 +25,7 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-var holdTable = table.Convert(table.Holds, encodeHold, decodeHold)
-
-// ListMax limits the result of Holds.
+// ListMax limits the result of List.
 const ListMax = 1000
 
 // Hold is a field, or a whole record if Field is empty, whose syncing is stopped. It blocks nothing
@@ -47,12 +52,13 @@ type Hold struct {
 
 // List returns up to ListMax holds of a system, or of all systems if system is "".
 func List(tx store.Tx, system string) (out []Hold, err error) {
-	return out, Each(tx, system, nil, func(h Hold) error {
+	err = Each(tx, system, nil, func(h Hold) error {
 		if out = append(out, h); len(out) >= ListMax {
 			return store.ErrStop
 		}
 		return nil
 	})
+	return out, err
 }
 
 // Each calls fn for each hold of a system, or of all systems if system is "", ordered by record
@@ -73,15 +79,12 @@ func (h *Hold) IsMerged() bool { return h.Code == CodeMerged }
 // Cursor returns the value for Each to continue after h.
 func (h *Hold) Cursor() []byte { return holdRow(h.System, h.Record, h.Field).Key }
 
-func holdRow(system string, record crdt.RecordID, field crdt.Field) table.Row[Hold] {
-	return holdTable.At(system, table.ID(record), string(field))
-}
-
 // OfRecord returns the holds of a record and its fields, ordered by field.
 func OfRecord(tx store.Tx, system string, record crdt.RecordID) ([]Hold, error) {
 	return holdTable.Range(system, table.ID(record)).List(tx)
 }
 
+// Load is Get within a step.
 func Load(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
 	return Get(t.Tx, system, record, field)
 }
@@ -95,15 +98,17 @@ func Get(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) (Ho
 // unchanged.
 func Open(t *txn.Txn, h Hold) error {
 	old, ok, err := Load(t, h.System, h.Record, h.Field)
+	if err != nil {
+		return err
+	}
 	if h.SinceMillis = old.SinceMillis; ok && h == old {
 		return nil // skip the write: every read finds the hold again, and a record may have thousands
 	}
 	t.SpendRow()
 	if ok {
-		err = adjustAlertCount(t, &old, -1)
-	}
-	if err != nil {
-		return err
+		if err := adjustAlertCount(t, &old, -1); err != nil {
+			return err
+		}
 	}
 	h.SinceMillis = t.Now
 	var reopened bool
@@ -128,7 +133,10 @@ func Open(t *txn.Txn, h Hold) error {
 	if !same && h.Outgoing && h.Code == CodeFileSize {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeOversize, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
-	return errors.Join(holdRow(h.System, h.Record, h.Field).Put(t.Tx, h), adjustAlertCount(t, &h, 1))
+	if err := holdRow(h.System, h.Record, h.Field).Put(t.Tx, h); err != nil {
+		return err
+	}
+	return adjustAlertCount(t, &h, 1)
 }
 
 // Close closes a hold, if there is one.
@@ -158,20 +166,6 @@ func CloseWithCode(t *txn.Txn, system string, record crdt.RecordID, code string)
 		return err
 	}
 	return Close(t, system, record, "")
-}
-
-func encodeHold(h Hold) *agentv1.Hold {
-	return &agentv1.Hold{
-		System: h.System, Record: h.Record[:], Field: string(h.Field), Key: string(h.Key), Number: h.Number, Code: h.Code,
-		Message: h.Message, SinceMillis: h.SinceMillis, Outgoing: h.Outgoing, Quiet: h.Quiet, Version: table.EncodeOpID(h.Version),
-	}
-}
-
-func decodeHold(d *table.Decoder, m *agentv1.Hold) Hold {
-	return Hold{
-		System: m.System, Record: d.ID(m.Record), Field: crdt.Field(m.Field), Key: connectors.Key(m.Key), Number: m.Number, Code: m.Code,
-		Message: m.Message, SinceMillis: m.SinceMillis, Outgoing: m.Outgoing, Quiet: m.Quiet, Version: d.OpID(m.Version),
-	}
 }
 
 // BrakeKindOf returns the brake that opened a hold. It reports false for other holds.
@@ -219,21 +213,40 @@ func BlocksVersion(t *txn.Txn, h *Hold, op crdt.OpID) (bool, error) {
 	if h.Outgoing || h.Version != op || h.Code != CodeRefUnresolved {
 		return h.Outgoing || h.Version == op, nil
 	}
-	w, known, err := ResolutionOf(t.Tx, h)
-	return known && w.Skip, err
+	return IsSkipped(t.Tx, h)
 }
 
 // IsConflict reports whether a hold is about a conflict.
 func IsConflict(h *Hold) bool { return h.Code == CodeConflictAsk || h.Code == CodeConflictMerge }
 
-// unappliedCodes are the holds in which the system or the binding cannot take a received
+// unappliedCodes are the holds in which the system or the binding cannot accept a received
 // value. Holds that only wait, such as a brake's, are not among them.
 var unappliedCodes = []string{
 	"system.invalid", "system.denied", "value.no_path", CodeStuck, CodeOverridden,
 	"value.unmapped", "value.type", "value.invalid", "value.expression", "value.size", CodeTooComplex,
 }
 
-// IsUnapplied reports whether h holds a received value of a field for one of those reasons.
+// IsUnapplied reports whether h holds a received value of a field that the system or the binding cannot accept.
 func (h *Hold) IsUnapplied() bool {
 	return !h.Outgoing && !h.Quiet && h.Field != "" && !h.Field.IsPart() && slices.Contains(unappliedCodes, h.Code)
+}
+
+var holdTable = table.Convert(table.Holds, encodeHold, decodeHold)
+
+func holdRow(system string, record crdt.RecordID, field crdt.Field) table.Row[Hold] {
+	return holdTable.At(system, table.ID(record), string(field))
+}
+
+func encodeHold(h Hold) *agentv1.Hold {
+	return &agentv1.Hold{
+		System: h.System, Record: h.Record[:], Field: string(h.Field), Key: string(h.Key), Number: h.Number, Code: h.Code,
+		Message: h.Message, SinceMillis: h.SinceMillis, Outgoing: h.Outgoing, Quiet: h.Quiet, Version: table.EncodeOpID(h.Version),
+	}
+}
+
+func decodeHold(d *table.Decoder, m *agentv1.Hold) Hold {
+	return Hold{
+		System: m.System, Record: d.ID(m.Record), Field: crdt.Field(m.Field), Key: connectors.Key(m.Key), Number: m.Number, Code: m.Code,
+		Message: m.Message, SinceMillis: m.SinceMillis, Outgoing: m.Outgoing, Quiet: m.Quiet, Version: d.OpID(m.Version),
+	}
 }

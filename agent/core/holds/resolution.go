@@ -8,8 +8,6 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-var resolutions = table.Convert(table.Resolutions, encodeResolution, decodeResolution)
-
 // Resolution is an operator's decision on a hold. It applies only to the code and version that the
 // hold had at that time.
 type Resolution struct {
@@ -21,18 +19,16 @@ type Resolution struct {
 	Version crdt.OpID
 }
 
-func (w *Resolution) AppliesTo(h *Hold) bool { return w.Code == h.Code && w.Version == h.Version }
-
 // ResolutionOf returns the resolution of a hold. ok is false if it has none.
-func ResolutionOf(tx store.Tx, h *Hold) (w Resolution, ok bool, err error) {
-	w, ok, err = resolutionRow(h.System, h.Record, h.Field).Get(tx)
-	return w, ok && w.AppliesTo(h), err
+func ResolutionOf(tx store.Tx, h *Hold) (r Resolution, ok bool, err error) {
+	r, ok, err = resolutionRow(h.System, h.Record, h.Field).Get(tx)
+	return r, ok && r.Code == h.Code && r.Version == h.Version, err
 }
 
 // IsSkipped reports whether an operator discarded the held change.
 func IsSkipped(tx store.Tx, h *Hold) (bool, error) {
-	w, ok, err := ResolutionOf(tx, h)
-	return ok && w.Skip, err
+	r, ok, err := ResolutionOf(tx, h)
+	return ok && r.Skip, err
 }
 
 // Resolve stores the resolution for a field of a record, whose hold need not be open yet.
@@ -75,3 +71,5 @@ func encodeResolution(r Resolution) *agentv1.Resolution {
 func decodeResolution(d *table.Decoder, m *agentv1.Resolution) Resolution {
 	return Resolution{Skip: m.Skip, AtMillis: m.AtMillis, By: m.By, Reason: m.Reason, Code: m.Code, Version: d.OpID(m.Version)}
 }
+
+var resolutions = table.Convert(table.Resolutions, encodeResolution, decodeResolution)

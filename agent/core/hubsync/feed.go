@@ -1,136 +1,28 @@
+// Package hubsync handles the agent's side of the protocol with the hub: the handshake
+// ([HandleHandshake]), the feed ([HandleFeedBatch]), the results of published ops ([HandleAcked]),
+// the lease that lets only one copy of an agent run, and the reseed of a hub that was restored from
+// backup ([NextReseedPart]).
+//
+// It has no tables of its own; its state is in the inbox, the outbox and the agent's identity.
 package hubsync
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/conflicts"
-	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
-	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-func HandleHandshake(t *txn.Txn, e event.Handshake) error {
-	if err := calibrateClock(t, e.HubMillis); err != nil {
-		return err
-	}
-	f, err := inbox.GetFeed(t.Tx, e.Pact)
-	if err != nil {
-		return err
-	}
-	var known uint64 // the newest incarnation that the hub has seen
-	for _, a := range e.Authors {
-		known = max(known, a.Author.Incarnation)
-	}
-	stale, err := hubHasUnknownOps(t, e, f.HandledIncarnation)
-	if err != nil {
-		return err
-	}
-	if stale && isSupersededBy(t, known, &f) {
-		return markSuperseded(t, known)
-	}
-	first := !f.HeadKnown()
-	renewed, newEpoch := stale, f.Epoch != e.Epoch
-	switch {
-	case newEpoch:
-		if f.Epoch != 0 {
-			t.AddEffect(effect.Notice{Kind: effect.NoticeNewEpoch, Pact: e.Pact})
-		}
-		renewed = f.Epoch != 0
-		if f = feedForNewEpoch(&f, &e); !renewed && t.Self.Generation > 1 {
-			f.RestoreHead = max(e.Head, 1) // the lost store may have created records without publishing their links
-		}
-	case stale:
-		// Read the feed from the start. Nothing may be captured while the store is older than the
-		// ops that this agent has published.
-		f.Offset, f.CaughtUp = 0, false
-	}
-	if stale {
-		t.Self.Leased = 0 // the lease was based on stale state; acquire it again
-		f.HandledIncarnation = known
-		if err := markStoreStale(t, e.Pact, &f, e.Head); err != nil {
-			return err
-		}
-	}
-	if renewed || stale {
-		if err := t.RenewIncarnation(known); err != nil {
-			return err
-		}
-	}
-	if newEpoch {
-		if err := reopenOutbox(t, e); err != nil {
-			return err
-		}
-	}
-	if first {
-		f.FirstHead = e.Head
-	}
-	f.Head, f.Lineage = e.Head, e.Lineage
-	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head && !f.Reseed.Active
-	t.RequestPublish(e.Pact, true)
-	return errors.Join(inbox.PutFeed(t.Tx, e.Pact, f), acquireLease(t, e.Pact, &f))
-}
-
-// reopenOutbox prepares the outbox for a hub with a new epoch. Pending ops are published again
-// unchanged, continuing from the seqs at the end of the reseed. The exception is a gap left by a
-// refused op that this hub never saw. Nothing can fill it, so all ops after it are reissued under
-// the new incarnation.
-func reopenOutbox(t *txn.Txn, e event.Handshake) error {
-	all, err := outbox.List(t.Tx, e.Pact)
-	if err != nil {
-		return err
-	}
-	seen := map[crdt.Author]crdt.Seq{}
-	for _, a := range e.Authors {
-		seen[a.Author] = a.Seen
-	}
-	gap := len(all)
-	for i := 1; i < len(all); i++ {
-		before := all[i].After
-		if before != all[i-1].Op.ID() && seen[before.Author] < before.Seq {
-			gap = i
-			break
-		}
-	}
-	renamed := map[crdt.OpID]crdt.OpID{}
-	for _, entry := range all[gap:] {
-		op, base := entry.Op, entry.Base()
-		if to, ok := renamed[base.Pred]; ok {
-			base.Pred = to
-		}
-		if err := dropFromOutbox(t, entry); err != nil {
-			return err
-		}
-		if counter, _, share := op.Key.Field.ShareOf(); share {
-			// Another member may reseed this delta, so reissuing it could count it twice.
-			if err := counters.ResetShadows(t, op.Key, counter); err != nil {
-				return err
-			}
-			continue
-		}
-		reissued, err := reissueOp(t, op, base, op.Stamp)
-		if err != nil {
-			return err
-		}
-		renamed[op.ID()] = reissued.ID
-		if err := fields.ReplaceVersion(t, op.Key, op.ID(), reissued); err != nil {
-			return err
-		}
-	}
-	return outbox.ResetAcks(t.Tx, e.Pact)
-}
-
+// HandleFeedBatch stores a batch's registers in the inbox, enqueues the affected records, and
+// advances the feed cursor.
 func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
 	f, err := inbox.GetFeed(t.Tx, e.Pact)
 	if err != nil || f.Epoch != e.Cursor.Epoch || e.Cursor.Offset < f.Offset || f.Reseed.Active {
@@ -164,7 +56,10 @@ func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
 	if err := inbox.PutFeed(t.Tx, e.Pact, f); err != nil {
 		return err
 	}
-	return errors.Join(trimOutbox(t, &f, e.Pact), acquireLease(t, e.Pact, &f))
+	if err := trimOutbox(t, &f, e.Pact); err != nil {
+		return err
+	}
+	return acquireLease(t, e.Pact, &f)
 }
 
 // receiveRegister stores one register from the feed and enqueues the work that it may cause.
@@ -287,7 +182,7 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 		if sh == nil {
 			continue // the entry is written after its parent is created
 		}
-		if changed, err := children.ChildNeedsSync(t, system, parent, &content, &life); err != nil {
+		if changed, err := children.NeedsSync(t, system, parent, &content, &life); err != nil {
 			return err
 		} else if !changed {
 			continue
@@ -333,7 +228,7 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, changed bool
 		return conflicts.EnqueueIfConflicted(t, system, sh, key)
 	}
 	if key.Field == crdt.FieldLifecycle && !sh.State().IsPaused() {
-		if held, err := lifecycleNeedsRead(t, system, r); err != nil || !held {
+		if needed, err := lifecycleNeedsRead(t, system, r); err != nil || !needed {
 			return err
 		}
 	}
@@ -360,7 +255,7 @@ func journalReceived(t *txn.Txn, r *crdt.Register) {
 	if _, of, ok := key.Field.LinkOf(); ok {
 		system = of
 	}
-	if of, lost := key.Field.ConflictOf(); lost {
+	if of, ok := key.Field.ConflictOf(); ok {
 		l, err := crdt.DecodeConflict(&r.Op)
 		if err != nil {
 			return
@@ -372,12 +267,12 @@ func journalReceived(t *txn.Txn, r *crdt.Register) {
 		t.AddJournalLine(key.Pact, key.Record, line)
 		return
 	}
-	if r.Op.Author.Site == t.Config.Site && r.Op.Author.Agent == t.Config.Agent {
+	if t.IsOwnAuthor(r.Op.Author) {
 		return // journaled when it was emitted
 	}
 	if site, of, link := key.Field.LinkOf(); link && checkpoint.IsNullLink(r) {
 		t.AddJournalLine(key.Pact, key.Record, journal.Line{
-			Kind: journal.LeftScope, Code: "record.out_of_scope", Note: "at " + string(site) + ", in " + of + ": edits made there stay there, and ours are not shown there",
+			Kind: journal.LeftScope, Code: "record.out_of_scope", Note: "at site " + string(site) + ", in system " + of + ": edits no longer sync to or from that system",
 		})
 		return
 	}
@@ -388,4 +283,14 @@ func journalReceived(t *txn.Txn, r *crdt.Register) {
 		Kind: journal.Received, System: system, Field: key.Field, Op: r.Op.ID(), Base: r.Op.Base.Pred, Stamp: r.Op.Stamp,
 		Evidence: r.Op.Evidence, Binding: r.Op.Binding,
 	})
+}
+
+// HandleRereadFeed resets the feed cursor of a pact to the start.
+func HandleRereadFeed(t *txn.Txn, e event.RereadFeed) error {
+	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil || f.Epoch == 0 || f.Reseed.Active {
+		return err // the cursor is at the start already
+	}
+	f.Offset, f.CaughtUp = 0, false
+	return inbox.PutFeed(t.Tx, e.Pact, f)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/notifiers"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/pauses"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -18,6 +19,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
+
+// Only one copy of an agent may run. Opening a store starts a new incarnation, which, once it has
+// caught up with the feed, writes a lease register in each pact. A copy that has taken a lease and
+// then sees a newer incarnation (in the lease, a handshake or a refusal) is superseded: it stops
+// until an operator makes it take over. A copy never yields to an older incarnation.
 
 func leaseKey(t *txn.Txn, name crdt.Pact) crdt.Key {
 	return crdt.Key{
@@ -50,18 +56,13 @@ func acquireLease(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
 // ownsLease reports whether this copy wrote the lease r.
 func ownsLease(t *txn.Txn, r *crdt.Register) bool {
 	author := r.Op.Author
-	return author.Site == t.Config.Site && author.Agent == t.Config.Agent && author.Incarnation == t.Self.Leased || author == t.Author()
+	return t.IsOwnAuthor(author) && author.Incarnation == t.Self.Leased || author == t.Author()
 }
 
 // emitLease emits a lease op that replaces the version r.
 func emitLease(t *txn.Txn, name crdt.Pact, r *crdt.Register, leaseValue value.Value) error {
-	base, err := t.ShadowVersionOf(r)
-	if err != nil {
-		return err
-	}
-	_, _, err = ops.Emit(t, ops.Spec{
-		Key: leaseKey(t, name), Value: leaseValue, System: t.SystemsOf(name)[0],
-		Base: base.Base(), Above: r.Op.Stamp, When: history.EditTime{Class: crdt.EvidencePoll},
+	_, err := record.Overwrite(t, r, ops.Spec{
+		Key: leaseKey(t, name), Value: leaseValue, System: t.SystemsOf(name)[0], When: history.EditTime{Class: crdt.EvidencePoll},
 	})
 	return err
 }
@@ -69,7 +70,7 @@ func emitLease(t *txn.Txn, name crdt.Pact, r *crdt.Register, leaseValue value.Va
 // receiveLease handles a lease from the feed, which may show a newer incarnation of this agent.
 func receiveLease(t *txn.Txn, r *crdt.Register) error {
 	author := r.Op.Author
-	if author.Site != t.Config.Site || author.Agent != t.Config.Agent || author.Incarnation <= t.Self.Incarnation {
+	if !t.IsOwnAuthor(author) || author.Incarnation <= t.Self.Incarnation {
 		return nil
 	}
 	if t.Self.Leased != 0 {
@@ -103,8 +104,8 @@ func hasClonedOps(t *txn.Txn, e *event.FeedBatch) (bool, error) {
 }
 
 // markSuperseded stops this copy.
-func markSuperseded(t *txn.Txn, author uint64) error {
-	t.Self.Superseded = max(author, 1)
+func markSuperseded(t *txn.Txn, incarnation uint64) error {
+	t.Self.Superseded = max(incarnation, 1)
 	return t.SaveIdentity()
 }
 
@@ -146,7 +147,10 @@ func AnnouncedPauses(tx store.Tx, p *pact.Pact, nowMillis int64) (out []Announce
 			until, _ := pause.Get("until")
 			notice, _ := pause.Get("notice")
 			if notice.AsText() != "" && (until.AsInt() == 0 || until.AsInt() > nowMillis) {
-				out = append(out, AnnouncedPause{op.Author, system, &pauses.Pause{SinceMillis: since.AsInt(), UntilMillis: until.AsInt(), Notice: notice.AsText()}})
+				out = append(out, AnnouncedPause{
+					Author: op.Author, System: system,
+					Pause: &pauses.Pause{SinceMillis: since.AsInt(), UntilMillis: until.AsInt(), Notice: notice.AsText()},
+				})
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package hubsync
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
@@ -56,7 +55,10 @@ func HandleAcked(t *txn.Txn, e event.Acked) error {
 			if !entry.Acked && !checkpoint.IsCheckpointOp(&entry.Op) {
 				t.AddJournalLine(e.Pact, entry.Op.Key.Record, journal.Line{Kind: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
 			}
-			err = errors.Join(outbox.Ack(t.Tx, entry, result.Offset), conflicts.WakeAwaitingRecord(t, &entry))
+			if err := outbox.Ack(t.Tx, entry, result.Offset); err != nil {
+				return err
+			}
+			err = conflicts.WakeAwaitingRecord(t, &entry)
 		case event.OutcomeRefused:
 			err = handleRefusedOp(t, entry, result.Reason, e.HubMillis)
 		default:
@@ -125,9 +127,10 @@ func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64)
 	}
 	for _, later := range pending {
 		if later.Base().Pred == e.Op.ID() {
-			return errors.Join(
-				outbox.Rebase(t.Tx, later, base),
-				fields.ReplaceVersion(t, e.Op.Key, e.Op.ID(), onBase))
+			if err := outbox.Rebase(t.Tx, later, base); err != nil {
+				return err
+			}
+			return fields.ReplaceVersion(t, e.Op.Key, e.Op.ID(), onBase)
 		}
 	}
 	if reason == "stamp.future" || reason == "stamp.base" || reason == "seq.reused" || reason == superseded {

@@ -1,7 +1,16 @@
+// Package intents stores the writes to a system that are not confirmed yet, so that a crash or a
+// lost response neither loses nor repeats a write.
+//
+// [StartWrite] stores an [Intent] in the same transaction that requests the write. The intent stays
+// open until a read shows the outcome. Then it is deleted, or, if its result is ambiguous and its
+// effect is not visible, kept as an unconfirmed write (see [Abandon]).
+//
+// The package owns the tables Intents, IntentIDs, SuspendedIntents, UnconfirmedIntents and
+// BackfillTimes.
 package intents
 
 import (
-	"errors"
+	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -18,14 +27,15 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// intentState is the progress of a write.
-type intentState uint64
+// State is the progress of a write.
+type State uint64
 
+// States of a write.
 const (
-	StateInFlight  intentState = 1 // the driver has not answered; the write may have happened
-	StateDone      intentState = 2 // the write succeeded, but the record was not read back yet
-	StateInDoubt   intentState = 3 // the result is ambiguous
-	StateLookingUp intentState = 4 // ambiguous, with a lookup in flight
+	StateInFlight  State = 1 // the driver has returned no result; the write may have happened
+	StateDone      State = 2 // the write succeeded, but the record was not read back yet
+	StateInDoubt   State = 3 // the result is ambiguous
+	StateLookingUp State = 4 // ambiguous, with a lookup in flight
 )
 
 // Intent is a write that is not confirmed yet. It is stored before the write starts. A record has
@@ -33,7 +43,7 @@ const (
 type Intent struct {
 	ID     model.IntentID
 	Kind   connectors.WriteKind
-	State  intentState
+	State  State
 	Record crdt.RecordID
 	Child  crdt.RecordID // set for a write of an entry
 	Key    connectors.Key
@@ -66,13 +76,66 @@ type Field struct {
 	Version shadow.Version // the version being written
 }
 
+// Ambiguous reports whether in was sent and has no known result.
+func (in *Intent) Ambiguous() bool {
+	return !in.MayExist && (in.State == StateInDoubt || in.State == StateLookingUp)
+}
+
+// waitsBeforeRetry reports whether in is an ambiguous write that makes a duplicate if it
+// takes effect twice.
+func (in *Intent) waitsBeforeRetry(c *connectors.Capabilities) bool {
+	if !in.Ambiguous() {
+		return false
+	}
+	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteCreate && !c.IdempotentCreate
+}
+
+// IsPrecaution reports whether the create was never in doubt, so that the first lookup result is
+// conclusive.
+func (in *Intent) IsPrecaution() bool { return in.MayExist && in.SinceMillis == 0 }
+
+// IsEntryWrite reports whether the intent writes a child entry.
+func (in *Intent) IsEntryWrite() bool {
+	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteUpdateEntry || in.Kind == connectors.WriteDeleteEntry
+}
+
+// Updates reports whether in, which may be nil, is an update of f.
+func (in *Intent) Updates(f crdt.Field) bool {
+	if in == nil || in.Kind != connectors.WriteUpdate {
+		return false
+	}
+	_, ok := in.Fields[f]
+	return ok
+}
+
+// AppliesDelete reports whether a write carries out the delete policy.
+func (in *Intent) AppliesDelete() bool {
+	_, ok := in.Fields[crdt.FieldLifecycle]
+	return ok
+}
+
+// DeletesDuplicate reports whether in deletes a duplicate that a late create left.
+func (in *Intent) DeletesDuplicate() bool {
+	return in.Kind == connectors.WriteDelete && !in.AppliesDelete()
+}
+
+// WorkItem returns the work item that determines the outcome of a write.
+func (in *Intent) WorkItem() queue.Item {
+	if in.Key == "" {
+		return queue.RecordItem(in.Record)
+	}
+	return queue.KeyItem(in.Key)
+}
+
 // AwaitsDriver reports whether a write or lookup is in flight.
 func (in *Intent) AwaitsDriver() bool { return in.State == StateInFlight || in.State == StateLookingUp }
 
+// Load returns the open intent of a record, or nil.
 func Load(t *txn.Txn, system string, record crdt.RecordID) (*Intent, error) {
 	return openIntents.At(system, table.ID(record)).Load(t.Tx)
 }
 
+// LoadByID returns an open intent and its system. in is nil if there is no such intent.
 func LoadByID(t *txn.Txn, id model.IntentID) (system string, in *Intent, err error) {
 	ref, ok, err := table.IntentIDs.At(table.Number(uint64(id))).Get(t.Tx)
 	if err != nil || !ok {
@@ -106,12 +169,16 @@ func StartUnguardedWrite(t *txn.Txn, system string, attempts uint64, in *Intent,
 func Add(t *txn.Txn, system string, attempts uint64, in *Intent) error {
 	t.Self.NextIntent++
 	in.ID, in.State, in.CalledMillis, in.Attempts = t.Self.NextIntent, StateInFlight, t.Now, attempts
-	return errors.Join(
-		t.SaveIdentity(),
-		table.IntentIDs.At(table.Number(uint64(in.ID))).Put(t.Tx, &agentv1.IntentRef{System: system, Record: in.Record[:]}),
-		Save(t, system, in))
+	if err := t.SaveIdentity(); err != nil {
+		return err
+	}
+	if err := table.IntentIDs.At(table.Number(uint64(in.ID))).Put(t.Tx, &agentv1.IntentRef{System: system, Record: in.Record[:]}); err != nil {
+		return err
+	}
+	return Save(t, system, in)
 }
 
+// Save stores the changes of an open intent.
 func Save(t *txn.Txn, system string, in *Intent) error {
 	return openIntents.At(system, table.ID(in.Record)).Put(t.Tx, in)
 }
@@ -145,33 +212,6 @@ func ClampTime(t *txn.Txn, system string, in *Intent) error {
 // List returns all intents of a system, ordered by record.
 func List(tx store.Tx, system string) ([]*Intent, error) { return openIntents.Range(system).List(tx) }
 
-// Updates reports whether in, which may be nil, is an update of f.
-func (in *Intent) Updates(f crdt.Field) bool {
-	if in == nil || in.Kind != connectors.WriteUpdate {
-		return false
-	}
-	_, ok := in.Fields[f]
-	return ok
-}
-
-// IsPrecaution reports whether the create was never in doubt, so that the first lookup result is
-// conclusive.
-func (in *Intent) IsPrecaution() bool { return in.MayExist && in.SinceMillis == 0 }
-
-// waitsBeforeRetry reports whether in is an ambiguous write that makes a duplicate if it
-// takes effect twice.
-func (in *Intent) waitsBeforeRetry(c *connectors.Capabilities) bool {
-	if !in.Ambiguous() {
-		return false
-	}
-	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteCreate && !c.IdempotentCreate
-}
-
-// Ambiguous reports whether in was sent and has no known result.
-func (in *Intent) Ambiguous() bool {
-	return !in.MayExist && (in.State == StateInDoubt || in.State == StateLookingUp)
-}
-
 // CanStartCreate reports false while a system that allows one create at a time has one in flight.
 // The backlog keeps its order meanwhile, and continues when the result arrives.
 func CanStartCreate(t *txn.Txn, system string) (bool, error) {
@@ -182,38 +222,8 @@ func CanStartCreate(t *txn.Txn, system string) (bool, error) {
 	return !slices.ContainsFunc(open, func(in *Intent) bool { return in.Kind == connectors.WriteCreate && in.AwaitsDriver() }), err
 }
 
-// AppliesDelete reports whether a write carries out the delete policy.
-func (in *Intent) AppliesDelete() bool {
-	_, ends := in.Fields[crdt.FieldLifecycle]
-	return ends
-}
-
-// WorkItem returns the work item that determines the outcome of a write.
-func (in *Intent) WorkItem() queue.Item {
-	if in.Key == "" {
-		return queue.RecordItem(in.Record)
-	}
-	return queue.KeyItem(in.Key)
-}
-
-// DeletesDuplicate reports whether in was opened by creates.removeDuplicate.
-func (in *Intent) DeletesDuplicate() bool {
-	return in.Kind == connectors.WriteDelete && !in.AppliesDelete()
-}
-
-// IsEntryWrite reports whether the intent writes a child entry.
-func (in *Intent) IsEntryWrite() bool {
-	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteUpdateEntry || in.Kind == connectors.WriteDeleteEntry
-}
-
-func SortedFields(m map[crdt.Field]Field) []crdt.Field {
-	names := make([]crdt.Field, 0, len(m))
-	for f := range m {
-		names = append(names, f)
-	}
-	slices.Sort(names)
-	return names
-}
+// SortedFields returns the names of the fields of a write, sorted.
+func SortedFields(m map[crdt.Field]Field) []crdt.Field { return slices.Sorted(maps.Keys(m)) }
 
 // WriteOpen reports whether a write to a record is planned, in progress or not yet verified.
 func WriteOpen(tx store.Tx, system string, record crdt.RecordID) (bool, error) {

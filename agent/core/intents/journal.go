@@ -17,7 +17,7 @@ func JournalWrite(t *txn.Txn, system string, in *Intent, kind journal.Kind, faul
 	l := journal.Line{Kind: kind, System: system, Intent: uint64(in.ID), Binding: sys.Binding.Revision(), Note: in.Kind.String()}
 	if fault != nil {
 		l.Code, l.Note = "system."+string(fault.Class), fault.Message
-		l.Field = pactFieldOfLocal(t, in, fault.Field)
+		l.Field = pactFieldOfLocal(in, fault.Field)
 	}
 	name := sys.Binding.Pact()
 	if in.IsEntryWrite() {
@@ -48,7 +48,7 @@ func JournalCalls(t *txn.Txn, e *event.Written, in *Intent) {
 }
 
 // pactFieldOfLocal returns the pact's field for which a write sets the given local field, or "".
-func pactFieldOfLocal(t *txn.Txn, in *Intent, local string) crdt.Field {
+func pactFieldOfLocal(in *Intent, local string) crdt.Field {
 	for _, f := range SortedFields(in.Fields) {
 		if _, ok := in.Fields[f].Writes[local]; ok && local != "" {
 			return f

@@ -25,9 +25,9 @@ func PutBackfillTimes(t *txn.Txn, system string, times *agentv1.BackfillTimes) e
 	return table.BackfillTimes.At(system).Put(t.Tx, times)
 }
 
-// NoteConnected starts the first load of a system, unless it is known. A store that
+// InitBackfillTimes records when a system was first connected, if that is new. A store that
 // replaces a lost one has no first load: the changes that it missed were live edits.
-func NoteConnected(t *txn.Txn, system string, replacesLostStore bool) error {
+func InitBackfillTimes(t *txn.Txn, system string, replacesLostStore bool) error {
 	row := table.BackfillTimes.At(system)
 	times, known, err := row.Get(t.Tx)
 	if err != nil {

@@ -43,12 +43,12 @@ func Encode(in *Intent) *agentv1.Intent {
 
 // Decode reverses Encode.
 func Decode(d *table.Decoder, m *agentv1.Intent) *Intent {
-	if state := intentState(m.GetState()); state < StateInFlight || state > StateLookingUp {
+	if state := State(m.GetState()); state < StateInFlight || state > StateLookingUp {
 		d.Fail("invalid intent state")
 		return nil
 	}
 	in := &Intent{
-		ID: model.IntentID(m.Id), Kind: connectors.WriteKind(m.Kind), State: intentState(m.State), Record: d.ID(m.Record), Child: d.ID(m.Child),
+		ID: model.IntentID(m.Id), Kind: connectors.WriteKind(m.Kind), State: State(m.State), Record: d.ID(m.Record), Child: d.ID(m.Child),
 		Key: connectors.Key(m.Key), Revision: m.Revision, Mark: m.Mark,
 		CalledMillis: m.CalledMillis, SinceMillis: m.SinceMillis, Attempts: m.Attempts, MayExist: m.MayExist,
 		Receipt:    connectors.Receipt{Key: connectors.Key(m.ReceiptKey), Revision: m.ReceiptRevision, Entry: m.ReceiptEntry},

@@ -1,8 +1,6 @@
 package intents
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -14,15 +12,15 @@ import (
 // suspended link, because only they distinguish an edit from an outdated value and give the edit's
 // base.
 
-// DropSuspended deletes the suspended intent of a record, if there is one.
-func DropSuspended(t *txn.Txn, system string, id crdt.RecordID) error {
-	return suspendedIntents.At(system, table.ID(id)).Delete(t.Tx)
-}
-
+// Suspend closes an open intent and keeps it for Resume.
 func Suspend(t *txn.Txn, system string, in *Intent) error {
-	return errors.Join(suspendedIntents.At(system, table.ID(in.Record)).Put(t.Tx, in), Delete(t, system, in))
+	if err := suspendedIntents.At(system, table.ID(in.Record)).Put(t.Tx, in); err != nil {
+		return err
+	}
+	return Delete(t, system, in)
 }
 
+// Resume reopens the suspended intent of a record, if any, for the local key in sh.
 func Resume(t *txn.Txn, system string, sh *shadow.Record) error {
 	row := suspendedIntents.At(system, table.ID(sh.ID))
 	in, ok, err := row.Get(t.Tx)
@@ -32,5 +30,13 @@ func Resume(t *txn.Txn, system string, sh *shadow.Record) error {
 	if in.Key != sh.Key { // revisions of different records are not comparable
 		in.Key, in.Revision, in.Receipt = sh.Key, "", connectors.Receipt{}
 	}
-	return errors.Join(row.Delete(t.Tx), Save(t, system, in))
+	if err := row.Delete(t.Tx); err != nil {
+		return err
+	}
+	return Save(t, system, in)
+}
+
+// DropSuspended deletes the suspended intent of a record, if there is one.
+func DropSuspended(t *txn.Txn, system string, id crdt.RecordID) error {
+	return suspendedIntents.At(system, table.ID(id)).Delete(t.Tx)
 }

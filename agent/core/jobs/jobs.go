@@ -1,3 +1,12 @@
+// Package jobs reads many records of a system in the background, at a lower priority than live
+// edits.
+//
+// A [Job] is a backfill, resync or rebind. [Advance] lists its records and starts their reads, and
+// [FinishRead] and [FailRead] count the results. A sweep runs periodically ([AdvanceSweep]) and
+// finds what the change stream missed: a skipped change or record, a deleted record, a restored
+// backup. agentv1.Sweep describes its two phases.
+//
+// The package owns the tables Jobs, JobItems, Sweeps and SweptRecords.
 package jobs
 
 import (
@@ -8,13 +17,10 @@ import (
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-var jobTable = table.Convert(table.Jobs, encodeJob, decodeJob)
 
 // Job rereads many records of one system, at a lower priority than live edits. A system has one job
 // at a time. The last one is kept for status queries.
@@ -82,7 +88,96 @@ func (j *Job) addActiveTime(nowMillis int64) {
 // Get returns the newest job of a system. ok is false if it never had one.
 func Get(tx store.Tx, system string) (j Job, ok bool, err error) { return jobTable.At(system).Get(tx) }
 
+// RunningRefusal returns the refusal for starting a job in a system that has an open one.
+func RunningRefusal() effect.Refusal {
+	return effect.Refusal{Code: effect.RefusedJobRunning, Message: "the system already has a running or paused job; wait for it or cancel it"}
+}
+
+// HandleStart starts a job, unless the system has an open one.
+func HandleStart(t *txn.Txn, e event.StartJobCommand) error {
+	if t.PactOf(e.System) == nil {
+		t.AddEffect(effect.RefuseUnknownSystem())
+		return nil
+	}
+	old, _, err := Get(t.Tx, e.System)
+	if err != nil {
+		return err
+	}
+	inFlight, waiting, err := countJobItems(t, e.System)
+	switch {
+	case err != nil:
+		return err
+	case e.Kind == model.JobRebind && (old.Open() || waiting):
+		t.AddEffect(effect.CommandResult{})
+		old.RebindPending = true
+		return saveJob(t, e.System, &old)
+	case old.Open():
+		t.AddEffect(effect.CommandResult{Refusal: RunningRefusal()})
+		return nil
+	case waiting:
+		t.AddEffect(effect.RefuseForNow(effect.RefusedJobRunning, "the queue of the previous job is still being cleared; try again shortly"))
+		return nil
+	}
+	t.AddEffect(effect.CommandResult{})
+	j := &Job{
+		Kind: e.Kind, State: model.JobRunning, DryRun: e.DryRun, SinceMillis: e.SinceMillis, Filter: e.Filter, Rate: e.Rate, By: e.By,
+		StartedMillis: t.Now, RunMillis: t.Now, Total: inFlight, RebindPending: old.RebindPending && e.Kind != model.JobRebind,
+	}
+	if e.Key != "" {
+		j.TotalFinal = true
+		if err := addJobItem(t, e.System, j, e.Key); err != nil {
+			return err
+		}
+	}
+	return saveJob(t, e.System, j)
+}
+
+// countJobItems counts a job's reads in flight. It stops at the first item whose read has not
+// started, and then reports waiting.
+func countJobItems(t *txn.Txn, system string) (inFlight uint64, waiting bool, err error) {
+	err = table.JobItems.Range(system).Scan(t.Tx, func(_ table.Key, item *agentv1.JobItem) error {
+		if waiting = !item.Issued; waiting {
+			return store.ErrStop
+		}
+		inFlight++
+		return nil
+	})
+	return inFlight, waiting, err
+}
+
+// HandleSetState pauses, resumes or cancels a system's job.
+func HandleSetState(t *txn.Txn, e event.SetJobStateCommand) error {
+	j, ok, err := Get(t.Tx, e.System)
+	if err != nil {
+		return err
+	}
+	switch {
+	case !ok:
+		t.AddEffect(effect.Refuse(effect.RefusedNoJob, "the system has no job"))
+		return nil
+	case j.State == e.State:
+		t.AddEffect(effect.CommandResult{AlreadyDone: true})
+		return nil
+	case !j.Open():
+		t.AddEffect(effect.Refuse(effect.RefusedJobEnded, "the job has ended"))
+		return nil
+	}
+	t.AddEffect(effect.CommandResult{})
+	j.State, j.RunMillis, j.WaitReason, j.WaitUntilMillis = e.State, t.Now, "", 0
+	if e.State == model.JobCanceled {
+		j.EndedMillis = t.Now
+	}
+	return saveJob(t, e.System, &j)
+}
+
+var jobTable = table.Convert(table.Jobs, encodeJob, decodeJob)
+
 func saveJob(t *txn.Txn, system string, j *Job) error { return jobTable.At(system).Put(t.Tx, *j) }
+
+// itemRow returns the row of a record that a job has yet to read.
+func itemRow(system string, key connectors.Key) table.Row[*agentv1.JobItem] {
+	return table.JobItems.At(system, string(key))
+}
 
 func encodeJob(j Job) *agentv1.Job {
 	c, w := j.Count, j.Writes
@@ -111,98 +206,4 @@ func decodeJob(_ *table.Decoder, m *agentv1.Job) Job {
 		},
 		Writes: notifiers.WriteCount{Records: w.GetRecords(), Comments: w.GetComments(), Worklogs: w.GetWorklogs(), Attachments: w.GetAttachments()},
 	}
-}
-
-// itemRow returns the row of a record that a job has yet to read.
-func itemRow(system string, key connectors.Key) table.Row[*agentv1.JobItem] {
-	return table.JobItems.At(system, string(key))
-}
-
-// RunningRefusal returns the refusal for starting a job in a system that has an open one.
-func RunningRefusal() effect.Refusal {
-	return effect.Refusal{Code: effect.RefusedJobRunning, Message: "the system has a job that did not end"}
-}
-
-func HandleStart(t *txn.Txn, e event.StartJobCommand) error {
-	if t.PactOf(e.System) == nil {
-		t.AddEffect(effect.CommandResult{Refusal: effect.Refusal{Code: effect.RefusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
-		return nil
-	}
-	old, _, err := Get(t.Tx, e.System)
-	if err != nil {
-		return err
-	}
-	inFlight, waiting, err := countJobItems(t, e.System)
-	switch {
-	case err != nil:
-		return err
-	case e.Kind == model.JobRebind && (old.Open() || waiting):
-		t.AddEffect(effect.CommandResult{})
-		old.RebindPending = true
-		return saveJob(t, e.System, &old)
-	case old.Open():
-		t.AddEffect(effect.CommandResult{Refusal: RunningRefusal()})
-		return nil
-	case waiting:
-		t.AddEffect(effect.CommandResult{Refusal: effect.Refusal{Code: effect.RefusedJobRunning, Message: "what the last job left is being cleared", Temporary: true}})
-		return nil
-	}
-	t.AddEffect(effect.CommandResult{})
-	j := &Job{
-		Kind: e.Kind, State: model.JobRunning, DryRun: e.DryRun, SinceMillis: e.SinceMillis, Filter: e.Filter, Rate: e.Rate, By: e.By,
-		StartedMillis: t.Now, RunMillis: t.Now, Total: inFlight, RebindPending: old.RebindPending && e.Kind != model.JobRebind,
-	}
-	if e.Key != "" {
-		j.TotalFinal = true
-		if err := addJobItem(t, e.System, j, e.Key); err != nil {
-			return err
-		}
-	}
-	return saveJob(t, e.System, j)
-}
-
-func HandleRereadFeed(t *txn.Txn, e event.RereadFeed) error {
-	f, err := inbox.GetFeed(t.Tx, e.Pact)
-	if err != nil || f.Epoch == 0 || f.Reseed.Active {
-		return err // the cursor is at the start already
-	}
-	f.Offset, f.CaughtUp = 0, false
-	return inbox.PutFeed(t.Tx, e.Pact, f)
-}
-
-// countJobItems counts a job's reads in flight. It stops at the first item whose read has not
-// started, and then reports waiting.
-func countJobItems(t *txn.Txn, system string) (inFlight uint64, waiting bool, err error) {
-	err = table.JobItems.Range(system).Scan(t.Tx, func(_ table.Key, q *agentv1.JobItem) error {
-		if waiting = !q.Issued; waiting {
-			return store.ErrStop
-		}
-		inFlight++
-		return nil
-	})
-	return inFlight, waiting, err
-}
-
-func HandleSetState(t *txn.Txn, e event.SetJobStateCommand) error {
-	j, ok, err := Get(t.Tx, e.System)
-	if err != nil {
-		return err
-	}
-	switch {
-	case !ok:
-		t.AddEffect(effect.CommandResult{Refusal: effect.Refusal{Code: effect.RefusedNoJob, Message: "the system never had a job"}})
-		return nil
-	case j.State == e.State:
-		t.AddEffect(effect.CommandResult{AlreadyDone: true})
-		return nil
-	case !j.Open():
-		t.AddEffect(effect.CommandResult{Refusal: effect.Refusal{Code: effect.RefusedJobEnded, Message: "the job has ended"}})
-		return nil
-	}
-	t.AddEffect(effect.CommandResult{})
-	j.State, j.RunMillis, j.WaitReason, j.WaitUntilMillis = e.State, t.Now, "", 0
-	if e.State == model.JobCanceled {
-		j.EndedMillis = t.Now
-	}
-	return saveJob(t, e.System, &j)
 }

@@ -22,9 +22,7 @@ const sweepPaceMillis = 1000
 // maxSweepSkips limits how many verified records one step passes over.
 const maxSweepSkips = 256
 
-// A sweep finds what the change stream missed: a skipped change or record, a deleted record, a
-// restored backup. agentv1.Sweep describes its two phases.
-
+// saveSweep stores the state of a sweep and requests a wakeup at its due time.
 func saveSweep(t *txn.Txn, system string, state *agentv1.Sweep) error {
 	t.AddEffect(effect.Wake{AtMillis: state.DueMillis})
 	return table.Sweeps.At(system).Put(t.Tx, state)
@@ -32,7 +30,7 @@ func saveSweep(t *txn.Txn, system string, state *agentv1.Sweep) error {
 
 // AdvanceSweep processes the next batch or page of a system's sweep, if it is due.
 func AdvanceSweep(t *txn.Txn, system string) error {
-	intervalMillis := model.OrDuration(t.Config.Systems[system].SweepInterval, model.DefaultSweepInterval).Milliseconds()
+	intervalMillis := t.Config.SweepInterval(system).Milliseconds()
 	state, ok, err := table.Sweeps.At(system).Get(t.Tx)
 	switch {
 	case err != nil:

@@ -4,30 +4,15 @@ import (
 	"crypto/sha256"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/entente-sync/entente/agent/store/table"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// TextsOf returns the distinct texts in a list.
-func TextsOf(v value.Value) []string {
-	var out []string
-	for i := range v.Len() {
-		if v.Kind() != value.KindList {
-			return nil
-		}
-		if item := v.At(i); item.Kind() == value.KindText && !slices.Contains(out, item.AsText()) {
-			out = append(out, item.AsText())
-		}
-	}
-	return out
-}
-
+// Tuple holds local values by field name, usually those that make up one field of the pact.
 type Tuple = map[string]value.Value
 
 // TupleOf selects the local fields that make up one shared field. ok is false if any of them is
@@ -44,6 +29,7 @@ func TupleOf(observed Tuple, locals []string) (t Tuple, ok bool) {
 	return t, true
 }
 
+// EqualTuple reports whether two tuples have the same names and values.
 func EqualTuple(a, b Tuple) bool {
 	if len(a) != len(b) {
 		return false
@@ -89,8 +75,7 @@ func EqualNormalized(a, b Tuple, normalizes []string) bool {
 	return true
 }
 
-// TrimTextValue undoes common changes to text: line ends, and trailing and surrounding white space.
-// An empty text becomes null.
+// TrimTextValue applies TrimText to a text value. An empty text becomes null.
 func TrimTextValue(v value.Value) value.Value {
 	if v.Kind() != value.KindText {
 		return v
@@ -120,17 +105,13 @@ func NormalizeText(v value.Value) value.Value {
 	return value.Text(letters)
 }
 
+// TrimText normalizes line ends, and removes white space at the end of lines and around the text.
 func TrimText(s string) string {
 	lines := strings.Split(strings.ReplaceAll(s, "\r\n", "\n"), "\n")
 	for i := range lines {
 		lines[i] = strings.TrimRight(lines[i], " \t\r\u00a0")
 	}
 	return strings.TrimSpace(strings.Join(lines, "\n"))
-}
-
-func PlainList(r *crdt.Register) (value.Value, bool) {
-	v, err := crdt.OpenPlain(r.Op.Value)
-	return v, err == nil && v.Kind() == value.KindList
 }
 
 // ChangedValues returns the writes that differ from the observed values.
@@ -159,11 +140,4 @@ func Digest(values Tuple) string {
 	}
 	sum := sha256.Sum256(b)
 	return string(sum[:])
-}
-
-func Millis(t time.Time) int64 {
-	if t.IsZero() {
-		return 0
-	}
-	return t.UnixMilli()
 }

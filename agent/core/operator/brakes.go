@@ -13,6 +13,8 @@ import (
 // transaction.
 const resolveBrakeBatch = 64
 
+// HandleResolveBrake releases or discards one batch of a brake's holds. After the last batch it
+// resets the brake.
 func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	var held []holds.Hold
 	err := holds.Each(t.Tx, e.System, e.After, func(h holds.Hold) error {

@@ -1,8 +1,10 @@
+// Package operator carries out the commands of an operator: resolving holds and brakes, linking and
+// merging records, pausing systems, and undoing edits. Each handler validates its command and then
+// calls the packages that own the state. A refusal is an [effect.CommandResult], not an error. The
+// package has no tables.
 package operator
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -16,13 +18,16 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 )
 
+const fieldBusyMessage = "the hub has not confirmed the current value of the field yet; try again shortly"
+
+// HandleResolveHold acknowledges or skips a hold.
 func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 	h, ok, err := holds.Load(t, e.System, e.Record, e.Field)
 	switch {
 	case err != nil:
 		return err
 	case !ok:
-		t.AddEffect(effect.CommandResult{Refusal: effect.Refusal{Code: effect.RefusedNoHold, Message: "nothing is held there; it may have been mended"}})
+		t.AddEffect(effect.Refuse(effect.RefusedNoHold, "there is no such hold; it may have been closed already"))
 		return nil
 	}
 	if skipped, err := holds.IsSkipped(t.Tx, &h); err != nil {
@@ -32,14 +37,14 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 		return nil
 	}
 	if _, braked := holds.BrakeKindOf(&h); e.Skip && h.Field == "" && !braked && h.Code != holds.CodeDeletedElsewhere {
-		t.AddEffect(effect.CommandResult{Refusal: effect.Refusal{Code: effect.RefusedWholeRecord, Message: "a whole record is held, which cannot be skipped"}})
+		t.AddEffect(effect.Refuse(effect.RefusedWholeRecord, "the hold of a whole record cannot be skipped; fix the cause and retry it, or acknowledge it"))
 		return nil
 	}
 	if e.Skip && holds.IsConflict(&h) {
 		busy, err := conflicts.Concede(t, &h)
 		result := effect.CommandResult{}
 		if busy {
-			result.Refusal = effect.Refusal{Code: effect.RefusedBusy, Message: "what stands in the field is still on its way between this agent and the hub", Temporary: true}
+			result = effect.RefuseForNow(effect.RefusedBusy, fieldBusyMessage)
 		}
 		t.AddEffect(result)
 		return err
@@ -76,27 +81,6 @@ func resolveHold(t *txn.Txn, h *holds.Hold, e event.ResolveHoldCommand) error {
 	return queue.EnqueueNow(t, h.System, queue.KeyItem(sh.Key))
 }
 
-// resetBackoffOfHold resets the backoff of everything that a hold may be waiting for:
-// the read or the create of its record, and the transfer of its file.
-func resetBackoffOfHold(t *txn.Txn, h *holds.Hold) error {
-	if err := queue.ResetBackoff(t, h.System, queue.RecordItem(h.Record)); err != nil {
-		return err
-	}
-	key := h.Key
-	sh, err := t.LoadShadow(h.System, h.Record)
-	if err != nil {
-		return err
-	}
-	if sh != nil {
-		key = sh.Key
-	}
-	parent, _, err := t.RecordByKey(h.System, key)
-	if err != nil {
-		return err
-	}
-	return errors.Join(queue.ResetBackoff(t, h.System, queue.KeyItem(key)), queue.ResetBackoff(t, queue.TransferQueue(h.System), queue.FetchFileItem(parent, h.Record)))
-}
-
 // HandleReleaseHold closes a hold and retries the held change.
 func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	h, ok, err := holds.Load(t, e.System, e.Record, e.Field)
@@ -129,12 +113,11 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 		return err
 	}
 	switch {
-	case holds.IsConflict(&h): // the edit was already emitted, and lost
-		return queue.EnqueueAt(t, e.System, queue.KeyItem(h.Key), t.Now)
-	case sh == nil && h.Key != "":
-		return queue.EnqueueAt(t, e.System, queue.KeyItem(h.Key), t.Now)
+	case holds.IsConflict(&h), // the edit was already emitted, and lost
+		sh == nil && h.Key != "":
+		return queue.EnqueueNow(t, e.System, queue.KeyItem(h.Key))
 	case sh == nil:
-		return queue.EnqueueAt(t, e.System, queue.RecordItem(e.Record), t.Now)
+		return queue.EnqueueNow(t, e.System, queue.RecordItem(e.Record))
 	}
 	if h.Code == holds.CodeKeyReused {
 		sh.KeySpace = ""
@@ -145,5 +128,29 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 		sh.Fields[e.Field] = f
 		t.MarkShadowDirty(e.System, sh)
 	}
-	return queue.EnqueueAt(t, e.System, queue.KeyItem(sh.Key), t.Now)
+	return queue.EnqueueNow(t, e.System, queue.KeyItem(sh.Key))
+}
+
+// resetBackoffOfHold resets the backoff of everything that a hold may be waiting for:
+// the read or the create of its record, and the transfer of its file.
+func resetBackoffOfHold(t *txn.Txn, h *holds.Hold) error {
+	if err := queue.ResetBackoff(t, h.System, queue.RecordItem(h.Record)); err != nil {
+		return err
+	}
+	key := h.Key
+	sh, err := t.LoadShadow(h.System, h.Record)
+	if err != nil {
+		return err
+	}
+	if sh != nil {
+		key = sh.Key
+	}
+	parent, _, err := t.RecordByKey(h.System, key)
+	if err != nil {
+		return err
+	}
+	if err := queue.ResetBackoff(t, h.System, queue.KeyItem(key)); err != nil {
+		return err
+	}
+	return queue.ResetBackoff(t, queue.TransferQueue(h.System), queue.FetchFileItem(parent, h.Record))
 }

@@ -1,8 +1,6 @@
 package operator
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/hubsync"
@@ -10,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 )
 
+// HandlePause pauses a system and announces the pause's notice to the other sites.
 func HandlePause(t *txn.Txn, e event.PauseCommand) error {
 	p, wasPaused, err := pauses.Get(t.Tx, e.System)
 	if err != nil {
@@ -20,7 +19,10 @@ func HandlePause(t *txn.Txn, e event.PauseCommand) error {
 	}
 	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
 	t.AddEffect(effect.CommandResult{AlreadyDone: wasPaused})
-	return errors.Join(pauses.Put(t, e.System, p), hubsync.AnnouncePauses(t, e.System))
+	if err := pauses.Put(t, e.System, p); err != nil {
+		return err
+	}
+	return hubsync.AnnouncePauses(t, e.System)
 }
 
 // ApplyInitialPauses applies Opened.Pauses. An existing pause without an end time is kept.
@@ -37,11 +39,15 @@ func ApplyInitialPauses(t *txn.Txn, all []event.PauseCommand) error {
 	return nil
 }
 
+// HandleResume ends a system's pause and withdraws its notice.
 func HandleResume(t *txn.Txn, e event.ResumeCommand) error {
 	_, wasPaused, err := pauses.Get(t.Tx, e.System)
 	if err != nil {
 		return err
 	}
 	t.AddEffect(effect.CommandResult{AlreadyDone: !wasPaused})
-	return errors.Join(pauses.End(t, e.System), hubsync.AnnouncePauses(t, e.System))
+	if err := pauses.End(t, e.System); err != nil {
+		return err
+	}
+	return hubsync.AnnouncePauses(t, e.System)
 }

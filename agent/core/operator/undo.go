@@ -16,22 +16,18 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// HandleUndo sets a field back to an earlier value, or reverses a counter delta.
 func HandleUndo(t *txn.Txn, e event.UndoCommand) error {
-	answer, err := applyUndo(t, e)
-	if err == nil {
-		t.AddEffect(answer)
-	}
+	result, err := applyUndo(t, e)
+	t.AddEffect(result)
 	return err
 }
 
 func applyUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
-	refuse := func(code, message string) (effect.CommandResult, error) {
-		return effect.CommandResult{Refusal: effect.Refusal{Code: code, Message: message, Temporary: code == effect.RefusedBusy}}, nil
-	}
 	p := t.Config.Pacts[e.Pact]
 	systems := t.SystemsOf(e.Pact)
 	if p == nil || len(systems) == 0 {
-		return refuse(effect.RefusedUnknown, "this agent does not serve the pact")
+		return effect.Refuse(effect.RefusedUnknown, "this agent does not sync the pact"), nil
 	}
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
 	counter, _, share := e.Field.ShareOf()
@@ -51,7 +47,7 @@ func applyUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 		c := crdt.Counter{Shares: map[crdt.Author]int64{t.Author(): had.AsInt()}}
 		sum, overflow := c.ShareAfter(t.Author(), -e.Delta)
 		if overflow != nil {
-			return refuse("counter.overflow", overflow.Error())
+			return effect.Refuse("counter.overflow", overflow.Error()), nil
 		}
 		on, err := t.ShadowVersionOf(&r)
 		if err != nil {
@@ -59,9 +55,9 @@ func applyUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 		}
 		base, e.Value = on.Base(), crdt.Plain(value.Int(sum))
 	case r.Op.ID() != e.Op:
-		return refuse(effect.RefusedFieldChanged, "somebody has written the field since")
+		return effect.Refuse(effect.RefusedFieldChanged, "the field has changed since that edit"), nil
 	case own || r.Origin.IsZero():
-		return refuse(effect.RefusedBusy, "what stands in the field is still on its way between this agent and the hub")
+		return effect.RefuseForNow(effect.RefusedBusy, fieldBusyMessage), nil
 	}
 	val, refusal, err := conflicts.ValidateRestoredValue(t, p, key, e.Value)
 	if err != nil || refusal.Code != "" {
@@ -75,7 +71,7 @@ func applyUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 		return effect.CommandResult{}, err
 	}
 	if !ok {
-		return refuse("stamp.exhausted", "no stamp is left above the version that stands now")
+		return effect.Refuse("stamp.exhausted", "the current version has the highest possible stamp and cannot be replaced"), nil
 	}
 	t.AddJournalLine(key.Pact, key.Record, journal.Line{Kind: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
 	return effect.CommandResult{Op: version.ID}, queue.EnqueueInOtherSystems(t, "", e.Pact, e.Record)
@@ -129,11 +125,11 @@ func (l *CounterLedger) IsReversal(op crdt.OpID) bool { return l.reversals[op] }
 func (l *CounterLedger) CheckUndo(op crdt.OpID) effect.Refusal {
 	switch {
 	case !l.isOwn(op.Author):
-		return effect.Refusal{Code: effect.RefusedForeignDelta, Message: "only the agent that said a movement takes it back"}
+		return effect.Refusal{Code: effect.RefusedForeignDelta, Message: "only the agent that sent a counter change can undo it"}
 	case l.undone[op]:
-		return effect.Refusal{Code: effect.RefusedAlreadyUndone, Message: "the movement was taken back already"}
+		return effect.Refusal{Code: effect.RefusedAlreadyUndone, Message: "the counter change was already undone"}
 	case !l.emitted[op] || op.Author.Incarnation <= l.gap:
-		return effect.Refusal{Code: effect.RefusedUndoUnknown, Message: "the journal does not tell whether the movement was taken back already"}
+		return effect.Refusal{Code: effect.RefusedUndoUnknown, Message: "the journal is incomplete, so the counter change may already have been undone"}
 	}
 	return effect.Refusal{}
 }
@@ -141,7 +137,7 @@ func (l *CounterLedger) CheckUndo(op crdt.OpID) effect.Refusal {
 // checkDeltaUndo is [CounterLedger.CheckUndo], but refuses until the feed has caught up.
 func checkDeltaUndo(t *txn.Txn, share crdt.Key, op crdt.OpID) (effect.Refusal, error) {
 	if feed, err := inbox.GetFeed(t.Tx, share.Pact); err != nil || !feed.CaughtUp {
-		return effect.Refusal{Code: effect.RefusedBusy, Message: "the feed was not read to its head yet", Temporary: true}, err
+		return effect.Refusal{Code: effect.RefusedBusy, Message: "the agent has not caught up with the hub yet; try again shortly", Temporary: true}, err
 	}
 	l, err := LoadCounterLedger(t.Tx, t.Config, share)
 	if err != nil {

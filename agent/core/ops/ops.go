@@ -1,3 +1,5 @@
+// Package ops turns a local change into an op. [Emit] stamps the op, appends it to the outbox, and
+// adds its journal line. The package has no tables.
 package ops
 
 import (
@@ -37,59 +39,59 @@ const clampReportThreshold = 5 * time.Second
 
 // Emit assigns a stamp and a sequence number and appends the op to the outbox. If the op cannot
 // be stamped or is too large, Emit opens a hold and returns false.
-func Emit(t *txn.Txn, d Spec) (v shadow.Version, ok bool, err error) {
+func Emit(t *txn.Txn, spec Spec) (v shadow.Version, ok bool, err error) {
 	now := t.Now - t.Self.AheadMillis
 	at := now
-	if !d.When.At.IsZero() {
-		at = d.When.At.Add(-d.Ahead).UnixMilli() - t.Self.AheadMillis
+	if !spec.When.At.IsZero() {
+		at = spec.When.At.Add(-spec.Ahead).UnixMilli() - t.Self.AheadMillis
 	}
-	stamp, err := hlc.Next(at, now, d.Above)
+	stamp, err := hlc.Next(at, now, spec.Above)
 	if err != nil {
 		return v, false, holds.Open(t, holds.Hold{
-			System: d.System, Record: d.Key.Record, Field: d.Key.Field, Code: "stamp.exhausted",
-			Message: "no stamp is left above the version that was edited", Outgoing: true,
+			System: spec.System, Record: spec.Key.Record, Field: spec.Key.Field, Code: "stamp.exhausted",
+			Message: "the edit is not sent, because the edited version has the highest possible stamp", Outgoing: true,
 		})
 	}
 	op := crdt.Op{
-		Key: d.Key, Stamp: stamp, Author: t.Author(), Base: d.Base,
-		PactVersion: t.Config.Pacts[d.Key.Pact].Version,
-		Binding:     t.Config.Systems[d.System].Binding.Revision(),
-		Evidence:    crdt.Evidence{Class: d.When.Class, UncertaintyMillis: uint32(min(max(d.When.Uncertainty.Milliseconds(), 0), 1<<32-1))},
+		Key: spec.Key, Stamp: stamp, Author: t.Author(), Base: spec.Base,
+		PactVersion: t.Config.Pacts[spec.Key.Pact].Version,
+		Binding:     t.Config.Systems[spec.System].Binding.Revision(),
+		Evidence:    crdt.Evidence{Class: spec.When.Class, UncertaintyMillis: uint32(min(max(spec.When.Uncertainty.Milliseconds(), 0), 1<<32-1))},
 	}
 	finish := func(op *crdt.Op) (err error) {
-		if d.Sealed {
-			op.Value, err = seal.Seal(t.LinkKey(), op, d.Value)
+		if spec.Sealed {
+			op.Value, err = seal.Seal(t.LinkKey(), op, spec.Value)
 		}
 		return err
 	}
-	if !d.Sealed {
-		op.Value = seal.Plain(d.Value)
+	if !spec.Sealed {
+		op.Value = seal.Plain(spec.Value)
 	}
 	if len(op.Value) > crdt.ValueBytesMax {
 		return v, false, holds.Open(t, holds.Hold{
-			System: d.System, Record: d.Key.Record, Field: d.Key.Field, Code: "op.oversize",
-			Message: fmt.Sprintf("the value has %d bytes, limit %d", len(op.Value), crdt.ValueBytesMax), Outgoing: true,
+			System: spec.System, Record: spec.Key.Record, Field: spec.Key.Field, Code: "op.oversize",
+			Message: fmt.Sprintf("the value has %spec bytes, limit %spec", len(op.Value), crdt.ValueBytesMax), Outgoing: true,
 		})
 	}
 	op, err = t.AppendOp(op, finish)
 	if err != nil {
 		return v, false, err
 	}
-	t.RequestPublish(d.Key.Pact, false)
-	version := shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: d.Base.Origin}
+	t.RequestPublish(spec.Key.Pact, false)
+	version := shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: spec.Base.Origin}
 	if checkpoint.IsCheckpointOp(&op) {
 		return version, true, nil
 	}
 	t.CollectOp(&op)
 	note := ""
 	if ahead := time.Duration(at-now) * time.Millisecond; ahead > clampReportThreshold {
-		d.Code = cmp.Or(d.Code, "stamp.clamped")
-		note = fmt.Sprintf("the system dates it %s ahead; it counts as made now", ahead.Round(time.Second))
-		t.AddEffect(effect.Notice{Kind: effect.NoticeClamped, System: d.System, Pact: d.Key.Pact, Record: d.Key.Record, Field: d.Key.Field})
+		spec.Code = cmp.Or(spec.Code, "stamp.clamped")
+		note = fmt.Sprintf("the system dates the edit %s in the future; it counts as made now", ahead.Round(time.Second))
+		t.AddEffect(effect.Notice{Kind: effect.NoticeClamped, System: spec.System, Pact: spec.Key.Pact, Record: spec.Key.Record, Field: spec.Key.Field})
 	}
-	t.AddJournalLine(d.Key.Pact, d.Key.Record, journal.Line{
-		Kind: journal.Edited, System: d.System, Field: d.Key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
-		Evidence: op.Evidence, Binding: op.Binding, By: d.When.By, Code: d.Code, Note: note,
+	t.AddJournalLine(spec.Key.Pact, spec.Key.Record, journal.Line{
+		Kind: journal.Edited, System: spec.System, Field: spec.Key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
+		Evidence: op.Evidence, Binding: op.Binding, By: spec.When.By, Code: spec.Code, Note: note,
 	})
 	return version, true, nil
 }

@@ -1,3 +1,5 @@
+// Package pauses stores which systems an operator has paused, and ends a pause when it expires. It
+// owns the table Pauses.
 package pauses
 
 import (

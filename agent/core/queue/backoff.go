@@ -7,21 +7,41 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// ResetBackoff forgets the failed attempts of a queued item and makes it due now.
-func ResetBackoff(t *txn.Txn, system string, it Item) error {
-	k, queued, err := Load(t, system, it)
+// MaxUnlinkedReads limits the attempts to read a listed record that is not synced and that the
+// system does not return.
+const MaxUnlinkedReads = 10
+
+// RetryLater queues a failed item with exponential backoff, but at least wait from now. attempts is
+// the number of its earlier failures.
+func RetryLater(t *txn.Txn, system string, it Item, attempts uint64, wait time.Duration) error {
+	state, ok, err := Load(t, system, it)
 	if err != nil {
 		return err
 	}
-	if !queued || k.Attempts == 0 {
+	var old *State
+	if ok {
+		old = &state
+	}
+	backoff := min(t.Config.MinRetryDelay()<<min(attempts, 20), t.Config.MaxRetryDelay())
+	due := min(t.Now+max(max(backoff, wait).Milliseconds(), 1), latestDueTime(t))
+	return put(t, system, it, old, &State{DueMillis: due, Attempts: attempts + 1})
+}
+
+// ResetBackoff forgets the failed attempts of a queued item and makes it due now.
+func ResetBackoff(t *txn.Txn, system string, it Item) error {
+	state, queued, err := Load(t, system, it)
+	if err != nil {
+		return err
+	}
+	if !queued || state.Attempts == 0 {
 		return nil
 	}
-	old := k
-	k.Attempts, k.Missing = 0, false
-	if !k.Issued {
-		k.DueMillis = t.Now
+	old := state
+	state.Attempts, state.Missing = 0, false
+	if !state.Issued {
+		state.DueMillis = t.Now
 	}
-	return Put(t, system, it, &old, &k)
+	return put(t, system, it, &old, &state)
 }
 
 // BackOffMissing schedules the next read of a record that the system did not return. before is the
@@ -33,27 +53,27 @@ func BackOffMissing(t *txn.Txn, system string, it Item, before State, wait time.
 	if err := RetryLater(t, system, it, before.Attempts, wait); err != nil {
 		return err
 	}
-	k, _, err := Load(t, system, it)
+	state, _, err := Load(t, system, it)
 	if err != nil {
 		return err
 	}
-	k.Missing = true
-	return work.At(system, it.String()).Put(t.Tx, k)
+	state.Missing = true
+	return work.At(system, it.String()).Put(t.Tx, state)
 }
 
 // WakeMissing makes the read of a missing record due now, because a listing or a webhook
 // suggests that it is back. Reads that back off for another reason keep waiting.
 func WakeMissing(t *txn.Txn, system string, key connectors.Key) error {
-	k, _, err := Load(t, system, KeyItem(key))
+	state, _, err := Load(t, system, KeyItem(key))
 	if err != nil {
 		return err
 	}
-	if !k.Missing || k.Issued {
+	if !state.Missing || state.Issued {
 		return nil
 	}
-	old := k
-	k.Missing, k.DueMillis = false, t.Now
-	return Put(t, system, KeyItem(key), &old, &k)
+	old := state
+	state.Missing, state.DueMillis = false, t.Now
+	return put(t, system, KeyItem(key), &old, &state)
 }
 
 // RetryNow makes an item due at once, and counts one failed attempt.
@@ -65,9 +85,9 @@ func RetryNow(t *txn.Txn, system string, it Item) error {
 	if err != nil {
 		return err
 	}
-	k := old
-	k.Attempts = max(k.Attempts, 1)
-	return Put(t, system, it, &old, &k)
+	state := old
+	state.Attempts = max(state.Attempts, 1)
+	return put(t, system, it, &old, &state)
 }
 
 // RetryRead schedules the next attempt of a read whose failure leaves open whether the record
@@ -76,14 +96,10 @@ func RetryRead(t *txn.Txn, system string, it Item, before State, wait time.Durat
 	if err := RetryLater(t, system, it, before.Attempts, wait); err != nil {
 		return err
 	}
-	k, _, err := Load(t, system, it)
+	state, _, err := Load(t, system, it)
 	if err != nil {
 		return err
 	}
-	k.Cause = before.Cause.next()
-	return work.At(system, it.String()).Put(t.Tx, k)
+	state.Cause = before.Cause.next()
+	return work.At(system, it.String()).Put(t.Tx, state)
 }
-
-// MaxUnlinkedReads limits the attempts to read a listed record that is not synced and that the
-// system does not return.
-const MaxUnlinkedReads = 10

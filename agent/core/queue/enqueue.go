@@ -2,25 +2,86 @@ package queue
 
 import (
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
-// HasUnreadUnlinked reports whether the read of an unlinked local record is queued.
-func HasUnreadUnlinked(t *txn.Txn, system string) (waits bool, err error) {
-	return waits, work.Range(system).Keys(t.Tx, func(key table.Key) error {
-		it, err := parseWorkItem(key.Text(1))
-		if err != nil || it.Kind != itemKey {
+// EnqueueNow queues an item as due now, unless it is backing off.
+func EnqueueNow(t *txn.Txn, system string, it Item) error { return EnqueueAt(t, system, it, t.Now) }
+
+// EnqueueSoon queues an item for after the minimum retry delay. It does not count as an attempt.
+func EnqueueSoon(t *txn.Txn, system string, it Item) error {
+	return EnqueueAt(t, system, it, t.Now+t.Config.MinRetryDelay().Milliseconds())
+}
+
+// EnqueueAt queues an item for dueMillis, unless it is backing off or due earlier.
+func EnqueueAt(t *txn.Txn, system string, it Item, dueMillis int64) error {
+	return EnqueueItem(t, system, it, dueMillis, false, CauseOther)
+}
+
+// EnqueueItem is EnqueueAt with the fresh flag and the cause of [State].
+func EnqueueItem(t *txn.Txn, system string, it Item, dueMillis int64, fresh bool, cause Cause) error {
+	dueMillis = min(dueMillis, latestDueTime(t))
+	state, ok, err := Load(t, system, it)
+	if err != nil {
+		return err
+	}
+	if mixed := state.Cause != CauseOther && state.Cause != cause; ok && (mixed || state.Revision != "") {
+		if state.Revision = ""; mixed {
+			state.Cause = CauseOther
+		}
+		if err := work.At(system, it.String()).Put(t.Tx, state); err != nil {
 			return err
 		}
-		if _, known, err := t.RecordByKey(system, connectors.Key(it.Name)); err != nil || known {
-			return err
+	}
+	switch {
+	case !ok:
+		return put(t, system, it, nil, &State{DueMillis: dueMillis, fresh: fresh, Cause: cause})
+	case state.Issued:
+		old := state
+		state.Requeue = true
+		return put(t, system, it, &old, &state)
+	case state.Attempts > 0 || state.DueMillis <= dueMillis:
+		if !state.InBacklog || it.Kind != itemKey && !fresh {
+			return nil
 		}
-		waits = true
-		return store.ErrStop
-	})
+		dueMillis = state.DueMillis // it may have been linked since, and then leaves the backlog
+	}
+	old := state
+	state.DueMillis, state.fresh = dueMillis, fresh && state.Attempts == 0
+	return put(t, system, it, &old, &state)
+}
+
+// EnqueueRevision queues a read of a record. If nothing else asks for that read, it
+// is dropped when a read or a write in progress returns the revision first. An empty
+// revision is always read.
+func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision string, fresh bool, cause Cause) error {
+	it := KeyItem(key)
+	before, queued, err := Load(t, system, it)
+	if err != nil {
+		return err
+	}
+	if err := EnqueueItem(t, system, it, t.Now, fresh, cause); err != nil {
+		return err
+	}
+	needsRead := queued && (!before.Issued || before.Requeue)
+	if revision == "" || needsRead && before.Revision != revision {
+		return nil
+	}
+	state, _, err := Load(t, system, it)
+	if err != nil {
+		return err
+	}
+	state.Revision = revision
+	return work.At(system, it.String()).Put(t.Tx, state)
+}
+
+// EnqueueNamed enqueues a read of a key that a webhook or an operator named.
+func EnqueueNamed(t *txn.Txn, system string, key connectors.Key, revision string, cause Cause) error {
+	if err := WakeMissing(t, system, key); err != nil {
+		return err
+	}
+	return EnqueueRevision(t, system, key, revision, true, cause)
 }
 
 // EnqueueInOtherSystems enqueues a record in all systems of a pact except from.
@@ -44,63 +105,6 @@ func EnqueueInOtherSystems(t *txn.Txn, from string, name crdt.Pact, record crdt.
 	return nil
 }
 
-// TransferQueue returns the name of a system's queue of transfers. It is stored like the work queue
-// of a separate system, and has its own concurrency limit.
-func TransferQueue(system string) string { return system + "\x00files" }
-
-func ReadFileItem(key connectors.Key, attachment string) Item {
-	return Item{ItemReadFile, string(table.Join(0, string(key), attachment))}
-}
-
-func FetchFileItem(parent, child crdt.RecordID) Item {
-	return Item{itemFetchFile, string(parent[:]) + string(child[:])}
-}
-
-// EnqueueNamed enqueues a read of a key that a webhook or an operator named.
-func EnqueueNamed(t *txn.Txn, system string, key connectors.Key, revision string, cause readCause) error {
-	if err := WakeMissing(t, system, key); err != nil {
-		return err
-	}
-	return EnqueueRevision(t, system, key, revision, true, cause)
-}
-
-// next returns the cause of a read that repeats one with cause c.
-func (c readCause) next() readCause {
-	if c == CauseHint {
-		return CauseHint
-	}
-	return CauseOther
-}
-
-// ReadPending reports whether a read of a local record is queued or in progress.
-func ReadPending(tx store.Tx, system string, key connectors.Key) (bool, error) {
-	return work.At(system, KeyItem(key).String()).Exists(tx)
-}
-
-// EnqueueRevision queues a read of a record. If nothing else asks for that read, it
-// is dropped when a read or a write in progress returns the revision first. An empty
-// revision is always read.
-func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision string, fresh bool, cause readCause) error {
-	it := KeyItem(key)
-	before, queued, err := Load(t, system, it)
-	if err != nil {
-		return err
-	}
-	if err := EnqueueItem(t, system, it, t.Now, fresh, cause); err != nil {
-		return err
-	}
-	needsRead := queued && (!before.Issued || before.Requeue)
-	if revision == "" || needsRead && before.Revision != revision {
-		return nil
-	}
-	k, _, err := Load(t, system, it)
-	if err != nil {
-		return err
-	}
-	k.Revision = revision
-	return work.At(system, it.String()).Put(t.Tx, k)
-}
-
 // EnqueueInAllSystems enqueues a read of a record in every system where it is linked.
 func EnqueueInAllSystems(t *txn.Txn, key crdt.Key) error {
 	for _, system := range t.SystemsOf(key.Pact) {
@@ -113,16 +117,4 @@ func EnqueueInAllSystems(t *txn.Txn, key crdt.Key) error {
 		}
 	}
 	return nil
-}
-
-// QueuedRecords returns the shared records that are queued for creation in a system.
-func QueuedRecords(tx store.Tx, system string) (out []crdt.RecordID, err error) {
-	err = work.Range(system).Keys(tx, func(key table.Key) error {
-		it, err := parseWorkItem(key.Text(1))
-		if err == nil && it.Kind == ItemRecord {
-			out = append(out, crdt.RecordID([]byte(it.Name)))
-		}
-		return err
-	})
-	return out, err
 }

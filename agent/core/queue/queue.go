@@ -1,9 +1,14 @@
+// Package queue keeps the pending work of each system: local records to read, shared records to
+// create, and attachments to transfer. An [Item] is queued at most once, so repeated requests
+// merge.
+//
+// Any package may enqueue an item. The scheduler takes the next due one with [NextItem]; a read
+// then lasts from [StartRead] to [FinishRead], and [RetryLater] backs off after a failure.
+//
+// The package owns the tables SystemStates, Work, LiveQueue, BacklogQueue and Tombstones.
 package queue
 
 import (
-	"errors"
-	"fmt"
-	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
@@ -15,8 +20,6 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-var work = table.Convert(table.Work, encodeWork, decodeWork)
-
 // MaxStartsPerStep limits the items that one step starts, so that a large feed batch does not cause
 // a large transaction.
 const MaxStartsPerStep = 64
@@ -24,33 +27,6 @@ const MaxStartsPerStep = 64
 // maxDelay limits how far ahead an item is scheduled; longer waits take several rounds. A later due
 // time means that the clock has stepped back, so the item counts as due.
 const maxDelay = 2 * time.Hour
-
-// Item identifies a queued task: a local record to read, a shared record without a local key,
-// or an attachment to transfer.
-type Item struct {
-	Kind byte
-	Name string
-}
-
-const (
-	itemKey    = 'K'
-	ItemRecord = 'R'
-
-	ItemReadFile  = 'T'
-	itemFetchFile = 'C'
-)
-
-func KeyItem(key connectors.Key) Item  { return Item{itemKey, string(key)} }
-func RecordItem(id crdt.RecordID) Item { return Item{ItemRecord, string(id[:])} }
-func (i Item) String() string          { return string(i.Kind) + i.Name }
-func parseWorkItem(s string) (Item, error) {
-	lengths := map[byte]int{ItemRecord: 17, itemFetchFile: 33}
-	known := s != "" && strings.IndexByte("KRTC", s[0]) >= 0
-	if !known || lengths[s[0]] != 0 && len(s) != lengths[s[0]] {
-		return Item{}, fmt.Errorf("%w: invalid work item", table.ErrCorrupt)
-	}
-	return Item{s[0], s[1:]}, nil
-}
 
 // State is the queue state of one item.
 type State struct {
@@ -62,7 +38,7 @@ type State struct {
 	Stale     bool
 	Attempts  uint64
 	InBacklog bool // queued in the Backlog lane
-	Cause     readCause
+	Cause     Cause
 	// Missing means that the item backs off because the system did not return the record.
 	Missing bool
 	// Revision is set if the next read is needed only to see this revision.
@@ -72,23 +48,26 @@ type State struct {
 	fresh bool
 }
 
-// readCause is the only reason that an item is queued for, if it has just one.
-type readCause uint64
+// Cause is the only reason that an item is queued for, if it has just one.
+type Cause uint64
 
+// Values of Cause.
 const (
-	CauseOther   readCause = iota // any other reason, or several
-	CauseListing                  // a listing carried the record
-	CauseSweep
-	CauseHint // a webhook named the key, which may be outside the system's scope
+	CauseOther   Cause = iota // any other reason, or several
+	CauseListing              // a listing carried the record
+	CauseSweep                // a sweep checks the record
+	CauseHint                 // a webhook named the key, which may be outside the system's scope
 )
 
 // SystemState is the stored state of one system.
 type SystemState = agentv1.SystemState
 
+// LoadSystemState returns the state of a system, which is empty if none is stored.
 func LoadSystemState(tx store.Tx, system string) (*SystemState, error) {
 	return table.SystemStates.At(system).Load(tx)
 }
 
+// UpdateSystemState applies change to the stored state of a system.
 func UpdateSystemState(t *txn.Txn, system string, change func(*SystemState)) error {
 	row := table.SystemStates.At(system)
 	st, err := row.Load(t.Tx)
@@ -104,20 +83,7 @@ func AddInFlight(t *txn.Txn, system string, n int) error {
 	return UpdateSystemState(t, system, func(st *SystemState) { st.InFlight = max(0, st.InFlight+int64(n)) })
 }
 
-func encodeWork(k State) *agentv1.WorkState {
-	return &agentv1.WorkState{
-		DueMillis: k.DueMillis, Issued: k.Issued, Requeue: k.Requeue, Stale: k.Stale, Attempts: k.Attempts,
-		InBacklog: k.InBacklog, Cause: uint64(k.Cause), Missing: k.Missing, Revision: k.Revision,
-	}
-}
-
-func decodeWork(_ *table.Decoder, m *agentv1.WorkState) State {
-	return State{
-		DueMillis: m.DueMillis, Issued: m.Issued, Requeue: m.Requeue, Stale: m.Stale, Attempts: m.Attempts,
-		InBacklog: m.InBacklog, Cause: readCause(m.Cause), Missing: m.Missing, Revision: m.Revision,
-	}
-}
-
+// Load returns the state of an item, and whether it is queued.
 func Load(t *txn.Txn, system string, it Item) (State, bool, error) {
 	return work.At(system, it.String()).Get(t.Tx)
 }
@@ -138,126 +104,100 @@ func (l Lane) table() *table.Table[*agentv1.Marker] {
 	return table.LiveQueue
 }
 
-func dueRow(system string, k *State, it Item) table.Row[*agentv1.Marker] {
-	return Lane(k.InBacklog).table().At(system, table.Number(uint64(max(k.DueMillis, 0))), it.String())
+func dueRow(system string, state *State, it Item) table.Row[*agentv1.Marker] {
+	return Lane(state.InBacklog).table().At(system, table.Number(uint64(max(state.DueMillis, 0))), it.String())
 }
 
-// Put stores k as the state of an item, or deletes the item if k is nil. old is its previous
-// state, or nil.
-func Put(t *txn.Txn, system string, it Item, old *State, k *State) error {
-	var errs []error
+// put stores state as the state of an item, or deletes the item if state is nil. old is its
+// previous state, or nil.
+func put(t *txn.Txn, system string, it Item, old, state *State) error {
 	if old != nil && !old.Issued {
-		errs = append(errs, dueRow(system, old, it).Delete(t.Tx))
-	}
-	if old == nil {
-		errs = append(errs, UpdateSystemState(t, system, func(st *SystemState) { st.Items++ }))
-	}
-	if k == nil {
-		errs = append(errs, UpdateSystemState(t, system, func(st *SystemState) { st.Items-- }))
-		return errors.Join(append(errs, work.At(system, it.String()).Delete(t.Tx))...)
-	}
-	if !k.Issued {
-		var err error
-		k.InBacklog, err = belongsInBacklog(t, system, it)
-		if k.InBacklog && k.fresh {
-			k.DueMillis = min(k.DueMillis, t.Now-freshHeadStart.Milliseconds())
-		}
-		errs = append(errs, err, dueRow(system, k, it).Put(t.Tx, nil))
-	}
-	return errors.Join(append(errs, work.At(system, it.String()).Put(t.Tx, *k))...)
-}
-
-// EnqueueNow queues an item as due now, unless it is backing off.
-func EnqueueNow(t *txn.Txn, system string, it Item) error { return EnqueueAt(t, system, it, t.Now) }
-
-// EnqueueSoon queues an item for after the minimum retry delay. It does not count as an attempt.
-func EnqueueSoon(t *txn.Txn, system string, it Item) error {
-	return EnqueueAt(t, system, it, t.Now+t.Config.MinRetryDelay().Milliseconds())
-}
-
-// EnqueueAt queues an item for dueMillis, unless it is backing off or due earlier.
-func EnqueueAt(t *txn.Txn, system string, it Item, dueMillis int64) error {
-	return EnqueueItem(t, system, it, dueMillis, false, CauseOther)
-}
-
-// EnqueueItem is EnqueueAt with the fresh flag and the cause of [State].
-func EnqueueItem(t *txn.Txn, system string, it Item, dueMillis int64, fresh bool, cause readCause) error {
-	dueMillis = min(dueMillis, latestDueTime(t))
-	k, ok, err := Load(t, system, it)
-	if err != nil {
-		return err
-	}
-	if mixed := k.Cause != CauseOther && k.Cause != cause; ok && (mixed || k.Revision != "") {
-		if k.Revision = ""; mixed {
-			k.Cause = CauseOther
-		}
-		if err := work.At(system, it.String()).Put(t.Tx, k); err != nil {
+		if err := dueRow(system, old, it).Delete(t.Tx); err != nil {
 			return err
 		}
 	}
-	switch {
-	case !ok:
-		return Put(t, system, it, nil, &State{DueMillis: dueMillis, fresh: fresh, Cause: cause})
-	case k.Issued:
-		old := k
-		k.Requeue = true
-		return Put(t, system, it, &old, &k)
-	case k.Attempts > 0 || k.DueMillis <= dueMillis:
-		if !k.InBacklog || it.Kind != itemKey && !fresh {
-			return nil
+	if old == nil || state == nil {
+		added := int64(1)
+		if state == nil {
+			added = -1
 		}
-		dueMillis = k.DueMillis // it may have been linked since, and then leaves the backlog
+		if err := UpdateSystemState(t, system, func(st *SystemState) { st.Items += added }); err != nil {
+			return err
+		}
 	}
-	old := k
-	k.DueMillis, k.fresh = dueMillis, fresh && k.Attempts == 0
-	return Put(t, system, it, &old, &k)
+	if state == nil {
+		return work.At(system, it.String()).Delete(t.Tx)
+	}
+	if !state.Issued {
+		var err error
+		if state.InBacklog, err = belongsInBacklog(t, system, it); err != nil {
+			return err
+		}
+		if state.InBacklog && state.fresh {
+			state.DueMillis = min(state.DueMillis, t.Now-freshHeadStart.Milliseconds())
+		}
+		if err := dueRow(system, state, it).Put(t.Tx, nil); err != nil {
+			return err
+		}
+	}
+	return work.At(system, it.String()).Put(t.Tx, *state)
 }
 
-// RetryLater queues a failed item with exponential backoff, but at least wait from now. attempts is
-// the number of its earlier failures.
-func RetryLater(t *txn.Txn, system string, it Item, attempts uint64, wait time.Duration) error {
-	k, ok, err := Load(t, system, it)
-	if err != nil {
+// Remove deletes a queued item, whose current state is old.
+func Remove(t *txn.Txn, system string, it Item, old State) error {
+	return put(t, system, it, &old, nil)
+}
+
+// Postpone moves a queued item, whose current state is old, to after the minimum retry delay.
+func Postpone(t *txn.Txn, system string, it Item, old State) error {
+	state := old
+	state.DueMillis = t.Now + t.Config.MinRetryDelay().Milliseconds()
+	return put(t, system, it, &old, &state)
+}
+
+// StartRead marks an item as issued and counts its call as in flight, until FinishRead. old is the
+// item's current state, or nil if it is not queued.
+func StartRead(t *txn.Txn, system string, it Item, old *State) error {
+	var state State
+	if old != nil {
+		state = *old
+	}
+	state.Issued, state.Requeue, state.Stale, state.DueMillis, state.Revision = true, false, false, t.Now, ""
+	if err := AddInFlight(t, system, t.Config.Cost(system, model.CallRead)); err != nil {
 		return err
 	}
-	var old *State
-	if ok {
-		old = &k
-	}
-	backoff := min(t.Config.MinRetryDelay()<<min(attempts, 20), t.Config.MaxRetryDelay())
-	due := min(t.Now+max(max(backoff, wait).Milliseconds(), 1), latestDueTime(t))
-	return Put(t, system, it, old, &State{DueMillis: due, Attempts: attempts + 1})
+	return put(t, system, it, old, &state)
 }
 
 // FinishRead removes an item whose Read has returned, or makes it due now if it is stale or was
 // enqueued again. It returns the item's previous state.
 func FinishRead(t *txn.Txn, system string, it Item) (State, error) {
-	k, ok, err := Load(t, system, it)
-	if err != nil || !ok || !k.Issued {
-		return k, err
+	state, ok, err := Load(t, system, it)
+	if err != nil || !ok || !state.Issued {
+		return state, err
 	}
 	if err := AddInFlight(t, system, -t.Config.Cost(system, model.CallRead)); err != nil {
-		return k, err
+		return state, err
 	}
-	old := k
+	old := state
 	switch {
-	case k.Stale:
-		return k, Put(t, system, it, &old, &State{DueMillis: t.Now})
-	case k.Requeue:
-		return k, Put(t, system, it, &old, &State{DueMillis: t.Now, Revision: k.Revision, Cause: k.Cause.next()})
+	case state.Stale:
+		return state, put(t, system, it, &old, &State{DueMillis: t.Now})
+	case state.Requeue:
+		return state, put(t, system, it, &old, &State{DueMillis: t.Now, Revision: state.Revision, Cause: state.Cause.next()})
 	}
-	return k, Put(t, system, it, &old, nil)
+	return state, put(t, system, it, &old, nil)
 }
 
 // InvalidateRead marks a record's Read in flight as stale, because newer data was ingested.
 func InvalidateRead(t *txn.Txn, system string, key connectors.Key) error {
-	k, ok, err := Load(t, system, KeyItem(key))
-	if err != nil || !ok || !k.Issued {
+	state, ok, err := Load(t, system, KeyItem(key))
+	if err != nil || !ok || !state.Issued {
 		return err
 	}
-	old := k
-	k.Stale = true
-	return Put(t, system, KeyItem(key), &old, &k)
+	old := state
+	state.Stale = true
+	return put(t, system, KeyItem(key), &old, &state)
 }
 
 // latestDueTime returns the latest time for which an item is scheduled; see maxDelay.
@@ -293,13 +233,13 @@ func firstItem(t *txn.Txn, rows table.Range[*agentv1.Marker]) (it Item, due int6
 	return it, due, ok, err
 }
 
-// Priority returns the priority of the call that starts k. A fresh item in the
+// Priority returns the priority of the call that starts state. A fresh item in the
 // backlog, which is recognized by its head start, is a user's new record.
-func (k *State) Priority(nowMillis int64) connectors.Priority {
+func (state *State) Priority(nowMillis int64) connectors.Priority {
 	switch {
-	case k.Cause == CauseSweep:
+	case state.Cause == CauseSweep:
 		return connectors.PrioritySweep
-	case k.InBacklog && k.DueMillis > nowMillis-freshHeadStart.Milliseconds():
+	case state.InBacklog && state.DueMillis > nowMillis-freshHeadStart.Milliseconds():
 		return connectors.PriorityBackfill
 	}
 	return connectors.PriorityLive
@@ -308,12 +248,12 @@ func (k *State) Priority(nowMillis int64) connectors.Priority {
 // RequeueIssued makes all items that were in flight due again, and recounts the queue.
 func RequeueIssued(t *txn.Txn, system string) error {
 	all := 0
-	issued, err := listWorkItems(t, system, func(_ Item, k State) bool { all++; return k.Issued })
+	issued, err := listWorkItems(t, system, func(_ Item, state State) bool { all++; return state.Issued })
 	if err != nil {
 		return err
 	}
 	for _, it := range issued {
-		if err := Put(t, system, it, &State{Issued: true}, &State{DueMillis: t.Now}); err != nil {
+		if err := put(t, system, it, &State{Issued: true}, &State{DueMillis: t.Now}); err != nil {
 			return err
 		}
 	}
@@ -323,12 +263,69 @@ func RequeueIssued(t *txn.Txn, system string) error {
 // listWorkItems returns a system's items for which wanted returns true.
 func listWorkItems(t *txn.Txn, system string, wanted func(Item, State) bool) ([]Item, error) {
 	var out []Item
-	err := work.Range(system).Scan(t.Tx, func(key table.Key, k State) error {
+	err := work.Range(system).Scan(t.Tx, func(key table.Key, state State) error {
 		it, err := parseWorkItem(key.Text(1))
-		if err == nil && wanted(it, k) {
+		if err == nil && wanted(it, state) {
 			out = append(out, it)
 		}
 		return err
 	})
 	return out, err
+}
+
+// ReadPending reports whether a read of a local record is queued or in progress.
+func ReadPending(tx store.Tx, system string, key connectors.Key) (bool, error) {
+	return work.At(system, KeyItem(key).String()).Exists(tx)
+}
+
+// QueuedRecords returns the shared records that are queued for creation in a system.
+func QueuedRecords(tx store.Tx, system string) (out []crdt.RecordID, err error) {
+	err = work.Range(system).Keys(tx, func(key table.Key) error {
+		it, err := parseWorkItem(key.Text(1))
+		if err == nil && it.Kind == ItemRecord {
+			out = append(out, crdt.RecordID([]byte(it.Name)))
+		}
+		return err
+	})
+	return out, err
+}
+
+// HasUnreadUnlinked reports whether the read of an unlinked local record is queued.
+func HasUnreadUnlinked(t *txn.Txn, system string) (found bool, err error) {
+	err = work.Range(system).Keys(t.Tx, func(key table.Key) error {
+		it, err := parseWorkItem(key.Text(1))
+		if err != nil || it.Kind != itemKey {
+			return err
+		}
+		if _, known, err := t.RecordByKey(system, connectors.Key(it.Name)); err != nil || known {
+			return err
+		}
+		found = true
+		return store.ErrStop
+	})
+	return found, err
+}
+
+// next returns the cause of a read that repeats one with cause c.
+func (c Cause) next() Cause {
+	if c == CauseHint {
+		return CauseHint
+	}
+	return CauseOther
+}
+
+var work = table.Convert(table.Work, encodeWork, decodeWork)
+
+func encodeWork(state State) *agentv1.WorkState {
+	return &agentv1.WorkState{
+		DueMillis: state.DueMillis, Issued: state.Issued, Requeue: state.Requeue, Stale: state.Stale, Attempts: state.Attempts,
+		InBacklog: state.InBacklog, Cause: uint64(state.Cause), Missing: state.Missing, Revision: state.Revision,
+	}
+}
+
+func decodeWork(_ *table.Decoder, m *agentv1.WorkState) State {
+	return State{
+		DueMillis: m.DueMillis, Issued: m.Issued, Requeue: m.Requeue, Stale: m.Stale, Attempts: m.Attempts,
+		InBacklog: m.InBacklog, Cause: Cause(m.Cause), Missing: m.Missing, Revision: m.Revision,
+	}
 }

@@ -23,14 +23,14 @@ func SaveTombstone(t *txn.Txn, system string, listed connectors.Item) error {
 		return err
 	}
 	it := KeyItem(listed.Key)
-	k, queued, err := Load(t, system, it)
+	state, queued, err := Load(t, system, it)
 	if err != nil {
 		return err
 	}
-	if !queued || k.Issued {
+	if !queued || state.Issued {
 		return EnqueueNow(t, system, it)
 	}
-	return Put(t, system, it, &k, &State{DueMillis: t.Now})
+	return put(t, system, it, &state, &State{DueMillis: t.Now})
 }
 
 // DropTombstone removes the tombstone of a key, if there is one.

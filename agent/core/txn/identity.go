@@ -13,8 +13,6 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-var identityRow = table.Convert(table.Identity, encodeIdentity, decodeIdentity).At()
-
 // Identity is the agent-wide state in the store.
 type Identity struct {
 	Seed        [32]byte
@@ -35,28 +33,14 @@ type Identity struct {
 	LeaseRefused uint64
 }
 
+// LoadIdentity reads Self from the store. known is false before the first Opened.
 func (t *Txn) LoadIdentity() (known bool, err error) {
 	t.Self, known, err = identityRow.Get(t.Tx)
 	return known, err
 }
 
+// SaveIdentity stores Self.
 func (t *Txn) SaveIdentity() error { return identityRow.Put(t.Tx, t.Self) }
-
-func encodeIdentity(id Identity) *agentv1.Identity {
-	return &agentv1.Identity{
-		Seed: id.Seed[:], Incarnation: id.Incarnation, Generation: id.Generation, AheadMillis: id.AheadMillis,
-		NextIntent: uint64(id.NextIntent), Leased: id.Leased, Superseded: id.Superseded, LeaseRefused: id.LeaseRefused,
-	}
-}
-
-func decodeIdentity(d *table.Decoder, m *agentv1.Identity) Identity {
-	id := Identity{
-		Incarnation: m.Incarnation, Generation: m.Generation, AheadMillis: m.AheadMillis,
-		NextIntent: model.IntentID(m.NextIntent), Leased: m.Leased, Superseded: m.Superseded, LeaseRefused: m.LeaseRefused,
-	}
-	d.Fixed(id.Seed[:], m.Seed)
-	return id
-}
 
 // Incarnation returns the incarnation of new ops, or 0 before the first Opened.
 func Incarnation(tx store.Tx) (uint64, error) {
@@ -64,6 +48,7 @@ func Incarnation(tx store.Tx) (uint64, error) {
 	return id.Incarnation, err
 }
 
+// Author returns the author of the ops that the agent emits now.
 func (t *Txn) Author() crdt.Author {
 	return crdt.Author{Site: t.Config.Site, Agent: t.Config.Agent, Incarnation: t.Self.Incarnation}
 }
@@ -93,6 +78,8 @@ func RecoveryKey(tx store.Tx) (key [32]byte, ok bool, err error) {
 	return id.Seed, ok, err
 }
 
+// DeriveFromSeed returns 32 pseudorandom bytes that depend only on the agent's seed and the
+// arguments.
 func (t *Txn) DeriveFromSeed(purpose string, parts ...string) []byte {
 	mac := hmac.New(sha256.New, t.Self.Seed[:])
 	mac.Write(table.Join(0, append([]string{purpose}, parts...)...))
@@ -119,11 +106,6 @@ func (t *Txn) LinkKey() seal.Key {
 	return seal.Key{ID: "link", Secret: [32]byte(t.DeriveFromSeed("link"))}
 }
 
-// Only one copy of an agent may run. Opening a store starts a new incarnation, which, once it has
-// caught up with the feed, writes a lease register in each pact. A copy that has taken a lease and
-// then sees a newer incarnation (in the lease, a handshake or a refusal) is superseded: it stops
-// until an operator makes it take over. A copy never yields to an older incarnation.
-
 // SupersededBy returns the incarnation of the copy that has taken over, or 0 if this copy is
 // active.
 func SupersededBy(tx store.Tx) (uint64, error) {
@@ -134,4 +116,22 @@ func SupersededBy(tx store.Tx) (uint64, error) {
 // IsOwnAuthor reports whether a is any incarnation of this agent.
 func (t *Txn) IsOwnAuthor(a crdt.Author) bool {
 	return a.Site == t.Config.Site && a.Agent == t.Config.Agent
+}
+
+var identityRow = table.Convert(table.Identity, encodeIdentity, decodeIdentity).At()
+
+func encodeIdentity(id Identity) *agentv1.Identity {
+	return &agentv1.Identity{
+		Seed: id.Seed[:], Incarnation: id.Incarnation, Generation: id.Generation, AheadMillis: id.AheadMillis,
+		NextIntent: uint64(id.NextIntent), Leased: id.Leased, Superseded: id.Superseded, LeaseRefused: id.LeaseRefused,
+	}
+}
+
+func decodeIdentity(d *table.Decoder, m *agentv1.Identity) Identity {
+	id := Identity{
+		Incarnation: m.Incarnation, Generation: m.Generation, AheadMillis: m.AheadMillis,
+		NextIntent: model.IntentID(m.NextIntent), Leased: m.Leased, Superseded: m.Superseded, LeaseRefused: m.LeaseRefused,
+	}
+	d.Fixed(id.Seed[:], m.Seed)
+	return id
 }

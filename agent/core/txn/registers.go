@@ -24,10 +24,10 @@ func ReadableValue(p *pact.Pact, r *crdt.Register) (value.Value, bool) {
 // code is empty if the value is valid.
 func CheckRegister(p *pact.Pact, r *crdt.Register) (v value.Value, code, message string) {
 	if r.IsZero() {
-		return v, "register.empty", "never written"
+		return v, "register.empty", "the field has no value yet"
 	}
 	if reason := p.CheckFeedOp(&r.Op); reason != "" {
-		return v, reason, "the pact accepted here does not allow this change"
+		return v, reason, "the pact version that this site accepted does not allow this change"
 	}
 	v, err := crdt.OpenPlain(r.Op.Value)
 	if err != nil {

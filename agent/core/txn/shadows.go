@@ -6,26 +6,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// IsKnownRevision reports whether the revision of a listed item has already been read.
-func (t *Txn) IsKnownRevision(system string, ref connectors.Item) (bool, error) {
-	if ref.Revision == "" || ref.Provisional {
-		return false, nil
-	}
-	id, ok, err := t.RecordByKey(system, ref.Key)
-	if err != nil || !ok {
-		return false, err
-	}
-	if c := t.shadows[shadowKey{system, id}]; c != nil && c.dirty { // dirty shadows are stored at the end of the step
-		return c.record.Revision == ref.Revision, nil
-	}
-	read, err := shadow.Revision(t.Tx, system, id)
-	return read == ref.Revision, err
-}
-
-func (t *Txn) RecordByKey(system string, key connectors.Key) (crdt.RecordID, bool, error) {
-	return shadow.ByKey(t.Tx, system, key)
-}
-
 type shadowKey struct {
 	system string
 	record crdt.RecordID
@@ -85,4 +65,25 @@ func (t *Txn) ForgetShadow(system string, id crdt.RecordID) {
 	if c := t.shadows[shadowKey{system, id}]; c != nil {
 		c.record, c.dirty = nil, false
 	}
+}
+
+// RecordByKey returns the shared record that a local key is linked to, if any.
+func (t *Txn) RecordByKey(system string, key connectors.Key) (crdt.RecordID, bool, error) {
+	return shadow.ByKey(t.Tx, system, key)
+}
+
+// IsKnownRevision reports whether the revision of a listed item has already been read.
+func (t *Txn) IsKnownRevision(system string, ref connectors.Item) (bool, error) {
+	if ref.Revision == "" || ref.Provisional {
+		return false, nil
+	}
+	id, ok, err := t.RecordByKey(system, ref.Key)
+	if err != nil || !ok {
+		return false, err
+	}
+	if c := t.shadows[shadowKey{system, id}]; c != nil && c.dirty { // dirty shadows are stored at the end of the step
+		return c.record.Revision == ref.Revision, nil
+	}
+	read, err := shadow.Revision(t.Tx, system, id)
+	return read == ref.Revision, err
 }

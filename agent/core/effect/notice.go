@@ -1,0 +1,46 @@
+package effect
+
+import (
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Notice is an occurrence to log and count. It contains no field values.
+type Notice struct {
+	Kind   NoticeKind
+	System string // "" if it concerns no system
+	Pact   crdt.Pact
+	Record crdt.RecordID
+	Field  crdt.Field
+	Code   string // of a hold or a refusal; from a bounded set
+}
+
+// NoticeKind is a bounded set, used as a metric label. A kind that has a line in the journal has
+// the same name as that line.
+type NoticeKind string
+
+// Kinds of notices.
+const (
+	NoticeHoldOpened   NoticeKind = "held"            // a hold was opened
+	NoticeHoldClosed   NoticeKind = "hold_closed"     // a hold was closed
+	NoticeShared       NoticeKind = "shared"          // a local record was shared
+	NoticeEdit         NoticeKind = "edited"          // a local edit became an op
+	NoticeUnsent       NoticeKind = "unsent"          // a local edit of a receive-only field was not sent
+	NoticeClamped      NoticeKind = "clamped"         // an edit was dated in the future and counts as made now
+	NoticeCreated      NoticeKind = "created"         // a record from the feed was created here
+	NoticeUpdated      NoticeKind = "confirmed"       // an update was confirmed
+	NoticeEntryWritten NoticeKind = "entry_confirmed" // a write of an entry was confirmed
+	NoticeInDoubt      NoticeKind = "in_doubt"        // a write has an ambiguous result
+	NoticeLateWrite    NoticeKind = "late"            // an ambiguous write took effect after its wait
+	NoticeRefused      NoticeKind = "refused"         // the hub refused an op permanently
+	NoticeStaleStore   NoticeKind = "stale_store"     // the hub has ops of this agent that the store lacks
+	NoticeNewEpoch     NoticeKind = "new_epoch"       // the hub was restored from backup or lost its data
+	NoticeRestored     NoticeKind = "restored"        // an operator restored a losing value
+	NoticeBraked       NoticeKind = "braked"          // a brake engaged
+	NoticeResumed      NoticeKind = "resumed"         // a pause expired
+	// NoticeOversize means that a local file is too large to be sent. Its hold is quiet.
+	NoticeOversize NoticeKind = "oversize"
+	// NoticeUnapplied means that a received version cannot be applied; see [published.UnappliedHolds].
+	NoticeUnapplied NoticeKind = "unapplied"
+	// NoticeSuperseded means that another copy of this agent has taken over.
+	NoticeSuperseded NoticeKind = "superseded"
+)

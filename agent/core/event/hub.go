@@ -1,0 +1,106 @@
+package event
+
+import (
+	"github.com/entente-sync/entente/crdt"
+)
+
+// AuthorState is a hub's record of one author in one pact.
+type AuthorState struct {
+	Author   crdt.Author
+	Seen     crdt.Seq // the last seq that was applied or refused
+	Applied  crdt.Seq
+	Reseeded crdt.Seq // the last seq among the ops that members reseeded
+}
+
+// Handshake reports that a hub accepted the agent for one pact. A new epoch resets the feed cursor
+// and starts a reseed. The driver must finish that (see [hubsync.NextReseedPart]) before it publishes, and
+// then subscribe from [txn.Cursor].
+type Handshake struct {
+	NowMillis int64
+	HubMillis int64 // the hub's clock, zero if unknown
+	Pact      crdt.Pact
+	Epoch     crdt.Epoch
+	Head      crdt.Offset
+	Lineage   crdt.Lineage
+	// Authors are the hub's records of this agent's newest incarnations, at most
+	// MaxHandshakeAuthors.
+	Authors []AuthorState
+}
+
+// Now implements Event.
+func (e Handshake) Now() int64 { return e.NowMillis }
+
+// MaxHandshakeAuthors limits Handshake.Authors. If the list is full, the hub is assumed to have all
+// ops of older incarnations, because an outbox is sent in order.
+const MaxHandshakeAuthors = 64
+
+// FeedBatch is a part of a pact's feed, in offset order.
+type FeedBatch struct {
+	NowMillis int64
+	Pact      crdt.Pact
+	Entries   []crdt.Register // with their origins
+	// Cursor is the position after the batch, and Head is the feed's head at that time. The feed is
+	// caught up when the offsets are equal.
+	Cursor crdt.Position
+	Head   crdt.Offset
+	// Lineage is the hub's knowledge of older epochs, or nil if it is unchanged.
+	Lineage crdt.Lineage
+}
+
+// Now implements Event.
+func (e FeedBatch) Now() int64 { return e.NowMillis }
+
+// ReseedAcked is the hub's response to one [hubsync.ReseedPart]. It may be delivered more than once.
+type ReseedAcked struct {
+	NowMillis         int64
+	Pact              crdt.Pact
+	Epoch             crdt.Epoch
+	Next              []byte // hubsync.ReseedPart.Next of that part
+	Accepted, Refused int    // numbers of registers
+	Done              bool   // the hub accepted the last part
+}
+
+// Now implements Event.
+func (e ReseedAcked) Now() int64 { return e.NowMillis }
+
+// Outcome is the hub's decision on one op.
+type Outcome uint8
+
+// Outcomes. Zero is invalid.
+const (
+	OutcomeApplied Outcome = iota + 1
+	OutcomeRefused         // permanent; the seq is used up, and Reason is set
+	OutcomeRetry           // not processed: send the same bytes later
+	OutcomeGap             // the op's predecessor is unknown: resend from the first op
+)
+
+// OpResult is the hub's result for one op.
+type OpResult struct {
+	Op      crdt.OpID
+	Outcome Outcome
+	Reason  string      // of a refusal: a stable code such as "stamp.future"
+	Offset  crdt.Offset // of an applied op: the feed position that covers it
+}
+
+// Acked is the hub's response to a published batch. It may be delivered more than once.
+type Acked struct {
+	NowMillis int64
+	HubMillis int64 // the hub's clock at the response, zero if unknown
+	Pact      crdt.Pact
+	Epoch     crdt.Epoch
+	Results   []OpResult // in the order of the ops
+}
+
+// Now implements Event.
+func (e Acked) Now() int64 { return e.NowMillis }
+
+// RereadFeed resets a pact's feed cursor to the start. Nothing is captured until the feed is caught
+// up again. It must be sent between two subscriptions, because a batch from the old one would move
+// the cursor.
+type RereadFeed struct {
+	NowMillis int64
+	Pact      crdt.Pact
+}
+
+// Now implements Event.
+func (e RereadFeed) Now() int64 { return e.NowMillis }

@@ -1,0 +1,197 @@
+package hubsync
+
+import (
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/counters"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// HandleHandshake starts a session for one pact. It detects a stale store, another copy of the
+// agent and a new epoch, and requests that the outbox be sent from its first op.
+func HandleHandshake(t *txn.Txn, e event.Handshake) error {
+	if err := calibrateClock(t, e.HubMillis); err != nil {
+		return err
+	}
+	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil {
+		return err
+	}
+	var known uint64 // the newest incarnation that the hub has seen
+	for _, a := range e.Authors {
+		known = max(known, a.Author.Incarnation)
+	}
+	stale, err := hubHasUnknownOps(t, e, f.HandledIncarnation)
+	if err != nil {
+		return err
+	}
+	if stale && isSupersededBy(t, known, &f) {
+		return markSuperseded(t, known)
+	}
+	first := !f.HeadKnown()
+	renewed, newEpoch := stale, f.Epoch != e.Epoch
+	switch {
+	case newEpoch:
+		if f.Epoch != 0 {
+			t.AddEffect(effect.Notice{Kind: effect.NoticeNewEpoch, Pact: e.Pact})
+		}
+		renewed = f.Epoch != 0
+		if f = feedForNewEpoch(&f, &e); !renewed && t.Self.Generation > 1 {
+			f.RestoreHead = max(e.Head, 1) // the lost store may have created records without publishing their links
+		}
+	case stale:
+		// Read the feed from the start. Nothing may be captured while the store is older than the
+		// ops that this agent has published.
+		f.Offset, f.CaughtUp = 0, false
+	}
+	if stale {
+		t.Self.Leased = 0 // the lease was based on stale state; acquire it again
+		f.HandledIncarnation = known
+		if err := markStoreStale(t, e.Pact, &f, e.Head); err != nil {
+			return err
+		}
+	}
+	if renewed || stale {
+		if err := t.RenewIncarnation(known); err != nil {
+			return err
+		}
+	}
+	if newEpoch {
+		if err := reopenOutbox(t, e); err != nil {
+			return err
+		}
+	}
+	if first {
+		f.FirstHead = e.Head
+	}
+	f.Head, f.Lineage = e.Head, e.Lineage
+	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head && !f.Reseed.Active
+	t.RequestPublish(e.Pact, true)
+	if err := inbox.PutFeed(t.Tx, e.Pact, f); err != nil {
+		return err
+	}
+	return acquireLease(t, e.Pact, &f)
+}
+
+// reopenOutbox prepares the outbox for a hub with a new epoch. Pending ops are published again
+// unchanged, continuing from the seqs at the end of the reseed. The exception is a gap left by a
+// refused op that this hub never saw. Nothing can fill it, so all ops after it are reissued under
+// the new incarnation.
+func reopenOutbox(t *txn.Txn, e event.Handshake) error {
+	all, err := outbox.List(t.Tx, e.Pact)
+	if err != nil {
+		return err
+	}
+	seen := map[crdt.Author]crdt.Seq{}
+	for _, a := range e.Authors {
+		seen[a.Author] = a.Seen
+	}
+	gap := len(all)
+	for i := 1; i < len(all); i++ {
+		before := all[i].After
+		if before != all[i-1].Op.ID() && seen[before.Author] < before.Seq {
+			gap = i
+			break
+		}
+	}
+	renamed := map[crdt.OpID]crdt.OpID{}
+	for _, entry := range all[gap:] {
+		op, base := entry.Op, entry.Base()
+		if to, ok := renamed[base.Pred]; ok {
+			base.Pred = to
+		}
+		if err := dropFromOutbox(t, entry); err != nil {
+			return err
+		}
+		if counter, _, share := op.Key.Field.ShareOf(); share {
+			// Another member may reseed this delta, so reissuing it could count it twice.
+			if err := counters.ResetShadows(t, op.Key, counter); err != nil {
+				return err
+			}
+			continue
+		}
+		reissued, err := reissueOp(t, op, base, op.Stamp)
+		if err != nil {
+			return err
+		}
+		renamed[op.ID()] = reissued.ID
+		if err := fields.ReplaceVersion(t, op.Key, op.ID(), reissued); err != nil {
+			return err
+		}
+	}
+	return outbox.ResetAcks(t.Tx, e.Pact)
+}
+
+// hubHasUnknownOps reports whether the hub has ops of this agent that the outbox never numbered. It
+// ignores incarnations up to handled.
+func hubHasUnknownOps(t *txn.Txn, e event.Handshake, handled uint64) (bool, error) {
+	st, err := outbox.GetState(t.Tx, e.Pact)
+	if err != nil {
+		return false, err
+	}
+	for _, a := range e.Authors {
+		known := max(a.Seen, a.Reseeded)
+		if !t.IsOwnAuthor(a.Author) || known == 0 || a.Author.Incarnation <= handled {
+			continue
+		}
+		newer := a.Author.Incarnation > st.Author.Incarnation
+		if newer || a.Author.Incarnation == st.Author.Incarnation && known > st.Seq {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// markStoreStale starts a new generation, which invalidates all shadows. Records in the feed up to
+// head may already have been created locally. The caller stores f.
+func markStoreStale(t *txn.Txn, name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
+	t.AddEffect(effect.Notice{Kind: effect.NoticeStaleStore, Pact: name})
+	t.Self.Generation++
+	f.RestoreHead = head
+	if err := counters.DropFromCreates(t, name); err != nil {
+		return err
+	}
+	return t.SaveIdentity()
+}
+
+// detectForgottenOps checks a batch, before it is applied, for forgotten ops that the handshake did
+// not reveal. This incarnation may have emitted their counter deltas a second time.
+func detectForgottenOps(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
+	found := false
+	for i := range e.Entries {
+		r := &e.Entries[i]
+		if !f.CaughtUp && r.Op.Author.Incarnation <= f.HandledIncarnation {
+			continue // the handshake covered that incarnation, and nothing was captured since
+		}
+		forgotten, err := isForgottenOp(t, e.Pact, r)
+		if counter, _, share := r.Op.Key.Field.ShareOf(); forgotten && share && err == nil {
+			err = counters.ResetShadows(t, r.Op.Key, counter)
+		}
+		if err != nil {
+			return err
+		}
+		found = found || forgotten
+	}
+	if !found {
+		return nil
+	}
+	return markStoreStale(t, e.Pact, f, max(e.Head, e.Cursor.Offset))
+}
+
+// isForgottenOp reports whether an earlier incarnation emitted r and this store has no record of
+// it. A known op stays in the outbox until it has appeared in the feed.
+func isForgottenOp(t *txn.Txn, name crdt.Pact, r *crdt.Register) (bool, error) {
+	key, by := r.Op.Key, r.Op.Author
+	if !t.IsOwnAuthor(by) || by.Incarnation >= t.Self.Incarnation || key.Pact != name || key.Field.IsConflict() || key.Record == crdt.LeaseRecord() {
+		return false, nil
+	}
+	if _, waits, err := outbox.Find(t.Tx, name, r.Op.ID()); err != nil || waits {
+		return false, err
+	}
+	stored, err := inbox.Register(t.Tx, key)
+	return r.Compare(&stored) > 0, err
+}

@@ -1,0 +1,122 @@
+package model
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Binding maps between a system's fields and a pact's. Its methods are pure. Maps hold local fields
+// by name and must not be modified.
+type Binding interface {
+	Pact() crdt.Pact
+	// Revision identifies the binding in every op that it produces.
+	Revision() uint32
+	// Fields returns the pact's scalar fields that the binding maps, sorted.
+	Fields() []crdt.Field
+	// Locals returns the local fields that make up f.
+	Locals(f crdt.Field) []string
+	Sends(f crdt.Field) bool
+	Receives(f crdt.Field) bool
+	// Get converts local values to the pact's value of f.
+	Get(f crdt.Field, local map[string]value.Value) (value.Value, *Problem)
+	// Put returns the local values to write for the pact's value v. local holds the current values,
+	// or is nil before a create.
+	Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem)
+	// InScope reports whether a local record satisfies the binding's match.
+	InScope(local map[string]value.Value) (bool, *Problem)
+	// IsRestricted reports whether rec is restricted and must therefore stay at this site.
+	IsRestricted(rec *connectors.Record) bool
+	// OnCreate returns the local fields that every create sets besides the mapped ones.
+	OnCreate() map[string]value.Value
+	// Collections returns one rule for each child collection that the binding maps.
+	Collections() []CollectionRule
+
+	// UsesTransitions reports whether f is a status, in a single local field, that changes only by
+	// transitions. NextTransition returns the next write toward goal, a result of Put, avoiding the
+	// statuses in passed.
+	UsesTransitions(f crdt.Field) bool
+	NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *Problem)
+	// Debounce returns how long a local value of f must stay unchanged before it is sent. It is at
+	// most an hour.
+	Debounce(f crdt.Field) time.Duration
+	// UsesNumberOrURL reports whether f is derived from the record's number or URL.
+	// WithNumberAndURL returns a copy of rec that has these among its fields.
+	UsesNumberOrURL(f crdt.Field) bool
+	WithNumberAndURL(rec *connectors.Record) *connectors.Record
+}
+
+// Problem explains why a binding cannot convert a value. The field is then held.
+type Problem struct {
+	Code    string // stable, such as "value.unmapped"
+	Message string // for operators; contains no secret, but may contain the local value
+	// Suggestion is advice for the author of the binding, or "".
+	Suggestion string
+	// Keep means that the field keeps its local value and no operator needs to act.
+	Keep bool
+	// Clear means that a local edit to this value is sent as an empty field.
+	Clear bool
+}
+
+// CollectionRule selects and formats the entries of one child collection.
+type CollectionRule interface {
+	// Field returns the pact's field, such as "comments". Collection returns the system's
+	// collection.
+	Field() crdt.Field
+	Collection() connectors.Collection
+	// Sends reports whether a local entry is sent. By default, internal entries are not. If there
+	// is a Problem, the entry is held.
+	Sends(connectors.Entry) (bool, *Problem)
+	Receives() bool
+	// BytesMax returns the size limit of an attachment, in either direction.
+	BytesMax() int64
+	// Text converts the body of a local entry to the pact's markup. An empty format means the one
+	// in which entries are written.
+	Text(body string, format connectors.TextFormat) string
+	// Body renders the text of an entry from elsewhere, with its byline. It returns "" if
+	// the text cannot be converted, and the entry is then held.
+	Body(author string, site crdt.Site, at time.Time, body string) string
+}
+
+// Merger is a Binding with lossy fields, whose local values hold less than the pact's.
+type Merger interface {
+	// Merge applies a local edit of f, from before to after, to base, the pact's value that before
+	// represented.
+	Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *Problem)
+}
+
+// Truncater is a Binding whose system may store only the start of a text. Its Merge
+// restores the missing end when a user edits such a text.
+type Truncater interface {
+	Merger
+	// Shortened returns the local fields that represent v as field f, if v exceeds the limit that
+	// the system declares.
+	Shortened(f crdt.Field, v value.Value) (local map[string]value.Value, ok bool)
+	// Truncated reports whether local has the start of the text v, without its end.
+	Truncated(f crdt.Field, v value.Value, local map[string]value.Value) bool
+	// Clipped returns the value of the text field f cut to the pact's max, if it
+	// exceeds it.
+	Clipped(f crdt.Field, local map[string]value.Value) (v value.Value, ok bool)
+}
+
+// ImageBinding is a Binding whose rich text can refer to a record's attachments by URL.
+type ImageBinding interface {
+	// ForAttachments returns the binding for a record with these attachments.
+	ForAttachments(attachments []connectors.Entry) Binding
+	// LinkImages returns the write that gives the images in field f their missing URLs
+	// and changes nothing else, or nil. v is the field's value in the pact.
+	LinkImages(f crdt.Field, v value.Value, local map[string]value.Value) map[string]value.Value
+}
+
+// ImageRule is a CollectionRule of an ImageBinding.
+type ImageRule interface {
+	// ImageNames returns the names of the attachments whose URLs the text of an entry needs.
+	ImageNames(text string) []string
+	// DiffersOnlyInURLs reports whether two local bodies differ, but only in those URLs.
+	DiffersOnlyInURLs(a, b string) bool
+}
+
+// Filter reports whether a local record passes the expression source, which must be valid.
+type Filter func(source string, local map[string]value.Value) (bool, *Problem)

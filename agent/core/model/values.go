@@ -1,0 +1,56 @@
+package model
+
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// IsCounter reports whether f is a counter.
+func IsCounter(p *pact.Pact, f crdt.Field) bool {
+	field, ok := p.Field(f)
+	return ok && field.Type == pact.TypeCounter
+}
+
+// VisibleField returns the counter that a share or baseline register belongs to. It returns other
+// fields unchanged.
+func VisibleField(register crdt.Field) crdt.Field {
+	if f, _, ok := register.ShareOf(); ok {
+		return f
+	}
+	if f, ok := register.BaselineOf(); ok {
+		return f
+	}
+	return register
+}
+
+// TextsOf returns the distinct texts in a list.
+func TextsOf(v value.Value) []string {
+	var out []string
+	for i := range v.Len() {
+		if v.Kind() != value.KindList {
+			return nil
+		}
+		if item := v.At(i); item.Kind() == value.KindText && !slices.Contains(out, item.AsText()) {
+			out = append(out, item.AsText())
+		}
+	}
+	return out
+}
+
+// PlainList returns the value of a register. It reports false unless that is an unsealed list.
+func PlainList(r *crdt.Register) (value.Value, bool) {
+	v, err := crdt.OpenPlain(r.Op.Value)
+	return v, err == nil && v.Kind() == value.KindList
+}
+
+// Millis returns t in Unix milliseconds, or 0 for the zero time.
+func Millis(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixMilli()
+}

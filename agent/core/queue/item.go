@@ -1,0 +1,56 @@
+package queue
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Item identifies a queued task: a local record to read, a shared record without a local key,
+// or an attachment to transfer.
+type Item struct {
+	Kind byte
+	Name string
+}
+
+// Values of Item.Kind.
+const (
+	itemKey       = 'K'
+	ItemRecord    = 'R'
+	ItemReadFile  = 'T'
+	itemFetchFile = 'C'
+)
+
+// KeyItem returns the item that reads and syncs a local record.
+func KeyItem(key connectors.Key) Item { return Item{Kind: itemKey, Name: string(key)} }
+
+// RecordItem returns the item that links or creates a shared record.
+func RecordItem(id crdt.RecordID) Item { return Item{Kind: ItemRecord, Name: string(id[:])} }
+
+// ReadFileItem returns the transfer that reads and hashes a local attachment.
+func ReadFileItem(key connectors.Key, attachment string) Item {
+	return Item{Kind: ItemReadFile, Name: string(table.Join(0, string(key), attachment))}
+}
+
+// FetchFileItem returns the transfer that fetches the content of a remote attachment.
+func FetchFileItem(parent, child crdt.RecordID) Item {
+	return Item{Kind: itemFetchFile, Name: string(parent[:]) + string(child[:])}
+}
+
+func (i Item) String() string { return string(i.Kind) + i.Name }
+
+func parseWorkItem(s string) (Item, error) {
+	lengths := map[byte]int{ItemRecord: 17, itemFetchFile: 33}
+	known := s != "" && strings.IndexByte("KRTC", s[0]) >= 0
+	if !known || lengths[s[0]] != 0 && len(s) != lengths[s[0]] {
+		return Item{}, fmt.Errorf("%w: invalid work item", table.ErrCorrupt)
+	}
+	return Item{Kind: s[0], Name: s[1:]}, nil
+}
+
+// TransferQueue returns the name of a system's queue of transfers. It is stored like the work queue
+// of a separate system, and has its own concurrency limit.
+func TransferQueue(system string) string { return system + "\x00files" }
