@@ -51,25 +51,25 @@ func Apply(t *txn.Txn, kind model.BrakeKind, h holds.Hold) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if exceeded, err := countAgainstBrake(t, h.System, kind, st); err != nil || !exceeded {
+	if exceeded, err := countChange(t, h.System, kind, st); err != nil || !exceeded {
 		return false, err
 	}
 	if err := holds.Open(t, h); err != nil {
 		return true, err
 	}
-	return true, engageBrake(t, h.System, kind, st)
+	return true, engage(t, h.System, kind, st)
 }
 
-// countAgainstBrake counts one change. It returns true, without counting, if the change must be
+// countChange counts one change. It returns true, without counting, if the change must be
 // stopped.
-func countAgainstBrake(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) (exceeded bool, err error) {
+func countChange(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) (exceeded bool, err error) {
 	if st.Engaged || kind == model.BrakeRestored {
 		return true, nil
 	}
 	if t.Now-st.WindowStartMillis >= hourMillis || t.Now < st.WindowStartMillis {
 		st.WindowStartMillis, st.Count, st.Limit = t.Now, 0, 0
 	}
-	limit, err := brakeLimit(t, system, kind, st)
+	limit, err := hourlyLimit(t, system, kind, st)
 	if err != nil || st.Count >= limit {
 		return true, err
 	}
@@ -77,9 +77,9 @@ func countAgainstBrake(t *txn.Txn, system string, kind model.BrakeKind, st *agen
 	return false, brakeRow(system, kind).Put(t.Tx, st)
 }
 
-// brakeLimit returns the hourly limit of a brake. A limit that depends on the number of records is
+// hourlyLimit returns the hourly limit of a brake. A limit that depends on the number of records is
 // cached in st for the rest of the window.
-func brakeLimit(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) (uint64, error) {
+func hourlyLimit(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) (uint64, error) {
 	switch configured := t.Config.Systems[system].Brakes[kind]; {
 	case configured < 0:
 		return math.MaxUint64, nil
@@ -109,12 +109,12 @@ func RemainingCreates(tx store.Tx, cfg *model.Config, system string, nowMillis i
 	if nowMillis-st.WindowStartMillis >= hourMillis || nowMillis < st.WindowStartMillis {
 		st.Count = 0
 	}
-	limit, err := brakeLimit(txn.New(tx, cfg, nowMillis), system, model.BrakeCreateOut, st)
+	limit, err := hourlyLimit(txn.New(tx, cfg, nowMillis), system, model.BrakeCreateOut, st)
 	return limit - min(limit, st.Count), err
 }
 
-// engageBrake engages a brake, which then stops all changes of its kind.
-func engageBrake(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) error {
+// engage engages a brake, which then stops all changes of its kind.
+func engage(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) error {
 	if st.Engaged {
 		return nil
 	}

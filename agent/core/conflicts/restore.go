@@ -34,7 +34,7 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 	p := t.Config.Pacts[e.Pact]
 	systems := t.SystemsOf(e.Pact)
 	if p == nil || len(systems) == 0 {
-		return refuse(effect.RefusedUnknown, "this agent does not sync the pact")
+		return refuse(effect.RefusedNoConflict, "this agent does not sync the pact")
 	}
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
 	c, found, err := findConflictByLoser(t, key, e.Op)
@@ -42,7 +42,7 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 	case err != nil:
 		return effect.CommandResult{}, err
 	case !found:
-		return refuse(effect.RefusedUnknown, "this field has no conflict that the given op lost")
+		return refuse(effect.RefusedNoConflict, "this field has no conflict that the given op lost")
 	case c.State == crdt.ConflictResolved && c.Current.Op.ID() == c.Resolver.ID && bytes.Equal(c.Current.Op.Value, c.Loser.Value):
 		return effect.CommandResult{AlreadyDone: true, Op: c.Resolver.ID}, nil
 	case c.State == crdt.ConflictResolved:
@@ -98,7 +98,7 @@ func ValidateRestoredValue(t *txn.Txn, p *pact.Pact, key crdt.Key, envelope []by
 	}
 	field, ok := p.FieldForRegister(key.Field)
 	if !ok {
-		return refuse(effect.RefusedKind, "this is not the value of a field; compare the record at both sites")
+		return refuse(effect.RefusedNotRestorable, "this is not the value of a field; compare the record at both sites")
 	}
 	if !field.MayWrite(t.Config.Site) {
 		return refuse(pact.ReasonWriter, "the pact does not let this site write the field")
@@ -112,7 +112,7 @@ func ValidateRestoredValue(t *txn.Txn, p *pact.Pact, key crdt.Key, envelope []by
 	}
 	v, err = crdt.OpenPlain(envelope)
 	if err != nil {
-		return refuse(effect.RefusedValue, "this agent cannot decode the value")
+		return refuse(effect.RefusedUnreadable, "this agent cannot decode the value")
 	}
 	if err := pact.CheckRegister(field, key, v); err != nil {
 		return refuse(pact.ReasonValue, "the pact no longer allows the value")

@@ -37,17 +37,17 @@ func RefuseForNow(code, message string) CommandResult {
 
 // RefuseUnknownSystem returns the result of a command for a system that is not syncing.
 func RefuseUnknownSystem() CommandResult {
-	return Refuse(RefusedSystem, "the agent has no such system, or the system's pact is not active")
+	return Refuse(RefusedUnknownSystem, "the agent has no such system, or the system's pact is not active")
 }
 
 // Codes of refusals to restore a conflict's value. A command may also be refused with a pact's reason.
 const (
-	RefusedUnknown  = "conflict.unknown"
-	RefusedResolved = "conflict.resolved"
-	RefusedKind     = "conflict.not_restorable"
-	RefusedBusy     = "conflict.busy"
-	RefusedDeleted  = "conflict.deleted"
-	RefusedValue    = "conflict.unreadable"
+	RefusedNoConflict    = "conflict.unknown"
+	RefusedResolved      = "conflict.resolved"
+	RefusedNotRestorable = "conflict.not_restorable"
+	RefusedBusy          = "conflict.busy"
+	RefusedDeleted       = "conflict.deleted"
+	RefusedUnreadable    = "conflict.unreadable"
 )
 
 // Codes of refusals of an event.ResolveHoldCommand.
@@ -58,10 +58,10 @@ const (
 
 // Codes of refusals of job commands.
 const (
-	RefusedSystem     = "job.system"
-	RefusedJobRunning = "job.running"
-	RefusedNoJob      = "job.unknown"
-	RefusedJobEnded   = "job.ended"
+	RefusedUnknownSystem = "job.system"
+	RefusedJobRunning    = "job.running"
+	RefusedNoJob         = "job.unknown"
+	RefusedJobEnded      = "job.ended"
 )
 
 // Codes of refusals of an event.UndoCommand.
@@ -69,7 +69,7 @@ const (
 	RefusedFieldChanged  = "undo.changed" // the field has a newer version
 	RefusedAlreadyUndone = "undo.already_reverted"
 	RefusedForeignDelta  = "undo.other_agent"
-	RefusedUndoUnknown   = "undo.ambiguous"
+	RefusedUndoAmbiguous = "undo.ambiguous"
 )
 
 // Codes of refusals of an event.MergeCommand.

@@ -90,11 +90,11 @@ func Groups(tx store.Tx) ([]Group, error) {
 		}
 		return nil
 	})
-	sortHoldGroups(out)
+	sortGroups(out)
 	return out, err
 }
 
-func sortHoldGroups(all []Group) {
+func sortGroups(all []Group) {
 	slices.SortFunc(all, func(a, b Group) int {
 		outgoing := 0
 		switch {

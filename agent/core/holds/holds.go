@@ -25,8 +25,8 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// ListMax limits the result of List.
-const ListMax = 1000
+// maxList limits the result of List.
+const maxList = 1000
 
 // Hold is a field, or a whole record if Field is empty, whose syncing is stopped. It blocks nothing
 // else.
@@ -50,10 +50,10 @@ type Hold struct {
 	Version crdt.OpID
 }
 
-// List returns up to ListMax holds of a system, or of all systems if system is "".
+// List returns up to maxList holds of a system, or of all systems if system is "".
 func List(tx store.Tx, system string) (out []Hold, err error) {
 	err = Each(tx, system, nil, func(h Hold) error {
-		if out = append(out, h); len(out) >= ListMax {
+		if out = append(out, h); len(out) >= maxList {
 			return store.ErrStop
 		}
 		return nil

@@ -27,7 +27,7 @@ func applyUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 	p := t.Config.Pacts[e.Pact]
 	systems := t.SystemsOf(e.Pact)
 	if p == nil || len(systems) == 0 {
-		return effect.Refuse(effect.RefusedUnknown, "this agent does not sync the pact"), nil
+		return effect.Refuse(effect.RefusedNoConflict, "this agent does not sync the pact"), nil
 	}
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
 	counter, _, share := e.Field.ShareOf()
@@ -129,7 +129,7 @@ func (l *CounterLedger) CheckUndo(op crdt.OpID) effect.Refusal {
 	case l.undone[op]:
 		return effect.Refusal{Code: effect.RefusedAlreadyUndone, Message: "the counter change was already undone"}
 	case !l.emitted[op] || op.Author.Incarnation <= l.gap:
-		return effect.Refusal{Code: effect.RefusedUndoUnknown, Message: "the journal is incomplete, so the counter change may already have been undone"}
+		return effect.Refusal{Code: effect.RefusedUndoAmbiguous, Message: "the journal is incomplete, so the counter change may already have been undone"}
 	}
 	return effect.Refusal{}
 }
