@@ -70,6 +70,10 @@ func enqueueListed(t *txn.Txn, system string, ref connectors.Item, fresh bool) e
 	return queue.EnqueueRevision(t, system, ref.Key, ref.Revision, fresh, cause)
 }
 
+// handleHinted enqueues reads for the keys of a webhook. A webhook reaches every binding of a
+// partition, and most of them may not have the key in scope. So an unlinked key that is queued only
+// for queue.CauseHint is dropped at the first read that does not find it. Any other reason to read it
+// restores the retries.
 func handleHinted(t *txn.Txn, e event.Hinted) error {
 	if _, ok := t.Config.Systems[e.System]; !ok {
 		return nil
@@ -206,11 +210,6 @@ func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, befo
 	}
 	return retry(t.Config.MaxRetryDelay())
 }
-
-// handleHinted enqueues reads for the keys of a webhook. A webhook reaches every binding of a
-// partition, and most of them may not have the key in scope. So an unlinked key that is queued only
-// for queue.CauseHint is dropped at the first read that does not find it. Any other reason to read it
-// restores the retries.
 
 // holdOversize holds a record until a later read fits in a transaction.
 func holdOversize(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, linked bool) error {

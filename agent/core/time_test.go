@@ -21,7 +21,7 @@ func TestFutureEditIsClampedAndReported(t *testing.T) {
 	if at := acme.register(a, "title").Op.Stamp.Millis(); at != w.now {
 		t.Errorf("the stamp is %d ms ahead", at-w.now)
 	}
-	if !slices.ContainsFunc(acme.journalLines(a), func(l journal.Line) bool { return strings.Contains(l.Note, "1h0m0s ahead") }) {
+	if !slices.ContainsFunc(acme.journalLines(a), func(l journal.Line) bool { return strings.Contains(l.Note, "1h0m0s in the future") }) {
 		t.Errorf("the journal has %+v", acme.journalLines(a))
 	}
 	if n := acme.countNotices(effect.NoticeClamped); n != 1 {

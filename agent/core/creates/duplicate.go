@@ -162,6 +162,6 @@ func HoldPossibleDuplicate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (he
 	}
 	return brakes.HoldUnrecognized(t, holds.Hold{
 		System: rc.System, Record: id, Key: rc.Rec.Key, Number: rc.Rec.Number,
-		Message: "the agent's account created this record, and it may duplicate one that is synced already; it is not exported",
+		Message: "the agent's account created this record, and it may duplicate one that is synced already; it is not shared",
 	}, suspect)
 }

@@ -79,11 +79,6 @@ const (
 	RefusedMergeState  = "merge.wrong_target"
 )
 
-// A store may have been restored from a backup. Only the hub can reveal that, through ops of this
-// agent that the store does not know. So after a start, no record is read or written before the
-// first handshake. Forgotten ops that were still in flight, or that a partner reseeds to a restored
-// hub, are detected in the feed.
-
 // RefusedNoHandshake refuses a command that would emit an op before the first handshake after a
 // start. The store may have been restored from a backup, and only the hub can reveal that.
 const RefusedNoHandshake = "agent.hub_unreachable"

@@ -221,7 +221,7 @@ func holdLateValue(t *txn.Txn, rc *record.Context, f crdt.Field, late *intents.I
 		return err
 	}
 	return record.HoldLocalEdit(t, rc, f, holds.CodeUnrecognized,
-		"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not exported", false)
+		"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not sent", false)
 }
 
 // confirmLateField removes a field that took effect from an unconfirmed update.

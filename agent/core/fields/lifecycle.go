@@ -148,6 +148,10 @@ func addToCreate(t *txn.Txn, in *intents.Intent, f crdt.Field, writes model.Tupl
 	return nil
 }
 
+// Many systems create records only in some statuses. If a create is rejected because of an
+// enum, the record is created without it, and an update sets it after the comments and files.
+// The elements of a rejected set are deferred in the same way.
+
 // CanDeferField reports whether a rejected write is a create that can be repeated without f.
 func CanDeferField(t *txn.Txn, system string, in *intents.Intent, f crdt.Field) bool {
 	field, ok := t.PactOf(system).Field(f)

@@ -14,6 +14,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// A status that requires workflow transitions is written one transition at a time, each an ordinary
+// write with its own intent. The shadow stores an intermediate status with the version from before
+// the path. So capture sees no edit, reconcile sees a newer register and writes the next
+// transition, and a user's edit meanwhile is based on the old version.
+
 // nextTransition returns the next write on the path to the version toward, whose final values are
 // goal, and records it in the shadow. A path never visits a status twice, so it always ends.
 func nextTransition(t *txn.Txn, rc *record.Context, f crdt.Field, toward crdt.OpID, goal model.Tuple) (model.Tuple, *model.Problem) {

@@ -11,6 +11,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// A store may have been restored from a backup. Only the hub can reveal that, through ops of this
+// agent that the store does not know. So after a start, no record is read or written before the
+// first handshake. Forgotten ops that were still in flight, or that a partner reseeds to a restored
+// hub, are detected in the feed.
+
 // HandleHandshake starts a session for one pact. It detects a stale store, another copy of the
 // agent and a new epoch, and requests that the outbox be sent from its first op.
 func HandleHandshake(t *txn.Txn, e event.Handshake) error {

@@ -153,9 +153,14 @@ func holdLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
 	})
 	return brakes.HoldUnrecognized(t, holds.Hold{
 		System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key,
-		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not exported",
+		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not sent",
 	}, suspect)
 }
+
+// A record that moves within its system is deleted under one local key and appears under another.
+// Other sites may delete their copies when they receive a delete. So if the pact has a natural key,
+// a delete is emitted only after processing a listing that started at least the system's staleness
+// bound later.
 
 // deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so,
 // it holds the delete and schedules another read.

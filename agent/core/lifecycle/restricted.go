@@ -9,6 +9,11 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 )
 
+// A restricted record (connectors.Record.Restricted) is not synced unless the binding
+// opts in. A linked one is paused in both directions: its shadow stays as it was, and
+// the partners' ops wait in the inbox. When the restriction is lifted, the edits of both
+// sides merge as they do after an outage. The partners are not notified.
+
 // HoldRestrictedUnlinked opens a quiet hold that explains why a record in scope is not shared.
 func HoldRestrictedUnlinked(t *txn.Txn, rc *record.Context) error {
 	return holds.Open(t, holds.Hold{

@@ -70,7 +70,7 @@ func Emit(t *txn.Txn, spec Spec) (v shadow.Version, ok bool, err error) {
 	if len(op.Value) > crdt.ValueBytesMax {
 		return v, false, holds.Open(t, holds.Hold{
 			System: spec.System, Record: spec.Key.Record, Field: spec.Key.Field, Code: "op.oversize",
-			Message: fmt.Sprintf("the value has %spec bytes, limit %spec", len(op.Value), crdt.ValueBytesMax), Outgoing: true,
+			Message: fmt.Sprintf("the value has %d bytes, limit %d; shorten it", len(op.Value), crdt.ValueBytesMax), Outgoing: true,
 		})
 	}
 	op, err = t.AppendOp(op, finish)
