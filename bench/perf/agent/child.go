@@ -29,117 +29,117 @@ import (
 )
 
 const (
-	system   = "desk"
-	envAgent = "ENTENTE_BENCH_AGENT" // the directory of an agent that this process is to be
+	system   = "stub"
+	envAgent = "ENTENTE_BENCH_AGENT" // set in a child process, to the agent's directory
 )
 
-// order is what the parent asks of an agent's process, a line of JSON each.
-type order struct {
-	Do string
-	N  int
+// request is a command from the parent to an agent process, sent as one line of JSON.
+type request struct {
+	Action string
+	N      int
 }
 
-// answer is what came of it.
-type answer struct {
-	Seconds float64   `json:",omitempty"`
-	Acked   float64   `json:",omitempty"` // seconds until the hub had acked all
-	Each    []float64 `json:",omitempty"` // seconds of single edits
-	Error   string    `json:",omitempty"`
+// response is the result of a request.
+type response struct {
+	Seconds   float64   `json:",omitempty"`
+	Acked     float64   `json:",omitempty"` // seconds until the hub acked the last op
+	Latencies []float64 `json:",omitempty"` // latencies of a single edit, in seconds
+	Error     string    `json:",omitempty"`
 }
 
-// place is what an agent's directory holds besides certificates.
-type place struct {
+// childConfig is the content of config.json in an agent's directory.
+type childConfig struct {
 	Site, Hub  string
 	PollMillis int
-	Profile    string // directory for a profile of each order, "" for none
+	Profile    string // directory for a profile of each request; empty for none
 }
 
-// staff is one agent with its desk, in this process.
-type staff struct {
-	desk    *desk
-	agent   *agent.Agent
-	profile string
-	acked   atomic.Int64         // ops that the hub applied
-	last    atomic.Int64         // Unix nanoseconds of the newest ack
-	count   *prometheus.Registry // of what the agent decided
+// worker runs one agent and its stub system in a child process.
+type worker struct {
+	stub     *stub
+	agent    *agent.Agent
+	profile  string
+	acked    atomic.Int64         // number of ops that the hub acked
+	lastAck  atomic.Int64         // time of the latest ack, in Unix nanoseconds
+	counters *prometheus.Registry // the agent's counters
 }
 
-// child is an agent's process, if this process is to be one: it does what is asked
-// on its standard input until that ends.
-func child() {
+// runIfChild returns at once in the parent. In a child process it runs the agent, serves requests
+// until standard input is closed, and exits.
+func runIfChild() {
 	dir := os.Getenv(envAgent)
 	if dir == "" {
 		return
 	}
-	if err := work(dir); err != nil {
+	if err := runChild(dir); err != nil {
 		fmt.Fprintln(os.Stderr, "agent:", err)
 		os.Exit(1)
 	}
 	os.Exit(0)
 }
 
-func work(dir string) error {
-	text, err := os.ReadFile(filepath.Join(dir, "place.json"))
+func runChild(dir string) error {
+	text, err := os.ReadFile(filepath.Join(dir, "config.json"))
 	if err != nil {
 		return err
 	}
-	var at place
-	if err := json.Unmarshal(text, &at); err != nil {
+	var cfg childConfig
+	if err := json.Unmarshal(text, &cfg); err != nil {
 		return err
 	}
-	s := &staff{desk: newDesk(), profile: at.Profile, count: prometheus.NewRegistry()}
-	if err := s.restore(dir); err != nil {
+	s := &worker{stub: newStub(), profile: cfg.Profile, counters: prometheus.NewRegistry()}
+	if err := s.loadStub(dir); err != nil {
 		return err
 	}
-	if err := s.open(dir, &at); err != nil {
+	if err := s.open(dir, &cfg); err != nil {
 		return err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	go cmdutil.TuneMemory(ctx) // as entente agent run does
+	go cmdutil.TuneMemory(ctx) // like "entente agent run"
 	ended := make(chan error, 1)
 	go func() { ended <- s.agent.Run(ctx) }()
 	err = s.serve()
 	stop()
-	return errors.Join(err, <-ended, s.agent.Close(), s.keep(dir))
+	return errors.Join(err, <-ended, s.agent.Close(), s.saveStub(dir))
 }
 
-// serve does what is asked until nobody asks any more.
-func (s *staff) serve() error {
-	answers := json.NewEncoder(os.Stdout)
+// serve handles requests until standard input is closed.
+func (s *worker) serve() error {
+	responses := json.NewEncoder(os.Stdout)
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		var o order
-		if err := json.Unmarshal(lines.Bytes(), &o); err != nil {
+		var req request
+		if err := json.Unmarshal(lines.Bytes(), &req); err != nil {
 			return err
 		}
-		a, err := s.profiled(o)
+		resp, err := s.handleProfiled(req)
 		if err != nil {
-			a.Error = err.Error()
+			resp.Error = err.Error()
 		}
-		if err := answers.Encode(a); err != nil {
+		if err := responses.Encode(resp); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Register implements prometheus.Registerer: of all that the agent counts, only
-// what it decided is looked at, which reads no store.
-func (s *staff) Register(c prometheus.Collector) error {
+// Register implements prometheus.Registerer. It accepts only counters, because the other collectors
+// read the store and would distort the measurement.
+func (s *worker) Register(c prometheus.Collector) error {
 	if _, ok := c.(*prometheus.CounterVec); !ok {
 		return nil
 	}
-	return s.count.Register(c)
+	return s.counters.Register(c)
 }
 
 // MustRegister implements prometheus.Registerer.
-func (s *staff) MustRegister(...prometheus.Collector) {}
+func (s *worker) MustRegister(...prometheus.Collector) {}
 
 // Unregister implements prometheus.Registerer.
-func (s *staff) Unregister(prometheus.Collector) bool { return true }
+func (s *worker) Unregister(prometheus.Collector) bool { return true }
 
-// noticed is how many notices of a kind there were.
-func (s *staff) noticed(kind string) (n int) {
-	families, _ := s.count.Gather() // a counter always can
+// noticeCount returns the number of notices of the given kind so far.
+func (s *worker) noticeCount(kind string) (n int) {
+	families, _ := s.counters.Gather() // gathering counters cannot fail
 	for _, family := range families {
 		for _, m := range family.GetMetric() {
 			for _, label := range m.GetLabel() {
@@ -152,11 +152,11 @@ func (s *staff) noticed(kind string) (n int) {
 	return n
 }
 
-func (s *staff) open(dir string, at *place) error {
+func (s *worker) open(dir string, cfg *childConfig) error {
 	read := func(name string) []byte {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil {
-			return nil // what reads it complains
+			return nil // the parser reports the empty file
 		}
 		return text
 	}
@@ -164,23 +164,23 @@ func (s *staff) open(dir string, at *place) error {
 	if err != nil {
 		return err
 	}
-	agreed, findings := pactfile.Load("pact.yaml", read("pact.yaml"))
+	p, findings := pactfile.Load("pact.yaml", read("pact.yaml"))
 	if len(findings) > 0 {
 		return fmt.Errorf("pact: %v", findings)
 	}
-	table, findings := binding.Load("binding.yaml", []byte(bindingText()), agreed)
+	bound, findings := binding.Load("binding.yaml", []byte(bindingText()), p)
 	if len(findings) > 0 {
 		return fmt.Errorf("binding: %v", findings)
 	}
 	s.agent, err = agent.Open(agent.Config{
-		Site: crdt.Site(at.Site), Name: "main", Dir: filepath.Join(dir, "store"), Hub: []string{at.Hub},
+		Site: crdt.Site(cfg.Site), Name: "main", Dir: filepath.Join(dir, "store"), Hub: []string{cfg.Hub},
 		Dial: func(address string) (*grpc.ClientConn, error) {
 			return grpc.NewClient(address, append(wire.DialOptions(),
-				grpc.WithTransportCredentials(credentials.NewTLS(tls)), grpc.WithChainStreamInterceptor(s.overhear))...)
+				grpc.WithTransportCredentials(credentials.NewTLS(tls)), grpc.WithChainStreamInterceptor(s.intercept))...)
 		},
-		Pacts: []*pact.Pact{agreed}, Software: "bench", Metrics: s,
+		Pacts: []*pact.Pact{p}, Software: "bench", Metrics: s,
 		Systems: []agent.System{{
-			Name: system, Object: s.desk, Binding: table, Poll: time.Duration(at.PollMillis) * time.Millisecond, AmbiguousWait: time.Second,
+			Name: system, Object: s.stub, Binding: bound, Poll: time.Duration(cfg.PollMillis) * time.Millisecond, AmbiguousWait: time.Second,
 		}},
 	})
 	return err
@@ -196,32 +196,33 @@ func bindingText() string {
 	return b.String()
 }
 
-// overhear notes when the hub's answers and its feed come in.
-func (s *staff) overhear(ctx context.Context, d *grpc.StreamDesc, c *grpc.ClientConn, method string, open grpc.Streamer, o ...grpc.CallOption) (grpc.ClientStream, error) {
-	stream, err := open(ctx, d, c, method, o...)
-	return &overheard{stream, s, strings.HasSuffix(method, "/Subscribe")}, err
+// intercept is a gRPC interceptor that records the arrival times of acks and feed batches.
+func (s *worker) intercept(ctx context.Context, d *grpc.StreamDesc, c *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	stream, err := open(ctx, d, c, method, opts...)
+	return &timedStream{stream, s, strings.HasSuffix(method, "/Subscribe")}, err
 }
 
-type overheard struct {
+type timedStream struct {
 	grpc.ClientStream
-	staff *staff
-	feed  bool
+	worker *worker
+	feed   bool
 }
 
-func (o *overheard) RecvMsg(m any) error {
-	err := o.ClientStream.RecvMsg(m)
+func (t *timedStream) RecvMsg(m any) error {
+	err := t.ClientStream.RecvMsg(m)
 	now := time.Now().UnixNano()
-	if o.feed {
-		o.staff.desk.heard(now)
-	} else if n := results(m); n > 0 {
-		o.staff.last.Store(now)
-		o.staff.acked.Add(int64(n))
+	if t.feed {
+		t.worker.stub.recordFeedBatch(now)
+	} else if n := resultCount(m); n > 0 {
+		t.worker.lastAck.Store(now)
+		t.worker.acked.Add(int64(n))
 	}
 	return err
 }
 
-// results is how many ops a message answers; only package wire knows its type.
-func results(m any) int {
+// resultCount returns the number of op results in a message. It uses reflection because only
+// package wire may import the message's type.
+func resultCount(m any) int {
 	get := reflect.ValueOf(m).MethodByName("GetResults")
 	if !get.IsValid() {
 		return 0
@@ -229,49 +230,33 @@ func results(m any) int {
 	return get.Call(nil)[0].Len()
 }
 
-// deskFile keeps a desk while no agent runs: a system outlives its agent.
-const deskFile = "desk.json"
+// stubFile stores the stub system's records across restarts of the agent process.
+const stubFile = "stub.json"
 
-type keptRow struct {
-	Version     uint32
-	Edited      int64
-	Correlation string
-	Given       []string
+// savedStub is the content of stubFile.
+type savedStub struct {
+	Rows []row
+	Log  []uint32
 }
 
-func (s *staff) keep(dir string) error {
-	rows := make([]keptRow, len(s.desk.rows))
-	for i, r := range s.desk.rows {
-		rows[i] = keptRow{r.version, r.edited, r.correlation, r.given}
-	}
-	text, err := json.Marshal(struct {
-		Rows []keptRow
-		Log  []uint32
-	}{rows, s.desk.log})
+func (s *worker) saveStub(dir string) error {
+	text, err := json.Marshal(savedStub{s.stub.rows, s.stub.log})
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, deskFile), text, 0o600)
+	return os.WriteFile(filepath.Join(dir, stubFile), text, 0o600)
 }
 
-func (s *staff) restore(dir string) error {
-	text, err := os.ReadFile(filepath.Join(dir, deskFile))
+func (s *worker) loadStub(dir string) error {
+	text, err := os.ReadFile(filepath.Join(dir, stubFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	var kept struct {
-		Rows []keptRow
-		Log  []uint32
-	}
-	if err := json.Unmarshal(text, &kept); err != nil {
-		return err
-	}
-	for _, r := range kept.Rows {
-		s.desk.rows = append(s.desk.rows, row{r.Version, r.Edited, r.Correlation, r.Given})
-	}
-	s.desk.log = kept.Log
-	return nil
+	var saved savedStub
+	err = json.Unmarshal(text, &saved)
+	s.stub.rows, s.stub.log = saved.Rows, saved.Log
+	return err
 }

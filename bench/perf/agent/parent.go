@@ -18,30 +18,30 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 )
 
-// process is an agent in a process of its own, which is this very program.
+// process is an agent running in a child process of this program.
 type process struct {
-	cmd     *exec.Cmd
-	orders  io.WriteCloser
-	answers *json.Decoder
-	log     string
+	cmd       *exec.Cmd
+	requests  io.WriteCloser
+	responses *json.Decoder
+	log       string
 }
 
-// settle makes the directory of a site's agent.
-func settle(c *nodes.Cluster, dir string, site crdt.Site, poll time.Duration, profile string) error {
+// createAgentDir writes the certificates and configuration of a site's agent.
+func createAgentDir(c *nodes.Cluster, dir string, site crdt.Site, poll time.Duration, profile string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	if err := c.Issue(identity.Agent{Site: site, Name: "main"}, dir); err != nil {
+	if err := c.WriteAgentFiles(identity.Agent{Site: site, Name: "main"}, dir); err != nil {
 		return err
 	}
-	text, err := json.Marshal(place{string(site), c.Nodes[0].Agents, int(poll.Milliseconds()), profile})
+	text, err := json.Marshal(childConfig{string(site), c.Nodes[0].Agents, int(poll.Milliseconds()), profile})
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, "place.json"), text, 0o600)
+	return os.WriteFile(filepath.Join(dir, "config.json"), text, 0o600)
 }
 
-// start runs the agent of a directory.
+// start runs the agent whose directory is dir.
 func start(dir string) (*process, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -59,70 +59,68 @@ func start(dir string) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.orders, err = p.cmd.StdinPipe(); err != nil {
+	if p.requests, err = p.cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
-	p.answers = json.NewDecoder(bufio.NewReader(out))
+	p.responses = json.NewDecoder(bufio.NewReader(out))
 	return p, p.cmd.Start()
 }
 
-// ask has the agent do something, and waits until it has.
-func (p *process) ask(do string, n int) (a answer, err error) {
+// call sends a request and waits for the response.
+func (p *process) call(action string, n int) (a response, err error) {
 	began := time.Now()
-	if err := json.NewEncoder(p.orders).Encode(order{do, n}); err != nil {
-		return a, p.explain(err)
+	if err := json.NewEncoder(p.requests).Encode(request{action, n}); err != nil {
+		return a, p.withLog(err)
 	}
-	if err := p.answers.Decode(&a); err != nil {
-		return a, p.explain(err)
+	if err := p.responses.Decode(&a); err != nil {
+		return a, p.withLog(err)
 	}
 	if a.Error != "" {
-		return a, fmt.Errorf("%s: %s", do, a.Error)
+		return a, fmt.Errorf("%s: %s", action, a.Error)
 	}
-	if n != 1 { // single edits come in hundreds
-		fmt.Fprintf(os.Stderr, "  %s %d: %s\n", do, n, time.Since(began).Round(time.Millisecond))
+	if n != 1 { // do not log the hundreds of single edits
+		fmt.Fprintf(os.Stderr, "  %s %d: %s\n", action, n, time.Since(began).Round(time.Millisecond))
 	}
 	return a, nil
 }
 
-func (p *process) explain(err error) error {
+func (p *process) withLog(err error) error {
 	text, _ := os.ReadFile(p.log)
-	return fmt.Errorf("the agent's process: %w\n%s", err, text[max(0, len(text)-2000):])
+	return fmt.Errorf("agent process: %w\n%s", err, text[max(0, len(text)-2000):])
 }
 
-// stop ends the agent as an operator does; its system is kept.
+// stop shuts the agent down cleanly. Its stub system is saved for the next start.
 func (p *process) stop() error {
-	if err := p.orders.Close(); err != nil {
+	if err := p.requests.Close(); err != nil {
 		return err
 	}
 	if err := p.cmd.Wait(); err != nil {
-		return p.explain(err)
+		return p.withLog(err)
 	}
 	return nil
 }
 
-// kill ends it at once; one that ended is no error.
+// kill kills the process, if it is still running.
 func (p *process) kill() {
 	_ = p.cmd.Process.Kill()
-	_ = p.cmd.Wait() // it was killed
+	_ = p.cmd.Wait() // always fails after Kill
 }
 
-// memory returns what is resident, and how much of that is mapped files.
+// memory returns the resident bytes, and the part of them that is mapped files.
 func (p *process) memory() (all, mapped float64, err error) {
 	a, errAll := nodes.RSS(p.cmd.Process.Pid)
 	m, errMapped := nodes.MappedRSS(p.cmd.Process.Pid)
 	return float64(a), float64(m), errors.Join(errAll, errMapped)
 }
 
-// idle returns the milliseconds of processor time a second while nothing happens.
-func (p *process) idle(ctx context.Context, window time.Duration) (float64, error) {
+// idleCPU returns the milliseconds of CPU time used per second during window.
+func (p *process) idleCPU(ctx context.Context, window time.Duration) (float64, error) {
 	before, err := nodes.CPU(p.cmd.Process.Pid)
 	if err != nil {
 		return 0, err
 	}
-	select {
-	case <-time.After(window):
-	case <-ctx.Done():
-		return 0, ctx.Err()
+	if err := nodes.Sleep(ctx, window); err != nil {
+		return 0, err
 	}
 	after, err := nodes.CPU(p.cmd.Process.Pid)
 	return float64((after - before).Milliseconds()) / window.Seconds(), err

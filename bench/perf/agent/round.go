@@ -12,16 +12,16 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// pollEvery is how often the agents list by themselves, as by default; the source
-// is told of edits besides.
-const pollEvery = 5 * time.Second
+// pollInterval is the agent's default. The benchmark also triggers a poll after each edit.
+const pollInterval = 5 * time.Second
 
-// bed is a hub with the agent of the site that edits, and the one that applies.
-type bed struct {
-	s              *settings
-	r              *report.Run
-	source, target *process
-	dirs           [2]string
+// testbed is a source agent that captures edits and a target agent that applies them.
+type testbed struct {
+	s      *settings
+	r      *report.Run
+	source *process
+	target *process
+	dirs   [2]string
 }
 
 func round(ctx context.Context, s *settings, r *report.Run, dir string, last bool) error {
@@ -32,11 +32,11 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string, last boo
 	if err := cluster.Start(ctx); err != nil {
 		return err
 	}
-	defer cluster.Kill() //nolint:errcheck // the figures are there, or another error is
-	b := &bed{s: s, r: r}
+	defer cluster.Kill() //nolint:errcheck // a cleanup failure does not affect the figures
+	b := &testbed{s: s, r: r}
 	for i, site := range []crdt.Site{"acme", "aida"} {
 		b.dirs[i] = filepath.Join(dir, string(site))
-		if err := settle(cluster, b.dirs[i], site, pollEvery, s.profile); err != nil {
+		if err := createAgentDir(cluster, b.dirs[i], site, pollInterval, s.profile); err != nil {
 			return err
 		}
 	}
@@ -46,15 +46,15 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string, last boo
 	defer b.source.kill()
 	stop := context.AfterFunc(ctx, b.source.kill)
 	defer stop()
-	few := s.Records / 10
+	tenth := s.Records / 10
 	for _, part := range []func() error{
-		func() error { return b.capture("first capture of new records", "fill", few) },
-		func() error { return b.capture("captured with changes, a tenth of the records", "edit", few/2) },
-		func() error { return b.apply(few) },
-		func() error { return b.capture("first capture of new records, the rest", "fill", s.Records-few) },
-		func() error { return b.capture("captured with changes", "edit", few/2) },
+		func() error { return b.capture("first capture of new records", "fill", tenth) },
+		func() error { return b.capture("captured with changes at a tenth of the records", "edit", tenth/2) },
+		func() error { return b.apply(tenth) },
+		func() error { return b.capture("first capture of the remaining records", "fill", s.Records-tenth) },
+		func() error { return b.capture("captured with changes", "edit", tenth/2) },
 		b.scan,
-		func() error { return b.rest(ctx, s.Records, "idle") },
+		func() error { return b.atRest(ctx, s.Records, "idle") },
 	} {
 		if err := part(); err != nil {
 			return err
@@ -63,28 +63,28 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string, last boo
 	if !last || s.Large <= s.Records {
 		return nil
 	}
-	return b.large(ctx, few/2)
+	return b.large(ctx, tenth/2)
 }
 
-// large links records until there are settings.Large, in portions that each end within
-// orderMax, and measures again what must not grow with them.
-func (b *bed) large(ctx context.Context, edits int) error {
+// large grows the store to settings.Large records, in steps that each fit into requestTimeout. It
+// then repeats the measurements that should not depend on the store's size.
+func (b *testbed) large(ctx context.Context, edits int) error {
 	for linked := b.s.Records; linked < b.s.Large; linked += b.s.Records {
-		if _, err := b.source.ask("fill", min(b.s.Records, b.s.Large-linked)); err != nil {
+		if _, err := b.source.call("fill", min(b.s.Records, b.s.Large-linked)); err != nil {
 			return err
 		}
 	}
 	at := fmt.Sprintf(" at %s linked records", report.Short(float64(b.s.Large)))
-	if err := b.rest(ctx, b.s.Large, "idle"+at); err != nil {
+	if err := b.atRest(ctx, b.s.Large, "idle"+at); err != nil {
 		return err
 	}
 	return b.capture("captured with changes"+at, "edit", edits)
 }
 
-// capture measures records that a listing found changed: until their ops are on the
-// agent's disk, and until the hub has them.
-func (b *bed) capture(name, do string, n int) error {
-	a, err := b.source.ask(do, n)
+// capture measures the rate at which changed records become ops in the agent's store, and the rate
+// at which the hub acks them.
+func (b *testbed) capture(name, action string, n int) error {
+	a, err := b.source.call(action, n)
 	if err != nil {
 		return err
 	}
@@ -93,8 +93,8 @@ func (b *bed) capture(name, do string, n int) error {
 	return nil
 }
 
-func (b *bed) scan() error {
-	a, err := b.source.ask("scan", 0)
+func (b *testbed) scan() error {
+	a, err := b.source.call("scan", 0)
 	if err != nil {
 		return err
 	}
@@ -102,12 +102,12 @@ func (b *bed) scan() error {
 	return nil
 }
 
-// apply lets the other agent come to a full hub, then to changes that were made
-// while it was away, and then follow single edits.
-func (b *bed) apply(n int) error {
+// apply measures the target agent as it creates n records, as it applies edits that were made while
+// it was stopped, and on single edits.
+func (b *testbed) apply(n int) error {
 	for _, part := range []struct{ name, before string }{{"applied: created", ""}, {"applied: changed", "edit"}} {
 		if part.before != "" {
-			if _, err := b.source.ask(part.before, n); err != nil {
+			if _, err := b.source.call(part.before, n); err != nil {
 				return err
 			}
 		}
@@ -115,7 +115,7 @@ func (b *bed) apply(n int) error {
 		if b.target, err = start(b.dirs[1]); err != nil {
 			return err
 		}
-		a, err := b.target.ask("apply", n)
+		a, err := b.target.call("apply", n)
 		if err != nil {
 			b.target.kill()
 			return err
@@ -134,27 +134,27 @@ func (b *bed) apply(n int) error {
 	return nil
 }
 
-// singles makes each edit when the one before is written: two that wait together
-// become one write.
-func (b *bed) singles() error {
-	var acked, fed, written []float64
+// singles measures latencies. Each edit waits until the previous one is written, because two
+// pending edits would be combined into one write.
+func (b *testbed) singles() error {
+	var acked, fromFeed, written []float64
 	for range b.s.Singles {
-		ack, err := b.source.ask("singles", 1)
+		ack, err := b.source.call("time-ack", 1)
 		if err != nil {
 			return err
 		}
-		write, err := b.target.ask("written", 1)
+		write, err := b.target.call("time-write", 1)
 		if err != nil {
 			return err
 		}
-		acked, written, fed = append(acked, ack.Each[0]), append(written, write.Each[0]), append(fed, write.Each[1])
+		acked, written, fromFeed = append(acked, ack.Latencies[0]), append(written, write.Latencies[0]), append(fromFeed, write.Latencies[1])
 	}
 	for _, f := range []struct {
 		name string
 		each []float64
 	}{
 		{"from an edit to the hub's ack", acked},
-		{"from the feed to the system's write", fed},
+		{"from the feed to the system's write", fromFeed},
 		{"from an edit to the other system's write", written},
 	} {
 		slices.Sort(f.each)
@@ -164,21 +164,21 @@ func (b *bed) singles() error {
 	return nil
 }
 
-func (b *bed) rest(ctx context.Context, linked int, idleName string) error {
-	if err := b.memory(linked, ", as soon as they are"); err != nil {
+func (b *testbed) atRest(ctx context.Context, linked int, idleName string) error {
+	if err := b.memory(linked, ", right after linking"); err != nil {
 		return err
 	}
-	idle, err := b.source.idle(ctx, b.s.Window)
+	idle, err := b.source.idleCPU(ctx, b.s.Window)
 	if err != nil {
 		return err
 	}
-	b.r.Add(idleName, "ms of CPU a second", idle)
+	b.r.Add(idleName, "ms of CPU per second", idle)
 	return b.memory(linked, "")
 }
 
-// memory tells the resident memory of the agent that captures, and how much of it is
-// its own: the rest is files that it maps, which the kernel takes back when it wants.
-func (b *bed) memory(linked int, when string) error {
+// memory records the source agent's resident memory, with and without mapped files, which the
+// kernel can reclaim.
+func (b *testbed) memory(linked int, when string) error {
 	all, mapped, err := b.source.memory()
 	name := fmt.Sprintf("memory at %s linked records%s", report.Short(float64(linked)), when)
 	b.r.Add(name, "MB", all/1e6)

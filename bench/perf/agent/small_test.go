@@ -4,6 +4,7 @@ package main
 
 import (
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,29 +14,24 @@ import (
 	"github.com/entente-sync/entente/bench/perf/report"
 )
 
-// The processes that a measurement starts are this very program.
+// The benchmark starts the test binary as its child processes.
 func TestMain(m *testing.M) {
-	child()
-	nodes.Child()
+	runIfChild()
+	nodes.RunIfChild()
 	os.Exit(m.Run())
 }
 
-// TestSmall runs every part over real processes, small: the figures mean nothing,
-// and every record arrives.
+// TestSmall runs the whole benchmark with few records. The figures are meaningless, but every
+// record must arrive.
 func TestSmall(t *testing.T) {
 	dir := t.TempDir()
 	page, figures := filepath.Join(dir, "page.md"), filepath.Join(dir, "figures.json")
 	if err := os.WriteFile(page, []byte("<!-- agent -->\nold\n<!-- end agent -->\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := os.Create(filepath.Join(dir, "out"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer out.Close()
-	err = run(t.Context(), []string{
+	err := run(t.Context(), []string{
 		"-dir", dir, "-rounds", "1", "-records", "200", "-large", "300", "-singles", "3", "-window", "50ms", "-json", figures, "-markdown", page,
-	}, out)
+	}, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,8 +45,8 @@ func TestSmall(t *testing.T) {
 	}
 	for _, name := range []string{
 		"captured with changes", "scanned without changes", "applied: created", "applied: changed", "memory at 200 linked records",
-		"memory at 200 linked records, as soon as they are, without mapped files",
-		"memory at 300 linked records, as soon as they are", "from an edit to the hub's ack, p50", "from the feed to the system's write, p50",
+		"memory at 200 linked records, right after linking, without mapped files",
+		"memory at 300 linked records, right after linking", "from an edit to the hub's ack, p50", "from the feed to the system's write, p50",
 		"from the feed to the system's write, p99", "memory at 300 linked records", "captured with changes at 300 linked records",
 	} {
 		if f := r.Figure(name); f == nil || f.Median <= 0 {
@@ -58,12 +54,12 @@ func TestSmall(t *testing.T) {
 		}
 	}
 	if part, whole := r.Figure("from the feed to the system's write, p50"), r.Figure("from an edit to the other system's write, p50"); part.Median > whole.Median {
-		t.Errorf("from the feed %v ms, from the edit before it %v ms", part.Median, whole.Median)
+		t.Errorf("latency from the feed (%v ms) exceeds latency from the edit (%v ms)", part.Median, whole.Median)
 	}
 	if text, err = os.ReadFile(page); err != nil || !strings.Contains(string(text), "| captured with changes ") {
-		t.Errorf("%v, the page became\n%s", err, text)
+		t.Errorf("%v, unexpected page:\n%s", err, text)
 	}
 	if _, err := parse([]string{"-rounds", "0"}); err == nil {
-		t.Error("no round is accepted")
+		t.Error("parse accepted -rounds 0")
 	}
 }

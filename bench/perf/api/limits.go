@@ -18,7 +18,7 @@ var apiLimits = map[string]apiLimit{
 	},
 	"servicedeskplus": {
 		extraFirstLoad: 2, extraField: 1, extraComment: 2,
-		reason: "a request and its notes are read one request at a time, and nothing tells which of them changed",
+		reason: "a request and its notes are read one request at a time, and the API does not report which of them changed",
 	},
 	"servicedeskplus-onprem": {
 		extraFirstLoad: 5, extraField: 4, extraComment: 5,

@@ -12,11 +12,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 
+	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/connectors/all/simulators"
 )
 
@@ -35,14 +34,7 @@ type settings struct {
 	IdleScale int `json:"idleScale"`
 }
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
-	if err := run(ctx, os.Args[1:], os.Stdout); err != nil {
-		fmt.Fprintln(os.Stderr, "bench-api:", err)
-		os.Exit(1)
-	}
-}
+func main() { report.Main("bench-api", run) }
 
 func run(ctx context.Context, args []string, out io.Writer) error {
 	var s settings
@@ -58,7 +50,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if need := (2*len(editKinds()) + 1) * s.Edits; s.Edits < 1 || s.Tickets < need || s.IdleScale < 0 {
 		return fmt.Errorf("-edits must be positive, -idle-scale not negative, and -tickets at least %d, because every edit has its own ticket", need)
 	}
-	r := report{Note: note, Settings: s}
+	r := summary{Note: note, Settings: s}
 	for name := range strings.SplitSeq(*names, ",") {
 		d, ok := simulators.Lookup(name)
 		if !ok || !slices.Contains(vendors(), name) {

@@ -136,7 +136,7 @@ func (b *bench) measureFirstLoad(ctx context.Context) (usage, error) {
 	if err != nil {
 		return usage{}, err
 	}
-	if err := b.settle(ctx); err != nil {
+	if err := b.pollUntilQuiet(ctx); err != nil {
 		return usage{}, err
 	}
 	source, _ := b.source.calls()
@@ -158,7 +158,7 @@ func (b *bench) measureLinks(ctx context.Context) (usage, error) {
 	if err := b.awaitQuiet(ctx); err != nil {
 		return usage{}, err
 	}
-	if err := b.settle(ctx); err != nil {
+	if err := b.pollUntilQuiet(ctx); err != nil {
 		return usage{}, err
 	}
 	source, _ := b.source.calls()
@@ -226,11 +226,11 @@ func (b *bench) edit(ctx context.Context, kind editKind, webhooks bool) (took ti
 	if err := b.awaitQuiet(ctx); err != nil {
 		return 0, err
 	}
-	return took, b.settle(ctx)
+	return took, b.pollUntilQuiet(ctx)
 }
 
-// settle lets both agents poll until a poll causes nothing but listings.
-func (b *bench) settle(ctx context.Context) error {
+// pollUntilQuiet makes both agents poll until a poll causes no calls other than listings.
+func (b *bench) pollUntilQuiet(ctx context.Context) error {
 	for again := true; again; {
 		all, listings := b.calls()
 		for i, s := range []*system{b.source, b.target} {

@@ -17,7 +17,8 @@ const (
 
 const note = "The hub and the agents are real. The ticket systems are simulators on loopback, not the vendors' products."
 
-type report struct {
+// summary is the output of a run.
+type summary struct {
 	Note     string   `json:"note"`
 	Settings settings `json:"settings"`
 	Results  []result `json:"results"`
@@ -103,7 +104,7 @@ func missedLatencyTargets(results []result) (missed []string) {
 	return missed
 }
 
-func (r report) writeTables(out io.Writer) error {
+func (r summary) writeTables(out io.Writer) error {
 	t := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintf(t, "%s\n%d tickets with three comments and two changes each; %d edits of each kind.\n\n", r.Note, r.Settings.Tickets, r.Settings.Edits)
 	row := func(label, target string, cell func(result) string) {

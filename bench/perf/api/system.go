@@ -33,7 +33,7 @@ func (s *system) close() {
 	s.http.Close()
 }
 
-// config returns the settings of an agent that polls only when it is asked to.
+// config returns the settings of an agent that polls only on request.
 func (s *system) config() rig.System {
 	d := s.Definition
 	return rig.System{
@@ -98,10 +98,10 @@ func (s *system) content() (lines []string) {
 	return lines
 }
 
-// editKind is one thing that a person does to a seeded ticket.
+// editKind is one kind of user edit to a seeded ticket.
 type editKind struct {
 	name string
-	// field is that of the ticket pact.
+	// field is the name in the ticket pact.
 	field string
 	apply func(simkit.Tracker, connectors.Key) error
 }

@@ -9,39 +9,39 @@ import (
 	"github.com/entente-sync/entente/bench/perf/report"
 )
 
-func TestTable(t *testing.T) {
+func TestTableVerdicts(t *testing.T) {
 	load, peers := &report.Run{}, &report.Run{}
 	load.Add("ceiling", "ops/s", 400)
 	load.Add("merged", "ops/s", 100)
 	load.Add("p99 at 1 k ops/s, leader", "ms", 1.5)
 	load.Add("restart after kill -9 until ready", "s", 3.1)
-	load.Add("merged, "+report.Short(1e7)+" registers", "ops/s", 90) // as bench/perf/hub names it
+	load.Add("merged, "+report.Short(1e7)+" registers", "ops/s", 90) // the label that bench/perf/hub generates
 	load.Add("merged, "+report.Short(1e5)+" registers", "ops/s", 100)
-	load.Add("memory a register at rest, "+report.Short(1e7)+" registers", "B", 99)
-	peers.Add("ours, batches of 256", "ops/s", 100)
+	load.Add("memory per register at rest, "+report.Short(1e7)+" registers", "B", 99)
+	peers.Add("Entente, batches of 256", "ops/s", 100)
 	peers.Add("etcd, put", "ops/s", 5)
 	peers.Add("etcd, transactions", "ops/s", 20)
 	got := map[string]string{}
-	for line := range strings.Lines(Table(load, peers)) {
+	for line := range strings.Lines(table(load, peers)) {
 		cells := strings.Split(line, "|")
 		got[strings.TrimSpace(cells[1])] = strings.TrimSpace(cells[5]) + " " + strings.TrimSpace(cells[6])
 	}
-	for what, want := range map[string]string{
+	for name, want := range map[string]string{
 		"merged ops/s, 256-op batches, 4 publishers, 1 subscriber, 1 M registers": "0.25 gate",
-		"ratio to etcd's best":                             "5 gate",
-		"publish to subscriber, p99 at 1 k ops/s, leader":  "1.50 goal",
-		"throughput at 10 M registers relative to 100 k":   "0.90 goal",
-		"resident memory a register, 10 M, values on disk": "99 goal",
-		"restart to serving, 1 M registers":                "3.10 **missed**",
-		"ratio to PostgreSQL with standby":                 " not measured",
+		"ratio to etcd's best":                               "5 gate",
+		"publish to subscriber, p99 at 1 k ops/s, leader":    "1.50 goal",
+		"throughput at 10 M registers relative to 100 k":     "0.90 goal",
+		"resident memory per register, 10 M, values on disk": "99 goal",
+		"restart to serving, 1 M registers":                  "3.10 **missed**",
+		"ratio to PostgreSQL with standby":                   " not measured",
 	} {
-		if got[what] != want {
-			t.Errorf("%s: %q, want %q", what, got[what], want)
+		if got[name] != want {
+			t.Errorf("%s: %q, want %q", name, got[name], want)
 		}
 	}
 }
 
-func TestPage(t *testing.T) {
+func TestRunUpdatesPage(t *testing.T) {
 	dir := t.TempDir()
 	page, load := filepath.Join(dir, "p.md"), filepath.Join(dir, "load.json")
 	if err := os.WriteFile(page, []byte("<!-- goals -->\n<!-- end goals -->\n"), 0o600); err != nil {
@@ -66,6 +66,6 @@ func TestPage(t *testing.T) {
 		t.Errorf("%v\n%s", err, text)
 	}
 	if run(nil) == nil {
-		t.Error("no arguments are accepted")
+		t.Error("run accepted an empty argument list")
 	}
 }

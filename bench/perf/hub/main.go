@@ -1,7 +1,7 @@
-// Command load measures a hub: three nodes in processes of their own on this
-// machine, over loopback with mutual TLS, on the disk below -dir, with load from
-// this process through the agents' client. The unit of every throughput is R, what
-// the same raft commits under an idle state machine in the same round.
+// Command hub benchmarks a hub of three nodes, each in its own process on this machine, with mutual
+// TLS over loopback and data below -dir. This process generates the load with the agents' client.
+// Throughput is also reported relative to R, the rate at which the same Raft setup commits with a
+// no-op state machine in the same round. See docs/performance.md.
 package main
 
 import (
@@ -9,11 +9,10 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
@@ -21,34 +20,29 @@ import (
 )
 
 func main() {
-	nodes.Child()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
-	if err := run(ctx, os.Args[1:], os.Stdout); err != nil {
-		fmt.Fprintln(os.Stderr, "load:", err)
-		os.Exit(1)
-	}
+	nodes.RunIfChild()
+	report.Main("hub", run)
 }
 
-// settings of one measurement.
+// settings are the flags of one run.
 type settings struct {
-	Rounds    int           `json:"rounds"`
+	report.Flags
 	Nodes     int           `json:"nodes"`
 	Registers int           `json:"registers"`
 	Writers   int           `json:"publishers"`
-	Window    time.Duration `json:"window_ns"` // of each throughput and latency
+	Window    time.Duration `json:"window_ns"` // duration of each throughput and latency measurement
 	Contested int           `json:"contested_one_in"`
 	Seed      uint64        `json:"seed"`
 	Parts     string        `json:"parts"`
 
-	dir, json, markdown, profile, scale string
-	checkpoint, warmUp, idle            time.Duration
+	profile, scale           string
+	checkpoint, warmUp, idle time.Duration
 }
 
-// allParts in the order of a round.
-const allParts = "core,ceiling," + filledParts + ",neighbour,scale"
+// allParts lists the parts in the order in which they run.
+const allParts = "core,ceiling," + filledParts + ",neighbor,scale"
 
-// filledParts are measured on one hub, which is filled first.
+// filledParts share one hub, which is filled first.
 const filledParts = "throughput,latency,fanout,contested,catchup,restart,idle,snapshot"
 
 func (s *settings) has(part string) bool {
@@ -57,74 +51,69 @@ func (s *settings) has(part string) bool {
 
 func parse(args []string) (*settings, error) {
 	s := &settings{Writers: 4, Nodes: 3}
-	f := flag.NewFlagSet("load", flag.ContinueOnError)
-	f.IntVar(&s.Rounds, "rounds", 3, "rounds; figures are medians")
-	f.IntVar(&s.Registers, "registers", 1_000_000, "distinct registers")
-	f.DurationVar(&s.Window, "window", 5*time.Second, "of each measurement")
-	f.DurationVar(&s.warmUp, "warm-up", time.Second, "before each measurement")
-	f.DurationVar(&s.idle, "idle", 25*time.Second, "without work before memory at rest is read: a hub gives back what it does not need each 10 s")
-	f.StringVar(&s.scale, "scale", "10000,100000,10000000", "in the scale part, other numbers of registers; more than 2 million in one round only")
-	f.IntVar(&s.Contested, "contested", 100, "in the contested part, one op in so many is concurrent with another")
-	f.DurationVar(&s.checkpoint, "checkpoint", 0, "longest time between checkpoints; default the product's")
-	f.Uint64Var(&s.Seed, "seed", 1, "of the workload")
-	f.StringVar(&s.Parts, "parts", allParts, "what to measure")
-	f.StringVar(&s.dir, "dir", "", "where the nodes' directories go, for as long as it takes; default a temporary one")
-	f.StringVar(&s.json, "json", "", "file for all figures")
-	f.StringVar(&s.markdown, "markdown", "", "file whose table to replace")
+	f := flag.NewFlagSet("hub", flag.ContinueOnError)
+	f.IntVar(&s.Registers, "registers", 1_000_000, "number of registers")
+	f.DurationVar(&s.Window, "window", 5*time.Second, "duration of each measurement")
+	f.DurationVar(&s.warmUp, "warm-up", time.Second, "warm-up time before each measurement")
+	f.DurationVar(&s.idle, "idle", 25*time.Second, "idle time before memory at rest is measured; a hub releases unused memory every 10 s")
+	f.StringVar(&s.scale, "scale", "10000,100000,10000000", "register counts for the scale part; those above 2 million run only in the first round")
+	f.IntVar(&s.Contested, "contested", 100, "in the contested part, one in this many ops is concurrent with another")
+	f.DurationVar(&s.checkpoint, "checkpoint", 0, "checkpoint interval (default: the hub's)")
+	f.Uint64Var(&s.Seed, "seed", 1, "seed of the workload")
+	f.StringVar(&s.Parts, "parts", allParts, "parts to run, separated by commas")
 	f.StringVar(&s.profile, "profile", "", "directory for CPU and heap profiles of every node")
-	if err := f.Parse(args); err != nil {
+	if err := s.Parse(f, args); err != nil {
 		return nil, err
-	}
-	if f.NArg() > 0 {
-		return nil, fmt.Errorf("unexpected argument %q", f.Arg(0))
 	}
 	for _, part := range strings.Split(s.Parts, ",") {
 		if !strings.Contains(","+allParts+",", ","+part+",") {
-			return nil, fmt.Errorf("unknown part %q, there are %s", part, allParts)
+			return nil, fmt.Errorf("unknown part %q; choose from %s", part, allParts)
 		}
 	}
-	if s.Rounds < 1 || s.Window <= 0 {
-		return nil, errors.New("rounds and window must be positive")
+	if s.Window <= 0 {
+		return nil, errors.New("-window must be positive")
 	}
 	return s, nil
 }
 
-func run(ctx context.Context, args []string, out *os.File) error {
+func run(ctx context.Context, args []string, out io.Writer) error {
 	s, err := parse(args)
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp(s.dir, "entente-load-")
+	r := &report.Run{
+		Benchmark: "bench/perf/hub", Settings: s,
+		Durability: "fsync on a majority of 3 nodes before each ack",
+	}
+	dir, err := s.Begin(r)
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	r := &report.Run{
-		What: "bench/perf/hub", Settings: s,
-		Durability: "fsync on a majority of 3 nodes before each ack",
-	}
-	if r.Machine, err = report.ThisMachine(dir); err != nil {
-		return err
-	}
-	if !r.Machine.OnDisk() {
-		r.Durability = "NONE: the directories are on " + r.Machine.FileSystem
-	}
 	for i := range s.Rounds {
 		fmt.Fprintf(os.Stderr, "round %d of %d\n", i+1, s.Rounds)
-		if err := undisturbed(ctx, s, r, filepath.Join(dir, "now")); err != nil {
+		if err := roundWithRetry(ctx, s, r, filepath.Join(dir, "round")); err != nil {
 			return fmt.Errorf("round %d: %w", i+1, err)
 		}
 		s.scale = withoutLarge(s.scale)
 	}
-	text := tables(s, r)
-	fmt.Fprint(out, text)
-	if s.json != "" {
-		if err := r.WriteJSON(s.json); err != nil {
-			return err
+	return s.Write(out, r, "load", table(s, r))
+}
+
+// table formats the figures as Markdown.
+func table(s *settings, r *report.Run) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s.\n%d nodes, %d publishers, %s registers, %d rounds, windows of %s. Durability: %s.\n\n",
+		r.Machine, s.Nodes, s.Writers, report.Short(float64(s.Registers)), s.Rounds, s.Window, r.Durability)
+	rows := [][]string{{"metric", "median", "spread", "of R"}}
+	ceiling := r.Figure("ceiling")
+	for _, f := range r.Figures {
+		share := ""
+		if ceiling != nil && f.Unit == "ops/s" {
+			share = fmt.Sprintf("%.2f", f.Median/ceiling.Median)
 		}
+		rows = append(rows, []string{f.Name, f.String(), f.FormatSpread(), share})
 	}
-	if s.markdown != "" {
-		return report.Insert(s.markdown, "load", text)
-	}
-	return nil
+	b.WriteString(report.Table(rows))
+	return b.String()
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,25 +16,20 @@ import (
 	"github.com/entente-sync/entente/bench/perf/report"
 )
 
-// TestSmall runs every part over real processes, small: the figures mean
-// nothing, and every register holds what it must.
+// TestSmall runs the benchmark with few registers. The figures are meaningless, but every register
+// must have the expected value.
 func TestSmall(t *testing.T) {
 	dir := t.TempDir()
 	doc, figures := filepath.Join(dir, "doc.md"), filepath.Join(dir, "figures.json")
 	if err := os.WriteFile(doc, []byte("before\n<!-- load -->\nold\n<!-- end load -->\nafter\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := os.Create(filepath.Join(dir, "out"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer out.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), setupMax)
+	ctx, cancel := context.WithTimeout(t.Context(), setupTimeout)
 	defer cancel()
-	err = run(ctx, []string{
+	err := run(ctx, []string{
 		"-dir", dir, "-rounds", "1", "-registers", "2000", "-window", "100ms", "-warm-up", "100ms", "-idle", "0s", "-checkpoint", "200ms",
 		"-parts", strings.TrimPrefix(allParts, "core,"), "-scale", "3000", "-json", figures, "-markdown", doc,
-	}, out)
+	}, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,9 +42,9 @@ func TestSmall(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{
-		"ceiling", "fill", "merged", "p99 at half of maximum, follower", "catch-up of a newcomer", "burst to 100 subscribers",
-		"restart after kill -9 until ready", "memory a register at rest", "restore, from the file to disk and memory", "merged, 3000 registers",
-		"p99 beside a flood, over alone",
+		"ceiling", "fill", "merged", "p99 at half of maximum, follower", "catch-up of a new subscriber", "burst to 100 subscribers",
+		"restart after kill -9 until ready", "memory per register at rest", "restore, from the file to disk and memory", "merged, 3000 registers",
+		"p99 during a flood, relative to alone",
 	} {
 		if f := r.Figure(name); f == nil || f.Median <= 0 {
 			t.Errorf("%s: %+v", name, f)
@@ -59,39 +55,38 @@ func TestSmall(t *testing.T) {
 	}
 	if got := string(text); !strings.HasPrefix(got, "before\n") || !strings.HasSuffix(got, "after\n") ||
 		strings.Contains(got, "old") || !strings.Contains(got, "| merged ") {
-		t.Errorf("the page became\n%s", got)
+		t.Errorf("unexpected page:\n%s", got)
 	}
-	left, err := filepath.Glob(filepath.Join(dir, "entente-load-*"))
+	left, err := filepath.Glob(filepath.Join(dir, "entente-bench-*"))
 	if err != nil || len(left) > 0 {
-		t.Errorf("left behind: %v, %v", left, err)
+		t.Errorf("temporary directories remain: %v, %v", left, err)
 	}
 }
 
-// A window lasts until everybody has got something, however slow the load is.
-func TestWindowLastsUntilSomethingArrived(t *testing.T) {
+func TestWindowIsExtendedUntilSamplesArrive(t *testing.T) {
 	var early, late client.Latencies
 	early.Add(time.Millisecond)
 	go func() {
 		time.Sleep(50 * time.Millisecond)
 		late.Add(time.Millisecond)
 	}()
-	if err := gather(t.Context(), time.Millisecond, &early, &late); err != nil || late.Count() == 0 {
+	if err := waitForSamples(t.Context(), time.Millisecond, &early, &late); err != nil || late.Count() == 0 {
 		t.Errorf("%v, %d samples", err, late.Count())
 	}
 	ended, end := context.WithCancel(t.Context())
 	end()
-	if err := gather(ended, 0, &client.Latencies{}); err == nil {
-		t.Error("nothing arrived, and nobody says so")
+	if err := waitForSamples(ended, 0, &client.Latencies{}); err == nil {
+		t.Error("no error although no sample arrived")
 	}
 }
 
-func TestMergeCoreIsRead(t *testing.T) {
+func TestParseMergeCore(t *testing.T) {
 	var r report.Run
-	err := readCore(&r, "cpu: x\nBenchmarkApply-2  \t 1000\t  1500.5 ns/op\t 660000 ops/s\t 300 B/op\t 2 allocs/op\nPASS\n")
-	if err != nil || r.Figure("merge core").Median != 1500.5 || r.Figure("merge core's allocations").Median != 2 {
+	err := parseMergeCore(&r, "cpu: x\nBenchmarkApply-2  \t 1000\t  1500.5 ns/op\t 660000 ops/s\t 300 B/op\t 2 allocs/op\nPASS\n")
+	if err != nil || r.Figure("merge core").Median != 1500.5 || r.Figure("merge core allocations").Median != 2 {
 		t.Errorf("%v, %+v", err, r.Figures)
 	}
-	if readCore(&r, "PASS\n") == nil {
-		t.Error("no benchmark is accepted")
+	if parseMergeCore(&r, "PASS\n") == nil {
+		t.Error("parseMergeCore accepted output without a result")
 	}
 }

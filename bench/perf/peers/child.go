@@ -10,13 +10,13 @@ import (
 
 const envChild = "ENTENTE_PEERS_CHILD"
 
-// node is what a child is told: one node of three of an embedded server.
+// node configures a child process that runs one of three embedded servers.
 type node struct {
 	Kind       string // "etcd" or "nats"
 	Number     int
 	Dir        string
-	Clients    []int // ports of all nodes, for clients
-	Peers      []int // and for each other
+	Clients    []int // client ports of all nodes
+	Peers      []int // peer ports of all nodes
 	SyncAlways bool
 }
 
@@ -36,8 +36,8 @@ func (n node) command() (*exec.Cmd, error) {
 	return cmd, nil
 }
 
-// child runs a node and never returns, if this process was started as one.
-func child() {
+// runIfChild returns at once in the parent. In a child process it runs the node and never returns.
+func runIfChild() {
 	text := os.Getenv(envChild)
 	if text == "" {
 		return
@@ -58,7 +58,7 @@ func child() {
 	os.Exit(1)
 }
 
-// startThree runs three nodes in processes of their own.
+// startThree starts three nodes, each in its own process, and returns their client ports.
 func startThree(p *processes, kind string, syncAlways bool) (clients []int, err error) {
 	ports, err := freePorts(6)
 	if err != nil {

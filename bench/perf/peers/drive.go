@@ -11,25 +11,26 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
-// store is a running peer, for many goroutines at once.
+// store is a running system under test. It is safe for concurrent use.
 type store interface {
-	// Apply returns when ops, all of one writer, are as durable as the row says.
+	// Apply writes ops of one writer, and returns when they have the system's stated durability.
 	Apply(ctx context.Context, ops []workload.Op) error
 }
 
-// merging is a store that keeps the winner whatever the order of arrival.
-type merging interface {
+// mergingStore is a store that keeps the winning version regardless of arrival order.
+type mergingStore interface {
 	store
 	Read(ctx context.Context, register uint32) (workload.Version, error)
 }
 
-// load is how a store is driven.
+// load is the concurrency and batch size for a store.
 type load struct {
-	clients int // goroutines with one Apply under way each
-	batch   int // ops of each Apply
+	clients int // goroutines, each with one Apply in flight
+	batch   int // ops per Apply
 }
 
 const (
@@ -37,14 +38,14 @@ const (
 	readSample = 500
 )
 
-// writer hands one writer's ops to several clients.
+// writer shares one op generator between clients.
 type writer struct {
 	mu sync.Mutex
 	w  *workload.Writer
 }
 
-// take fills ops; fewer at the end of the fill.
-func (w *writer) take(ops []workload.Op) []workload.Op {
+// next fills ops and returns them. The last batch of the fill may be shorter.
+func (w *writer) next(ops []workload.Op) []workload.Op {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	filling := !w.w.Filled()
@@ -63,7 +64,7 @@ func (w *writer) filled() bool {
 	return w.w.Filled()
 }
 
-// drive fills the store, measures one window of full load, and checks a sample.
+// drive fills the store, measures one window at full load, and verifies a sample of registers.
 func drive(ctx context.Context, s *settings, to store, l load) (float64, error) {
 	shape := s.shape()
 	writers := make([]*writer, shape.Writers)
@@ -71,7 +72,7 @@ func drive(ctx context.Context, s *settings, to store, l load) (float64, error) 
 		writers[i] = &writer{w: shape.Writer(i)}
 	}
 	var acked atomic.Int64
-	// The context of apply ends with the first client that fails.
+	// The context that apply returns is canceled when a client fails.
 	apply := func(more func(w *writer) bool) (context.Context, func() error) {
 		group, ctx := errgroup.WithContext(ctx)
 		for i := range l.clients {
@@ -79,7 +80,7 @@ func drive(ctx context.Context, s *settings, to store, l load) (float64, error) 
 			group.Go(func() error {
 				ops := make([]workload.Op, l.batch)
 				for more(w) {
-					batch := w.take(ops)
+					batch := w.next(ops)
 					if len(batch) == 0 {
 						continue
 					}
@@ -99,7 +100,7 @@ func drive(ctx context.Context, s *settings, to store, l load) (float64, error) 
 	}
 	var stopped atomic.Bool
 	applying, wait := apply(func(*writer) bool { return !stopped.Load() })
-	rate, err := window(applying, s.Window, &acked)
+	rate, err := measureWindow(applying, s.Window, &acked)
 	stopped.Store(true)
 	if err := wait(); err != nil {
 		return 0, err
@@ -107,29 +108,29 @@ func drive(ctx context.Context, s *settings, to store, l load) (float64, error) 
 	if err != nil {
 		return 0, err
 	}
-	return rate, check(ctx, shape, writers, to)
+	return rate, verify(ctx, shape, writers, to)
 }
 
-// window lasts for d, and until something was acked.
-func window(ctx context.Context, d time.Duration, acked *atomic.Int64) (float64, error) {
-	if err := pause(ctx, warmUp); err != nil {
+// measureWindow returns the ops per second over d, extended until an op is acked.
+func measureWindow(ctx context.Context, d time.Duration, acked *atomic.Int64) (float64, error) {
+	if err := nodes.Sleep(ctx, warmUp); err != nil {
 		return 0, err
 	}
 	began, before := time.Now(), acked.Load()
-	if err := pause(ctx, d); err != nil {
+	if err := nodes.Sleep(ctx, d); err != nil {
 		return 0, err
 	}
 	for acked.Load() == before {
-		if err := pause(ctx, 10*time.Millisecond); err != nil {
+		if err := nodes.Sleep(ctx, 10*time.Millisecond); err != nil {
 			return 0, err
 		}
 	}
 	return float64(acked.Load()-before) / time.Since(began).Seconds(), nil
 }
 
-// check reads a sample of a store that merges.
-func check(ctx context.Context, shape workload.Shape, writers []*writer, to store) error {
-	m, ok := to.(merging)
+// verify reads back a sample of registers if the store is a mergingStore.
+func verify(ctx context.Context, shape workload.Shape, writers []*writer, to store) error {
+	m, ok := to.(mergingStore)
 	if !ok {
 		return nil
 	}
@@ -137,22 +138,22 @@ func check(ctx context.Context, shape workload.Shape, writers []*writer, to stor
 	for _, w := range writers {
 		all = append(all, w.w)
 	}
-	draw := rand.New(rand.NewPCG(shape.Seed, 1))
+	random := rand.New(rand.NewPCG(shape.Seed, 1))
 	for range readSample {
-		register := uint32(draw.IntN(shape.Registers))
+		register := uint32(random.IntN(shape.Registers))
 		got, err := m.Read(ctx, register)
 		if err != nil {
 			return fmt.Errorf("read back: %w", err)
 		}
 		if want := workload.Winner(all, register); got != want {
-			return fmt.Errorf("register %s holds %+v, want %+v", shape.Key(register), got, want)
+			return fmt.Errorf("register %s has %+v, want %+v", shape.Key(register), got, want)
 		}
 	}
 	return nil
 }
 
-// versionBytes is the head of every stored value: stamp, writer. They sort as
-// versions do.
+// versionBytes is the length of the stamp and writer that start each stored value. With this
+// prefix, values sort in version order.
 const versionBytes = 9
 
 func encode(op *workload.Op) []byte {
@@ -164,16 +165,7 @@ func encode(op *workload.Op) []byte {
 
 func decode(b []byte) (workload.Version, error) {
 	if len(b) != versionBytes+workload.ValueBytes {
-		return workload.Version{}, fmt.Errorf("value of %d bytes", len(b))
+		return workload.Version{}, fmt.Errorf("unexpected value length %d", len(b))
 	}
 	return workload.Version{Stamp: binary.BigEndian.Uint64(b), Writer: int(b[8])}, nil
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

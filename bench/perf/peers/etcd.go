@@ -15,11 +15,11 @@ import (
 )
 
 func etcdSystems() []system {
-	row := func(name string, make func(*etcd) store, l load) system {
+	row := func(name string, with func(*etcd) store, l load) system {
 		return system{
 			name: "etcd, " + name, nodes: 3, durability: majority,
 			measure: func(ctx context.Context, s *settings, dir string) (float64, error) {
-				return measureEtcd(ctx, s, dir, make, l)
+				return measureEtcd(ctx, s, dir, with, l)
 			},
 		}
 	}
@@ -30,7 +30,7 @@ func etcdSystems() []system {
 	}
 }
 
-// etcdNode runs one member for ever.
+// etcdNode runs one member until it fails.
 func etcdNode(n node) error {
 	at := func(port int) url.URL { return url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", port)} }
 	cfg := embed.NewConfig()
@@ -75,7 +75,7 @@ func measureEtcd(ctx context.Context, s *settings, dir string, with func(*etcd) 
 		return 0, err
 	}
 	defer c.Close()
-	for { // until it has a leader
+	for { // wait for a leader
 		try, cancel := context.WithTimeout(ctx, 2*time.Second)
 		_, err := c.Put(try, "ready", "yes")
 		cancel()
@@ -89,7 +89,7 @@ func measureEtcd(ctx context.Context, s *settings, dir string, with func(*etcd) 
 	return drive(ctx, s, with(&etcd{s.shape(), c}), l)
 }
 
-// etcdPut puts, whatever was there: the last to arrive wins.
+// etcdPut writes unconditionally, so the last op to arrive wins.
 type etcdPut struct{ *etcd }
 
 func (e etcdPut) Apply(ctx context.Context, ops []workload.Op) error {
@@ -98,11 +98,11 @@ func (e etcdPut) Apply(ctx context.Context, ops []workload.Op) error {
 		return err
 	}
 	var puts []clientv3.Op
-	at := map[uint32]int{} // etcd takes a key once in a transaction
+	at := map[uint32]int{} // etcd allows each key only once per transaction
 	for i := range ops {
 		op := &ops[i]
 		put := clientv3.OpPut(e.shape.Key(op.Register), string(encode(op)))
-		if j, twice := at[op.Register]; twice {
+		if j, ok := at[op.Register]; ok {
 			puts[j] = put
 			continue
 		}
@@ -113,8 +113,8 @@ func (e etcdPut) Apply(ctx context.Context, ops []workload.Op) error {
 	return err
 }
 
-// etcdSwap puts if what is there is older. Comparing with an absent key is
-// false, hence the second try; values compare as bytes, and so as versions.
+// etcdSwap writes only if the stored value is older; values sort in version order. A comparison
+// with a missing key is false, so a nested transaction handles that case.
 type etcdSwap struct{ *etcd }
 
 func (e etcdSwap) Apply(ctx context.Context, ops []workload.Op) error {
@@ -122,23 +122,22 @@ func (e etcdSwap) Apply(ctx context.Context, ops []workload.Op) error {
 		op := &ops[i]
 		key, value := e.shape.Key(op.Register), string(encode(op))
 		put := clientv3.OpPut(key, value)
-		answer, err := e.client.Txn(ctx).If(clientv3.Compare(clientv3.Value(key), "<", value)).Then(put).
+		_, err := e.client.Txn(ctx).If(clientv3.Compare(clientv3.Value(key), "<", value)).Then(put).
 			Else(clientv3.OpTxn([]clientv3.Cmp{clientv3.Compare(clientv3.Version(key), "=", 0)}, []clientv3.Op{put}, nil)).Commit()
 		if err != nil {
 			return err
 		}
-		_ = answer // older: nothing to do
 	}
 	return nil
 }
 
 func (e etcdSwap) Read(ctx context.Context, register uint32) (workload.Version, error) {
-	answer, err := e.client.Get(ctx, e.shape.Key(register))
+	resp, err := e.client.Get(ctx, e.shape.Key(register))
 	if err != nil {
 		return workload.Version{}, err
 	}
-	if len(answer.Kvs) != 1 {
-		return workload.Version{}, errors.New("key is not there")
+	if len(resp.Kvs) != 1 {
+		return workload.Version{}, errors.New("key not found")
 	}
-	return decode(answer.Kvs[0].Value)
+	return decode(resp.Kvs[0].Value)
 }

@@ -1,12 +1,11 @@
-// Command peers gives the same work (bench/perf/workload) to a hub and to what one
-// might use instead, on this machine, in interleaved rounds: A B C, A B C, ...
-// Every system starts from an empty directory in every round, with each node in a
-// process of its own on loopback, and every register is written once before the
-// window begins. Afterwards a sample of registers is read back from each system that
-// merges, and must hold the workload's winners.
+// Command peers runs the same load (bench/perf/workload) against a hub and against alternative
+// systems on this machine, in interleaved rounds: A B C, A B C, and so on. In every round each
+// system starts with an empty directory, with each node in its own process on loopback. Every
+// register is written once before the window starts. Afterwards, systems that merge by version must
+// return the expected winners for a sample of registers.
 //
-// Ours pays for more than the others: mutual TLS on every connection, and a
-// subscriber that must have received what is counted.
+// The hub does more work than the others: it uses mutual TLS on every connection, and an op counts
+// only once a subscriber has received it.
 package main
 
 import (
@@ -14,11 +13,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
@@ -27,55 +26,41 @@ import (
 )
 
 func main() {
-	nodes.Child()
-	child()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
-	if err := run(ctx, os.Args[1:], os.Stdout); err != nil {
-		fmt.Fprintln(os.Stderr, "peers:", err)
-		os.Exit(1)
-	}
+	nodes.RunIfChild()
+	runIfChild()
+	report.Main("peers", run)
 }
 
-// settings of one comparison.
+// settings are the flags of one run.
 type settings struct {
-	Rounds    int           `json:"rounds"`
+	report.Flags
 	Registers int           `json:"registers"`
 	Window    time.Duration `json:"window_ns"`
 	Seed      uint64        `json:"seed"`
 	Only      string        `json:"only"`
-
-	dir, json, markdown string
 }
 
 func (s *settings) shape() workload.Shape {
-	return workload.Shape{Registers: s.Registers, Writers: workload.WritersMax, Seed: s.Seed}
+	return workload.Shape{Registers: s.Registers, Writers: workload.MaxWriters, Seed: s.Seed}
 }
 
 func parse(args []string) (*settings, error) {
 	s := &settings{}
 	f := flag.NewFlagSet("peers", flag.ContinueOnError)
-	f.IntVar(&s.Rounds, "rounds", 3, "rounds; figures are medians")
-	f.IntVar(&s.Registers, "registers", 20_000, "distinct registers")
-	f.DurationVar(&s.Window, "window", 5*time.Second, "of each measurement")
-	f.Uint64Var(&s.Seed, "seed", 1, "of the workload")
-	f.StringVar(&s.Only, "only", "", "only systems whose names begin with one of these, separated by semicolons")
-	f.StringVar(&s.dir, "dir", "", "where the directories go, for as long as it takes; default a temporary one")
-	f.StringVar(&s.json, "json", "", "file for all figures")
-	f.StringVar(&s.markdown, "markdown", "", "file whose table to replace")
-	if err := f.Parse(args); err != nil {
+	f.IntVar(&s.Registers, "registers", 20_000, "number of registers")
+	f.DurationVar(&s.Window, "window", 5*time.Second, "duration of each measurement")
+	f.Uint64Var(&s.Seed, "seed", 1, "seed of the workload")
+	f.StringVar(&s.Only, "only", "", "run only systems with these name prefixes, separated by semicolons")
+	if err := s.Parse(f, args); err != nil {
 		return nil, err
 	}
-	if f.NArg() > 0 {
-		return nil, fmt.Errorf("unexpected argument %q", f.Arg(0))
-	}
-	if s.Rounds < 1 || s.Window <= 0 {
-		return nil, errors.New("rounds and window must be positive")
+	if s.Window <= 0 {
+		return nil, errors.New("-window must be positive")
 	}
 	return s, s.shape().Validate()
 }
 
-func (s *settings) wants(name string) bool {
+func (s *settings) selects(name string) bool {
 	for _, prefix := range strings.Split(s.Only, ";") {
 		if strings.HasPrefix(name, prefix) {
 			return true
@@ -88,64 +73,52 @@ func (s *settings) wants(name string) bool {
 type system struct {
 	name       string
 	nodes      int
-	durability string // what is on which disks before an answer
-	// missing says why the system cannot be had here, or nil.
+	durability string // which disks are synced before an ack
+	// missing, if set, returns an error if the system is not installed.
 	missing func() error
-	// measure runs it from an empty directory to its end: ops per second.
+	// measure runs the system in an empty directory and returns its ops per second.
 	measure func(ctx context.Context, s *settings, dir string) (float64, error)
 }
 
-// measureMax bounds one system in one round beside its window.
-const measureMax = 3 * time.Minute
+// setupTimeout is the time allowed for one system in one round, in addition to the window.
+const setupTimeout = 3 * time.Minute
 
-func run(ctx context.Context, args []string, out *os.File) error {
+func run(ctx context.Context, args []string, out io.Writer) error {
 	s, err := parse(args)
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp(s.dir, "entente-peers-")
+	r := &report.Run{Benchmark: "bench/perf/peers", Settings: s, Durability: "stated per system"}
+	dir, err := s.Begin(r)
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if err := os.Chmod(dir, 0o755); err != nil { // PostgreSQL is another user
+	if err := os.Chmod(dir, 0o755); err != nil { // PostgreSQL runs as another user
 		return err
 	}
-	r := &report.Run{What: "bench/perf/peers", Settings: s, Durability: "each row's own"}
-	if r.Machine, err = report.ThisMachine(dir); err != nil {
-		return err
-	}
-	all := wanted(s, r)
+	all := selectSystems(s, r)
 	if len(all) == 0 {
-		return fmt.Errorf("no system is called %q", s.Only)
+		return fmt.Errorf("no installed system matches %q", s.Only)
 	}
 	for i := range s.Rounds {
 		for _, system := range all {
 			fmt.Fprintf(os.Stderr, "round %d of %d: %s\n", i+1, s.Rounds, system.name)
-			rate, err := once(ctx, s, system, filepath.Join(dir, "now"))
+			rate, err := measureOnce(ctx, s, system, filepath.Join(dir, "round"))
 			if err != nil {
 				return fmt.Errorf("%s: %w", system.name, err)
 			}
 			r.Add(system.name, "ops/s", rate)
 		}
 	}
-	text := table(s, r, all)
-	fmt.Fprint(out, text)
-	if s.json != "" {
-		if err := r.WriteJSON(s.json); err != nil {
-			return err
-		}
-	}
-	if s.markdown != "" {
-		return report.Insert(s.markdown, "peers", text)
-	}
-	return nil
+	return s.Write(out, r, "peers", table(s, r, all))
 }
 
-// wanted leaves out what is not installed, and says so loudly.
-func wanted(s *settings, r *report.Run) (all []system) {
+// selectSystems returns the systems that match -only. It skips those that are not installed, with a
+// warning and a note.
+func selectSystems(s *settings, r *report.Run) (all []system) {
 	for _, system := range systems() {
-		if !s.wants(system.name) {
+		if !s.selects(system.name) {
 			continue
 		}
 		if system.missing != nil {
@@ -160,15 +133,12 @@ func wanted(s *settings, r *report.Run) (all []system) {
 	return all
 }
 
-func systems() (all []system) {
-	for _, more := range [][]system{ours(), etcdSystems(), natsSystems(), redisSystems(), postgresSystems()} {
-		all = append(all, more...)
-	}
-	return all
+func systems() []system {
+	return slices.Concat(hubSystems(), etcdSystems(), natsSystems(), redisSystems(), postgresSystems())
 }
 
-func once(ctx context.Context, s *settings, system system, dir string) (rate float64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, s.Window+measureMax)
+func measureOnce(ctx context.Context, s *settings, system system, dir string) (rate float64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.Window+setupTimeout)
 	defer cancel()
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return 0, err
@@ -177,23 +147,20 @@ func once(ctx context.Context, s *settings, system system, dir string) (rate flo
 	return system.measure(ctx, s, dir)
 }
 
-// table compares with what ours did in the same rounds.
+// table compares each system with the hub's result in the same rounds.
 func table(s *settings, r *report.Run, all []system) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s.\n%d writers, %s registers, keys of %d and values of %d bytes, %d rounds, windows of %s.\n\n",
-		r.Machine, workload.WritersMax, report.Short(float64(s.Registers)), workload.KeyBytes, workload.ValueBytes, s.Rounds, s.Window)
-	rows := [][]string{{"system", "nodes", "on disk before the answer", "ops/s", "spread", "ours/it"}}
-	hub := r.Figure(oursName)
+		r.Machine, workload.MaxWriters, report.Short(float64(s.Registers)), workload.KeyBytes, workload.ValueBytes, s.Rounds, s.Window)
+	rows := [][]string{{"system", "nodes", "durability before the ack", "ops/s", "spread", "hub/system"}}
+	hub := r.Figure(hubName)
 	for _, system := range all {
 		f, ratio := r.Figure(system.name), ""
 		if hub != nil {
 			ratio = fmt.Sprintf("%.2f", hub.Median/f.Median)
 		}
-		rows = append(rows, []string{system.name, fmt.Sprint(system.nodes), system.durability, report.Short(f.Median), f.Around(), ratio})
+		rows = append(rows, []string{system.name, fmt.Sprint(system.nodes), system.durability, report.Short(f.Median), f.FormatSpread(), ratio})
 	}
 	b.WriteString(report.Table(rows))
-	for _, note := range r.Notes {
-		fmt.Fprintf(&b, "\n%s.\n", note)
-	}
 	return b.String()
 }

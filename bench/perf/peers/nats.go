@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
@@ -31,22 +32,22 @@ func natsSystems() []system {
 	}
 	wide := load{clients: 16, batch: workload.Batch}
 	return []system{
-		row("stream, 1 op a message", natsStream, true, wide), row("stream, 1 op a message", natsStream, false, wide),
-		row("KV, 1 op a message", natsKV, true, wide), row("KV, 1 op a message", natsKV, false, wide),
+		row("stream, 1 op per message", natsStream, true, wide), row("stream, 1 op per message", natsStream, false, wide),
+		row("KV, 1 op per message", natsKV, true, wide), row("KV, 1 op per message", natsKV, false, wide),
 		row("KV, atomic batches of 256", natsBatches, true, wide), row("KV, atomic batches of 256", natsBatches, false, wide),
 	}
 }
 
-// natsKind is what a message means.
+// natsKind selects how JetStream stores messages.
 type natsKind int
 
 const (
-	natsStream  natsKind = iota + 1 // one of many: nothing is merged
-	natsKV                          // the newest of its key: the last to arrive wins
-	natsBatches                     // likewise, 256 at once or none
+	natsStream  natsKind = iota + 1 // append only, without merging
+	natsKV                          // latest message per key; the last to arrive wins
+	natsBatches                     // like natsKV, in atomic batches of 256
 )
 
-// natsNode runs one server for ever.
+// natsNode runs one server until it shuts down.
 func natsNode(n node) error {
 	opts := &server.Options{
 		ServerName: n.name(), Host: "127.0.0.1", Port: n.Clients[n.Number], NoSigs: true,
@@ -99,14 +100,14 @@ func measureNATS(ctx context.Context, s *settings, dir string, kind natsKind, sy
 	if kind != natsStream {
 		cfg.MaxMsgsPerSubject, cfg.AllowDirect, cfg.AllowRollup = 1, true, true
 	}
-	for { // until three servers know each other
+	for { // wait until the cluster has formed
 		try, cancel := context.WithTimeout(ctx, 5*time.Second)
 		_, err := js.CreateStream(try, cfg)
 		cancel()
 		if err == nil {
 			break
 		}
-		if pause(ctx, 200*time.Millisecond) != nil {
+		if nodes.Sleep(ctx, 200*time.Millisecond) != nil {
 			return 0, fmt.Errorf("NATS is not ready: %w%s", err, p.logs())
 		}
 	}
@@ -114,24 +115,24 @@ func measureNATS(ctx context.Context, s *settings, dir string, kind natsKind, sy
 	if err != nil || kind == natsStream {
 		return rate, err
 	}
-	return rate, holds(ctx, js, uint64(s.Registers))
+	return rate, verifyKeyCount(ctx, js, uint64(s.Registers))
 }
 
-// holds checks that there is one message for each key.
-func holds(ctx context.Context, js jetstream.JetStream, keys uint64) error {
+// verifyKeyCount checks that the bucket has one message for each key.
+func verifyKeyCount(ctx context.Context, js jetstream.JetStream, keys uint64) error {
 	stream, err := js.Stream(ctx, "KV_bench")
 	if err != nil {
 		return err
 	}
 	if got := stream.CachedInfo().State.Msgs; got != keys {
-		return fmt.Errorf("the bucket holds %d keys, want %d", got, keys)
+		return fmt.Errorf("the bucket has %d keys, want %d", got, keys)
 	}
 	return nil
 }
 
 func (n *natsStore) Apply(ctx context.Context, ops []workload.Op) error {
 	if n.kind == natsBatches {
-		return n.atomic(ctx, ops)
+		return n.publishAtomic(ctx, ops)
 	}
 	acks := make([]jetstream.PubAckFuture, len(ops))
 	for i := range ops {
@@ -156,8 +157,8 @@ func (n *natsStore) message(op *workload.Op) *nats.Msg {
 	return &nats.Msg{Subject: natsSubject + n.shape.Key(op.Register), Data: encode(op)}
 }
 
-// atomic sends the batch, whose last message commits it and is answered.
-func (n *natsStore) atomic(ctx context.Context, ops []workload.Op) error {
+// publishAtomic sends a batch. Its last message commits the batch and is acknowledged.
+func (n *natsStore) publishAtomic(ctx context.Context, ops []workload.Op) error {
 	id := strconv.FormatUint(n.batch.Add(1), 36)
 	for i := range ops {
 		m := n.message(&ops[i])
@@ -174,7 +175,7 @@ func (n *natsStore) atomic(ctx context.Context, ops []workload.Op) error {
 			return fmt.Errorf("atomic batch: %w", err)
 		}
 		if ack.Stream == "" {
-			return errors.New("atomic batch: no acknowledgement")
+			return errors.New("atomic batch: no acknowledgment")
 		}
 	}
 	return nil

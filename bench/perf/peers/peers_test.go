@@ -13,9 +13,10 @@ import (
 	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
-// memory merges in a map, or in one that keeps what arrives last.
+// memory is a mergingStore in a map. With keepFirst, it wrongly ignores all but the first write of
+// a register.
 type memory struct {
-	forgetful bool
+	keepFirst bool
 
 	mu   sync.Mutex
 	rows map[uint32][]byte
@@ -26,7 +27,7 @@ func (m *memory) Apply(_ context.Context, ops []workload.Op) error {
 	defer m.mu.Unlock()
 	for i := range ops {
 		b := encode(&ops[i])
-		if old := m.rows[ops[i].Register]; m.forgetful && old != nil || bytes.Compare(old, b) > 0 {
+		if old := m.rows[ops[i].Register]; m.keepFirst && old != nil || bytes.Compare(old, b) > 0 {
 			continue
 		}
 		m.rows[ops[i].Register] = b
@@ -40,25 +41,24 @@ func (m *memory) Read(_ context.Context, register uint32) (workload.Version, err
 	return decode(m.rows[register])
 }
 
-// The driver fills, measures, and finds a store that holds something else.
-func TestDrive(t *testing.T) {
+func TestDriveDetectsWrongWinners(t *testing.T) {
 	s := &settings{Registers: 300, Window: 50 * time.Millisecond, Seed: 1}
 	rate, err := drive(t.Context(), s, &memory{rows: map[uint32][]byte{}}, load{clients: 8, batch: 16})
 	if err != nil || rate <= 0 {
 		t.Errorf("%v ops/s, %v", rate, err)
 	}
-	_, err = drive(t.Context(), s, &memory{forgetful: true, rows: map[uint32][]byte{}}, load{clients: 8, batch: 16})
-	if err == nil || !strings.Contains(err.Error(), "holds") {
-		t.Errorf("a store that keeps the first version: %v", err)
+	_, err = drive(t.Context(), s, &memory{keepFirst: true, rows: map[uint32][]byte{}}, load{clients: 8, batch: 16})
+	if err == nil || !strings.Contains(err.Error(), " has ") {
+		t.Errorf("drive = %v, want a mismatch for a store that keeps the first version", err)
 	}
 }
 
-// Encoded values order as versions do, which etcd and Redis rely on.
+// The etcd and Redis stores rely on encoded values sorting in version order.
 func TestEncodedOrder(t *testing.T) {
 	value := make([]byte, workload.ValueBytes)
 	var ops []workload.Op
 	for _, stamp := range []uint64{1, 255, 256, 1 << 40} {
-		for writer := range workload.WritersMax {
+		for writer := range workload.MaxWriters {
 			ops = append(ops, workload.Op{Stamp: stamp, Writer: writer, Value: value})
 		}
 	}
@@ -72,35 +72,35 @@ func TestEncodedOrder(t *testing.T) {
 		}
 	}
 	if _, err := decode([]byte("short")); err == nil {
-		t.Error("a short value is accepted")
+		t.Error("decode accepted a short value")
 	}
 }
 
 func TestTable(t *testing.T) {
 	s := &settings{Rounds: 1, Registers: 100, Window: time.Second}
-	all := []system{{name: oursName, nodes: 3, durability: majority}, {name: "other", nodes: 1, durability: "none"}}
+	all := []system{{name: hubName, nodes: 3, durability: majority}, {name: "other", nodes: 1, durability: "none"}}
 	r := &report.Run{}
-	r.Add(oursName, "ops/s", 300)
+	r.Add(hubName, "ops/s", 300)
 	r.Add("other", "ops/s", 100)
 	if got := table(s, r, all); !strings.Contains(got, "| 3.00 ") || !strings.Contains(got, "| none ") {
 		t.Errorf("%s", got)
 	}
 }
 
-func TestMissingIsSaid(t *testing.T) {
+func TestSystemsAndArgumentsAreValidated(t *testing.T) {
 	if onPath("no-such-program")() == nil {
-		t.Error("a program that is not there is found")
+		t.Error("onPath found a nonexistent program")
 	}
 	names := map[string]bool{}
 	for _, system := range systems() {
 		if names[system.name] || system.durability == "" || system.nodes == 0 {
-			t.Errorf("row %q", system.name)
+			t.Errorf("system %q is a duplicate or incomplete", system.name)
 		}
 		names[system.name] = true
 	}
-	for _, args := range [][]string{{"-rounds", "0"}, {"extra"}, {"-registers", "1"}, {"-only", "nobody"}} {
+	for _, args := range [][]string{{"-rounds", "0"}, {"extra"}, {"-registers", "1"}, {"-only", "unknown"}} {
 		if err := run(t.Context(), args, os.Stdout); err == nil {
-			t.Errorf("%v is accepted", args)
+			t.Errorf("run accepted %v", args)
 		}
 	}
 }

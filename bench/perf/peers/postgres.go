@@ -17,25 +17,26 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
-const pollEvery = 50 * time.Millisecond
+const pollInterval = 50 * time.Millisecond
 
 func postgresSystems() []system {
-	row := func(name string, nodes int, durability string) system {
+	row := func(name string, size int, durability string) system {
 		return system{
-			name: "PostgreSQL, upsert where newer, 256 rows a transaction, " + name, nodes: nodes, durability: durability,
+			name: "PostgreSQL, upsert where newer, 256 rows per transaction, " + name, nodes: size, durability: durability,
 			missing: postgresMissing,
 			measure: func(ctx context.Context, s *settings, dir string) (float64, error) {
-				return measurePostgres(ctx, s, dir, nodes == 2)
+				return measurePostgres(ctx, s, dir, size == 2)
 			},
 		}
 	}
-	return []system{row("one node", 1, "fsync on its one disk"), row("synchronous standby", 2, "fsync on both")}
+	return []system{row("one node", 1, "fsync on one disk"), row("synchronous standby", 2, "fsync on both")}
 }
 
-// postgresBin is where the newest PostgreSQL of the machine has its programs.
+// postgresBin returns the program directory of the newest installed PostgreSQL.
 func postgresBin() (string, error) {
 	found, err := filepath.Glob("/usr/lib/postgresql/*/bin")
 	if err != nil || len(found) == 0 {
@@ -49,8 +50,8 @@ func postgresMissing() error {
 	return err
 }
 
-// postgres is one server or two; as root they run as the user postgres, since
-// they refuse root.
+// postgres is one or two servers. PostgreSQL refuses to run as root, so root starts them as the
+// user postgres.
 type postgres struct {
 	processes
 	bin  string
@@ -125,7 +126,7 @@ func measurePostgres(ctx context.Context, s *settings, dir string, standby bool)
 		return 0, err
 	}
 	defer pool.Close()
-	if err := p.until(ctx, "ready", func() bool { return pool.Ping(ctx) == nil }); err != nil {
+	if err := p.waitFor(ctx, "ready", func() bool { return pool.Ping(ctx) == nil }); err != nil {
 		return 0, err
 	}
 	if standby {
@@ -154,17 +155,17 @@ func (p *postgres) addStandby(ctx context.Context, pool *pgxpool.Pool, ports []i
 			return err
 		}
 	}
-	return p.until(ctx, "synchronous standby", func() bool {
+	return p.waitFor(ctx, "synchronous standby", func() bool {
 		var n int
 		err := pool.QueryRow(ctx, `SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'`).Scan(&n)
 		return err == nil && n == 1
 	})
 }
 
-func (p *postgres) until(ctx context.Context, what string, ok func() bool) error {
+func (p *postgres) waitFor(ctx context.Context, what string, ok func() bool) error {
 	for !ok() {
-		if err := pause(ctx, pollEvery); err != nil {
-			return fmt.Errorf("PostgreSQL: not %s: %w%s", what, err, p.logs())
+		if err := nodes.Sleep(ctx, pollInterval); err != nil {
+			return fmt.Errorf("waiting for PostgreSQL (%s): %w%s", what, err, p.logs())
 		}
 	}
 	return nil
@@ -179,8 +180,7 @@ const postgresUpsert = `INSERT INTO registers SELECT * FROM unnest($1::text[], $
 ON CONFLICT (key) DO UPDATE SET stamp = EXCLUDED.stamp, author = EXCLUDED.author, value = EXCLUDED.value
 WHERE (registers.stamp, registers.author) < (EXCLUDED.stamp, EXCLUDED.author)`
 
-// Apply writes each key once, which one statement demands, and in order of keys,
-// so that no two transactions wait for each other.
+// Apply writes each key once, as a single upsert requires, and in key order to avoid deadlocks.
 func (s *postgresStore) Apply(ctx context.Context, ops []workload.Op) error {
 	newest := map[uint32]*workload.Op{}
 	for i := range ops {

@@ -11,13 +11,13 @@ import (
 	"syscall"
 )
 
-// processes are the nodes of one peer; they end with this process.
+// processes are the nodes of one system. They are killed when this process exits.
 type processes struct {
 	dir  string
 	cmds []*exec.Cmd
 }
 
-// start runs cmd with its output in a file of the directory.
+// start starts cmd with its output in a log file in p.dir.
 func (p *processes) start(name string, cmd *exec.Cmd) error {
 	log, err := os.OpenFile(filepath.Join(p.dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -36,22 +36,22 @@ func (p *processes) start(name string, cmd *exec.Cmd) error {
 	return nil
 }
 
-// kill ends all of them at once.
+// kill kills all processes.
 func (p *processes) kill() {
 	for _, cmd := range p.cmds {
 		_ = cmd.Process.Kill()
-		_ = cmd.Wait() // it was killed
+		_ = cmd.Wait() // always fails after Kill
 	}
 }
 
-// logs returns the end of every log, for an error.
+// logs returns the end of every log file, for use in an error message.
 func (p *processes) logs() string {
-	const bytesMax = 1500
+	const maxBytes = 1500
 	var b strings.Builder
 	files, _ := filepath.Glob(filepath.Join(p.dir, "*.log"))
 	for _, file := range files {
 		text, _ := os.ReadFile(file)
-		fmt.Fprintf(&b, "\n%s:\n%s", filepath.Base(file), text[max(0, len(text)-bytesMax):])
+		fmt.Fprintf(&b, "\n%s:\n%s", filepath.Base(file), text[max(0, len(text)-maxBytes):])
 	}
 	return b.String()
 }
@@ -64,7 +64,7 @@ func freePorts(n int) ([]int, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer l.Close() // all at once, so that none is given twice
+		defer l.Close() // keep all open, so that no port is returned twice
 		address, ok := l.Addr().(*net.TCPAddr)
 		if !ok {
 			return nil, errors.New("no TCP address")
@@ -74,7 +74,7 @@ func freePorts(n int) ([]int, error) {
 	return out, nil
 }
 
-// onPath says what is not installed.
+// onPath returns a function that fails if program is not installed.
 func onPath(program string) func() error {
 	return func() error {
 		_, err := exec.LookPath(program)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
@@ -23,10 +24,10 @@ func redisSystems() []system {
 			},
 		}
 	}
-	return []system{row("always", "fsync on its one disk"), row("everysec", "nothing: fsync once a second")}
+	return []system{row("always", "fsync on one disk"), row("everysec", "none: fsync once a second")}
 }
 
-// redisMerge compares the heads of two values, which sort as versions do.
+// redisMerge compares the version prefixes of the old and the new value.
 var redisMerge = redis.NewScript(`
 local old = redis.call('GET', KEYS[1])
 if not old or string.sub(old, 1, 9) < string.sub(ARGV[1], 1, 9) then
@@ -49,14 +50,14 @@ func measureRedis(ctx context.Context, s *settings, dir, policy string) (float64
 	}
 	cmd := exec.Command("redis-server", "--port", strconv.Itoa(ports[0]), "--bind", "127.0.0.1", "--dir", dir,
 		"--appendonly", "yes", "--appendfsync", policy, "--save", "")
-	cmd.Env = append(os.Environ(), "LC_ALL=C") // Lua compares text by the locale
+	cmd.Env = append(os.Environ(), "LC_ALL=C") // Lua's string comparison depends on the locale
 	if err := p.start("redis", cmd); err != nil {
 		return 0, err
 	}
 	c := redis.NewClient(&redis.Options{Addr: fmt.Sprintf("127.0.0.1:%d", ports[0]), MaxRetries: -1})
 	defer c.Close()
 	for c.Ping(ctx).Err() != nil {
-		if pause(ctx, pollEvery) != nil {
+		if nodes.Sleep(ctx, pollInterval) != nil {
 			return 0, errors.New("Redis is not ready" + p.logs())
 		}
 	}

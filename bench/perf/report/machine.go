@@ -11,27 +11,27 @@ import (
 	"time"
 )
 
-// Machine says where a measurement was taken, without names of hosts or people.
+// Machine describes the hardware and software of a run. It contains no host or user names.
 type Machine struct {
 	CPU        string  `json:"cpu"`
 	Cores      int     `json:"cores"`
 	MemoryGiB  float64 `json:"memory_gib"`
 	Kernel     string  `json:"kernel"`
-	FileSystem string  `json:"file_system"` // of the nodes' directories
-	SyncMicros float64 `json:"sync_us"`     // median of appending 4 KiB and fdatasync there
+	FileSystem string  `json:"file_system"` // of the data directories
+	SyncMicros float64 `json:"sync_us"`     // median time to append 4 KiB and fdatasync
 	Go         string  `json:"go"`
 }
 
-// OnDisk reports whether a sync means anything on the file system.
-func (m Machine) OnDisk() bool { return m.FileSystem != "tmpfs" && m.FileSystem != "ramfs" }
+// onDisk reports whether the file system is persistent.
+func (m Machine) onDisk() bool { return m.FileSystem != "tmpfs" && m.FileSystem != "ramfs" }
 
 func (m Machine) String() string {
-	return fmt.Sprintf("%d cores (%s), %.0f GiB of memory, Linux %s, %s where 4 KiB are appended and synced in %.0f µs, %s",
+	return fmt.Sprintf("%d cores (%s), %.0f GiB of memory, Linux %s, %s (4 KiB append and sync: %.0f µs), %s",
 		m.Cores, m.CPU, m.MemoryGiB, m.Kernel, m.FileSystem, m.SyncMicros, m.Go)
 }
 
-// ThisMachine looks around; the nodes' directories are below dir.
-func ThisMachine(dir string) (Machine, error) {
+// describeMachine describes this machine and the file system that contains dir.
+func describeMachine(dir string) (Machine, error) {
 	m := Machine{CPU: cpuModel(), Cores: runtime.NumCPU(), Go: runtime.Version(), FileSystem: "unknown file system"}
 	if kib := Meminfo("MemTotal"); kib > 0 {
 		m.MemoryGiB = float64(kib) / (1 << 20)
@@ -65,7 +65,7 @@ func cpuModel() string {
 	return runtime.GOARCH
 }
 
-// Meminfo returns a line of /proc/meminfo, in KiB; 0 if there is none.
+// Meminfo returns a value of /proc/meminfo in KiB, or 0 if it is unavailable.
 func Meminfo(key string) int64 {
 	text, err := os.ReadFile("/proc/meminfo")
 	if err != nil {
@@ -73,8 +73,8 @@ func Meminfo(key string) int64 {
 	}
 	for line := range strings.Lines(string(text)) {
 		name, value, _ := strings.Cut(line, ":")
-		if words := strings.Fields(value); name == key && len(words) > 0 {
-			kib, _ := strconv.ParseInt(words[0], 10, 64) // 0 says unknown
+		if fields := strings.Fields(value); name == key && len(fields) > 0 {
+			kib, _ := strconv.ParseInt(fields[0], 10, 64) // 0 means unknown
 			return kib
 		}
 	}

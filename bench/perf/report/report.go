@@ -1,5 +1,5 @@
-// Package report holds the figures of a measurement in rounds, and says them as
-// tables and JSON: medians, with the spread of the rounds beside them.
+// Package report collects benchmark results over several rounds, and writes their medians and
+// spreads as Markdown tables and JSON.
 package report
 
 import (
@@ -11,24 +11,24 @@ import (
 	"strings"
 )
 
-// Figure is one measure, once for each round.
+// Figure is one metric, with a value for each round.
 type Figure struct {
 	Name   string    `json:"name"`
 	Unit   string    `json:"unit"`
 	Rounds []float64 `json:"rounds"`
 	Median float64   `json:"median"`
-	// Spread is how far the farthest round is from the median, as a share of it.
+	// Spread is the largest distance of a round from the median, as a fraction of the median.
 	Spread float64 `json:"spread"`
 }
 
-// Run is one measurement.
+// Run is the result of one benchmark run.
 type Run struct {
-	What       string    `json:"what"`
+	Benchmark  string    `json:"benchmark"`
 	Machine    Machine   `json:"machine"`
-	Durability string    `json:"durability"` // what had to be on which disks before an ack
+	Durability string    `json:"durability"` // which disks are synced before an ack
 	Settings   any       `json:"settings"`
 	Figures    []*Figure `json:"figures"`
-	// Notes tell what was not measured, and why.
+	// Notes explain skipped or repeated measurements.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -43,7 +43,7 @@ func (r *Run) Add(name, unit string, value float64) {
 	f.Median, f.Spread = summary(f.Rounds)
 }
 
-// Merge adds everything that another run measured.
+// Merge adds the figures and notes of another run.
 func (r *Run) Merge(other *Run) {
 	for _, f := range other.Figures {
 		for _, v := range f.Rounds {
@@ -65,7 +65,7 @@ func (r *Run) Figure(name string) *Figure {
 	return nil
 }
 
-// Note adds a note once.
+// Note adds a note, unless it is already present.
 func (r *Run) Note(format string, args ...any) {
 	if note := fmt.Sprintf(format, args...); !slices.Contains(r.Notes, note) {
 		r.Notes = append(r.Notes, note)
@@ -91,7 +91,7 @@ func (r *Run) WriteJSON(file string) error {
 	return os.WriteFile(file, append(text, '\n'), 0o644)
 }
 
-// Table returns rows as a Markdown table; the first row is its head.
+// Table formats rows as a Markdown table. The first row is the header.
 func Table(rows [][]string) string {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
@@ -122,7 +122,7 @@ func Table(rows [][]string) string {
 	return b.String()
 }
 
-// Short says a value with three digits or so, and k or M.
+// Short formats v with about three significant digits, using the suffixes k and M.
 func Short(v float64) string {
 	switch a := math.Abs(v); {
 	case a >= 999_500:
@@ -145,19 +145,19 @@ func digits(v float64) string {
 	}
 }
 
-// String says the median with its unit.
+// String returns the median with its unit.
 func (f *Figure) String() string { return Short(f.Median) + " " + f.Unit }
 
-// Around says the spread, "± 7 %"; nothing of a single round.
-func (f *Figure) Around() string {
+// FormatSpread returns the spread, such as "± 7 %", or "one round".
+func (f *Figure) FormatSpread() string {
 	if len(f.Rounds) < 2 {
 		return "one round"
 	}
 	return fmt.Sprintf("± %.0f %%", 100*f.Spread)
 }
 
-// Insert puts text between the lines <!-- name --> and <!-- end name --> of a
-// Markdown file, which must be there.
+// Insert replaces the text between the lines <!-- name --> and <!-- end name --> of a Markdown
+// file. It fails if either line is missing.
 func Insert(file, name, text string) error {
 	old, err := os.ReadFile(file)
 	if err != nil {

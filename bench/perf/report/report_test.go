@@ -19,7 +19,7 @@ func TestMedianAndSpread(t *testing.T) {
 	if x.Median != 100 || x.Spread != 0.3 || y.Median != 3 || len(r.Figures) != 2 || r.Figure("z") != nil {
 		t.Errorf("%+v, %+v", x, y)
 	}
-	if got := x.String() + " " + x.Around(); got != "100 ops/s ± 30 %" {
+	if got := x.String() + " " + x.FormatSpread(); got != "100 ops/s ± 30 %" {
 		t.Error(got)
 	}
 }
@@ -30,7 +30,7 @@ func TestShort(t *testing.T) {
 		555_555: "556 k", 999_600: "1.00 M", 1_080_000: "1.08 M",
 	} {
 		if got := report.Short(v); got != want {
-			t.Errorf("%v is said as %q, want %q", v, got, want)
+			t.Errorf("Short(%v) = %q, want %q", v, got, want)
 		}
 	}
 }
@@ -48,7 +48,7 @@ func TestInsert(t *testing.T) {
 	if err := os.WriteFile(file, []byte("a\n<!-- load -->\n<!-- end load -->\nb\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // again: the same
+	for range 2 { // Insert is idempotent
 		if err := report.Insert(file, "load", "| t |\n"); err != nil {
 			t.Fatal(err)
 		}
@@ -58,6 +58,6 @@ func TestInsert(t *testing.T) {
 		t.Errorf("%q, %v", text, err)
 	}
 	if report.Insert(file, "peers", "x") == nil {
-		t.Error("a page without the place is accepted")
+		t.Error("Insert accepted a page without markers")
 	}
 }

@@ -37,7 +37,7 @@ func TestBench(t *testing.T) {
 		p.converge()
 	}
 
-	// Commit times make the latency independent of how often the test looks.
+	// Commit times make the latency independent of the test's polling interval.
 	var latencies []time.Duration
 	id := p.globex.count("SELECT id FROM customers WHERE name = 'c1'")
 	const commitSQL = "SELECT (extract(epoch FROM pg_xact_commit_timestamp(xmin)) * 1e6)::bigint FROM customers WHERE id = $1"

@@ -72,7 +72,8 @@ func TestChangedPrimaryKeyStopsTheTable(t *testing.T) {
 func TestReusedKeyIsHeld(t *testing.T) {
 	t.Parallel()
 	inEachMode(t, func(p *pair) {
-		// ann is loaded as she was, zed takes bob's id, and the natural key vouches for the stock row.
+		// ann is reloaded unchanged, zed gets bob's id, and the stock row is identified by its
+		// natural key.
 		p.acme.exec(`TRUNCATE customers, stock RESTART IDENTITY;
 			INSERT INTO customers (name, seats, tags) VALUES ('ann', 2, '{a}'), ('zed', 99, NULL), ('cy', 7, NULL);
 			INSERT INTO stock VALUES ('east', 'a', 'B2', 10)`)
@@ -86,7 +87,7 @@ func TestReusedKeyIsHeld(t *testing.T) {
 			p.Fatal("a held row was synced\n", p.describe())
 		}
 
-		// The remedies of the documentation page.
+		// Apply the fixes that the documentation page recommends.
 		for _, h := range holds {
 			if h.Key == "3" {
 				_, err := p.acme.agent.Admin().ResolveHolds(p.Context(), &adminv1.ResolveHoldsRequest{

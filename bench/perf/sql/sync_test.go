@@ -65,7 +65,7 @@ func TestExample(t *testing.T) {
 	p.converge()
 	p.want("SELECT quantity FROM stock WHERE sku = 'globex'", 7)
 
-	// Edits that are made while a slot is lost arrive by the new listing.
+	// Edits that are made while the replication slot is missing are found by a new full listing.
 	p.globex.stop()
 	p.await("the slots to be dropped", 20*time.Millisecond, func() bool {
 		_, err := p.globex.db.Admin.Exec(t.Context(), "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
@@ -94,7 +94,7 @@ func TestDifferentDefinitions(t *testing.T) {
 	p.converge()
 	p.want("SELECT count(*) FROM stock WHERE shelf = 'B2' AND quantity = 1", 1)
 
-	// A dropped column is named in the status, and the other columns go on.
+	// The status names a dropped column, and the other columns keep syncing.
 	p.globex.exec("ALTER TABLE customers DROP seats; UPDATE customers SET tier = 'free'")
 	p.await("the edit from globex", 20*time.Millisecond, func() bool {
 		return p.acme.count("SELECT count(*) FROM customers WHERE tier = 'free' AND seats = 3") == 1

@@ -7,16 +7,16 @@ func Author(writer int) crdt.Author {
 	return crdt.Author{Site: crdt.Site(Sites()[writer]), Agent: "main", Incarnation: 1}
 }
 
-// CRDT returns op as an agent of this product makes it. birth is where the
-// version that the op was made on became current, zero if that is not known.
-func (s Shape) CRDT(op Op, author crdt.Author, birth crdt.Position) crdt.Op {
+// CRDT converts op to the form that an agent sends. origin is the position at which the op's base
+// version became current, or zero if it is unknown.
+func (s Shape) CRDT(op Op, author crdt.Author, origin crdt.Position) crdt.Op {
 	out := crdt.Op{
 		Key:   crdt.Key{Pact: Pact, Type: Type, Record: s.Record(op.Register), Field: crdt.Field(s.Field(op.Register))},
 		Stamp: crdt.Stamp(op.Stamp), Author: author, Seq: crdt.Seq(op.Seq), PactVersion: 1, Binding: 1,
 		Evidence: crdt.Evidence{Class: crdt.EvidenceHistory}, Value: op.Value,
 	}
 	if op.Pred > 0 {
-		out.Base = crdt.Base{Pred: crdt.OpID{Author: author, Seq: crdt.Seq(op.Pred)}, Origin: birth}
+		out.Base = crdt.Base{Pred: crdt.OpID{Author: author, Seq: crdt.Seq(op.Pred)}, Origin: origin}
 	}
 	return out
 }

@@ -1,16 +1,15 @@
-// Package workload is the one definition of the work that bench/perf/hub gives to a
-// hub and bench/perf/peers to everything else: the same keys, values, batches, stamps
-// and winners, from a seed.
+// Package workload generates the load for bench/perf/hub and bench/perf/peers. For a given seed,
+// every system gets the same keys, values and stamps.
 //
-// There are Registers registers, each owned by one of Writers writers. A writer
-// first writes every register of its own once (the fill), then drawn ones for
-// ever, always having seen its own version before. One op in Contested goes to
-// somebody else's register instead, and has seen nothing of it. What must stand in
-// a register at the end is the op with the greatest stamp, then author: Winner.
+// Each register is owned by one writer. A writer first writes each of its registers once (the fill)
+// and then random ones, always based on its own previous version. One op in Shape.Contested goes to
+// another writer's register instead, with no base version. The op with the greatest stamp, then
+// author, must win: see Winner.
 package workload
 
 import (
 	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
 
@@ -18,23 +17,23 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// What every key and value looks like.
+// Sizes and names of the workload.
 const (
-	KeyBytes   = 60 // of Key
+	KeyBytes   = 60 // length of Shape.Key
 	ValueBytes = 100
-	Batch      = 256 // ops of one batch or transaction, where the system has them
+	Batch      = 256 // ops per batch or transaction, if the system supports them
 
 	Pact = "tickets"
 	Type = "ticket"
 
-	values = 1 << 12 // distinct ones
+	poolSize = 1 << 12 // number of distinct values
 )
 
 // firstStamp is 2026-01-01, so that no stamp is ever ahead of a clock.
 var firstStamp = crdt.StampOf(1_767_225_600_000, 0)
 
-// Fields of a record, in order of their names. They are of one length, which
-// makes all keys equally long.
+// Fields returns the sorted field names of a record. They have the same length, so that all keys
+// do.
 func Fields() []string {
 	return []string{
 		"availability", "measurements", "organization", "registration",
@@ -42,56 +41,56 @@ func Fields() []string {
 	}
 }
 
-const fieldsOfRecord = 8
+const fieldsPerRecord = 8
 
-// Sites of the writers, in order: writer n is agent main of site n.
+// Sites returns the sorted site names. Writer n is the agent "main" of site n.
 func Sites() []string { return []string{"acme", "aida", "apex", "aria"} }
 
-// WritersMax is how many writers there can be.
-const WritersMax = 4
+// MaxWriters is the maximum number of writers.
+const MaxWriters = 4
 
-// Shape is one workload.
+// Shape defines a workload.
 type Shape struct {
 	Registers int
-	Writers   int // 1 to WritersMax
-	Contested int // one op in so many; 0 for none
+	Writers   int // 1 to MaxWriters
+	Contested int // one in this many ops is concurrent; 0 for none
 	Seed      uint64
 }
 
-// Validate reports what cannot be played.
+// Validate returns an error if the workload cannot be generated.
 func (s Shape) Validate() error {
 	switch {
-	case s.Writers < 1 || s.Writers > WritersMax:
-		return fmt.Errorf("workload: %d writers, 1 to %d", s.Writers, WritersMax)
+	case s.Writers < 1 || s.Writers > MaxWriters:
+		return fmt.Errorf("workload: %d writers, want 1 to %d", s.Writers, MaxWriters)
 	case s.Registers < s.Writers || s.Registers > 1<<31:
-		return fmt.Errorf("workload: %d registers for %d writers", s.Registers, s.Writers)
+		return fmt.Errorf("workload: %d registers are out of range for %d writers", s.Registers, s.Writers)
 	case s.Contested < 0 || s.Contested > 0 && s.Writers == 1:
-		return fmt.Errorf("workload: one op in %d contested, by %d writers", s.Contested, s.Writers)
+		return fmt.Errorf("workload: cannot contest one op in %d with %d writers", s.Contested, s.Writers)
 	}
 	return nil
 }
 
-// Op is one assignment.
+// Op assigns a value to a register.
 type Op struct {
 	Register uint32
 	Writer   int
-	Seq      uint64 // of its writer, from 1 without gaps
-	Pred     uint64 // seq of the writer's own version that it replaces; 0 for none
+	Seq      uint64 // per writer, from 1 without gaps
+	Pred     uint64 // Seq of the writer's own version that this op replaces; 0 for none
 	Stamp    uint64
-	Value    []byte // shared by many ops: never change it
+	Value    []byte // shared between ops; do not modify
 }
 
-// Record returns the 16 bytes that name the record of a register. They begin
-// with a hash, so that neighbours in time are not neighbours in a sorted store.
+// Record returns the record ID of a register. It starts with a hash, so that consecutive records
+// are not adjacent in a sorted store.
 func (s Shape) Record(register uint32) (id [16]byte) {
-	n := uint64(register / fieldsOfRecord)
+	n := uint64(register / fieldsPerRecord)
 	binary.BigEndian.PutUint64(id[:8], mix(s.Seed^n))
-	binary.BigEndian.PutUint64(id[8:], n+1) // no id is zero
+	binary.BigEndian.PutUint64(id[8:], n+1) // IDs are never zero
 	return id
 }
 
 // Field returns the name of a register within its record.
-func (s Shape) Field(register uint32) string { return fieldNames[register%fieldsOfRecord] }
+func (s Shape) Field(register uint32) string { return fieldNames[register%fieldsPerRecord] }
 
 var fieldNames = Fields()
 
@@ -99,58 +98,46 @@ var fieldNames = Fields()
 func (s Shape) Register(record [16]byte, field string) (register uint32, ok bool) {
 	n := binary.BigEndian.Uint64(record[8:]) - 1
 	for i, name := range fieldNames {
-		if r := n*fieldsOfRecord + uint64(i); name == field && r < uint64(s.Registers) {
+		if r := n*fieldsPerRecord + uint64(i); name == field && r < uint64(s.Registers) {
 			return uint32(r), true
 		}
 	}
 	return 0, false
 }
 
-const hexDigits = "0123456789abcdef"
-
-// AppendKey appends the register's name as text: pact/type/record/field.
-func (s Shape) AppendKey(b []byte, register uint32) []byte {
-	b = append(b, Pact+"/"+Type+"/"...)
-	for _, c := range s.Record(register) {
-		b = append(b, hexDigits[c>>4], hexDigits[c&15])
-	}
-	b = append(b, '/')
-	return append(b, s.Field(register)...)
-}
-
-// Key is AppendKey as a string.
+// Key returns the register's name as text: pact/type/record/field.
 func (s Shape) Key(register uint32) string {
-	return string(s.AppendKey(make([]byte, 0, KeyBytes), register))
+	id := s.Record(register)
+	return Pact + "/" + Type + "/" + hex.EncodeToString(id[:]) + "/" + s.Field(register)
 }
 
-// owned returns how many registers a writer owns: those that leave its number
-// when divided by Writers.
+// owned returns the number of registers of a writer. Register r belongs to writer r % Writers.
 func (s Shape) owned(writer int) int { return (s.Registers - writer + s.Writers - 1) / s.Writers }
 
-// Writer makes the ops of one writer. For one goroutine.
+// Writer generates the ops of one writer. It is not safe for concurrent use.
 type Writer struct {
-	shape  Shape
-	number int
-	seq    uint64
-	filled int
-	draw   *rand.Rand
-	values [][]byte
-	last   []uint32          // by own register: seq of the newest version, 0 for none
-	raids  map[uint32]uint64 // by somebody else's register: seq of the newest version
+	shape   Shape
+	number  int
+	seq     uint64
+	filled  int
+	random  *rand.Rand
+	values  [][]byte
+	last    []uint32          // latest Seq for each owned register; 0 for none
+	foreign map[uint32]uint64 // latest Seq for each register of another writer
 }
 
-// Writer returns the writer of that number at its beginning. s must be valid.
+// Writer returns a new generator for the given writer. s must be valid.
 func (s Shape) Writer(number int) *Writer {
 	return &Writer{
-		shape: s, number: number, draw: rand.New(rand.NewPCG(s.Seed, uint64(number))),
-		values: pool(s.Seed), last: make([]uint32, s.owned(number)), raids: map[uint32]uint64{},
+		shape: s, number: number, random: rand.New(rand.NewPCG(s.Seed, uint64(number))),
+		values: valuePool(s.Seed), last: make([]uint32, s.owned(number)), foreign: map[uint32]uint64{},
 	}
 }
 
 // Filled reports whether every register of the writer has been written.
 func (w *Writer) Filled() bool { return w.filled == len(w.last) }
 
-// Seq returns the seq of the newest op.
+// Seq returns the sequence number of the latest op.
 func (w *Writer) Seq() uint64 { return w.seq }
 
 // Next returns the next op.
@@ -158,18 +145,18 @@ func (w *Writer) Next() Op {
 	w.seq++
 	op := Op{
 		Writer: w.number, Seq: w.seq, Stamp: stampOf(w.seq),
-		Value: w.values[mix(w.seq<<2|uint64(w.number))%values],
+		Value: w.values[mix(w.seq<<2|uint64(w.number))%poolSize],
 	}
 	s := &w.shape
 	if w.Filled() && s.Contested > 0 && w.seq%uint64(s.Contested) == 0 {
-		victim := (w.number + 1 + w.draw.IntN(s.Writers-1)) % s.Writers
-		op.Register = uint32(w.draw.IntN(s.owned(victim))*s.Writers + victim)
-		w.raids[op.Register] = w.seq
+		owner := (w.number + 1 + w.random.IntN(s.Writers-1)) % s.Writers
+		op.Register = uint32(w.random.IntN(s.owned(owner))*s.Writers + owner)
+		w.foreign[op.Register] = w.seq
 		return op
 	}
 	n := w.filled
 	if w.Filled() {
-		n = w.draw.IntN(len(w.last))
+		n = w.random.IntN(len(w.last))
 	} else {
 		w.filled++
 	}
@@ -179,28 +166,28 @@ func (w *Writer) Next() Op {
 	return op
 }
 
-// Contest makes one op in so many contested from now on; 0 for none.
+// Contest makes one in oneIn ops concurrent from now on; 0 turns that off.
 func (w *Writer) Contest(oneIn int) { w.shape.Contested = oneIn }
 
 func stampOf(seq uint64) uint64 { return uint64(firstStamp) + seq }
 
-// Version is what orders the versions of a register: stamp, then writer, since
-// Sites are sorted.
+// Version orders the values of a register by stamp, then by writer. This matches the order of
+// authors, because Sites is sorted.
 type Version struct {
 	Stamp  uint64
 	Writer int
 }
 
-// Less reports whether v loses against u.
+// Less reports whether v loses to u.
 func (v Version) Less(u Version) bool {
 	return v.Stamp < u.Stamp || v.Stamp == u.Stamp && v.Writer < u.Writer
 }
 
-// Winner returns what must stand in a register when all ops that these writers,
-// all of one shape, have made are applied; zero if it was never written.
+// Winner returns the version that a register must have after all ops of the writers are applied, or
+// zero if it was never written. The writers must have the same Shape.
 func Winner(writers []*Writer, register uint32) (v Version) {
 	for _, w := range writers {
-		seq := w.raids[register]
+		seq := w.foreign[register]
 		if int(register)%w.shape.Writers == w.number {
 			seq = uint64(w.last[int(register)/w.shape.Writers])
 		}
@@ -211,16 +198,16 @@ func Winner(writers []*Writer, register uint32) (v Version) {
 	return v
 }
 
-// pool makes the values: envelopes of text, of exactly ValueBytes each.
-func pool(seed uint64) [][]byte {
+// valuePool generates text values that each encode to exactly ValueBytes bytes.
+func valuePool(seed uint64) [][]byte {
 	const letters = "abcdefghijklmnopqrstuvwxyz ABCDEFGHIJKLMNOPQRSTUVWXYZ 0123456789"
 	overhead := len(crdt.Plain(value.Text(string(make([]byte, ValueBytes/2))))) - ValueBytes/2
-	draw := rand.New(rand.NewPCG(seed, 0xda7a))
+	random := rand.New(rand.NewPCG(seed, 0xda7a))
 	text := make([]byte, ValueBytes-overhead)
-	all := make([][]byte, values)
+	all := make([][]byte, poolSize)
 	for i := range all {
 		for j := range text {
-			text[j] = letters[draw.IntN(len(letters))]
+			text[j] = letters[random.IntN(len(letters))]
 		}
 		all[i] = crdt.Plain(value.Text(string(text)))
 	}

@@ -12,7 +12,7 @@ import (
 
 func shapes() *rapid.Generator[workload.Shape] {
 	return rapid.Custom(func(t *rapid.T) workload.Shape {
-		s := workload.Shape{Writers: rapid.IntRange(1, workload.WritersMax).Draw(t, "writers"), Seed: rapid.Uint64().Draw(t, "seed")}
+		s := workload.Shape{Writers: rapid.IntRange(1, workload.MaxWriters).Draw(t, "writers"), Seed: rapid.Uint64().Draw(t, "seed")}
 		s.Registers = rapid.IntRange(s.Writers, 200).Draw(t, "registers")
 		if s.Writers > 1 {
 			s.Contested = rapid.IntRange(0, 9).Draw(t, "contested")
@@ -21,7 +21,7 @@ func shapes() *rapid.Generator[workload.Shape] {
 	})
 }
 
-// The winners that the writers tell are those of a map that merges every op.
+// Winner must agree with a map that merges every op.
 func TestWinner(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := shapes().Draw(t, "shape")
@@ -46,9 +46,9 @@ func TestWinner(t *testing.T) {
 			case op.Seq != w.Seq() || op.Writer != n || int(op.Register) >= s.Registers:
 				t.Fatalf("op %+v of writer %d at seq %d", op, n, w.Seq())
 			case op.Pred != own[n][op.Register], !mine && op.Pred != 0:
-				t.Fatalf("op %+v made on %d, own newest version %d", op, op.Pred, own[n][op.Register])
+				t.Fatalf("op %+v is based on %d, want the writer's latest version %d", op, op.Pred, own[n][op.Register])
 			case !filled && op.Pred != 0:
-				t.Fatalf("op %+v of the fill is on a register that was written", op)
+				t.Fatalf("op %+v rewrites a register during the fill", op)
 			case mine:
 				own[n][op.Register] = op.Seq
 			}
@@ -58,7 +58,7 @@ func TestWinner(t *testing.T) {
 		}
 		for r := range uint32(s.Registers) {
 			if got := workload.Winner(writers, r); got != merged[r] {
-				t.Fatalf("register %d: %+v wins, merged %+v", r, got, merged[r])
+				t.Fatalf("register %d: Winner = %+v, want %+v", r, got, merged[r])
 			}
 		}
 	})
@@ -77,8 +77,8 @@ func TestFillCoversEverythingOnce(t *testing.T) {
 	}
 }
 
-func TestNamesAreAlikeAndInvertible(t *testing.T) {
-	if got := workload.Fields(); !slices.IsSorted(got) || !slices.IsSorted(workload.Sites()) || len(workload.Sites()) != workload.WritersMax {
+func TestKeysHaveFixedLengthAndRoundTrip(t *testing.T) {
+	if got := workload.Fields(); !slices.IsSorted(got) || !slices.IsSorted(workload.Sites()) || len(workload.Sites()) != workload.MaxWriters {
 		t.Errorf("fields %v and sites %v must be sorted", got, workload.Sites())
 	}
 	rapid.Check(t, func(t *rapid.T) {
@@ -92,18 +92,18 @@ func TestNamesAreAlikeAndInvertible(t *testing.T) {
 			t.Fatal(err)
 		}
 		if back, ok := s.Register(s.Record(r), s.Field(r)); !ok || back != r {
-			t.Fatalf("register %d comes back as %d, %v", r, back, ok)
+			t.Fatalf("register %d round-trips as %d, %v", r, back, ok)
 		}
 	})
 }
 
-func TestOpsAreTheSameEveryTime(t *testing.T) {
+func TestOpsAreDeterministic(t *testing.T) {
 	s := workload.Shape{Registers: 64, Writers: 2, Contested: 5, Seed: 42}
 	a, b := s.Writer(1), s.Writer(1)
 	for range 200 {
 		x, y := a.Next(), b.Next()
 		if x.Register != y.Register || x.Pred != y.Pred || !slices.Equal(x.Value, y.Value) || len(x.Value) != workload.ValueBytes {
-			t.Fatalf("%+v and %+v", x, y)
+			t.Fatalf("ops differ: %+v and %+v", x, y)
 		}
 		if _, err := crdt.OpenPlain(x.Value); err != nil {
 			t.Fatal(err)
@@ -111,16 +111,16 @@ func TestOpsAreTheSameEveryTime(t *testing.T) {
 	}
 }
 
-func TestShapesThatCannotBePlayed(t *testing.T) {
+func TestValidateRejectsInvalidShapes(t *testing.T) {
 	for _, s := range []workload.Shape{
 		{Registers: 10},
-		{Registers: 10, Writers: workload.WritersMax + 1},
+		{Registers: 10, Writers: workload.MaxWriters + 1},
 		{Registers: 1, Writers: 2},
 		{Registers: 10, Writers: 1, Contested: 2},
 		{Registers: 10, Writers: 2, Contested: -1},
 	} {
 		if s.Validate() == nil {
-			t.Errorf("%+v is valid", s)
+			t.Errorf("Validate accepted %+v", s)
 		}
 	}
 }

@@ -9,17 +9,17 @@ import (
 	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
-// clockOps is how many ops of a writer are remembered: more than can be under
-// way, to the slowest subscriber too.
+// clockOps is the number of send times kept per writer. It exceeds the number of ops that can be in
+// flight to the slowest subscriber.
 const clockOps = 1 << 20
 
-// Clock remembers when each writer's newest ops were sent.
+// Clock records when the recent ops of each writer were sent.
 type Clock struct {
 	began time.Time
-	sends [workload.WritersMax][]atomic.Int64 // nanoseconds after began, by seq
+	sends [workload.MaxWriters][]atomic.Int64 // nanoseconds since began, indexed by seq % clockOps
 }
 
-// NewClock returns a Clock of this moment.
+// NewClock returns an empty Clock.
 func NewClock() *Clock {
 	c := &Clock{began: time.Now()}
 	for i := range c.sends {
@@ -28,7 +28,7 @@ func NewClock() *Clock {
 	return c
 }
 
-func (c *Clock) sent(writer int, seq uint64, at time.Time) {
+func (c *Clock) recordSend(writer int, seq uint64, at time.Time) {
 	c.sends[writer][seq%clockOps].Store(int64(at.Sub(c.began)))
 }
 
@@ -36,27 +36,27 @@ func (c *Clock) age(writer int, seq uint64, now time.Time) time.Duration {
 	return now.Sub(c.began) - time.Duration(c.sends[writer][seq%clockOps].Load())
 }
 
-// Latencies gathers samples. Safe for concurrent use.
+// Latencies collects samples. It is safe for concurrent use.
 type Latencies struct {
 	mu      sync.Mutex
 	samples []time.Duration
 }
 
-// Add takes samples in.
+// Add adds samples.
 func (l *Latencies) Add(samples ...time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.samples = append(l.samples, samples...)
 }
 
-// Count returns how many samples there are.
+// Count returns the number of samples.
 func (l *Latencies) Count() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.samples)
 }
 
-// Quantile returns the sample that a share q of all does not exceed; 0 of none.
+// Quantile returns the q-quantile, or 0 if there are no samples.
 func (l *Latencies) Quantile(q float64) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

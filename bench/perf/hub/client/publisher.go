@@ -1,7 +1,6 @@
-// Package client is the load on a hub: publishers and subscribers that speak
-// through proto/wire over TLS, as agents do, and the measurements that they take.
-// Nothing is retried: an answer other than "applied" ends the measurement, since
-// a figure with a change of leader in it means nothing.
+// Package client generates load on a hub and times it. Its publishers and subscribers use
+// proto/wire over TLS, like agents. A Publisher does not retry: any outcome other than "applied"
+// ends the measurement, because a figure that includes a leader change is meaningless.
 package client
 
 import (
@@ -16,29 +15,27 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// ErrDisturbed is wrapped by errors of a measurement that no figure can be taken
-// from, since the hub turned ops away for a while: its leader was lost or moved,
-// or a queue was full. Begin again.
+// ErrDisturbed means that the hub temporarily rejected ops, because of a leader change or a full
+// queue. The measurement is invalid and should be repeated.
 var ErrDisturbed = errors.New("the measurement was disturbed")
 
-// disturbed adds ErrDisturbed to the error of a call that met an election.
-func disturbed(err error) error {
-	if notYet(err) || wire.ReasonOf(err) == wire.ReasonLeaderMoved {
+// markDisturbed wraps err in ErrDisturbed if it is caused by an election or a busy hub.
+func markDisturbed(err error) error {
+	if isTemporary(err) || wire.ReasonOf(err) == wire.ReasonLeaderMoved {
 		return fmt.Errorf("%w: %w", ErrDisturbed, err)
 	}
 	return err
 }
 
-// Pace is how a publisher sends.
+// Pace is the batch size and schedule of a publisher.
 type Pace struct {
-	Batch int           // ops of a batch
-	Every time.Duration // between batches; 0 for as fast as the answers come
-	First time.Duration // before the first batch
+	Batch int           // ops per batch
+	Every time.Duration // interval between batches; 0 sends as fast as the hub responds
+	First time.Duration // delay before the first batch
 }
 
-// Publisher sends the ops of one writer over one stream, with as many batches
-// under way as the protocol allows. Its exported methods are for one goroutine,
-// Acked and Head for all.
+// Publisher sends the ops of one writer over one stream, with as many batches in flight as the
+// protocol allows. It is not safe for concurrent use.
 type Publisher struct {
 	writer *workload.Writer
 	shape  workload.Shape
@@ -48,29 +45,29 @@ type Publisher struct {
 	clock  *Clock
 	stream *wire.PublishClient
 
-	ops    []crdt.Op
-	blind  bool            // births are not known
-	births []atomic.Uint64 // by own register: offset of the newest acked version
-	slots  chan struct{}   // one for each batch under way
-	flying chan flight
-	failed chan struct{} // closed when err is set
-	err    error
+	ops         []crdt.Op
+	omitOrigins bool            // send ops without origins; see Contest
+	origins     []atomic.Uint64 // offset of the latest acked version of each owned register
+	slots       chan struct{}   // semaphore for the batches in flight
+	inFlight    chan sentBatch
+	failed      chan struct{} // closed when err is set
+	err         error
 
 	acked atomic.Int64
 	head  atomic.Uint64
 }
 
-// flight is one batch without an answer.
-type flight struct {
+// sentBatch is a batch that awaits its result.
+type sentBatch struct {
 	id        uint64
 	registers []uint32
 }
 
-// NewPublisher opens the stream of a writer, which ends with ctx. clock may be
-// nil if no latency is wanted.
+// NewPublisher opens a publish stream for a writer. The stream ends with ctx. clock may be nil if
+// latency is not measured.
 func NewPublisher(ctx context.Context, c *wire.Client, shape workload.Shape, number int, clock *Clock) (*Publisher, error) {
 	author := workload.Author(number)
-	w, err := greet(ctx, c, wire.HandshakeRequest{Software: "bench", Incarnation: author.Incarnation, Pacts: []crdt.Pact{workload.Pact}})
+	w, err := handshake(ctx, c, wire.HandshakeRequest{Software: "bench", Incarnation: author.Incarnation, Pacts: []crdt.Pact{workload.Pact}})
 	if err != nil {
 		return nil, err
 	}
@@ -81,67 +78,60 @@ func NewPublisher(ctx context.Context, c *wire.Client, shape workload.Shape, num
 	p := &Publisher{
 		writer: shape.Writer(number), shape: shape, author: author, number: number, epoch: w.Epoch, clock: clock,
 		stream: stream, ops: make([]crdt.Op, 0, wire.MaxBatchOps),
-		births: make([]atomic.Uint64, shape.Registers/shape.Writers+1),
-		slots:  make(chan struct{}, wire.MaxInFlight), flying: make(chan flight, wire.MaxInFlight),
+		origins: make([]atomic.Uint64, shape.Registers/shape.Writers+1),
+		slots:   make(chan struct{}, wire.MaxInFlight), inFlight: make(chan sentBatch, wire.MaxInFlight),
 		failed: make(chan struct{}),
 	}
 	go p.receive()
 	return p, nil
 }
 
-// greet waits for the pact, which a hub's first leader puts in force a moment after it is
-// ready.
-func greet(ctx context.Context, c *wire.Client, hello wire.HandshakeRequest) (wire.HandshakeResponse, error) {
-	const triesMax, every = 1000, 10 * time.Millisecond
+// handshake retries while the pact is unknown, because a hub's first leader activates it shortly
+// after becoming ready.
+func handshake(ctx context.Context, c *wire.Client, req wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+	const maxAttempts, every = 1000, 10 * time.Millisecond
 	for try := 1; ; try++ {
-		w, err := c.Handshake(ctx, hello)
+		w, err := c.Handshake(ctx, req)
 		if err != nil {
-			return w, fmt.Errorf("greet: %w", disturbed(err))
+			return w, fmt.Errorf("handshake: %w", markDisturbed(err))
 		}
 		refused := w.Pacts[0].Refused
 		if refused == "" {
 			return w, nil
 		}
-		if refused != wire.ReasonPactUnknown || try == triesMax {
-			return w, fmt.Errorf("greet: %s", refused)
+		if refused != wire.ReasonPactUnknown || try == maxAttempts {
+			return w, fmt.Errorf("handshake: %s", refused)
 		}
 		select {
 		case <-time.After(every):
 		case <-ctx.Done():
-			return w, fmt.Errorf("greet: %w", context.Cause(ctx))
+			return w, fmt.Errorf("handshake: %w", context.Cause(ctx))
 		}
 	}
 }
 
-// Writer returns the writer, which is at rest while nothing is being sent.
+// Writer returns the op generator. Do not use it while Send generates ops.
 func (p *Publisher) Writer() *workload.Writer { return p.writer }
 
-// Acked returns how many ops were answered as applied.
-func (p *Publisher) Acked() int64 { return p.acked.Load() }
-
-// Contest makes one op in so many contested; 0 for none. From then on ops name
-// the version that they were made on, and no longer its birth: the offset of an
-// answer is that only for an op that became current. Call it while nothing is sent.
+// Contest makes one in oneIn ops concurrent; 0 turns that off. After the first call, ops name their
+// base version but not its origin, because the offset in a result is the origin only if the op won.
+// Do not call Contest during Send.
 func (p *Publisher) Contest(oneIn int) {
 	p.writer.Contest(oneIn)
-	p.blind = true
+	p.omitOrigins = true
 }
 
-// Epoch returns the epoch that the hub told.
+// Epoch returns the hub's epoch at the handshake.
 func (p *Publisher) Epoch() crdt.Epoch { return p.epoch }
 
-// Head returns the greatest offset that an answer named.
-func (p *Publisher) Head() crdt.Offset { return crdt.Offset(p.head.Load()) }
-
-// Send sends batches while more reports true, and returns when all of them are
-// answered.
+// Send sends batches while more returns true, and then waits for their results.
 func (p *Publisher) Send(ctx context.Context, pace Pace, more func() bool) error {
 	due := time.Now().Add(pace.First)
 	for more() {
 		began := time.Now()
 		if pace.Every > 0 {
 			var err error
-			if began, err = p.until(ctx, due); err != nil {
+			if began, err = p.waitUntil(ctx, due); err != nil {
 				return err
 			}
 			due = due.Add(pace.Every)
@@ -157,13 +147,13 @@ func (p *Publisher) Send(ctx context.Context, pace Pace, more func() bool) error
 			return err
 		}
 	}
-	return p.settle(ctx)
+	return p.flush(ctx)
 }
 
-// until waits until due and returns when the batch counts as sent: when the
-// timer woke us, which is not the hub's doing; but if we come late because the
-// batches before were still under way, then when it was due.
-func (p *Publisher) until(ctx context.Context, due time.Time) (time.Time, error) {
+// waitUntil waits until due and returns the time from which the batch's latency counts. That is
+// normally the wake-up time, because timer delay is not the hub's fault. If earlier batches have
+// already delayed this one, it is due.
+func (p *Publisher) waitUntil(ctx context.Context, due time.Time) (time.Time, error) {
 	wait := time.Until(due)
 	if wait <= 0 {
 		return due, nil
@@ -190,32 +180,32 @@ func (p *Publisher) sendBatch(n int, began time.Time) error {
 	filling := !p.writer.Filled()
 	for len(p.ops) < n {
 		op := p.writer.Next()
-		var birth crdt.Position
-		if op.Pred > 0 && !p.blind {
-			if at := p.births[int(op.Register)/p.shape.Writers].Load(); at > 0 {
-				birth = crdt.Position{Epoch: p.epoch, Offset: crdt.Offset(at)}
+		var origin crdt.Position
+		if op.Pred > 0 && !p.omitOrigins {
+			if at := p.origins[int(op.Register)/p.shape.Writers].Load(); at > 0 {
+				origin = crdt.Position{Epoch: p.epoch, Offset: crdt.Offset(at)}
 			}
 		}
-		p.ops = append(p.ops, p.shape.CRDT(op, p.author, birth))
+		p.ops = append(p.ops, p.shape.CRDT(op, p.author, origin))
 		registers = append(registers, op.Register)
 		if p.clock != nil {
-			p.clock.sent(p.number, op.Seq, began)
+			p.clock.recordSend(p.number, op.Seq, began)
 		}
 		if filling && p.writer.Filled() {
 			break // the fill ends with its last register
 		}
 	}
 	b.ID, b.Ops = p.writer.Seq(), p.ops
-	p.flying <- flight{b.ID, registers} // never waits: it is as long as slots
+	p.inFlight <- sentBatch{b.ID, registers} // never blocks: it has the capacity of slots
 	if err := p.stream.Send(b); err != nil {
-		<-p.failed // Recv knows why
+		<-p.failed // Recv returns the cause
 		return p.err
 	}
 	return nil
 }
 
-// settle waits until nothing is under way.
-func (p *Publisher) settle(ctx context.Context) error {
+// flush waits until no batch is in flight.
+func (p *Publisher) flush(ctx context.Context) error {
 	for range cap(p.slots) {
 		select {
 		case p.slots <- struct{}{}:
@@ -236,11 +226,11 @@ func (p *Publisher) receive() {
 	for {
 		result, err := p.stream.Recv()
 		if err != nil {
-			p.err = fmt.Errorf("publisher %d: %w", p.number, disturbed(err))
+			p.err = fmt.Errorf("publisher %d: %w", p.number, markDisturbed(err))
 			return
 		}
-		f := <-p.flying
-		if err := p.answered(f, result); err != nil {
+		f := <-p.inFlight
+		if err := p.handleResult(f, result); err != nil {
 			p.err = fmt.Errorf("publisher %d: %w", p.number, err)
 			return
 		}
@@ -248,9 +238,9 @@ func (p *Publisher) receive() {
 	}
 }
 
-func (p *Publisher) answered(f flight, result wire.BatchResult) error {
+func (p *Publisher) handleResult(f sentBatch, result wire.BatchResult) error {
 	if result.Batch != f.id || len(result.Results) != len(f.registers) {
-		return fmt.Errorf("answer to batch %d with %d results, want batch %d of %d ops",
+		return fmt.Errorf("got a response to batch %d with %d results, want batch %d with %d",
 			result.Batch, len(result.Results), f.id, len(f.registers))
 	}
 	for i, r := range result.Results {
@@ -261,7 +251,7 @@ func (p *Publisher) answered(f flight, result wire.BatchResult) error {
 			return fmt.Errorf("op %d of batch %d: %s %s", i, f.id, r.Outcome, r.Reason)
 		}
 		if register := int(f.registers[i]); register%p.shape.Writers == p.number {
-			p.births[register/p.shape.Writers].Store(uint64(r.Offset))
+			p.origins[register/p.shape.Writers].Store(uint64(r.Offset))
 		}
 		p.head.Store(max(p.head.Load(), uint64(r.Offset)))
 	}

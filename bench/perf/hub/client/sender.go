@@ -13,11 +13,12 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// senderRegisters is how many registers a Sender writes, again and again.
+// senderRegisters is the number of registers that a Sender cycles through.
 const senderRegisters = 10_000
 
-// Sender is one member of any pact, polite or not. An op follows from its seq, so
-// that it can be sent again. Applied is for all goroutines, the rest for one.
+// Sender publishes to any pact, either slowly (Trickle) or ignoring backpressure (Flood). Each op
+// is derived from its sequence number, so it can be resent. Only Applied is safe for concurrent
+// use.
 type Sender struct {
 	client  *wire.Client
 	pact    crdt.Pact
@@ -25,21 +26,21 @@ type Sender struct {
 	author  crdt.Author
 	shape   workload.Shape
 	first   workload.Op
-	applied atomic.Uint64 // seq
+	applied atomic.Uint64 // sequence number of the last applied op
 }
 
-// NewSender greets the hub as a writer that has sent nothing in that pact.
+// NewSender performs the handshake for a writer that has not yet published to pact.
 func NewSender(ctx context.Context, c *wire.Client, pact crdt.Pact, writer int) (*Sender, error) {
 	s := &Sender{client: c, pact: pact, author: workload.Author(writer), shape: workload.Shape{Registers: senderRegisters, Writers: 1}}
-	w, err := greet(ctx, c, wire.HandshakeRequest{Software: "bench", Incarnation: s.author.Incarnation, Pacts: []crdt.Pact{pact}})
+	w, err := handshake(ctx, c, wire.HandshakeRequest{Software: "bench", Incarnation: s.author.Incarnation, Pacts: []crdt.Pact{pact}})
 	s.epoch, s.first = w.Epoch, s.shape.Writer(0).Next()
 	return s, err
 }
 
-// Applied returns how many ops were applied.
+// Applied returns the number of applied ops.
 func (s *Sender) Applied() uint64 { return s.applied.Load() }
 
-// batch has the n ops behind a seq, which is its id.
+// batch returns the n ops that follow the sequence number after, which is also the batch's ID.
 func (s *Sender) batch(after uint64, n int) wire.Batch {
 	b := wire.Batch{ID: after, Pact: s.pact, Epoch: s.epoch, Ops: make([]crdt.Op, n)}
 	if after > 0 {
@@ -56,8 +57,7 @@ func (s *Sender) batch(after uint64, n int) wire.Batch {
 	return b
 }
 
-// Trickle sends n single ops, each after a pause, and adds how long each waited
-// for its ack.
+// Trickle sends n single ops, each after a pause, and adds their ack latencies to took.
 func (s *Sender) Trickle(ctx context.Context, n int, pause time.Duration, took *Latencies) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -68,12 +68,12 @@ func (s *Sender) Trickle(ctx context.Context, n int, pause time.Duration, took *
 	for range n {
 		time.Sleep(pause)
 		began := time.Now()
-		_ = stream.Send(s.batch(s.Applied(), 1)) // Recv knows why
-		answer, err := stream.Recv()
+		_ = stream.Send(s.batch(s.Applied(), 1)) // Recv returns the cause
+		result, err := stream.Recv()
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrDisturbed, err)
 		}
-		if r := answer.Results[0]; r.Outcome != wire.OutcomeApplied {
+		if r := result.Results[0]; r.Outcome != wire.OutcomeApplied {
 			return fmt.Errorf("%w: %s %s", ErrDisturbed, r.Outcome, r.Reason)
 		}
 		took.Add(time.Since(began))
@@ -82,45 +82,44 @@ func (s *Sender) Trickle(ctx context.Context, n int, pause time.Duration, took *
 	return nil
 }
 
-// Flood keeps as many full batches under way as the protocol allows while more
-// reports true, and returns when they are answered. What is turned away it sends
-// again at once, whatever wait the hub asks for.
+// Flood keeps the maximum number of full batches in flight while more returns true, and then waits
+// for their results. It resends rejected ops at once, ignoring the hub's retry delay.
 func (s *Sender) Flood(ctx context.Context, more func() bool) error {
 	group, ctx := errgroup.WithContext(ctx)
 	stream, err := s.client.Publish(ctx)
 	if err != nil {
 		return err
 	}
-	flying := make(chan struct{}, wire.MaxInFlight-1) // and the one whose answer is awaited
-	var again atomic.Bool
+	inFlight := make(chan struct{}, wire.MaxInFlight-1) // the receiver holds one more
+	var resend atomic.Bool
 	group.Go(func() error {
-		defer close(flying)
+		defer close(inFlight)
 		for after := s.Applied(); more(); after += wire.MaxBatchOps {
 			select {
-			case flying <- struct{}{}:
+			case inFlight <- struct{}{}:
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
-			if again.Swap(false) {
+			if resend.Swap(false) {
 				after = s.Applied()
 			}
-			_ = stream.Send(s.batch(after, wire.MaxBatchOps)) // Recv knows why
+			_ = stream.Send(s.batch(after, wire.MaxBatchOps)) // Recv returns the cause
 		}
 		return nil
 	})
 	group.Go(func() error {
-		for range flying {
-			answer, err := stream.Recv()
+		for range inFlight {
+			result, err := stream.Recv()
 			if err != nil {
 				return fmt.Errorf("%w: %w", ErrDisturbed, err)
 			}
-			switch last := answer.Results[wire.MaxBatchOps-1]; {
+			switch last := result.Results[wire.MaxBatchOps-1]; {
 			case last.Outcome == wire.OutcomeRefused:
-				return fmt.Errorf("the flood is refused: %s", last.Reason)
+				return fmt.Errorf("the hub refused the flood: %s", last.Reason)
 			case last.Outcome == wire.OutcomeApplied:
-				s.applied.Store(max(s.Applied(), answer.Batch+wire.MaxBatchOps))
-			case answer.Batch == s.Applied(): // those behind it fail for its sake
-				again.Store(true)
+				s.applied.Store(max(s.Applied(), result.Batch+wire.MaxBatchOps))
+			case result.Batch == s.Applied(): // later batches fail only because this one did
+				resend.Store(true)
 			}
 		}
 		return nil

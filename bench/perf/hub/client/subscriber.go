@@ -12,18 +12,17 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Subscriber follows the feed from a cursor until its context ends. All methods
-// are safe for concurrent use.
+// Subscriber reads the feed until its context ends. It is safe for concurrent use.
 type Subscriber struct {
 	clock   *Clock
 	cursor  atomic.Uint64
 	entries atomic.Int64
 	record  atomic.Pointer[Latencies]
 	ended   chan struct{}
-	err     error // after ended
+	err     error // valid once ended is closed
 }
 
-// Subscribe begins at a cursor. clock may be nil if no latency is wanted.
+// Subscribe starts reading after cursor. clock may be nil if latency is not measured.
 func Subscribe(ctx context.Context, c *wire.Client, cursor crdt.Position, clock *Clock) (*Subscriber, error) {
 	feed, err := c.Subscribe(ctx, workload.Pact, cursor)
 	if err != nil {
@@ -33,8 +32,8 @@ func Subscribe(ctx context.Context, c *wire.Client, cursor crdt.Position, clock 
 	s.cursor.Store(uint64(cursor.Offset))
 	go func() {
 		defer close(s.ended)
-		// A node that is behind its leader opens no feed.
-		for s.err = s.follow(feed); notYet(s.err) && s.Entries() == 0; {
+		// A node that lags behind the leader rejects subscriptions, so retry.
+		for s.err = s.follow(feed); isTemporary(s.err) && s.entries.Load() == 0; {
 			time.Sleep(10 * time.Millisecond)
 			if feed, s.err = c.Subscribe(ctx, workload.Pact, cursor); s.err == nil {
 				s.err = s.follow(feed)
@@ -44,29 +43,26 @@ func Subscribe(ctx context.Context, c *wire.Client, cursor crdt.Position, clock 
 	return s, nil
 }
 
-func notYet(err error) bool {
+func isTemporary(err error) bool {
 	reason := wire.ReasonOf(err)
 	return reason == wire.ReasonHubBusy || reason == wire.ReasonLeaderNone
 }
 
-// Cursor returns how far the subscriber has come.
+// Cursor returns the offset up to which the feed has been read.
 func (s *Subscriber) Cursor() crdt.Offset { return crdt.Offset(s.cursor.Load()) }
 
-// Entries returns how many entries have arrived.
-func (s *Subscriber) Entries() int64 { return s.entries.Load() }
-
-// Record gathers the latency of each entry from now on; nil stops it.
+// Record adds the latency of each later entry to to; nil stops recording.
 func (s *Subscriber) Record(to *Latencies) { s.record.Store(to) }
 
-// Reach waits until the cursor is at offset or beyond.
-func (s *Subscriber) Reach(ctx context.Context, offset crdt.Offset) error {
+// WaitFor waits until the cursor reaches offset.
+func (s *Subscriber) WaitFor(ctx context.Context, offset crdt.Offset) error {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for s.Cursor() < offset {
 		select {
 		case <-tick.C:
 		case <-s.ended:
-			return fmt.Errorf("the feed ended at %d of %d: %w", s.Cursor(), offset, disturbed(s.err))
+			return fmt.Errorf("the feed ended at %d of %d: %w", s.Cursor(), offset, markDisturbed(s.err))
 		case <-ctx.Done():
 			return fmt.Errorf("the feed is at %d of %d: %w", s.Cursor(), offset, context.Cause(ctx))
 		}
@@ -78,15 +74,15 @@ func (s *Subscriber) follow(feed *wire.FeedClient) error {
 	sites := workload.Sites()
 	var samples []time.Duration
 	for {
-		slice, err := feed.Recv()
+		batch, err := feed.Recv()
 		if err != nil {
 			return err
 		}
 		if to := s.record.Load(); to != nil {
 			now := time.Now()
 			samples = samples[:0]
-			for i := range slice.Entries {
-				op := &slice.Entries[i].Register.Op
+			for i := range batch.Entries {
+				op := &batch.Entries[i].Register.Op
 				if op.Key.Field.IsConflict() {
 					continue
 				}
@@ -96,50 +92,55 @@ func (s *Subscriber) follow(feed *wire.FeedClient) error {
 			}
 			to.Add(samples...)
 		}
-		s.entries.Add(int64(len(slice.Entries)))
-		s.cursor.Store(uint64(slice.Cursor.Offset))
+		s.entries.Add(int64(len(batch.Entries)))
+		s.cursor.Store(uint64(batch.Cursor.Offset))
 	}
 }
 
-// CatchUp reads the whole feed as somebody does who has never been there, and
-// compares every register with what must stand in it. It returns how many
-// entries it read, conflict records included, and how long that took.
-func CatchUp(ctx context.Context, c *wire.Client, shape workload.Shape, writers []*workload.Writer) (int, time.Duration, error) {
+// CatchUp reads the whole feed as a new subscriber and compares every register with its expected
+// winner. It returns the number of entries, including conflict records, and the time it took to
+// read them.
+func CatchUp(ctx context.Context, c *wire.Client, publishers Publishers) (int, time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	feed, err := c.Subscribe(ctx, workload.Pact, crdt.Position{})
 	if err != nil {
 		return 0, 0, err
 	}
+	shape := publishers[0].shape
 	found := make([]workload.Version, shape.Registers)
 	sites := workload.Sites()
 	entries := 0
 	began := time.Now()
 	for {
-		slice, err := feed.Recv()
+		batch, err := feed.Recv()
 		if err != nil {
-			return 0, 0, fmt.Errorf("catch up: %w", disturbed(err))
+			return 0, 0, fmt.Errorf("catch up: %w", markDisturbed(err))
 		}
-		for i := range slice.Entries {
-			op := &slice.Entries[i].Register.Op
+		for i := range batch.Entries {
+			op := &batch.Entries[i].Register.Op
 			if op.Key.Field.IsConflict() {
 				continue
 			}
 			register, ok := shape.Register(op.Key.Record, string(op.Key.Field))
 			if !ok {
-				return 0, 0, fmt.Errorf("catch up: the feed holds %s, which nobody wrote", op.Key)
+				return 0, 0, fmt.Errorf("catch up: the feed contains the unknown key %s", op.Key)
 			}
 			found[register] = workload.Version{Stamp: uint64(op.Stamp), Writer: slices.Index(sites, string(op.Author.Site))}
 		}
-		entries += len(slice.Entries)
-		if slice.Cursor.Offset >= slice.Head {
+		entries += len(batch.Entries)
+		if batch.Cursor.Offset >= batch.Head {
 			break
 		}
 	}
 	took := time.Since(began)
+	var writers []*workload.Writer
+	for _, p := range publishers {
+		writers = append(writers, p.writer)
+	}
 	for register := range found {
 		if want := workload.Winner(writers, uint32(register)); found[register] != want {
-			return 0, 0, fmt.Errorf("catch up: register %d holds %+v, want %+v", register, found[register], want)
+			return 0, 0, fmt.Errorf("catch up: register %d has %+v, want %+v", register, found[register], want)
 		}
 	}
 	return entries, took, nil

@@ -18,8 +18,8 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 )
 
-// ceilingConfig makes of a hub's file what raft needs: the same certificates,
-// addresses and settings.
+// ceilingConfig derives a replica configuration with the certificates and addresses of a hub's
+// configuration file.
 func ceilingConfig(loaded *config.Hub) (replica.Config, error) {
 	cfg := &loaded.Config
 	pair := &cfg.TLS.Certificates[0]

@@ -23,19 +23,19 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
-// What a child is told through its environment.
+// Environment variables of a child process.
 const (
-	envChild = "ENTENTE_BENCH_CHILD" // the kind
-	envFile  = "ENTENTE_BENCH_FILE"
-	envPprof = "ENTENTE_BENCH_PPROF"
-	envTook  = "ENTENTE_BENCH_TOOK"
+	envChild  = "ENTENTE_BENCH_CHILD" // kindHub or kindCeiling
+	envFile   = "ENTENTE_BENCH_FILE"
+	envPprof  = "ENTENTE_BENCH_PPROF"
+	envWindow = "ENTENTE_BENCH_WINDOW"
 
 	kindHub     = "hub"
 	kindCeiling = "ceiling"
 )
 
-// Child runs a node and ends the process, if this process was started as one.
-func Child() {
+// RunIfChild returns at once in the parent. In a child process it runs the node and exits.
+func RunIfChild() {
 	kind := os.Getenv(envChild)
 	if kind == "" {
 		return
@@ -64,22 +64,22 @@ func servePprof(address string) {
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
 	server := &http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: 10 * time.Second}
 	if err := server.ListenAndServe(); err != nil {
-		fmt.Fprintln(os.Stderr, "bench: profiles are not served:", err)
+		fmt.Fprintln(os.Stderr, "bench: cannot serve profiles:", err)
 	}
 }
 
-// ceilingInFlight is how many entries the ceiling's leader has under way.
+// ceilingInFlight is the number of entries that the ceiling's leader keeps in flight.
 const ceilingInFlight = 64
 
-// ceilingResult is what the leader of a ceiling prints.
+// ceilingResult is printed by the leader of a ceiling cluster.
 type ceilingResult struct {
 	Ops     int
 	Elapsed time.Duration
-	Lost    string // why it leads no more; then there is no figure
+	Error   string // set if leadership was lost, which invalidates the result
 }
 
 func ceilingNode(ctx context.Context, file string) error {
-	took, err := time.ParseDuration(os.Getenv(envTook))
+	window, err := time.ParseDuration(os.Getenv(envWindow))
 	if err != nil {
 		return err
 	}
@@ -102,14 +102,14 @@ func ceilingNode(ctx context.Context, file string) error {
 		return err
 	}
 	for !node.isLeader() {
-		if pause(ctx, 10*time.Millisecond) != nil {
+		if Sleep(ctx, 10*time.Millisecond) != nil {
 			return node.close()
 		}
 	}
 	entry := ceilingEntry()
 	result := commit(node, entry, time.Second) // warm up
-	if result.Lost == "" {
-		result = commit(node, entry, took)
+	if result.Error == "" {
+		result = commit(node, entry, window)
 	}
 	if err := json.NewEncoder(os.Stdout).Encode(result); err != nil {
 		return err
@@ -122,7 +122,7 @@ func ceilingNode(ctx context.Context, file string) error {
 	}
 }
 
-// ceilingEntry is a log entry of one batch, as the hub encodes it.
+// ceilingEntry returns a log entry with one batch, encoded as the hub would.
 func ceilingEntry() []byte {
 	shape := workload.Shape{Registers: 1 << 20, Writers: 1}
 	w := shape.Writer(0)
@@ -136,31 +136,35 @@ func ceilingEntry() []byte {
 }
 
 func commit(node *bareRaft, entry []byte, d time.Duration) ceilingResult {
-	var flying []func() error
+	var inFlight []func() error
 	began := time.Now()
 	done := 0
-	for time.Since(began) < d || done == 0 { // one sync may take longer than a short window
-		if len(flying) == ceilingInFlight {
-			if err := flying[0](); err != nil {
-				return ceilingResult{Lost: err.Error()}
+	for time.Since(began) < d || done == 0 { // one disk sync can outlast a short window
+		if len(inFlight) == ceilingInFlight {
+			if err := inFlight[0](); err != nil {
+				return ceilingResult{Error: err.Error()}
 			}
-			flying = flying[1:]
+			inFlight = inFlight[1:]
 			done++
 		}
-		flying = append(flying, node.Apply(entry, 0).Error)
+		inFlight = append(inFlight, node.Apply(entry, 0).Error)
 	}
 	result := ceilingResult{Ops: done * workload.Batch, Elapsed: time.Since(began)}
-	for _, wait := range flying {
+	for _, wait := range inFlight {
 		if err := wait(); err != nil {
-			return ceilingResult{Lost: err.Error()}
+			return ceilingResult{Error: err.Error()}
 		}
 	}
 	return result
 }
 
-// Ceiling runs the cluster, which NewCeiling made, to its end: ops per second in
-// entries of one batch each, ceilingInFlight of them under way.
-func (c *Cluster) Ceiling(ctx context.Context) (float64, error) {
+// MeasureCeiling runs a no-op Raft cluster of size nodes below dir. It returns the ops per second
+// committed during window, after one second of warm-up. Each entry holds one batch.
+func MeasureCeiling(ctx context.Context, dir string, size int, window time.Duration) (float64, error) {
+	c, err := createFiles(&Cluster{dir: dir, kind: kindCeiling, env: []string{envWindow + "=" + window.String()}}, size)
+	if err != nil {
+		return 0, err
+	}
 	for _, n := range c.Nodes {
 		if err := n.Start(); err != nil {
 			return 0, errors.Join(err, c.Kill())
@@ -178,7 +182,7 @@ func (c *Cluster) Ceiling(ctx context.Context) (float64, error) {
 			first <- line{text, err}
 		}()
 	}
-	defer c.Kill() //nolint:errcheck // the figure is there, or another error is
+	defer c.Kill() //nolint:errcheck // a cleanup failure does not affect the figure
 	select {
 	case got := <-first:
 		if got.err != nil {
@@ -188,8 +192,8 @@ func (c *Cluster) Ceiling(ctx context.Context) (float64, error) {
 		if err := json.Unmarshal(got.text, &result); err != nil {
 			return 0, err
 		}
-		if result.Lost != "" {
-			return 0, fmt.Errorf("%w: the ceiling lost its leader: %s", client.ErrDisturbed, result.Lost)
+		if result.Error != "" {
+			return 0, fmt.Errorf("%w: the ceiling lost its leader: %s", client.ErrDisturbed, result.Error)
 		}
 		return float64(result.Ops) / result.Elapsed.Seconds(), nil
 	case <-ctx.Done():

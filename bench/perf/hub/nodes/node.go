@@ -17,30 +17,31 @@ import (
 	"time"
 )
 
-// Node is one node, running or not.
+// Node is a hub node, which may be stopped.
 type Node struct {
 	Name   string
-	Agents string // where agents reach it
+	Agents string // address of the agent port
 
 	cluster               *Cluster
 	nodes, metrics, pprof string
 	run                   *process
 }
 
-// process is one life of a node.
+// process is one run of a node.
 type process struct {
 	cmd  *exec.Cmd
 	out  *bufio.Reader
 	done chan struct{}
-	err  error // after done
+	err  error // valid once done is closed
 }
 
-// Dir holds the node's configuration, certificates and, in store, its state.
+// Dir returns the directory with the node's configuration, its certificates and its data (in
+// "store").
 func (n *Node) Dir() string { return filepath.Join(n.cluster.dir, n.Name) }
 
 func (n *Node) logFile() string { return filepath.Join(n.cluster.dir, n.Name+".log") }
 
-// Start runs the node. The process ends with this one.
+// Start starts the node. The node is killed when this process exits.
 func (n *Node) Start() error {
 	self, err := os.Executable()
 	if err != nil {
@@ -53,7 +54,7 @@ func (n *Node) Start() error {
 	defer log.Close() // the child has its own copy
 	cmd := exec.Command(self)
 	cmd.Env = append(os.Environ(), envChild+"="+n.cluster.kind, envFile+"="+filepath.Join(n.Dir(), "hub.yaml"), envPprof+"="+n.pprof)
-	cmd.Env = append(cmd.Env, n.cluster.extra...)
+	cmd.Env = append(cmd.Env, n.cluster.env...)
 	cmd.Stderr = log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	out, err := cmd.StdoutPipe()
@@ -72,7 +73,7 @@ func (n *Node) Start() error {
 	return nil
 }
 
-// Kill ends the node at once; one that does not run is no error.
+// Kill kills the node, if it is running.
 func (n *Node) Kill() error {
 	p := n.run
 	if p == nil {
@@ -86,7 +87,7 @@ func (n *Node) Kill() error {
 	return nil
 }
 
-// Stop asks the node to end, as an operator does, and returns how it did.
+// Stop sends SIGTERM to the node and returns its exit error.
 func (n *Node) Stop(ctx context.Context) error {
 	p := n.run
 	if p == nil {
@@ -104,18 +105,18 @@ func (n *Node) Stop(ctx context.Context) error {
 	}
 }
 
-// Ready waits until the node says that agents may be sent to it.
-func (n *Node) Ready(ctx context.Context) error {
+// WaitReady waits until the node's readiness probe succeeds.
+func (n *Node) WaitReady(ctx context.Context) error {
 	for {
 		if _, err := n.get(ctx, n.metrics, "/readyz"); err == nil {
 			return nil
 		}
 		select {
 		case <-n.run.done:
-			return fmt.Errorf("node %s ended: %w\n%s", n.Name, n.run.err, n.logTail())
+			return fmt.Errorf("node %s exited: %w\n%s", n.Name, n.run.err, n.logTail())
 		default:
 		}
-		if err := pause(ctx, pollEvery); err != nil {
+		if err := Sleep(ctx, pollInterval); err != nil {
 			return fmt.Errorf("node %s is not ready: %w\n%s", n.Name, err, n.logTail())
 		}
 	}
@@ -126,18 +127,17 @@ func (n *Node) logTail() string {
 	if err != nil {
 		return err.Error()
 	}
-	const bytesMax = 2000
-	return string(text[max(0, len(text)-bytesMax):])
+	const maxBytes = 2000
+	return string(text[max(0, len(text)-maxBytes):])
 }
 
-func (n *Node) leads(ctx context.Context) bool {
+func (n *Node) isLeader(ctx context.Context) bool {
 	text, err := n.get(ctx, n.metrics, "/metrics")
 	return err == nil && metric(text, "entente_hub_raft_is_leader") == "1"
 }
 
-// Checkpointed waits until everything that the node holds is in its store. No
-// load may be running.
-func (n *Node) Checkpointed(ctx context.Context) error {
+// WaitCheckpoint waits until the node has checkpointed every applied entry. No load may be running.
+func (n *Node) WaitCheckpoint(ctx context.Context) error {
 	for {
 		text, err := n.get(ctx, n.metrics, "/metrics")
 		if err != nil {
@@ -146,13 +146,13 @@ func (n *Node) Checkpointed(ctx context.Context) error {
 		if applied := metric(text, "entente_hub_raft_applied_index"); applied != "" && applied == metric(text, "entente_hub_checkpoint_index") {
 			return nil
 		}
-		if err := pause(ctx, 10*pollEvery); err != nil {
-			return fmt.Errorf("node %s takes no checkpoint: %w", n.Name, err)
+		if err := Sleep(ctx, 10*pollInterval); err != nil {
+			return fmt.Errorf("node %s did not checkpoint: %w", n.Name, err)
 		}
 	}
 }
 
-// metric returns the value of a metric without labels, "" if it is not there.
+// metric returns the value of an unlabeled metric, or "" if it is missing.
 func metric(text []byte, name string) string {
 	for line := range strings.Lines(string(text)) {
 		if value, ok := strings.CutPrefix(line, name+" "); ok {
@@ -167,20 +167,20 @@ func (n *Node) get(ctx context.Context, address, path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer, err := http.DefaultClient.Do(request)
+	resp, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("node %s: %s: %s: %s", n.Name, path, answer.Status, bytes.TrimSpace(text))
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err == nil && resp.StatusCode != http.StatusOK {
+		err = fmt.Errorf("node %s: %s: %s: %s", n.Name, path, resp.Status, bytes.TrimSpace(text))
 	}
 	return text, err
 }
 
-// Profile writes what the node does for the next seconds to file. The others
-// ("heap", "mutex"...) are taken at once.
+// Profile writes a pprof profile to file. The kind "profile" samples the CPU for d; other kinds,
+// such as "heap", are taken at once.
 func (n *Node) Profile(ctx context.Context, kind string, d time.Duration, file string) error {
 	path := "/debug/pprof/" + kind
 	if kind == "profile" {
@@ -196,7 +196,7 @@ func (n *Node) Profile(ctx context.Context, kind string, d time.Duration, file s
 // RSS returns the node's resident memory, in bytes.
 func (n *Node) RSS() (int64, error) {
 	if n.run == nil {
-		return 0, fmt.Errorf("node %s does not run", n.Name)
+		return 0, fmt.Errorf("node %s is not running", n.Name)
 	}
 	return RSS(n.run.cmd.Process.Pid)
 }
@@ -204,8 +204,7 @@ func (n *Node) RSS() (int64, error) {
 // RSS returns the resident memory of a process, in bytes.
 func RSS(pid int) (int64, error) { return resident(pid, "VmRSS:") }
 
-// MappedRSS returns the part of RSS that is files: the kernel takes it back when
-// somebody needs memory.
+// MappedRSS returns the file-backed part of RSS, which the kernel can reclaim.
 func MappedRSS(pid int) (int64, error) { return resident(pid, "RssFile:") }
 
 func resident(pid int, name string) (int64, error) {
@@ -222,22 +221,22 @@ func resident(pid int, name string) (int64, error) {
 	return 0, errors.New("no " + name + " in /proc")
 }
 
-// CPU returns the processor time that the node has used.
+// CPU returns the CPU time that the node has used.
 func (n *Node) CPU() (time.Duration, error) {
 	if n.run == nil {
-		return 0, fmt.Errorf("node %s does not run", n.Name)
+		return 0, fmt.Errorf("node %s is not running", n.Name)
 	}
 	return CPU(n.run.cmd.Process.Pid)
 }
 
-// CPU returns the processor time that a process has used.
+// CPU returns the CPU time that a process has used.
 func CPU(pid int) (time.Duration, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0, err
 	}
-	// The name, in brackets, may hold anything; utime and stime are fields 14 and
-	// 15, in hundredths of a second on every Linux.
+	// The command name, in parentheses, may contain any character. utime and stime are fields 14
+	// and 15, in hundredths of a second on all Linux systems.
 	fields := bytes.Fields(text[bytes.LastIndexByte(text, ')')+1:])
 	const utime, hundredth = 14 - 3, 10 * time.Millisecond
 	if len(fields) <= utime+1 {

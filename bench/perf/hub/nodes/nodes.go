@@ -1,8 +1,8 @@
-// Package nodes runs hubs for measurements as they run in production: each node
-// is a process of its own that executes entente hub run with a configuration file,
-// mutual TLS on both ports and its state on disk. The process is this very
-// program, started again: its main must call Child first. So the bytes under
-// measurement are those of this build, and a profile of each node can be taken.
+// Package nodes runs hubs for benchmarks as in production: each node is a process that runs
+// "entente hub run" with a configuration file, mutual TLS on both ports and data on disk.
+//
+// The nodes are child processes of the calling program, whose main function must call RunIfChild
+// first. This ensures that the current build is measured, and allows profiling each node.
 package nodes
 
 import (
@@ -26,45 +26,34 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Cluster is one hub on this machine. Its methods are for one goroutine.
+// Cluster is a hub on this machine. It is not safe for concurrent use.
 type Cluster struct {
 	Nodes []*Node
 
 	dir        string
 	id         string
 	ca         *authority.Authority
-	kind       string        // of child
-	checkpoint time.Duration // at least so often; 0 for the default
-	shared     bool          // with OtherPact, and the product's own limits
-	extra      []string      // of each child's environment
+	kind       string        // kindHub or kindCeiling
+	checkpoint time.Duration // checkpoint interval; 0 for the default
+	shared     bool          // add OtherPact and keep the default limits
+	env        []string      // additional environment variables of the nodes
 }
 
-// New lays out a hub of size nodes below dir: certificates, pact, configuration.
-// Nothing runs yet.
-// Checkpoints are taken at least so often, checkpoint 0 meaning the default.
+// New writes the certificates, pact and configuration of a hub with size nodes below dir, without
+// starting it. checkpoint is the checkpoint interval, or 0 for the default.
 func New(dir string, size int, checkpoint time.Duration) (*Cluster, error) {
-	return layOut(&Cluster{dir: dir, kind: kindHub, checkpoint: checkpoint}, size)
+	return createFiles(&Cluster{dir: dir, kind: kindHub, checkpoint: checkpoint}, size)
 }
 
-// OtherPact is the workload's pact under another name.
+// OtherPact is a copy of the workload's pact with another name.
 const OtherPact = "other"
 
-// NewShared is New for a hub that has OtherPact too, and default settings.
+// NewShared is like New, but the hub also has OtherPact and uses the default limits.
 func NewShared(dir string, size int) (*Cluster, error) {
-	return layOut(&Cluster{dir: dir, kind: kindHub, shared: true}, size)
+	return createFiles(&Cluster{dir: dir, kind: kindHub, shared: true}, size)
 }
 
-// NewCeiling is New for nodes that run nothing but raft, and whose leader
-// proposes entries for as long as took says, after a second of warming up.
-func NewCeiling(dir string, size int, took time.Duration) (*Cluster, error) {
-	c, err := layOut(&Cluster{dir: dir, kind: kindCeiling}, size)
-	if err == nil {
-		c.extra = append(c.extra, envTook+"="+took.String())
-	}
-	return c, err
-}
-
-func layOut(c *Cluster, size int) (*Cluster, error) {
+func createFiles(c *Cluster, size int) (*Cluster, error) {
 	ca, err := authority.New("bench", time.Now)
 	if err != nil {
 		return nil, err
@@ -110,7 +99,7 @@ func pactText(name string) string {
 	return b.String()
 }
 
-// opsPerSecond is every quota: admission counts, and turns nothing away.
+// opsPerSecond is a quota so high that admission control runs but rejects nothing.
 const opsPerSecond = 100_000_000
 
 func (c *Cluster) writeNode(n *Node) error {
@@ -147,7 +136,7 @@ func (c *Cluster) writeNode(n *Node) error {
 	return nil
 }
 
-// Start runs every node and returns when all are ready and one leads.
+// Start starts all nodes and waits until they are ready.
 func (c *Cluster) Start(ctx context.Context) error {
 	for _, n := range c.Nodes {
 		if err := n.Start(); err != nil {
@@ -155,14 +144,14 @@ func (c *Cluster) Start(ctx context.Context) error {
 		}
 	}
 	for _, n := range c.Nodes {
-		if err := n.Ready(ctx); err != nil {
+		if err := n.WaitReady(ctx); err != nil {
 			return errors.Join(err, c.Kill())
 		}
 	}
 	return nil
 }
 
-// Kill ends every node at once.
+// Kill kills all nodes.
 func (c *Cluster) Kill() error {
 	var errs []error
 	for _, n := range c.Nodes {
@@ -171,21 +160,21 @@ func (c *Cluster) Kill() error {
 	return errors.Join(errs...)
 }
 
-// Leader waits for the node that leads.
+// Leader waits until a node is the leader and returns it.
 func (c *Cluster) Leader(ctx context.Context) (*Node, error) {
 	for {
 		for _, n := range c.Nodes {
-			if n.leads(ctx) {
+			if n.isLeader(ctx) {
 				return n, nil
 			}
 		}
-		if err := pause(ctx, pollEvery); err != nil {
-			return nil, fmt.Errorf("no node leads: %w", err)
+		if err := Sleep(ctx, pollInterval); err != nil {
+			return nil, fmt.Errorf("no leader was elected: %w", err)
 		}
 	}
 }
 
-// Follower returns a node that is not n.
+// Follower returns a node other than n, or n if there is none.
 func (c *Cluster) Follower(n *Node) *Node {
 	for _, m := range c.Nodes {
 		if m != n {
@@ -195,7 +184,7 @@ func (c *Cluster) Follower(n *Node) *Node {
 	return n
 }
 
-// Connect dials a node as an agent does.
+// Connect dials a node as the given agent.
 func (c *Cluster) Connect(n *Node, agent identity.Agent) (*grpc.ClientConn, error) {
 	pair, err := c.ca.Issue(agent)
 	if err != nil {
@@ -208,9 +197,8 @@ func (c *Cluster) Connect(n *Node, agent identity.Agent) (*grpc.ClientConn, erro
 	return grpc.NewClient(n.Agents, append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(settings)))...)
 }
 
-// Issue writes what an agent's process needs to come to the hub into its
-// directory: agent.crt, agent.key, ca.crt and pact.yaml.
-func (c *Cluster) Issue(agent identity.Agent, dir string) error {
+// WriteAgentFiles writes agent.crt, agent.key, ca.crt and pact.yaml for an agent into dir.
+func (c *Cluster) WriteAgentFiles(agent identity.Agent, dir string) error {
 	pair, err := c.ca.Issue(agent)
 	if err != nil {
 		return err
@@ -225,9 +213,10 @@ func (c *Cluster) Issue(agent identity.Agent, dir string) error {
 	return nil
 }
 
-const pollEvery = 5 * time.Millisecond
+const pollInterval = 5 * time.Millisecond
 
-func pause(ctx context.Context, d time.Duration) error {
+// Sleep waits for d. If ctx ends first, it returns the cause.
+func Sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil

@@ -16,15 +16,15 @@ import (
 
 const (
 	quietPause = 20 * time.Millisecond // before each op of the quiet pact
-	quietTurn  = 50                    // ops alone, then as many beside the flood, and so on
+	quietTurn  = 50                    // ops per turn; turns alternate between no flood and flood
 )
 
-// neighbour measures what a flood in one pact does to a quiet one, on a hub with
-// the product's own limits.
-func neighbour(ctx context.Context, s *settings, r *report.Run, dir string) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, 4*s.Window+setupMax)
+// measureNeighbor measures how a flood in one pact affects a quiet pact, on a hub with default
+// limits.
+func measureNeighbor(ctx context.Context, s *settings, r *report.Run, dir string) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, 4*s.Window+setupTimeout)
 	defer cancel()
-	b := &bed{end: cancel}
+	b := &testbed{cancel: cancel}
 	if b.cluster, err = nodes.NewShared(dir, s.Nodes); err != nil {
 		return err
 	}
@@ -46,16 +46,16 @@ func neighbour(ctx context.Context, s *settings, r *report.Run, dir string) (err
 			return err
 		}
 	}
-	if err := pause(ctx, s.warmUp); err != nil {
+	if err := nodes.Sleep(ctx, s.warmUp); err != nil {
 		return err
 	}
-	return inTurns(ctx, r, senders[0], senders[1], max(1, int(s.Window/quietPause)))
+	return compareWithFlood(ctx, r, senders[0], senders[1], max(1, int(s.Window/quietPause)))
 }
 
-// inTurns times so many ops of quiet alone, and as many beside a flood, its onset
-// included.
-func inTurns(ctx context.Context, r *report.Run, quiet, spammer *client.Sender, ops int) error {
-	var alone, beside client.Latencies
+// compareWithFlood times ops ops of quiet alone, and as many during a flood, including the flood's
+// start.
+func compareWithFlood(ctx context.Context, r *report.Run, quiet, flooder *client.Sender, ops int) error {
+	var alone, duringFlood client.Latencies
 	var flooded time.Duration
 	for ; ops > 0; ops -= quietTurn {
 		if err := quiet.Trickle(ctx, min(ops, quietTurn), quietPause, &alone); err != nil {
@@ -65,18 +65,18 @@ func inTurns(ctx context.Context, r *report.Run, quiet, spammer *client.Sender, 
 		began, trickled := time.Now(), make(chan error, 1)
 		go func() {
 			defer stop.Store(true)
-			trickled <- quiet.Trickle(ctx, min(ops, quietTurn), quietPause, &beside)
+			trickled <- quiet.Trickle(ctx, min(ops, quietTurn), quietPause, &duringFlood)
 		}()
-		if err := errors.Join(spammer.Flood(ctx, func() bool { return !stop.Load() }), <-trickled); err != nil {
+		if err := errors.Join(flooder.Flood(ctx, func() bool { return !stop.Load() }), <-trickled); err != nil {
 			return err
 		}
 		flooded += time.Since(began)
 	}
-	a, b := quantilesOf(&alone), quantilesOf(&beside)
+	a, b := quantilesOf(&alone), quantilesOf(&duringFlood)
 	r.Add("p50 of a quiet pact alone", "ms", a.p50)
 	r.Add("p99 of a quiet pact alone", "ms", a.p99)
-	r.Add("p50 beside a flood, over alone", "times", b.p50/a.p50)
-	r.Add("p99 beside a flood, over alone", "times", b.p99/a.p99)
-	r.Add("a flood beside a quiet pact", "ops/s", float64(spammer.Applied())/flooded.Seconds())
+	r.Add("p50 during a flood, relative to alone", "times", b.p50/a.p50)
+	r.Add("p99 during a flood, relative to alone", "times", b.p99/a.p99)
+	r.Add("flood throughput", "ops/s", float64(flooder.Applied())/flooded.Seconds())
 	return nil
 }

@@ -11,35 +11,35 @@ import (
 	"github.com/entente-sync/entente/bench/perf/report"
 )
 
-// mergeCore runs the state's own benchmark of Apply, beside nothing else.
-func mergeCore(ctx context.Context, r *report.Run) error {
+// measureMergeCore runs BenchmarkApply of hub/state while no hub is running.
+func measureMergeCore(ctx context.Context, r *report.Run) error {
 	cmd := exec.CommandContext(ctx, "go", "test", "-run", "^$", "-bench", "^BenchmarkApply$", "-benchmem", "github.com/entente-sync/entente/hub/state")
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
-	return readCore(r, string(out))
+	return parseMergeCore(r, string(out))
 }
 
-// readCore finds the figures in what go test says.
-func readCore(r *report.Run, text string) error {
+// parseMergeCore extracts the figures from the output of go test.
+func parseMergeCore(r *report.Run, text string) error {
 	for line := range strings.Lines(text) {
-		words := strings.Fields(line)
-		if len(words) == 0 || !strings.HasPrefix(words[0], "BenchmarkApply") {
+		fields := strings.Fields(line)
+		if len(fields) == 0 || !strings.HasPrefix(fields[0], "BenchmarkApply") {
 			continue
 		}
 		found := 0
-		for i, word := range words[1:] {
+		for i, field := range fields[1:] {
 			var name, unit string
-			switch word {
+			switch field {
 			case "ns/op":
 				name, unit = "merge core", "ns/op"
 			case "allocs/op":
-				name, unit = "merge core's allocations", "per op"
+				name, unit = "merge core allocations", "per op"
 			default:
 				continue
 			}
-			v, err := strconv.ParseFloat(words[i], 64)
+			v, err := strconv.ParseFloat(fields[i], 64)
 			if err != nil {
 				return err
 			}
@@ -50,5 +50,5 @@ func readCore(r *report.Run, text string) error {
 			return nil
 		}
 	}
-	return errors.New("go test tells no BenchmarkApply")
+	return errors.New("the output of go test has no result for BenchmarkApply")
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/hub/client"
+	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
@@ -22,9 +23,9 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// measureContested is the throughput while some ops have not seen the version
-// that they meet: each of them leaves a conflict record.
-func measureContested(ctx context.Context, r *report.Run, b *bed) error {
+// measureContested measures throughput when some ops are concurrent with the current version. Each
+// of those creates a conflict record.
+func measureContested(ctx context.Context, r *report.Run, b *testbed) error {
 	for _, p := range b.publishers {
 		p.Contest(b.s.Contested)
 	}
@@ -38,9 +39,9 @@ func measureContested(ctx context.Context, r *report.Run, b *bed) error {
 	return err
 }
 
-// measureFanOut spreads subscribers over all nodes. It takes the latency of
-// single ops at 1,000 a second, and then how fast a burst reaches all of them.
-func measureFanOut(ctx context.Context, r *report.Run, b *bed) error {
+// measureFanOut spreads subscribers over all nodes. It measures the latency of single ops at 1,000
+// per second, and then the rate at which a burst reaches all subscribers.
+func measureFanOut(ctx context.Context, r *report.Run, b *testbed) error {
 	for _, n := range []int{1, 10, 100} {
 		if err := b.fanOut(ctx, r, n); err != nil {
 			return fmt.Errorf("%d subscribers: %w", n, err)
@@ -49,71 +50,67 @@ func measureFanOut(ctx context.Context, r *report.Run, b *bed) error {
 	return nil
 }
 
-// burstDeliveries is about how many entries a burst delivers to all subscribers
-// together.
+// burstDeliveries is the approximate number of entries that a burst delivers, summed over all
+// subscribers.
 const burstDeliveries = 2_000_000
 
-func (b *bed) fanOut(ctx context.Context, r *report.Run, n int) error {
-	ctx, cancel := context.WithTimeout(ctx, b.s.Window+setupMax)
+func (b *testbed) fanOut(ctx context.Context, r *report.Run, n int) error {
+	ctx, cancel := context.WithTimeout(ctx, b.s.Window+setupTimeout)
 	defer cancel()
-	live, end := context.WithCancel(b.live)
+	streams, end := context.WithCancel(b.streams)
 	defer end()
-	subscribers, err := b.subscribeMany(live, n)
+	subscribers, err := b.subscribeMany(streams, n)
 	if err != nil {
 		return err
 	}
-	reach := func() error {
+	waitForAll := func() error {
 		for _, s := range subscribers {
-			if err := s.Reach(ctx, b.head()); err != nil {
+			if err := s.WaitFor(ctx, b.publishers.Head()); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	const rate = 1_000
-	every := time.Duration(len(b.publishers)) * time.Second / rate
-	sending, stop := b.sendUntil(ctx, func(i int) client.Pace {
-		return client.Pace{Batch: 1, Every: every, First: every * time.Duration(i) / time.Duration(len(b.publishers))}
-	})
+	sending, stop := b.publishers.Start(ctx, b.publishers.PaceFor(1_000, 1))
 	var got client.Latencies
-	err = errors.Join(pause(ctx, b.s.warmUp), reach())
-	record(subscribers, &got)
+	err = errors.Join(nodes.Sleep(ctx, b.s.warmUp), waitForAll())
+	recordLatencies(subscribers, &got)
 	if err == nil {
-		err = gather(sending, b.s.Window, &got)
+		err = waitForSamples(sending, b.s.Window, &got)
 	}
-	record(subscribers, nil)
-	if err := errors.Join(err, stop(), reach()); err != nil {
+	recordLatencies(subscribers, nil)
+	if err := errors.Join(err, stop(), waitForAll()); err != nil {
 		return err
 	}
 	q := quantilesOf(&got)
 	r.Add(fmt.Sprintf("p50 at 1 k ops/s, %d subscribers on all nodes", n), "ms", q.p50)
 	r.Add(fmt.Sprintf("p99 at 1 k ops/s, %d subscribers on all nodes", n), "ms", q.p99)
 
-	// The burst: so many ops, delivered to everybody.
+	// Send a burst and wait until every subscriber has it.
 	each := min(burstDeliveries/n, b.s.Registers) / len(b.publishers)
 	target := map[*client.Publisher]int64{}
 	for _, p := range b.publishers {
 		target[p] = int64(p.Writer().Seq()) + int64(each)
 	}
-	before, began := b.acked(), time.Now()
-	err = b.send(ctx, flatOut, func(p *client.Publisher) bool { return int64(p.Writer().Seq()) < target[p] })()
-	if err := errors.Join(err, reach()); err != nil {
+	before, began := b.publishers.Acked(), time.Now()
+	err = b.publishers.Send(ctx, client.FullSpeed(), func(p *client.Publisher) bool { return int64(p.Writer().Seq()) < target[p] })()
+	if err := errors.Join(err, waitForAll()); err != nil {
 		return err
 	}
 	took := time.Since(began).Seconds()
-	r.Add(fmt.Sprintf("burst to %d subscribers", n), "ops/s", float64(b.acked()-before)/took)
+	r.Add(fmt.Sprintf("burst to %d subscribers", n), "ops/s", float64(b.publishers.Acked()-before)/took)
 	return nil
 }
 
-func record(subscribers []*client.Subscriber, to *client.Latencies) {
+func recordLatencies(subscribers []*client.Subscriber, to *client.Latencies) {
 	for _, s := range subscribers {
 		s.Record(to)
 	}
 }
 
-// subscribeMany opens n feeds, one connection to each node: what many agents
-// would use more of.
-func (b *bed) subscribeMany(live context.Context, n int) ([]*client.Subscriber, error) {
+// subscribeMany opens n feeds over one connection per node. Real agents would each have their own
+// connection.
+func (b *testbed) subscribeMany(streams context.Context, n int) ([]*client.Subscriber, error) {
 	var clients []*wire.Client
 	for i, node := range b.cluster.Nodes {
 		c, err := b.client(node, identity.Agent{Site: reader.Site, Name: crdt.AgentName("fan" + strconv.Itoa(i))})
@@ -124,7 +121,7 @@ func (b *bed) subscribeMany(live context.Context, n int) ([]*client.Subscriber, 
 	}
 	var out []*client.Subscriber
 	for i := range n {
-		s, err := client.Subscribe(live, clients[i%len(clients)], b.position(), b.clock)
+		s, err := client.Subscribe(streams, clients[i%len(clients)], b.position(), b.clock)
 		if err != nil {
 			return nil, err
 		}
@@ -133,18 +130,18 @@ func (b *bed) subscribeMany(live context.Context, n int) ([]*client.Subscriber, 
 	return out, nil
 }
 
-func measureCatchUp(ctx context.Context, r *report.Run, b *bed) error {
+func measureCatchUp(ctx context.Context, r *report.Run, b *testbed) error {
 	rate, err := b.catchUp(ctx)
 	if err == nil {
-		r.Add("catch-up of a newcomer", "registers/s", rate)
+		r.Add("catch-up of a new subscriber", "registers/s", rate)
 	}
 	return err
 }
 
-// measureRestart kills a follower and times it from its start until it is ready:
-// the state is loaded and the log since its checkpoint applied.
-func measureRestart(ctx context.Context, r *report.Run, b *bed) error {
-	ctx, cancel := context.WithTimeout(ctx, setupMax)
+// measureRestart kills a follower and times its restart until it is ready, that is, until it has
+// loaded its checkpoint and replayed the log.
+func measureRestart(ctx context.Context, r *report.Run, b *testbed) error {
+	ctx, cancel := context.WithTimeout(ctx, setupTimeout)
 	defer cancel()
 	if err := b.follower.Kill(); err != nil {
 		return err
@@ -153,52 +150,52 @@ func measureRestart(ctx context.Context, r *report.Run, b *bed) error {
 	if err := b.follower.Start(); err != nil {
 		return err
 	}
-	if err := b.follower.Ready(ctx); err != nil {
+	if err := b.follower.WaitReady(ctx); err != nil {
 		return err
 	}
 	r.Add("restart after kill -9 until ready", "s", time.Since(began).Seconds())
 	rss, err := b.follower.RSS()
 	if err == nil {
 		r.Add("memory after the restart", "MB", float64(rss)/1e6)
-		r.Add("memory a register, after the restart", "B", (float64(rss)-b.empty)/float64(b.s.Registers))
+		r.Add("memory per register, after the restart", "B", (float64(rss)-slices.Max(b.emptyRSS))/float64(b.s.Registers))
 	}
 	return err
 }
 
-// measureIdle tells what a hub needs when every value is on disk and nothing happens:
-// of the node that needs most.
-func measureIdle(ctx context.Context, r *report.Run, b *bed) error {
-	each, err := b.idle(ctx)
+// measureIdle measures the memory of the largest node when all values are on disk and there is no
+// load.
+func measureIdle(ctx context.Context, r *report.Run, b *testbed) error {
+	each, err := b.memoryAtRest(ctx)
 	if err == nil {
-		r.Add("memory a register at rest", "B", each)
+		r.Add("memory per register at rest", "B", each)
 	}
 	return err
 }
 
-func (b *bed) idle(ctx context.Context) (float64, error) {
-	ctx, cancel := context.WithTimeout(ctx, b.s.idle+setupMax)
+func (b *testbed) memoryAtRest(ctx context.Context) (float64, error) {
+	ctx, cancel := context.WithTimeout(ctx, b.s.idle+setupTimeout)
 	defer cancel()
 	for _, n := range b.cluster.Nodes {
-		if err := n.Checkpointed(ctx); err != nil {
+		if err := n.WaitCheckpoint(ctx); err != nil {
 			return 0, err
 		}
 	}
-	if err := pause(ctx, b.s.idle); err != nil {
+	if err := nodes.Sleep(ctx, b.s.idle); err != nil {
 		return 0, err
 	}
 	all, err := b.memory()
 	if err != nil {
 		return 0, err
 	}
-	return (slices.Max(all) - b.empty) / float64(b.s.Registers), nil
+	return (slices.Max(all) - slices.Max(b.emptyRSS)) / float64(b.s.Registers), nil
 }
 
-// measureSnapshot stops a follower and works on its directory: from the store to
-// a synced file, and from the file into a new store and memory.
-func measureSnapshot(ctx context.Context, r *report.Run, b *bed) error {
-	stopping, cancel := context.WithTimeout(ctx, setupMax)
+// measureSnapshot stops a follower and times two operations on its data: writing a snapshot to a
+// synced file, and restoring that file into a new store and memory.
+func measureSnapshot(ctx context.Context, r *report.Run, b *testbed) error {
+	stopping, cancel := context.WithTimeout(ctx, setupTimeout)
 	defer cancel()
-	if err := b.follower.Checkpointed(stopping); err != nil {
+	if err := b.follower.WaitCheckpoint(stopping); err != nil {
 		return err
 	}
 	if err := b.follower.Stop(stopping); err != nil {
@@ -230,19 +227,19 @@ func writeSnapshot(from *store.Store, file string) (registers int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	defer f.Close()
 	out := bufio.NewWriterSize(f, 1<<20)
 	if err := errors.Join(from.Stream(out), out.Flush(), f.Sync()); err != nil {
-		return 0, errors.Join(err, f.Close())
+		return 0, err
 	}
-	_, err = f.Seek(0, io.SeekStart)
-	if err != nil {
-		return 0, errors.Join(err, f.Close())
+	if _, err := f.Seek(0, io.SeekStart); err != nil {
+		return 0, err
 	}
 	meta, err := store.SnapshotMeta(f)
 	for _, p := range meta.Pacts {
 		registers += int(p.Registers.Count())
 	}
-	return registers, errors.Join(err, f.Close())
+	return registers, err
 }
 
 func readSnapshot(file, dir string) error {
@@ -258,10 +255,11 @@ func readSnapshot(file, dir string) error {
 	return errors.Join(to.RestoreFrom(f, state.New(), to), to.Verify(), to.Close())
 }
 
-// largeRegisters are more than are measured in every round: filling a hub takes minutes.
+// Sizes above largeRegisters are measured only in the first round, because filling the hub takes
+// minutes.
 const largeRegisters = 2_000_000
 
-// withoutLarge drops the numbers that one round is enough for.
+// withoutLarge removes the sizes above largeRegisters from a -scale value.
 func withoutLarge(scale string) string {
 	sizes := slices.DeleteFunc(strings.Split(scale, ","), func(text string) bool {
 		registers, err := strconv.Atoi(text)
@@ -270,9 +268,9 @@ func withoutLarge(scale string) string {
 	return strings.Join(sizes, ",")
 }
 
-// scale measures throughput and memory at other numbers of registers, each hub
-// from an empty directory. What would not fit into memory is left out, and said.
-func scale(ctx context.Context, s *settings, r *report.Run, dir string) error {
+// measureScale measures throughput and memory with other numbers of registers, each on a new hub.
+// Sizes that would not fit into memory are skipped with a note.
+func measureScale(ctx context.Context, s *settings, r *report.Run, dir string) error {
 	for text := range strings.SplitSeq(s.scale, ",") {
 		if text == "" {
 			continue
@@ -281,7 +279,7 @@ func scale(ctx context.Context, s *settings, r *report.Run, dir string) error {
 		if err != nil {
 			return fmt.Errorf("-scale: %w", err)
 		}
-		if each := r.Figure("memory a register"); each != nil {
+		if each := r.Figure("memory per register"); each != nil {
 			need := each.Median * float64(registers*s.Nodes) * 1.5
 			if free := float64(report.Meminfo("MemAvailable") << 10); need > free {
 				r.Note("%s registers were not measured: %d nodes would need about %s GB of memory, %s GB are free",
@@ -291,27 +289,22 @@ func scale(ctx context.Context, s *settings, r *report.Run, dir string) error {
 		}
 		other := *s
 		other.Registers = registers
-		if err := scaleOne(ctx, &other, r, filepath.Join(dir, "scale")); err != nil {
+		if err := measureSize(ctx, &other, r, filepath.Join(dir, "scale")); err != nil {
 			return fmt.Errorf("%d registers: %w", registers, err)
 		}
 	}
 	return nil
 }
 
-func scaleOne(ctx context.Context, s *settings, r *report.Run, dir string) (err error) {
-	b, err := newBed(ctx, s, dir)
+func measureSize(ctx context.Context, s *settings, r *report.Run, dir string) (err error) {
+	b, err := newTestbed(ctx, s, dir)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, b.close(), os.RemoveAll(dir)) }()
-	empty, err := b.memory()
-	if err != nil {
-		return err
-	}
 	if _, err := b.fill(ctx); err != nil {
 		return err
 	}
-	b.empty = slices.Max(empty)
 	full, err := b.memory()
 	if err != nil {
 		return err
@@ -322,13 +315,13 @@ func scaleOne(ctx context.Context, s *settings, r *report.Run, dir string) (err 
 	}
 	size := report.Short(float64(s.Registers))
 	r.Add("merged, "+size+" registers", "ops/s", got.rate)
-	r.Add("memory a register, "+size+" registers", "B", (full[0]-empty[0])/float64(s.Registers))
+	r.Add("memory per register, "+size+" registers", "B", (full[0]-b.emptyRSS[0])/float64(s.Registers))
 	if s.Registers <= largeRegisters {
 		return nil
 	}
-	each, err := b.idle(ctx)
+	each, err := b.memoryAtRest(ctx)
 	if err == nil {
-		r.Add("memory a register at rest, "+size+" registers", "B", each)
+		r.Add("memory per register at rest, "+size+" registers", "B", each)
 	}
 	return err
 }

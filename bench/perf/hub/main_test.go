@@ -1,23 +1,23 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 )
 
 func TestMain(m *testing.M) {
-	nodes.Child()
+	nodes.RunIfChild()
 	os.Exit(m.Run())
 }
 
-func TestArgumentsThatAreRefused(t *testing.T) {
+func TestInvalidArguments(t *testing.T) {
 	for _, args := range [][]string{{"-rounds", "0"}, {"-parts", "nothing"}, {"extra"}, {"-window", "-1s"}} {
-		if err := run(context.Background(), args, os.Stdout); err == nil || bytes.Contains([]byte(err.Error()), []byte("round 1")) {
-			t.Errorf("%v: %v", args, err)
+		if err := run(context.Background(), args, os.Stdout); err == nil || strings.Contains(err.Error(), "round 1") {
+			t.Errorf("run(%v) = %v, want a usage error", args, err)
 		}
 	}
 }

@@ -1,0 +1,227 @@
+package main
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// boundFields is the number of fields that the binding maps.
+const boundFields = 5
+
+func fields() []string { return workload.Fields()[:boundFields] }
+
+// stub is an in-memory system with negligible cost, so that the benchmark measures the agent. It
+// generates field values on demand and stores only those that the agent wrote. It is safe for
+// concurrent use.
+type stub struct {
+	mu        sync.Mutex
+	rows      []row
+	log       []uint32 // row indexes in order of change
+	feedTimes []int64  // arrival time of each feed batch, in Unix nanoseconds
+
+	listed atomic.Int64    // cursor of the latest listing; the agent has committed everything before it
+	writes chan writeEvent // the agent's writes; dropped when full
+}
+
+// row is one record. If Values is nil, its field values are generated.
+type row struct {
+	Version     uint32
+	Edited      int64 // time of the latest user edit, in Unix nanoseconds
+	Correlation string
+	Values      []string
+}
+
+// writeEvent is one write by the agent.
+type writeEvent struct {
+	at   time.Time
+	text string // value of the first field
+}
+
+const pageSize = 1000
+
+func newStub() *stub { return &stub{writes: make(chan writeEvent, 1<<14)} }
+
+func (*stub) Capabilities() connectors.Capabilities {
+	return connectors.Capabilities{Revisions: true, Conditional: true, WriteRevision: true, Correlation: true}
+}
+
+// add creates n records as a user.
+func (d *stub) add(n int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for range n {
+		d.log = append(d.log, uint32(len(d.rows)))
+		d.rows = append(d.rows, row{Version: 1})
+	}
+}
+
+// edit changes one field in n evenly spaced records.
+func (d *stub) edit(n int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := time.Now().UnixNano()
+	for i := range n {
+		index := i * len(d.rows) / n
+		d.rows[index].Version++
+		d.rows[index].Edited = now
+		d.log = append(d.log, uint32(index))
+	}
+}
+
+// relist appends every record to the change log without changing it, and returns the log's length.
+func (d *stub) relist() (end int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for i := range d.rows {
+		d.log = append(d.log, uint32(i))
+	}
+	return int64(len(d.log))
+}
+
+func (d *stub) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
+	return d.Changes(ctx, q)
+}
+
+func (d *stub) Changes(_ context.Context, q connectors.Query) (connectors.Page, error) {
+	cursor := q.Cursor
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	from := 0
+	if len(cursor) == 8 {
+		from = int(binary.BigEndian.Uint64(cursor))
+	}
+	d.listed.Store(int64(from))
+	to := min(from+pageSize, len(d.log))
+	page := connectors.Page{Next: binary.BigEndian.AppendUint64(nil, uint64(to)), More: to < len(d.log)}
+	for _, index := range d.log[from:to] {
+		page.Items = append(page.Items, connectors.Item{Key: keyOf(index), Revision: revisionOf(&d.rows[index])})
+	}
+	return page, nil
+}
+
+// recordFeedBatch records the arrival of a feed batch.
+func (d *stub) recordFeedBatch(nanos int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.feedTimes = append(d.feedTimes, nanos)
+}
+
+// feedBatchAfter returns the arrival time of the first feed batch at or after edited, or 0.
+func (d *stub) feedBatchAfter(edited int64) int64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if i, _ := slices.BinarySearch(d.feedTimes, edited); i < len(d.feedTimes) {
+		return d.feedTimes[i]
+	}
+	return 0
+}
+
+func keyOf(index uint32) connectors.Key { return connectors.Key(strconv.Itoa(int(index) + 1)) }
+func revisionOf(r *row) string          { return strconv.Itoa(int(r.Version)) }
+
+func (d *stub) row(key connectors.Key) (uint32, *row, error) {
+	n, err := strconv.Atoi(string(key))
+	if err != nil || n < 1 || n > len(d.rows) {
+		return 0, nil, &connectors.Error{Class: connectors.ClassNotFound, System: system, Op: "find", Err: errors.New("no such record")}
+	}
+	return uint32(n - 1), &d.rows[n-1], nil
+}
+
+func (d *stub) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
+	return batch.ReadEach(ctx, keys, sel, d.read)
+}
+
+func (d *stub) read(_ context.Context, key connectors.Key, _ connectors.Selection) (connectors.Record, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	index, r, err := d.row(key)
+	if err != nil {
+		return connectors.Record{}, err
+	}
+	rec := connectors.Record{
+		Key: key, Revision: revisionOf(r), Correlation: r.Correlation, Fields: make(map[string]value.Value, boundFields),
+		Created: createdAt, Updated: createdAt.Add(time.Duration(r.Version) * time.Second),
+	}
+	for i, name := range fields() {
+		rec.Fields[name] = value.Text(textOf(index, r, i))
+	}
+	return rec, nil
+}
+
+// createdAt is the creation time of all records.
+var createdAt = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
+func textOf(index uint32, r *row, field int) string {
+	switch {
+	case r.Values != nil:
+		return r.Values[field]
+	case field == 0: // the field that edit changes
+		return fmt.Sprintf("%d printer %d is on fire, version %d", r.Edited, index, r.Version)
+	}
+	return fmt.Sprintf("field %s of record %d: about forty bytes of it", fields()[field][:4], index)
+}
+
+func (d *stub) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
+	return batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
+		return batch.Result(d.write(ctx, w))
+	})
+}
+
+func (d *stub) write(_ context.Context, w connectors.Write) (connectors.Receipt, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var r *row
+	var index uint32
+	if w.Kind == connectors.WriteCreate {
+		index = uint32(len(d.rows))
+		d.rows = append(d.rows, row{Correlation: w.Correlation, Values: make([]string, boundFields)})
+		r = &d.rows[index]
+	} else {
+		var err error
+		if index, r, err = d.row(w.Key); err != nil {
+			return connectors.Receipt{}, err
+		}
+		if w.IfRevision != "" && w.IfRevision != revisionOf(r) {
+			return connectors.Receipt{}, &connectors.Error{Class: connectors.ClassConflict, System: system, Op: "write", Err: errors.New("the revision has changed")}
+		}
+	}
+	if r.Values == nil {
+		for i := range fields() {
+			r.Values = append(r.Values, textOf(index, r, i))
+		}
+	}
+	for i, name := range fields() {
+		if v, ok := w.Fields[name]; ok {
+			r.Values[i] = v.AsText()
+		}
+	}
+	r.Version++
+	d.log = append(d.log, index)
+	select {
+	case d.writes <- writeEvent{time.Now(), r.Values[0]}:
+	default: // the channel is full
+	}
+	return connectors.Receipt{Key: keyOf(index), Revision: revisionOf(r)}, nil
+}
+
+func (d *stub) Find(_ context.Context, correlation string) ([]connectors.Key, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	i := slices.IndexFunc(d.rows, func(r row) bool { return r.Correlation == correlation })
+	if i < 0 {
+		return nil, nil
+	}
+	return []connectors.Key{keyOf(uint32(i))}, nil
+}

@@ -1,0 +1,301 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/grpc"
+
+	"github.com/entente-sync/entente/bench/perf/hub/client"
+	"github.com/entente-sync/entente/bench/perf/hub/nodes"
+	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// testbed is a running hub with publishers and one subscriber, all connected to the leader.
+type testbed struct {
+	s                *settings
+	shape            workload.Shape
+	cluster          *nodes.Cluster
+	leader, follower *nodes.Node
+	clock            *client.Clock
+	publishers       client.Publishers
+	subscriber       *client.Subscriber
+	conns            []*grpc.ClientConn
+	emptyRSS         []float64       // resident bytes of each node before the fill, leader first
+	streams          context.Context // canceling it ends all streams
+	cancel           context.CancelFunc
+}
+
+func newTestbed(ctx context.Context, s *settings, dir string) (b *testbed, err error) {
+	b = &testbed{s: s, clock: client.NewClock(), shape: workload.Shape{Registers: s.Registers, Writers: s.Writers, Seed: s.Seed}}
+	if err := b.shape.Validate(); err != nil {
+		return nil, err
+	}
+	if b.cluster, err = nodes.New(dir, s.Nodes, s.checkpoint); err != nil {
+		return nil, err
+	}
+	b.streams, b.cancel = context.WithCancel(ctx)
+	setup, cancel := context.WithTimeout(ctx, setupTimeout)
+	defer cancel()
+	if err := b.start(setup); err != nil {
+		return nil, errors.Join(err, b.close())
+	}
+	return b, nil
+}
+
+func (b *testbed) start(ctx context.Context) error {
+	if err := b.cluster.Start(ctx); err != nil {
+		return err
+	}
+	var err error
+	if b.leader, err = b.cluster.Leader(ctx); err != nil {
+		return err
+	}
+	b.follower = b.cluster.Follower(b.leader)
+	for i := range b.s.Writers {
+		author := workload.Author(i)
+		c, err := b.client(b.leader, identity.Agent{Site: author.Site, Name: author.Agent})
+		if err != nil {
+			return err
+		}
+		p, err := client.NewPublisher(b.streams, c, b.shape, i, b.clock)
+		if err != nil {
+			return err
+		}
+		b.publishers = append(b.publishers, p)
+	}
+	b.subscriber, err = b.subscribe(b.leader, crdt.Position{})
+	if err != nil {
+		return err
+	}
+	b.emptyRSS, err = b.memory()
+	return err
+}
+
+func (b *testbed) client(n *nodes.Node, agent identity.Agent) (*wire.Client, error) {
+	conn, err := b.cluster.Connect(n, agent)
+	if err != nil {
+		return nil, err
+	}
+	b.conns = append(b.conns, conn)
+	return wire.NewClient(conn), nil
+}
+
+// reader is the identity of subscribers.
+var reader = identity.Agent{Site: crdt.Site(workload.Sites()[0]), Name: "reader"}
+
+func (b *testbed) subscribe(n *nodes.Node, from crdt.Position) (*client.Subscriber, error) {
+	c, err := b.client(n, reader)
+	if err != nil {
+		return nil, err
+	}
+	return client.Subscribe(b.streams, c, from, b.clock)
+}
+
+func (b *testbed) close() error {
+	b.cancel()
+	for _, c := range b.conns {
+		c.Close()
+	}
+	return b.cluster.Kill()
+}
+
+// memory returns the resident bytes of every node, leader first.
+func (b *testbed) memory() ([]float64, error) {
+	var out []float64
+	for _, n := range append([]*nodes.Node{b.leader}, b.cluster.Nodes...) {
+		if n == b.leader && len(out) > 0 {
+			continue
+		}
+		rss, err := n.RSS()
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, float64(rss))
+	}
+	return out, nil
+}
+
+// fill writes every register once and returns the ops per second, timed until the subscriber has
+// received them all.
+func (b *testbed) fill(ctx context.Context) (float64, error) {
+	const each = 50 * time.Microsecond // timeout per register
+	ctx, cancel := context.WithTimeout(ctx, setupTimeout+each*time.Duration(b.s.Registers))
+	defer cancel()
+	began := time.Now()
+	if err := b.publishers.Fill(ctx); err != nil {
+		return 0, err
+	}
+	if err := b.subscriber.WaitFor(ctx, b.publishers.Head()); err != nil {
+		return 0, err
+	}
+	return float64(b.publishers.Acked()) / time.Since(began).Seconds(), nil
+}
+
+// throughput is the result of one window at full load.
+type throughput struct {
+	rate                      float64 // ops/s
+	leader, follower, clients float64 // CPU time in µs/op
+}
+
+// throughput runs full load for one window. It divides the acked ops by the time that it took to
+// ack them or to deliver them to the subscriber, whichever is longer. The window is extended until
+// an op is acked, because one disk sync can outlast a short window.
+func (b *testbed) throughput(ctx context.Context, window time.Duration) (throughput, error) {
+	ctx, cancel := context.WithTimeout(ctx, window+setupTimeout)
+	defer cancel()
+	sending, stop := b.publishers.Start(ctx, client.FullSpeed())
+	got, err := b.window(sending, window)
+	return got, errors.Join(err, stop())
+}
+
+func (b *testbed) window(ctx context.Context, window time.Duration) (throughput, error) {
+	if err := nodes.Sleep(ctx, b.s.warmUp); err != nil {
+		return throughput{}, err
+	}
+	profiled := b.profile(ctx, window)
+	before, err := b.sample(ctx)
+	if err != nil {
+		return throughput{}, err
+	}
+	if err := nodes.Sleep(ctx, window-time.Since(before.acked)); err != nil {
+		return throughput{}, err
+	}
+	for b.publishers.Acked() == before.ops {
+		if err := nodes.Sleep(ctx, 10*time.Millisecond); err != nil {
+			return throughput{}, fmt.Errorf("nothing was acked: %w", err)
+		}
+	}
+	after, err := b.sample(ctx)
+	if err != nil {
+		return throughput{}, err
+	}
+	ops := float64(after.ops - before.ops)
+	took := max(after.acked.Sub(before.acked), after.delivered.Sub(before.delivered))
+	perOp := func(i int) float64 { return (after.cpu[i] - before.cpu[i]).Seconds() * 1e6 / ops }
+	return throughput{ops / took.Seconds(), perOp(0), perOp(1), perOp(2)}, profiled()
+}
+
+// sample is the progress of a run at one moment.
+type sample struct {
+	ops              int64
+	acked, delivered time.Time
+	cpu              [3]time.Duration // leader, follower, this process
+}
+
+func (b *testbed) sample(ctx context.Context) (s sample, err error) {
+	s.acked, s.ops = time.Now(), b.publishers.Acked()
+	head := b.publishers.Head()
+	for i, of := range []func() (time.Duration, error){
+		b.leader.CPU, b.follower.CPU, func() (time.Duration, error) { return nodes.CPU(os.Getpid()) },
+	} {
+		if s.cpu[i], err = of(); err != nil {
+			return s, err
+		}
+	}
+	err = b.subscriber.WaitFor(ctx, head)
+	s.delivered = time.Now()
+	return s, err
+}
+
+// profile starts CPU and heap profiles of all nodes, if -profile is set. done waits until they are
+// written.
+func (b *testbed) profile(ctx context.Context, window time.Duration) (done func() error) {
+	if b.s.profile == "" {
+		return func() error { return nil }
+	}
+	if err := os.MkdirAll(b.s.profile, 0o700); err != nil {
+		return func() error { return err }
+	}
+	group, ctx := errgroup.WithContext(context.WithoutCancel(ctx))
+	for _, n := range b.cluster.Nodes {
+		role := n.Name
+		if n == b.leader {
+			role += "-leader"
+		}
+		group.Go(func() error {
+			file := filepath.Join(b.s.profile, role)
+			if err := n.Profile(ctx, "profile", window, file+".cpu"); err != nil {
+				return err
+			}
+			return n.Profile(ctx, "heap", 0, file+".heap")
+		})
+	}
+	return group.Wait
+}
+
+// quantiles are latencies in milliseconds.
+type quantiles struct{ p50, p99 float64 }
+
+func quantilesOf(l *client.Latencies) quantiles {
+	ms := func(q float64) float64 { return l.Quantile(q).Seconds() * 1e3 }
+	return quantiles{ms(0.50), ms(0.99)}
+}
+
+// latency publishes rate ops per second, and times each op until it reaches a subscriber at the
+// leader and one at a follower.
+func (b *testbed) latency(ctx context.Context, rate float64, batch int, window time.Duration) (leader, follower quantiles, err error) {
+	ctx, cancel := context.WithTimeout(ctx, window+setupTimeout)
+	defer cancel()
+	sending, stop := b.publishers.Start(ctx, b.publishers.PaceFor(rate, batch))
+	atFollower, err := b.subscribe(b.follower, b.position())
+	if err != nil {
+		return leader, follower, errors.Join(err, stop())
+	}
+	var leaderSamples, followerSamples client.Latencies
+	err = errors.Join(nodes.Sleep(ctx, b.s.warmUp), atFollower.WaitFor(ctx, b.publishers.Head()))
+	b.subscriber.Record(&leaderSamples)
+	atFollower.Record(&followerSamples)
+	if err == nil {
+		err = waitForSamples(sending, window, &leaderSamples, &followerSamples)
+	}
+	b.subscriber.Record(nil)
+	atFollower.Record(nil)
+	if err := errors.Join(err, stop()); err != nil {
+		return leader, follower, err
+	}
+	return quantilesOf(&leaderSamples), quantilesOf(&followerSamples), nil
+}
+
+// waitForSamples waits for window, and then until each of got has a sample. At a low rate, a short
+// window can fall between two batches.
+func waitForSamples(ctx context.Context, window time.Duration, got ...*client.Latencies) error {
+	err := nodes.Sleep(ctx, window)
+	for _, l := range got {
+		for err == nil && l.Count() == 0 {
+			if err = nodes.Sleep(ctx, 10*time.Millisecond); err != nil {
+				err = fmt.Errorf("no op arrived: %w", err)
+			}
+		}
+	}
+	return err
+}
+
+// position returns the feed position of the leader's subscriber.
+func (b *testbed) position() crdt.Position {
+	return crdt.Position{Epoch: b.publishers[0].Epoch(), Offset: b.subscriber.Cursor()}
+}
+
+// catchUp reads the whole feed from the leader as a new subscriber, verifies it, and returns the
+// entries per second.
+func (b *testbed) catchUp(ctx context.Context) (float64, error) {
+	ctx, cancel := context.WithTimeout(ctx, setupTimeout)
+	defer cancel()
+	c, err := b.client(b.leader, reader)
+	if err != nil {
+		return 0, err
+	}
+	entries, took, err := client.CatchUp(ctx, c, b.publishers)
+	if err != nil {
+		return 0, err
+	}
+	return float64(entries) / took.Seconds(), nil
+}
