@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -35,7 +36,7 @@ func (m Member) promotable() bool { return !m.Voter && m.Alive && m.Lag <= maxLa
 
 // Members returns all nodes, in the order in which they joined.
 func (r *Replica) Members() ([]Member, error) {
-	servers, _, err := r.configuration()
+	servers, err := r.servers()
 	if err != nil {
 		return nil, err
 	}
@@ -57,29 +58,27 @@ func (r *Replica) Members() ([]Member, error) {
 	return out, nil
 }
 
-// configuration returns the latest membership, committed or not, and its log index.
-func (r *Replica) configuration() ([]raft.Server, uint64, error) {
+// servers returns the latest membership, committed or not.
+func (r *Replica) servers() ([]raft.Server, error) {
 	future := r.raft.GetConfiguration()
 	if err := future.Error(); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	return future.Configuration().Servers, future.Index(), nil
+	return future.Configuration().Servers, nil
 }
 
-// changeMembership runs one membership change, provided that this node is the leader and no other
-// change is pending. It passes do the index of the current membership.
-func (r *Replica) changeMembership(do func(index uint64) raft.Future) error {
+// changeMembership calls change, provided that this node is the leader and no other change is
+// pending. A mutex replaces Raft's compare-and-set on the index of the configuration, because
+// GetConfiguration always reports index 0 (raft v1.7.3), which disables that check.
+func (r *Replica) changeMembership(change func() error) error {
 	if !r.leading.Load() {
 		return ErrNotLeader
 	}
-	_, index, err := r.configuration()
-	if err != nil {
-		return err
-	}
-	if index > r.raft.CommitIndex() {
+	if !r.membershipMu.TryLock() {
 		return ErrMembershipChanging
 	}
-	err = r.await(do(index))
+	defer r.membershipMu.Unlock()
+	err := change()
 	if errors.Is(err, raft.ErrNotLeader) {
 		return fmt.Errorf("%w: %w", ErrNotLeader, err)
 	}
@@ -89,16 +88,14 @@ func (r *Replica) changeMembership(do func(index uint64) raft.Future) error {
 // AddLearner adds a non-voting member, which is promoted automatically once it has caught up. It
 // does nothing if node is already a member.
 func (r *Replica) AddLearner(node string) error {
-	return r.changeMembership(func(index uint64) raft.Future {
-		return r.raft.AddNonvoter(raft.ServerID(node), raft.ServerAddress(node), index, 0)
+	return r.changeMembership(func() error {
+		return r.await(r.raft.AddNonvoter(raft.ServerID(node), raft.ServerAddress(node), 0, 0))
 	})
 }
 
 // Remove removes a member without safety checks; see ClusterView.CheckRemove.
 func (r *Replica) Remove(node string) error {
-	return r.changeMembership(func(index uint64) raft.Future {
-		return r.raft.RemoveServer(raft.ServerID(node), index, 0)
-	})
+	return r.changeMembership(func() error { return r.await(r.raft.RemoveServer(raft.ServerID(node), 0, 0)) })
 }
 
 // promoteLearners promotes the learners that have stayed caught up. streaks holds each learner's
@@ -121,15 +118,27 @@ func (r *Replica) promoteLearners(streaks map[string]int) {
 			continue
 		}
 		delete(streaks, m.Node)
-		err := r.changeMembership(func(index uint64) raft.Future {
-			return r.raft.AddVoter(raft.ServerID(m.Node), raft.ServerAddress(m.Node), index, 0)
-		})
-		if err != nil {
+		if err := r.promote(m.Node); err != nil {
 			r.cfg.Log.Debug("learner not promoted yet", "node", m.Node, "error", err)
 			continue
 		}
 		r.cfg.Log.Info("promoted a caught-up learner to voter", "node", m.Node)
 	}
+}
+
+// promote makes a learner a voter. It fails if the learner has been removed meanwhile, because
+// AddVoter would add it again.
+func (r *Replica) promote(node string) error {
+	return r.changeMembership(func() error {
+		servers, err := r.servers()
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID == raft.ServerID(node) }) {
+			return fmt.Errorf("%s is no longer a member", node)
+		}
+		return r.await(r.raft.AddVoter(raft.ServerID(node), raft.ServerAddress(node), 0, 0))
+	})
 }
 
 func (r *Replica) promoteLoop() {

@@ -50,6 +50,7 @@ type Replica struct {
 	leaderTerm uint64 // term of the last updateLeadership; used only by leadershipLoop
 
 	checkpointMu sync.Mutex // serializes checkpoints and reloads of the Raft configuration
+	membershipMu sync.Mutex // held until a membership change is committed or has failed
 
 	closing      chan struct{} // closed when Close begins
 	stopped      chan struct{} // closed once Raft has shut down

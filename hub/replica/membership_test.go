@@ -1,0 +1,42 @@
+//go:build integration
+
+package replica
+
+import (
+	"errors"
+	"testing"
+)
+
+func TestSecondMembershipChangeIsRefused(t *testing.T) {
+	c := newStableCluster(t, 3, nil)
+	leader := c.leader()
+	for _, name := range c.names {
+		if name != leader.cfg.Node {
+			c.stop(name) // without a quorum, the first change stays uncommitted
+		}
+	}
+	go leader.AddLearner("n4") //nolint:errcheck // fails when the leader steps down
+	eventually(t, "the first change", func() bool {
+		members, err := leader.Members()
+		return err == nil && len(members) == 4
+	})
+	if err := leader.AddLearner("n5"); !errors.Is(err, ErrMembershipChanging) {
+		t.Fatalf("second change: %v, want ErrMembershipChanging", err)
+	}
+}
+
+// A learner may be removed after promoteLearners has selected it. Raft's AddVoter would add it again.
+func TestRemovedLearnerIsNotPromoted(t *testing.T) {
+	c := newStableCluster(t, 3, nil)
+	leader := c.leader()
+	if err := leader.AddLearner("n4"); err != nil {
+		t.Fatal(err)
+	}
+	if err := leader.Remove("n4"); err != nil {
+		t.Fatal(err)
+	}
+	err := leader.promote("n4")
+	if members, _ := leader.Members(); err == nil || len(members) != 3 {
+		t.Fatalf("promote: %v; members %+v, want an error and 3 members", err, members)
+	}
+}
