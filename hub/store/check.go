@@ -1,7 +1,6 @@
 package store
 
 import (
-	"errors"
 	"fmt"
 	"io"
 
@@ -106,10 +105,7 @@ func (s *summarizer) addImage(img *state.Image) error {
 
 func (s *summarizer) addPact(row *state.PactRow) error {
 	doc, err := pact.Decode(row.Document)
-	switch {
-	case errors.Is(err, pact.ErrNewer):
-		return fmt.Errorf("pact %s: %w: %w", row.Pact, ErrNewer, err)
-	case err != nil:
+	if err != nil {
 		return fmt.Errorf("pact %s: %w", row.Pact, classify(err))
 	}
 	if doc.Name != row.Pact || s.pacts[row.Pact] != nil {

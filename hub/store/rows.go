@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/table"
+	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -172,7 +173,7 @@ func classify(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, crdt.ErrNewer):
+	case errors.Is(err, crdt.ErrNewer), errors.Is(err, pact.ErrNewer):
 		return fmt.Errorf("%w: %w", ErrNewer, err)
 	}
 	return fmt.Errorf("%w: %w", ErrDamaged, err)

@@ -130,7 +130,7 @@ func (c *Scrub) addToSums(img *state.Image) error {
 	for _, row := range img.Pacts {
 		doc, err := pact.Decode(row.Document)
 		if err != nil {
-			return fmt.Errorf("%w: pact %s: %w", ErrDamaged, row.Pact, err)
+			return fmt.Errorf("pact %s: %w", row.Pact, classify(err))
 		}
 		c.sum(row.Pact).Version = doc.Version
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -77,6 +78,19 @@ func TestScrubFindsMissingRows(t *testing.T) {
 	deleteRow(t, s, pageKey(c.Pages[0].PageKey))
 	if _, err := scrubAll(s, func() {}); !errors.Is(err, ErrDamaged) {
 		t.Fatalf("a register is gone: %v", err)
+	}
+}
+
+func TestScrubReportsNewerPact(t *testing.T) {
+	s := mustOpen(t, t.TempDir())
+	c := newHub(t).TakeChanges()
+	c.Pacts[0].Document = bytes.Clone(c.Pacts[0].Document)
+	c.Pacts[0].Document[0] = 255 // the format version
+	if err := s.Checkpoint(c); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := scrubAll(s, func() {}); !errors.Is(err, ErrNewer) || errors.Is(err, ErrDamaged) {
+		t.Fatalf("got %v, want ErrNewer", err)
 	}
 }
 
