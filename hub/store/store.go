@@ -37,6 +37,8 @@ var (
 	ErrDamaged = state.ErrDamaged
 	// ErrNewer reports data in a newer format. The node must stop and be upgraded.
 	ErrNewer = errors.New("hub store is newer than this program")
+	// ErrLocked reports that the store is already open, usually in another process.
+	ErrLocked = badgerdir.ErrLocked
 	// ErrClosed is returned after Close.
 	ErrClosed = errors.New("hub store is closed")
 )
@@ -53,8 +55,9 @@ const maxValueBytes = 1 << 20
 // Store holds the newest complete checkpoint. It is safe for concurrent use. Index and the methods
 // of state.Source run in parallel with the others, which are serialized.
 type Store struct {
-	dir  string
-	opts Options
+	dir    string
+	opts   Options
+	unlock func() error // releases the lock on dir
 
 	index atomic.Uint64 // of the newest complete checkpoint; 0 before the first
 
@@ -87,17 +90,22 @@ func Open(dir string, opts Options) (*Store, error) {
 	if opts.MemTableBytes == 0 {
 		opts.MemTableBytes = 16 << 20
 	}
-	s := &Store{dir: dir, opts: opts, timestamps: map[uint64]uint64{}, pins: map[uint64]int{}}
-	if err := s.open(); err != nil {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("hub store: %w", err)
+	}
+	// Badger locks only one database. This lock also covers CURRENT and a restore in progress.
+	unlock, err := badgerdir.Lock(dir)
+	if err != nil {
+		return nil, fmt.Errorf("hub store: lock %s: %w", dir, err)
+	}
+	s := &Store{dir: dir, opts: opts, unlock: unlock, timestamps: map[uint64]uint64{}, pins: map[uint64]int{}}
+	if err := s.open(); err != nil {
+		return nil, fmt.Errorf("hub store: %w", errors.Join(err, unlock()))
 	}
 	return s, nil
 }
 
 func (s *Store) open() error {
-	if err := os.MkdirAll(s.dir, 0o700); err != nil {
-		return err
-	}
 	cur, err := readCurrent(s.dir)
 	if err != nil {
 		return err
@@ -293,7 +301,7 @@ func (s *Store) Close() error {
 	defer s.swapMu.Unlock()
 	db := s.db
 	s.db = nil
-	if err := errors.Join(s.files.Close(), atomicfile.CloseWithin(closeTimeout, db.Close)); err != nil {
+	if err := errors.Join(s.files.Close(), atomicfile.CloseWithin(closeTimeout, db.Close), s.unlock()); err != nil {
 		return fmt.Errorf("hub store: close: %w", err)
 	}
 	return nil

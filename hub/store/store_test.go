@@ -418,6 +418,22 @@ func TestRestoreThatFailsChangesNothing(t *testing.T) {
 	mustEqual(t, s, want)
 }
 
+// `entente hub recover` opens the store to find out whether a node is running.
+func TestSecondOpenKeepsStagedDatabase(t *testing.T) {
+	dir := t.TempDir()
+	staged, err := mustOpen(t, dir).stage(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer staged.close()
+	if _, err := Open(dir, smallOptions); !errors.Is(err, ErrLocked) {
+		t.Errorf("second Open: %v, want ErrLocked", err)
+	}
+	if _, err := os.Stat(staged.dir); err != nil {
+		t.Errorf("the second Open removed the staged database: %v", err)
+	}
+}
+
 // brokenArchive makes a restore fail partway through.
 type brokenArchive struct{}
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
-	"strings"
 
 	"github.com/hashicorp/raft"
 
@@ -56,7 +55,7 @@ func OpenSurvivor(dir string, memTableBytes int64) (*Survivor, error) {
 	}
 	// Probe the store's lock first: it fails at once, whereas the log's lock would block forever.
 	probe, err := store.Open(filepath.Join(dir, disk.StateDir), store.Options{MemTableBytes: memTableBytes})
-	if err != nil && strings.Contains(err.Error(), "Another process is using") {
+	if errors.Is(err, store.ErrLocked) {
 		return nil, fmt.Errorf("%w: %s: %w", ErrInUse, dir, err)
 	}
 	if err == nil {

@@ -13,7 +13,7 @@ import (
 
 // ALPN protocols of the node port. A Raft connection negotiates no protocol.
 const (
-	ProtocolNode   = "entente-node/1"  // between nodes; both present a certificate
+	ProtocolNode   = "entente-node/1"   // between nodes; both present a certificate
 	ProtocolEnroll = "entente-enroll/1" // from a joining node that has no certificate yet
 )
 

@@ -26,6 +26,9 @@ import (
 // ErrDamaged means that the directory has lost data that was on stable storage.
 var ErrDamaged = errors.New("the database's files are damaged")
 
+// ErrLocked means that the directory is already locked.
+var ErrLocked = errors.New("another process is using the directory")
+
 // Repair prepares the database in dir for opening. It does nothing if there is no database or a
 // process has it open. It assumes that the logs hold the data of missing tables, so the caller must
 // be able to verify that the database is complete.
@@ -54,7 +57,7 @@ func repair(dir string, check func(tables, lost []uint64) error) error {
 		return err
 	}
 	defer f.Close()
-	release, err := lock(dir)
+	release, err := Lock(dir)
 	if err != nil {
 		return nil //nolint:nilerr // Badger takes the same lock and reports its holder
 	}
