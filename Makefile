@@ -14,8 +14,8 @@ AGENT_JSON = docs/performance-agent.json
 PEERS_JSON = docs/performance-peers.json
 # How long make fuzz-markup runs each reader.
 FUZZTIME ?= 5m
-# Mutants of make mutants: hub, agent or all.
-SCOPE ?= all
+# Regular expression that selects the mutants for make mutants.
+MUTANT ?= .
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -80,8 +80,8 @@ crash-agent: ## ROUNDS rounds of faults while people work in a Redmine and a Req
 	.ci/setup-real
 	ROUNDS=$(ROUNDS) SEED=$(SEED) go test -tags long -count=1 -v -timeout 120m -run '^TestAgents$$' ./bench/chaos/agents
 
-mutants: ## builds with one bug at a time, and the test that finds it; SCOPE=hub|agent|all
-	SCOPE=$(SCOPE) go test -tags long -count=1 -v -timeout 240m -run '^TestPlay$$' ./bench/checks/mutants
+mutants: ## inject one bug at a time and check that a test fails; MUTANT=regexp
+	MUTANT='$(MUTANT)' go test -tags long -count=1 -v -timeout 60m -run '^TestMutantsAreKilled$$' ./bench/checks/mutants
 
 bench: ## merge and mapping ns/op; a hub against its ceiling; one agent
 	go test -run '^$$' -bench . -benchmem ./crdt/... ./agent/binding

@@ -1,218 +1,150 @@
-// Package mutants builds the product with one bug at a time, as a source patch at
-// build time, and runs the tests that must find it. A test that finds no bug
-// proves nothing; neither does one whose mutant does not build.
+// Package mutants checks that the tests detect a violation of each invariant.
+//
+// A mutant is a deliberate bug: one text replacement in one source file, stored in testdata with
+// the test that must fail because of it. [Mutant.Run] applies it with go test -overlay, so the
+// source tree is never changed. `make mutants` runs them all; see docs/testing.md.
 package mutants
 
 import (
 	"context"
-	"embed"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
-	"time"
 
 	"github.com/rogpeppe/go-internal/txtar"
-
-	"github.com/entente-sync/entente/bench/testbin"
 )
 
-//go:embed testdata
-var files embed.FS
+// Errors of [Mutant.Run].
+var (
+	// ErrStale means that the code has changed, and the mutant must be updated.
+	ErrStale = errors.New("the mutant is out of date")
+	// ErrSurvived means that the test passes despite the bug.
+	ErrSurvived = errors.New("the mutant survived")
+)
 
-// Mutant is a bug to be: one text of one file in place of another.
+// Mutant is a bug and the test that must detect it.
 type Mutant struct {
-	Scope string // hub or agent
-	Slug  string // name of its file
-	Name  string
-	Rule  string // number of the rule of the semantics that it stands for, or ""
-	File  string // from the project's root
-	Old   string
-	New   string
-	// Runs are arguments of go test, the quickest first; the first that fails has
-	// found the bug. NAME=value in front is its environment.
-	Runs []string
+	Name      string // file name without the extension
+	Invariant string // the invariant that the bug violates
+	File      string // source file, relative to the repository root
+	Old, New  string // New replaces Old, which must occur exactly once in File
+	Package   string // package of the test, as an argument of go test
+	Test      string // name of the test function
 }
 
-// Scopes of mutants.
-const (
-	ScopeHub   = "hub"
-	ScopeAgent = "agent"
-	ScopeAll   = "all"
-)
-
-// ErrStale means that a mutant does not fit the code any more.
-var ErrStale = errors.New("the mutant is out of date")
-
-// Load returns the mutants of a scope, in the order of their files.
-func Load(scope string) ([]Mutant, error) {
-	var out []Mutant
-	for _, dir := range []string{ScopeHub, ScopeAgent} {
-		if scope != dir && scope != ScopeAll {
-			continue
-		}
-		names, err := fs.Glob(files, "testdata/"+dir+"/*.txt")
+// Load reads all mutants in dir. Each is a txtar archive whose comment describes the bug.
+func Load(dir string) ([]Mutant, error) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*.txt"))
+	if err != nil {
+		return nil, err
+	}
+	var all []Mutant
+	for _, path := range paths {
+		m, err := parseFile(path)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%s: %w", path, err)
 		}
-		for _, name := range names {
-			text, err := files.ReadFile(name)
-			if err != nil {
-				return nil, err
-			}
-			m, err := parse(text)
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", name, err)
-			}
-			m.Scope, m.Slug = dir, strings.TrimSuffix(path.Base(name), ".txt")
-			out = append(out, m)
-		}
+		all = append(all, m)
 	}
-	if len(out) == 0 {
-		return nil, fmt.Errorf("no mutants of scope %q: hub, agent or all", scope)
-	}
-	return out, nil
+	return all, nil
 }
 
-func parse(text []byte) (Mutant, error) {
-	a := txtar.Parse(text)
-	m := Mutant{Name: strings.TrimSpace(string(a.Comment))}
-	for _, f := range a.Files {
-		body := strings.TrimSuffix(string(f.Data), "\n")
-		switch f.Name {
-		case "rule":
-			m.Rule = body
-		case "file":
-			m.File = body
-		case "run":
-			m.Runs = strings.Split(body, "\n")
-		case "old":
-			m.Old = body
-		case "new":
-			m.New = body
-		default:
-			return m, fmt.Errorf("unknown part %q", f.Name)
-		}
+func parseFile(path string) (Mutant, error) {
+	archive, err := txtar.ParseFile(path)
+	if err != nil {
+		return Mutant{}, err
 	}
-	if m.Name == "" || m.File == "" || m.Old == "" || m.Old == m.New || len(m.Runs) == 0 {
-		return m, errors.New("wants a name, file, run, old and new")
+	sections := map[string]string{}
+	for _, f := range archive.Files {
+		sections[f.Name] = strings.TrimSuffix(string(f.Data), "\n")
+	}
+	m := Mutant{
+		Name:      strings.TrimSuffix(filepath.Base(path), ".txt"),
+		Invariant: sections["invariant"], File: sections["file"], Old: sections["old"], New: sections["new"],
+	}
+	m.Package, m.Test, _ = strings.Cut(sections["test"], " ")
+	if m.Invariant == "" || m.File == "" || m.Test == "" || m.Old == "" || m.Old == m.New {
+		return Mutant{}, errors.New("want the sections invariant, file, test (a package and a test name), old and new")
 	}
 	return m, nil
 }
 
-// Patch returns the file of the mutant and its content with the bug.
-func (m *Mutant) Patch(root string) (file, content string, err error) {
-	file = filepath.Join(root, filepath.FromSlash(m.File))
-	src, err := os.ReadFile(file)
+// Patch returns the content of m.File with the bug. root is the repository root.
+func (m *Mutant) Patch(root string) (string, error) {
+	src, err := os.ReadFile(filepath.Join(root, m.File))
 	if err != nil {
-		return "", "", err
+		return "", fmt.Errorf("%w: %w", ErrStale, err)
 	}
 	if n := strings.Count(string(src), m.Old); n != 1 {
-		return "", "", fmt.Errorf("%w: %s: %s holds the text to be changed %d times", ErrStale, m.Name, m.File, n)
+		return "", fmt.Errorf("%w: %s contains the old text %d times, want once", ErrStale, m.File, n)
 	}
-	return file, strings.Replace(string(src), m.Old, m.New, 1), nil
+	return strings.Replace(string(src), m.Old, m.New, 1), nil
 }
 
-// Result is how a mutant ended.
-type Result struct {
-	Found string // the command that failed; "" if all passed
-	How   string // what it said first
-	Took  time.Duration
-}
-
-// Play builds the product with the mutant and runs its tests until one fails. dir
-// is for what it writes.
-func (m *Mutant) Play(ctx context.Context, root, dir string) (Result, error) {
-	began := time.Now()
-	list, err := m.overlay(root, dir)
-	if err != nil {
-		return Result{}, err
-	}
-	// Through the environment, so that a test which builds the binary builds the
-	// mutant.
-	env := append(os.Environ(), "GOFLAGS="+strings.TrimSpace(os.Getenv("GOFLAGS")+" -overlay="+list))
-	env = append(env, testbin.Env+"=") // a prebuilt binary does not contain the mutant
-	// The same cases in every run; nobody reads a smaller example of a bug that is known.
-	env = append(env, "RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=1ms", "SHRINK=1")
-	build := exec.CommandContext(ctx, "go", "build", "./"+path.Dir(m.File))
-	build.Dir, build.Env = root, env
-	if out, err := build.CombinedOutput(); err != nil {
-		return Result{}, fmt.Errorf("%w: %s does not build: %w\n%s", ErrStale, m.Name, err, out)
-	}
-	for _, run := range m.Runs {
-		out, failed, err := test(ctx, root, env, run)
-		if err != nil {
-			return Result{}, fmt.Errorf("%s: %w", m.Name, err)
-		}
-		if failed {
-			return Result{Found: run, How: said(out), Took: time.Since(began)}, nil
-		}
-	}
-	return Result{Took: time.Since(began)}, nil
-}
-
-// overlay writes the changed file and the list that puts it in its place.
-func (m *Mutant) overlay(root, dir string) (list string, err error) {
-	file, content, err := m.Patch(root)
+// Run returns nil if the mutant is killed: its test passes without the bug and fails with it.
+// output is that of the last go test. root must be absolute. Run writes its files to tempDir.
+func (m *Mutant) Run(ctx context.Context, root, tempDir string) (output string, err error) {
+	overlay, err := m.writeOverlay(root, tempDir)
 	if err != nil {
 		return "", err
 	}
-	patched := filepath.Join(dir, "patched.go")
-	text, err := json.Marshal(map[string]map[string]string{"Replace": {file: patched}})
+	output, passed, err := m.runTest(ctx, root)
+	if err != nil {
+		return output, err
+	}
+	if !passed {
+		return output, fmt.Errorf("%s fails even without the bug", m.Test)
+	}
+	output, passed, err = m.runTest(ctx, root, "-overlay", overlay)
+	if passed {
+		return output, fmt.Errorf("%w: %s passes", ErrSurvived, m.Test)
+	}
+	return output, err
+}
+
+// writeOverlay writes the patched source and a file for the -overlay flag, whose path it returns.
+func (m *Mutant) writeOverlay(root, dir string) (string, error) {
+	content, err := m.Patch(root)
 	if err != nil {
 		return "", err
 	}
-	list = filepath.Join(dir, "overlay.json")
-	return list, errors.Join(os.WriteFile(patched, []byte(content), 0o600), os.WriteFile(list, text, 0o600))
+	patched, overlay := filepath.Join(dir, "patched.go"), filepath.Join(dir, "overlay.json")
+	if err := os.WriteFile(patched, []byte(content), 0o600); err != nil {
+		return "", err
+	}
+	text, err := json.Marshal(map[string]map[string]string{"Replace": {filepath.Join(root, m.File): patched}})
+	if err != nil {
+		return "", err
+	}
+	return overlay, os.WriteFile(overlay, text, 0o600)
 }
 
-// memoryMax is what one test may take, in KiB: a bug may eat all of it.
-const memoryMax = 8 << 20
+// maxMemoryKiB limits the address space of a test, because a bug may allocate without bound.
+const maxMemoryKiB = 8 << 20
 
-// test runs go test. That a test does not build is an error, not a failure.
-func test(ctx context.Context, root string, env []string, run string) (out string, failed bool, err error) {
-	words := strings.Fields(run)
-	for len(words) > 0 && strings.Contains(words[0], "=") {
-		env, words = append(env, words[0]), words[1:]
-	}
-	script := fmt.Sprintf(`ulimit -v %d; exec go test -tags integration,long -count=1 -failfast -vet=off -timeout 9m "$@"`, memoryMax)
-	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", script, "sh"}, words...)...)
-	cmd.Dir, cmd.Env = root, env
+// runTest runs the mutant's test. A test that is missing or does not compile is ErrStale, so that
+// it never counts as a kill.
+func (m *Mutant) runTest(ctx context.Context, root string, flags ...string) (output string, passed bool, err error) {
+	script := fmt.Sprintf(`ulimit -v %d; exec go test -tags integration -count=1 -failfast -vet=off -timeout 5m "$@"`, maxMemoryKiB)
+	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", script, "sh", m.Package, "-run", "^" + m.Test + "$"}, flags...)...)
+	cmd.Dir = root
+	// Property tests use the same cases in every run, and neither shrink nor save a failure.
+	cmd.Env = append(os.Environ(), "RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=1ms")
 	text, err := cmd.CombinedOutput()
-	out = string(text)
-	switch exit := (*exec.ExitError)(nil); {
-	case err == nil && strings.Contains(out, "no tests to run"):
-		return out, false, fmt.Errorf("%w: %q runs no test", ErrStale, run)
+	output = string(text)
+	switch {
+	case strings.Contains(output, "[build failed]"), strings.Contains(output, "[setup failed]"):
+		return output, false, fmt.Errorf("%w: %s does not compile", ErrStale, m.Package)
+	case strings.Contains(output, "[no tests to run]"), strings.Contains(output, "[no test files]"):
+		return output, false, fmt.Errorf("%w: %s has no %s", ErrStale, m.Package, m.Test)
 	case err == nil:
-		return out, false, nil
-	case !errors.As(err, &exit), strings.Contains(out, "[build failed]"), strings.Contains(out, "[setup failed]"):
-		return out, false, fmt.Errorf("%s: %w\n%s", run, err, out[:min(len(out), 2000)])
+		return output, true, nil
+	case strings.Contains(output, "FAIL\t"): // the summary line of a test binary that ran
+		return output, false, nil
 	}
-	return out, true, nil
-}
-
-var (
-	seed   = regexp.MustCompile(`SEED=(\d+) breaks ([^:\n]*)`)
-	failed = regexp.MustCompile(`(?m)^\s*--- FAIL: (\S+)`)
-)
-
-// said finds in a failing test's words which seed or which test it was.
-func said(out string) string {
-	if hit := seed.FindStringSubmatch(out); hit != nil {
-		return "seed " + hit[1] + ": " + hit[2]
-	}
-	if hits := failed.FindAllStringSubmatch(out, -1); hits != nil {
-		return hits[len(hits)-1][1]
-	}
-	if i := strings.Index(out, "panic: "); i >= 0 {
-		line, _, _ := strings.Cut(out[i:], "\n")
-		return line
-	}
-	return "it failed"
+	return output, false, fmt.Errorf("go test: %w", err)
 }

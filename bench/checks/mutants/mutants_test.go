@@ -1,44 +1,65 @@
 package mutants_test
 
 import (
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/bench/checks/mutants"
 )
 
-// TestFit asks whether every mutant can still be made, and whether there are as
-// many as were promised.
-func TestFit(t *testing.T) {
-	root := root(t)
-	count := map[string]int{}
-	for _, m := range load(t, mutants.ScopeAll) {
-		count[m.Scope]++
-		if _, _, err := m.Patch(root); err != nil {
-			t.Error(err)
+// TestMutantsMatchTheCode finds an outdated mutant without compiling anything.
+func TestMutantsMatchTheCode(t *testing.T) {
+	root := repoRoot(t)
+	for _, m := range load(t) {
+		if _, err := m.Patch(root); err != nil {
+			t.Errorf("%s: %v", m.Name, err)
 		}
-	}
-	if count[mutants.ScopeHub] < 20 || count[mutants.ScopeAgent] < 41 {
-		t.Errorf("%v mutants", count)
-	}
-	if _, err := mutants.Load("nowhere"); err == nil {
-		t.Error("an unknown scope has mutants")
-	}
-}
-
-func TestEveryRuleHasAMutant(t *testing.T) {
-	const rules = 14
-	all := load(t, mutants.ScopeAgent)
-	for rule := 1; rule <= rules; rule++ {
-		if !slices.ContainsFunc(all, func(m mutants.Mutant) bool { return m.Rule == strconv.Itoa(rule) }) {
-			t.Errorf("rule %d of the semantics has no mutant", rule)
+		if !declaresTest(t, filepath.Join(root, m.Package), m.Test) {
+			t.Errorf("%s: %s has no %s", m.Name, m.Package, m.Test)
 		}
 	}
 }
 
-func root(t *testing.T) string {
+func declaresTest(t *testing.T, dir, name string) bool {
+	t.Helper()
+	paths, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.ContainsFunc(paths, func(path string) bool {
+		src, err := os.ReadFile(path)
+		return err == nil && strings.Contains(string(src), "\nfunc "+name+"(")
+	})
+}
+
+func TestEveryInvariantHasAMutant(t *testing.T) {
+	want := []string{ // explained in docs/testing.md
+		"convergence", "no lost edits", "no duplicates", "no loops", "privacy", "brakes",
+		"durability", "determinism", "authorization", "membership",
+	}
+	const rules = 14 // in docs/semantics.md
+	for i := range rules {
+		want = append(want, fmt.Sprintf("rule %d", i+1))
+	}
+	covered := map[string]bool{}
+	for _, m := range load(t) {
+		covered[m.Invariant] = true
+		if !slices.Contains(want, m.Invariant) {
+			t.Errorf("%s: unknown invariant %q", m.Name, m.Invariant)
+		}
+	}
+	for _, invariant := range want {
+		if !covered[invariant] {
+			t.Errorf("invariant %q has no mutant", invariant)
+		}
+	}
+}
+
+func repoRoot(t *testing.T) string {
 	t.Helper()
 	root, err := filepath.Abs("../../..")
 	if err != nil {
@@ -47,11 +68,11 @@ func root(t *testing.T) string {
 	return root
 }
 
-func load(t *testing.T, scope string) []mutants.Mutant {
+func load(t *testing.T) []mutants.Mutant {
 	t.Helper()
-	out, err := mutants.Load(scope)
+	all, err := mutants.Load("testdata")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return out
+	return all
 }

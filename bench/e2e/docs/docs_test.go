@@ -30,7 +30,7 @@ var elsewhere = map[string]string{
 	"make crash":            "bench/chaos: TestHub",
 	"make crash-agent":      "bench/chaos/agents: TestAgents",
 	"make sim":              "bench/sim",
-	"make mutants":          "bench/checks/mutants: TestPlay plays two of them",
+	"make mutants":          "bench/checks/mutants: TestMutantsAreKilled runs two of them",
 
 	"entente config schema binding --json --from tracker > bindings/tracker.json": "cmd/entente/cli: TestServerScripts/schema",
 
