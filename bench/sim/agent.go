@@ -11,7 +11,10 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/bench/sim/scenario"
+	"github.com/entente-sync/entente/bench/sim/tornstore"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
@@ -19,48 +22,45 @@ import (
 
 const agentName crdt.AgentName = "main"
 
-// agent is one agent's process: the core, its store, and a driver that does one
-// thing at a time, when the scheduler says so.
+// agent simulates an agent process: the real core and store, and a driver that runs one task at a
+// time when the scheduler picks it.
 type agent struct {
 	w       *world
 	cfg     *model.Config
 	store   store.Store
-	desks   []*desk
+	systems []*system
 	skew    time.Duration
 	session *session
 
-	tasks   []task // calls of connectors that wait to be made
-	answers []answer
-	crashes int
-	ordered int // writes, made or not
+	tasks        []task // pending connector calls
+	results      []taskResult
+	crashes      int
+	writeEffects int // write effects, whether executed or not
 
-	copied     *store.Memory // an older copy of the store
-	recovery   [32]byte      // the key of a store that was lost
-	deaf, mute bool          // what the hub sends does not arrive; what is sent there neither
+	backup                  *store.Memory // an earlier copy of the store
+	recoveryKey             [32]byte      // saved from a store that was lost
+	inboundCut, outboundCut bool          // messages from the hub, or to it, are not delivered
 }
 
-// task is one call to a system; it ends in another call or in an answer.
-type task func() (next task, done *answer)
+// task makes one call to a system. It returns either the next task or a result.
+type task func() (next task, done *taskResult)
 
-// answer is an event that waits to be stepped.
-type answer struct {
+// taskResult is an event that has not yet been passed to the core.
+type taskResult struct {
 	event func(nowMillis int64) event.Event
-	after func() // once it is committed, may be nil
+	after func() // called after the commit; may be nil
 }
 
-// errCrash ends a transaction as a crash before its commit does.
-var errCrash = errors.New("crash")
-
-func newAgent(w *world, site crdt.Site, desks []*desk, skew time.Duration) *agent {
-	a := &agent{w: w, store: store.NewMemory(), desks: desks, skew: skew, cfg: &model.Config{
-		Site: site, Agent: agentName, Pacts: map[crdt.Pact]*pact.Pact{pactName: w.agreed.pact},
+func newAgent(w *world, site crdt.Site, systems []*system, skew time.Duration) *agent {
+	a := &agent{w: w, store: store.NewMemory(), systems: systems, skew: skew, cfg: &model.Config{
+		Site: site, Agent: agentName, Pacts: map[crdt.Pact]*pact.Pact{scenario.PactName: w.config.Pact},
 		Systems: map[string]model.System{}, BackoffMax: 4 * time.Second,
 	}}
-	for _, d := range desks {
-		d.agent = a
-		a.cfg.Systems[d.name] = model.System{
-			Capabilities: d.sys.Capabilities(), Binding: d.binding, OnDelete: d.ending(), Brakes: w.brakes(),
-			AmbiguousWait: w.plan.ambiguousWait(),
+	for _, sys := range systems {
+		sys.agent = a
+		a.cfg.Systems[sys.name] = model.System{
+			Capabilities: sys.mem.Capabilities(), Binding: sys.binding, OnDelete: sys.deletePolicy(), Brakes: w.brakes(),
+			AmbiguousWait: w.plan.AmbiguousWait(),
 		}
 	}
 	return a
@@ -70,124 +70,124 @@ func (a *agent) site() crdt.Site { return a.cfg.Site }
 
 func (a *agent) clock() int64 {
 	now := a.w.nowMillis + a.skew.Milliseconds()
-	if a.w.plan.runaway && a == a.w.agents[0] {
+	if a.w.plan.FastClock && a == a.w.agents[0] {
 		now += 60_000
 	}
 	return now
 }
 
-// open starts the process: nothing in memory survived.
+// open starts the process, discarding all in-memory state.
 func (a *agent) open() {
-	a.tasks, a.answers = nil, nil
-	a.hangUp()
+	a.tasks, a.results = nil, nil
+	a.disconnect()
 	entropy := [32]byte{byte(len(a.site())), a.site()[0]}
-	if a.recovery != [32]byte{} {
+	if a.recoveryKey != [32]byte{} {
 		entropy[0]++
 	}
-	a.step(event.Opened{NowMillis: a.clock(), Entropy: entropy, Recovery: a.recovery})
+	a.step(event.Opened{NowMillis: a.clock(), Entropy: entropy, Recovery: a.recoveryKey})
 }
 
 func (a *agent) crash(where string) {
-	a.w.trace.logf(a.w.nowMillis, "%s CRASH %s", a.site(), where)
+	a.w.trace.Logf(a.w.nowMillis, "%s crashes %s", a.site(), where)
 	a.crashes++
 	a.open()
 }
 
-// step runs one event as the engine does; it reports whether it was committed.
+// step processes one event as the engine does, and reports whether it was committed.
 func (a *agent) step(ev event.Event) bool {
 	t := a.w.trace
 	var effects []effect.Effect
 	a.w.steps++
-	dies := a.w.stormy(a.w.plan.crashes, 250) || a.w.stormy(a.w.plan.crashes && a.w.plan.torn, 40)
+	crashes := a.w.faultOccurs(a.w.plan.Crashes, 250) || a.w.faultOccurs(a.w.plan.Crashes && a.w.plan.TornWrites, 40)
 	err := a.store.Update(func(tx store.Tx) (err error) {
-		if effects, err = core.Step(hashed{tx, t}, a.cfg, ev); err == nil && dies {
-			return errCrash
+		if effects, err = core.Step(t.Tx(tx), a.cfg, ev); err == nil && crashes {
+			return tornstore.ErrCrash
 		}
 		return err
 	})
-	if errors.Is(err, errCrash) {
+	if errors.Is(err, tornstore.ErrCrash) {
 		a.crash(fmt.Sprintf("before the commit of %T", ev))
 		return false
 	}
 	if err != nil {
 		a.w.fail("core", nil, "%s: %v", a.site(), err)
 	}
-	if t.keep {
-		t.logf(a.w.nowMillis, "%s <- %s", a.site(), a.w.tell(a, ev))
+	if t.Keep {
+		t.Logf(a.w.nowMillis, "%s <- %s", a.site(), a.w.describe(a, ev))
 	}
 	for _, e := range effects {
-		t.addEffect(e)
-		if t.keep {
-			t.logf(a.w.nowMillis, "%s    -> %s", a.site(), a.w.tell(a, e))
+		t.AddEffect(e)
+		if t.Keep {
+			t.Logf(a.w.nowMillis, "%s    -> %s", a.site(), a.w.describe(a, e))
 		}
-		if a.w.stormy(a.w.plan.crashes, 400) {
+		if a.w.faultOccurs(a.w.plan.Crashes, 400) {
 			a.crash("before an effect")
 			return true
 		}
-		a.do(e)
+		a.execute(e)
 	}
 	return true
 }
 
-func (a *agent) desk(system string) *desk {
-	i := slices.IndexFunc(a.desks, func(d *desk) bool { return d.name == system })
+func (a *agent) system(name string) *system {
+	i := slices.IndexFunc(a.systems, func(sys *system) bool { return sys.name == name })
 	if i < 0 {
-		a.w.fail("core", nil, "%s: effect for unknown system %q", a.site(), system)
+		a.w.fail("core", nil, "%s: effect for unknown system %q", a.site(), name)
 	}
-	return a.desks[i]
+	return a.systems[i]
 }
 
-func (a *agent) do(e effect.Effect) {
+func (a *agent) execute(e effect.Effect) {
 	switch e := e.(type) {
 	case effect.Publish:
 		if a.session != nil && e.Rewind {
 			a.session.rewind()
 		}
 	case effect.Read:
-		a.tasks = append(a.tasks, a.desk(e.System).read(e.Key))
+		a.tasks = append(a.tasks, a.system(e.System).read(e.Key))
 	case effect.Write:
-		a.ordered++
-		a.tasks = append(a.tasks, a.desk(e.System).write(e))
+		a.writeEffects++
+		a.tasks = append(a.tasks, a.system(e.System).write(e))
 	case effect.List:
-		a.tasks = append(a.tasks, a.desk(e.System).page(e))
+		a.tasks = append(a.tasks, a.system(e.System).listPage(e))
 	case effect.Find:
-		a.tasks = append(a.tasks, a.desk(e.System).find(e))
+		a.tasks = append(a.tasks, a.system(e.System).find(e))
 	}
 }
 
-// work does one of the things that wait; false if there is none.
-func (a *agent) work() bool {
-	n := len(a.tasks) + len(a.answers)
+// runTask runs a random pending task or result. It returns false if there is none.
+func (a *agent) runTask() bool {
+	n := len(a.tasks) + len(a.results)
 	if n == 0 {
 		return false
 	}
 	i := a.w.rng.IntN(n)
-	if i < len(a.answers) {
-		ans := a.answers[i]
-		a.answers = slices.Delete(a.answers, i, i+1)
-		if a.step(ans.event(a.clock())) && ans.after != nil {
-			ans.after()
+	if i < len(a.results) {
+		res := a.results[i]
+		a.results = slices.Delete(a.results, i, i+1)
+		if a.step(res.event(a.clock())) && res.after != nil {
+			res.after()
 		}
 		return true
 	}
-	i -= len(a.answers)
+	i -= len(a.results)
 	next, done := a.tasks[i]()
 	if next != nil {
 		a.tasks[i] = next
 		return true
 	}
 	a.tasks = slices.Delete(a.tasks, i, i+1)
-	a.answers = append(a.answers, *done)
+	a.results = append(a.results, *done)
 	return true
 }
 
-// list takes one page of a system's changes.
-func (a *agent) list(d *desk, limit int) {
+// poll passes one page of a system's changes to the core.
+func (a *agent) poll(sys *system, limit int) {
 	var cursor connectors.Cursor
-	a.view(func(tx store.Tx) (err error) { cursor, err = core.SourceCursor(tx, d.name); return err })
-	page, err := d.conn.List(context.Background(), cursor, limit)
+	a.view(func(tx store.Tx) (err error) { cursor, err = core.SourceCursor(tx, sys.name); return err })
+	page, err := sys.conn.List(context.Background(), cursor, limit)
 	if err == nil {
-		a.step(event.Listed{NowMillis: a.clock(), System: d.name, Items: page.Items, Next: page.Next, More: page.More})
+		a.step(event.Listed{NowMillis: a.clock(), System: sys.name, Items: page.Items, Next: page.Next, More: page.More})
 	}
 }
 
@@ -197,8 +197,8 @@ func (a *agent) view(fn func(store.Tx) error) {
 	}
 }
 
-// waiting reports whether ops wait for the hub.
-func (a *agent) waiting() bool {
+// hasUnackedOps reports whether the outbox has ops that the hub has not acknowledged.
+func (a *agent) hasUnackedOps() bool {
 	busy := false
 	a.view(func(tx store.Tx) error {
 		n, err := a.pending(tx)
@@ -206,4 +206,34 @@ func (a *agent) waiting() bool {
 		return err
 	})
 	return busy
+}
+
+// desired returns the agent's current version of a register, or the zero value.
+func (a *agent) desired(id crdt.RecordID, field crdt.Field) (r crdt.Register) {
+	a.view(func(tx store.Tx) (err error) {
+		r, _, err = txn.Desired(tx, crdt.Key{Pact: scenario.PactName, Type: a.w.config.Pact.Record, Record: id, Field: field})
+		return err
+	})
+	return r
+}
+
+// loseStore restarts the agent with an empty store and its recovery key.
+func (a *agent) loseStore() {
+	a.w.trace.Logf(a.w.nowMillis, "%s loses its store", a.site())
+	a.view(func(tx store.Tx) (err error) { a.recoveryKey, _, err = txn.RecoveryKey(tx); return err })
+	a.replaceStore(store.NewMemory())
+}
+
+// restoreStore restarts the agent on an earlier copy of its store.
+func (a *agent) restoreStore(to *store.Memory) {
+	a.w.trace.Logf(a.w.nowMillis, "%s is restored from an old store", a.site())
+	a.replaceStore(to)
+}
+
+// replaceStore restarts the agent on another store.
+func (a *agent) replaceStore(with *store.Memory) {
+	a.crashes++
+	a.markAllKeysLost()
+	a.store = with
+	a.open()
 }

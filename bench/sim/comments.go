@@ -13,81 +13,75 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// comment is one comment by a person.
+// comment is the ground truth of one comment by a user.
 type comment struct {
 	place place
-	ids   []string // of all texts that it ever had
-	// home is the text that its own system is to show, abroad the one that all others are
-	// to show; "" for none.
-	home, abroad string
-	// unread: it vanished, maybe unread. What the pact has of it stands everywhere.
-	unread bool
-	// adrift: it was there when its record moved or its agent's disk went, and no rest came since.
-	adrift bool
+	ids   []string // markers of all its texts, past and present
+	// wantAtOrigin is the marker expected in the system where the comment was written, and
+	// wantElsewhere the one expected in all others. Empty means that the comment must be absent.
+	wantAtOrigin, wantElsewhere string
+	// maybeLost is set if the comment disappeared and the agent cannot know that it was deleted.
+	// The text in the pact is then expected everywhere.
+	maybeLost bool
+	// keyLost is set when the record moves or the agent's store is replaced, until the next drain.
+	keyLost bool
 }
 
-// drawRevises draws, from chances of its own, whether people change and delete their
-// comments: in one world of ten, and in every other one that has a sequel.
-func drawRevises(seed uint64, p *plan) bool {
-	n := chance(seed, 1<<45).IntN(10)
-	return n == 0 || p.sequel != "" && n < 5
-}
-
-// word gives a comment its next text.
-func (w *world) word(c *comment) (text string, internal bool) {
+// nextCommentText generates a new text for c and updates the ground truth.
+func (w *world) nextCommentText(c *comment) (text string, internal bool) {
 	if internal = w.rng.IntN(4) == 0; internal {
-		c.home, c.abroad = w.truth.secret(), ""
+		c.wantAtOrigin, c.wantElsewhere = w.truth.newSecret(), ""
 	} else {
-		c.home = w.truth.mark()
-		c.abroad = c.home
-		w.truth.acts++
+		c.wantAtOrigin = w.truth.newMarker()
+		c.wantElsewhere = c.wantAtOrigin
+		w.truth.changes++
 	}
-	c.ids = append(c.ids, c.home)
-	return w.text(c.home), internal
+	c.ids = append(c.ids, c.wantAtOrigin)
+	return w.decorate(c.wantAtOrigin), internal
 }
 
-func (w *world) comment(p place) {
+func (w *world) addComment(p place) {
 	c := &comment{place: p}
-	text, internal := w.word(c)
+	text, internal := w.nextCommentText(c)
 	w.truth.comments = append(w.truth.comments, c)
-	if _, err := p.desk.sys.AddComment(jane, p.key, text, internal, time.Time{}); err != nil {
-		w.fail("world", nil, "comment: %v", err)
+	if _, err := p.system.mem.AddComment(userName, p.key, text, internal, time.Time{}); err != nil {
+		w.fail("simulator", nil, "comment: %v", err)
 	}
-	w.logf(p, "somebody comments %s, internal %v", c.home, internal)
+	w.logf(p, "user adds comment %s (internal: %v)", c.wantAtOrigin, internal)
 }
 
-// revise changes a comment that was written in a record, also whom it is for, or deletes
-// it. Where there is none it writes one.
-func (w *world) revise(p place, rec *connectors.Record) {
-	own := originals(rec)
+// editComment changes the text and visibility of a user's comment, or deletes it. If the record has
+// no such comment, it adds one.
+func (w *world) editComment(p place, rec *connectors.Record) {
+	own := userComments(rec)
 	if len(own) == 0 {
-		w.comment(p)
+		w.addComment(p)
 		return
 	}
 	e := own[w.rng.IntN(len(own))]
-	c := w.truth.comments[slices.IndexFunc(w.truth.comments, func(c *comment) bool { return c.in(e.Body) != "" })]
+	c := w.truth.comments[slices.IndexFunc(w.truth.comments, func(c *comment) bool { return c.markerIn(e.Body) != "" })]
 	var err error
 	if w.rng.IntN(3) == 0 {
-		c.home, c.abroad = "", ""
-		c.unread = c.unread || c.adrift && !p.tied(e.Key)
-		err = p.desk.sys.DeleteEntry(p.key, connectors.Comments, e.Key)
+		c.wantAtOrigin, c.wantElsewhere = "", ""
+		c.maybeLost = c.maybeLost || c.keyLost && !p.hasEntryLink(e.Key)
+		err = p.system.mem.DeleteEntry(p.key, connectors.Comments, e.Key)
 	} else {
-		text, internal := w.word(c)
-		err = p.desk.sys.UpdateEntry(p.key, connectors.Comments, connectors.EntryInput{Key: e.Key, Body: text, Internal: internal})
+		text, internal := w.nextCommentText(c)
+		err = p.system.mem.UpdateEntry(p.key, connectors.Comments, connectors.EntryInput{Key: e.Key, Body: text, Internal: internal})
 	}
 	if err != nil {
-		w.fail("world", nil, "revise: %v", err)
+		w.fail("simulator", nil, "edit comment: %v", err)
 	}
-	w.logf(p, "somebody makes comment %s into %q", c.in(e.Body), c.home)
+	w.logf(p, "user changes comment %s to %q", c.markerIn(e.Body), c.wantAtOrigin)
 }
 
-// originals are the comments that people wrote in a record.
-func originals(rec *connectors.Record) []connectors.Entry {
+// userComments returns the comments of rec that the agent did not write.
+func userComments(rec *connectors.Record) []connectors.Entry {
 	return slices.DeleteFunc(slices.Clone(rec.Comments()), func(e connectors.Entry) bool { return e.Author.Self })
 }
 
-// in returns which text of the comment a body is, "" for none.
-func (c *comment) in(body string) string {
+// markerIn returns the marker of c that body contains, or "".
+func (c *comment) markerIn(body string) string {
 	for _, id := range c.ids {
 		if strings.Contains(body, id) {
 			return id
@@ -96,32 +90,32 @@ func (c *comment) in(body string) string {
 	return ""
 }
 
-// shown returns the texts of the comment in a record, joined.
-func (c *comment) shown(rec *connectors.Record) (ids string) {
+// markersIn returns the concatenation of all markers of c in the comments of rec.
+func (c *comment) markersIn(rec *connectors.Record) (ids string) {
 	for i := range rec.Comments() {
-		ids += c.in(rec.Comments()[i].Body)
+		ids += c.markerIn(rec.Comments()[i].Body)
 	}
 	return ids
 }
 
-// said returns the child record of a comment, and its text in the pact: "" if it was
-// never said, or taken back.
-func (f *final) said(c *comment) (child crdt.RecordID, id string) {
+// publishedComment returns the child record of c and the marker of its text in the pact. The marker
+// is empty if the comment was never published or was withdrawn.
+func (f *finalState) publishedComment(c *comment) (child crdt.RecordID, id string) {
 	for key, r := range f.registers {
 		if key.Field != pact.FieldEntry {
 			continue
 		}
 		v, _ := crdt.OpenPlain(r.Op.Value) // null has no body
-		text := c.in(bodyOf(v))
+		text := c.markerIn(bodyOf(v))
 		if text == "" {
 			continue
 		}
 		if !child.IsZero() {
-			f.fail("6 comments exactly once", f.names(f.ids[c.place], c.ids...), "comment %v is twice in the pact", c.ids)
+			f.fail("comments exactly once", f.traceFilter(f.ids[c.place], c.ids...), "comment %v appears twice in the pact", c.ids)
 		}
 		child = key.Record
-		if life := f.registers[key.Sibling(crdt.FieldLifecycle)]; life != nil {
-			if l, err := crdt.DecodeLifecycle(life.Op.Value); err == nil && !l.Deleted {
+		if lifecycle := f.registers[key.Sibling(crdt.FieldLifecycle)]; lifecycle != nil {
+			if l, err := crdt.DecodeLifecycle(lifecycle.Op.Value); err == nil && !l.Deleted {
 				id = text
 			}
 		}
@@ -134,101 +128,102 @@ func bodyOf(entry value.Value) string {
 	return body.AsText()
 }
 
-// spoken checks every comment: a public one is once in every system, in its record and with
-// its newest text, an internal one at home only, a deleted one nowhere.
-func (f *final) spoken() {
-	all := map[*desk][]connectors.Record{}
-	for _, d := range f.desks {
-		for _, p := range f.everywhere(d) {
-			rec, _ := d.sys.Get(p.key)
-			all[d] = append(all[d], rec)
+// checkComments checks that a public comment appears once in every system, in the right record and
+// with its newest text, that an internal one appears only where it was written, and that a deleted
+// one appears nowhere.
+func (f *finalState) checkComments() {
+	all := map[*system][]connectors.Record{}
+	for _, sys := range f.systems {
+		for _, p := range f.allRecords(sys) {
+			rec, _ := sys.mem.Get(p.key)
+			all[sys] = append(all[sys], rec)
 		}
 	}
 	for _, c := range f.truth.comments {
 		id, known := f.ids[c.place]
-		home, abroad := f.due(c)
-		for _, d := range f.desks {
-			key, want, shown, here := f.links[d][id], abroad, "", ""
-			if d == c.place.desk {
-				want = home
-			} else if f.apart == (place{d, key}) {
-				continue // its copies stay as they were: nobody writes there
+		atOrigin, elsewhere := f.expectedTexts(c)
+		for _, sys := range f.systems {
+			key, want, observed, here := f.links[sys][id], elsewhere, "", ""
+			if sys == c.place.system {
+				want = atOrigin
+			} else if f.unlinkedPlace == (place{sys, key}) {
+				continue // an unlinked record gets no writes
 			}
-			for i := range all[d] {
-				if shown += c.shown(&all[d][i]); all[d][i].Key == key {
-					here = c.shown(&all[d][i])
+			for i := range all[sys] {
+				if observed += c.markersIn(&all[sys][i]); all[sys][i].Key == key {
+					here = c.markersIn(&all[sys][i])
 				}
 			}
-			stopped := f.deleted[id] || f.truth.deleted[c.place] || f.truth.deleted[place{d, key}] || !known || id == f.follower
-			if shown == want && here == want || stopped && (shown == want || shown == marker(value.Text(shown))) {
-				continue // where nothing travels any more, one public text of it may stay
+			stopped := f.deleted[id] || f.truth.deleted[c.place] || f.truth.deleted[place{sys, key}] || !known || id == f.mergeSource
+			if observed == want && here == want || stopped && (observed == want || observed == marker(value.Text(observed))) {
+				continue // a record that no longer syncs may keep an old public text
 			}
-			f.fail("6 comments exactly once", f.names(id, c.place.desk.at(c.place.key)),
-				"comment %v of %s is %q in %s, want %q", c.ids, c.place.desk.at(c.place.key), shown, d, want)
+			f.fail("comments exactly once", f.traceFilter(id, c.place.system.recordName(c.place.key)),
+				"comment %v of %s is %q in %s, want %q", c.ids, c.place.system.recordName(c.place.key), observed, sys, want)
 		}
 	}
 }
 
-// due returns which text of a comment its own system is to show, and which all others.
-func (f *final) due(c *comment) (home, abroad string) {
-	child, said := f.said(c)
-	_, braked := f.holds[c.place.desk][heldAt{child, "comments"}]
+// expectedTexts returns the markers of c expected in its own system and in all others.
+func (f *finalState) expectedTexts(c *comment) (atOrigin, elsewhere string) {
+	child, published := f.publishedComment(c)
+	_, braked := f.holds[c.place.system][sharedField{child, "comments"}]
 	switch {
-	case braked && c.abroad == "": // a person is asked whether it is taken back
-		return c.home, said
-	case c.unread && (said != "" || child.IsZero() || len(c.ids) > 1): // else nobody may have taken it back
-		return said, said
+	case braked && c.wantElsewhere == "": // the withdrawal waits for an operator
+		return c.wantAtOrigin, published
+	case c.maybeLost && (published != "" || child.IsZero() || len(c.ids) > 1): // otherwise the comment was withdrawn without a cause
+		return published, published
 	}
-	return c.home, c.abroad
+	return c.wantAtOrigin, c.wantElsewhere
 }
 
-// takenBack reports whether a child record is a comment that its author in d deleted, or
+// isWithdrawn reports whether the child record id is a comment that its author in sys deleted or
 // made internal.
-func (f *final) takenBack(d *desk, id crdt.RecordID) bool {
+func (f *finalState) isWithdrawn(sys *system, id crdt.RecordID) bool {
 	return slices.ContainsFunc(f.truth.comments, func(c *comment) bool {
-		child, _ := f.said(c)
-		return child == id && c.place.desk == d && (c.abroad == "" || f.truth.deleted[c.place] || f.ids[c.place] == f.follower)
+		child, _ := f.publishedComment(c)
+		return child == id && c.place.system == sys && (c.wantElsewhere == "" || f.truth.deleted[c.place] || f.ids[c.place] == f.mergeSource)
 	})
 }
 
-// unread is the moment at which a record moves or its agent's disk goes. Of a comment that is gone
-// by then, or before the agent has found it again, nobody can tell whether it was deleted or lost.
-func (w *world) unread(p place) {
-	rec, _ := p.desk.sys.Get(p.key)
-	rec.SetEntries(connectors.Comments, originals(&rec))
+// markKeysLost is called when a record moves or its agent's store is replaced. If a comment is
+// deleted before the agent has matched it again, the agent cannot distinguish deletion from loss.
+func (w *world) markKeysLost(p place) {
+	rec, _ := p.system.mem.Get(p.key)
+	rec.SetEntries(connectors.Comments, userComments(&rec))
 	for _, c := range w.truth.comments {
 		if c.place == p {
-			c.adrift, c.unread = true, c.unread || c.shown(&rec) == ""
+			c.keyLost, c.maybeLost = true, c.maybeLost || c.markersIn(&rec) == ""
 		}
 	}
 }
 
-// forgotten is unread of all records of an agent.
-func (a *agent) forgotten() {
-	for _, d := range a.desks {
-		for _, key := range d.sys.Keys() {
-			a.w.unread(place{d, key})
+// markAllKeysLost calls markKeysLost for all records of the agent.
+func (a *agent) markAllKeysLost() {
+	for _, sys := range a.systems {
+		for _, key := range sys.mem.Keys() {
+			a.w.markKeysLost(place{sys, key})
 		}
 	}
 }
 
-// found ends the time that agents have to find comments again.
-func (t *truth) found() {
+// clearKeysLost records that the agents have had time to match all comments again.
+func (t *groundTruth) clearKeysLost() {
 	for _, c := range t.comments {
-		c.adrift = false
+		c.keyLost = false
 	}
 }
 
-// tied reports whether the agent knows a comment of the record by its local key.
-func (p place) tied(key string) (tied bool) {
-	p.desk.agent.view(func(tx store.Tx) error {
-		id, linked, err := shadow.ByKey(tx, p.desk.name, p.key)
+// hasEntryLink reports whether the agent has linked the comment with the given local key.
+func (p place) hasEntryLink(key string) (found bool) {
+	p.system.agent.view(func(tx store.Tx) error {
+		id, linked, err := shadow.ByKey(tx, p.system.name, p.key)
 		if err != nil || !linked {
 			return err
 		}
-		ties, err := shadow.EntryLinks(tx, p.desk.name, id, connectors.Comments)
-		_, tied = ties[key]
+		entryLinks, err := shadow.EntryLinks(tx, p.system.name, id, connectors.Comments)
+		_, found = entryLinks[key]
 		return err
 	})
-	return tied
+	return found
 }

@@ -1,10 +1,15 @@
-// Package sim runs whole systems from a seed: the real agent core over its
-// store, bindings compiled from YAML, the hub's admission and state behind a
-// sequential log, and the memory connector with its fault menu, in one goroutine
-// with virtual time. Only the transport, the disk and the scheduler are models.
+// Package sim is a deterministic simulation of agents, a hub and business systems. It runs the real
+// agent core, bindings, hub admission and hub state with the memory connector, in one goroutine and
+// in virtual time. Only the network, the disk and the scheduler are models.
 //
-// A seed decides everything: who takes part, what each system can and cannot do,
-// which faults strike, what people do, and what happens next. After the chaos
-// everything heals, comes to rest within a bound of virtual time, and an oracle
-// that saw every user's edit checks the invariants of the design.
+// A seed determines the whole run:
+//   - Package scenario draws the plan: the systems, their capabilities and the faults.
+//   - The scheduler (world.go) interleaves user edits (users.go), driver tasks (agent.go), messages
+//     (session.go) and faults. Every text contains a unique marker, and the ground truth records
+//     what each user wrote and saw.
+//   - All faults end, and the run drains: it continues until nothing changes any more.
+//   - The oracle (oracle.go) checks the final state against the ground truth.
+//   - Some runs continue with a follow-up, such as a merge or a restore, and are checked again.
+//
+// "make sim SEEDS=n" runs n seeds. A failure prints the SEED and SCRIPT that replay it.
 package sim

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/admission"
 	"github.com/entente-sync/entente/hub/command"
@@ -14,20 +15,20 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// driftMaxMillis is how far stamps may be ahead of the hub's clock.
-const driftMaxMillis = 5000
+// maxDriftMillis is how far stamps may be ahead of the hub's clock.
+const maxDriftMillis = 5000
 
-// hub is the real admission and state over a log that is a slice of bytes.
+// hub runs the real admission and state machine on an in-memory log instead of Raft.
 type hub struct {
 	w         *world
 	log       [][]byte
 	machine   *state.Machine
 	admission *admission.Admission
-	image     *state.Image // checkpoint, nil before the first
-	backup    int          // entries of the log that a backup has; 0: none
+	image     *state.Image // the last checkpoint, or nil
+	backup    int          // number of log entries in the backup; 0 if there is none
 	epochs    uint64
 
-	ops     map[crdt.OpID]crdt.Digest // every op that ever came, by name
+	ops     map[crdt.OpID]crdt.Digest // every op ever proposed
 	stamps  map[crdt.OpID]crdt.Stamp
 	applied []crdt.Op // in any epoch
 }
@@ -35,15 +36,15 @@ type hub struct {
 func newHub(w *world) *hub {
 	h := &hub{w: w, epochs: 1, ops: map[crdt.OpID]crdt.Digest{}, stamps: map[crdt.OpID]crdt.Stamp{}}
 	h.boot(state.New())
-	h.commit(&command.Bootstrap{Hub: command.HubID{1}, Epoch: 1}, &command.PutPact{Document: w.agreed.document})
-	if w.plan.worse.second {
-		h.commit(&command.PutPact{Document: w.agreed.second})
-		w.second = newSecond(w)
+	h.commit(&command.Bootstrap{Hub: command.HubID{1}, Epoch: 1}, &command.PutPact{Document: w.config.Document})
+	if w.plan.Rare.SecondPact {
+		h.commit(&command.PutPact{Document: w.config.SecondDocument})
+		w.secondPact = newSecondPact(w)
 	}
 	return h
 }
 
-// boot begins a life of the hub's process around a state.
+// boot starts the hub process on the state m.
 func (h *hub) boot(m *state.Machine) {
 	h.machine = m
 	h.admission = admission.New(admission.Config{
@@ -56,46 +57,46 @@ func (h *hub) boot(m *state.Machine) {
 // Leader implements admission.Log.
 func (h *hub) Leader() string { return "n1" }
 
-// errLost is an answer that was lost within the hub: the entry may be applied.
-var errLost = errors.New("leadership lost while the entry was on its way")
+// errLeadershipLost is returned for a proposal that may have been applied.
+var errLeadershipLost = errors.New("leadership lost during the proposal")
 
-// ProposeAsync implements admission.Log: the command is committed and applied at once,
-// but the leader may lose sight of it, or take none.
+// ProposeAsync implements admission.Log. It commits and applies the command at once. With network
+// faults it may reject the command, or apply it and return an error.
 func (h *hub) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
-	if h.w.stormy(h.w.plan.network, 40) {
+	if h.w.faultOccurs(h.w.plan.NetworkFaults, 40) {
 		return nil, replica.ErrBusy
 	}
 	res := h.commit(c).Commands[0]
 	var err error
-	if h.w.stormy(h.w.plan.network, 40) {
-		err = errLost
+	if h.w.faultOccurs(h.w.plan.NetworkFaults, 40) {
+		err = errLeadershipLost
 	}
 	return func(context.Context) (state.CommandResult, error) { return res, err }, nil
 }
 
-// commit puts commands into one entry of the log and applies it as a replica
-// does: from its bytes.
+// commit appends one log entry with the commands and applies it from its encoding, as a replica
+// does.
 func (h *hub) commit(commands ...command.Command) state.Result {
-	b := command.NewBuilder(h.w.nowMillis, driftMaxMillis)
+	b := command.NewBuilder(h.w.nowMillis, maxDriftMillis)
 	for _, c := range commands {
 		if p, ok := c.(*command.Publish); ok {
-			h.named(p)
+			h.checkOpIDs(p)
 		}
 		if !b.Add(c) {
 			h.w.fail("hub", nil, "a command does not fit an entry")
 		}
 	}
 	h.log = append(h.log, b.Bytes())
-	h.w.trace.mix(uint64(len(h.log)), h.log[len(h.log)-1])
-	h.w.private(h.log[len(h.log)-1])
-	before, _ := h.machine.Pact(pactName) // zero before there is one
+	h.w.trace.Mix(uint64(len(h.log)), h.log[len(h.log)-1])
+	h.w.checkNoSecrets(h.log[len(h.log)-1])
+	before, _ := h.machine.Pact(scenario.PactName) // zero before the pact exists
 	res := h.apply(h.machine, len(h.log))
-	if after, _ := h.machine.Pact(pactName); after.Head != before.Head && after.Digest.Registers == before.Digest.Registers {
-		h.w.fail("16 divergence", nil, "a replica that missed entry %d would have the same digest", len(h.log))
+	if after, _ := h.machine.Pact(scenario.PactName); after.Head != before.Head && after.Digest.Registers == before.Digest.Registers {
+		h.w.fail("divergence", nil, "a replica that missed entry %d would have the same digest", len(h.log))
 	}
 	for i, c := range commands {
 		if p, ok := c.(*command.Publish); ok {
-			h.causal(p, res.Commands[i].Ops)
+			h.checkStamps(p, res.Commands[i].Ops)
 		}
 	}
 	return res
@@ -110,118 +111,117 @@ func (h *hub) apply(m *state.Machine, n int) state.Result {
 	return m.Apply(uint64(n), e)
 }
 
-// named checks that a name stands on one op for ever.
-func (h *hub) named(p *command.Publish) {
+// checkOpIDs checks that no op ID is used for two different ops, and that new ops are not echoes.
+func (h *hub) checkOpIDs(p *command.Publish) {
 	for i := range p.Ops {
 		op := &p.Ops[i]
 		digest := op.Digest()
-		h.w.trace.effects.Write(digest[:])
+		h.w.trace.AddOp(digest)
 		if known, ok := h.ops[op.ID()]; ok && known != digest {
-			h.w.fail("12 one name, one op", []string{short(op.Key.Record)}, "%s stands on two ops, now on %s", op.ID(), op.Key)
+			h.w.fail("unique op IDs", []string{shortID(op.Key.Record)}, "ID %s is reused by an op on %s", op.ID(), op.Key)
 		}
 		if _, known := h.ops[op.ID()]; !known {
-			h.w.echoed(op)
+			h.w.checkNoEcho(op)
 		}
 		h.ops[op.ID()] = digest
 	}
 }
 
-// causal checks that an op that was made on another has the greater stamp, and that
-// none is further ahead than the bound.
-func (h *hub) causal(p *command.Publish, results []state.OpResult) {
+// checkStamps checks that each applied op has a greater stamp than its base, and is within the
+// drift limit.
+func (h *hub) checkStamps(p *command.Publish, results []state.OpResult) {
 	for i := range p.Ops {
 		op := &p.Ops[i]
-		if h.w.trace.keep {
-			v, _ := crdt.OpenPlain(op.Value) // null for what is sealed
-			h.w.trace.logf(h.w.nowMillis, "hub %v %s %s/%s = %s: %s at %d on %s", results[i].Outcome, results[i].Reason,
-				short(op.Key.Record), op.Key.Field, v, op.ID(), op.Stamp.Millis()-startMillis, op.Base.Pred)
+		if h.w.trace.Keep {
+			v, _ := crdt.OpenPlain(op.Value) // null for a sealed value
+			h.w.trace.Logf(h.w.nowMillis, "hub %v %s %s/%s = %s: %s at %d on %s", results[i].Outcome, results[i].Reason,
+				shortID(op.Key.Record), op.Key.Field, v, op.ID(), op.Stamp.Millis()-startMillis, op.Base.Pred)
 		}
 		if results[i].Outcome != state.OutcomeApplied {
 			continue
 		}
 		h.stamps[op.ID()], h.applied = op.Stamp, append(h.applied, *op)
-		if ahead := op.Stamp.Millis() - h.w.nowMillis; ahead > driftMaxMillis {
-			h.w.fail("9 bounded clocks", []string{short(op.Key.Record)}, "%s was applied %d ms before its time", op.ID(), ahead)
+		if ahead := op.Stamp.Millis() - h.w.nowMillis; ahead > maxDriftMillis {
+			h.w.fail("bounded clocks", []string{shortID(op.Key.Record)}, "%s was applied with a stamp %d ms in the future", op.ID(), ahead)
 		}
 		if before, ok := h.stamps[op.Base.Pred]; ok && op.Stamp <= before {
-			h.w.fail("10 causality", []string{short(op.Key.Record)}, "%s on %s was made on %s and has no greater stamp",
+			h.w.fail("causality", []string{shortID(op.Key.Record)}, "%s on %s does not have a greater stamp than its base %s",
 				op.ID(), op.Key, op.Base.Pred)
 		}
 	}
 }
 
-// greet answers an agent that connects.
-func (h *hub) greet(a *agent) (state.PactInfo, []state.AuthorState) {
-	info, err := h.machine.Pact(pactName)
+// handshake returns the hub's response to an agent that connects.
+func (h *hub) handshake(a *agent) (state.PactInfo, []state.AuthorState) {
+	info, err := h.machine.Pact(scenario.PactName)
 	if err != nil {
-		h.w.fail("hub", nil, "greet: %v", err)
+		h.w.fail("hub", nil, "handshake: %v", err)
 	}
-	return info, h.machine.Authors(pactName, a.cfg.Site, a.cfg.Agent)
+	return info, h.machine.Authors(scenario.PactName, a.cfg.Site, a.cfg.Agent)
 }
 
-// publish answers a batch.
+// publish admits a batch and returns the result.
 func (h *hub) publish(site crdt.Site, b wire.Batch) wire.BatchResult {
 	return h.admission.Admit(context.Background(), identity.Agent{Site: site, Name: agentName}, b).Wait(context.Background())
 }
 
-// offer answers a part of an offer.
-func (h *hub) offer(site crdt.Site, o wire.ReseedBatch) wire.BatchResult {
+// reseed admits a reseed batch and returns the result.
+func (h *hub) reseed(site crdt.Site, o wire.ReseedBatch) wire.BatchResult {
 	return h.admission.AdmitReseed(context.Background(), identity.Agent{Site: site, Name: agentName}, o).Wait(context.Background())
 }
 
-// feed reads a slice and holds it against the laws of feeds.
-func (h *hub) feed(cursor crdt.Position, entriesMax int) (state.FeedBatch, []*state.StoredRegister, error) {
-	slice, err := h.machine.Feed(pactName, cursor, entriesMax, 1<<20)
+// feed reads a feed batch and checks that its entries are ordered, unique and current.
+func (h *hub) feed(cursor crdt.Position, maxEntries int) (state.FeedBatch, []*state.StoredRegister, error) {
+	batch, err := h.machine.Feed(scenario.PactName, cursor, maxEntries, 1<<20)
 	if err != nil {
-		return slice, nil, err
+		return batch, nil, err
 	}
-	entries, err := slice.Decode()
+	entries, err := batch.Decode()
 	if err != nil {
-		return slice, nil, err
+		return batch, nil, err
 	}
 	last := cursor.Offset
 	for _, e := range entries {
 		cur, err := h.machine.Get(e.Register.Op.Key)
 		if err != nil {
-			return slice, nil, err
+			return batch, nil, err
 		}
-		if e.Offset <= last || e.Offset > slice.Head || cur == nil || cur.Offset != e.Offset {
-			h.w.fail("11 feed", []string{short(e.Register.Op.Key.Record)},
-				"entry %d of %s behind %d, head %d: out of order, doubled or not current", e.Offset, e.Register.Op.Key, last, slice.Head)
+		if e.Offset <= last || e.Offset > batch.Head || cur == nil || cur.Offset != e.Offset {
+			h.w.fail("feed", []string{shortID(e.Register.Op.Key.Record)},
+				"entry %d of %s after %d, head %d: out of order, duplicated or not current", e.Offset, e.Register.Op.Key, last, batch.Head)
 		}
 		last = e.Offset
 	}
-	if slice.Cursor.Offset < last || slice.Cursor.Offset > slice.Head {
-		h.w.fail("11 feed", nil, "cursor %d behind entry %d, head %d", slice.Cursor.Offset, last, slice.Head)
+	if batch.Cursor.Offset < last || batch.Cursor.Offset > batch.Head {
+		h.w.fail("feed", nil, "cursor %d is not between the last entry %d and the head %d", batch.Cursor.Offset, last, batch.Head)
 	}
-	return slice, entries, nil
+	return batch, entries, nil
 }
 
-// checkpoint keeps an image, as the store does.
+// checkpoint saves an image of the state, as the hub's store does.
 func (h *hub) checkpoint() { h.image = h.machine.Image() }
 
-// restart loses the process: the state comes back from the checkpoint and the
-// tail of the log, and equals what was lost.
+// restart rebuilds the state from the checkpoint and the log, and checks that it is unchanged.
 func (h *hub) restart() {
 	was := h.machine
-	h.boot(h.recovered(h.image, len(h.log)))
-	h.equal(was, "a restart")
+	h.boot(h.replay(h.image, len(h.log)))
+	h.checkSameState(was, "a restart")
 }
 
-func (h *hub) recovered(image *state.Image, entries int) *state.Machine {
+func (h *hub) replay(image *state.Image, entries int) *state.Machine {
 	m := state.New()
 	if image != nil {
 		if err := m.Restore(image); err != nil {
-			h.w.fail("7 atomic apply", nil, "checkpoint: %v", err)
+			h.w.fail("atomic apply", nil, "checkpoint: %v", err)
 		}
 	}
-	for n := 1; n <= entries; n++ { // what the image has is skipped
+	for n := 1; n <= entries; n++ { // Apply skips entries that the image includes
 		h.apply(m, n)
 	}
 	return m
 }
 
-func (h *hub) equal(was *state.Machine, after string) {
+func (h *hub) checkSameState(was *state.Machine, after string) {
 	index, digests := h.machine.Digests()
 	wasIndex, wasDigests := was.Digests()
 	same := index == wasIndex && len(digests) == len(wasDigests)
@@ -229,14 +229,14 @@ func (h *hub) equal(was *state.Machine, after string) {
 		same = same && digests[i] == wasDigests[i]
 	}
 	if !same {
-		h.w.fail("7 atomic apply", nil, "after %s the state at %d is not the one at %d", after, index, wasIndex)
+		h.w.fail("atomic apply", nil, "after %s, the state at index %d differs from the earlier one at index %d", after, index, wasIndex)
 	}
 }
 
-// restore goes back to the backup and begins an epoch of its own.
+// restore reverts the hub to its backup and starts a new epoch.
 func (h *hub) restore() {
 	h.log, h.image = h.log[:h.backup], nil
-	h.boot(h.recovered(nil, h.backup))
+	h.boot(h.replay(nil, h.backup))
 	_, parent := h.machine.Hub()
 	h.epochs++
 	if res := h.commit(&command.Fork{Parent: parent, Child: crdt.Epoch(h.epochs)}); res.Commands[0].Reason != "" {
@@ -244,30 +244,30 @@ func (h *hub) restore() {
 	}
 }
 
-// recompute checks the digest against a replay of the whole log, and against
-// the sum over the registers that the feed shows.
-func (h *hub) recompute() {
+// checkDigest compares the state's digest with a replay of the whole log, and with the sum over the
+// registers in the feed.
+func (h *hub) checkDigest() {
 	was := h.machine
-	h.machine = h.recovered(nil, len(h.log))
-	h.equal(was, "a replay of the log")
+	h.machine = h.replay(nil, len(h.log))
+	h.checkSameState(was, "a replay of the log")
 	var sum crdt.Multiset
 	seen := map[crdt.Key]bool{}
 	cursor := crdt.Position{}
 	for {
-		slice, entries, err := h.feed(cursor, 16)
+		batch, entries, err := h.feed(cursor, 16)
 		if err != nil {
-			h.w.fail("11 feed", nil, "from the start: %v", err)
+			h.w.fail("feed", nil, "from the start: %v", err)
 		}
 		for _, e := range entries {
 			sum.Add(e.Register.Op.Digest())
 			seen[e.Register.Op.Key] = true
 		}
-		if cursor = slice.Cursor; cursor.Offset == slice.Head {
+		if cursor = batch.Cursor; cursor.Offset == batch.Head {
 			break
 		}
 	}
-	info, err := h.machine.Pact(pactName)
+	info, err := h.machine.Pact(scenario.PactName)
 	if want := info.Digest.Registers; err != nil || want.Bytes() != sum.Bytes() || uint64(len(seen)) != sum.Count() {
-		h.w.fail("7 atomic apply", nil, "the digest is not the sum of the %d registers that the feed shows (%v)", len(seen), err)
+		h.w.fail("atomic apply", nil, "the digest is not the sum of the %d registers in the feed (%v)", len(seen), err)
 	}
 }

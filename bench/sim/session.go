@@ -9,38 +9,39 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// session is one connection of an agent: a bag of batches and answers, and a
-// feed in order, as far as it gets.
+// session is an agent's connection to the hub, with the messages in flight. Batches and acks can be
+// reordered; the feed cannot.
 type session struct {
 	epoch      crdt.Epoch
-	next       uint64 // place in the outbox to go on at
-	generation int    // grows with each rewind
-	up         []sent
-	down       []reply
+	next       uint64 // outbox position of the next op to send
+	generation int    // incremented by each rewind
+	batches    []sentBatch
+	acks       []ack
 	feed       []event.FeedBatch
-	cursor     crdt.Position // of the hub's side of the subscription
+	cursor     crdt.Position // the hub's position in the subscription
 }
 
-// sent is a batch on its way.
-type sent struct {
+// sentBatch is a batch in flight.
+type sentBatch struct {
 	site       crdt.Site
 	batch      wire.Batch
 	generation int
 }
 
-// reply is an answer on its way.
-type reply struct {
-	sent
+// ack is the hub's response to a batch, in flight.
+type ack struct {
+	sentBatch
 	result wire.BatchResult
 }
 
 const (
-	inFlightMax = 4 // batches of a session
-	slicesMax   = 4 // slices of a feed
+	maxInFlight    = 4 // batches and acks per session
+	maxFeedBatches = 4 // feed batches per session
 )
 
 func (s *session) rewind() {
@@ -48,11 +49,11 @@ func (s *session) rewind() {
 	s.next = 0
 }
 
-// connect greets the hub and subscribes where the store says.
+// connect performs the handshake and subscribes at the stored cursor.
 func (a *agent) connect() {
-	info, authors := a.w.hub.greet(a)
+	info, authors := a.w.hub.handshake(a)
 	e := event.Handshake{
-		NowMillis: a.clock(), HubMillis: a.w.nowMillis, Pact: pactName,
+		NowMillis: a.clock(), HubMillis: a.w.nowMillis, Pact: scenario.PactName,
 		Epoch: info.Epoch, Head: info.Head, Lineage: info.Lineage,
 	}
 	for _, s := range authors {
@@ -63,38 +64,38 @@ func (a *agent) connect() {
 		return
 	}
 	s := &session{epoch: info.Epoch}
-	a.view(func(tx store.Tx) (err error) { s.cursor, err = txn.Cursor(tx, pactName); return err })
+	a.view(func(tx store.Tx) (err error) { s.cursor, err = txn.Cursor(tx, scenario.PactName); return err })
 	a.session = s
 }
 
-// hangUp ends the session; batches that left may still arrive.
-func (a *agent) hangUp() {
+// disconnect ends the session. Batches in flight may still reach the hub.
+func (a *agent) disconnect() {
 	if a.session != nil {
-		a.w.late = append(a.w.late, a.session.up...)
+		a.w.orphanBatches = append(a.w.orphanBatches, a.session.batches...)
 		a.session = nil
 	}
 }
 
 func (a *agent) pending(tx store.Tx) (int, error) {
-	entries, err := outbox.Unacked(tx, pactName, 0, 1)
+	entries, err := outbox.Unacked(tx, scenario.PactName, 0, 1)
 	return len(entries), err
 }
 
-// publish sends the next run of the outbox; false if there is nothing to send.
+// publish sends the next ops of the outbox. It returns false if there is nothing to send.
 func (a *agent) publish() bool {
 	s := a.session
-	if s == nil || len(s.up)+len(s.down) >= inFlightMax || a.offering() {
+	if s == nil || len(s.batches)+len(s.acks) >= maxInFlight || a.isReseeding() {
 		return false
 	}
-	b := wire.Batch{Pact: pactName, Epoch: s.epoch}
+	b := wire.Batch{Pact: scenario.PactName, Epoch: s.epoch}
 	a.view(func(tx store.Tx) error {
-		entries, err := outbox.Unacked(tx, pactName, s.next, 1+a.w.rng.IntN(6))
+		entries, err := outbox.Unacked(tx, scenario.PactName, s.next, 1+a.w.rng.IntN(6))
 		for i := range entries {
 			e := &entries[i]
 			if i == 0 {
 				b.After = e.After
 			} else if e.After != b.Ops[i-1].ID() {
-				break // one batch names one predecessor
+				break // a batch has only one predecessor
 			}
 			b.Ops, s.next = append(b.Ops, e.Op), e.Position+1
 		}
@@ -104,32 +105,31 @@ func (a *agent) publish() bool {
 		return false
 	}
 	copies := 1
-	if a.w.stormy(a.w.plan.network, 10) {
-		copies = a.w.rng.IntN(3) // lost, or doubled
+	if a.w.faultOccurs(a.w.plan.NetworkFaults, 10) {
+		copies = a.w.rng.IntN(3) // lost or duplicated
 	}
 	for range copies {
-		s.up = append(s.up, sent{a.site(), b, s.generation})
+		s.batches = append(s.batches, sentBatch{a.site(), b, s.generation})
 	}
 	return true
 }
 
-// bring sends the next part of an offer to a hub of a new epoch, in a bad network
-// sometimes twice, and sometimes its answer is lost; false if nothing is to be
-// brought.
-func (a *agent) bring() bool {
+// reseed sends the next reseed batch to a hub in a new epoch, sometimes twice. With network faults
+// the response may be lost. It returns false if no reseed is in progress.
+func (a *agent) reseed() bool {
 	if a.session == nil {
 		return false
 	}
 	var part hubsync.ReseedPart
 	open := false
 	a.view(func(tx store.Tx) (err error) {
-		part, open, err = hubsync.NextReseedPart(tx, pactName, 1+a.w.rng.IntN(8), 1<<20, wire.OpBytes)
+		part, open, err = hubsync.NextReseedPart(tx, scenario.PactName, 1+a.w.rng.IntN(8), 1<<20, wire.OpBytes)
 		return err
 	})
 	if !open {
 		return false
 	}
-	o := wire.ReseedBatch{Pact: pactName, Epoch: a.session.epoch, Lineage: part.OldLineage}
+	o := wire.ReseedBatch{Pact: scenario.PactName, Epoch: a.session.epoch, Lineage: part.OldLineage}
 	for i := range part.Registers {
 		o.Registers = append(o.Registers, wire.ReseedRegister{Op: part.Registers[i].Op, Origin: part.Registers[i].Origin})
 	}
@@ -137,24 +137,24 @@ func (a *agent) bring() bool {
 		o.End = &wire.ReseedEnd{After: part.After, Cursors: part.Covered}
 	}
 	for range 1 + a.w.rng.IntN(2)*a.w.rng.IntN(2) {
-		result := a.w.hub.offer(a.site(), o)
-		ev := event.ReseedAcked{NowMillis: a.clock(), Pact: pactName, Epoch: a.session.epoch, Next: part.Next}
+		result := a.w.hub.reseed(a.site(), o)
+		ev := event.ReseedAcked{NowMillis: a.clock(), Pact: scenario.PactName, Epoch: a.session.epoch, Next: part.Next}
 		for i, r := range result.Results {
 			switch {
 			case r.Outcome == wire.OutcomeRetry && r.Reason == wire.ReasonEpochChanged:
-				a.hangUp()
+				a.disconnect()
 				return true
 			case r.Outcome == wire.OutcomeRetry:
 				return true
 			case r.Outcome != wire.OutcomeApplied:
-				a.w.fail("hub", nil, "%s: offered register %d: %s %s", a.site(), i, r.Outcome, r.Reason)
+				a.w.fail("hub", nil, "%s: reseeded register %d: %s %s", a.site(), i, r.Outcome, r.Reason)
 			case i == len(part.Registers):
 				ev.Done = true
 			default:
 				ev.Accepted++
 			}
 		}
-		if a.w.stormy(a.w.plan.network, 10) {
+		if a.w.faultOccurs(a.w.plan.NetworkFaults, 10) {
 			continue
 		}
 		a.step(ev)
@@ -165,58 +165,58 @@ func (a *agent) bring() bool {
 	return true
 }
 
-// offering reports whether the hub is to be brought something first.
-func (a *agent) offering() (open bool) {
-	a.view(func(tx store.Tx) (err error) { open, err = hubsync.ReseedOpen(tx, pactName); return err })
+// isReseeding reports whether a reseed must finish before the agent publishes or reads the feed.
+func (a *agent) isReseeding() (open bool) {
+	a.view(func(tx store.Tx) (err error) { open, err = hubsync.ReseedOpen(tx, scenario.PactName); return err })
 	return open
 }
 
-// pick takes one message out of a bag: any one in a bad network.
-func pick[M any](w *world, bag []M) (M, []M) {
+// pick removes the first message from a queue, or a random one during network faults.
+func pick[M any](w *world, queue []M) (M, []M) {
 	i := 0
-	if w.stormy(w.plan.network, 1) {
-		i = w.rng.IntN(len(bag))
+	if w.faultOccurs(w.plan.NetworkFaults, 1) {
+		i = w.rng.IntN(len(queue))
 	}
-	m := bag[i]
-	return m, slices.Delete(bag, i, i+1)
+	m := queue[i]
+	return m, slices.Delete(queue, i, i+1)
 }
 
-// arrive lets one batch reach the hub; false if none is on its way.
-func (a *agent) arrive() bool {
+// deliverBatch delivers one batch to the hub. It returns false if none can be delivered.
+func (a *agent) deliverBatch() bool {
 	s := a.session
-	if s == nil || len(s.up) == 0 || a.mute {
+	if s == nil || len(s.batches) == 0 || a.outboundCut {
 		return false
 	}
-	var m sent
-	m, s.up = pick(a.w, s.up)
-	r := reply{m, a.w.hub.publish(m.site, m.batch)}
+	var m sentBatch
+	m, s.batches = pick(a.w, s.batches)
+	r := ack{m, a.w.hub.publish(m.site, m.batch)}
 	copies := 1
-	if a.w.stormy(a.w.plan.network, 10) {
+	if a.w.faultOccurs(a.w.plan.NetworkFaults, 10) {
 		copies = a.w.rng.IntN(3)
 	}
 	for range copies {
-		s.down = append(s.down, r)
+		s.acks = append(s.acks, r)
 	}
 	return true
 }
 
-// answered hands one answer to the core; false if none is on its way. What a
-// batch sent before a rewind says of gaps is stale.
-func (a *agent) answered() bool {
+// deliverAck delivers one ack to the core. It returns false if none can be delivered. Retry and gap
+// results for batches sent before a rewind are stale and are dropped.
+func (a *agent) deliverAck() bool {
 	s := a.session
-	if s == nil || len(s.down) == 0 || a.deaf {
+	if s == nil || len(s.acks) == 0 || a.inboundCut {
 		return false
 	}
-	var r reply
-	r, s.down = pick(a.w, s.down)
-	ev := event.Acked{NowMillis: a.clock(), HubMillis: r.result.TimeMillis, Pact: pactName, Epoch: s.epoch}
+	var r ack
+	r, s.acks = pick(a.w, s.acks)
+	ev := event.Acked{NowMillis: a.clock(), HubMillis: r.result.TimeMillis, Pact: scenario.PactName, Epoch: s.epoch}
 	for i, res := range r.result.Results {
-		again := res.Outcome == wire.OutcomeRetry || res.Outcome == wire.OutcomeGap
-		if again && res.Reason == wire.ReasonEpochChanged {
-			a.hangUp()
+		retry := res.Outcome == wire.OutcomeRetry || res.Outcome == wire.OutcomeGap
+		if retry && res.Reason == wire.ReasonEpochChanged {
+			a.disconnect()
 			return true
 		}
-		if again && r.generation != s.generation {
+		if retry && r.generation != s.generation {
 			continue
 		}
 		ev.Results = append(ev.Results, event.OpResult{
@@ -229,24 +229,24 @@ func (a *agent) answered() bool {
 	return true
 }
 
-// push lets the hub cut a slice for the subscription; false if there is nothing new.
-func (a *agent) push() bool {
+// queueFeed makes the hub send the next feed batch. It returns false if there is nothing new.
+func (a *agent) queueFeed() bool {
 	s := a.session
-	if s == nil || len(s.feed) >= slicesMax || a.offering() {
+	if s == nil || len(s.feed) >= maxFeedBatches || a.isReseeding() {
 		return false
 	}
-	slice, entries, err := a.w.hub.feed(s.cursor, 1+a.w.rng.IntN(8))
-	if err != nil { // another epoch: the session ends, and the agent greets again
-		a.hangUp()
+	batch, entries, err := a.w.hub.feed(s.cursor, 1+a.w.rng.IntN(8))
+	if err != nil { // the epoch changed, so the agent needs a new handshake
+		a.disconnect()
 		return true
 	}
 	var f inbox.Feed
-	a.view(func(tx store.Tx) (err error) { f, err = inbox.GetFeed(tx, pactName); return err })
-	if slice.Cursor == s.cursor && (f.CaughtUp || len(s.feed) > 0) {
+	a.view(func(tx store.Tx) (err error) { f, err = inbox.GetFeed(tx, scenario.PactName); return err })
+	if batch.Cursor == s.cursor && (f.CaughtUp || len(s.feed) > 0) {
 		return false
 	}
-	s.cursor = slice.Cursor
-	ev := event.FeedBatch{Pact: pactName, Cursor: slice.Cursor, Head: slice.Head, Lineage: slice.Lineage}
+	s.cursor = batch.Cursor
+	ev := event.FeedBatch{Pact: scenario.PactName, Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
 	for _, e := range entries {
 		ev.Entries = append(ev.Entries, e.Register)
 	}
@@ -254,15 +254,16 @@ func (a *agent) push() bool {
 	return true
 }
 
-// fed hands the next slice to the core, in a bad network sometimes twice.
-func (a *agent) fed() bool {
+// deliverFeed delivers the next feed batch to the core. With network faults it may be delivered
+// again.
+func (a *agent) deliverFeed() bool {
 	s := a.session
-	if s == nil || len(s.feed) == 0 || a.deaf {
+	if s == nil || len(s.feed) == 0 || a.inboundCut {
 		return false
 	}
 	ev := s.feed[0]
 	s.feed = s.feed[1:]
-	if a.w.stormy(a.w.plan.network, 10) {
+	if a.w.faultOccurs(a.w.plan.NetworkFaults, 10) {
 		s.feed = append([]event.FeedBatch{ev}, s.feed...)
 	}
 	ev.NowMillis = a.clock()

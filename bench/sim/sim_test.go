@@ -15,22 +15,22 @@ import (
 	"github.com/entente-sync/entente/bench/sim"
 )
 
-// seedsDefault returns the number of seeds to run if SEEDS is not set.
-func seedsDefault() uint64 {
+// defaultSeeds returns the number of seeds to run if SEEDS is not set.
+func defaultSeeds() uint64 {
 	if testing.Short() {
 		return 20
 	}
 	return 300
 }
 
-// collectPercent spares the collector: a world is small and lives for milliseconds.
-const collectPercent = 800
+// gcPercent makes garbage collection rare: a run is small and takes milliseconds.
+const gcPercent = 800
 
-// shrinkDefault bounds the runs that look for a smaller script of a failure.
-const shrinkDefault = 400
+// defaultShrinkRuns limits the search for a smaller script if SHRINK is not set.
+const defaultShrinkRuns = 400
 
-// script is what SCRIPT says, the whole seed without it.
-func script(t *testing.T) sim.Script {
+// envScript parses the environment variable SCRIPT.
+func envScript(t *testing.T) sim.Script {
 	t.Helper()
 	s, err := sim.ParseScript(os.Getenv("SCRIPT"))
 	if err != nil {
@@ -39,56 +39,56 @@ func script(t *testing.T) sim.Script {
 	return s
 }
 
-func number(name string, otherwise uint64) uint64 {
+func envNumber(name string, otherwise uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(name), 10, 64); err == nil && n > 0 {
 		return n
 	}
 	return otherwise
 }
 
-func lab(t *testing.T) *sim.Lab {
+func newSimulator(t *testing.T) *sim.Simulator {
 	t.Helper()
-	l, err := sim.NewLab()
+	s, err := sim.New()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return l
+	return s
 }
 
-// report replays a failed seed with its trace, which must be the same run.
-func report(t *testing.T, l *sim.Lab, r sim.Result) {
+// report replays a failed seed to print its trace, and then shrinks it.
+func report(t *testing.T, s *sim.Simulator, r sim.Result) {
 	t.Helper()
-	played := script(t)
-	again := l.Run(r.Seed, sim.Options{Keep: true, Script: played})
-	t.Errorf("SEED=%d breaks %s\nworld: %s\ntrace:\n%s", r.Seed, r.Violation, r.World, strings.Join(again.Story, "\n"))
+	played := envScript(t)
+	again := s.Run(r.Seed, sim.Options{KeepTrace: true, Script: played})
+	t.Errorf("SEED=%d violates %s\nscenario: %s\ntrace:\n%s", r.Seed, r.Violation, r.Scenario, strings.Join(again.Trace, "\n"))
 	if again.Hash != r.Hash {
-		t.Errorf("SEED=%d: run again it was another run", r.Seed)
+		t.Errorf("SEED=%d: the replay differs from the first run", r.Seed)
 	}
 	if played.Only != nil || os.Getenv("SHRINK") == "0" {
 		return
 	}
-	small := l.Shrink(r, int(number("SHRINK", shrinkDefault)))
-	short := l.Run(r.Seed, sim.Options{Keep: true, Script: small})
+	small := s.Shrink(r, int(envNumber("SHRINK", defaultShrinkRuns)))
+	short := s.Run(r.Seed, sim.Options{KeepTrace: true, Script: small})
 	if short.Violation != nil {
-		t.Errorf("SEED=%d SCRIPT=%s is %d actions that break %s\ntrace:\n%s", r.Seed, small, len(small.Only), short.Violation,
-			strings.Join(short.Story, "\n"))
+		t.Errorf("SEED=%d SCRIPT=%s has %d actions and violates %s\ntrace:\n%s", r.Seed, small, len(small.Only), short.Violation,
+			strings.Join(short.Trace, "\n"))
 	}
 }
 
-// TestSeeds plays SEEDS seeds (or the one that SEED names) on every core.
+// TestSeeds runs SEEDS seeds in parallel, or the single seed SEED.
 func TestSeeds(t *testing.T) {
-	l := lab(t)
-	defer debug.SetGCPercent(debug.SetGCPercent(collectPercent))
-	first, n := uint64(1), number("SEEDS", seedsDefault())
-	if one := number("SEED", 0); one > 0 {
-		first, n = one, 1
+	s := newSimulator(t)
+	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
+	first, n := uint64(1), envNumber("SEEDS", defaultSeeds())
+	if oneIn := envNumber("SEED", 0); oneIn > 0 {
+		first, n = oneIn, 1
 	}
-	first = number("FROM", first)
+	first = envNumber("FROM", first)
 	var next, ran, edits, ops, writes, steps, torn atomic.Uint64
 	var group sync.WaitGroup
 	var mu sync.Mutex
 	var failed []sim.Result
-	played := script(t)
+	played := envScript(t)
 	effects, stores := make([]byte, n*sha256.Size), make([]byte, n*sha256.Size)
 	began := time.Now()
 	for range runtime.GOMAXPROCS(0) {
@@ -98,7 +98,7 @@ func TestSeeds(t *testing.T) {
 				if i >= n {
 					return
 				}
-				r := l.Run(first+i, sim.Options{Script: played})
+				r := s.Run(first+i, sim.Options{Script: played})
 				copy(effects[i*sha256.Size:], r.EffectHash[:])
 				copy(stores[i*sha256.Size:], r.Hash[:])
 				ran.Add(1)
@@ -110,8 +110,8 @@ func TestSeeds(t *testing.T) {
 				if r.Violation != nil {
 					mu.Lock()
 					t.Logf("seed %d: %s", r.Seed, r.Violation)
-					if failed = append(failed, r); uint64(len(failed)) >= number("FAILURES", 1) {
-						next.Store(n) // enough is known
+					if failed = append(failed, r); uint64(len(failed)) >= envNumber("FAILURES", 1) {
+						next.Store(n) // stop all workers
 					}
 					mu.Unlock()
 				}
@@ -120,7 +120,7 @@ func TestSeeds(t *testing.T) {
 	}
 	group.Wait()
 	for _, r := range failed {
-		report(t, l, r)
+		report(t, s, r)
 	}
 	// A refactoring must keep both hashes, and a change of storage formats the first.
 	t.Logf("effect hash %.8x, store hash %.8x", sha256.Sum256(effects), sha256.Sum256(stores))
@@ -130,42 +130,43 @@ func TestSeeds(t *testing.T) {
 		float64(steps.Load())/took/float64(runtime.GOMAXPROCS(0)), runtime.GOMAXPROCS(0))
 }
 
-// A seed belongs to the code that ran it; each of these has a test of its own in agent/core, too.
-func TestSeedsThatOnceFailed(t *testing.T) {
-	l := lab(t)
+// A code change can alter what a seed exercises, so each of these bugs also has a test in
+// agent/core.
+func TestRegressionSeeds(t *testing.T) {
+	s := newSimulator(t)
 	for _, seed := range []uint64{
-		4554, 32807, 33373, // an agent loses its disk, or gets an older one, between a create and the hub's hearing of it
-		241,    // a label that the system respelled is removed elsewhere while the store is stale
-		102110, // a create waits for a read that a wrong clock put off
-		116904, // an older edit of a leader comes after the merge
+		4554, 32807, 33373, // a store is lost or restored after a create and before the hub receives it
+		241,    // a label that the system normalized is removed elsewhere while the store is stale
+		102110, // a create waits for a read that a wrong clock postponed
+		116904, // an older edit of the merge target arrives after the merge
 	} {
-		if r := l.Run(seed, sim.Options{}); r.Violation != nil {
-			t.Errorf("SEED=%d breaks %s", seed, r.Violation)
+		if r := s.Run(seed, sim.Options{}); r.Violation != nil {
+			t.Errorf("SEED=%d violates %s", seed, r.Violation)
 		}
 	}
 }
 
-// One seed is one run: whether the trace is kept or not, the hash is the same.
+// A seed always produces the same run, with or without a trace.
 func TestReplay(t *testing.T) {
-	l := lab(t)
+	s := newSimulator(t)
 	for seed := uint64(1); seed <= 10; seed++ {
-		a, b := l.Run(seed, sim.Options{}), l.Run(seed, sim.Options{Keep: true})
+		a, b := s.Run(seed, sim.Options{}), s.Run(seed, sim.Options{KeepTrace: true})
 		if a.Hash != b.Hash {
-			t.Errorf("seed %d ran in two ways", seed)
+			t.Errorf("seed %d is not deterministic", seed)
 		}
 	}
-	if a, b := l.Run(1, sim.Options{}), l.Run(2, sim.Options{}); a.Hash == b.Hash {
-		t.Error("two seeds are one run")
+	if a, b := s.Run(1, sim.Options{}), s.Run(2, sim.Options{}); a.Hash == b.Hash {
+		t.Error("two seeds produced the same run")
 	}
 }
 
-// The store in memory is the real one's twin: torn commits and all, a world is the same on both.
-func TestRealStoresChangeNoRun(t *testing.T) {
-	l, torn := lab(t), 0
+// A run is the same on the memory store and on real stores with torn commits.
+func TestRealStoresMatchMemoryStore(t *testing.T) {
+	s, torn := newSimulator(t), 0
 	for seed := uint64(128); seed <= 6*128; seed += 128 {
-		onDisk, twin := l.Run(seed, sim.Options{}), l.Run(seed, sim.Options{InMemory: true})
-		if torn += onDisk.Torn; onDisk.Hash != twin.Hash {
-			t.Errorf("seed %d is another run on real stores; it breaks %v", seed, onDisk.Violation)
+		onDisk, inMemory := s.Run(seed, sim.Options{}), s.Run(seed, sim.Options{InMemory: true})
+		if torn += onDisk.Torn; onDisk.Hash != inMemory.Hash {
+			t.Errorf("seed %d runs differently on real stores; violation: %v", seed, onDisk.Violation)
 		}
 	}
 	if torn == 0 {
@@ -173,22 +174,21 @@ func TestRealStoresChangeNoRun(t *testing.T) {
 	}
 }
 
-// A script is the same after it was written down, and one that leaves things out
-// is a run like any other.
+// A script survives formatting and parsing, and a partial run is deterministic.
 func TestScript(t *testing.T) {
-	l := lab(t)
+	simulator := newSimulator(t)
 	s, err := sim.ParseScript(sim.Script{Only: []int{3, 17, 90, 91, 200}, Without: []int{0, 2}}.String())
 	if err != nil || len(s.Only) != 5 || len(s.Without) != 2 {
 		t.Fatalf("read %v: %v", s, err)
 	}
-	a, b := l.Run(5, sim.Options{Script: s}), l.Run(5, sim.Options{Script: s, Keep: true})
+	a, b := simulator.Run(5, sim.Options{Script: s}), simulator.Run(5, sim.Options{Script: s, KeepTrace: true})
 	if a.Hash != b.Hash || a.Violation != nil {
-		t.Errorf("a script ran in two ways, or into %v", a.Violation)
+		t.Errorf("the script is not deterministic, or fails: %v", a.Violation)
 	}
-	if whole := l.Run(5, sim.Options{}); whole.Hash == a.Hash || whole.Steps <= a.Steps {
+	if whole := simulator.Run(5, sim.Options{}); whole.Hash == a.Hash || whole.Steps <= a.Steps {
 		t.Errorf("the script has %d steps, the seed %d", a.Steps, whole.Steps)
 	}
 	if _, err := sim.ParseScript("1,x"); err == nil {
-		t.Error("x is a number")
+		t.Error("ParseScript accepted an invalid number")
 	}
 }

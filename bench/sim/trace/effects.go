@@ -1,4 +1,4 @@
-package sim
+package trace
 
 import (
 	"encoding/binary"
@@ -10,15 +10,18 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 )
 
-// addEffect adds an effect of the core to the effect hash. The hash covers values only, not the
+// AddEffect adds an effect of the core to the effect hash. The hash covers values only, not the
 // names of types and fields, so a refactoring that keeps the behavior keeps the hash.
-func (t *trace) addEffect(e effect.Effect) {
+func (t *Trace) AddEffect(e effect.Effect) {
 	if n, ok := e.(effect.Notice); ok {
 		n.Kind, n.Code = "", "" // names, not behavior
 		e = n
 	}
 	t.effects.Write(appendValue(nil, reflect.ValueOf(e)))
 }
+
+// AddOp adds the digest of an op that reached the hub to the effect hash.
+func (t *Trace) AddOp(digest [32]byte) { t.effects.Write(digest[:]) }
 
 // appendValue appends a deterministic encoding of v to b.
 func appendValue(b []byte, v reflect.Value) []byte {

@@ -1,5 +1,4 @@
-# What the simulated companies agreed to share. Deletes of acme travel, nobody
-# else's do.
+# The pact of the simulated companies. Only acme may delete records.
 apiVersion: entente/v1
 kind: Pact
 metadata: {name: tickets, version: 1}

@@ -1,0 +1,57 @@
+package sim
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// editableKeys returns the records that users work on. It omits those that the agent has created
+// twice, until the agent has deleted one copy, because editing a duplicate opens a hold.
+func (sys *system) editableKeys() []connectors.Key {
+	keys := sys.mem.Keys()
+	if !sys.w.plan.LateWrites {
+		return keys
+	}
+	correlation, copies := map[connectors.Key]string{}, map[string]int{}
+	for _, key := range keys {
+		rec, _ := sys.mem.Get(key)
+		correlation[key] = rec.Correlation
+		copies[rec.Correlation]++
+	}
+	for p := range sys.w.truth.deleted {
+		if rec, _ := sys.mem.Get(p.key); p.system == sys {
+			copies[rec.Correlation]++
+		}
+	}
+	return slices.DeleteFunc(keys, func(key connectors.Key) bool { return correlation[key] != "" && copies[correlation[key]] > 1 })
+}
+
+// writesPending reports whether a late write has yet to take effect.
+func (w *world) writesPending() bool {
+	return slices.ContainsFunc(w.systems, func(sys *system) bool { return sys.mem.LateWrites() > 0 })
+}
+
+// isLateDuplicate reports whether a deleted record is a second copy made by a late create: it was
+// never linked or edited, and the original is linked.
+func (f *finalState) isLateDuplicate(sys *system, rec *connectors.Record) bool {
+	id, err := crdt.ParseRecordID(rec.Correlation)
+	if err != nil || !f.plan.LateWrites {
+		return false
+	}
+	edited := slices.ContainsFunc(f.truth.edits, func(e edit) bool { return e.place == place{sys, rec.Key} })
+	linked := !f.linkedID(sys, f.links[sys][id]).IsZero() || id == f.mergeSource || id == f.unlinkedID // or was, before a follow-up
+	return !edited && f.linkedID(sys, rec.Key).IsZero() && linked
+}
+
+// holdsOnlyCopy reports whether h holds the result of a late create whose other copy a user
+// deleted. The agent must neither export nor delete it: the user may have meant to keep it.
+func (f *finalState) holdsOnlyCopy(sys *system, h *holds.Hold) bool {
+	held, _ := sys.mem.Get(h.Key)
+	return h.Code == "write.duplicate" && held.Correlation != "" && slices.ContainsFunc(f.deletedByUsers(sys), func(p place) bool {
+		other, _ := sys.mem.Get(p.key)
+		return p.key != h.Key && other.Correlation == held.Correlation
+	})
+}

@@ -1,0 +1,138 @@
+package sim
+
+import (
+	"context"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// massDeleteLimit is the limit of the delete brake in runs with a mass delete.
+const massDeleteLimit = 2
+
+// injectRareFaults injects the rare faults that are due at action i.
+func (w *world) injectRareFaults(i int) {
+	rare, at := w.plan.Rare, func(part int) bool { return i == part*w.plan.Actions/8 }
+	first := w.agents[0]
+	switch {
+	case rare.OneWayCut && at(2):
+		a := w.agents[w.rng.IntN(len(w.agents))]
+		a.inboundCut, a.outboundCut = w.rng.IntN(2) == 0, false
+		a.outboundCut = !a.inboundCut
+		w.trace.Logf(w.nowMillis, "%s is cut off in one direction (inbound: %v, outbound: %v)", a.site(), a.inboundCut, a.outboundCut)
+	case rare.OneWayCut && at(4):
+		w.healOneWayCuts()
+	case rare.StaleStore && at(3):
+		w.catchUp() // writes in progress in the copy would be ambiguous; runStoreRecovery covers that case
+		first.backup = first.store.(*store.Memory).Clone()
+	case rare.StaleStore && at(5) && first.backup != nil:
+		first.restoreStore(first.backup)
+	case rare.LostStore && at(5):
+		first.loseStore()
+	case rare.MassDelete && at(6):
+		w.massDelete(first.systems[0])
+	}
+	w.deliverWebhook()
+	if w.secondPact != nil && i%16 == 0 {
+		w.secondPact.write()
+	}
+}
+
+// healOneWayCuts closes connections that are cut in one direction, dropping their messages.
+func (w *world) healOneWayCuts() {
+	for _, a := range w.agents {
+		if a.inboundCut || a.outboundCut {
+			a.inboundCut, a.outboundCut = false, false
+			a.disconnect()
+		}
+	}
+}
+
+// rereadRenamedFields makes agents reread all records of systems that had a renamed field, as a
+// resync does. A listing does not report that the field is back.
+func (w *world) rereadRenamedFields() {
+	for _, sys := range w.systems {
+		if sys.plan.RenamedField != "" {
+			sys.agent.step(event.Hinted{NowMillis: sys.agent.clock(), System: sys.name, Keys: sys.mem.Keys()})
+		}
+	}
+}
+
+// massDelete deletes all records of a system but one.
+func (w *world) massDelete(sys *system) {
+	for _, key := range sys.editableKeys()[min(1, len(sys.editableKeys())):] {
+		rec, _ := sys.mem.Get(key)
+		w.remove(place{sys, key}, &rec)
+	}
+}
+
+// brakes returns the brake limits of every system.
+func (w *world) brakes() map[model.BrakeKind]int {
+	if !w.plan.Rare.MassDelete {
+		return nil
+	}
+	return map[model.BrakeKind]int{model.BrakeDeleteOut: massDeleteLimit}
+}
+
+// client returns the system's connector. While faults are active, a renamed field can be neither
+// read nor written.
+func (sys *system) client() memory.Client {
+	if sys.plan.RenamedField == "" || !sys.w.faultsActive {
+		return sys.conn
+	}
+	return renamedFieldClient{sys.conn, sys.plan.RenamedField}
+}
+
+type renamedFieldClient struct {
+	*memory.Connector
+	field string
+}
+
+func (c renamedFieldClient) ReadOne(ctx context.Context, key connectors.Key) (connectors.Record, error) {
+	rec, err := c.Connector.ReadOne(ctx, key)
+	delete(rec.Fields, c.field)
+	return rec, err
+}
+
+func (c renamedFieldClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+	if _, present := w.Fields[c.field]; !present {
+		return c.Connector.WriteOne(ctx, w)
+	}
+	if w.Kind != connectors.WriteCreate {
+		return connectors.Receipt{}, &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write", Field: c.field}
+	}
+	kept := map[string]value.Value{} // a create ignores unknown fields
+	for name, v := range w.Fields {
+		if name != c.field {
+			kept[name] = v
+		}
+	}
+	w.Fields = kept
+	return c.Connector.WriteOne(ctx, w)
+}
+
+// sendWebhook queues zero, one or two webhooks for a change by a user or an agent.
+func (w *world) sendWebhook(p place) {
+	if !w.plan.Rare.Webhooks || !w.faultsActive || p.key == "" {
+		return
+	}
+	for range w.rng.IntN(3) {
+		w.webhooks = append(w.webhooks, p)
+	}
+}
+
+// deliverWebhook occasionally delivers a random queued webhook.
+func (w *world) deliverWebhook() {
+	if !w.faultOccurs(len(w.webhooks) > 0, 8) {
+		return
+	}
+	i := w.rng.IntN(len(w.webhooks))
+	p := w.webhooks[i]
+	w.webhooks = slices.Delete(w.webhooks, i, i+1)
+	p.system.agent.step(event.Hinted{NowMillis: p.system.agent.clock(), System: p.system.name, Keys: []connectors.Key{p.key}})
+}
