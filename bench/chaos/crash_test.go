@@ -18,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/bench/chaos/ledger"
 )
 
-// number reads a setting of make crash.
+// number returns the positive integer in an environment variable, or a default.
 func number(t *testing.T, name string, otherwise int) int {
 	t.Helper()
 	text := os.Getenv(name)
@@ -27,13 +27,13 @@ func number(t *testing.T, name string, otherwise int) int {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		t.Fatalf("%s=%q is no number above 0", name, text)
+		t.Fatalf("%s=%q is not a positive number", name, text)
 	}
 	return n
 }
 
-// play runs rounds and complains of what they violate.
-func play(t *testing.T, cfg chaos.Config) *chaos.Report {
+// runRounds runs cfg and reports its violations as test errors.
+func runRounds(t *testing.T, cfg chaos.Config) *chaos.Report {
 	t.Helper()
 	if err := chaos.Available(); err != nil {
 		if os.Getenv("CI") == "true" {
@@ -44,7 +44,7 @@ func play(t *testing.T, cfg chaos.Config) *chaos.Report {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute+time.Duration(cfg.Rounds)*30*time.Second)
 	defer cancel()
 	cfg.Root, cfg.Dir, cfg.Progress = filepath.Join("..", ".."), t.TempDir(), os.Stderr
-	report, err := chaos.Play(ctx, cfg)
+	report, err := chaos.Run(ctx, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,22 +58,22 @@ func play(t *testing.T, cfg chaos.Config) *chaos.Report {
 	return report
 }
 
-// TestHub plays rounds of faults against a hub of three processes. ROUNDS=n asks
-// for more, SEED=n for others; the same seed gives the same plan.
+// TestHub runs rounds of faults against a hub of three processes. ROUNDS sets the number of rounds,
+// and SEED selects the plan.
 func TestHub(t *testing.T) {
 	rounds, seed := number(t, "ROUNDS", 5), number(t, "SEED", 1)
-	report := play(t, chaos.Config{Seed: uint64(seed), Rounds: rounds})
+	report := runRounds(t, chaos.Config{Seed: uint64(seed), Rounds: rounds})
 	if t.Failed() {
-		t.Logf("SEED=%d ROUNDS=%d plays it again", report.Seed, report.Rounds)
+		t.Logf("SEED=%d ROUNDS=%d reproduces the plan", report.Seed, report.Rounds)
 	}
 	if report.Acked < 100*rounds || report.Histories < 10*rounds {
-		t.Errorf("%d acks and %d histories in %d rounds prove little", report.Acked, report.Histories, rounds)
+		t.Errorf("%d acks and %d histories in %d rounds: the workload is too small", report.Acked, report.Histories, rounds)
 	}
 }
 
-// The first power loss of a hub's life: the very directories are new.
+// At a hub's first power loss, even its directories may not be durable yet.
 func TestPowerLossOfANewHub(t *testing.T) {
-	play(t, chaos.Config{Seed: 1, Rounds: 2, Plan: func(round int) []chaos.Fault {
+	runRounds(t, chaos.Config{Seed: 1, Rounds: 2, Plan: func(round int) []chaos.Fault {
 		if round == 0 {
 			return nil
 		}
@@ -81,7 +81,7 @@ func TestPowerLossOfANewHub(t *testing.T) {
 	}})
 }
 
-// text is what make crash prints.
+// text formats the report for make crash.
 func text(r *chaos.Report) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "rounds %d, seed %d, %s\n", r.Rounds, r.Seed, r.Took.Round(time.Second))

@@ -1,8 +1,8 @@
-// Package chaos proves the hub against the faults that machines, disks, networks
-// and operators make: three nodes as processes of the real binary, publishers and
-// subscribers beside them, and a ledger outside that believes nobody.
+// Package chaos tests the hub under process, disk and network faults. It runs three nodes as
+// processes of the real binary, with publishers and subscribers that record everything they send
+// and receive in a ledger.
 //
-// A round is some seconds of work under faults that a seed has chosen, then peace
-// until everything is answered and everybody is up to date, then the checks of
-// package ledger. docs/testing.md says what this proves and what it does not.
+// Each round runs a workload under faults chosen by a seed, ends the faults, waits until all ops
+// are acknowledged and all subscribers have caught up, and runs the checks of package ledger. Use
+// "make crash" to run it. docs/testing.md describes what it covers.
 package chaos

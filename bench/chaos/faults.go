@@ -15,14 +15,14 @@ import (
 	"github.com/entente-sync/entente/bench/chaos/ledger"
 )
 
-// step is something that a round does at a moment.
+// step is an action at a time within a round.
 type step struct {
 	at time.Duration
 	do func(ctx context.Context) error
 }
 
-// play runs the faults of a round.
-func (r *run) play(ctx context.Context, faults []Fault) error {
+// runFaults injects the faults of a round at their planned times.
+func (r *run) runFaults(ctx context.Context, faults []Fault) error {
 	r.mayExit = map[*cluster.Node]bool{}
 	r.down = map[*cluster.Node]bool{}
 	r.failing = nil
@@ -59,13 +59,13 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// later does something for's end after a fault, within the round.
-func (r *run) later(f Fault, do func(context.Context) error) {
+// atEnd schedules an action for the end of a fault. It is dropped if the round ends first.
+func (r *run) atEnd(f Fault, do func(context.Context) error) {
 	r.steps = append(r.steps, step{f.At + f.For, do})
 }
 
-// victims returns the nodes in the order in which a fault picks them, those with
-// the fault's role first; none if nobody has it.
+// victims returns the nodes in the order in which a fault picks them, starting with those that have
+// its role. It returns nil if the role needs a leader and there is none.
 func (r *run) victims(ctx context.Context, f Fault) []*cluster.Node {
 	nodes := slices.Clone(r.cluster.Nodes)
 	first := f.Pick % len(nodes)
@@ -90,15 +90,15 @@ func (r *run) victims(ctx context.Context, f Fault) []*cluster.Node {
 func (r *run) inject(ctx context.Context, f Fault) error {
 	nodes := r.victims(ctx, f)
 	if len(nodes) == 0 || !nodes[0].Running() {
-		return nil // another fault was faster
+		return nil // another fault removed the target
 	}
-	if err := r.act(ctx, f, nodes); err != nil {
+	if err := r.apply(ctx, f, nodes); err != nil {
 		return fmt.Errorf("%s at %s: %w", f.Class, nodes[0].Name, err)
 	}
 	return nil
 }
 
-func (r *run) act(ctx context.Context, f Fault, nodes []*cluster.Node) error {
+func (r *run) apply(ctx context.Context, f Fault, nodes []*cluster.Node) error {
 	n := nodes[0]
 	switch f.Class {
 	case KillOne, KillLeader:
@@ -111,14 +111,14 @@ func (r *run) act(ctx context.Context, f Fault, nodes []*cluster.Node) error {
 		r.catchUp = n
 		return r.kill(f, nodes[:1])
 	case PauseLeader, PauseOne:
-		r.later(f, func(context.Context) error { return n.Resume() })
-		r.counted(f)
+		r.atEnd(f, func(context.Context) error { return n.Resume() })
+		r.countFault(f)
 		return n.Pause()
 	case Partition, OneWayCut, Isolation, Delay, RateLimit, HalfOpen:
 		return r.network(f, nodes)
 	case SlowDisk, StalledDisk:
 		n.Disk().Slow(f.Delay)
-		r.later(f, func(context.Context) error { n.Disk().Slow(0); return nil })
+		r.atEnd(f, func(context.Context) error { n.Disk().Slow(0); return nil })
 		r.mayExit[n] = r.mayExit[n] || f.Class == StalledDisk
 	case FullDisk:
 		n.Disk().Fill(f.Spare)
@@ -134,35 +134,35 @@ func (r *run) act(ctx context.Context, f Fault, nodes []*cluster.Node) error {
 	case BitFlip:
 		return r.flipBit(ctx, f, n)
 	case Restart:
-		r.counted(f)
+		r.countFault(f)
 		if err := n.Stop(); err != nil && !r.mayExit[n] {
-			r.book.Violate(ledger.Fault, "node %s did not stop as asked: %v\n%s", n.Name, err, n.Log(2000))
+			r.ledger.Violate(ledger.Fault, "node %s did not stop cleanly: %v\n%s", n.Name, err, n.Log(2000))
 		}
 		return n.Start()
 	}
-	if f.Class != FailedSync { // counted when a sync has failed
-		r.counted(f)
+	if f.Class != FailedSync { // counted only once a sync has failed
+		r.countFault(f)
 	}
 	return nil
 }
 
-func (r *run) counted(f Fault) { r.count[f.Class]++ }
+func (r *run) countFault(f Fault) { r.count[f.Class]++ }
 
 func (r *run) kill(f Fault, nodes []*cluster.Node) error {
-	r.counted(f)
+	r.countFault(f)
 	for _, n := range nodes {
 		if err := n.Kill(); err != nil {
 			return err
 		}
 		r.down[n] = true
 	}
-	r.comeBack(f, nodes)
+	r.restartAtEnd(f, nodes)
 	return nil
 }
 
-// comeBack starts nodes at the end of a fault.
-func (r *run) comeBack(f Fault, nodes []*cluster.Node) {
-	r.later(f, func(context.Context) error {
+// restartAtEnd restarts nodes at the end of a fault.
+func (r *run) restartAtEnd(f Fault, nodes []*cluster.Node) {
+	r.atEnd(f, func(context.Context) error {
 		for _, n := range nodes {
 			if r.down[n] && !n.Running() {
 				r.down[n] = false
@@ -176,24 +176,24 @@ func (r *run) comeBack(f Fault, nodes []*cluster.Node) {
 }
 
 func (r *run) powerOff(f Fault, nodes []*cluster.Node) error {
-	r.counted(f)
+	r.countFault(f)
 	tear := disk.TearNone
 	if f.Class == PowerTornOne || f.Class == PowerTornAll {
 		tear = disk.TearRandom
 	}
-	draw := rand.New(rand.NewPCG(f.Draw, 1))
-	for _, n := range nodes { // all of them stop before the first disk is looked at
+	rng := rand.New(rand.NewPCG(f.Seed, 1))
+	for _, n := range nodes { // kill all nodes before the first disk loses power
 		if err := n.Kill(); err != nil {
 			return err
 		}
 		r.down[n] = true
 	}
 	for _, n := range nodes {
-		if err := n.PowerOff(tear, draw); err != nil {
+		if err := n.PowerOff(tear, rng); err != nil {
 			return err
 		}
 	}
-	r.comeBack(f, nodes)
+	r.restartAtEnd(f, nodes)
 	return nil
 }
 
@@ -222,14 +222,14 @@ func (r *run) network(f Fault, nodes []*cluster.Node) error {
 			return nil
 		}
 	}
-	r.counted(f)
-	r.later(f, func(context.Context) error { n.HealWires(); return nil })
+	r.countFault(f)
+	r.atEnd(f, func(context.Context) error { n.HealNetwork(); return nil })
 	return nil
 }
 
-// damaged are files that are written once: segments of the log that are closed,
-// tables of the state, and its pages.
-func damaged(n *cluster.Node) []disk.File {
+// immutableFiles returns the files that are written once: sealed log segments, database tables and
+// page files.
+func immutableFiles(n *cluster.Node) []disk.File {
 	var segments, out []disk.File
 	for _, f := range n.Disk().Files() {
 		switch {
@@ -240,50 +240,49 @@ func damaged(n *cluster.Node) []disk.File {
 		}
 	}
 	if len(segments) > 1 {
-		out = append(out, segments[:len(segments)-1]...) // named in the order of the log
+		out = append(out, segments[:len(segments)-1]...) // names sort in log order
 	}
 	return out
 }
 
-// flipBit changes one bit on the disk of a node that is stopped. The node must
-// refuse to run on what it cannot read, and is then given an empty disk; or it
-// runs, and is held to the truth like every other. The two others hold all that
-// was acked, so the empty one may vote.
+// flipBit stops a node and flips one bit on its disk. The node either refuses to start and gets an
+// empty disk, or starts and is checked like the others. The other two nodes have all acknowledged
+// ops, so it is safe for an empty node to vote.
 func (r *run) flipBit(ctx context.Context, f Fault, n *cluster.Node) error {
 	if err := n.Stop(); err != nil {
-		r.book.Violate(ledger.Fault, "node %s did not stop as asked: %v\n%s", n.Name, err, n.Log(2000))
+		r.ledger.Violate(ledger.Fault, "node %s did not stop cleanly: %v\n%s", n.Name, err, n.Log(2000))
 	}
-	files := damaged(n)
+	files := immutableFiles(n)
 	if len(files) == 0 {
 		return n.Start()
 	}
-	draw := rand.New(rand.NewPCG(f.Draw, 1))
-	file := files[draw.IntN(len(files))]
-	at, ok := n.Disk().FlipBit(file, draw)
+	rng := rand.New(rand.NewPCG(f.Seed, 1))
+	file := files[rng.IntN(len(files))]
+	at, ok := n.Disk().FlipBit(file, rng)
 	if !ok {
 		return n.Start()
 	}
-	r.counted(f)
+	r.countFault(f)
 	if err := n.Start(); err != nil {
 		return err
 	}
 	r.mayExit[n] = true
 	r.flipped = fmt.Sprintf("%s of %s at byte %d", file.Path, n.Name, at)
-	return r.refusedOrReady(ctx, n)
+	return r.waitRefusedOrReady(ctx, n)
 }
 
-// refusedOrReady waits until a node that was damaged is ready, or has refused to
-// run and has been given an empty disk.
-func (r *run) refusedOrReady(ctx context.Context, n *cluster.Node) error {
-	ctx, cancel := context.WithTimeout(ctx, settleMax)
+// waitRefusedOrReady waits until a damaged node is ready. If the node exits, it gets an empty disk
+// and is restarted.
+func (r *run) waitRefusedOrReady(ctx context.Context, n *cluster.Node) error {
+	ctx, cancel := context.WithTimeout(ctx, convergeTimeout)
 	defer cancel()
-	r.make(false) // the log that is kept for it is short
-	defer r.make(true)
+	r.setWriting(false) // the leader keeps only a short log for catching up
+	defer r.setWriting(true)
 	for !n.Ready(ctx) {
 		if !n.Running() {
 			r.refused++
 			if code := n.ExitCode(); code <= 0 {
-				r.book.Violate(ledger.Fault, "node %s ended with code %d over a flipped bit (%s)\n%s", n.Name, code, r.flipped, n.Log(3000))
+				r.ledger.Violate(ledger.Fault, "node %s exited with code %d after a bit flip (%s)\n%s", n.Name, code, r.flipped, n.Log(3000))
 			}
 			if err := errors.Join(n.NewDisk(), n.Start()); err != nil {
 				return err

@@ -8,20 +8,20 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// agreed is one pact of the proof.
-type agreed struct {
-	name  crdt.Pact
-	words load.Words
+// pactSpec is a pact and its workload.
+type pactSpec struct {
+	name     crdt.Pact
+	workload load.Workload
 }
 
-// pacts: two, with two members in common.
-func pacts() []agreed {
-	return []agreed{
-		{"tickets", load.Words{
+// pacts returns two pacts that have two members in common.
+func pacts() []pactSpec {
+	return []pactSpec{
+		{"tickets", load.Workload{
 			Type: "ticket", Fields: []crdt.Field{"title", "note", "owner"}, Sites: []crdt.Site{"acme", "globex", "initech"},
 			Records: 20, Guarded: "price", Owner: "acme",
 		}},
-		{"stock", load.Words{
+		{"stock", load.Workload{
 			Type: "item", Fields: []crdt.Field{"title", "place"}, Sites: []crdt.Site{"globex", "initech", "umbrella"},
 			Records: 12, Guarded: "price", Owner: "umbrella",
 		}},
@@ -31,27 +31,27 @@ func pacts() []agreed {
 func member(pact crdt.Pact) crdt.Site {
 	for _, p := range pacts() {
 		if p.name == pact {
-			return p.words.Sites[0]
+			return p.workload.Sites[0]
 		}
 	}
 	return ""
 }
 
-// pactTexts are the files.
+// pactTexts returns the contents of the pact files.
 func pactTexts() []string {
 	var out []string
 	for _, p := range pacts() {
 		var b strings.Builder
 		var sites []string
-		for _, s := range p.words.Sites {
+		for _, s := range p.workload.Sites {
 			sites = append(sites, string(s))
 		}
 		fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Pact\nmetadata: {name: %s, version: 1}\n", p.name)
-		fmt.Fprintf(&b, "members: [%s]\nrecord: %s\ndelete: {grant: []}\nfields:\n", strings.Join(sites, ", "), p.words.Type)
-		for _, f := range p.words.Fields {
+		fmt.Fprintf(&b, "members: [%s]\nrecord: %s\ndelete: {grant: []}\nfields:\n", strings.Join(sites, ", "), p.workload.Type)
+		for _, f := range p.workload.Fields {
 			fmt.Fprintf(&b, "  %s: {type: text, max: 1000}\n", f)
 		}
-		fmt.Fprintf(&b, "  %s: {type: text, max: 1000, writers: [%s]}\n", p.words.Guarded, p.words.Owner)
+		fmt.Fprintf(&b, "  %s: {type: text, max: 1000, writers: [%s]}\n", p.workload.Guarded, p.workload.Owner)
 		out = append(out, b.String())
 	}
 	return out

@@ -10,7 +10,7 @@ import (
 // Class is a kind of fault.
 type Class string
 
-// Classes of fault.
+// The fault classes.
 const (
 	KillOne      Class = "kill one"
 	KillLeader   Class = "kill leader"
@@ -37,7 +37,7 @@ const (
 	Restart      Class = "graceful restart"
 )
 
-// Classes returns all of them.
+// Classes returns all fault classes.
 func Classes() []Class {
 	return []Class{
 		KillOne, KillLeader, KillTwo, KillAll, KillCatchUp, PauseLeader, PauseOne, Partition, OneWayCut, Isolation,
@@ -46,19 +46,19 @@ func Classes() []Class {
 	}
 }
 
-// light are those that go together with any other.
-func light() []Class {
+// combinable returns the classes that can be added to another fault.
+func combinable() []Class {
 	return []Class{KillOne, PauseLeader, PauseOne, OneWayCut, Delay, RateLimit, HalfOpen, SlowDisk, Restart}
 }
 
-// alone are those beside which a second fault would prove nothing, or too much:
-// a damaged node is rebuilt from the two others.
-func alone(c Class) bool { return c == BitFlip || c == FailedSync }
+// isExclusive reports whether a class must be the only fault of its round, because a damaged node
+// is rebuilt from the other two.
+func isExclusive(c Class) bool { return c == BitFlip || c == FailedSync }
 
-// Role says which node a fault meets; who that is shows when it comes.
+// Role selects the node that a fault affects, by its role at the time of the fault.
 type Role int
 
-// Roles.
+// The roles.
 const (
 	AnyNode Role = iota
 	LeaderNode
@@ -71,12 +71,12 @@ type Fault struct {
 	At     time.Duration // since the round began
 	For    time.Duration
 	Role   Role
-	Pick   int           // of the nodes that have the role
-	Delay  time.Duration // of a message, or a sync
-	Rate   int           // bytes a second
+	Pick   int           // selects among the nodes that have the role
+	Delay  time.Duration // of a message or a sync
+	Rate   int           // bytes per second
 	Spare  int64         // bytes that stay free
-	Toward int           // 0: all others; else the other node
-	Draw   uint64        // seeds what the fault itself draws
+	Toward int           // for OneWayCut: 0 cuts off all other nodes, 1 only one
+	Seed   uint64        // for the fault's own random choices
 }
 
 func (f Fault) String() string {
@@ -91,32 +91,32 @@ func (f Fault) String() string {
 	return s
 }
 
-// roundLength is how long a round works under faults.
+// roundLength is the duration of a round's faults.
 const roundLength = 1300 * time.Millisecond
 
-// Plan returns the faults of one round. It is a pure function, and in as many
-// rounds as there are classes each comes once as the first fault.
+// Plan returns the faults of one round. It is deterministic. Each class is the first fault once in
+// as many rounds as there are classes.
 func Plan(seed uint64, round int) []Fault {
 	classes := Classes()
-	deck := rand.New(rand.NewPCG(seed, uint64(round/len(classes))))
-	deck.Shuffle(len(classes), func(i, j int) { classes[i], classes[j] = classes[j], classes[i] })
-	draw := rand.New(rand.NewPCG(seed, 1<<32+uint64(round)))
+	order := rand.New(rand.NewPCG(seed, uint64(round/len(classes))))
+	order.Shuffle(len(classes), func(i, j int) { classes[i], classes[j] = classes[j], classes[i] })
+	rng := rand.New(rand.NewPCG(seed, 1<<32+uint64(round)))
 	first := classes[round%len(classes)]
-	faults := []Fault{fault(first, draw)}
-	if !alone(first) {
-		for draw.IntN(2) == 0 && len(faults) < 3 {
-			faults = append(faults, fault(light()[draw.IntN(len(light()))], draw))
+	faults := []Fault{fault(first, rng)}
+	if !isExclusive(first) {
+		for rng.IntN(2) == 0 && len(faults) < 3 {
+			faults = append(faults, fault(combinable()[rng.IntN(len(combinable()))], rng))
 		}
 	}
 	return faults
 }
 
-func fault(c Class, draw *rand.Rand) Fault {
+func fault(c Class, rng *rand.Rand) Fault {
 	f := Fault{
-		Class: c, Pick: draw.IntN(3), Draw: draw.Uint64(),
-		At:     time.Duration(100+draw.IntN(500)) * time.Millisecond,
-		For:    time.Duration(100+draw.IntN(900)) * time.Millisecond,
-		Toward: draw.IntN(2),
+		Class: c, Pick: rng.IntN(3), Seed: rng.Uint64(),
+		At:     time.Duration(100+rng.IntN(500)) * time.Millisecond,
+		For:    time.Duration(100+rng.IntN(900)) * time.Millisecond,
+		Toward: rng.IntN(2),
 	}
 	switch c {
 	case KillLeader, PauseLeader, Isolation:
@@ -126,25 +126,25 @@ func fault(c Class, draw *rand.Rand) Fault {
 	case KillCatchUp:
 		f.Role, f.At, f.For = FollowerNode, 0, roundLength
 	case Delay:
-		f.Delay = time.Duration(2+draw.IntN(60)) * time.Millisecond
+		f.Delay = time.Duration(2+rng.IntN(60)) * time.Millisecond
 	case RateLimit:
-		f.Rate = 10_000 + draw.IntN(300_000)
+		f.Rate = 10_000 + rng.IntN(300_000)
 	case SlowDisk:
-		f.Delay = time.Duration(5+draw.IntN(80)) * time.Millisecond
+		f.Delay = time.Duration(5+rng.IntN(80)) * time.Millisecond
 	case StalledDisk:
 		f.Delay, f.For = time.Hour, roundLength
 	case FullDisk:
-		f.Spare = int64(draw.IntN(64 << 10))
+		f.Spare = int64(rng.IntN(64 << 10))
 	case BitFlip:
 		f.At, f.For = 0, 0
 	}
 	if c == Partition || c == SlowDisk || c == StalledDisk || c == FullDisk || c == FailedSync || c == Restart {
-		f.Role = Role(draw.IntN(3))
+		f.Role = Role(rng.IntN(3))
 	}
 	return f
 }
 
-// PlanText is a round's plan for people.
+// PlanText formats faults, one per line.
 func PlanText(faults []Fault) string {
 	var lines []string
 	for _, f := range faults {

@@ -7,8 +7,7 @@ import (
 	"github.com/entente-sync/entente/bench/chaos"
 )
 
-// The same seed gives the same plan, another one another, and every class comes
-// once in as many rounds as there are.
+// The plan depends only on the seed, and all classes come first equally often.
 func TestPlan(t *testing.T) {
 	classes := len(chaos.Classes())
 	if classes < 12 {
@@ -19,13 +18,13 @@ func TestPlan(t *testing.T) {
 	for round := range 2 * classes {
 		plan := chaos.Plan(1, round)
 		if !reflect.DeepEqual(plan, chaos.Plan(1, round)) {
-			t.Fatalf("round %d has two plans", round)
+			t.Fatalf("round %d has a nondeterministic plan", round)
 		}
 		differ = differ || !reflect.DeepEqual(plan, chaos.Plan(2, round))
 		firsts[plan[0].Class]++
 	}
 	if !differ {
-		t.Error("two seeds plan the same")
+		t.Error("two seeds have the same plans")
 	}
 	for _, c := range chaos.Classes() {
 		if firsts[c] != 2 {

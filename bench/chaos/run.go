@@ -22,73 +22,74 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 )
 
-// settleMax is how long the hub may take to be whole again. It is generous: what
-// is measured is whether, not how fast.
-const settleMax = time.Minute
+// convergeTimeout is how long the hub may take to recover. It is generous, because the test checks
+// correctness and not speed.
+const convergeTimeout = time.Minute
 
-// Config of a run.
+// Config configures a run.
 type Config struct {
-	Root     string // of the project
-	Dir      string // for everything that the run writes
-	Binary   string // of the product; "" builds it
+	Root     string // root directory of the repository
+	Dir      string // working directory
+	Binary   string // the entente binary; built if empty
 	Seed     uint64
 	Rounds   int
-	Plan     func(round int) []Fault // nil: what Seed plans
+	Plan     func(round int) []Fault // nil derives the plan from Seed
 	Progress io.Writer
 }
 
-// Report is what a run found.
+// Report is the result of a run.
 type Report struct {
 	Seed       uint64
-	Rounds     int    // that were played
-	Plan       string // of the last one
+	Rounds     int    // rounds that were run
+	Plan       string // of the last round
 	Faults     map[Class]int
 	Acked      int
 	Histories  int // checked for linearizability
-	Refused    int // nodes that refused to run on a damaged disk
+	Refused    int // times that a node refused to start on a damaged disk
 	Ledger     *ledger.Ledger
 	Violations []ledger.Violation
-	Logs       string // of the nodes, if anything was violated
+	Logs       string // of the nodes, if there are violations
 	Took       time.Duration
 }
 
-// run is one run under way.
+// run is the state of a run.
 type run struct {
 	cfg         Config
 	cluster     *cluster.Cluster
-	book        *ledger.Ledger
+	ledger      *ledger.Ledger
 	publishers  []*load.Publisher
 	subscribers map[crdt.Pact][]*subscription
-	rest        ledger.Rest // as of the last round
-	saved       []saved
+	state       ledger.State // at the end of the last round
+	saved       []savedCursor
 	count       map[Class]int
 	histories   int
 	refused     int
 	flipped     string
 
-	// Of the round.
+	// The state of the current round.
 	steps   []step
 	mayExit map[*cluster.Node]bool
 	down    map[*cluster.Node]bool
-	failing *cluster.Node // whose disk fails a sync
+	failing *cluster.Node // its disk will fail a sync
 	catchUp *cluster.Node // to be killed while it catches up
 }
 
-// subscription is a subscriber and where it may be.
+// subscription is a subscriber with the node that it connects to.
 type subscription struct {
 	*load.Subscriber
 	name string
-	at   *cluster.Node // nil: anywhere
+	at   *cluster.Node // nil for any node
 }
 
-// saved is a position that somebody resumes from later.
-type saved struct {
-	pact crdt.Pact
-	fold *ledger.Fold
+// savedCursor is a replica from which a later round resumes the feed.
+type savedCursor struct {
+	pact    crdt.Pact
+	replica *ledger.Replica
 }
 
-// Play plays rounds until one is violated. An error is one of the harness.
-func Play(ctx context.Context, cfg Config) (*Report, error) {
+// Run runs the rounds, stopping at the first with a violation. An error means that the harness
+// failed.
+func Run(ctx context.Context, cfg Config) (*Report, error) {
 	began := time.Now()
 	if cfg.Binary == "" {
 		cfg.Binary = filepath.Join(cfg.Dir, "entente")
@@ -100,7 +101,7 @@ func Play(ctx context.Context, cfg Config) (*Report, error) {
 		cfg.Plan = func(round int) []Fault { return Plan(cfg.Seed, round) }
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	r := &run{cfg: cfg, book: ledger.New(), subscribers: map[crdt.Pact][]*subscription{}, rest: ledger.Rest{}, count: map[Class]int{}}
+	r := &run{cfg: cfg, ledger: ledger.New(), subscribers: map[crdt.Pact][]*subscription{}, state: ledger.State{}, count: map[Class]int{}}
 	var loops sync.WaitGroup
 	defer loops.Wait()
 	defer cancel()
@@ -116,17 +117,17 @@ func Play(ctx context.Context, cfg Config) (*Report, error) {
 	if err := r.begin(ctx, &loops); err != nil {
 		return nil, errors.Join(err, closing())
 	}
-	played := 0
-	for err == nil && played < cfg.Rounds && len(r.book.Violations()) == 0 {
-		err = r.round(ctx, played)
-		played++
+	rounds := 0
+	for err == nil && rounds < cfg.Rounds && len(r.ledger.Violations()) == 0 {
+		err = r.round(ctx, rounds)
+		rounds++
 	}
-	if err == nil && len(r.book.Violations()) == 0 {
+	if err == nil && len(r.ledger.Violations()) == 0 {
 		err = r.readAll(ctx)
 	}
-	report := r.report(played, time.Since(began))
+	report := r.report(rounds, time.Since(began))
 	if err != nil {
-		err = fmt.Errorf("seed %d, round %d:\n%s\n%w\n%s", cfg.Seed, played-1, PlanText(cfg.Plan(played-1)), err, r.logs())
+		err = fmt.Errorf("seed %d, round %d:\n%s\n%w\n%s", cfg.Seed, rounds-1, PlanText(cfg.Plan(rounds-1)), err, r.logs())
 	}
 	return report, errors.Join(err, closing())
 }
@@ -136,25 +137,25 @@ func (r *run) begin(ctx context.Context, loops *sync.WaitGroup) error {
 	draws := func(n int) *rand.Rand { return rand.New(rand.NewPCG(r.cfg.Seed, 2<<32+uint64(n))) }
 	n := 0
 	for _, p := range pacts() {
-		for i, site := range p.words.Sites {
+		for i, site := range p.workload.Sites {
 			who := identity.Agent{Site: site, Name: "main"}
-			settings, err := r.cluster.TLS(who)
+			tlsConfig, err := r.cluster.TLS(who)
 			if err != nil {
 				return err
 			}
 			subscribe := func(name string, at *cluster.Node, peers []load.Peer) *subscription {
-				s := &subscription{load.NewSubscriber(r.book, name, settings, p.name, peers), name, at}
+				s := &subscription{load.NewSubscriber(r.ledger, name, tlsConfig, p.name, peers), name, at}
 				r.subscribers[p.name] = append(r.subscribers[p.name], s)
 				n++
-				draw := draws(n)
-				loops.Go(func() { s.Run(ctx, draw) })
+				rng := draws(n)
+				loops.Go(func() { s.Run(ctx, rng) })
 				return s
 			}
 			node := r.cluster.Nodes[i%len(r.cluster.Nodes)]
 			subscribe(fmt.Sprintf("%s at %s", who.Site, node.Name), node, []load.Peer{node.Peer()})
 			view := subscribe(fmt.Sprintf("%s anywhere", who.Site), nil, r.cluster.Peers())
 			n++
-			publisher := load.NewPublisher(r.book, who, settings, p.name, r.cluster.Peers(), view.Subscriber, p.words, draws(n))
+			publisher := load.NewPublisher(r.ledger, who, tlsConfig, p.name, r.cluster.Peers(), view.Subscriber, p.workload, draws(n))
 			r.publishers = append(r.publishers, publisher)
 			loops.Go(func() { publisher.Run(ctx) })
 		}
@@ -162,42 +163,42 @@ func (r *run) begin(ctx context.Context, loops *sync.WaitGroup) error {
 	return nil
 }
 
-// round is work under faults, peace, and the checks.
+// round runs the workload under faults, waits for the hub to recover, and runs the checks.
 func (r *run) round(ctx context.Context, round int) error {
-	draw := rand.New(rand.NewPCG(r.cfg.Seed, 3<<32+uint64(round)))
+	rng := rand.New(rand.NewPCG(r.cfg.Seed, 3<<32+uint64(round)))
 	for _, p := range r.publishers {
-		if draw.IntN(8) == 0 {
+		if rng.IntN(8) == 0 {
 			p.Restart()
 		}
 	}
-	r.make(true)
-	if err := r.play(ctx, r.cfg.Plan(round)); err != nil {
+	r.setWriting(true)
+	if err := r.runFaults(ctx, r.cfg.Plan(round)); err != nil {
 		return err
 	}
-	r.make(false)
-	if err := r.heal(ctx, draw); err != nil {
+	r.setWriting(false)
+	if err := r.heal(ctx, rng); err != nil {
 		return err
 	}
-	if !r.settle(ctx, draw) {
+	if !r.converge(ctx, rng) {
 		return ctx.Err()
 	}
-	r.check(ctx, draw)
+	r.check(ctx, rng)
 	if r.cfg.Progress != nil && (round+1)%10 == 0 {
-		acked, _ := r.book.Acked()
+		acked, _ := r.ledger.Acked()
 		fmt.Fprintf(r.cfg.Progress, "round %d, %d acks\n", round+1, acked)
 	}
 	return nil
 }
 
-// make lets the publishers write, or stops them.
-func (r *run) make(on bool) {
+// setWriting starts or stops all publishers' writes.
+func (r *run) setWriting(on bool) {
 	for _, p := range r.publishers {
-		p.Make(on)
+		p.SetWriting(on)
 	}
 }
 
-// heal ends the faults and brings back who is down.
-func (r *run) heal(ctx context.Context, draw *rand.Rand) error {
+// heal ends the faults. For KillCatchUp it starts the node and kills it again.
+func (r *run) heal(ctx context.Context, rng *rand.Rand) error {
 	if n := r.failing; n != nil {
 		if err := r.mustHaveExited(ctx, n); err != nil {
 			return err
@@ -213,7 +214,7 @@ func (r *run) heal(ctx context.Context, draw *rand.Rand) error {
 				return err
 			}
 		}
-		if err := sleep(ctx, time.Duration(50+draw.IntN(400))*time.Millisecond); err != nil {
+		if err := sleep(ctx, time.Duration(50+rng.IntN(400))*time.Millisecond); err != nil {
 			return err
 		}
 		if err := n.Kill(); err != nil {
@@ -224,81 +225,82 @@ func (r *run) heal(ctx context.Context, draw *rand.Rand) error {
 	return nil
 }
 
-// mustHaveExited waits for the end of a node one of whose syncs failed, and then
-// takes the power from its disk: what was not synced is nowhere.
+// mustHaveExited checks that a node exits after a failed sync. It then cuts the disk's power, so
+// that the unsynced data is lost.
 func (r *run) mustHaveExited(ctx context.Context, n *cluster.Node) error {
 	if n.Disk().FailedSyncs() == 0 {
-		return nil // it had nothing to sync
+		return nil // the node had nothing to sync
 	}
-	r.counted(Fault{Class: FailedSync})
+	r.countFault(Fault{Class: FailedSync})
 	select {
 	case <-n.Done():
 		if n.ExitCode() <= 0 {
-			r.book.Violate(ledger.Fault, "node %s ended with code %d after a failed sync\n%s", n.Name, n.ExitCode(), n.Log(3000))
+			r.ledger.Violate(ledger.Fault, "node %s exited with code %d after a failed sync\n%s", n.Name, n.ExitCode(), n.Log(3000))
 		}
 	case <-time.After(20 * time.Second):
-		r.book.Violate(ledger.Fault, "node %s goes on after a failed sync\n%s", n.Name, n.Log(3000))
+		r.ledger.Violate(ledger.Fault, "node %s keeps running after a failed sync\n%s", n.Name, n.Log(3000))
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	return n.PowerOff(disk.TearNone, nil)
 }
 
-// settle waits until every node runs and is ready, everything is answered, and
-// every subscriber is at the head.
-func (r *run) settle(ctx context.Context, draw *rand.Rand) bool {
-	deadline := time.Now().Add(settleMax)
+// converge waits until all nodes are ready, all ops are acknowledged, and all subscribers are at
+// the head. It reports whether that happened.
+func (r *run) converge(ctx context.Context, rng *rand.Rand) bool {
+	deadline := time.Now().Add(convergeTimeout)
 	for {
-		r.revive()
-		waiting := r.waiting(ctx)
+		r.restartStopped()
+		waiting := r.pendingWork(ctx)
 		if waiting == "" {
 			return true
 		}
-		if len(r.book.Violations()) > 0 {
+		if len(r.ledger.Violations()) > 0 {
 			return false
 		}
 		if time.Now().After(deadline) {
-			r.book.Violate(ledger.Stuck, "%s after the faults were over: %s", settleMax, waiting)
+			r.ledger.Violate(ledger.Stuck, "not converged %s after the faults ended: %s", convergeTimeout, waiting)
 			r.dump()
 			return false
 		}
 		if sleep(ctx, 20*time.Millisecond) != nil {
 			return false
 		}
-		if draw.IntN(100) == 0 {
-			r.hop(draw)
+		if rng.IntN(100) == 0 {
+			r.reconnectSubscriber(rng)
 		}
 	}
 }
 
-// hop lets a subscriber resume somewhere.
-func (r *run) hop(draw *rand.Rand) {
-	all := r.subscribers[pacts()[draw.IntN(len(pacts()))].name]
-	all[draw.IntN(len(all))].Hop()
+// reconnectSubscriber makes a random subscriber reconnect.
+func (r *run) reconnectSubscriber(rng *rand.Rand) {
+	all := r.subscribers[pacts()[rng.IntN(len(pacts()))].name]
+	all[rng.IntN(len(all))].Reconnect()
 }
 
-// revive starts nodes that are down, and complains of those that have no reason.
-func (r *run) revive() {
+// restartStopped starts the nodes that are down. It records a violation for each that exited
+// without a cause.
+func (r *run) restartStopped() {
 	for _, n := range r.cluster.Nodes {
 		if n.Running() {
 			continue
 		}
 		if !r.down[n] && !r.mayExit[n] {
-			r.book.Violate(ledger.Fault, "node %s stopped itself with code %d\n%s", n.Name, n.ExitCode(), n.Log(4000))
+			r.ledger.Violate(ledger.Fault, "node %s exited unexpectedly with code %d\n%s", n.Name, n.ExitCode(), n.Log(4000))
 		}
 		r.down[n] = false
 		if err := n.Start(); err != nil {
-			r.book.Violate(ledger.Fault, "node %s: %v", n.Name, err)
+			r.ledger.Violate(ledger.Fault, "node %s: %v", n.Name, err)
 		}
 	}
 }
 
-// waiting says what is not at rest, "" if everything is.
-func (r *run) waiting(ctx context.Context) string {
+// pendingWork describes one thing that has not converged, or returns "".
+func (r *run) pendingWork(ctx context.Context) string {
 	acked := map[crdt.Pact]crdt.Offset{}
 	for _, p := range r.publishers {
 		if !p.Idle() {
-			return p.Where()
+			return p.Progress()
 		}
 		acked[p.Pact()] = max(acked[p.Pact()], p.Newest())
 	}
@@ -318,82 +320,82 @@ func (r *run) waiting(ctx context.Context) string {
 	return ""
 }
 
-// check holds everything against everything.
-func (r *run) check(ctx context.Context, draw *rand.Rand) {
-	now := ledger.Rest{}
+// check compares the subscribers, the nodes and the ledger with each other.
+func (r *run) check(ctx context.Context, rng *rand.Rand) {
+	now := ledger.State{}
 	for _, p := range pacts() {
 		for i, s := range r.subscribers[p.name] {
-			fold := s.Fold()
+			replica := s.Replica()
 			if i == 0 {
-				now[p.name] = fold
-			} else if d := fold.Difference(now[p.name]); d != "" {
-				r.book.Violate(ledger.Diverged, "%s: %s and %s differ: %s", p.name, s.name, r.subscribers[p.name][0].name, d)
+				now[p.name] = replica
+			} else if d := replica.Difference(now[p.name]); d != "" {
+				r.ledger.Violate(ledger.Diverged, "%s: %s and %s differ: %s", p.name, s.name, r.subscribers[p.name][0].name, d)
 			}
 		}
 	}
 	for _, p := range r.publishers {
-		if err := p.CheckAuthors(ctx, r.cluster.Nodes[draw.IntN(len(r.cluster.Nodes))].Peer()); err != nil {
-			r.book.Violate(ledger.Diverged, "%v", err)
+		if err := p.CheckAuthors(ctx, r.cluster.Nodes[rng.IntN(len(r.cluster.Nodes))].Peer()); err != nil {
+			r.ledger.Violate(ledger.Diverged, "%v", err)
 		}
 	}
-	r.resume(ctx, draw, now)
-	r.book.CheckRest(now)
-	r.histories += r.book.EndRound(r.rest, now)
-	r.rest = now
+	r.checkResume(ctx, rng, now)
+	r.ledger.CheckFinalState(now)
+	r.histories += r.ledger.EndRound(r.state, now)
+	r.state = now
 }
 
-// resume reads on from an older position, and once from the start.
-func (r *run) resume(ctx context.Context, draw *rand.Rand, now ledger.Rest) {
-	pact := pacts()[draw.IntN(len(pacts()))].name
-	r.reads(ctx, pact, r.node(draw), ledger.NewFold(), now[pact])
+// checkResume reads one feed from the start and one from an earlier round's cursor.
+func (r *run) checkResume(ctx context.Context, rng *rand.Rand, now ledger.State) {
+	pact := pacts()[rng.IntN(len(pacts()))].name
+	r.checkRead(ctx, pact, r.randomNode(rng), ledger.NewReplica(), now[pact])
 	if len(r.saved) > 0 {
-		i := draw.IntN(len(r.saved))
+		i := rng.IntN(len(r.saved))
 		s := r.saved[i]
 		r.saved = slices.Delete(r.saved, i, i+1)
-		r.reads(ctx, s.pact, r.node(draw), s.fold, now[s.pact])
+		r.checkRead(ctx, s.pact, r.randomNode(rng), s.replica, now[s.pact])
 	}
 	if len(r.saved) < 8 {
-		pact = pacts()[draw.IntN(len(pacts()))].name
-		r.saved = append(r.saved, saved{pact, now[pact]})
+		pact = pacts()[rng.IntN(len(pacts()))].name
+		r.saved = append(r.saved, savedCursor{pact, now[pact]})
 	}
 }
 
-func (r *run) node(draw *rand.Rand) *cluster.Node {
-	return r.cluster.Nodes[draw.IntN(len(r.cluster.Nodes))]
+func (r *run) randomNode(rng *rand.Rand) *cluster.Node {
+	return r.cluster.Nodes[rng.IntN(len(r.cluster.Nodes))]
 }
 
-// reads compares what a reader gets behind a position with what is there.
-func (r *run) reads(ctx context.Context, pact crdt.Pact, n *cluster.Node, from, want *ledger.Fold) {
-	settings, err := r.cluster.TLS(identity.Agent{Site: member(pact), Name: "reader"})
+// checkRead checks that reading the feed on top of from yields want.
+func (r *run) checkRead(ctx context.Context, pact crdt.Pact, n *cluster.Node, from, want *ledger.Replica) {
+	tlsConfig, err := r.cluster.TLS(identity.Agent{Site: member(pact), Name: "reader"})
 	if err != nil {
-		r.book.Violate(ledger.Fault, "%v", err)
+		r.ledger.Violate(ledger.Fault, "%v", err)
 		return
 	}
-	got, err := load.Read(ctx, r.book, settings, pact, n.Peer(), from, want.Cursor.Offset)
+	got, err := load.Read(ctx, r.ledger, tlsConfig, pact, n.Peer(), from, want.Cursor.Offset)
 	if err != nil {
-		r.book.Violate(ledger.Lost, "%v", err)
+		r.ledger.Violate(ledger.Lost, "%v", err)
 		return
 	}
 	if d := got.Difference(want); d != "" {
-		r.book.Violate(ledger.Lost, "%s read at %s from %d: %s", pact, n.Name, from.Cursor.Offset, d)
+		r.ledger.Violate(ledger.Lost, "%s read at %s from %d: %s", pact, n.Name, from.Cursor.Offset, d)
 	}
 }
 
 // readAll reads every pact at every node.
 func (r *run) readAll(ctx context.Context) error {
 	for _, n := range r.cluster.Nodes {
-		for pact, want := range r.rest {
-			r.reads(ctx, pact, n, ledger.NewFold(), want)
+		for pact, want := range r.state {
+			r.checkRead(ctx, pact, n, ledger.NewReplica(), want)
 		}
 	}
 	return ctx.Err()
 }
 
 func (r *run) report(rounds int, took time.Duration) *Report {
-	acked, _ := r.book.Acked()
+	acked, _ := r.ledger.Acked()
 	out := &Report{
 		Seed: r.cfg.Seed, Rounds: rounds, Plan: PlanText(r.cfg.Plan(rounds - 1)), Faults: r.count, Acked: acked, Histories: r.histories, Refused: r.refused,
-		Ledger: r.book, Violations: r.book.Violations(), Took: took,
+		Ledger: r.ledger, Violations: r.ledger.Violations(), Took: took,
 	}
 	if len(out.Violations) > 0 {
 		out.Logs = r.logs()
@@ -401,17 +403,17 @@ func (r *run) report(rounds int, took time.Duration) *Report {
 	return out
 }
 
-// dump lets every node say what it is doing, and end.
+// dump ends all nodes with a goroutine dump.
 func (r *run) dump() {
 	for _, n := range r.cluster.Nodes {
 		if err := errors.Join(n.Resume(), n.Dump()); err != nil {
-			r.book.Violate(ledger.Fault, "node %s: %v", n.Name, err)
+			r.ledger.Violate(ledger.Fault, "node %s: %v", n.Name, err)
 		}
 		<-n.Done()
 	}
 }
 
-// logs copies the nodes' logs to where they stay, and returns their ends.
+// logs copies the nodes' logs to a directory that outlives the test, and returns their last lines.
 func (r *run) logs() string {
 	var b strings.Builder
 	dir, err := os.MkdirTemp("", "entente-crash-")
@@ -425,13 +427,13 @@ func (r *run) logs() string {
 	return b.String()
 }
 
-// Available says why this machine cannot play, or nil.
+// Available returns an error if this machine cannot run the test.
 func Available() error {
 	if os.Getuid() != 0 {
-		return errors.New("mounting a disk that loses power wants root")
+		return errors.New("mounting a disk that loses power needs root")
 	}
 	if _, err := os.Stat("/dev/fuse"); err != nil {
-		return fmt.Errorf("mounting a disk that loses power wants FUSE: %w", err)
+		return fmt.Errorf("mounting a disk that loses power needs FUSE: %w", err)
 	}
 	return nil
 }

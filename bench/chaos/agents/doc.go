@@ -1,8 +1,8 @@
-// Package agents proves whole agents on real systems: people work in a Redmine and
-// in a Request Tracker while the hub and both agents are killed, paused and cut
-// off, and while the systems refuse, hang, or answer so late that nobody hears
-// that a write happened. After every round all is healed, and the systems
-// themselves are asked what stands there: every record and every comment once,
-// and of every edit that it is there, was seen by whoever replaced it, or is
-// reported.
+// Package agents tests agent processes against real systems under faults. Simulated users work in a
+// Redmine and a Request Tracker while the hub and both agents are killed, paused and disconnected,
+// and while the systems reject calls, hang, or lose the responses to writes.
+//
+// After each round all faults end and the systems' content is checked: every record and comment
+// exists once, and every edit is current, was seen by the user who replaced it, or is in a conflict
+// record.
 package agents

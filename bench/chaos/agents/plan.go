@@ -11,75 +11,75 @@ import (
 // Class is a kind of fault.
 type Class string
 
-// Classes of fault. Each but the first three and PauseHub meets one site.
+// The fault classes. All but the first three affect one site.
 const (
-	KillHub     Class = "kill -9 of the hub"
-	KillAll     Class = "kill -9 of hub and agents"
-	PauseHub    Class = "pause the hub"
-	KillAgent   Class = "kill -9 of an agent"
-	KillTwice   Class = "kill -9 of an agent, and again while it recovers"
-	PauseAgent  Class = "pause an agent"
-	CutFromHub  Class = "cut an agent off from the hub"
-	HalfOpen    Class = "half-open connection to the hub"
-	SystemShut  Class = "system out of reach, answers under way lost"
-	LostAnswers Class = "answers lost after the write"
-	SystemBusy  Class = "system answers 429"
-	SystemDown  Class = "system answers 503"
-	SystemHangs Class = "system hangs"
+	KillHub           Class = "kill -9 of the hub"
+	KillAll           Class = "kill -9 of hub and agents"
+	PauseHub          Class = "pause the hub"
+	KillAgent         Class = "kill -9 of an agent"
+	KillTwice         Class = "kill -9 of an agent, and again while it recovers"
+	PauseAgent        Class = "pause an agent"
+	CutFromHub        Class = "cut an agent off from the hub"
+	HalfOpen          Class = "half-open connection to the hub"
+	SystemUnreachable Class = "system unreachable, pending responses lost"
+	LostResponses     Class = "responses lost after the write"
+	SystemBusy        Class = "system returns 429"
+	SystemDown        Class = "system returns 503"
+	SystemHangs       Class = "system hangs"
 )
 
-// Classes returns all of them.
+// Classes returns all fault classes.
 func Classes() []Class {
 	return []Class{
 		KillHub, KillAll, PauseHub, KillAgent, KillTwice, PauseAgent, CutFromHub, HalfOpen,
-		SystemShut, LostAnswers, SystemBusy, SystemDown, SystemHangs,
+		SystemUnreachable, LostResponses, SystemBusy, SystemDown, SystemHangs,
 	}
 }
 
 // Fault is one fault of a plan.
 type Fault struct {
 	Class Class
-	Site  string        // of the agent or system that it meets
+	Site  string        // of the affected agent or system
 	At    time.Duration // since the round began
 	For   time.Duration
 }
 
-// String is the fault for people.
+// String describes the fault.
 func (f Fault) String() string {
 	return fmt.Sprintf("%4d ms for %4d ms: %s (%s)", f.At.Milliseconds(), f.For.Milliseconds(), f.Class, f.Site)
 }
 
-// workMax is how long after its beginning a round may still begin faults.
-const workMax = 1200 * time.Millisecond
+// maxFaultStart is the latest time in a round at which a fault begins.
+const maxFaultStart = 1200 * time.Millisecond
 
-// Plan returns the faults of a round, in order. It is a pure function, and in as
-// many rounds as there are classes each comes once as the first that is drawn.
+// Plan returns the faults of a round, sorted by time. It is deterministic. Every class occurs
+// within as many rounds as there are classes.
 func Plan(seed uint64, round int) []Fault {
 	classes := Classes()
-	deck := rand.New(rand.NewPCG(seed, uint64(round/len(classes))))
-	deck.Shuffle(len(classes), func(i, j int) { classes[i], classes[j] = classes[j], classes[i] })
-	draw := rand.New(rand.NewPCG(seed, 1<<32+uint64(round)))
-	faults := []Fault{fault(classes[round%len(classes)], draw)}
-	for draw.IntN(2) == 0 && len(faults) < 3 {
-		faults = append(faults, fault(classes[draw.IntN(len(classes))], draw))
+	order := rand.New(rand.NewPCG(seed, uint64(round/len(classes))))
+	order.Shuffle(len(classes), func(i, j int) { classes[i], classes[j] = classes[j], classes[i] })
+	rng := rand.New(rand.NewPCG(seed, 1<<32+uint64(round)))
+	faults := []Fault{fault(classes[round%len(classes)], rng)}
+	for rng.IntN(2) == 0 && len(faults) < 3 {
+		faults = append(faults, fault(classes[rng.IntN(len(classes))], rng))
 	}
 	slices.SortFunc(faults, func(a, b Fault) int { return int(a.At - b.At) })
 	return faults
 }
 
-func fault(c Class, draw *rand.Rand) Fault {
+func fault(c Class, rng *rand.Rand) Fault {
 	f := Fault{
-		Class: c, Site: sites()[draw.IntN(2)],
-		At:  time.Duration(draw.Int64N(int64(workMax))),
-		For: 100*time.Millisecond + time.Duration(draw.Int64N(int64(900*time.Millisecond))),
+		Class: c, Site: sites()[rng.IntN(2)],
+		At:  time.Duration(rng.Int64N(int64(maxFaultStart))),
+		For: 100*time.Millisecond + time.Duration(rng.Int64N(int64(900*time.Millisecond))),
 	}
-	if c == SystemShut { // long enough for what others do meanwhile to be written
+	if c == SystemUnreachable { // long enough for the agent to try to write the other site's changes
 		f.For += time.Second
 	}
 	return f
 }
 
-// planText is a round's plan for people.
+// planText formats faults, one per line.
 func planText(faults []Fault) string {
 	var lines []string
 	for _, f := range faults {

@@ -1,6 +1,5 @@
-// Package cluster runs the hub's nodes as processes of the real binary, each on a
-// disk of its own that can lose power, with wires between them and towards the
-// agents that can be cut.
+// Package cluster runs hub nodes as processes of the real binary. Each node has its own disk that
+// can lose power, and all connections go through proxies that inject network faults.
 package cluster
 
 import (
@@ -14,18 +13,17 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/chaos/disk"
-	"github.com/entente-sync/entente/bench/chaos/link"
 	"github.com/entente-sync/entente/bench/chaos/load"
+	"github.com/entente-sync/entente/bench/chaos/tcpproxy"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
 
-// Heartbeat is the nodes' election timeout: a tenth of the default, so that a
-// round of faults takes seconds.
+// Heartbeat is the nodes' election timeout. It is short so that a round of faults takes seconds.
 const Heartbeat = 300 * time.Millisecond
 
-// Cluster is a hub of processes. Its methods are for one goroutine, but for TLS.
+// Cluster is a hub of several processes. Only its TLS method is safe for concurrent use.
 type Cluster struct {
 	Nodes []*Node
 
@@ -33,11 +31,10 @@ type Cluster struct {
 	binary    string
 	authority *authority.Authority
 	hub       string
-	pacts     []string // files
+	pacts     []string // paths of the pact files
 }
 
-// Start makes a hub of size nodes below dir and runs them. pacts are the texts of
-// its pact files.
+// Start creates and starts a hub of size nodes in dir. pacts are the contents of its pact files.
 func Start(dir, binary string, size int, pacts []string) (*Cluster, error) {
 	ca, err := authority.New("crash", time.Now)
 	if err != nil {
@@ -80,7 +77,7 @@ func Start(dir, binary string, size int, pacts []string) (*Cluster, error) {
 	return c, nil
 }
 
-// TLS returns the settings of an agent.
+// TLS returns the TLS configuration for an agent.
 func (c *Cluster) TLS(who identity.Agent) (*tls.Config, error) {
 	pair, err := c.authority.Issue(who, "127.0.0.1")
 	if err != nil {
@@ -89,7 +86,7 @@ func (c *Cluster) TLS(who identity.Agent) (*tls.Config, error) {
 	return authority.TLSConfig(pair, c.authority.CertPEM())
 }
 
-// Peers returns the nodes as agents reach them.
+// Peers returns the nodes' addresses for agents.
 func (c *Cluster) Peers() []load.Peer {
 	var out []load.Peer
 	for _, n := range c.Nodes {
@@ -98,26 +95,25 @@ func (c *Cluster) Peers() []load.Peer {
 	return out
 }
 
-// Heal ends every fault but those of processes that do not run.
+// Heal ends all faults. It does not restart processes.
 func (c *Cluster) Heal() error {
 	var errs []error
 	for _, n := range c.Nodes {
-		n.agents.Heal()
-		for _, l := range n.links {
+		n.agentProxy.Heal()
+		for _, l := range n.peerProxies {
 			if l != nil {
 				l.Heal()
 			}
 		}
 		n.disk.Slow(0)
 		n.disk.FailSyncs(0)
-		n.disk.Drain()
+		n.disk.Unfill()
 		errs = append(errs, n.Resume())
 	}
 	return errors.Join(errs...)
 }
 
-// Leader returns the node that leads, of those that say so the one with the
-// greatest term; nil if none does.
+// Leader returns the node that reports leadership with the greatest term, or nil.
 func (c *Cluster) Leader(ctx context.Context) *Node {
 	var leader *Node
 	var term float64
@@ -130,7 +126,7 @@ func (c *Cluster) Leader(ctx context.Context) *Node {
 	return leader
 }
 
-// Close ends everything. It may be called twice.
+// Close kills the nodes and releases their disks and proxies. It may be called twice.
 func (c *Cluster) Close() error {
 	var errs []error
 	for _, n := range c.Nodes {
@@ -139,12 +135,14 @@ func (c *Cluster) Close() error {
 	return errors.Join(errs...)
 }
 
-// links returns the wires between two nodes, both as dialled by a and by b.
-func links(a, b *Node) (fromA, fromB *link.Link) { return a.links[b.index], b.links[a.index] }
+// proxiesBetween returns the proxy through which a dials b, and the one through which b dials a.
+func proxiesBetween(a, b *Node) (fromA, fromB *tcpproxy.Proxy) {
+	return a.peerProxies[b.index], b.peerProxies[a.index]
+}
 
-// Cut holds what goes from a to b, whoever dialled.
+// Cut blocks all traffic from a to b, on connections dialed by either.
 func (c *Cluster) Cut(a, b *Node) {
-	fromA, fromB := links(a, b)
-	fromA.Hold(link.Out)
-	fromB.Hold(link.Back)
+	fromA, fromB := proxiesBetween(a, b)
+	fromA.Block(tcpproxy.Upstream)
+	fromB.Block(tcpproxy.Downstream)
 }

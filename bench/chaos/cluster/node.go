@@ -15,34 +15,34 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/chaos/disk"
-	"github.com/entente-sync/entente/bench/chaos/link"
 	"github.com/entente-sync/entente/bench/chaos/load"
+	"github.com/entente-sync/entente/bench/chaos/tcpproxy"
 	"github.com/entente-sync/entente/bench/process"
 	"github.com/entente-sync/entente/proto/identity"
 )
 
-// Node is one node: a process or none, a disk, and its wires.
+// Node is a hub node with its disk and proxies. Its process may or may not be running.
 type Node struct {
 	Name string
 
-	cluster *Cluster
-	index   int
-	disk    *disk.FS
-	mount   string
-	agents  *link.Link   // agents dial it
-	links   []*link.Link // this node dials others through them; nil at its own place
-	process *process.Process
-	paused  bool
+	cluster     *Cluster
+	index       int
+	disk        *disk.FS
+	mount       string
+	agentProxy  *tcpproxy.Proxy   // agents connect through it
+	peerProxies []*tcpproxy.Proxy // this node dials the others through them; nil at its own index
+	process     *process.Process
+	paused      bool
 }
 
-// address is a port on a loopback address that is this run's own: nothing else
-// listens there, before and after a restart.
+// address returns a port on a loopback address derived from the process ID, so that no other test
+// can take the port while the node restarts.
 func (n *Node) address(port int) string {
 	pid := os.Getpid()
 	return fmt.Sprintf("127.%d.%d.%d:%d", 64+pid>>16&63, pid>>8&255, pid&255, port+10*n.index)
 }
 
-// Ports of the first node; the next one's are ten higher.
+// Ports of the first node. Each further node adds ten.
 const (
 	portAgents  = 7101
 	portNodes   = 7102
@@ -61,58 +61,58 @@ func (n *Node) prepare() error {
 	if err != nil {
 		return err
 	}
-	if n.agents, err = link.New(""); err != nil {
+	if n.agentProxy, err = tcpproxy.New(""); err != nil {
 		return err
 	}
-	n.agents.Connect(n.address(portAgents))
-	n.links = make([]*link.Link, len(n.cluster.Nodes))
+	n.agentProxy.Connect(n.address(portAgents))
+	n.peerProxies = make([]*tcpproxy.Proxy, len(n.cluster.Nodes))
 	for _, other := range n.cluster.Nodes {
 		if other == n {
 			continue
 		}
-		if n.links[other.index], err = link.New(""); err != nil {
+		if n.peerProxies[other.index], err = tcpproxy.New(""); err != nil {
 			return err
 		}
-		n.links[other.index].Connect(other.address(portNodes))
+		n.peerProxies[other.index].Connect(other.address(portNodes))
 	}
 	return n.disk.Mount(n.mount)
 }
 
-// configure writes the node's file. Sizes are small, so that segments are closed,
-// checkpoints cut the log, and a node that was away needs a snapshot.
+// configure writes the node's configuration. Sizes are small, so that log segments are sealed,
+// checkpoints truncate the log, and a node that was down needs a snapshot.
 func (n *Node) configure() error {
 	var b strings.Builder
-	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	say("apiVersion: entente/v1\nkind: Hub")
-	say("dir: %s", filepath.Join(n.mount, "data"))
-	say("tls: {cert: %s.crt, key: %s.key, ca: ca.crt}", n.Name, n.Name)
-	say("listen: {agents: %q, nodes: %q}", n.address(portAgents), n.address(portNodes))
-	say("admin: %s.sock", n.Name)
-	say("metrics: %q", n.address(portMetrics))
-	say("peers:")
+	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	line("apiVersion: entente/v1\nkind: Hub")
+	line("dir: %s", filepath.Join(n.mount, "data"))
+	line("tls: {cert: %s.crt, key: %s.key, ca: ca.crt}", n.Name, n.Name)
+	line("listen: {agents: %q, nodes: %q}", n.address(portAgents), n.address(portNodes))
+	line("admin: %s.sock", n.Name)
+	line("metrics: %q", n.address(portMetrics))
+	line("peers:")
 	for _, other := range n.cluster.Nodes {
 		nodes := other.address(portNodes)
-		if l := n.links[other.index]; l != nil {
+		if l := n.peerProxies[other.index]; l != nil {
 			nodes = l.Address()
 		}
-		say("  %s: {agents: %q, nodes: %q}", other.Name, other.agents.Address(), nodes)
+		line("  %s: {agents: %q, nodes: %q}", other.Name, other.agentProxy.Address(), nodes)
 	}
-	say("pacts: [%s]", strings.Join(n.cluster.pacts, ", "))
-	say("timing: {heartbeat_timeout: %s, rpc_timeout: 1s, audit_interval: 400ms, checkpoint_interval: 700ms, feed_heartbeat: 400ms, drain_timeout: 500ms}", Heartbeat)
-	say("storage: {checkpoint_bytes: 98304, trailing_log_bytes: 196608, segment_bytes: 65536, memtable_bytes: 2097152}")
+	line("pacts: [%s]", strings.Join(n.cluster.pacts, ", "))
+	line("timing: {heartbeat_timeout: %s, rpc_timeout: 1s, audit_interval: 400ms, checkpoint_interval: 700ms, feed_heartbeat: 400ms, drain_timeout: 500ms}", Heartbeat)
+	line("storage: {checkpoint_bytes: 98304, trailing_log_bytes: 196608, segment_bytes: 65536, memtable_bytes: 2097152}")
 	return os.WriteFile(filepath.Join(n.cluster.dir, n.Name+".yaml"), []byte(b.String()), 0o600)
 }
 
-// Peer is the node as agents reach it.
-func (n *Node) Peer() load.Peer { return load.Peer{Name: n.Name, Address: n.agents.Address()} }
+// Peer returns the node's address for agents.
+func (n *Node) Peer() load.Peer { return load.Peer{Name: n.Name, Address: n.agentProxy.Address()} }
 
-// Start runs the node's process.
+// Start starts the node's process.
 func (n *Node) Start() (err error) {
 	n.process, err = process.Start(n.cluster.dir, n.Name, n.cluster.binary, "hub", "run", "-f", n.Name+".yaml")
 	return err
 }
 
-// Running reports whether the process is there, paused or not.
+// Running reports whether the process exists, even if it is paused.
 func (n *Node) Running() bool {
 	if n.process == nil {
 		return false
@@ -125,10 +125,10 @@ func (n *Node) Running() bool {
 	}
 }
 
-// ExitCode returns how the process ended: -1 by a signal, or while it runs.
+// ExitCode returns the exit code, or -1 if the process is running or was ended by a signal.
 func (n *Node) ExitCode() int { return n.process.ExitCode() }
 
-// Done is closed when the process has ended.
+// Done returns a channel that is closed when the process has exited.
 func (n *Node) Done() <-chan struct{} { return n.process.Done() }
 
 // Kill ends the process with SIGKILL.
@@ -137,17 +137,17 @@ func (n *Node) Kill() error {
 	return n.process.Kill()
 }
 
-// Stop ends the process as an operator does. A paused one would never hear of it, so
-// its pause ends.
+// Stop stops the process with SIGTERM. It first resumes a paused process, which could not handle
+// the signal.
 func (n *Node) Stop() error { return errors.Join(n.Resume(), n.process.Stop(20*time.Second)) }
 
-// Pause stops the process from running until Resume.
+// Pause suspends the process until Resume.
 func (n *Node) Pause() error {
 	n.paused = true
 	return n.process.Pause()
 }
 
-// Resume lets a paused process run.
+// Resume continues a paused process.
 func (n *Node) Resume() error {
 	if !n.paused {
 		return nil
@@ -156,23 +156,22 @@ func (n *Node) Resume() error {
 	return n.process.Resume()
 }
 
-// Dump ends the process; its goroutines are in its log.
+// Dump ends the process with a goroutine dump in its log.
 func (n *Node) Dump() error { return n.process.Dump() }
 
-// Disk is for faults of it.
+// Disk returns the node's disk.
 func (n *Node) Disk() *disk.FS { return n.disk }
 
-// PowerOff kills the process and takes the power from its disk, which forgets what
-// was not synced.
-func (n *Node) PowerOff(tear disk.Tear, draw *rand.Rand) error {
+// PowerOff kills the process and simulates a power loss on its disk.
+func (n *Node) PowerOff(tear disk.Tear, rng *rand.Rand) error {
 	if err := errors.Join(n.Kill(), n.unmount()); err != nil {
 		return err
 	}
-	n.disk.PowerOff(tear, draw)
+	n.disk.PowerOff(tear, rng)
 	return n.disk.Mount(n.mount)
 }
 
-// NewDisk gives a node that does not run an empty disk.
+// NewDisk gives a stopped node an empty disk.
 func (n *Node) NewDisk() error {
 	if err := n.unmount(); err != nil {
 		return err
@@ -181,7 +180,7 @@ func (n *Node) NewDisk() error {
 	return n.disk.Mount(n.mount)
 }
 
-// unmount tries again while the kernel still releases what a killed process held.
+// unmount retries while the kernel is still releasing the files of a killed process.
 func (n *Node) unmount() error {
 	var err error
 	for range 100 {
@@ -193,7 +192,7 @@ func (n *Node) unmount() error {
 	return err
 }
 
-// Isolate holds everything to and from the node, of nodes and of agents.
+// Isolate blocks all traffic between the node and other nodes or agents.
 func (n *Node) Isolate() {
 	for _, other := range n.cluster.Nodes {
 		if other != n {
@@ -201,44 +200,43 @@ func (n *Node) Isolate() {
 			n.cluster.Cut(other, n)
 		}
 	}
-	n.agents.Hold(link.Out)
-	n.agents.Hold(link.Back)
+	n.agentProxy.Block(tcpproxy.Upstream)
+	n.agentProxy.Block(tcpproxy.Downstream)
 }
 
-// Slow delays what the node sends and gets, at a rate.
+// Slow delays the node's traffic and limits it to rate bytes per second; 0 means no limit.
 func (n *Node) Slow(delay time.Duration, rate int) {
-	for _, l := range n.wires() {
+	for _, l := range n.allProxies() {
 		l.Slow(delay, rate)
 	}
 }
 
-// HalfOpen kills every connection of the node without a word; it returns how
-// many there were.
+// HalfOpen makes all connections of the node half-open and returns their number.
 func (n *Node) HalfOpen() (count int) {
-	for _, l := range n.wires() {
+	for _, l := range n.allProxies() {
 		count += l.HalfOpen()
 	}
 	return count
 }
 
-func (n *Node) wires() []*link.Link {
-	out := []*link.Link{n.agents}
+func (n *Node) allProxies() []*tcpproxy.Proxy {
+	out := []*tcpproxy.Proxy{n.agentProxy}
 	for _, other := range n.cluster.Nodes {
 		if other != n {
-			fromHere, fromThere := links(n, other)
+			fromHere, fromThere := proxiesBetween(n, other)
 			out = append(out, fromHere, fromThere)
 		}
 	}
 	return out
 }
 
-// Ready asks the node whether agents should come.
+// Ready reports whether the node's readiness check passes.
 func (n *Node) Ready(ctx context.Context) bool {
 	body, err := n.get(ctx, "/readyz")
 	return err == nil && strings.HasPrefix(body, "ok")
 }
 
-// Metrics reads the node's metrics that have no labels.
+// Metrics returns the node's metrics that have no labels.
 func (n *Node) Metrics(ctx context.Context) (map[string]float64, error) {
 	body, err := n.get(ctx, "/metrics")
 	if err != nil {
@@ -266,25 +264,25 @@ func (n *Node) get(ctx context.Context, path string) (string, error) {
 		return "", err
 	}
 	request.Close = true
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return "", err
 	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = errors.New(answer.Status)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = errors.New(response.Status)
 	}
 	return string(body), err
 }
 
-// Log returns the end of what the node said.
-func (n *Node) Log(bytesMax int) string {
+// Log returns the last maxBytes of the node's output.
+func (n *Node) Log(maxBytes int) string {
 	text, err := os.ReadFile(filepath.Join(n.cluster.dir, n.Name+".log"))
 	if err != nil {
 		return err.Error()
 	}
-	return string(text[max(0, len(text)-bytesMax):])
+	return string(text[max(0, len(text)-maxBytes):])
 }
 
 func (n *Node) close() error {
@@ -292,10 +290,10 @@ func (n *Node) close() error {
 	if n.process != nil {
 		errs = append(errs, n.process.Kill())
 	}
-	if n.agents != nil {
-		errs = append(errs, n.agents.Close())
+	if n.agentProxy != nil {
+		errs = append(errs, n.agentProxy.Close())
 	}
-	for _, l := range n.links {
+	for _, l := range n.peerProxies {
 		if l != nil {
 			errs = append(errs, l.Close())
 		}
@@ -303,9 +301,9 @@ func (n *Node) close() error {
 	return errors.Join(append(errs, n.unmount())...)
 }
 
-// HealWires ends the faults of the node's wires.
-func (n *Node) HealWires() {
-	for _, l := range n.wires() {
+// HealNetwork ends the node's network faults.
+func (n *Node) HealNetwork() {
+	for _, l := range n.allProxies() {
 		l.Heal()
 	}
 }

@@ -17,16 +17,16 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 )
 
-// agentEnv names the disk on which a process of its own fills an agent's store: the
-// database maps its files, see mapEnv.
+// agentEnv makes the test binary fill an agent store on the named disk and exit. This needs a
+// separate process because the database maps its files; see mapEnv.
 const agentEnv = "ENTENTE_AGENT_STORE"
 
 const (
 	agentDir  = "lib/entente/agent"
-	ackedFile = "acked" // as long as updates have returned
+	ackedFile = "acked" // its size is the number of committed updates
 )
 
-// rowsOf is what update i writes. Nine of the large ones fill a memory table.
+// rowsOf returns the rows of update i. Nine of the large updates fill a memtable.
 func rowsOf(i int) (keys [3][]byte, value []byte) {
 	size := 700
 	if i >= 4 && i < 13 {
@@ -35,9 +35,9 @@ func rowsOf(i int) (keys [3][]byte, value []byte) {
 	return [3][]byte{{'a', byte(i)}, {'b', byte(i)}, {'c', byte(i)}}, bytes.Repeat([]byte{byte(i + 1)}, size)
 }
 
-// inAgentStore makes updates from where the last process ended up to n. It closes the
-// store, or ends as a crash does.
-func inAgentStore(root string, n int, closes bool) error {
+// fillAgentStore continues the updates of the previous process up to n. Unless closes is set, it
+// leaves the store open, as a crash does.
+func fillAgentStore(root string, n int, closes bool) error {
 	acked := filepath.Join(root, ackedFile)
 	info, err := os.Stat(acked)
 	if err != nil {
@@ -62,43 +62,43 @@ func inAgentStore(root string, n int, closes bool) error {
 	return nil
 }
 
-// The power goes before each sync of a store's life: its making, a start after a crash, a
-// stop, a memory table that becomes a file. It opens, holds what it acknowledged, and of
-// the update under way all or nothing.
-func TestAgentStoreOutlivesPowerLoss(t *testing.T) {
+// The test cuts the power before each sync while a store is created, recovers from a crash, closes,
+// and flushes a memtable. The store must then open, contain all acknowledged updates, and contain
+// all or nothing of the update in progress.
+func TestAgentStoreSurvivesPowerLoss(t *testing.T) {
 	f, root := mounted(t)
 	check(t, os.WriteFile(filepath.Join(root, ackedFile), nil, 0o600))
-	var moments []*FS
-	f.BeforeSyncs(func(moment *FS) { moments = append(moments, moment) })
-	for _, life := range [][]string{{"2", "crash"}, {"3", "close"}, {"15", "close"}} {
-		child := exec.Command(os.Args[0], life...)
+	var snapshots []*FS
+	f.BeforeSyncs(func(snapshot *FS) { snapshots = append(snapshots, snapshot) })
+	for _, args := range [][]string{{"2", "crash"}, {"3", "close"}, {"15", "close"}} {
+		child := exec.Command(os.Args[0], args...)
 		child.Env = append(os.Environ(), agentEnv+"="+root)
 		if out, err := child.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %v: %s", life, err, out)
+			t.Fatalf("%v: %v: %s", args, err, out)
 		}
 	}
 	check(t, f.Unmount())
 	dir := t.TempDir()
-	for i, moment := range append(moments, f) {
-		files := moment.Files()
+	for i, snapshot := range append(snapshots, f) {
+		files := snapshot.Files()
 		acked := files[slices.IndexFunc(files, func(f File) bool { return f.Path == ackedFile })].Bytes
 		for _, tear := range []Tear{TearNone, TearRandom} {
-			left := moment.clone()
+			left := snapshot.clone()
 			left.PowerOff(tear, rand.New(rand.NewPCG(uint64(i), 1)))
 			check(t, errors.Join(os.RemoveAll(dir), left.Export(dir)))
-			err := holdsUpdates(filepath.Join(dir, agentDir), int(acked))
+			err := checkUpdates(filepath.Join(dir, agentDir), int(acked))
 			if tear == TearRandom && acked == 2 && errors.Is(err, store.ErrDamaged) && strings.Contains(err.Error(), "000001.sst is missing") {
-				continue // the start after the crash emptied a log before anybody could keep it: see agent/DESIGN.md
+				continue // known limitation: recovery from the crash truncated a log before it could be preserved
 			}
 			if err != nil {
 				t.Errorf("before sync %d, torn %t, with %d updates acknowledged: %v", i, tear == TearRandom, acked, err)
 			}
 		}
 	}
-	t.Logf("%d moments", len(moments))
+	t.Logf("%d power losses", len(snapshots))
 }
 
-func holdsUpdates(dir string, acked int) error {
+func checkUpdates(dir string, acked int) error {
 	s, err := store.Open(dir)
 	if err != nil {
 		return err
@@ -106,16 +106,16 @@ func holdsUpdates(dir string, acked int) error {
 	err = s.View(func(tx store.Tx) error {
 		for i := range acked + 1 {
 			keys, want := rowsOf(i)
-			there := 0
+			found := 0
 			for _, key := range keys {
 				if got, ok, err := tx.Get(key); err != nil || ok && !bytes.Equal(got, want) {
-					return errors.Join(err, fmt.Errorf("row %q is not what was written", key))
+					return errors.Join(err, fmt.Errorf("row %q has the wrong value", key))
 				} else if ok {
-					there++
+					found++
 				}
 			}
-			if there < len(keys) && (there > 0 || i < acked) {
-				return fmt.Errorf("of update %d there are %d rows", i, there)
+			if found < len(keys) && (found > 0 || i < acked) {
+				return fmt.Errorf("update %d has only %d rows", i, found)
 			}
 		}
 		return nil

@@ -14,35 +14,34 @@ import (
 
 const rootID = fuse.FUSE_ROOT_ID
 
-// FS is one disk. Safe for concurrent use; Mount, Unmount and PowerOff are for
-// one goroutine.
+// FS is a simulated disk. It is safe for concurrent use, except for Mount, Unmount and PowerOff.
 type FS struct {
 	raw    raw
 	server *fuse.Server
 
 	mu      sync.Mutex
 	inodes  map[uint64]*inode
-	last    uint64 // id that was given last
+	lastID  uint64 // the last inode number assigned
 	journal []change
 
-	capacity int64         // pages; 0 is no limit
+	capacity int64         // in pages; 0 means no limit
 	delay    time.Duration // of each sync
 	delayed  chan struct{} // closed when delay changes
-	failing  int           // syncs to fail
-	failed   int           // syncs that failed
+	failing  int           // number of syncs still to fail
+	failed   int           // number of syncs that failed
 
 	beforeSync func() // called with mu held
 }
 
 // New returns an empty disk.
 func New() *FS {
-	f := &FS{inodes: map[uint64]*inode{}, last: rootID, delayed: make(chan struct{}), beforeSync: func() {}}
+	f := &FS{inodes: map[uint64]*inode{}, lastID: rootID, delayed: make(chan struct{}), beforeSync: func() {}}
 	f.inodes[rootID] = newInode(rootID, true, 0o755)
 	f.raw = raw{RawFileSystem: fuse.NewDefaultRawFileSystem(), disk: f}
 	return f
 }
 
-// Mount shows the disk in an existing directory.
+// Mount mounts the disk on an existing directory.
 func (f *FS) Mount(dir string) error {
 	server, err := fuse.NewServer(&f.raw, dir, &fuse.MountOptions{
 		FsName: "crash", Name: "crash", DirectMountStrict: true, MaxWrite: 1 << 20, DisableReadDirPlus: true,
@@ -58,8 +57,7 @@ func (f *FS) Mount(dir string) error {
 	return nil
 }
 
-// Unmount writes what the kernel holds and takes the disk away. No process may
-// use it any more.
+// Unmount flushes the kernel's cache and unmounts the disk. No process may be using it.
 func (f *FS) Unmount() error {
 	if f.server == nil {
 		return nil
@@ -73,7 +71,7 @@ func (f *FS) Unmount() error {
 	return nil
 }
 
-// Slow makes every sync take so long, from now on.
+// Slow makes every following sync take the given time, and releases the syncs that are waiting.
 func (f *FS) Slow(delay time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -82,7 +80,7 @@ func (f *FS) Slow(delay time.Duration) {
 	f.delayed = make(chan struct{})
 }
 
-// FailSyncs lets the next n syncs of files fail.
+// FailSyncs makes the next n file syncs fail.
 func (f *FS) FailSyncs(n int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -96,21 +94,21 @@ func (f *FS) FailedSyncs() int {
 	return f.failed
 }
 
-// Fill leaves spare bytes free, as of now; Drain takes the limit away.
+// Fill limits the disk to its current usage plus spare bytes.
 func (f *FS) Fill(spare int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.capacity = max(f.used()+spare/pageBytes, 1)
 }
 
-// Drain makes the disk large again.
-func (f *FS) Drain() {
+// Unfill removes the limit set by Fill.
+func (f *FS) Unfill() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.capacity = 0
 }
 
-// used counts the pages of all files. Caller holds mu.
+// used counts the pages of all files. The caller holds mu.
 func (f *FS) used() (pages int64) {
 	for _, n := range f.inodes {
 		pages += int64(len(n.pages))
@@ -118,15 +116,15 @@ func (f *FS) used() (pages int64) {
 	return pages
 }
 
-// room reports whether so many more pages fit. Caller holds mu.
-func (f *FS) room(pages int64) bool {
+// hasRoom reports whether that many more pages fit. The caller holds mu.
+func (f *FS) hasRoom(pages int64) bool {
 	return pages == 0 || f.capacity == 0 || f.used()+pages <= f.capacity
 }
 
-// File is what a disk that nobody uses holds under a name.
+// File describes a file. It is valid while no process uses the disk.
 type File struct {
 	Path  string // slash-separated, from the root
-	Bytes int64  // of content; holes count
+	Bytes int64  // size, including holes
 	inode *inode
 }
 
@@ -151,9 +149,9 @@ func (f *FS) Files() []File {
 	return out
 }
 
-// FlipBit changes one bit of a file that no process has open, where it is not
-// empty. It reports where, or false if the file has no content.
-func (f *FS) FlipBit(file File, draw *rand.Rand) (offset int64, ok bool) {
+// FlipBit flips one bit in a nonzero byte of a file that no process has open. It returns the
+// offset, or false if the file has no such byte.
+func (f *FS) FlipBit(file File, rng *rand.Rand) (offset int64, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	n := file.inode
@@ -167,20 +165,20 @@ func (f *FS) FlipBit(file File, draw *rand.Rand) (offset int64, ok bool) {
 		return 0, false
 	}
 	slices.Sort(filled)
-	i := filled[draw.IntN(len(filled))]
+	i := filled[rng.IntN(len(filled))]
 	var used []int
 	for at, b := range n.pages[i] {
 		if b != 0 {
 			used = append(used, at)
 		}
 	}
-	at := used[draw.IntN(len(used))]
-	n.touch(i)[at] ^= 1 << draw.IntN(8)
+	at := used[rng.IntN(len(used))]
+	n.touch(i)[at] ^= 1 << rng.IntN(8)
 	n.sync()
 	return i*pageBytes + int64(at), true
 }
 
-// Wipe empties the disk, as a new one is. It must not be mounted.
+// Wipe deletes all files. The disk must not be mounted.
 func (f *FS) Wipe() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -30,7 +30,7 @@ func mounted(t *testing.T) (*FS, string) {
 func mount(t *testing.T, f *FS, dir string) {
 	t.Helper()
 	if _, err := os.Stat("/dev/fuse"); (err != nil || os.Getuid() != 0) && os.Getenv("CI") != "true" {
-		t.Skip("SKIPPED, NOTHING WAS TESTED: wants root and /dev/fuse")
+		t.Skip("SKIPPED, NOTHING WAS TESTED: needs root and /dev/fuse")
 	}
 	check(t, f.Mount(dir))
 }
@@ -42,8 +42,8 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// cycle takes the power away and gives it back.
-func cycle(t *testing.T, f *FS, dir string, tear Tear, seed uint64) {
+// powerCycle simulates a power loss and mounts the disk again.
+func powerCycle(t *testing.T, f *FS, dir string, tear Tear, seed uint64) {
 	t.Helper()
 	check(t, f.Unmount())
 	f.PowerOff(tear, rand.New(rand.NewPCG(seed, 1)))
@@ -57,19 +57,19 @@ func syncPath(t *testing.T, path string) {
 	check(t, errors.Join(file.Sync(), file.Close()))
 }
 
-func TestWhatIsNotSyncedIsGone(t *testing.T) {
+func TestUnsyncedDataIsLost(t *testing.T) {
 	f, dir := mounted(t)
 	one, two, sub := filepath.Join(dir, "one"), filepath.Join(dir, "two"), filepath.Join(dir, "sub")
 	check(t, os.WriteFile(one, []byte("kept"), 0o600))
 	syncPath(t, one)
-	check(t, os.WriteFile(two, []byte("named, never synced"), 0o600))
+	check(t, os.WriteFile(two, []byte("only the name is synced"), 0o600))
 	check(t, os.Mkdir(sub, 0o700))
 	syncPath(t, dir)
 	check(t, os.WriteFile(one, []byte("changed"), 0o600))
-	check(t, os.WriteFile(filepath.Join(sub, "deep"), []byte("synced, never named"), 0o600))
+	check(t, os.WriteFile(filepath.Join(sub, "deep"), []byte("only the content is synced"), 0o600))
 	syncPath(t, filepath.Join(sub, "deep"))
 
-	cycle(t, f, dir, TearNone, 1)
+	powerCycle(t, f, dir, TearNone, 1)
 	for path, want := range map[string]string{one: "kept", two: ""} {
 		got, err := os.ReadFile(path)
 		if err != nil || string(got) != want {
@@ -77,7 +77,7 @@ func TestWhatIsNotSyncedIsGone(t *testing.T) {
 		}
 	}
 	if _, err := os.Stat(filepath.Join(sub, "deep")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a name that was not synced is there: %v", err)
+		t.Errorf("an unsynced name survived: %v", err)
 	}
 }
 
@@ -92,32 +92,32 @@ func TestRename(t *testing.T) {
 	syncPath(t, dir)
 	put(next, "2")
 	check(t, os.Rename(next, now))
-	cycle(t, f, dir, TearNone, 1)
+	powerCycle(t, f, dir, TearNone, 1)
 	if got, err := os.ReadFile(now); err != nil || string(got) != "1" {
 		t.Errorf("a rename that was not synced: %q, %v", got, err)
 	}
 	put(next, "3")
 	check(t, os.Rename(next, now))
 	syncPath(t, dir)
-	cycle(t, f, dir, TearNone, 1)
+	powerCycle(t, f, dir, TearNone, 1)
 	if got, err := os.ReadFile(now); err != nil || string(got) != "3" {
 		t.Errorf("a rename that was synced: %q, %v", got, err)
 	}
 	if _, err := os.Stat(next); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the old name is there: %v", err)
+		t.Errorf("the old name still exists: %v", err)
 	}
 }
 
-// mapEnv makes this binary write through a map and end: a page fault holds its
-// thread without telling the runtime, so a process that serves the disk itself may
-// wait for itself for ever.
+// mapEnv makes the test binary write to the named file through a memory map and exit. A page fault
+// blocks its thread without notifying the Go runtime, so the process that serves the disk could
+// deadlock if it did this itself.
 const mapEnv = "ENTENTE_MAP_FILE"
 
 func TestMain(m *testing.M) {
 	if dir := os.Getenv(agentEnv); dir != "" {
 		n, err := strconv.Atoi(os.Args[1])
 		if err == nil {
-			err = inAgentStore(dir, n, os.Args[2] == "close")
+			err = fillAgentStore(dir, n, os.Args[2] == "close")
 		}
 		if err != nil {
 			panic(err)
@@ -156,9 +156,8 @@ func writeMapped(path string, at int, text string, sync bool) error {
 	return unix.Munmap(m)
 }
 
-// Databases map their files: written through a map, read through another, synced
-// by msync.
-func TestMaps(t *testing.T) {
+// Databases write through memory maps and sync with msync.
+func TestMemoryMaps(t *testing.T) {
 	f, dir := mounted(t)
 	path := filepath.Join(dir, "map")
 	write := func(at int, text, sync string) {
@@ -177,17 +176,17 @@ func TestMaps(t *testing.T) {
 	got, err := os.ReadFile(path)
 	check(t, err)
 	if !bytes.HasPrefix(got[10:], []byte("synced")) || !bytes.HasPrefix(got[2*pageBytes:], []byte("not synced")) {
-		t.Fatal("what was written through a map is not read")
+		t.Fatal("a read does not return the mapped writes")
 	}
-	cycle(t, f, dir, TearNone, 1)
+	powerCycle(t, f, dir, TearNone, 1)
 	got, err = os.ReadFile(path)
 	check(t, err)
 	if !bytes.HasPrefix(got[10:], []byte("synced")) || got[2*pageBytes] != 0 {
-		t.Errorf("after the power went: %q, %q", got[10:16], got[2*pageBytes:2*pageBytes+10])
+		t.Errorf("after the power loss: %q, %q", got[10:16], got[2*pageBytes:2*pageBytes+10])
 	}
 }
 
-// Of eight pages some sectors are new and some old, and which ones the seed says.
+// After a torn write, some sectors are new and some are old, depending only on the seed.
 func TestTornWrites(t *testing.T) {
 	results := map[string]bool{}
 	for _, seed := range []uint64{1, 1, 2} {
@@ -200,7 +199,7 @@ func TestTornWrites(t *testing.T) {
 		check(t, err)
 		_, err = file.WriteAt(bytes.Repeat([]byte{'b'}, 8*pageBytes), 0)
 		check(t, errors.Join(err, file.Close()))
-		cycle(t, f, dir, TearRandom, seed)
+		powerCycle(t, f, dir, TearRandom, seed)
 		got, err := os.ReadFile(path)
 		check(t, err)
 		if len(got) != 8*pageBytes || !bytes.Contains(got, []byte("ab")) || !bytes.Contains(got, []byte("ba")) {
@@ -209,7 +208,7 @@ func TestTornWrites(t *testing.T) {
 		for i := range len(got) / sectorBytes {
 			sector := got[i*sectorBytes:][:sectorBytes]
 			if n := bytes.Count(sector, sector[:1]); n != sectorBytes {
-				t.Fatalf("sector %d is torn itself", i)
+				t.Fatalf("sector %d is partly written", i)
 			}
 		}
 		results[string(got)] = true
@@ -231,8 +230,8 @@ func TestFailedSync(t *testing.T) {
 	if err := file.Sync(); !errors.Is(err, syscall.EIO) || f.FailedSyncs() != 1 {
 		t.Fatalf("the sync that must fail: %v", err)
 	}
-	check(t, errors.Join(file.Sync(), file.Close())) // as Linux does: the loss was told once
-	cycle(t, f, dir, TearNone, 1)
+	check(t, errors.Join(file.Sync(), file.Close())) // as on Linux, the error is reported only once
+	powerCycle(t, f, dir, TearNone, 1)
 	if got, err := os.ReadFile(path); err != nil || bytes.Contains(got, []byte("lost")) {
 		t.Errorf("the file holds %q, %v", got, err)
 	}
@@ -251,14 +250,14 @@ func TestFullDisk(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "more"), make([]byte, 3*pageBytes), 0o600); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("writing more than fits: %v", err)
 	}
-	check(t, os.WriteFile(path, bytes.Repeat([]byte{1}, 10*pageBytes), 0o600)) // what is there may change
+	check(t, os.WriteFile(path, bytes.Repeat([]byte{1}, 10*pageBytes), 0o600)) // existing content can be overwritten
 	file, err := os.Create(filepath.Join(dir, "reserved"))
 	check(t, err)
 	defer file.Close()
 	if err := unix.Fallocate(int(file.Fd()), 0, 0, 8*pageBytes); !errors.Is(err, unix.ENOSPC) {
 		t.Errorf("reserving more than fits: %v", err)
 	}
-	f.Drain()
+	f.Unfill()
 	check(t, unix.Fallocate(int(file.Fd()), 0, 0, 8*pageBytes))
 }
 
@@ -290,11 +289,11 @@ func TestFlipBit(t *testing.T) {
 	if !slices.Equal(names, []string{"a/empty", "b"}) || files[1].Bytes != 3*pageBytes {
 		t.Fatalf("files %v", names)
 	}
-	draw := rand.New(rand.NewPCG(1, 1))
-	if _, ok := f.FlipBit(files[0], draw); ok {
+	rng := rand.New(rand.NewPCG(1, 1))
+	if _, ok := f.FlipBit(files[0], rng); ok {
 		t.Error("a bit of an empty file was flipped")
 	}
-	at, ok := f.FlipBit(files[1], draw)
+	at, ok := f.FlipBit(files[1], rng)
 	got, err := os.ReadFile(filepath.Join(dir, "b"))
 	check(t, err)
 	if !ok || bytes.Equal(got, content) || got[at] == 0xff {

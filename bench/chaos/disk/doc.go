@@ -1,17 +1,12 @@
-// Package disk is a file system in memory that forgets what was not synced. It is
-// mounted through FUSE, so that unchanged processes work on it, memory maps
-// included, and it does at "power off" what the rules of POSIX allow and kind
-// disks rarely do:
+// Package disk is an in-memory file system that loses unsynced data at a simulated power loss. It
+// is mounted through FUSE, so unmodified processes can use it, including memory maps. It does what
+// POSIX allows and real disks rarely do:
+//   - Unsynced writes are lost entirely, or only some of their sectors survive.
+//   - Unsynced changes to a directory are reverted.
+//   - A failed sync discards its dirty pages, and the next sync reports success.
 //
-//   - bytes of a file that were written and not synced are gone, or some of their
-//     sectors are there and others are not;
-//   - a name in a directory that was not synced is gone, or is back;
-//   - a failed sync drops what it should have made durable, and the next one
-//     reports success.
+// The disk can also be slow, be full, or flip a bit.
 //
-// It can also be slow, full, or lose one bit.
-//
-// What it does not show: faults of the page cache itself (the kernel's own lies in
-// front of it), and the SIGBUS of a sparse map on a full disk: the kernel reserves
-// nothing for a FUSE file, so the shortage appears at the sync.
+// It does not simulate faults of the kernel's page cache, or the SIGBUS of a sparse map on a full
+// disk: the kernel reserves no space for a FUSE file, so the error appears at the sync.
 package disk

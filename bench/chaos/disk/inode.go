@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// pageBytes is the unit in which content is kept, sectorBytes the one in which a
-// disk keeps its word.
+// pageBytes is the unit of allocation, and sectorBytes the unit of atomic writes.
 const (
 	pageBytes   = 4096
 	sectorBytes = 512
@@ -14,8 +13,8 @@ const (
 
 type page [pageBytes]byte
 
-// inode is a file or a directory, as processes see it and as stable storage
-// holds it. Pages are shared between the two until one is written again.
+// inode is a file or directory, with both its visible and its durable content. The two share pages,
+// which are copied on write.
 type inode struct {
 	id      uint64
 	isDir   bool
@@ -40,7 +39,7 @@ func newInode(id uint64, isDir bool, mode uint32) *inode {
 	return n
 }
 
-// read fills b from off and returns how much of it lies within the file.
+// read fills b from offset off and returns the number of bytes within the file.
 func (n *inode) read(off int64, b []byte) int {
 	if off >= n.size {
 		return 0
@@ -60,7 +59,7 @@ func (n *inode) read(off int64, b []byte) int {
 	return len(b)
 }
 
-// missing counts the pages that writing there would take from the disk.
+// missing returns the number of pages that a write to the range would allocate.
 func (n *inode) missing(off, size int64) (count int64) {
 	for i := off / pageBytes; i*pageBytes < off+size; i++ {
 		if n.pages[i] == nil {
@@ -70,7 +69,7 @@ func (n *inode) missing(off, size int64) (count int64) {
 	return count
 }
 
-// write changes the file's content as processes see it.
+// write changes the visible content.
 func (n *inode) write(off int64, b []byte) {
 	for done := 0; done < len(b); {
 		at := off + int64(done)
@@ -80,7 +79,7 @@ func (n *inode) write(off int64, b []byte) {
 	n.changed = time.Now()
 }
 
-// touch returns a page for writing, and notes that it is not durable.
+// touch returns page i for writing and marks it dirty.
 func (n *inode) touch(i int64) *page {
 	p := n.pages[i]
 	if p == nil || p == n.synced[i] {
@@ -95,7 +94,7 @@ func (n *inode) touch(i int64) *page {
 	return p
 }
 
-// truncate cuts or extends the file.
+// truncate shrinks or extends the file.
 func (n *inode) truncate(size int64) {
 	if size < n.size {
 		for i := range n.pages {
@@ -125,11 +124,10 @@ func (n *inode) sync() {
 	n.syncedSize = n.size
 }
 
-// drop is what a failed sync does: nothing became durable, and nobody remembers
-// that it should.
+// drop marks all pages clean without making them durable, as a failed sync does.
 func (n *inode) drop() { clear(n.dirty) }
 
-// revert makes what stable storage holds the content.
+// revert resets the visible content to the durable content.
 func (n *inode) revert() {
 	if n.isDir {
 		n.entries = maps.Clone(n.syncedEntries)

@@ -6,31 +6,29 @@ import (
 	"slices"
 )
 
-// change is one change of names that is not durable yet: a name goes, a name
-// comes, or both at once.
+// change is a directory operation that is not yet durable. It removes an entry, adds one, or both.
 type change struct {
-	removed, added place
-	id             uint64 // that added names
+	removed, added dirEntry
+	id             uint64 // inode of the added entry
 }
 
-// place is a name in a directory; the zero place is none.
-type place struct {
+// dirEntry is a name in a directory. The zero value means none.
+type dirEntry struct {
 	dir  uint64
 	name string
 }
 
 func (c *change) touches(dir uint64) bool { return c.removed.dir == dir || c.added.dir == dir }
 
-// syncDir makes the changes of one directory durable, and those before them that
-// they build on.
+// syncDir makes the changes to one directory durable, and the earlier changes that they depend on.
 func (f *FS) syncDir(dir uint64) {
-	needed := map[place]bool{}
+	needed := map[dirEntry]bool{}
 	keep := make([]bool, len(f.journal))
 	for i := len(f.journal) - 1; i >= 0; i-- {
 		c := &f.journal[i]
 		if c.touches(dir) || needed[c.removed] || needed[c.added] {
 			keep[i] = true
-			for _, p := range []place{c.removed, c.added} {
+			for _, p := range []dirEntry{c.removed, c.added} {
 				if p.dir != 0 {
 					needed[p] = true
 				}
@@ -48,7 +46,7 @@ func (f *FS) syncDir(dir uint64) {
 	f.journal = rest
 }
 
-// apply makes one change of names durable.
+// apply makes a change durable.
 func (f *FS) apply(c *change) {
 	if d := f.inodes[c.removed.dir]; d != nil {
 		delete(d.syncedEntries, c.removed.name)
@@ -58,27 +56,27 @@ func (f *FS) apply(c *change) {
 	}
 }
 
-// Tear says what becomes of what was not synced.
+// Tear selects what happens to unsynced data at a power loss.
 type Tear int
 
-// Ways to lose power.
+// The kinds of power loss.
 const (
-	TearNone   Tear = iota // all of it is gone
-	TearRandom             // any sectors, and any number of the first changes of names, were written after all
+	TearNone   Tear = iota // all unsynced data is lost
+	TearRandom             // random sectors and a random prefix of the directory changes survive
 )
 
-// PowerOff forgets what was not synced. The disk must not be mounted: the kernel
-// may hold bytes that it has not written yet.
-func (f *FS) PowerOff(tear Tear, draw *rand.Rand) {
+// PowerOff simulates a power loss. The disk must not be mounted, because the kernel may cache
+// writes.
+func (f *FS) PowerOff(tear Tear, rng *rand.Rand) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if tear == TearRandom {
-		n := draw.IntN(len(f.journal) + 1)
+		n := rng.IntN(len(f.journal) + 1)
 		for i := range f.journal[:n] {
 			f.apply(&f.journal[i])
 		}
 		for _, id := range slices.Sorted(maps.Keys(f.inodes)) {
-			f.inodes[id].tear(draw)
+			f.inodes[id].tear(rng)
 		}
 	}
 	f.journal = nil
@@ -88,11 +86,11 @@ func (f *FS) PowerOff(tear Tear, draw *rand.Rand) {
 	f.collect()
 }
 
-// tear lets some sectors of what was not synced reach the disk.
-func (n *inode) tear(draw *rand.Rand) {
+// tear makes some unsynced sectors durable.
+func (n *inode) tear(rng *rand.Rand) {
 	for _, i := range slices.Sorted(maps.Keys(n.dirty)) {
-		written := n.pages[i] // nil if it was cut off, which writes no sector
-		if draw.IntN(2) == 0 || written == nil {
+		written := n.pages[i] // nil if the page was truncated, which writes no sector
+		if rng.IntN(2) == 0 || written == nil {
 			continue
 		}
 		var torn page
@@ -100,15 +98,15 @@ func (n *inode) tear(draw *rand.Rand) {
 			torn = *old
 		}
 		for at := 0; at < pageBytes; at += sectorBytes {
-			if draw.IntN(4) > 0 {
+			if rng.IntN(4) > 0 {
 				copy(torn[at:at+sectorBytes], written[at:])
 			}
 		}
 		n.synced[i] = &torn
 		n.syncedSize = max(n.syncedSize, min(n.size, (i+1)*pageBytes))
 	}
-	if n.size < n.syncedSize && draw.IntN(2) == 0 {
-		n.syncedSize = n.size // the cut was written
+	if n.size < n.syncedSize && rng.IntN(2) == 0 {
+		n.syncedSize = n.size // the truncation survives
 		for i := range n.synced {
 			if i*pageBytes >= n.size {
 				delete(n.synced, i)
@@ -117,7 +115,7 @@ func (n *inode) tear(draw *rand.Rand) {
 	}
 }
 
-// collect forgets inodes that nothing names any more.
+// collect deletes unreferenced inodes.
 func (f *FS) collect() {
 	named := map[uint64]bool{rootID: true}
 	for _, n := range f.inodes {

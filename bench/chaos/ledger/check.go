@@ -7,49 +7,47 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Rest is what the hub holds at rest, by pact.
-type Rest map[crdt.Pact]*Fold
+// State is the content of an idle hub, by pact.
+type State map[crdt.Pact]*Replica
 
-// CheckRest holds the hub to everything that it ever answered. All ops that were
-// sent have been answered for good.
-func (l *Ledger) CheckRest(rest Rest) {
+// CheckFinalState checks the state against all acknowledgments. Every op must have a final result.
+func (l *Ledger) CheckFinalState(state State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, lane := range l.lanes {
-		for _, e := range lane.ops {
-			l.checkOp(lane, e, rest)
+	for _, outbox := range l.outboxes {
+		for _, e := range outbox.ops {
+			l.checkOp(outbox, e, state)
 		}
 	}
 	l.checkRealTime()
 }
 
-func (l *Ledger) checkOp(lane *Lane, e *entry, rest Rest) {
+func (l *Ledger) checkOp(outbox *Outbox, e *entry, state State) {
 	switch {
-	case e.answered == 0:
-		l.violate(Stuck, "%s: %s has no answer", lane.name, e.op.ID())
+	case e.acked == 0:
+		l.violate(Stuck, "%s: %s has no final result", outbox.name, e.op.ID())
 		return
 	case e.outcome == wire.OutcomeRefused:
-		if e.birth != 0 {
-			l.violate(Answer, "%s was refused, and is at offset %d", e.op.ID(), e.birth)
+		if e.origin != 0 {
+			l.violate(WrongResult, "%s was refused, and is at offset %d", e.op.ID(), e.origin)
 		}
 		return
-	case e.succeeded:
+	case e.superseded:
 		return
 	}
-	fold := rest[e.op.Key.Pact]
-	if cur := fold.Registers[e.op.Key]; cur.Digest == e.digest {
+	replica := state[e.op.Key.Pact]
+	if cur := replica.Registers[e.op.Key]; cur.Digest == e.digest {
 		return
 	}
 	record := e.op.Key
-	record.Field = e.lost
-	if _, ok := fold.Registers[record]; !ok {
-		l.violate(Lost, "%s on %s, acked after %s in %d attempts (offset %d, born at %d), is not current, nobody's base, and in no conflict record",
-			e.op.ID(), e.op.Key, time.Duration(e.answered-e.sent), e.attempts, e.effect, e.birth)
+	record.Field = e.conflictField
+	if _, ok := replica.Registers[record]; !ok {
+		l.violate(Lost, "%s on %s, acked after %s in %d attempts (offset %d, origin %d), is not current, not the base of an op, and in no conflict record",
+			e.op.ID(), e.op.Key, time.Duration(e.acked-e.sent), e.attempts, e.effect, e.origin)
 	}
 }
 
-// checkRealTime compares offsets with clocks: what was sent after another op was
-// answered stands behind it.
+// checkRealTime checks that an op sent after another was acknowledged has a greater offset.
 func (l *Ledger) checkRealTime() {
 	type moment struct {
 		at     int64
@@ -59,10 +57,10 @@ func (l *Ledger) checkRealTime() {
 	}
 	byPact := map[crdt.Pact][]moment{}
 	for _, t := range l.attempts {
-		for _, e := range t.lane.ops[t.from-1 : t.to] {
-			if offset := max(e.birth, e.effect); offset > 0 && e.sent == t.called {
+		for _, e := range t.outbox.ops[t.from-1 : t.to] {
+			if offset := max(e.origin, e.effect); offset > 0 && e.sent == t.called {
 				pact := e.op.Key.Pact
-				byPact[pact] = append(byPact[pact], moment{e.sent, offset, e, false}, moment{e.answered, offset, e, true})
+				byPact[pact] = append(byPact[pact], moment{e.sent, offset, e, false}, moment{e.acked, offset, e, true})
 			}
 		}
 	}
@@ -81,10 +79,10 @@ func (l *Ledger) checkRealTime() {
 	}
 }
 
-// EndRound runs the checks of linearizability over what was sent since the last
-// call, and forgets it. before and after are what the hub held at rest then and
-// holds now. It returns how many histories were checked.
-func (l *Ledger) EndRound(before, after Rest) (histories int) {
+// EndRound checks the linearizability of the batches sent since the last call, and discards them.
+// before and after are the hub's states at that call and now. It returns the number of histories
+// checked.
+func (l *Ledger) EndRound(before, after State) (histories int) {
 	l.mu.Lock()
 	attempts := l.attempts
 	l.attempts = nil

@@ -1,12 +1,14 @@
-// Package ledger is the memory outside the hub: what was sent, what was answered,
-// and what any subscriber of any node was ever shown. It holds the hub to it.
+// Package ledger checks a hub from the outside. It records the ops that were sent, their results,
+// and the feed entries that subscribers received. An op is acknowledged once it has a final result:
+// applied or refused.
 //
-// Checked as it goes: each feed is ordered, unique and monotone; an offset is one
-// version for ever, on every node; a version is born once; a name stands on one
-// op; what nobody sent is not there; an answer that was given stays.
+// These properties are checked continuously:
+//   - Each feed is ordered, has no duplicates and never moves backward.
+//   - An offset always has the same version on every node, and a version has one origin offset.
+//   - An op ID identifies one op, and every op in a feed was sent.
+//   - A final result never changes.
 //
-// Checked when the hub is at rest: every op that was answered "applied" is
-// current, or an applied op was made on it, or it is in a conflict record; every
-// subscriber holds what a full read gives; all nodes hold the same; admission was
-// linearizable per author, and each register per write (linear.go).
+// These are checked when the hub is idle:
+//   - Every applied op is current, is the base of an applied op, or is in a conflict record.
+//   - Admission is linearizable for each outbox, and so are the writes to each register.
 package ledger

@@ -2,13 +2,13 @@ package load
 
 import "time"
 
-// outage paces the dials of one client. Disks and links are served by this very
-// process: on a busy machine, handshakes without a pause would starve them, and so keep
-// the hub from ever electing the leader that ends the handshakes.
+// outage computes a client's reconnect backoff. This process also serves the disks and proxies. On
+// a busy machine, handshakes without a pause would starve them and prevent the hub from electing a
+// leader.
 type outage struct{ since time.Time }
 
-// pause returns how long to wait after a call that was served, or not: a quarter of
-// the time for which none was, within bounds.
+// pause returns the time to wait after an attempt: a quarter of the time since the last successful
+// one, within limits.
 func (o *outage) pause(served bool) time.Duration {
 	if served || o.since.IsZero() {
 		o.since = time.Now()

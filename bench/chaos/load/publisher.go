@@ -14,26 +14,26 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Publisher writes to one pact as one agent: ops in an outbox, batches in flight,
-// the same bytes again until they are answered for good. Safe for concurrent use.
+// Publisher writes to one pact as one agent. It resends each op unchanged until it has a final
+// result. It is safe for concurrent use.
 type Publisher struct {
-	who   identity.Agent
-	tls   *tls.Config
-	pact  crdt.Pact
-	peers []Peer
-	lane  *ledger.Lane
-	view  *Subscriber
-	words Words
+	who      identity.Agent
+	tls      *tls.Config
+	pact     crdt.Pact
+	peers    []Peer
+	outbox   *ledger.Outbox
+	view     *Subscriber
+	workload Workload
 
 	mu          sync.Mutex
-	draw        *rand.Rand
+	rng         *rand.Rand
 	incarnation uint64
 	seq         crdt.Seq
-	ops         []*item // by place, from 1
+	ops         []*item // position i is ops[i-1]
 	newest      crdt.Offset
-	settled     int // places that are answered for good, from the first
+	acked       int // all positions up to this one have a final result
 	pending     map[crdt.Key]*item
-	making      bool
+	writing     bool
 	leader      string // address, or ""
 	inFlight    int
 }
@@ -41,60 +41,61 @@ type Publisher struct {
 // item is one op of the outbox.
 type item struct {
 	op     crdt.Op
-	offset crdt.Offset // of the answer; 0: not answered
+	offset crdt.Offset // from the result; 0 if there is none yet
 	done   bool
 }
 
-// NewPublisher returns a publisher that has not begun. It sees what view sees.
-func NewPublisher(book *ledger.Ledger, who identity.Agent, settings *tls.Config, pact crdt.Pact, peers []Peer,
-	view *Subscriber, words Words, draw *rand.Rand,
+// NewPublisher returns a publisher whose ops are based on the versions that view has received. Call
+// Run to start it.
+func NewPublisher(l *ledger.Ledger, who identity.Agent, tlsConfig *tls.Config, pact crdt.Pact, peers []Peer,
+	view *Subscriber, workload Workload, rng *rand.Rand,
 ) *Publisher {
 	return &Publisher{
-		who: who, tls: settings, pact: pact, peers: peers, view: view, words: words, draw: draw,
-		lane: book.Lane(fmt.Sprintf("%s/%s in %s", who.Site, who.Name, pact)), incarnation: 1,
+		who: who, tls: tlsConfig, pact: pact, peers: peers, view: view, workload: workload, rng: rng,
+		outbox: l.NewOutbox(fmt.Sprintf("%s/%s in %s", who.Site, who.Name, pact)), incarnation: 1,
 		pending: map[crdt.Key]*item{},
 	}
 }
 
-// Run makes ops, while Make says so, and publishes until ctx ends.
+// Run generates ops while writing is enabled, and publishes them until ctx ends.
 func (p *Publisher) Run(ctx context.Context) {
 	var both sync.WaitGroup
 	both.Go(func() {
 		for ctx.Err() == nil {
 			p.mu.Lock()
-			pause := time.Duration(10+p.draw.IntN(60)) * time.Millisecond
-			if p.making && len(p.ops)-p.settled < outboxMax {
-				for range 1 + p.draw.IntN(10) {
+			pause := time.Duration(10+p.rng.IntN(60)) * time.Millisecond
+			if p.writing && len(p.ops)-p.acked < maxUnacked {
+				for range 1 + p.rng.IntN(10) {
 					p.write()
 				}
 			}
 			p.mu.Unlock()
-			rest(ctx, pause)
+			sleep(ctx, pause)
 		}
 	})
 	both.Go(func() {
-		var away outage
+		var backoff outage
 		for turn := 0; ctx.Err() == nil; turn++ {
 			peer := p.next(turn)
 			s := &session{publisher: p, peer: peer}
 			s.run(ctx)
-			rest(ctx, away.pause(s.epoch != 0))
+			sleep(ctx, backoff.pause(s.epoch != 0))
 		}
 	})
 	both.Wait()
 }
 
-// outboxMax bounds what waits, so that a round's history stays small.
-const outboxMax = 400
+// maxUnacked limits the backlog, so that a round's history stays small.
+const maxUnacked = 400
 
-// Make lets the publisher write, or stops it.
-func (p *Publisher) Make(on bool) {
+// SetWriting starts or stops the generation of ops.
+func (p *Publisher) SetWriting(on bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.making = on
+	p.writing = on
 }
 
-// Restart begins a new incarnation, as an agent does that was killed.
+// Restart starts a new incarnation, as an agent does after a restart.
 func (p *Publisher) Restart() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -102,24 +103,24 @@ func (p *Publisher) Restart() {
 	p.seq = 0
 }
 
-// Idle reports whether everything is answered and nothing is on its way.
+// Idle reports whether all ops have a final result and no batch is in flight.
 func (p *Publisher) Idle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.settled == len(p.ops) && p.inFlight == 0
+	return p.acked == len(p.ops) && p.inFlight == 0
 }
 
-// Name says who this is.
+// Name returns the agent and the pact.
 func (p *Publisher) Name() string { return fmt.Sprintf("%s/%s in %s", p.who.Site, p.who.Name, p.pact) }
 
-// Where says how far the publisher is, for a report.
-func (p *Publisher) Where() string {
+// Progress describes the state of the outbox for a report.
+func (p *Publisher) Progress() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return fmt.Sprintf("%s/%s in %s: %d of %d answered, %d in flight", p.who.Site, p.who.Name, p.pact, p.settled, len(p.ops), p.inFlight)
+	return fmt.Sprintf("%s/%s in %s: %d of %d acked, %d in flight", p.who.Site, p.who.Name, p.pact, p.acked, len(p.ops), p.inFlight)
 }
 
-// next returns the node to dial: the leader that was named, or another one.
+// next returns the node to dial: the leader if a node has named it, otherwise any node.
 func (p *Publisher) next(turn int) Peer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -131,19 +132,19 @@ func (p *Publisher) next(turn int) Peer {
 			}
 		}
 	}
-	return p.peers[(turn+p.draw.IntN(2))%len(p.peers)]
+	return p.peers[(turn+p.rng.IntN(2))%len(p.peers)]
 }
 
-// write makes one op on what the publisher sees. Caller holds mu.
+// write generates one op. The caller holds mu.
 func (p *Publisher) write() {
-	w := p.words.draw(p.draw, p.who.Site)
-	key := crdt.Key{Pact: p.pact, Type: p.words.Type, Record: w.record, Field: w.field}
+	w := p.workload.next(p.rng, p.who.Site)
+	key := crdt.Key{Pact: p.pact, Type: p.workload.Type, Record: w.record, Field: w.field}
 	base, above := p.base(key)
-	if p.draw.IntN(12) == 0 {
-		base, above = crdt.Base{}, 0 // saw nothing
+	if p.rng.IntN(12) == 0 {
+		base, above = crdt.Base{}, 0 // a blind write
 	}
 	stamp := crdt.StampAt(time.Now())
-	if p.draw.IntN(20) == 0 && above == 0 {
+	if p.rng.IntN(20) == 0 && above == 0 {
 		stamp = crdt.StampAt(time.Now().Add(-5 * time.Second))
 	}
 	if stamp <= above {
@@ -159,11 +160,11 @@ func (p *Publisher) write() {
 	if !w.forbidden {
 		p.pending[key] = it
 	}
-	p.lane.Make(op, w.forbidden)
+	p.outbox.Add(op, w.forbidden)
 }
 
-// base is what the publisher has before its eyes, and the stamp of that: its own
-// op, until the feed has passed it, else what the feed showed.
+// base returns the base for an op on key, and its stamp: the publisher's own last op until the feed
+// has passed it, and the version from the feed after that.
 func (p *Publisher) base(key crdt.Key) (crdt.Base, crdt.Stamp) {
 	if own := p.pending[key]; own != nil {
 		if own.offset == 0 || p.view.Cursor() < own.offset {
@@ -171,41 +172,41 @@ func (p *Publisher) base(key crdt.Key) (crdt.Base, crdt.Stamp) {
 		}
 		delete(p.pending, key)
 	}
-	shown := p.view.Current(key)
-	if shown.Offset == 0 {
+	current := p.view.Current(key)
+	if current.Offset == 0 {
 		return crdt.Base{}, 0
 	}
-	return crdt.Base{Pred: shown.ID, Origin: crdt.Position{Epoch: p.view.epoch(), Offset: shown.Offset}}, shown.Stamp
+	return crdt.Base{Pred: current.ID, Origin: crdt.Position{Epoch: p.view.epoch(), Offset: current.Offset}}, current.Stamp
 }
 
 func (s *Subscriber) epoch() crdt.Epoch {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.fold.Cursor.Epoch
+	return s.replica.Cursor.Epoch
 }
 
-// waiting returns a run of ops that wait behind a place, and its places; from is
-// greater than to if nothing waits.
-func (p *Publisher) waiting(behind, opsMax int) (b wire.Batch, from, to int) {
+// unacked returns a batch of unacknowledged ops after a position, and its first and last position.
+// from is greater than to if there are none.
+func (p *Publisher) unacked(behind, maxOps int) (b wire.Batch, from, to int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.batch(max(behind, p.settled), opsMax)
+	return p.batch(max(behind, p.acked), maxOps)
 }
 
-// old returns a run that was answered already, to be sent again.
-func (p *Publisher) old(opsMax int) (b wire.Batch, from, to int) {
+// ackedBatch returns a batch of ops that were already acknowledged.
+func (p *Publisher) ackedBatch(maxOps int) (b wire.Batch, from, to int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.settled == 0 {
+	if p.acked == 0 {
 		return wire.Batch{}, 1, 0
 	}
-	behind := p.settled - 1 - p.draw.IntN(min(p.settled, 500))
-	return p.batch(behind, min(opsMax, p.settled-behind))
+	behind := p.acked - 1 - p.rng.IntN(min(p.acked, 500))
+	return p.batch(behind, min(maxOps, p.acked-behind))
 }
 
-// batch returns ops of one incarnation behind a place. Caller holds mu.
-func (p *Publisher) batch(behind, opsMax int) (b wire.Batch, from, to int) {
-	for i := behind; i < len(p.ops) && len(b.Ops) < opsMax; i++ {
+// batch returns ops of one incarnation after a position. The caller holds mu.
+func (p *Publisher) batch(behind, maxOps int) (b wire.Batch, from, to int) {
+	for i := behind; i < len(p.ops) && len(b.Ops) < maxOps; i++ {
 		op := p.ops[i].op
 		if len(b.Ops) > 0 && op.Author != b.Ops[0].Author {
 			break
@@ -219,8 +220,8 @@ func (p *Publisher) batch(behind, opsMax int) (b wire.Batch, from, to int) {
 	return b, behind + 1, behind + len(b.Ops)
 }
 
-// answered takes in the answers to places from on.
-func (p *Publisher) answered(from int, results []wire.OpResult) {
+// recordResults records the results of the ops that start at position from.
+func (p *Publisher) recordResults(from int, results []wire.OpResult) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, r := range results {
@@ -232,52 +233,52 @@ func (p *Publisher) answered(from int, results []wire.OpResult) {
 			}
 		}
 	}
-	for p.settled < len(p.ops) && p.ops[p.settled].done {
-		p.settled++
+	for p.acked < len(p.ops) && p.ops[p.acked].done {
+		p.acked++
 	}
 }
 
-// Pact is what the publisher writes to.
+// Pact returns the pact that the publisher writes to.
 func (p *Publisher) Pact() crdt.Pact { return p.pact }
 
-// Newest returns the greatest offset that was ever answered.
+// Newest returns the greatest acknowledged offset.
 func (p *Publisher) Newest() crdt.Offset {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.newest
 }
 
-// CheckAuthors compares what a node knows of this publisher with what it was
-// answered. Everything is answered.
+// CheckAuthors checks that a node reports the publisher's last sequence number. The publisher must
+// be idle.
 func (p *Publisher) CheckAuthors(ctx context.Context, peer Peer) error {
-	welcome, err := greet(ctx, p.tls, peer.Address, p.pact)
-	for range patience {
-		// A follower whose feed is at the head may lack ops that were refused, for a moment.
-		if behind := err == nil && p.knownTo(peer, welcome) != nil; !behind && !temporary(err) || ctx.Err() != nil {
+	resp, err := handshake(ctx, p.tls, peer.Address, p.pact)
+	for range maxAttempts {
+		// A follower whose feed is at the head may briefly lack refused ops, which have no offset.
+		if behind := err == nil && p.checkSeen(peer, resp) != nil; !behind && !temporary(err) || ctx.Err() != nil {
 			break
 		}
-		rest(ctx, 50*time.Millisecond)
-		welcome, err = greet(ctx, p.tls, peer.Address, p.pact)
+		sleep(ctx, 50*time.Millisecond)
+		resp, err = handshake(ctx, p.tls, peer.Address, p.pact)
 	}
 	if err != nil {
-		return fmt.Errorf("greeting node %s at rest: %w", peer.Name, err)
+		return fmt.Errorf("handshake with node %s: %w", peer.Name, err)
 	}
-	return p.knownTo(peer, welcome)
+	return p.checkSeen(peer, resp)
 }
 
-func (p *Publisher) knownTo(peer Peer, welcome wire.HandshakeResponse) error {
+func (p *Publisher) checkSeen(peer Peer, resp wire.HandshakeResponse) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	want := author(p.who, p.incarnation)
-	for _, a := range welcome.Pacts[0].Authors {
+	for _, a := range resp.Pacts[0].Authors {
 		if a.Author == want && a.Seen != p.seq {
-			return fmt.Errorf("node %s knows %s up to %d, and %d was answered", peer.Name, want, a.Seen, p.seq)
+			return fmt.Errorf("node %s has %s up to seq %d, but %d was acked", peer.Name, want, a.Seen, p.seq)
 		} else if a.Author == want {
 			return nil
 		}
 	}
 	if p.seq > 0 {
-		return fmt.Errorf("node %s does not know %s, of which %d was answered", peer.Name, want, p.seq)
+		return fmt.Errorf("node %s lacks author %s, but seq %d was acked", peer.Name, want, p.seq)
 	}
 	return nil
 }

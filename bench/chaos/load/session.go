@@ -19,30 +19,30 @@ type session struct {
 	stream    *wire.PublishClient
 	epoch     crdt.Epoch
 	flight    chan flight
-	rewind    chan struct{} // holds a token after a gap or a put-off
-	heard     func()
+	rewind    chan struct{} // signaled after a gap or retry result
+	resetIdle func()
 }
 
-// flight is one batch without an answer.
+// flight is a batch without a response.
 type flight struct {
 	attempt  *ledger.Attempt
 	id       uint64
 	from, to int
 }
 
-// inFlightMax batches wait for their answers.
-const inFlightMax = 4
+// maxInFlight limits the queue of batches without a response.
+const maxInFlight = 4
 
-// errMoved ends a session at a node that does not lead.
-var errMoved = errors.New("another node leads")
+// errNotLeader ends a session with a node that is not the leader.
+var errNotLeader = errors.New("the node is not the leader")
 
 func (s *session) run(ctx context.Context) {
 	p := s.publisher
-	welcome, err := greet(ctx, p.tls, s.peer.Address, p.pact)
-	if err != nil || welcome.Pacts[0].Refused != "" {
+	resp, err := handshake(ctx, p.tls, s.peer.Address, p.pact)
+	if err != nil || resp.Pacts[0].Refused != "" {
 		return
 	}
-	s.epoch = welcome.Epoch
+	s.epoch = resp.Epoch
 	conn, err := dial(p.tls, s.peer.Address)
 	if err != nil {
 		return
@@ -55,25 +55,25 @@ func (s *session) run(ctx context.Context) {
 		return
 	}
 	var stop func()
-	s.heard, stop = watched(cancel)
+	s.resetIdle, stop = watchIdle(cancel)
 	defer stop()
-	s.flight, s.rewind = make(chan flight, inFlightMax), make(chan struct{}, 1)
+	s.flight, s.rewind = make(chan flight, maxInFlight), make(chan struct{}, 1)
 	group.Go(func() error { return s.send(ctx) })
 	group.Go(func() error { return s.receive(ctx) })
-	_ = group.Wait() // why a session ended is no matter: the next one goes on
+	_ = group.Wait() // the next session retries, whatever the cause
 	for {
 		select {
 		case f := <-s.flight:
-			s.lost(f)
+			s.abandon(f)
 		default:
 			return
 		}
 	}
 }
 
-// lost is a batch whose answer will not come.
-func (s *session) lost(f flight) {
-	f.attempt.Break()
+// abandon gives up on the response to a batch.
+func (s *session) abandon(f flight) {
+	f.attempt.Abandon()
 	s.publisher.mu.Lock()
 	defer s.publisher.mu.Unlock()
 	s.publisher.inFlight--
@@ -93,24 +93,24 @@ func (s *session) send(ctx context.Context) error {
 		default:
 		}
 		p.mu.Lock()
-		dice, size := p.draw.IntN(60), 1+p.draw.IntN(24)
+		dice, size := p.rng.IntN(60), 1+p.rng.IntN(24)
 		p.mu.Unlock()
-		b, from, to := p.waiting(next, size)
+		b, from, to := p.unacked(next, size)
 		if from > to {
 			if s.idle() {
-				s.heard()
+				s.resetIdle()
 			}
-			rest(ctx, 3*time.Millisecond)
+			sleep(ctx, 3*time.Millisecond)
 			continue
 		}
 		skipped := false
 		switch {
-		case dice == 0: // what was answered long ago, once more
-			if again, f, t := p.old(size); f <= t {
+		case dice == 0: // repeat an acknowledged batch
+			if again, f, t := p.ackedBatch(size); f <= t {
 				b, from, to, skipped = again, f, t, true
 			}
-		case dice == 1: // what must wait for its predecessor, before it
-			if ahead, f, t := p.waiting(to, size); f <= t {
+		case dice == 1: // send a batch before its predecessor
+			if ahead, f, t := p.unacked(to, size); f <= t {
 				b, from, to, skipped = ahead, f, t, true
 			}
 		}
@@ -125,7 +125,7 @@ func (s *session) send(ctx context.Context) error {
 	}
 }
 
-// idle reports whether no answer is owed.
+// idle reports whether no batch is in flight.
 func (s *session) idle() bool {
 	s.publisher.mu.Lock()
 	defer s.publisher.mu.Unlock()
@@ -136,15 +136,15 @@ func (s *session) sendBatch(ctx context.Context, b wire.Batch, from, to int) err
 	s.publisher.mu.Lock()
 	s.publisher.inFlight++
 	s.publisher.mu.Unlock()
-	f := flight{attempt: s.publisher.lane.Send(from, to), id: b.ID, from: from, to: to}
+	f := flight{attempt: s.publisher.outbox.Send(from, to), id: b.ID, from: from, to: to}
 	select {
 	case s.flight <- f:
 	case <-ctx.Done():
-		s.lost(f)
+		s.abandon(f)
 		return ctx.Err()
 	}
 	if err := s.stream.Send(b); err != nil {
-		<-ctx.Done() // the receiver learns why
+		<-ctx.Done() // receive gets the cause
 		return err
 	}
 	return nil
@@ -157,7 +157,7 @@ func (s *session) receive(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.heard()
+		s.resetIdle()
 		var f flight
 		select {
 		case f = <-s.flight:
@@ -165,25 +165,25 @@ func (s *session) receive(ctx context.Context) error {
 			return ctx.Err()
 		}
 		if result.Batch != f.id {
-			s.lost(f)
-			return errors.New("the hub answered another batch")
+			s.abandon(f)
+			return errors.New("the hub responded to the wrong batch")
 		}
-		err = f.attempt.Answer(result.Results)
+		err = f.attempt.Finish(result.Results)
 		p.mu.Lock()
 		p.inFlight--
 		p.mu.Unlock()
 		if err != nil {
 			return err
 		}
-		p.answered(f.from, result.Results)
-		if err := s.follow(ctx, &result); err != nil {
+		p.recordResults(f.from, result.Results)
+		if err := s.handleRetry(ctx, &result); err != nil {
 			return err
 		}
 	}
 }
 
-// follow reads in an answer what to do next.
-func (s *session) follow(ctx context.Context, result *wire.BatchResult) error {
+// handleRetry rewinds or ends the session if a result asks for a retry or reports a gap.
+func (s *session) handleRetry(ctx context.Context, result *wire.BatchResult) error {
 	for _, r := range result.Results {
 		if r.Outcome != wire.OutcomeRetry && r.Outcome != wire.OutcomeGap {
 			continue
@@ -192,16 +192,16 @@ func (s *session) follow(ctx context.Context, result *wire.BatchResult) error {
 			s.publisher.mu.Lock()
 			s.publisher.leader = result.Leader
 			s.publisher.mu.Unlock()
-			return errMoved
+			return errNotLeader
 		}
 		if r.Reason == wire.ReasonLeaderNone {
-			return errMoved
+			return errNotLeader
 		}
 		select {
 		case s.rewind <- struct{}{}:
 		default:
 		}
-		rest(ctx, min(max(result.RetryAfter, time.Millisecond), 50*time.Millisecond))
+		sleep(ctx, min(max(result.RetryAfter, time.Millisecond), 50*time.Millisecond))
 		return nil
 	}
 	return nil

@@ -1,8 +1,7 @@
 //go:build long
 
-// Package pair_test kills the product's processes, as power cuts and operators do,
-// while a real Redmine and a real Request Tracker are synced, and then counts in
-// the systems themselves what was lost or doubled.
+// Package pair_test kills hub and agents while they sync a real Redmine with a real Request
+// Tracker, and then counts lost and duplicated records in those systems.
 package pair_test
 
 import (
@@ -17,9 +16,9 @@ import (
 	"github.com/entente-sync/entente/bench/e2e/pair"
 )
 
-const seeds = 30 // issues that exist before the first agent starts
+const initialIssues = 30 // created before the first agent starts
 
-// rounds is how many kills; ROUNDS=n asks for more.
+// rounds returns the number of kills, which ROUNDS overrides.
 func rounds(t *testing.T) int {
 	text := os.Getenv("ROUNDS")
 	if text == "" {
@@ -27,46 +26,45 @@ func rounds(t *testing.T) int {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		t.Fatalf("ROUNDS=%q is no number of rounds", text)
+		t.Fatalf("ROUNDS=%q is not a positive number", text)
 	}
 	return n
 }
 
-// TestKillsDuringTheBackfill kills hub and agents with SIGKILL, in turn and at
-// drawn moments, while 30 issues are created on the other side and commented on.
-// At the end each issue has one twin, each comment stands once, and no side
-// differs from the other.
+// TestKillsDuringTheBackfill kills hub and agents in turn, at random times, during the backfill of
+// 30 issues with comments. Afterwards each issue and comment must exist once on each side, with
+// equal content.
 func TestKillsDuringTheBackfill(t *testing.T) {
 	n := rounds(t)
-	ctx, p := pair.ForTest(t, filepath.Join("..", "..", ".."), seeds, 6*time.Minute+time.Duration(n)*15*time.Second)
-	draw := rand.New(rand.NewPCG(1, 2))
+	ctx, p := pair.ForTest(t, filepath.Join("..", "..", ".."), initialIssues, 6*time.Minute+time.Duration(n)*15*time.Second)
+	rng := rand.New(rand.NewPCG(1, 2))
 	names := []string{pair.Globex, pair.Hub, pair.Acme}
 	must(t, p.Run(names...))
 	kills := map[string]int{}
 	for round := range n {
 		name := names[round%len(names)]
-		linked := 1 + round*(seeds-2)/n // spread over the backfill
-		must(t, p.Linked(ctx, pair.Globex, min(linked, seeds)))
-		pause(t, time.Duration(draw.IntN(600))*time.Millisecond)
+		linked := 1 + round*(initialIssues-2)/n // spread over the backfill
+		must(t, p.Linked(ctx, pair.Globex, min(linked, initialIssues)))
+		pause(t, time.Duration(rng.IntN(600))*time.Millisecond)
 		must(t, p.Kill(name))
-		pause(t, time.Duration(draw.IntN(400))*time.Millisecond)
+		pause(t, time.Duration(rng.IntN(400))*time.Millisecond)
 		must(t, p.Run(name))
 		kills[name]++
 	}
-	settle, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	timeout, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
-	must(t, p.Settle(settle))
+	must(t, p.Settle(timeout))
 
 	acme, err := p.Issues(ctx, true)
 	must(t, err)
 	globex, err := p.Tickets(ctx, true)
 	must(t, err)
-	lost, doubled := seeds-len(titles(globex)), len(globex)-len(titles(globex))
-	doubled += len(acme) - seeds
-	t.Logf("rounds %d (%v), records %d, lost %d, doubled %d, writes back to the source %d",
-		n, kills, seeds, lost, doubled, pair.Writes(acme))
-	if lost != 0 || doubled != 0 {
-		t.Errorf("lost %d, doubled %d", lost, doubled)
+	lost, duplicated := initialIssues-len(titles(globex)), len(globex)-len(titles(globex))
+	duplicated += len(acme) - initialIssues
+	t.Logf("rounds %d (%v), records %d, lost %d, duplicated %d, writes back to the source %d",
+		n, kills, initialIssues, lost, duplicated, pair.Writes(acme))
+	if lost != 0 || duplicated != 0 {
+		t.Errorf("lost %d, duplicated %d", lost, duplicated)
 	}
 	if d := pair.Difference(acme, globex); d != "" {
 		t.Errorf("both sides differ:\n%s", d)
@@ -84,8 +82,7 @@ func titles(side []pair.Ticket) map[string]bool {
 	return out
 }
 
-// pause lets the processes run for a drawn time: the test's point is that the
-// moment of the kill does not matter.
+// pause lets the processes run for d, to vary the time of the kill.
 func pause(t *testing.T, d time.Duration) {
 	t.Helper()
 	select {

@@ -8,19 +8,18 @@ import (
 	"slices"
 )
 
-// BeforeSyncs shows fn a copy of the disk whenever a sync is about to happen: the moments
-// at which a power loss takes the most. The copy is fn's own and not mounted. The disk
-// stands still meanwhile, so that fn must not use it.
+// BeforeSyncs calls fn with an unmounted copy of the disk before every sync, when a power loss
+// would lose the most. The disk is locked during the call, so fn must use only the copy.
 func (f *FS) BeforeSyncs(fn func(*FS)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.beforeSync = func() { fn(f.clone()) }
 }
 
-// clone shares the pages that are synced, which nobody changes. Caller holds mu.
+// clone copies the disk. It shares the synced pages, which are immutable. The caller holds mu.
 func (f *FS) clone() *FS {
 	c := New()
-	c.last, c.journal = f.last, slices.Clone(f.journal)
+	c.lastID, c.journal = f.lastID, slices.Clone(f.journal)
 	for id, n := range f.inodes {
 		m := *n
 		m.pages, m.synced, m.dirty = maps.Clone(n.pages), maps.Clone(n.synced), maps.Clone(n.dirty)
@@ -36,14 +35,14 @@ func (f *FS) clone() *FS {
 	return c
 }
 
-// Export writes the files of a disk that nobody uses below an ordinary directory.
+// Export copies the files of an idle disk to an ordinary directory.
 func (f *FS) Export(dir string) error {
 	for _, file := range f.Files() {
 		path := filepath.Join(dir, file.Path)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return err
 		}
-		var end int64 // behind which there is a hole only
+		var end int64 // the rest of the file is a hole
 		for i := range file.inode.pages {
 			end = max(end, (i+1)*pageBytes)
 		}

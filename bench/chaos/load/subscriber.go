@@ -15,69 +15,68 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Subscriber follows one pact's feed, at one node or at any, and keeps what it
-// was shown. Safe for concurrent use.
+// Subscriber follows a pact's feed and keeps a replica of it. It is safe for concurrent use.
 type Subscriber struct {
 	ledger *ledger.Ledger
 	name   string
 	tls    *tls.Config
 	pact   crdt.Pact
-	peers  []Peer      // one: it stays there
-	served atomic.Bool // something came since Run looked last
+	peers  []Peer      // the nodes that it may connect to
+	served atomic.Bool // a batch arrived since Run last checked
 
 	mu      sync.Mutex
-	fold    *ledger.Fold
+	replica *ledger.Replica
 	session context.CancelCauseFunc
 }
 
-// NewSubscriber returns a subscriber that has not begun.
-func NewSubscriber(book *ledger.Ledger, name string, settings *tls.Config, pact crdt.Pact, peers []Peer) *Subscriber {
-	return &Subscriber{ledger: book, name: name, tls: settings, pact: pact, peers: peers, fold: ledger.NewFold()}
+// NewSubscriber returns a subscriber. Call Run to start it.
+func NewSubscriber(l *ledger.Ledger, name string, tlsConfig *tls.Config, pact crdt.Pact, peers []Peer) *Subscriber {
+	return &Subscriber{ledger: l, name: name, tls: tlsConfig, pact: pact, peers: peers, replica: ledger.NewReplica()}
 }
 
-// Run follows until ctx ends.
-func (s *Subscriber) Run(ctx context.Context, draw *rand.Rand) {
-	var away outage
+// Run follows the feed until ctx ends.
+func (s *Subscriber) Run(ctx context.Context, rng *rand.Rand) {
+	var backoff outage
 	for ctx.Err() == nil {
-		peer := s.peers[draw.IntN(len(s.peers))]
+		peer := s.peers[rng.IntN(len(s.peers))]
 		if err := s.follow(ctx, peer); err != nil && ctx.Err() == nil {
-			s.judge(peer, err)
+			s.checkError(peer, err)
 		}
-		rest(ctx, away.pause(s.served.Swap(false)))
+		sleep(ctx, backoff.pause(s.served.Swap(false)))
 	}
 }
 
-// Hop ends the session, as a network does; the next one resumes.
-func (s *Subscriber) Hop() {
+// Reconnect ends the current stream. The next one resumes at the cursor.
+func (s *Subscriber) Reconnect() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.session != nil {
-		s.session(errSilent)
+		s.session(errIdleTimeout)
 	}
 }
 
-// Fold returns a copy of what the subscriber holds.
-func (s *Subscriber) Fold() *ledger.Fold {
+// Replica returns a copy of the subscriber's replica.
+func (s *Subscriber) Replica() *ledger.Replica {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.fold.Clone()
+	return s.replica.Clone()
 }
 
-// Cursor returns how far the subscriber is.
+// Cursor returns the subscriber's offset in the feed.
 func (s *Subscriber) Cursor() crdt.Offset {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.fold.Cursor.Offset
+	return s.replica.Cursor.Offset
 }
 
-// Current returns what the subscriber holds of one register.
+// Current returns the subscriber's version of a register.
 func (s *Subscriber) Current(key crdt.Key) ledger.Version {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.fold.Registers[key]
+	return s.replica.Registers[key]
 }
 
-// follow reads one stream until it breaks, or falls silent: errSilent.
+// follow reads one stream until it fails or times out.
 func (s *Subscriber) follow(ctx context.Context, peer Peer) error {
 	conn, err := dial(s.tls, peer.Address)
 	if err != nil {
@@ -86,40 +85,40 @@ func (s *Subscriber) follow(ctx context.Context, peer Peer) error {
 	defer conn.Close()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	heard, stop := watched(cancel)
+	resetIdle, stop := watchIdle(cancel)
 	defer stop()
 	s.mu.Lock()
 	s.session = cancel
-	from := s.fold.Cursor
+	from := s.replica.Cursor
 	s.mu.Unlock()
 	feed, err := wire.NewClient(conn).Subscribe(ctx, s.pact, from)
 	if err != nil {
 		return errors.Join(err, context.Cause(ctx))
 	}
 	for first := true; ; first = false {
-		slice, err := feed.Recv()
+		batch, err := feed.Recv()
 		if err != nil {
 			return errors.Join(err, context.Cause(ctx))
 		}
-		heard()
+		resetIdle()
 		s.served.Store(true)
-		s.take(peer, &slice, first)
+		s.apply(peer, &batch, first)
 	}
 }
 
-func (s *Subscriber) take(peer Peer, slice *wire.FeedBatch, first bool) {
-	for i := range slice.Entries {
-		s.ledger.See(s.pact, slice.Cursor.Epoch, &slice.Entries[i])
+func (s *Subscriber) apply(peer Peer, batch *wire.FeedBatch, first bool) {
+	for i := range batch.Entries {
+		s.ledger.Observe(s.pact, batch.Cursor.Epoch, &batch.Entries[i])
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, problem := range s.fold.Take(slice, first) {
+	for _, problem := range s.replica.Apply(batch, first) {
 		s.ledger.Violate(ledger.Order, "feed of %s at node %s (%s): %s", s.pact, peer.Name, s.name, problem)
 	}
 }
 
-// judge tells what may happen to a subscriber from what may not.
-func (s *Subscriber) judge(peer Peer, err error) {
+// checkError records a violation if err shows that the hub lost the subscriber's position.
+func (s *Subscriber) checkError(peer Peer, err error) {
 	switch reason := wire.ReasonOf(err); reason {
 	case wire.ReasonCursorOutOfRange, wire.ReasonEpochChanged, wire.ReasonPactUnknown, wire.ReasonPactNotMember,
 		wire.ReasonMalformed, wire.ReasonOpMalformed:
@@ -129,24 +128,24 @@ func (s *Subscriber) judge(peer Peer, err error) {
 	}
 }
 
-// Read reads a pact from a cursor to a head at one node, on top of what the
-// subscriber held there.
-func Read(ctx context.Context, book *ledger.Ledger, settings *tls.Config, pact crdt.Pact, peer Peer,
-	from *ledger.Fold, head crdt.Offset,
-) (*ledger.Fold, error) {
-	s := NewSubscriber(book, "reader", settings, pact, []Peer{peer})
-	s.fold = from.Clone()
+// Read reads a pact's feed at one node, from the cursor of from up to head, and returns the
+// resulting replica.
+func Read(ctx context.Context, l *ledger.Ledger, tlsConfig *tls.Config, pact crdt.Pact, peer Peer,
+	from *ledger.Replica, head crdt.Offset,
+) (*ledger.Replica, error) {
+	s := NewSubscriber(l, "reader", tlsConfig, pact, []Peer{peer})
+	s.replica = from.Clone()
 	var err error
-	for range patience {
+	for range maxAttempts {
 		if err = s.readTo(ctx, peer, head); !temporary(err) || ctx.Err() != nil {
 			break
 		}
-		rest(ctx, 50*time.Millisecond)
+		sleep(ctx, 50*time.Millisecond)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read %s at %s from %d: %w", pact, peer.Name, from.Cursor.Offset, err)
 	}
-	return s.Fold(), nil
+	return s.Replica(), nil
 }
 
 // readTo follows one stream until the cursor is at head.
@@ -159,7 +158,7 @@ func (s *Subscriber) readTo(ctx context.Context, peer Peer, head crdt.Offset) er
 		select {
 		case err := <-done:
 			if s.Cursor() >= head {
-				return nil // ended by us, or when it had told everything
+				return nil // canceled below, or failed after the last batch
 			}
 			return err
 		case <-time.After(2 * time.Millisecond):

@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Version is what a subscriber keeps of one register.
+// Version identifies the version of a register.
 type Version struct {
 	Offset crdt.Offset
 	Digest crdt.Digest
@@ -16,25 +16,25 @@ type Version struct {
 	Stamp  crdt.Stamp
 }
 
-// Fold is what a subscriber holds of one pact: the newest version of every
-// register that it was shown. For one goroutine.
-type Fold struct {
+// Replica is a subscriber's copy of a pact: the newest version of each register that it has
+// received. It is not safe for concurrent use.
+type Replica struct {
 	Cursor    crdt.Position
-	Head      crdt.Offset // as told last
+	Head      crdt.Offset // of the last batch
 	Registers map[crdt.Key]Version
 }
 
-// NewFold returns what a subscriber holds that begins at the start.
-func NewFold() *Fold { return &Fold{Registers: map[crdt.Key]Version{}} }
+// NewReplica returns an empty replica.
+func NewReplica() *Replica { return &Replica{Registers: map[crdt.Key]Version{}} }
 
-// Clone returns a copy, to be resumed later.
-func (f *Fold) Clone() *Fold {
-	return &Fold{Cursor: f.Cursor, Head: f.Head, Registers: maps.Clone(f.Registers)}
+// Clone returns a copy.
+func (f *Replica) Clone() *Replica {
+	return &Replica{Cursor: f.Cursor, Head: f.Head, Registers: maps.Clone(f.Registers)}
 }
 
-// Take folds a slice in, which is the first of its stream or not, and says what
-// is wrong with it.
-func (f *Fold) Take(s *wire.FeedBatch, first bool) (problems []string) {
+// Apply adds a feed batch to the replica and returns the feed rules that it violates. first is set
+// for the first batch of a stream.
+func (f *Replica) Apply(s *wire.FeedBatch, first bool) (problems []string) {
 	bad := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
 	if s.Cursor.Offset < f.Cursor.Offset {
 		bad("the cursor goes back from %d to %d", f.Cursor.Offset, s.Cursor.Offset)
@@ -54,7 +54,7 @@ func (f *Fold) Take(s *wire.FeedBatch, first bool) (problems []string) {
 		last = e.Offset
 		op := &e.Register.Op
 		if was, known := f.Registers[op.Key]; known && was.Offset >= e.Offset {
-			bad("%s is at offset %d, and comes again at %d", op.Key, was.Offset, e.Offset)
+			bad("%s is at offset %d, and is repeated at %d", op.Key, was.Offset, e.Offset)
 		}
 		f.Registers[op.Key] = Version{Offset: e.Offset, Digest: e.Register.Digest, ID: op.ID(), Stamp: op.Stamp}
 	}
@@ -62,9 +62,8 @@ func (f *Fold) Take(s *wire.FeedBatch, first bool) (problems []string) {
 	return problems
 }
 
-// Difference returns one register that two folds do not hold alike, "" if they
-// are equal.
-func (f *Fold) Difference(g *Fold) string {
+// Difference describes one register in which two replicas differ. It returns "" if they are equal.
+func (f *Replica) Difference(g *Replica) string {
 	for key, v := range f.Registers {
 		if w, ok := g.Registers[key]; !ok {
 			return fmt.Sprintf("%s (%s at offset %d) is missing", key, v.ID, v.Offset)
@@ -74,7 +73,7 @@ func (f *Fold) Difference(g *Fold) string {
 	}
 	for key, w := range g.Registers {
 		if _, ok := f.Registers[key]; !ok {
-			return fmt.Sprintf("%s (%s at offset %d) is too much", key, w.ID, w.Offset)
+			return fmt.Sprintf("%s (%s at offset %d) is unexpected", key, w.ID, w.Offset)
 		}
 	}
 	return ""

@@ -9,11 +9,11 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// blocks of a disk without a limit, as statfs tells them.
+// blocks is the free space that statfs reports for a disk without a limit.
 const blocks = 1 << 20
 
-// raw answers the kernel. What it does not implement, the kernel hears of as
-// ENOSYS and does itself (locks) or without.
+// raw serves FUSE requests. The others return ENOSYS, and the kernel either emulates them (locks)
+// or does without.
 type raw struct {
 	fuse.RawFileSystem
 	disk *FS
@@ -21,7 +21,7 @@ type raw struct {
 
 func (r *raw) String() string { return "crash" }
 
-// node returns an inode that the kernel knows. Caller holds mu.
+// node returns an inode that the kernel has a reference to. The caller holds mu.
 func (r *raw) node(id uint64) *inode { return r.disk.inodes[id] }
 
 func (n *inode) attr(out *fuse.Attr) {
@@ -38,8 +38,8 @@ func (n *inode) attr(out *fuse.Attr) {
 	out.SetTimes(&n.changed, &n.changed, &n.changed)
 }
 
-// enter tells the kernel of an inode and counts its reference.
-func (r *raw) enter(n *inode, out *fuse.EntryOut) {
+// fillEntry describes an inode to the kernel and counts the new reference.
+func (r *raw) fillEntry(n *inode, out *fuse.EntryOut) {
 	n.lookups++
 	out.NodeId = n.id
 	out.SetEntryTimeout(time.Hour)
@@ -55,7 +55,7 @@ func (r *raw) Lookup(_ <-chan struct{}, header *fuse.InHeader, name string, out 
 	if !ok {
 		return fuse.ENOENT
 	}
-	r.enter(r.node(id), out)
+	r.fillEntry(r.node(id), out)
 	return fuse.OK
 }
 
@@ -102,12 +102,12 @@ func (r *raw) make(dir uint64, name string, isDir bool, mode uint32, out *fuse.E
 	if _, ok := d.entries[name]; ok {
 		return fuse.Status(syscall.EEXIST)
 	}
-	r.disk.last++
-	n := newInode(r.disk.last, isDir, mode&0o7777)
+	r.disk.lastID++
+	n := newInode(r.disk.lastID, isDir, mode&0o7777)
 	r.disk.inodes[n.id] = n
 	d.entries[name] = n.id
-	r.disk.journal = append(r.disk.journal, change{added: place{dir, name}, id: n.id})
-	r.enter(n, out)
+	r.disk.journal = append(r.disk.journal, change{added: dirEntry{dir, name}, id: n.id})
+	r.fillEntry(n, out)
 	return fuse.OK
 }
 
@@ -147,7 +147,7 @@ func (r *raw) remove(dir uint64, name string) fuse.Status {
 		return fuse.Status(syscall.ENOTEMPTY)
 	}
 	delete(d.entries, name)
-	r.disk.journal = append(r.disk.journal, change{removed: place{dir, name}})
+	r.disk.journal = append(r.disk.journal, change{removed: dirEntry{dir, name}})
 	return fuse.OK
 }
 
@@ -165,7 +165,7 @@ func (r *raw) Rename(_ <-chan struct{}, in *fuse.RenameIn, from, to string) fuse
 	}
 	delete(source.entries, from)
 	target.entries[to] = id
-	r.disk.journal = append(r.disk.journal, change{removed: place{in.NodeId, from}, added: place{in.Newdir, to}, id: id})
+	r.disk.journal = append(r.disk.journal, change{removed: dirEntry{in.NodeId, from}, added: dirEntry{in.Newdir, to}, id: id})
 	return fuse.OK
 }
 
@@ -188,7 +188,7 @@ func (r *raw) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (uint32, f
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
 	n := r.node(in.NodeId)
-	if !r.disk.room(n.missing(int64(in.Offset), int64(len(data)))) {
+	if !r.disk.hasRoom(n.missing(int64(in.Offset), int64(len(data)))) {
 		return 0, fuse.Status(syscall.ENOSPC)
 	}
 	n.write(int64(in.Offset), data)
@@ -204,7 +204,7 @@ func (r *raw) Fallocate(_ <-chan struct{}, in *fuse.FallocateIn) fuse.Status {
 	switch {
 	case in.Mode&^keepSize != 0:
 		return fuse.ENOTSUP
-	case !r.disk.room(n.missing(off, size)):
+	case !r.disk.hasRoom(n.missing(off, size)):
 		return fuse.Status(syscall.ENOSPC)
 	}
 	for i := off / pageBytes; i*pageBytes < off+size; i++ {
@@ -218,7 +218,7 @@ func (r *raw) Fallocate(_ <-chan struct{}, in *fuse.FallocateIn) fuse.Status {
 	return fuse.OK
 }
 
-// Flush implements fuse.RawFileSystem: closing promises nothing.
+// Flush implements fuse.RawFileSystem. Closing a file makes nothing durable.
 func (r *raw) Flush(<-chan struct{}, *fuse.FlushIn) fuse.Status { return fuse.OK }
 
 // Fsync implements fuse.RawFileSystem.
@@ -248,7 +248,7 @@ func (r *raw) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
 	return fuse.OK
 }
 
-// wait lets a slow disk be slow, until it is not or the caller is killed.
+// wait sleeps for the sync delay, or until the delay changes or the request is canceled.
 func (f *FS) wait(cancel <-chan struct{}) {
 	f.mu.Lock()
 	delay, changed := f.delay, f.delayed
@@ -265,8 +265,7 @@ func (f *FS) wait(cancel <-chan struct{}) {
 	}
 }
 
-// ReadDir implements fuse.RawFileSystem. Names are listed in order, so that the
-// offset of a call is a place among them.
+// ReadDir implements fuse.RawFileSystem. Names are sorted, so that an offset is an index.
 func (r *raw) ReadDir(_ <-chan struct{}, in *fuse.ReadIn, out *fuse.DirEntryList) fuse.Status {
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()

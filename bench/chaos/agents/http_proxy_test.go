@@ -10,9 +10,7 @@ import (
 	"time"
 )
 
-// A door lets calls through, or does to them what its mood says; what a system
-// did while the answer was lost stays done.
-func TestDoor(t *testing.T) {
+func TestHTTPProxy(t *testing.T) {
 	var writes atomic.Int32
 	system := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
@@ -21,13 +19,13 @@ func TestDoor(t *testing.T) {
 		_, _ = io.WriteString(w, r.URL.Path)
 	}))
 	defer system.Close()
-	d, err := NewDoor(system.URL)
+	proxy, err := NewHTTPProxy(system.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer d.Close()
+	defer proxy.Close()
 	call := func(method string) (status int, ok bool) {
-		req, err := http.NewRequestWithContext(t.Context(), method, d.URL()+"/issues", strings.NewReader("x"))
+		req, err := http.NewRequestWithContext(t.Context(), method, proxy.URL()+"/issues", strings.NewReader("x"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -39,27 +37,27 @@ func TestDoor(t *testing.T) {
 		return resp.StatusCode, true
 	}
 	for _, c := range []struct {
-		mood       Mood
-		get, post  int // status, 0 for no answer
-		happens    int32
-		lostBefore int
+		mode      Mode
+		get, post int // status, or 0 for no response
+		writes    int32
+		dropped   int
 	}{
-		{Open, 200, 200, 1, 0},
-		{Forgetful, 200, 0, 1, 1},
-		{Busy, 429, 429, 0, 1},
-		{Broken, 503, 503, 0, 1},
-		{Shut, 0, 0, 0, 1},
+		{Forward, 200, 200, 1, 0},
+		{DropWriteResponses, 200, 0, 1, 1},
+		{Throttle, 429, 429, 0, 1},
+		{Unavailable, 503, 503, 0, 1},
+		{Unreachable, 0, 0, 0, 1},
 	} {
 		before := writes.Load()
-		d.Feel(c.mood)
+		proxy.SetMode(c.mode)
 		get, _ := call(http.MethodGet)
 		post, _ := call(http.MethodPost)
-		if get != c.get || post != c.post || writes.Load()-before != c.happens || d.Lost() != c.lostBefore {
-			t.Errorf("mood %d: GET %d, POST %d, %d writes happened, %d answers lost", c.mood, get, post, writes.Load()-before, d.Lost())
+		if get != c.get || post != c.post || writes.Load()-before != c.writes || proxy.Dropped() != c.dropped {
+			t.Errorf("mode %d: GET %d, POST %d, %d writes applied, %d responses dropped", c.mode, get, post, writes.Load()-before, proxy.Dropped())
 		}
 	}
-	d.Feel(Hanging)
-	time.AfterFunc(20*time.Millisecond, func() { d.Feel(Open) })
+	proxy.SetMode(Hang)
+	time.AfterFunc(20*time.Millisecond, func() { proxy.SetMode(Forward) })
 	if status, ok := call(http.MethodPost); !ok || status != 200 {
 		t.Errorf("after hanging: %d, %v", status, ok)
 	}

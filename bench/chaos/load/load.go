@@ -1,0 +1,80 @@
+// Package load generates the workload of the hub's chaos tests. Publishers send ops as an agent's
+// uplink does, repeating each until it has a final result, and subscribers follow the feeds. Both
+// record their traffic in a ledger. The workload is derived from a seed, but its timing is not
+// deterministic.
+package load
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// Peer is a node's name and its address for agents.
+type Peer struct {
+	Name    string
+	Address string
+}
+
+// idleTimeout is the time without a response or heartbeat after which a connection counts as dead.
+// It is an agent's 30 s, scaled to the test's faster heartbeat.
+const idleTimeout = 1500 * time.Millisecond
+
+// dial connects as an agent does. The caller closes the connection.
+func dial(tlsConfig *tls.Config, address string) (*grpc.ClientConn, error) {
+	options := append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(tlsConfig)))
+	return grpc.NewClient(address, options...)
+}
+
+// sleep waits for d or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+}
+
+// errIdleTimeout ends a session that receives nothing.
+var errIdleTimeout = errors.New("idle timeout")
+
+// watchIdle calls cancel if resetIdle is not called for idleTimeout.
+func watchIdle(cancel context.CancelCauseFunc) (resetIdle func(), stop func()) {
+	timer := time.AfterFunc(idleTimeout, func() { cancel(errIdleTimeout) })
+	return func() { timer.Reset(idleTimeout) }, func() { timer.Stop() }
+}
+
+// maxAttempts limits the retries of a check's request. Elections can happen even without faults.
+const maxAttempts = 400
+
+// temporary reports whether a request that failed with err can be retried.
+func temporary(err error) bool {
+	var e *wire.Error
+	return errors.As(err, &e) && e.Retryable() || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errIdleTimeout)
+}
+
+// handshake asks a node for the state of a pact and of the agent's authors.
+func handshake(ctx context.Context, tlsConfig *tls.Config, address string, pact crdt.Pact) (wire.HandshakeResponse, error) {
+	conn, err := dial(tlsConfig, address)
+	if err != nil {
+		return wire.HandshakeResponse{}, err
+	}
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
+	defer cancel()
+	return wire.NewClient(conn).Handshake(ctx, wire.HandshakeRequest{Software: "crash", Incarnation: 1, Pacts: []crdt.Pact{pact}})
+}
+
+// author returns the author for an agent's incarnation.
+func author(who identity.Agent, incarnation uint64) crdt.Author {
+	return crdt.Author{Site: who.Site, Agent: who.Name, Incarnation: incarnation}
+}

@@ -1,0 +1,265 @@
+// Package tcpproxy is a TCP proxy that injects network faults. As with real TCP, blocked data
+// arrives late and is not lost. Only a half-open connection loses data, and it never recovers.
+package tcpproxy
+
+import (
+	"errors"
+	"io"
+	"net"
+	"sync"
+	"time"
+)
+
+// Direction is a direction of traffic.
+type Direction int
+
+// The directions.
+const (
+	Upstream   Direction = iota // from the client to the target
+	Downstream                  // from the target to the client
+	directions
+)
+
+// Proxy forwards connections to a target address. It is safe for concurrent use.
+type Proxy struct {
+	listener net.Listener
+
+	mu      sync.Mutex
+	target  string
+	blocked [directions]bool
+	delay   time.Duration // of each chunk
+	rate    int           // bytes per second in each direction; 0 means no limit
+	changed chan struct{} // closed when a setting changes
+	pipes   map[*pipe]bool
+	closed  bool
+}
+
+// chunkBytes is the most that a connection forwards at once.
+const chunkBytes = 16 << 10
+
+// New listens on address, or on a loopback port if it is empty. The proxy closes all connections
+// until Connect sets a target.
+func New(address string) (*Proxy, error) {
+	if address == "" {
+		address = "127.0.0.1:0"
+	}
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	proxy := &Proxy{listener: l, changed: make(chan struct{}), pipes: map[*pipe]bool{}}
+	go proxy.accept()
+	return proxy, nil
+}
+
+// Address returns the address on which the proxy listens.
+func (proxy *Proxy) Address() string { return proxy.listener.Addr().String() }
+
+// Connect sets the target for new connections.
+func (proxy *Proxy) Connect(target string) { proxy.set(func() { proxy.target = target }) }
+
+// Block delays traffic in one direction until Heal. New connections wait too.
+func (proxy *Proxy) Block(w Direction) { proxy.set(func() { proxy.blocked[w] = true }) }
+
+// Slow delays all traffic and limits it to rate bytes per second; 0 means no limit.
+func (proxy *Proxy) Slow(delay time.Duration, rate int) {
+	proxy.set(func() { proxy.delay, proxy.rate = delay, rate })
+}
+
+// HalfOpen makes all existing connections silently discard their data, as if the peer had vanished,
+// and returns their number. New connections work.
+func (proxy *Proxy) HalfOpen() (n int) {
+	proxy.set(func() {
+		for p := range proxy.pipes {
+			p.dead = true
+			n++
+		}
+	})
+	return n
+}
+
+// Heal ends all faults and closes half-open connections.
+func (proxy *Proxy) Heal() {
+	proxy.set(func() {
+		proxy.blocked, proxy.delay, proxy.rate = [directions]bool{}, 0, 0
+		for p := range proxy.pipes {
+			if p.dead {
+				p.close()
+			}
+		}
+	})
+}
+
+// Close stops the proxy and closes its connections.
+func (proxy *Proxy) Close() error {
+	proxy.set(func() {
+		proxy.closed = true
+		for p := range proxy.pipes {
+			p.close()
+		}
+	})
+	return proxy.listener.Close()
+}
+
+func (proxy *Proxy) set(change func()) {
+	proxy.mu.Lock()
+	defer proxy.mu.Unlock()
+	change()
+	close(proxy.changed)
+	proxy.changed = make(chan struct{})
+}
+
+// pipe is one proxied connection.
+type pipe struct {
+	proxy          *Proxy
+	client, server net.Conn      // server is nil until the target is dialed
+	dead           bool          // half-open; guarded by proxy.mu
+	ended          chan struct{} // closed with the pipe
+	closedOnce     sync.Once
+}
+
+// close closes both connections. The caller holds proxy.mu.
+func (p *pipe) close() {
+	p.closedOnce.Do(func() {
+		close(p.ended)
+		p.client.Close()
+		if p.server != nil {
+			p.server.Close()
+		}
+	})
+}
+
+func (proxy *Proxy) accept() {
+	for {
+		client, err := proxy.listener.Accept()
+		if errors.Is(err, net.ErrClosed) {
+			return
+		}
+		if err != nil {
+			continue
+		}
+		p := &pipe{proxy: proxy, client: client, ended: make(chan struct{})}
+		proxy.mu.Lock()
+		if proxy.closed {
+			p.close()
+		} else {
+			proxy.pipes[p] = true
+			go p.run()
+		}
+		proxy.mu.Unlock()
+	}
+}
+
+func (p *pipe) run() {
+	defer func() {
+		p.proxy.mu.Lock()
+		defer p.proxy.mu.Unlock()
+		p.close()
+		delete(p.proxy.pipes, p)
+	}()
+	if !p.waitUnblocked(Upstream) || !p.waitUnblocked(Downstream) { // a TCP handshake needs both directions
+		return
+	}
+	p.proxy.mu.Lock()
+	target := p.proxy.target
+	p.proxy.mu.Unlock()
+	server, err := net.DialTimeout("tcp", target, 5*time.Second)
+	if err != nil {
+		return
+	}
+	p.proxy.mu.Lock()
+	p.server = server
+	select {
+	case <-p.ended:
+		server.Close()
+	default:
+	}
+	p.proxy.mu.Unlock()
+	var both sync.WaitGroup
+	both.Go(func() { p.forward(Upstream, p.client, server) })
+	both.Go(func() { p.forward(Downstream, server, p.client) })
+	both.Wait()
+}
+
+// forward copies data in one direction until either side closes.
+func (p *pipe) forward(w Direction, from, to net.Conn) {
+	buf := make([]byte, chunkBytes)
+	for {
+		n, err := from.Read(buf)
+		if n > 0 {
+			p.pace(n)
+			if p.waitUnblocked(w) && !p.isDead() {
+				if _, err := to.Write(buf[:n]); err != nil {
+					p.end()
+					return
+				}
+			}
+		}
+		if err != nil {
+			p.finish(to, err)
+			return
+		}
+	}
+}
+
+// finish propagates the end of one direction, unless the pipe is half-open.
+func (p *pipe) finish(to net.Conn, err error) {
+	if p.isDead() {
+		return
+	}
+	half, ok := to.(*net.TCPConn)
+	if errors.Is(err, io.EOF) && ok {
+		_ = half.CloseWrite() // the other side may already be closed
+		return
+	}
+	p.end()
+}
+
+func (p *pipe) end() {
+	p.proxy.mu.Lock()
+	defer p.proxy.mu.Unlock()
+	p.close()
+}
+
+func (p *pipe) isDead() bool {
+	p.proxy.mu.Lock()
+	defer p.proxy.mu.Unlock()
+	return p.dead
+}
+
+// waitUnblocked waits while a direction is blocked. It returns false if the pipe closes first.
+func (p *pipe) waitUnblocked(w Direction) bool {
+	for {
+		p.proxy.mu.Lock()
+		blocked, changed := p.proxy.blocked[w] && !p.dead, p.proxy.changed
+		p.proxy.mu.Unlock()
+		if !blocked {
+			return true
+		}
+		select {
+		case <-changed:
+		case <-p.ended:
+			return false
+		}
+	}
+}
+
+// pace waits for the delay and the transmission time of n bytes.
+func (p *pipe) pace(n int) {
+	p.proxy.mu.Lock()
+	wait, changed := p.proxy.delay, p.proxy.changed
+	if p.proxy.rate > 0 {
+		wait += time.Duration(n) * time.Second / time.Duration(p.proxy.rate)
+	}
+	p.proxy.mu.Unlock()
+	if wait == 0 {
+		return
+	}
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-changed:
+	case <-p.ended:
+	}
+}
