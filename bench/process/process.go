@@ -1,5 +1,5 @@
-// Package process runs the product's binary as tests do that kill it: each run
-// dies with the process that began it, and everything that it says is in a file.
+// Package process runs a binary for tests that kill, pause and restart it. The child dies with its
+// parent, and its output goes to a file.
 package process
 
 import (
@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// Process is one run of a binary. Safe for concurrent use.
+// Process is a started process. It is safe for concurrent use.
 type Process struct {
 	cmd  *exec.Cmd
 	done chan struct{}
-	err  error // after done
+	err  error // set before done is closed
 }
 
-// Start runs binary in dir and appends what it says to name.log there.
+// Start runs binary in dir and appends its output to name.log there.
 func Start(dir, name, binary string, args ...string) (*Process, error) {
 	log, err := os.OpenFile(filepath.Join(dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -40,7 +40,7 @@ func Start(dir, name, binary string, args ...string) (*Process, error) {
 	return p, nil
 }
 
-// Kill ends the process at once; one that ended before is no error.
+// Kill sends SIGKILL and waits for the process to exit. It returns nil if it has already exited.
 func (p *Process) Kill() error {
 	if err := p.cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
@@ -49,7 +49,7 @@ func (p *Process) Kill() error {
 	return nil
 }
 
-// Stop asks the process to end, and returns how it did.
+// Stop sends SIGTERM and returns the process's exit error. After grace it kills the process.
 func (p *Process) Stop(grace time.Duration) error {
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return err
@@ -62,14 +62,13 @@ func (p *Process) Stop(grace time.Duration) error {
 	}
 }
 
-// Pause stops the process from running, as an overloaded machine does, until
-// Resume. One that has ended is no error.
+// Pause suspends the process until Resume. It returns nil if the process has exited.
 func (p *Process) Pause() error { return p.signal(syscall.SIGSTOP) }
 
-// Resume lets a paused process go on.
+// Resume continues a paused process.
 func (p *Process) Resume() error { return p.signal(syscall.SIGCONT) }
 
-// Dump makes a Go process write the stacks of all its goroutines and end.
+// Dump makes a Go process print all goroutine stacks and exit.
 func (p *Process) Dump() error { return p.signal(syscall.SIGQUIT) }
 
 func (p *Process) signal(s syscall.Signal) error {
@@ -79,10 +78,10 @@ func (p *Process) signal(s syscall.Signal) error {
 	return nil
 }
 
-// Done is closed when the process has ended.
+// Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// ExitCode returns how the process ended: -1 by a signal, or while it runs.
+// ExitCode returns the exit code, or -1 if the process is running or was ended by a signal.
 func (p *Process) ExitCode() int {
 	select {
 	case <-p.done:

@@ -11,10 +11,10 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// scraped are labels that Prometheus itself adds to every series.
+// scraped are the labels that Prometheus adds to every series.
 var scraped = []string{"instance", "job"}
 
-// check reads one rule file and says what is wrong with it.
+// check returns the problems of one rule file.
 func check(text []byte, served map[string]metric) (problems []string) {
 	p := parser.NewParser(parser.Options{})
 	groups, errs := rulefmt.Parse(text, false, model.UTF8Validation, p, slog.New(slog.DiscardHandler))
@@ -27,7 +27,7 @@ func check(text []byte, served map[string]metric) (problems []string) {
 	for _, g := range groups.Groups {
 		for _, r := range g.Rules {
 			expr, err := p.ParseExpr(r.Expr)
-			if err != nil { // the file's own check lets none through
+			if err != nil { // rulefmt.Parse should have reported it
 				problems = append(problems, err.Error())
 				continue
 			}
@@ -39,14 +39,14 @@ func check(text []byte, served map[string]metric) (problems []string) {
 	return problems
 }
 
-// checkExpr says which metrics and labels of an expression no node serves.
+// checkExpr reports the metrics and labels in an expression that are not served.
 func checkExpr(expr parser.Expr, served map[string]metric) (problems []string) {
-	known, asked := slices.Clone(scraped), 0
+	known, selectors := slices.Clone(scraped), 0
 	var grouped []string
 	parser.Inspect(expr, func(n parser.Node, _ []parser.Node) error {
 		switch n := n.(type) {
 		case *parser.VectorSelector:
-			asked++
+			selectors++
 			labels, found := labelsOf(n.Name, served)
 			if !found {
 				problems = append(problems, n.Name+" is not in docs/metrics.md")
@@ -62,12 +62,12 @@ func checkExpr(expr parser.Expr, served map[string]metric) (problems []string) {
 		}
 		return nil
 	})
-	if asked == 0 {
-		problems = append(problems, "it asks for no metric")
+	if selectors == 0 {
+		problems = append(problems, "the expression uses no metric")
 	}
 	for _, label := range grouped {
 		if !slices.Contains(known, label) {
-			problems = append(problems, "no metric of it has the label "+label)
+			problems = append(problems, "none of its metrics has the label "+label)
 		}
 	}
 	return problems
@@ -82,13 +82,13 @@ func checkMatchers(s *parser.VectorSelector, known []string) (problems []string)
 	return problems
 }
 
-var ofHistogram = regexp.MustCompile(`_(bucket|count|sum)$`)
+var histogramSuffix = regexp.MustCompile(`_(bucket|count|sum)$`)
 
-// labelsOf returns the labels of a metric, or of the histogram that a series is of.
+// labelsOf returns the labels of a metric, or of a histogram's series.
 func labelsOf(name string, served map[string]metric) (labels []string, found bool) {
 	if m, found := served[name]; found {
 		return m.labels, true
 	}
-	m, found := served[ofHistogram.ReplaceAllString(name, "")]
+	m, found := served[histogramSuffix.ReplaceAllString(name, "")]
 	return append([]string{"le"}, m.labels...), found
 }

@@ -1,5 +1,5 @@
-// Package promrules reads the alert rules as Prometheus does. It is a module of
-// its own, so that Prometheus' parser does not come with the product.
+// Package promrules checks the alert rules with Prometheus' own parser. It is a separate module, so
+// that the product does not depend on Prometheus.
 package promrules
 
 import (
@@ -12,8 +12,7 @@ import (
 
 const root = "../../.."
 
-// Every rule file is one that Prometheus takes, every expression is PromQL, and
-// asks only for metrics that docs/metrics.md lists, with labels that they have.
+// Every rule file is valid, and uses only the metrics and labels listed in docs/metrics.md.
 func TestRules(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(root, "deploy", "prometheus", "*.rules.yaml"))
 	if err != nil || len(files) == 0 {
@@ -31,7 +30,6 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// What is wrong in a rule is found, and where.
 func TestBadRules(t *testing.T) {
 	served := map[string]metric{
 		"entente_lag_seconds":             {labels: []string{"pact"}},
@@ -46,8 +44,8 @@ func TestBadRules(t *testing.T) {
 		`maximum(entente_lag_seconds) > 1`:                                                 "unknown function",
 		`entente_lag_second > 1`:                                                           "entente_lag_second is not in docs/metrics.md",
 		`entente_lag_seconds{site="acme"} > 1`:                                             "entente_lag_seconds has no label site",
-		`sum by (site) (entente_lag_seconds) > 1`:                                          "no metric of it has the label site",
-		`vector(1) > 2`: "asks for no metric",
+		`sum by (site) (entente_lag_seconds) > 1`:                                          "none of its metrics has the label site",
+		`vector(1) > 2`: "uses no metric",
 	} {
 		rules := "groups:\n- name: g\n  rules:\n  - alert: A\n    expr: '" + expr + "'\n"
 		problems := check([]byte(rules), served)
@@ -56,7 +54,7 @@ func TestBadRules(t *testing.T) {
 		}
 	}
 	if problems := check([]byte("groups:\n- name: g\n  rules:\n  - alert: A\n    expr: up\n    when: 1m\n"), served); len(problems) == 0 {
-		t.Error("an unknown key is taken")
+		t.Error("an unknown key was accepted")
 	}
 }
 
@@ -65,7 +63,7 @@ type metric struct{ labels []string }
 
 var row = regexp.MustCompile("(?m)^\\| `(entente_[a-z_]+)` \\| ([a-z_, ]*) \\|")
 
-// page reads docs/metrics.md.
+// page returns the metrics in docs/metrics.md by name.
 func page(t *testing.T) map[string]metric {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "docs", "metrics.md"))
@@ -77,7 +75,7 @@ func page(t *testing.T) map[string]metric {
 		served[m[1]] = metric{strings.FieldsFunc(m[2], func(r rune) bool { return r == ',' || r == ' ' })}
 	}
 	if len(served) < 20 {
-		t.Fatalf("docs/metrics.md has %d metrics that could be read", len(served))
+		t.Fatalf("parsed only %d metrics from docs/metrics.md", len(served))
 	}
 	return served
 }

@@ -6,8 +6,7 @@ import (
 	"slices"
 )
 
-// CheckDeclarations reports init functions, exported names without a comment,
-// and packages without one.
+// CheckDeclarations reports init functions, and exported names and packages without a comment.
 func CheckDeclarations(t *Tree) []Finding {
 	var out []Finding
 	documented := map[string]bool{}
@@ -21,40 +20,40 @@ func CheckDeclarations(t *Tree) []Finding {
 			first[f.Dir] = f
 		}
 		for _, d := range f.AST.Decls {
-			out = append(out, declaration(f, d)...)
+			out = append(out, checkDeclaration(f, d)...)
 		}
 	}
 	for dir, f := range first {
 		if !documented[dir] {
-			out = append(out, Finding{Where: f.Path, Rule: "comment", What: "package " + f.AST.Name.Name + " has no comment"})
+			out = append(out, Finding{Pos: f.Path, Rule: "comment", Message: "package " + f.AST.Name.Name + " has no comment"})
 		}
 	}
 	return out
 }
 
-func declaration(f *File, d ast.Decl) []Finding {
+func checkDeclaration(f *File, d ast.Decl) []Finding {
 	var out []Finding
-	bare := func(n ast.Node, name string) {
-		out = append(out, Finding{Where: f.at(n), Rule: "comment", What: name + " is exported and has no comment"})
+	undocumented := func(n ast.Node, name string) {
+		out = append(out, Finding{Pos: f.position(n), Rule: "comment", Message: name + " is exported and has no comment"})
 	}
 	switch d := d.(type) {
 	case *ast.FuncDecl:
 		if d.Recv == nil && d.Name.Name == "init" {
-			out = append(out, Finding{Where: f.at(d), Rule: "init", What: "no init functions"})
+			out = append(out, Finding{Pos: f.position(d), Rule: "init", Message: "no init functions"})
 		}
-		if !commented(f, d) && d.Name.IsExported() && exportedReceiver(d) && !selfEvident(d) {
-			bare(d, d.Name.Name)
+		if !hasComment(f, d) && d.Name.IsExported() && (d.Recv == nil || ast.IsExported(receiverName(d))) && !isStandardMethod(d) {
+			undocumented(d, d.Name.Name)
 		}
 	case *ast.GenDecl:
 		for _, spec := range d.Specs {
 			switch s := spec.(type) {
 			case *ast.TypeSpec:
 				if s.Name.IsExported() && d.Doc == nil && s.Doc == nil {
-					bare(s, s.Name.Name)
+					undocumented(s, s.Name.Name)
 				}
 			case *ast.ValueSpec:
 				if i := slices.IndexFunc(s.Names, (*ast.Ident).IsExported); i >= 0 && d.Doc == nil && s.Doc == nil && s.Comment == nil && d.Tok != token.IMPORT {
-					bare(s, s.Names[i].Name)
+					undocumented(s, s.Names[i].Name)
 				}
 			}
 		}
@@ -62,35 +61,14 @@ func declaration(f *File, d ast.Decl) []Finding {
 	return out
 }
 
-// commented functions have a comment above, or behind if they take one line.
-func commented(f *File, d *ast.FuncDecl) bool {
+// hasComment reports whether a function has a doc comment, or a trailing comment on its only line.
+func hasComment(f *File, d *ast.FuncDecl) bool {
 	return d.Doc != nil || slices.ContainsFunc(f.AST.Comments, func(c *ast.CommentGroup) bool {
-		return c.Pos() > d.End() && f.at(c) == f.at(d)
+		return c.Pos() > d.End() && f.position(c) == f.position(d)
 	})
 }
 
-// selfEvident methods say with their names what they are.
-func selfEvident(d *ast.FuncDecl) bool {
+// isStandardMethod reports whether d is a well-known method that needs no comment.
+func isStandardMethod(d *ast.FuncDecl) bool {
 	return d.Recv != nil && slices.Contains([]string{"String", "GoString", "Error", "Unwrap", "Is"}, d.Name.Name)
-}
-
-func exportedReceiver(d *ast.FuncDecl) bool {
-	if d.Recv == nil {
-		return true
-	}
-	typ := d.Recv.List[0].Type
-	for {
-		switch x := typ.(type) {
-		case *ast.StarExpr:
-			typ = x.X
-		case *ast.IndexExpr:
-			typ = x.X
-		case *ast.IndexListExpr:
-			typ = x.X
-		case *ast.Ident:
-			return x.IsExported()
-		default:
-			return true
-		}
-	}
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// example is a tree of one file, and what a rule finds in it: a part of each
-// finding, sorted.
+// example is a tree with one file. want has a substring of each expected finding, sorted by
+// message.
 type example struct {
 	rule, file, src string
 	want            []string
@@ -33,10 +33,10 @@ func importExamples() map[string]example {
 		"crdt imports std":          {"imports", "crdt/x.go", importing("", "crypto/sha256"), nil},
 		"state imports store":       {"imports", "hub/state/x.go", importing("", module("hub/store")), []string{"hub/state may not import hub/store"}},
 		"store imports state":       {"imports", "hub/store/x.go", importing("", module("hub/state")), nil},
-		"generated types in hub":    {"imports", "hub/rpc/x.go", importing("", module("proto/entente/sync/v1")), []string{"belongs to proto/entente, proto/wire"}},
-		"generated types in a test": {"imports", "hub/rpc/x_test.go", importing("", module("proto/entente/sync/v1")), []string{"belongs to"}},
-		"raft outside replica":      {"imports", "hub/state/x.go", importing("", "github.com/hashicorp/raft"), []string{"belongs to hub/replica"}},
-		"testing in a product":      {"imports", "hub/state/x.go", importing("", "testing"), []string{"belongs to"}},
+		"generated types in hub":    {"imports", "hub/rpc/x.go", importing("", module("proto/entente/sync/v1")), []string{"may only be imported by proto/entente, proto/wire"}},
+		"generated types in a test": {"imports", "hub/rpc/x_test.go", importing("", module("proto/entente/sync/v1")), []string{"may only be imported by"}},
+		"raft outside replica":      {"imports", "hub/state/x.go", importing("", "github.com/hashicorp/raft"), []string{"may only be imported by hub/replica"}},
+		"testing in a product":      {"imports", "hub/state/x.go", importing("", "testing"), []string{"may only be imported by"}},
 		"dot import":                {"imports", "hub/state/x.go", importing(". ", "strings"), []string{"dot import"}},
 		"unknown area":              {"imports", "misc/x.go", importing("", module("crdt")), []string{"misc may not import crdt"}},
 	}
@@ -74,6 +74,9 @@ func textExamples() map[string]example {
 		"unknown reason": {"reasons", "hub/x.go", "package p\nconst ReasonOdd = \"odd.one\"\n", []string{"odd.one"}},
 		"known reason":   {"reasons", "hub/x.go", "package p\nconst ReasonGap Reason = \"seq.gap\"\n", nil},
 
-		"dead data": {"testdata", "hub/testdata/old.bin", "", []string{"nothing reads it"}},
+		"60 methods": {"methods", "hub/x.go", "package p\n" + strings.Repeat("func (*T[E]) _() {}\n", 60), nil},
+		"61 methods": {"methods", "hub/x.go", "package p\nfunc (T) _() {}\n" + strings.Repeat("func (*T) _() {}\n", 60), []string{"hub.T has more than 60"}},
+
+		"dead data": {"testdata", "hub/testdata/old.bin", "", []string{"is not used by any test"}},
 	}
 }

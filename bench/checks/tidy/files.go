@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// DesignRoots each explain themselves in a DESIGN.md beside the code.
+// DesignRoots returns the directories that must have a DESIGN.md.
 func DesignRoots() []string { return []string{"agent", "crdt", "hub"} }
 
 // CheckDesign reports roots without DESIGN.md.
@@ -17,14 +17,14 @@ func CheckDesign(t *Tree) []Finding {
 	var out []Finding
 	for _, root := range DesignRoots() {
 		if p := root + "/DESIGN.md"; !slices.Contains(t.Paths, p) {
-			out = append(out, Finding{Where: p, Rule: "design", What: "is missing"})
+			out = append(out, Finding{Pos: p, Rule: "design", Message: "is missing"})
 		}
 	}
 	return out
 }
 
-// Pins are modules that must have exactly this version: others of them lose
-// data or do not build together (see docs/dependencies.md).
+// Pins returns the modules that must have an exact version, because other versions lose data or do
+// not build together. See docs/dependencies.md.
 func Pins() map[string]string {
 	return map[string]string{
 		"github.com/hashicorp/raft":       "v1.7.3",
@@ -34,8 +34,8 @@ func Pins() map[string]string {
 	}
 }
 
-// CheckPins reports a go.mod with other versions, or with a replace, which would
-// break go install of the product.
+// CheckPins reports versions in go.mod that differ from Pins, and replace directives, which would
+// break go install.
 func CheckPins(t *Tree) ([]Finding, error) {
 	text, err := fs.ReadFile(t.fsys, "go.mod")
 	if err != nil {
@@ -47,7 +47,7 @@ func CheckPins(t *Tree) ([]Finding, error) {
 		line, _, _ = strings.Cut(line, "//")
 		words := strings.Fields(strings.TrimPrefix(strings.TrimSpace(line), "require "))
 		if len(words) > 0 && words[0] == "replace" || slices.Contains(words, "=>") {
-			out = append(out, Finding{Where: "go.mod", Rule: "pin", What: "has a replace"})
+			out = append(out, Finding{Pos: "go.mod", Rule: "pin", Message: "has a replace directive"})
 		}
 		if len(words) == 2 {
 			found[words[0]] = words[1]
@@ -55,15 +55,15 @@ func CheckPins(t *Tree) ([]Finding, error) {
 	}
 	for module, want := range Pins() {
 		if found[module] != want {
-			out = append(out, Finding{Where: "go.mod", Rule: "pin", What: module + " is " + strconv.Quote(found[module]) + ", want " + want})
+			out = append(out, Finding{Pos: "go.mod", Rule: "pin", Message: module + " is " + strconv.Quote(found[module]) + ", want " + want})
 		}
 	}
 	return out, nil
 }
 
-// CheckTestData reports files below a testdata directory that no test of the
-// package beside it, or below that, mentions: by a part of its path, a pattern
-// that matches it, or the test's own name.
+// CheckTestData reports unused files in testdata directories. A file counts as used if Go code in
+// the parent directory or below contains a part of its path, a matching pattern, or a test of that
+// name.
 func CheckTestData(t *Tree) []Finding {
 	var out []Finding
 	for _, p := range t.Paths {
@@ -73,7 +73,7 @@ func CheckTestData(t *Tree) []Finding {
 		}
 		used := slices.ContainsFunc(t.Files, func(f *File) bool { return within(f.Dir, owner) && mentions(f, rest) })
 		if !used {
-			out = append(out, Finding{Where: p, Rule: "testdata", What: "nothing reads it"})
+			out = append(out, Finding{Pos: p, Rule: "testdata", Message: "is not used by any test"})
 		}
 	}
 	return out
@@ -88,19 +88,19 @@ func mentions(f *File, rest string) bool {
 			return false
 		case *ast.BasicLit:
 			if text, err := strconv.Unquote(n.Value); err == nil {
-				found = found || slices.ContainsFunc(strings.Split(text, "/"), func(part string) bool { return names(part, elements) })
+				found = found || slices.ContainsFunc(strings.Split(text, "/"), func(part string) bool { return matchesElement(part, elements) })
 			}
 		case *ast.FuncDecl:
-			found = found || f.Test && n.Recv == nil && names(n.Name.Name, elements)
+			found = found || f.Test && n.Recv == nil && matchesElement(n.Name.Name, elements)
 		}
 		return !found
 	})
 	return found
 }
 
-// names reports whether part, of at least three letters and more than an
-// extension, is in one of the elements or a pattern for it.
-func names(part string, elements []string) bool {
+// matchesElement reports whether part is a substring of a path element or a pattern that matches
+// one. Extensions and parts shorter than three bytes never match.
+func matchesElement(part string, elements []string) bool {
 	if len(part) < 3 || part[0] == '.' || part == "testdata" {
 		return false
 	}

@@ -5,14 +5,13 @@ import (
 	"strings"
 )
 
-// Area is a top-level part of the tree and what it may import besides itself.
+// Area is a top-level directory and the directories outside it that it may import.
 type Area struct {
-	Dir   string
-	Below []string
+	Dir       string
+	MayImport []string
 }
 
-// Areas is the direction of imports: downward only. An import of the module
-// that no row allows is a finding, and so is a directory that no row names.
+// Areas returns the allowed imports between top-level directories. All others are findings.
 func Areas() []Area {
 	return []Area{
 		{"crdt", nil},
@@ -26,8 +25,8 @@ func Areas() []Area {
 	}
 }
 
-// Layers orders packages within an area: each may import only those that stand
-// before it, and packages below itself. Packages that are not listed are free.
+// Layers returns ordered lists of packages. A package may not import a later one of its list,
+// except its own subpackages. Unlisted packages are not restricted.
 func Layers() [][]string {
 	return [][]string{
 		{
@@ -56,16 +55,16 @@ func Layers() [][]string {
 	}
 }
 
-// Home says which directories alone may import a package or what is below it.
-type Home struct {
+// Restriction lists the only directories that may import a package or its subpackages.
+type Restriction struct {
 	Import string
 	Dirs   []string
 }
 
-// Homes keeps each dependency in one place. Tests, and packages for tests, whose
-// names end in "test", are bound only by the first two rows.
-func Homes() []Home {
-	return []Home{
+// Restrictions confines each dependency to a few directories. Only the first two rows apply to
+// tests and to packages whose names end in "test".
+func Restrictions() []Restriction {
+	return []Restriction{
 		{Module + "/proto/entente/sync", []string{"proto/entente", "proto/wire"}},
 		{Module + "/bench", []string{"bench"}},
 		{Module + "/proto/entente/agent", []string{"proto/entente", "agent/store", "agent/core", "agent/notes", "agent/driver/mirror"}},
@@ -93,36 +92,36 @@ func Homes() []Home {
 	}
 }
 
-const homesForTests = 2
+const restrictionsForTests = 2
 
-// CheckImports reports imports that run upward, sideways or out of their home.
+// CheckImports reports imports that violate Areas, Layers or Restrictions.
 func CheckImports(t *Tree) []Finding {
 	var out []Finding
 	for _, f := range t.Files {
 		for imported, name := range f.imports() {
-			find := func(rule, what string) {
-				out = append(out, Finding{Where: f.Path, Rule: rule, What: what})
+			find := func(rule, message string) {
+				out = append(out, Finding{Pos: f.Path, Rule: rule, Message: message})
 			}
 			if name == "." {
 				find("import", "dot import of "+imported)
 			}
-			homes := Homes()
+			restrictions := Restrictions()
 			if f.Test || strings.HasSuffix(f.Dir, "test") {
-				homes = homes[:homesForTests]
+				restrictions = restrictions[:restrictionsForTests]
 			}
-			for _, h := range homes {
-				if within(imported, h.Import) && !withinAny(f.Dir, h.Dirs) {
-					find("home", imported+" belongs to "+strings.Join(h.Dirs, ", "))
+			for _, r := range restrictions {
+				if within(imported, r.Import) && !withinAny(f.Dir, r.Dirs) {
+					find("restriction", imported+" may only be imported by "+strings.Join(r.Dirs, ", "))
 				}
 			}
-			dir, ours := strings.CutPrefix(imported, Module+"/")
+			dir, inModule := strings.CutPrefix(imported, Module+"/")
 			switch {
-			case ours && !areaAllows(f.Dir, dir):
+			case inModule && !areaAllows(f.Dir, dir):
 				find("direction", f.Dir+" may not import "+dir)
-			case ours && !f.Test && !layersAllow(f.Dir, dir):
+			case inModule && !f.Test && !layersAllow(f.Dir, dir):
 				find("layer", f.Dir+" may not import "+dir)
-			case !ours && within(f.Dir, "crdt") && !f.Test && strings.Contains(firstElement(imported), ".") && f.Dir != "crdt/crdttest":
-				find("crdt", "imports the standard library only, not "+imported)
+			case !inModule && within(f.Dir, "crdt") && !f.Test && strings.Contains(firstElement(imported), ".") && f.Dir != "crdt/crdttest":
+				find("crdt", "may import the standard library only, not "+imported)
 			}
 		}
 	}
@@ -133,7 +132,7 @@ func CheckImports(t *Tree) []Finding {
 func areaAllows(from, to string) bool {
 	for _, a := range Areas() {
 		if within(from, a.Dir) {
-			return within(to, a.Dir) || withinAny(to, a.Below)
+			return within(to, a.Dir) || withinAny(to, a.MayImport)
 		}
 	}
 	return false

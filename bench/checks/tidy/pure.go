@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// PurePackages have no clock, randomness, goroutine, I/O or log: what they do
-// follows from their arguments alone.
+// PurePackages returns the package trees that must be deterministic: no clock, randomness,
+// goroutines, I/O or logging.
 func PurePackages() []string {
 	return []string{
 		"crdt", "proto/pact", "proto/identity",
@@ -16,12 +16,12 @@ func PurePackages() []string {
 	}
 }
 
-// impureBelow stand below a pure package without being part of it.
-func impureBelow() []string {
+// impureExceptions returns the packages within those trees that are exempt.
+func impureExceptions() []string {
 	return []string{"crdt/crdttest", "agent/pactfile", "proto/identity/authority"}
 }
 
-// impureImports may not occur in a pure package.
+// impureImports returns the imports that pure packages must not have.
 func impureImports() []string {
 	return []string{
 		"os", "os/exec", "os/signal", "io/ioutil", "net", "net/http", "net/rpc", "syscall", "unsafe",
@@ -30,7 +30,7 @@ func impureImports() []string {
 	}
 }
 
-// impureCalls names functions of packages that are otherwise allowed.
+// impureCalls returns the forbidden functions of packages that are otherwise allowed.
 func impureCalls() map[string][]string {
 	return map[string][]string{
 		"time":    {"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker"},
@@ -39,15 +39,16 @@ func impureCalls() map[string][]string {
 	}
 }
 
-// CheckPure reports what a pure package may not do. Its tests may.
+// CheckPure reports forbidden imports, functions and go statements in pure packages, except in
+// tests.
 func CheckPure(t *Tree) []Finding {
 	var out []Finding
 	for _, f := range t.Files {
-		if !withinAny(f.Dir, PurePackages()) || f.Test || withinAny(f.Dir, impureBelow()) {
+		if !withinAny(f.Dir, PurePackages()) || f.Test || withinAny(f.Dir, impureExceptions()) {
 			continue
 		}
-		find := func(n ast.Node, what string) {
-			out = append(out, Finding{Where: f.at(n), Rule: "pure", What: what})
+		find := func(n ast.Node, message string) {
+			out = append(out, Finding{Pos: f.position(n), Rule: "pure", Message: message})
 		}
 		imports := f.imports()
 		for _, spec := range f.AST.Imports {
@@ -60,7 +61,7 @@ func CheckPure(t *Tree) []Finding {
 			case *ast.GoStmt:
 				find(n, "starts a goroutine")
 			case *ast.SelectorExpr:
-				if called := impure(n, imports); called != "" {
+				if called := forbiddenFunc(n, imports); called != "" {
 					find(n, "uses "+called)
 				}
 			}
@@ -70,10 +71,10 @@ func CheckPure(t *Tree) []Finding {
 	return out
 }
 
-// impure names the forbidden function that n stands for, called or not.
-func impure(n *ast.SelectorExpr, imports map[string]string) string {
+// forbiddenFunc returns the name of the forbidden function that n refers to, or "".
+func forbiddenFunc(n *ast.SelectorExpr, imports map[string]string) string {
 	x, ok := n.X.(*ast.Ident)
-	if !ok || x.Obj != nil { // x.Obj: a local name, not a package
+	if !ok || x.Obj != nil { // x.Obj is set for a local name, not for a package
 		return ""
 	}
 	for pkg, names := range impureCalls() {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// CheckReasons reports constants of hub and proto whose names begin with Reason
-// and whose text is not in the table of reasons: agents could not tell what to do.
+// CheckReasons reports Reason constants in hub and proto that are missing from the table of
+// reasons, which agents need to handle them.
 func CheckReasons(t *Tree, known func(code string) bool) []Finding {
 	var out []Finding
 	for _, f := range t.Files {
@@ -26,7 +26,7 @@ func CheckReasons(t *Tree, known func(code string) bool) []Finding {
 					continue
 				}
 				if code, err := strconv.Unquote(lit.Value); err == nil && !known(code) {
-					out = append(out, Finding{Where: f.at(spec), Rule: "reason", What: code + " is not in the table of package wire"})
+					out = append(out, Finding{Pos: f.position(spec), Rule: "reason", Message: code + " is not in the table of package wire"})
 				}
 			}
 			return true

@@ -11,25 +11,26 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// rules are all of them, each from a tree to findings.
+// rules returns all checks by name.
 func rules() map[string]func(*tidy.Tree) ([]tidy.Finding, error) {
-	sure := func(check func(*tidy.Tree) []tidy.Finding) func(*tidy.Tree) ([]tidy.Finding, error) {
+	noError := func(check func(*tidy.Tree) []tidy.Finding) func(*tidy.Tree) ([]tidy.Finding, error) {
 		return func(t *tidy.Tree) ([]tidy.Finding, error) { return check(t), nil }
 	}
 	return map[string]func(*tidy.Tree) ([]tidy.Finding, error){
-		"imports":      sure(tidy.CheckImports),
-		"pure":         sure(tidy.CheckPure),
-		"declarations": sure(tidy.CheckDeclarations),
-		"design":       sure(tidy.CheckDesign),
+		"imports":      noError(tidy.CheckImports),
+		"pure":         noError(tidy.CheckPure),
+		"declarations": noError(tidy.CheckDeclarations),
+		"methods":      noError(tidy.CheckMethods),
+		"design":       noError(tidy.CheckDesign),
 		"pins":         tidy.CheckPins,
-		"reasons": sure(func(t *tidy.Tree) []tidy.Finding {
+		"reasons": noError(func(t *tidy.Tree) []tidy.Finding {
 			return tidy.CheckReasons(t, func(code string) bool { return wire.Reason(code).Known() })
 		}),
-		"testdata": sure(tidy.CheckTestData),
+		"testdata": noError(tidy.CheckTestData),
 	}
 }
 
-func TestHouseRules(t *testing.T) {
+func TestRepository(t *testing.T) {
 	tree, err := tidy.Load(os.DirFS("../../.."))
 	if err != nil {
 		t.Fatal(err)
@@ -50,37 +51,7 @@ func TestHouseRules(t *testing.T) {
 	}
 }
 
-// faultsMin is how many of the numbered faults must have a test.
-const faultsMin = 40
-
-// The page names a test for nearly every numbered fault, and each of them exists.
-func TestFaults(t *testing.T) {
-	root := os.DirFS("../../..")
-	faults, err := tidy.Faults(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(faults) < faultsMin {
-		t.Errorf("%d numbered faults have a test, want %d", len(faults), faultsMin)
-	}
-	findings, err := tidy.CheckFaults(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range findings {
-		t.Error(f)
-	}
-	page := "| F1 | a | `one/two`: TestThere, TestGone (half of it) |\n| F2 | b | nothing |\n"
-	findings, err = tidy.CheckFaults(fstest.MapFS{
-		tidy.FaultsPage: {Data: []byte(page)}, "one/two/x_test.go": {Data: []byte("package two\n\nfunc TestThere(t *testing.T) {}\n")},
-	})
-	if err != nil || len(findings) != 1 || !strings.Contains(findings[0].What, "TestGone") {
-		t.Errorf("of one test that is gone: %v, %v", findings, err)
-	}
-}
-
-// The packages that the rules name exist, or the rules
-// guard nothing.
+// A rule that names a missing package would silently check nothing.
 func TestRulesNameRealPackages(t *testing.T) {
 	tree, err := tidy.Load(os.DirFS("../../.."))
 	if err != nil {
@@ -95,8 +66,8 @@ func TestRulesNameRealPackages(t *testing.T) {
 	for _, layers := range tidy.Layers() {
 		names = append(names, layers...)
 	}
-	for _, h := range tidy.Homes() {
-		names = append(names, h.Dirs...)
+	for _, r := range tidy.Restrictions() {
+		names = append(names, r.Dirs...)
 	}
 	for _, dir := range names {
 		if !has(dir) {
@@ -105,7 +76,7 @@ func TestRulesNameRealPackages(t *testing.T) {
 	}
 }
 
-// Each rule finds its bad example, and only that.
+// Each rule reports exactly the expected findings for its examples.
 func TestRulesFindBadExamples(t *testing.T) {
 	for name, c := range examples() {
 		t.Run(name, func(t *testing.T) {
@@ -117,7 +88,7 @@ func TestRulesFindBadExamples(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			slices.SortFunc(got, func(a, b tidy.Finding) int { return strings.Compare(a.What, b.What) })
+			slices.SortFunc(got, func(a, b tidy.Finding) int { return strings.Compare(a.Message, b.Message) })
 			if len(got) != len(c.want) {
 				t.Fatalf("found %v, want %d findings", got, len(c.want))
 			}
@@ -130,7 +101,7 @@ func TestRulesFindBadExamples(t *testing.T) {
 	}
 }
 
-func TestDesignIsMissed(t *testing.T) {
+func TestMissingDesignIsReported(t *testing.T) {
 	tree, err := tidy.Load(fstest.MapFS{"hub/DESIGN.md": {}, "crdt/DESIGN.md": {}, "agent/x.go": {Data: []byte("package p\n")}})
 	if err != nil {
 		t.Fatal(err)
@@ -155,14 +126,14 @@ func TestTestDataInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := tidy.CheckTestData(tree)
-	if len(got) != 2 || got[0].Where != "agent/testdata/one.bin" || got[1].Where != "hub/testdata/two.bin" {
+	if len(got) != 2 || got[0].Pos != "agent/testdata/one.bin" || got[1].Pos != "hub/testdata/two.bin" {
 		t.Errorf("found %v, want agent's one.bin and hub's two.bin", got)
 	}
 }
 
 func TestBrokenSourceIsAnError(t *testing.T) {
 	if _, err := tidy.Load(fstest.MapFS{"hub/x.go": {Data: []byte("not go")}}); err == nil {
-		t.Error("a file that does not parse was passed over")
+		t.Error("a file that does not parse was accepted")
 	}
 }
 

@@ -14,14 +14,14 @@ import (
 // Module is the path of this module.
 const Module = "github.com/entente-sync/entente"
 
-// Finding is one broken rule.
+// Finding is one violation of a rule.
 type Finding struct {
-	Where string // path, or path:line
-	Rule  string
-	What  string
+	Pos     string // path, or path:line
+	Rule    string
+	Message string
 }
 
-func (f Finding) String() string { return f.Where + ": " + f.Rule + ": " + f.What }
+func (f Finding) String() string { return f.Pos + ": " + f.Rule + ": " + f.Message }
 
 // File is one Go file.
 type File struct {
@@ -33,12 +33,12 @@ type File struct {
 	fset      *token.FileSet
 }
 
-// at says where n stands.
-func (f *File) at(n ast.Node) string {
+// position returns the path and line of n.
+func (f *File) position(n ast.Node) string {
 	return f.Path + ":" + strconv.Itoa(f.fset.Position(n.Pos()).Line)
 }
 
-// imports returns the imported paths with the names that the file gives them.
+// imports returns the local name of each import, by path.
 func (f *File) imports() map[string]string {
 	out := make(map[string]string, len(f.AST.Imports))
 	for _, spec := range f.AST.Imports {
