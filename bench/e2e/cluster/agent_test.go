@@ -67,8 +67,8 @@ func TestWriteABinding(t *testing.T) {
 	)
 }
 
-// TestQuickstart runs docs/quickstart.md against the simulators, with their rate
-// limits, and does on their web pages what the page asks the reader to try.
+// TestQuickstart runs docs/quickstart.md against the simulators, with their rate limits. It also
+// makes the edits in their web pages that the guide suggests.
 func TestQuickstart(t *testing.T) {
 	t.Parallel()
 	const helpers = `
@@ -109,7 +109,7 @@ func runPage(t *testing.T, name string, ports []string, before map[string]string
 	must(t, err)
 	work := t.TempDir()
 	must(t, testbin.Install(ctx, root, filepath.Join(work, "entente")))
-	sockets, err := os.MkdirTemp("", "e-*") // their paths must be short
+	sockets, err := os.MkdirTemp("", "e-*") // socket paths must be short
 	must(t, err)
 	defer os.RemoveAll(sockets)
 	blocks := shellBlocks(string(page))

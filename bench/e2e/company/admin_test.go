@@ -49,12 +49,12 @@ fields:
   comments: {field: comments}
 `}
 
-// opener is a draft that has another word for what is to do.
+// openBinding is a candidate binding that maps todo to another local status.
 var opener = strings.Replace(rich.Binding, "todo: new", "todo: open", 1)
 
 type fields = map[string]value.Value
 
-// richPair starts acme on the rich terms, and globex on its own.
+// startRichPair starts acme with the options rich, and globex with opts.
 func richPair(t *testing.T, terms company.Terms) (acme, globex *company.Company) {
 	t.Helper()
 	c := hubtest.Start(t, 1, nil, nil)
@@ -77,7 +77,8 @@ func equal(t *testing.T, what string, got any, want string) {
 	}
 }
 
-// showing waits until the first ticket of each desk shows want, and its agent rests.
+// waitForFields waits until the first ticket of each company has the fields in want, and its agent
+// is idle.
 func showing(t *testing.T, want fields, all ...*company.Company) {
 	t.Helper()
 	for _, m := range all {
@@ -147,7 +148,7 @@ func TestFirstConnectionIsPlanned(t *testing.T) {
 	equal(t, "tickets and holds after", []int{len(acme.Titles()), int(globex.Status().Holds)}, "[3 1]")
 }
 
-// A replay finds the same differences in a system with a history and in one without.
+// A replay finds the same differences in a system with change history and in one without.
 func TestReplayComparesBindings(t *testing.T) {
 	forgetful, caps := rich, memory.All()
 	caps.History = false
@@ -169,7 +170,7 @@ func TestReplayComparesBindings(t *testing.T) {
 	}
 }
 
-// undo plans, does what was planned, and returns it.
+// undo previews an undo, applies it, and returns its changes as sorted "field:old>new" strings.
 func undo(t *testing.T, m *company.Company, req *adminv1.UndoEditsRequest) (out []string) {
 	t.Helper()
 	u, err := m.Admin().UndoEdits(t.Context(), req)
@@ -240,7 +241,7 @@ func TestLabelsCountersAndComments(t *testing.T) {
 	equal(t, "after the sale", asOf(t, acme, sold), "[comments:sold three labels:(removed) labels:sale stock:-3 in total stock:10 title:printer]")
 }
 
-// moment returns a time that parts what has happened from what will.
+// timeBoundary returns a time between all past and all future events.
 func moment(t *testing.T) time.Time {
 	t.Helper()
 	now := time.Now()
@@ -248,7 +249,7 @@ func moment(t *testing.T) time.Time {
 	return now
 }
 
-// asOf returns the first ticket as it was, but for its status.
+// asOf returns the fields of the first ticket at the given time, except its status.
 func asOf(t *testing.T, m *company.Company, at time.Time) (out []string) {
 	t.Helper()
 	trace, err := m.Admin().TraceRecord(t.Context(), &adminv1.TraceRecordRequest{Record: "1", AsOf: timestamppb.New(at)})

@@ -15,8 +15,8 @@ import (
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
-// An agent that knows one node, a follower, reaches the leader by what that node
-// tells it; and the next leader when that one dies.
+// An agent that is configured with only a follower's address is redirected to the leader, and to
+// the next leader when the first one dies.
 func TestAgentKnowsOneFollower(t *testing.T) {
 	c := hubtest.StartStable(t, 3, nil, func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = 2 * time.Second })
 	leader := c.Leader()
@@ -41,8 +41,8 @@ func TestAgentKnowsOneFollower(t *testing.T) {
 	globex.Settled()
 }
 
-// Every node is stopped and started again, the leader last, while both companies
-// open tickets. None is refused or lost, and none comes twice.
+// Each node is restarted, the leader last, while both companies create tickets. No ticket is
+// refused, lost or duplicated.
 func TestRollingRestartUnderAgents(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
 	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
@@ -64,7 +64,7 @@ func TestRollingRestartUnderAgents(t *testing.T) {
 	var refused []string
 	for _, n := range append(order, leader) {
 		open()
-		refused = append(refused, refusals(n)...) // they go with the process
+		refused = append(refused, refusals(n)...) // a restart resets the metrics
 		if err := n.Stop(); err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +92,7 @@ func TestRollingRestartUnderAgents(t *testing.T) {
 	company.Eventually(t, "one state on all nodes", func() bool { return held(c) != "" })
 }
 
-// refusals are the series of ops that a node has refused for good.
+// refusals returns a node's metric series of permanently refused ops.
 func refusals(n *hubtest.Node) (refused []string) {
 	w := httptest.NewRecorder()
 	n.Hub().Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))

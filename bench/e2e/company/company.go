@@ -1,6 +1,6 @@
-// Package company runs whole agents in this process, each beside a sandbox desk
-// and against a hub of package hubtest: over real connections, with certificates,
-// with stores on disk. It is for tests of what only hub and agents together show.
+// Package company runs complete agents in the test process, each with a sandbox ticket system,
+// against a hub from package hubtest. They use real connections, certificates and on-disk stores.
+// Use it to test behavior that involves both the hub and the agents.
 package company
 
 import (
@@ -57,34 +57,34 @@ fields:
   title: title
 `
 
-// Company is one agent and its desk. The desk outlives the agent's process.
+// Company is one agent and its ticket system. The system keeps its data when the agent stops.
 type Company struct {
 	Desk *sandbox.System
 
 	tb     testing.TB
 	config agent.Config
-	agent  *agent.Agent // nil while it is stopped
+	agent  *agent.Agent // nil while stopped
 	stop   context.CancelFunc
 	ended  chan error
 }
 
-// Start runs the agent of a member of the pact until the test ends. It knows the
-// hub at addresses; where the hub names another node, it dials that one too.
+// Start runs a site's agent with the default pact and binding until the test ends. The agent dials
+// addresses, and any other node that the hub redirects it to.
 func Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
 	tb.Helper()
 	return Terms{Pact: pactText, Binding: bindingText}.Start(tb, c, site, addresses...)
 }
 
-// Terms are what a company may have of its own.
+// Options customize a company.
 type Terms struct {
-	Pact, Binding string // their texts
+	Pact, Binding string // YAML source
 	Desk          sandbox.Config
-	Paused        bool // its agent begins so, the first time
+	Paused        bool // pause the agent at its first start
 	// Configure, if not nil, changes the agent's configuration before it starts.
 	Configure func(*agent.Config)
 }
 
-// Start is the package's Start, on these terms.
+// Start is like the function Start, with these options.
 func (t Terms) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
 	tb.Helper()
 	t.Desk.Name = "desk"
@@ -127,7 +127,7 @@ func agreement(tb testing.TB, text string) *pact.Pact {
 	return p
 }
 
-// Run starts an agent that is stopped, on its own store.
+// Run starts a stopped agent on its existing store.
 func (m *Company) Run() {
 	m.tb.Helper()
 	m.config.Metrics = prometheus.NewRegistry()
@@ -140,7 +140,7 @@ func (m *Company) Run() {
 	go func() { m.ended <- a.Run(ctx) }()
 }
 
-// Stop ends the agent as an operator does.
+// Stop shuts the agent down gracefully.
 func (m *Company) Stop() {
 	m.tb.Helper()
 	if m.agent == nil {
@@ -153,8 +153,7 @@ func (m *Company) Stop() {
 	m.agent = nil
 }
 
-// Copy returns a copy of an agent that is stopped, with its store as it is now, beside
-// the same desk. It runs when it is told to.
+// Copy clones a stopped agent and its store. The clone uses the same ticket system, and is stopped.
 func (m *Company) Copy() *Company {
 	m.tb.Helper()
 	c := &Company{Desk: m.Desk, tb: m.tb, config: m.config}
@@ -166,8 +165,7 @@ func (m *Company) Copy() *Company {
 	return c
 }
 
-// LoseDisk takes the store of an agent that is stopped away. Its recovery key is kept
-// elsewhere.
+// LoseDisk deletes the store of a stopped agent, but not its recovery key.
 func (m *Company) LoseDisk() {
 	m.tb.Helper()
 	if err := os.RemoveAll(m.config.Dir); err != nil {
@@ -175,7 +173,8 @@ func (m *Company) LoseDisk() {
 	}
 }
 
-// Ended reports whether the agent ended by itself, and why.
+// CheckExit reports whether the agent has exited on its own. If so, it closes the agent and returns
+// its error.
 func (m *Company) Ended() (ended bool, err error) {
 	select {
 	case err = <-m.ended:
@@ -187,14 +186,13 @@ func (m *Company) Ended() (ended bool, err error) {
 	return true, err
 }
 
-// TakeOver lets the next Run work though another copy has taken over.
+// TakeOver lets the agent run again after another copy has superseded it.
 func (m *Company) TakeOver() { m.config.TakeOver = true }
 
-// WaitMax bounds every wait: an agent that found no hub for a while looks again
-// after a quarter of a minute.
+// Timeout limits every wait. It allows for an agent's reconnect backoff of 15 seconds.
 const WaitMax = 2 * time.Minute
 
-// Eventually polls until ok, and fails the test after WaitMax.
+// Eventually polls until ok returns true, and fails the test after Timeout.
 func Eventually(tb testing.TB, what string, ok func() bool) {
 	tb.Helper()
 	for deadline := time.Now().Add(WaitMax); !ok(); time.Sleep(5 * time.Millisecond) {
@@ -204,7 +202,7 @@ func Eventually(tb testing.TB, what string, ok func() bool) {
 	}
 }
 
-// Status is what the agent says of itself.
+// Status returns the agent's status.
 func (m *Company) Status() *adminv1.AgentStatus {
 	m.tb.Helper()
 	s, err := m.agent.Admin().Status(context.Background())
@@ -214,7 +212,7 @@ func (m *Company) Status() *adminv1.AgentStatus {
 	return s
 }
 
-// Settled waits until the agent has sent and read everything.
+// WaitIdle waits until the agent is connected and has no pending work.
 func (m *Company) Settled() {
 	m.tb.Helper()
 	Eventually(m.tb, fmt.Sprintf("rest at %s", m.config.Site), func() bool {
@@ -224,13 +222,13 @@ func (m *Company) Settled() {
 	})
 }
 
-// Admin is what the command line can ask of the agent, while it runs.
+// Admin returns the admin API of the running agent.
 func (m *Company) Admin() *admin.API { return m.agent.Admin() }
 
-// Ticket opens one at the desk.
+// CreateTicket creates a ticket as a user.
 func (m *Company) Ticket(title string) { m.Desk.Create("ana", titled(title), time.Time{}) }
 
-// Retitle edits the ticket of one title.
+// Retitle changes the title of the ticket titled from.
 func (m *Company) Retitle(from, to string) {
 	m.tb.Helper()
 	if err := m.Desk.Edit("ana", m.ticket(from), titled(to), time.Time{}); err != nil {
@@ -240,7 +238,7 @@ func (m *Company) Retitle(from, to string) {
 
 func titled(s string) map[string]value.Value { return map[string]value.Value{"title": value.Text(s)} }
 
-// Titles counts the desk's tickets by title.
+// Titles counts the system's tickets by title.
 func (m *Company) Titles() map[string]int {
 	out := map[string]int{}
 	for _, key := range m.Desk.Keys() {
@@ -251,7 +249,7 @@ func (m *Company) Titles() map[string]int {
 	return out
 }
 
-// Attach adds a file to the ticket of one title.
+// Attach adds a file to the ticket with the given title.
 func (m *Company) Attach(title, name string, content []byte) {
 	m.tb.Helper()
 	if _, err := m.Desk.AddAttachment("ana", m.ticket(title), name, content, false, time.Time{}); err != nil {
@@ -259,7 +257,7 @@ func (m *Company) Attach(title, name string, content []byte) {
 	}
 }
 
-// Files returns what is attached to the ticket of one title: name and SHA-256.
+// Files returns the name and SHA-256 of each file of the ticket with the given title.
 func (m *Company) Files(title string) []string {
 	m.tb.Helper()
 	key := m.ticket(title)
@@ -271,7 +269,7 @@ func (m *Company) Files(title string) []string {
 	return out
 }
 
-// Spool is where the agent keeps files that are on their way.
+// SpoolDir returns the directory of the agent's files in transit.
 func (m *Company) Spool() string { return filepath.Join(m.config.Dir, "spool") }
 
 func (m *Company) ticket(title string) connectors.Key {

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
-// sameFiles waits until both sides have the same files at a ticket, n of them.
+// waitForSameFiles waits until a ticket has the same n files at both companies.
 func sameFiles(t *testing.T, n int, title string, one, two *company.Company) {
 	t.Helper()
 	company.Eventually(t, "the same files at both desks", func() bool {
@@ -24,11 +24,11 @@ func sameFiles(t *testing.T, n int, title string, one, two *company.Company) {
 	})
 }
 
-// Files cross whole and once, between agents that know different nodes, while the
-// leader that hands them through dies.
+// Files arrive intact and exactly once between agents that are configured with different nodes,
+// although the leader that relays them dies.
 func TestFilesCross(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
-	known := c.Nodes()[0] // that does not die: an agent reaches no node that nobody named
+	known := c.Nodes()[0] // must stay alive, because it is acme's only configured address
 	if known == c.Leader() {
 		known = c.Nodes()[1]
 	}
@@ -57,8 +57,8 @@ func TestFilesCross(t *testing.T) {
 	}
 }
 
-// Whoever has a file is away, and then what he kept of it is damaged: the file waits
-// alone, and comes whole from the system itself.
+// The agent that has a file is offline, and then its spooled copy is corrupted. Only the file is
+// delayed, and it is fetched again from the source system.
 func TestFileOfSomebodyAway(t *testing.T) {
 	c := hubtest.Start(t, 1, nil, nil)
 	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
@@ -66,7 +66,7 @@ func TestFileOfSomebodyAway(t *testing.T) {
 	both(t, acme, globex)
 	globex.Stop()
 	acme.Attach("printer", "plan.txt", []byte("the plan"))
-	// In this order: no file is pending before the agent has seen the attachment, either.
+	// The order matters: PendingAttachments is also 0 before the agent has seen the attachment.
 	company.Eventually(t, "the entry at the hub", func() bool { return len(spooled(t, acme)) == 1 && acme.Status().Systems[0].PendingAttachments == 0 })
 	acme.Settled()
 	acme.Stop()

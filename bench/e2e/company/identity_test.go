@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
-// pair is two companies that share some tickets of both.
+// startSyncedPair starts two companies that have each shared ten tickets.
 func pair(t *testing.T) (c *hubtest.Cluster, acme, globex *company.Company) {
 	t.Helper()
 	c = hubtest.Start(t, 1, nil, nil)
@@ -28,7 +28,8 @@ func pair(t *testing.T) (c *hubtest.Cluster, acme, globex *company.Company) {
 	return c, acme, globex
 }
 
-// once checks that every ticket is there once, and that agents have made n.
+// requireNoDuplicates checks that all titles are unique, and that the agents created n tickets in
+// total.
 func once(t *testing.T, n int, all ...*company.Company) {
 	t.Helper()
 	made := 0
@@ -45,8 +46,8 @@ func once(t *testing.T, n int, all ...*company.Company) {
 	}
 }
 
-// An agent loses its disk. From its recovery key and the hub it knows every ticket
-// again, and creates none; what people did meanwhile on both sides crosses.
+// An agent that loses its disk relinks every ticket from its recovery key and the hub, without
+// creating any. Edits made meanwhile on either side are synced.
 func TestAgentLosesItsDisk(t *testing.T) {
 	_, acme, globex := pair(t)
 	acme.Stop()
@@ -63,8 +64,8 @@ func TestAgentLosesItsDisk(t *testing.T) {
 	once(t, 21, acme, globex)
 }
 
-// An agent is restored from an older copy of its directory: it says nothing under a
-// name that it has used, and nobody's edit is lost or doubled.
+// An agent that is restored from an old copy of its directory reuses no op ID, and no edit is lost
+// or duplicated.
 func TestAgentRestoredFromAnOldCopy(t *testing.T) {
 	c, acme, globex := pair(t)
 	acme.Stop()
@@ -79,8 +80,8 @@ func TestAgentRestoredFromAnOldCopy(t *testing.T) {
 	old.Run()
 	old.Retitle("acme 7", "after the restore")
 	both(t, old, globex)
-	// What waited in the copy may have been said under another name since: it is refused
-	// as superseded, and then it is settled what is left of it.
+	// Ops in the old copy's outbox may have been sent by a newer incarnation since. The hub refuses
+	// them as superseded, and the agent then works out which are still needed.
 	n := slices.DeleteFunc(refusals(c.Nodes()[0]), func(series string) bool { return strings.Contains(series, `"author.superseded"`) })
 	if len(n) != 0 || globex.Titles()["after the restore"] != 1 || globex.Titles()["again 4"] != 1 {
 		t.Errorf("refusals %v, titles %v", n, globex.Titles())
@@ -88,8 +89,8 @@ func TestAgentRestoredFromAnOldCopy(t *testing.T) {
 	once(t, 21, old, globex)
 }
 
-// Two copies of one agent are started: exactly one works, the other stops, stays
-// stopped when it is started again, and works when a person says so.
+// When two copies of one agent are started, exactly one keeps running. The other exits, also after
+// a restart, until an operator makes it take over.
 func TestTwoCopiesOfOneAgent(t *testing.T) {
 	_, acme, globex := pair(t)
 	acme.Stop()

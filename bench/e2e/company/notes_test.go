@@ -36,7 +36,7 @@ fields:
   files: {type: collection<attachment>}
 `
 
-// notesBinding shares internal comments too. It has no row for the priority "high".
+// notesBinding shares internal comments too. It has no mapping for the priority "high".
 const notesBinding = `apiVersion: entente/v1
 kind: Binding
 metadata: {name: desk}
@@ -51,11 +51,11 @@ fields:
   files: {field: attachments, max: 10}
 `
 
-// site is a member of the pact, with the lines that are added to notesBinding.
+// site configures a member of the pact. Its binding is appended to notesBinding.
 type site struct {
 	binding    string
 	desk       memory.Config
-	noComments bool   // the binding leaves them out
+	noComments bool   // do not bind comments
 	status     string // replaces the rule for the field status
 }
 
@@ -137,8 +137,8 @@ func awaitNote(t *testing.T, c *company.Company, texts ...string) connectors.Ent
 	return note
 }
 
-// requireComments checks the number of comments at each company, after a comment has gone
-// from each to all others. That comment proves that the earlier ones were considered.
+// requireComments checks the number of comments at each company. It first syncs a probe comment
+// from each company to all others, which proves that the earlier comments were processed.
 func requireComments(t *testing.T, all []*company.Company, want ...int) {
 	t.Helper()
 	settle(all...)

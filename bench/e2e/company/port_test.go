@@ -43,8 +43,8 @@ fields:
   comments: {field: comments%[1]s}
 `
 
-// startPair starts a hub and two companies. Empty pacts and bindings in the terms
-// are set to a two-way sync of titles and comments.
+// startPair starts a hub and two companies. Options without a pact get a two-way sync of titles and
+// comments.
 func startPair(t *testing.T, acmeTerms, globexTerms company.Terms) (acme, globex *company.Company) {
 	t.Helper()
 	t.Parallel()
@@ -120,7 +120,7 @@ func TestFirstLoadUsesBatches(t *testing.T) {
 	desk := memory.Config{ReadBatch: 50, WriteBatch: 50, Select: true}
 	acme, globex := startPair(t, company.Terms{Desk: desk, Configure: source.wrap}, company.Terms{Desk: desk, Configure: target.wrap})
 	load(t, acme, globex, 400)
-	// The sizes of batches depend on timing, hence the wide margin.
+	// Batch sizes depend on timing, hence the wide margin.
 	if reads, writes := source.reads.Load(), target.writes.Load(); reads > 200 || writes > 200 {
 		t.Errorf("400 records took %d reads at the source and %d writes at the target", reads, writes)
 	}

@@ -17,8 +17,8 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// held is what every node holds of the pact: its text, members and version in it,
-// and the sum over its registers. Nodes that differ, or lack it, hold "".
+// pactState returns the pact's document and register digest if all nodes agree on them, and ""
+// otherwise.
 func held(c *hubtest.Cluster) string {
 	all := ""
 	for _, n := range c.Nodes() {
@@ -40,8 +40,8 @@ func epochOf(c *hubtest.Cluster) crdt.Epoch {
 	return epoch
 }
 
-// history makes a pact that the agents alone put in force, tickets of both sides,
-// edits of the other side's, and a conflict; it returns what the hub holds then.
+// makeHistory creates tickets on both sides, edits of each other's tickets, and a conflict. It
+// returns the resulting pactState. Only the agents supply the pact to the hub.
 func history(t *testing.T, c *hubtest.Cluster, acme, globex *company.Company, round int) string {
 	t.Helper()
 	name := func(side string, i int) string { return fmt.Sprintf("%s %d in round %d", side, i, round) }
@@ -64,7 +64,7 @@ func history(t *testing.T, c *hubtest.Cluster, acme, globex *company.Company, ro
 	return before
 }
 
-// both waits until both desks show the same tickets, and everything is sent.
+// waitInSync waits until both systems have the same titles and both agents are idle.
 func both(t *testing.T, acme, globex *company.Company) {
 	t.Helper()
 	company.Eventually(t, "the same tickets at both desks", func() bool {
@@ -75,7 +75,7 @@ func both(t *testing.T, acme, globex *company.Company) {
 	globex.Settled()
 }
 
-// wipe takes every node's disk away.
+// wipe kills all nodes and deletes their data.
 func wipe(t *testing.T, c *hubtest.Cluster) {
 	t.Helper()
 	for _, n := range c.Nodes() {
@@ -88,8 +88,8 @@ func wipe(t *testing.T, c *hubtest.Cluster) {
 	}
 }
 
-// same waits until the agents have brought back what was there before, and shows
-// that the hub goes on with it, once more of everything and nothing twice.
+// requireReseeded waits until the agents have restored the pactState before. It then checks that
+// syncing continues and that no ticket is duplicated.
 func same(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company.Company) {
 	t.Helper()
 	company.Eventually(t, "the state of before, from the agents alone", func() bool { return held(c) == before })
@@ -118,8 +118,8 @@ func same(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company
 	}
 }
 
-// A hub of three loses every disk. No node is told of any pact: the agents bring
-// back the pact, its members, and all that it held.
+// A three-node hub loses all its disks and has no configured pact. The agents restore the pact, its
+// members and all its registers.
 func TestHubLosesEverything(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
 	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
@@ -135,7 +135,7 @@ func TestHubLosesEverything(t *testing.T) {
 	}
 }
 
-// A hub of three is restored from a backup that lacks half of what it held since.
+// A three-node hub is restored from a backup that lacks half of its data.
 func TestHubRestoredFromYesterday(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
 	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)

@@ -10,7 +10,8 @@ import (
 	"github.com/entente-sync/entente/bench/e2e/company"
 )
 
-// A stale, a deleted and a damaged store all keep the edits of both sites and open no conflict.
+// Recovery from a stale, a deleted or a damaged store keeps the edits of both sites and opens no
+// conflict.
 func TestRecoveryKeepsEditsWithoutConflicts(t *testing.T) {
 	_, acme, globex := pair(t)
 	for _, loss := range []struct {

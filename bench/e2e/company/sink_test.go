@@ -22,7 +22,7 @@ import (
 	"github.com/entente-sync/entente/connectors/webhook"
 )
 
-// startSink starts Acme with a desk, and Globex with a write-only connector that calls h.
+// startSink starts Acme with a ticket system, and Globex with a write-only connector that calls h.
 // socket is the path of Globex's admin socket, or "".
 func startSink(t *testing.T, spec connectors.Spec, env connectors.Env, scope any, h http.Handler, socket string) (acme, globex *company.Company) {
 	server := httptest.NewServer(h)
@@ -44,8 +44,9 @@ func startSink(t *testing.T, spec connectors.Spec, env connectors.Env, scope any
 	})
 }
 
-// editAndLoseStore creates, edits and comments a ticket, lets Globex lose its store, and
-// edits again. After each of these five steps, log must return the next element of want.
+// editAndLoseStore creates, edits and comments on a ticket, deletes Globex's store, and edits
+// again. Each of these five steps must append the next element of want to log, or nothing if that
+// element is empty.
 func editAndLoseStore(t *testing.T, acme, globex *company.Company, log func() []string, want ...string) {
 	for i, step := range []func(){
 		func() { acme.Ticket("first") },

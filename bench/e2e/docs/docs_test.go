@@ -1,6 +1,5 @@
-// Package docs types what the documentation says. Every command of README.md and
-// of the pages beside it is run by a test: here, or by the test that the table
-// names.
+// Package docs checks that the commands in README.md and docs/ are covered by tests, either here or
+// as listed in coveredElsewhere and testedPages.
 package docs_test
 
 import (
@@ -16,8 +15,8 @@ import (
 
 var root = filepath.Join("..", "..", "..")
 
-// elsewhere names the test that runs a command which this one can't: it would
-// call itself, or needs real systems.
+// coveredElsewhere maps commands that this package cannot run to the place that covers them.
+// Running them here would recurse or need real systems.
 var elsewhere = map[string]string{
 	"make test":             "CI runs it: .ci/run",
 	"make test-integration": "CI runs it: .ci/run",
@@ -42,7 +41,7 @@ var elsewhere = map[string]string{
 	"entente binding test docs/examples/...": "TestExamples",
 }
 
-// pages that have a test of their own which runs them whole.
+// testedPages maps pages to the tests that run them from start to end.
 var wholePages = map[string]string{
 	"docs/two-real-systems.md": "bench/e2e/pair: TestWalkThrough",
 	"docs/quickstart.md":       "bench/e2e/cluster: TestQuickstart",
@@ -52,8 +51,6 @@ var wholePages = map[string]string{
 	"docs/write-a-binding.md":  "bench/e2e/cluster: TestWriteABinding",
 }
 
-// TestEveryCommandHasATest: a command in a page that nothing runs is a claim
-// that nobody checks.
 func TestEveryCommandHasATest(t *testing.T) {
 	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
 	if err != nil {
@@ -79,7 +76,7 @@ func TestEveryCommandHasATest(t *testing.T) {
 	}
 }
 
-// TestExamples judges and tries every pact and binding in the documentation.
+// TestExamples lints and tests every pact and binding in the documentation.
 func TestExamples(t *testing.T) {
 	for _, verb := range []string{"config lint", "binding test"} {
 		var out bytes.Buffer
@@ -93,12 +90,12 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// base is a command without its arguments' values: make sim SEEDS=9 is make sim.
+// stripVariables removes make variables: "make sim SEEDS=9" becomes "make sim".
 func base(command string) string {
 	return strings.TrimSpace(regexp.MustCompile(`\s[A-Z]+=\S+`).ReplaceAllString(command, ""))
 }
 
-// commands returns the lines of a page's blocks fenced as sh.
+// commands returns the lines of a page's sh code blocks, without comments.
 func commands(t *testing.T, page string) []string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, page))

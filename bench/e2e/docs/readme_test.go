@@ -16,12 +16,12 @@ import (
 	"time"
 )
 
-// TestReadme types the README's commands in order. make run goes on in the
-// background, as the README says, until the end.
+// TestReadme runs the README's commands in order. "make run" stays in the background until the end,
+// as the README describes.
 func TestReadme(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // no other test finds these agents, and they meet no others
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // isolates these agents from those of other tests
 	ran := 0
 	for _, command := range commands(t, "README.md") {
 		switch _, other := elsewhere[base(command)]; {
@@ -53,7 +53,7 @@ func shell(ctx context.Context, command string) *exec.Cmd {
 	return cmd
 }
 
-// dry checks that make knows the target.
+// dryRun checks that the make target exists.
 func dry(ctx context.Context, t *testing.T, command string) {
 	t.Helper()
 	if out, err := shell(ctx, strings.Replace(command, "make ", "make -n ", 1)).CombinedOutput(); err != nil {
@@ -61,8 +61,8 @@ func dry(ctx context.Context, t *testing.T, command string) {
 	}
 }
 
-// background starts a command and waits until it has said what to try; stop
-// interrupts it as Ctrl-C does, and wants a graceful end.
+// startInBackground starts a command and waits until it prints its instructions. stop interrupts it
+// like Ctrl-C, and waits for it to exit.
 func background(ctx context.Context, t *testing.T, command string) (stop func()) {
 	t.Helper()
 	cmd := shell(ctx, command)
@@ -88,8 +88,8 @@ func background(ctx context.Context, t *testing.T, command string) (stop func())
 		if err := syscall.Kill(-cmd.Process.Pid, syscall.SIGINT); err != nil {
 			t.Errorf("interrupt: %v", err)
 		}
-		_, _ = io.Copy(io.Discard, out) // until every process of the group has ended
-		var exit *exec.ExitError        // make reports the interrupt in its own way
+		_, _ = io.Copy(io.Discard, out) // wait until all processes of the group have exited
+		var exit *exec.ExitError        // make exits with an error after an interrupt
 		if err := cmd.Wait(); err != nil && !errors.As(err, &exit) {
 			t.Errorf("%s: %v", command, err)
 		}

@@ -23,7 +23,7 @@ type ticket struct {
 	fields fields
 }
 
-// desk is a ticket system as a person uses it. Values are in the system's terms.
+// tracker is a user's view of a ticket system. Values are the system's own, not the pact's.
 type desk interface {
 	list(ctx context.Context) ([]ticket, error)
 	comments(ctx context.Context, key string) ([]string, error)
@@ -83,7 +83,7 @@ func decode(from, to any) error {
 	return json.Unmarshal(data, to)
 }
 
-// redmineDesk shows statuses and priorities as ids.
+// redmineTracker returns statuses and priorities as IDs.
 type redmineDesk struct{ *realtest.RedmineServer }
 
 func (d redmineDesk) list(ctx context.Context) (all []ticket, _ error) {
@@ -146,7 +146,7 @@ func (d redmineDesk) comment(ctx context.Context, key, text string) error {
 	return d.Comment(ctx, d.Human, key, text, false)
 }
 
-// rtDesk shows a new ticket as open: GitHub cannot tell them apart.
+// rtTracker reports the status new as open, because GitHub does not distinguish them.
 type rtDesk struct{ *realtest.RTServer }
 
 func (d rtDesk) list(ctx context.Context) (all []ticket, _ error) {

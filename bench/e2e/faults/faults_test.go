@@ -35,13 +35,13 @@ var (
 
 const (
 	poll = 300 * time.Millisecond
-	// searchLag is the simulator's. The connectors are told twice as much.
+	// searchLag is the simulator's search delay. The connectors are configured with twice that.
 	searchLag = 500 * time.Millisecond
-	// actionPause separates two actions of one person.
+	// actionPause separates two actions of one user.
 	actionPause = 200 * time.Millisecond
 	// beforeRetry and afterRetry are the delays of late writes. The rig's agents retry after 5 s.
 	beforeRetry, afterRetry = 2 * time.Second, 12 * time.Second
-	// patience bounds a whole test on a busy machine.
+	// testTimeout limits a whole test on a busy machine.
 	patience = 15 * time.Minute
 )
 
@@ -92,7 +92,7 @@ type pair struct {
 	lagOption string
 	real      rig.System
 	desk      desk
-	// These two are as in workload.
+	// These two are copied to the workload.
 	choices        map[string][]choice
 	commentsReopen bool
 
@@ -199,7 +199,8 @@ func randomFaults() []simkit.Fault {
 	return faults
 }
 
-// disturb causes the larger fault of one round.
+// injectRoundFault injects one major fault, depending on the round: an authentication failure, an
+// agent restart, or none.
 func (p *pair) disturb(ctx context.Context, round int) error {
 	switch round % 4 {
 	case 0:
@@ -228,7 +229,7 @@ func (p *pair) disturb(ctx context.Context, round int) error {
 	return p.rig.Agents[round%4/2].Restart()
 }
 
-// verify waits for the systems to match, and then watches them at rest.
+// verify waits for the systems to match, and then checks that idle agents write nothing.
 func (p *pair) verify(ctx context.Context, t *testing.T, w *workload) {
 	began := time.Now()
 	// A difference is final if it outlasts this many polls of idle agents.

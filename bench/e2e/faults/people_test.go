@@ -12,15 +12,15 @@ import (
 	"sync"
 )
 
-// choice is one value of a field in the terms of each side. The tables of choices
-// are kept apart from the ready bindings, so that a mistake in those is found.
+// choice is one value of a field, as named on each side. The choices are independent of the ready
+// bindings, so that the test finds mistakes in those.
 type choice [2]string
 
-// workload plays one person on each side and remembers what they entered.
+// workload simulates one user on each side and records their input.
 //
-// Each field of a ticket is edited on one side only, so its last edit must be the
-// final value. The exception is the title of every third ticket, which both sides
-// edit: the last edit of either side may win.
+// Each field of a ticket is edited on one side only, so its last edit must be the final value. The
+// exception is the title of every third ticket, which both sides edit: the last edit of either side
+// may win.
 type workload struct {
 	desks [2]desk
 	// choices has the fields that are synced besides the title and the description.
@@ -35,7 +35,7 @@ type workload struct {
 	actions map[string]int // by kind
 }
 
-// expected is what the people entered into one ticket.
+// expected is the users' input to one ticket.
 type expected struct {
 	initial  map[string]choice
 	edited   [2]map[string]choice // the last edit of each field, by side
@@ -67,7 +67,7 @@ func numberOf(t ticket) (n int) {
 	return n
 }
 
-// newValue returns a value that differs from the one that the side shows.
+// newValue returns a value that differs from the side's current one.
 func (w *workload) newValue(random *rand.Rand, number, side int, field, shown string) choice {
 	if choices, ok := w.choices[field]; ok {
 		others := slices.DeleteFunc(slices.Clone(choices), func(c choice) bool { return c[side] == shown })
@@ -96,7 +96,7 @@ func (w *workload) create(ctx context.Context, random *rand.Rand, side int) erro
 	return w.desks[side].create(ctx, f)
 }
 
-// edits reports whether the person on a side changes a field of a ticket.
+// edits reports whether the user on a side changes a field of a ticket.
 func (w *workload) edits(side, number int, field string) bool {
 	if field == "status" && w.commentsReopen && w.takesComments(number) {
 		return false
@@ -106,7 +106,7 @@ func (w *workload) edits(side, number int, field string) bool {
 
 func (w *workload) takesComments(number int) bool { return !w.commentsReopen || number%4 < 2 }
 
-// act creates, edits or comments on a ticket that the side shows.
+// act creates a ticket, or edits or comments on one that exists on the side.
 func (w *workload) act(ctx context.Context, random *rand.Rand, side int) error {
 	if random.IntN(8) == 0 {
 		return w.create(ctx, random, side)
@@ -138,11 +138,11 @@ func (w *workload) act(ctx context.Context, random *rand.Rand, side int) error {
 	return w.desks[side].edit(ctx, t.key, fields{name: v[side]})
 }
 
-// differences lists where the systems differ from what the people entered.
+// differences lists where the systems differ from the users' input.
 type differences struct {
 	// lost are tickets and comments that are missing, and fields with a wrong value.
 	lost []string
-	// duplicated are tickets and comments that nobody entered, or not that often.
+	// duplicated are tickets and comments that no user entered, or that exist too often.
 	duplicated []string
 }
 
@@ -159,7 +159,7 @@ func (d *differences) wantOnce(count int, what string) {
 	}
 }
 
-// compare reads both systems. The people must have stopped.
+// compare reads both systems. The users must have stopped.
 func (w *workload) compare(ctx context.Context) (d differences, err error) {
 	copies := make([][2][]ticket, len(w.tickets))
 	for side, desk := range w.desks {

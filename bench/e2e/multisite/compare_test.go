@@ -11,11 +11,11 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 )
 
-// differences lists where the systems differ from what the people entered.
+// differences lists where the systems differ from the users' input.
 type differences struct {
 	// lost are tickets, labels and comments that are missing, and fields with a wrong value.
 	lost []string
-	// duplicated are tickets, labels and comments that nobody entered, or not that often.
+	// duplicated are tickets, labels and comments that no user entered, or that exist too often.
 	duplicated []string
 	// leaked are internal comments in another system, or public in their own.
 	leaked []string
@@ -37,10 +37,10 @@ func (d *differences) wantOnce(count int, what string) {
 	}
 }
 
-// compare reads all systems. The people must have stopped.
+// compare reads all systems. The users must have stopped.
 func (p *people) compare() *differences {
 	d := &differences{}
-	winners := map[string]string{} // the value that the first site shows, by ticket and field
+	winners := map[string]string{} // the first site's value, by ticket and field
 	for _, s := range p.sites {
 		copies := make([][]simkit.Ticket, len(p.tickets))
 		for _, t := range s.tickets() {
@@ -75,7 +75,7 @@ func (p *people) compare() *differences {
 	return d
 }
 
-// allowed returns the values that a site may show in the end, or nil if any may be there.
+// allowed returns the final values that a site may have, or nil if any value is allowed.
 func (e *entered) allowed(s *site, field string) (values []string) {
 	values = slices.Sorted(maps.Values(e.edits[field]))
 	if initial, ok := e.initial[field]; ok && values == nil {

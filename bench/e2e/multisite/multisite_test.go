@@ -36,8 +36,8 @@ const (
 	patience        = 15 * time.Minute
 )
 
-// lagOptions shortens the time for which a connector distrusts its system's search. The
-// simulators have no lag here.
+// lagOptions shortens the search lag that the connectors allow for. The simulators have no lag
+// here.
 var lagOptions = map[string]map[string]string{
 	"jira":            {"search_lag": "1s"},
 	"github":          {"max_staleness": "1s"},
@@ -118,7 +118,7 @@ func TestAllTicketSystemsInOnePact(t *testing.T) {
 		t.FailNow()
 	}
 
-	// The comparison must notice each kind of damage, or its result means nothing.
+	// Check that the comparison detects each kind of damage.
 	sites[0].Use(func(tracker simkit.Tracker) {
 		key, title := tracker.Tickets()[0].Key, tracker.Tickets()[0].Fields["title"]
 		must(t, "damage a ticket", errors.Join(

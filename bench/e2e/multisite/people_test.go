@@ -25,8 +25,8 @@ func (s *site) tickets() (all []simkit.Ticket) {
 	return all
 }
 
-// ticketsOf returns all tickets. ServiceNow has two priorities that mean low, and Terms
-// names only one.
+// ticketsOf returns all tickets. It normalizes ServiceNow's two low priorities, because Terms names
+// only one.
 func ticketsOf(t simkit.Tracker) []simkit.Ticket {
 	all := t.Tickets()
 	for _, ticket := range all {
@@ -37,7 +37,7 @@ func ticketsOf(t simkit.Tracker) []simkit.Ticket {
 	return all
 }
 
-// choices returns the pact's values of an enum that the system can tell apart.
+// choices returns the pact's values of an enum that the system can distinguish.
 func (s *site) choices(field string) (values []string) {
 	var seen []string
 	for _, v := range enums[field] {
@@ -53,7 +53,7 @@ var (
 	enums   = map[string][]string{"status": {"open", "done", "in_progress"}, "priority": {"normal", "high", "low", "urgent"}}
 )
 
-// entered is what people entered into one ticket, in the terms of the pact.
+// expected is the users' input to one ticket, in the pact's values.
 type entered struct {
 	initial map[string]string
 	// editor is the only site that edits a field, so its last edit must be the final
@@ -61,15 +61,16 @@ type entered struct {
 	editor map[string]*site
 	// edits holds the last edit of each field by each site.
 	edits map[string]map[*site]string
-	// defaultPriority is what the editor showed at first, and never enters. Tickets start
-	// with each system's own default, and a return to it between two polls is no change.
+	// defaultPriority is the initial priority at the editing site, which its user never selects.
+	// Tickets start with each system's own default, and a return to it between two polls would not
+	// be a change.
 	defaultPriority string
 	labels          []string
 	comments        []string
 	notes           map[string]*site // internal comments, with the site that has them
 }
 
-// people plays the users of all sites. It is not safe for concurrent use.
+// workload simulates the users of all sites. It is not safe for concurrent use.
 type people struct {
 	sites   []*site
 	random  *rand.Rand
@@ -117,7 +118,7 @@ func (s *site) updates(field string) bool {
 	return s.agent.Binds(field) && !slices.Contains(s.Definition.Immutable, field)
 }
 
-// act does one thing to a ticket that the site shows.
+// act makes one random change to a ticket at the site.
 func (p *people) act(s *site) (err error) {
 	s.Use(func(t simkit.Tracker) {
 		shown := ticketsOf(t)

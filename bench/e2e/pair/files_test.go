@@ -24,9 +24,8 @@ import (
 	"github.com/entente-sync/entente/bench/e2e/pair"
 )
 
-// TestFilesCross: what people attach stands at both sides, once and byte for byte,
-// also when the agent that writes it is killed in the middle of the file, or after
-// the system took it and before it could say so.
+// Attachments arrive on the other side exactly once and intact, even if the receiving agent is
+// killed during the upload, or after the system stored the file but before it responded.
 func TestFilesCross(t *testing.T) {
 	ctx, p := pair.ForTest(t, filepath.Join("..", "..", ".."), 1, 8*time.Minute)
 	gates := map[string]*gate{pair.Acme: newGate(t, p.Redmine.URL), pair.Globex: newGate(t, p.RT.URL)}
@@ -42,7 +41,7 @@ func TestFilesCross(t *testing.T) {
 	work.attach(ctx, t, pair.Globex, "Grüße & mehr.txt")
 	work.arrive(ctx, t)
 
-	for _, site := range []string{pair.Globex, pair.Acme} { // who writes the file
+	for _, site := range []string{pair.Globex, pair.Acme} { // the site whose agent uploads the file
 		for _, taken := range []bool{false, true} {
 			halt := gates[site].arm(taken)
 			from := map[string]string{pair.Globex: pair.Acme, pair.Acme: pair.Globex}[site]
@@ -59,18 +58,17 @@ func TestFilesCross(t *testing.T) {
 		}
 	}
 	settle(ctx, t, p)
-	work.arrive(ctx, t) // and nothing came twice meanwhile
+	work.arrive(ctx, t) // check again for late duplicates
 }
 
-// desks are the people of both sides, at one ticket.
+// attachments tracks the files that users attach to one ticket on either side.
 type desks struct {
 	p             *pair.Pair
 	issue, ticket string
 	attached      map[string][]byte
 }
 
-// attach attaches a file of random bytes that is larger than what a connection
-// holds on its way.
+// attach attaches a random file that is larger than a connection's buffers.
 func (d *desks) attach(ctx context.Context, t *testing.T, site, name string) {
 	t.Helper()
 	var seed [32]byte
@@ -85,8 +83,7 @@ func (d *desks) attach(ctx context.Context, t *testing.T, site, name string) {
 	}
 }
 
-// arrive waits until both sides have every file, and wants them to have each once and
-// no other.
+// waitForFiles waits until both sides have each attached file exactly once, and no others.
 func (d *desks) arrive(ctx context.Context, t *testing.T) {
 	t.Helper()
 	want := summary(d.attached)
@@ -117,7 +114,7 @@ func summary(files map[string][]byte) string {
 	return counted(all)
 }
 
-// counted has a line for each file.
+// describeCopies returns one line for each copy of each file.
 func counted(files map[string][][]byte) string {
 	var out strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -128,14 +125,14 @@ func counted(files map[string][][]byte) string {
 	return out.String()
 }
 
-// gate stands between an agent and its system and lets everything pass, but for the
-// next file after arm.
+// uploadProxy forwards an agent's requests to its system. After interruptNext, it interrupts one
+// upload.
 type gate struct {
 	*httptest.Server
 	next atomic.Pointer[halt]
 }
 
-// halt stops a file in the middle, or once the system took it.
+// interruption blocks an upload halfway or, if stored is set, after the system has stored the file.
 type halt struct {
 	taken           bool
 	reached, killed chan struct{}
@@ -153,7 +150,7 @@ func newGate(t *testing.T, system string) *gate {
 	must(t, err)
 	proxy := &httputil.ReverseProxy{
 		Rewrite:      func(r *httputil.ProxyRequest) { r.SetURL(target) },
-		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }, // of a killed agent
+		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }, // the agent was killed
 	}
 	g := &gate{}
 	g.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -176,8 +173,8 @@ func newGate(t *testing.T, system string) *gate {
 	return g
 }
 
-// carries reports whether a request has a file, or, if taken, gives it to its ticket.
-// Redmine takes the two one after the other.
+// isUpload reports whether a request uploads a file or, if stored is set, attaches it to its
+// ticket. In Redmine these are two requests.
 func carries(r *http.Request, taken bool) bool {
 	if taken && r.Method == http.MethodPut {
 		b, err := io.ReadAll(r.Body)

@@ -10,10 +10,9 @@ import (
 	"github.com/entente-sync/entente/connectors/realtest"
 )
 
-// ForTest starts a pair with n issues in Acme's Redmine for the length of a
-// test; no process of the product runs yet. It skips where the systems are absent,
-// and fails instead under CI=true. root is the way from the test's directory to
-// the project's root.
+// StartForTest calls Start, creates n issues in Redmine, and closes the pair when the test ends. If
+// the systems are not installed, it skips the test, or fails it under CI=true. root is the path of
+// the repository, and limit is the timeout of the returned context.
 func ForTest(t *testing.T, root string, n int, limit time.Duration) (context.Context, *Pair) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
@@ -41,6 +40,4 @@ func ForTest(t *testing.T, root string, n int, limit time.Duration) (context.Con
 	return ctx, p
 }
 
-// Example is where the configuration that the pair runs on lives, below the
-// project's root.
 const Example = "deploy/examples/redmine-rt"

@@ -15,7 +15,6 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// movesPair is the pair that the subtests of TestBackfillMovesAndMerges share.
 type movesPair struct {
 	*pair.Pair
 	ctx context.Context
@@ -58,7 +57,6 @@ func (p movesPair) isHeld(site, key, code string) bool {
 	return slices.ContainsFunc(holds, func(h *adminv1.Hold) bool { return h.Key == key && h.Code == code })
 }
 
-// titled returns the issue and the ticket with a title, once both agents are idle.
 func (p movesPair) titled(t *testing.T, title string) (issue, ticket pair.Ticket) {
 	t.Helper()
 	settle(p.ctx, t, p.Pair)
@@ -133,7 +131,7 @@ func (p movesPair) testBackfill(t *testing.T) {
 		return len(files) == 2
 	})
 	settle(p.ctx, t, p.Pair)
-	p.wantRTMails(t, ticket.Key, 6) // as the warning said
+	p.wantRTMails(t, ticket.Key, 6) // as the warning predicted
 
 	for _, site := range []string{pair.Acme, pair.Globex} {
 		must(t, p.Stop(site))

@@ -1,8 +1,6 @@
-// Package pair runs the product as its users do: the real binary, one hub and
-// two agents as processes of their own, between a real Redmine ("acme") and a
-// real Request Tracker ("globex"), with the very files of
-// deploy/examples/redmine-rt. It serves the end-to-end test, the kill tests and
-// make run-real.
+// Package pair runs Entente as it is deployed: the real binary as one hub and two agent processes,
+// between a real Redmine ("acme") and a real Request Tracker ("globex"), with the configuration of
+// deploy/examples/redmine-rt. It is used by end-to-end tests, crash tests and "make run-real".
 package pair
 
 import (
@@ -31,20 +29,20 @@ const (
 	Globex = "globex"
 )
 
-// Pair is a running pair. Its methods are for one goroutine.
+// Pair is the two systems and the processes that sync them. It is not safe for concurrent use.
 type Pair struct {
 	Redmine *realtest.RedmineServer
 	RT      *realtest.RTServer
 	Dir     string // configuration, data and logs
 	Binary  string
-	HubAt   string // where the hub serves agents
+	HubAt   string // address of the hub's agent port
 
 	processes         map[string]*process.Process
 	customDescription bool // see UseDescriptionField
 }
 
-// Start starts both systems and writes the configuration below dir; no process
-// of the product runs yet. root is the project's root, where the binary is built.
+// Start builds the binary from the repository at root, starts both systems and writes the
+// configuration below dir. Call Run to start the hub and the agents.
 func Start(ctx context.Context, root, dir string, progress io.Writer) (*Pair, error) {
 	p := &Pair{Dir: dir, Binary: filepath.Join(dir, "entente"), processes: map[string]*process.Process{}}
 	say := func(format string, args ...any) { fmt.Fprintf(progress, format+"\n", args...) }
@@ -66,8 +64,8 @@ func Start(ctx context.Context, root, dir string, progress io.Writer) (*Pair, er
 	return p, nil
 }
 
-// configure copies the example, with this run's addresses, makes certificates
-// by the command line, and stores the credentials.
+// configure copies the example with this run's addresses, creates certificates with the CLI, and
+// stores the credentials.
 func (p *Pair) configure(ctx context.Context, example string) error {
 	ports, err := porttest.Reserve(4)
 	if err != nil {
@@ -77,7 +75,7 @@ func (p *Pair) configure(ctx context.Context, example string) error {
 	replace := strings.NewReplacer(
 		"http://127.0.0.1:3100", p.Redmine.URL, "http://127.0.0.1:3200", p.RT.URL,
 		"project: sync", "project: "+p.Redmine.Project, "queue: sync", "queue: "+p.RT.Queue,
-		"    poll: 1s\n", "    poll: 1s\n    ambiguous_wait: 5s\n", // the kill tests make writes ambiguous
+		"    poll: 1s\n", "    poll: 1s\n    ambiguous_wait: 5s\n", // the crash tests make writes ambiguous
 		"127.0.0.1:7443", ports[0], "127.0.0.1:7490", ports[1],
 		"127.0.0.1:7491", ports[2], "127.0.0.1:7492", ports[3])
 	err = filepath.WalkDir(example, func(path string, d fs.DirEntry, err error) error {
@@ -114,8 +112,7 @@ func (p *Pair) configure(ctx context.Context, example string) error {
 		p.write("secrets/rt", p.RT.Service.Token+"\n"))
 }
 
-// Reroute makes a configuration file name another address. Processes that run
-// already don't notice.
+// EditConfig replaces text in a configuration file. Running processes are not affected.
 func (p *Pair) Reroute(file, from, to string) error {
 	text, err := os.ReadFile(filepath.Join(p.Dir, file))
 	if err != nil {
@@ -158,10 +155,10 @@ func (p *Pair) Run(names ...string) error {
 	return nil
 }
 
-// Kill ends a process with SIGKILL.
+// Kill sends SIGKILL to a process.
 func (p *Pair) Kill(name string) error { return p.processes[name].Kill() }
 
-// Ended reports whether a process that was run does not run any more.
+// Exited reports whether a started process has exited.
 func (p *Pair) Ended(name string) bool {
 	select {
 	case <-p.processes[name].Done():
@@ -171,16 +168,16 @@ func (p *Pair) Ended(name string) bool {
 	}
 }
 
-// Pause stops a process from running until Resume. One that has ended is no error.
+// Pause suspends a process until Resume. It is not an error if the process has exited.
 func (p *Pair) Pause(name string) error { return p.processes[name].Pause() }
 
-// Resume lets a paused process go on.
+// Resume continues a paused process.
 func (p *Pair) Resume(name string) error { return p.processes[name].Resume() }
 
-// Stop asks a process to end and reports how it ended.
+// Stop shuts a process down gracefully and returns its exit error.
 func (p *Pair) Stop(name string) error { return p.processes[name].Stop(15 * time.Second) }
 
-// Log returns what a process logged.
+// Log returns the log of a process.
 func (p *Pair) Log(name string) string {
 	text, err := os.ReadFile(filepath.Join(p.Dir, name+".log"))
 	if err != nil {
@@ -194,7 +191,7 @@ func (p *Pair) Agent(site string) *admin.API {
 	return admin.NewClient(filepath.Join(p.Dir, "data", site, "admin.sock"))
 }
 
-// Close ends everything.
+// Close kills all processes and stops both systems.
 func (p *Pair) Close() error {
 	var errs []error
 	for _, proc := range p.processes {

@@ -43,7 +43,7 @@ func TestBackfillAndEditsOnBothSides(t *testing.T) {
 		t.Errorf("%d edits made %d writes", edits, n)
 	}
 
-	// At rest nothing moves: not one echo.
+	// Idle agents must not write, not even one echo.
 	quiet := pair.Writes(acme, globex)
 	time.Sleep(5 * time.Second)
 	acme, globex = both(ctx, t, p)
@@ -57,7 +57,7 @@ func TestBackfillAndEditsOnBothSides(t *testing.T) {
 	}
 }
 
-// editEverywhere edits as people of both sides and returns how many writes that
+// editOnBothSides makes user edits on both sides and returns the maximum number of writes that they
 // may cause.
 func editEverywhere(ctx context.Context, t *testing.T, p *pair.Pair, acme, globex []pair.Ticket) int {
 	t.Helper()
@@ -65,23 +65,23 @@ func editEverywhere(ctx context.Context, t *testing.T, p *pair.Pair, acme, globe
 	ticket := func(n int) string { return find(t, globex, n).Key }
 	human, hana := p.Redmine.Human, p.RT.Human
 	for _, edit := range []func() error{
-		// Different fields of one ticket, at once.
+		// Concurrent edits of different fields.
 		func() error {
 			return p.Redmine.Edit(ctx, human, issue(1), map[string]any{"description": "Acme knows more now."})
 		},
 		func() error { return p.RT.Edit(ctx, hana, ticket(1), map[string]any{"Status": "stalled"}) },
-		// The same field of one ticket, at once.
+		// Concurrent edits of the same field.
 		func() error { return p.Redmine.Edit(ctx, human, issue(2), map[string]any{"priority_id": 3}) },
 		func() error { return p.RT.Edit(ctx, hana, ticket(2), map[string]any{"Priority": 0}) },
-		// Statuses, each way.
+		// A status change in each direction.
 		func() error { return p.Redmine.Edit(ctx, human, issue(3), map[string]any{"status_id": 3}) },
 		func() error { return p.RT.Edit(ctx, hana, ticket(4), map[string]any{"Status": "open"}) },
-		// Comments, each way, with line ends and internal ones.
+		// Multi-line and internal comments in each direction.
 		func() error { return p.Redmine.Comment(ctx, human, issue(5), "From Acme,\nwith love.", false) },
 		func() error { return p.Redmine.Comment(ctx, human, issue(5), pair.Private, true) },
 		func() error { return p.RT.Comment(ctx, hana, ticket(6), "From Globex,\nfor you.", false) },
 		func() error { return p.RT.Comment(ctx, hana, ticket(6), "internal to Globex", true) },
-		// A new ticket on the other side.
+		// A new ticket at Globex.
 		func() error {
 			_, err := p.RT.Create(ctx, hana, map[string]any{
 				"Subject": "[G-01] VPN", "Status": "open",
@@ -157,7 +157,7 @@ func equal(t *testing.T, acme, globex []pair.Ticket) {
 	}
 }
 
-// noCanary: what is private at Acme is nowhere at Globex.
+// requireNoCanary checks that none of Acme's private texts reached Globex.
 func noCanary(t *testing.T, globex []pair.Ticket) {
 	t.Helper()
 	if strings.Contains(fmt.Sprint(globex), "CANARY") {

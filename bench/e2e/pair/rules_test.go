@@ -17,7 +17,7 @@ import (
 	"github.com/entente-sync/entente/bench/e2e/pair"
 )
 
-// Ids of Redmine's default statuses.
+// IDs of Redmine's default statuses.
 const (
 	redmineResolved = 3
 	redmineFeedback = 4
@@ -25,14 +25,13 @@ const (
 	redmineRejected = 6
 )
 
-// rulesPair is a running pair in which Ada of Acme is Globex's human user.
 type rulesPair struct {
 	*pair.Pair
 	ctx context.Context
 }
 
-// TestSharingRules checks private issues, RT's rule that reopens tickets, closed issues
-// and group assignees. The subtests share the servers.
+// TestSharingRules checks private issues, RT's rule that reopens tickets, closed issues and group
+// assignees. The subtests share the servers. Acme's user is mapped to Globex's.
 func TestSharingRules(t *testing.T) {
 	ctx, servers := pair.ForTest(t, filepath.Join("..", "..", ".."), 0, 20*time.Minute)
 	p := rulesPair{servers, ctx}
@@ -79,7 +78,6 @@ func (p rulesPair) edit(t *testing.T, issue string, fields map[string]any) {
 	must(t, p.Redmine.Edit(p.ctx, p.Redmine.Admin, issue, fields))
 }
 
-// sides waits for the sync and returns both sides of a ticket.
 func (p rulesPair) sides(t *testing.T, title string) (acme, globex pair.Ticket) {
 	t.Helper()
 	settle(p.ctx, t, p.Pair)

@@ -5,9 +5,8 @@ import (
 	"fmt"
 )
 
-// Seed makes n issues in Acme's Redmine, as its people would have before anybody
-// thought of Entente: all statuses and priorities, some with comments, some of
-// which are private.
+// Seed creates n issues in Redmine with varied statuses and priorities. Every tenth has a public
+// and a private comment.
 func (p *Pair) Seed(ctx context.Context, n int) error {
 	for i := range n {
 		id, err := p.Redmine.Create(ctx, p.Redmine.Human, map[string]any{
@@ -35,5 +34,5 @@ func (p *Pair) Seed(ctx context.Context, n int) error {
 	return nil
 }
 
-// Private is what the seeds' private notes say: it must never reach Globex.
+// PrivateNote is the text of the private comments. It must never reach Globex.
 const Private = "CANARY the customer does not pay"

@@ -15,7 +15,6 @@ import (
 	"github.com/entente-sync/entente/bench/e2e/pair"
 )
 
-// textPair is a running pair whose pact also has a due date.
 type textPair struct {
 	*pair.Pair
 	ctx context.Context
@@ -30,7 +29,7 @@ func TestText(t *testing.T) {
 	must(t, p.Reroute("bindings/acme.yaml", "  title: subject\n", "  title: subject\n  due: due_date\n"))
 	must(t, p.Reroute("bindings/globex.yaml", "  title: Subject\n", "  title: Subject\n  due: Due\n"))
 	issue := p.newIssue(t, map[string]any{"subject": "order"})
-	for i := range 6 { // Redmine takes several notes a second
+	for i := range 6 { // Redmine accepts several notes within one second
 		must(t, p.Redmine.Comment(ctx, p.Redmine.Human, issue, fmt.Sprint("note ", i+1), false))
 	}
 	must(t, p.Run(pair.Hub, pair.Acme, pair.Globex))
@@ -46,7 +45,6 @@ func (p textPair) newIssue(t *testing.T, fields map[string]any) string {
 	return id
 }
 
-// settled waits for the sync, and returns both sides of the ticket whose title has the word.
 func (p textPair) settled(t *testing.T, word string) (acme, globex pair.Ticket) {
 	t.Helper()
 	settle(p.ctx, t, p.Pair)

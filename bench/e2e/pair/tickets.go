@@ -11,23 +11,20 @@ import (
 	"strings"
 )
 
-// Ticket is one ticket as a person sees it in either system, in the pact's
-// words, so that both sides can be compared.
+// Ticket is a user's view of a ticket in either system. It uses the pact's values, so that both
+// sides can be compared.
 type Ticket struct {
 	Key                                  string
 	Title, Description, Status, Priority string
-	// Comments are public comments without bylines, oldest first; Internal ones
-	// apart.
+	// Comments are the public comments and Internal the private ones, oldest first.
 	Comments, Internal []string
-	// ServiceWrites counts the entries of the system's own history that our service
-	// account made.
+	// ServiceWrites counts the history entries made by the agent's service account.
 	ServiceWrites int
-	// Replaced are the descriptions that people put in place of others, as the
-	// system's own history tells.
+	// Replacements are the users' edits of the description, from the system's history.
 	Replaced []Replaced
 }
 
-// Replaced is one text in place of another.
+// Replacement is one edit of a text.
 type Replaced struct{ Old, New string }
 
 var (
@@ -37,7 +34,7 @@ var (
 	rtPriority      = map[string]string{"0": "low", "25": "normal", "50": "high", "75": "urgent", "100": "urgent"}
 )
 
-// Issues returns Acme's issues, with comments and writes if deep.
+// Issues returns Acme's issues. If deep is set, it calls LoadHistory for each.
 func (p *Pair) Issues(ctx context.Context, deep bool) ([]Ticket, error) {
 	rows, err := p.Redmine.Issues(ctx, p.Redmine.Human)
 	if err != nil {
@@ -59,8 +56,7 @@ func (p *Pair) Issues(ctx context.Context, deep bool) ([]Ticket, error) {
 	return out, nil
 }
 
-// Look adds to a ticket of a site what its system remembers of it: comments,
-// writes, replaced descriptions.
+// LoadHistory fills in the comments, service writes and replacements of a site's ticket.
 func (p *Pair) Look(ctx context.Context, site string, t *Ticket) error {
 	if site == Acme {
 		return p.journals(ctx, t)
@@ -97,8 +93,8 @@ func (p *Pair) journals(ctx context.Context, t *Ticket) error {
 	return nil
 }
 
-// Tickets returns Globex's tickets, with comments and writes if deep. So are descriptions,
-// unless they are in the custom field.
+// Tickets returns Globex's tickets. If deep is set, it calls LoadHistory for each, which also loads
+// descriptions that are not in the custom field.
 func (p *Pair) Tickets(ctx context.Context, deep bool) ([]Ticket, error) {
 	rows, err := p.RT.Tickets(ctx, p.RT.Human)
 	if err != nil {
@@ -133,7 +129,7 @@ func (p *Pair) transactions(ctx context.Context, t *Ticket) error {
 		body := lines(bodies[number(row["id"])])
 		if login(row["Creator"]) == p.RT.Service.Login {
 			t.ServiceWrites++
-		} else if text(row["Type"]) == "CustomField" { // people edit no other than the description
+		} else if text(row["Type"]) == "CustomField" { // the description is the only custom field that users edit
 			t.Replaced = append(t.Replaced, Replaced{lines(text(row["OldValue"])), lines(text(row["NewValue"]))})
 		}
 		switch kind := text(row["Type"]); {
@@ -150,7 +146,7 @@ func (p *Pair) transactions(ctx context.Context, t *Ticket) error {
 	return nil
 }
 
-// messages returns the texts of a ticket's transactions.
+// messages returns the plain-text bodies of a ticket's transactions, by transaction ID.
 func (p *Pair) messages(ctx context.Context, ticket string) (map[string]string, error) {
 	query := url.Values{"fields": {"TransactionId,ContentType,Content"}, "per_page": {"100"}}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet,
@@ -177,8 +173,8 @@ func (p *Pair) messages(ctx context.Context, ticket string) (map[string]string, 
 	return out, nil
 }
 
-// Difference compares both sides by title and says in which tickets and fields
-// they differ; "" if in none. Titles must be unique.
+// Difference matches the tickets of both sides by title and describes how they differ. It returns
+// "" if they are equal. Titles must be unique.
 func Difference(acme, globex []Ticket) string {
 	var out []string
 	at := map[string]Ticket{}
@@ -213,7 +209,7 @@ func Difference(acme, globex []Ticket) string {
 	return strings.Join(out, "\n")
 }
 
-// bodies joins the public comments without the line that names their author.
+// commentBodies joins the public comments without their bylines.
 func bodies(t Ticket) string {
 	var out []string
 	for _, c := range t.Comments {
@@ -222,11 +218,11 @@ func bodies(t Ticket) string {
 		}
 		out = append(out, strings.TrimSpace(c))
 	}
-	slices.Sort(out) // each system orders by its own arrival
+	slices.Sort(out) // each system orders comments by local arrival
 	return strings.Join(out, "\x00")
 }
 
-// Writes sums what our service accounts wrote.
+// Writes returns the total of ServiceWrites.
 func Writes(sides ...[]Ticket) (n int) {
 	for _, side := range sides {
 		for _, t := range side {

@@ -10,24 +10,23 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// ErrNotSettled says that the pair did not come to rest in time.
 var ErrNotSettled = errors.New("the pair did not settle")
 
-// settledFor is how long nothing may wait anywhere: longer than both agents'
-// polls and the connectors' overlaps.
+// defaultIdle is longer than both agents' poll intervals and the connectors' overlap windows.
 const settledFor = 4 * time.Second
 
-// Settle waits until both agents have been idle for a while: connected, at the
-// head of the feed, with nothing to read, write or publish.
+// WaitIdle waits until both agents have been idle for a while: connected, at the head of the feed,
+// with nothing to read, write or publish.
 func (p *Pair) Settle(ctx context.Context) error { return p.SettleFor(ctx, settledFor) }
 
-// SettleFor is Settle for whoever looks again if something comes later.
+// WaitIdleFor is like WaitIdle with a custom idle time. Callers that use a short one must allow for
+// late changes.
 func (p *Pair) SettleFor(ctx context.Context, idle time.Duration) error {
 	var since time.Time
 	var busy string
 	for {
 		busy = ""
-		listed := true // an agent that waits for a slow listing has nothing to do, too
+		listed := true // an agent also appears idle while it waits for a slow listing
 		for _, site := range []string{Acme, Globex} {
 			status, err := p.Agent(site).Status(ctx)
 			if err != nil {
@@ -53,7 +52,7 @@ func (p *Pair) SettleFor(ctx context.Context, idle time.Duration) error {
 	}
 }
 
-// listedSince reports whether every listing has reached its end since the second of t.
+// listedSince reports whether every system has completed a listing since t, truncated to seconds.
 func listedSince(s *adminv1.AgentStatus, t time.Time) bool {
 	for _, system := range s.Systems {
 		if system.LastPoll == nil || system.LastPoll.Seconds < t.Unix() {
@@ -63,7 +62,7 @@ func listedSince(s *adminv1.AgentStatus, t time.Time) bool {
 	return true
 }
 
-// waits says what an agent still has to do, "" if nothing.
+// pendingWork describes an agent's remaining work, or returns "" if it is idle.
 func waits(s *adminv1.AgentStatus) string {
 	switch {
 	case !s.Ready:
@@ -84,7 +83,7 @@ func waits(s *adminv1.AgentStatus) string {
 	return ""
 }
 
-// Linked waits until a site has tied at least n records.
+// WaitLinked waits until a site has linked at least n records.
 func (p *Pair) Linked(ctx context.Context, site string, n int) error {
 	for {
 		status, err := p.Agent(site).Status(ctx)

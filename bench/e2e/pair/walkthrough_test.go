@@ -16,9 +16,8 @@ import (
 	"github.com/entente-sync/entente/proto/platform/porttest"
 )
 
-// TestWalkThrough types docs/two-real-systems.md line by line, against real
-// systems: what a reader would do. Only the addresses and keys of the block
-// marked "sh setup" are this test's own.
+// TestWalkThrough runs the commands of docs/two-real-systems.md against real systems. It replaces
+// only the addresses and keys of the block marked "sh setup".
 func TestWalkThrough(t *testing.T) {
 	root, err := filepath.Abs(filepath.Join("..", "..", ".."))
 	must(t, err)
@@ -31,7 +30,7 @@ func TestWalkThrough(t *testing.T) {
 	}
 	ports, err := porttest.Reserve(4)
 	must(t, err)
-	// The reader's working copy: the product's files, without what was built.
+	// The reader's checkout has the source files but no build output.
 	work := t.TempDir()
 	for _, name := range []string{"Makefile", "deploy", "cmd", "agent", "hub", "crdt", "proto", "connectors", "go.mod", "go.sum"} {
 		must(t, os.Symlink(filepath.Join(root, name), filepath.Join(work, name)))
@@ -45,7 +44,7 @@ func TestWalkThrough(t *testing.T) {
 	cmd.Env = append(os.Environ(), "GOFLAGS=-buildvcs=false",
 		"REDMINE="+p.Redmine.URL, "REDMINE_KEY="+p.Redmine.Service.Token,
 		"RT="+p.RT.URL, "RT_TOKEN="+p.RT.Service.Token, "RT_PERSON="+p.RT.Human.Token)
-	// What the page starts ends with the test, whatever becomes of it.
+	// Cancel must also kill the processes that the page starts.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	out, err := cmd.CombinedOutput()
@@ -63,8 +62,7 @@ func TestWalkThrough(t *testing.T) {
 	}
 }
 
-// shellBlocks returns the blocks fenced as sh, and how many are fenced as sh
-// setup.
+// shellBlocks returns the "sh" code blocks and the number of "sh setup" blocks.
 func shellBlocks(page string) (blocks []string, setup int) {
 	for i, part := range strings.Split(page, "```") {
 		if i%2 == 0 {

@@ -21,18 +21,18 @@ import (
 
 type values = map[string]value.Value
 
-// ticket is what a customer should have of an issue.
+// ticket is a customer's expected copy of an issue.
 type ticket struct {
 	title, status string
 	comments      []string
 }
 
-// scenario drives Jira, and keeps what each customer should have.
+// scenario edits issues in Jira and tracks each customer's expected copies.
 type scenario struct {
 	*world
 	issues map[*customer][]connectors.Key
 	copies map[*customer]map[connectors.Key]*ticket
-	// allowed lists the texts that a customer may ever have had.
+	// allowed lists all texts that a customer may have received at any time.
 	allowed map[*customer][]string
 }
 
@@ -65,7 +65,7 @@ func TestTwentyCustomers(t *testing.T) {
 	s.editAtCustomer(s.customers[5])
 	s.editAtCustomer(s.customers[16])
 
-	// This last edit travels behind everything that might still have leaked.
+	// These comments arrive after any earlier change that could leak.
 	for _, c := range s.customers {
 		s.comment(c, s.issues[c][0], "last reply to "+c.name)
 	}
@@ -121,7 +121,7 @@ func (s *scenario) move(from, to *customer) {
 	s.copies[to][key] = &ticket{status: "open"}
 	s.edit(to, key, "moved to "+to.name, values{"components": to.component()})
 	s.comment(to, key, "welcome, "+to.name)
-	// A webhook names the issue to all bindings of the project.
+	// A webhook notifies all bindings of the project about the issue.
 	s.check(s.provider.Hint("jira", []connectors.Hint{{Partition: jirasim.Project, Key: key}}))
 }
 
@@ -187,8 +187,8 @@ func (s *scenario) checkCopies() error {
 	return nil
 }
 
-// checkHolds expects a hold for each issue that left a JQL scope, which looks like one
-// that is hidden from the account. An issue that leaves a match is detached instead.
+// checkHolds expects a hold for each issue that left a JQL scope, because that is indistinguishable
+// from an issue hidden from the account. An issue that leaves a match is detached instead.
 func (s *scenario) checkHolds() error {
 	holds, err := s.provider.Admin().Holds(context.Background(), nil)
 	s.check(err)
@@ -203,7 +203,7 @@ func (s *scenario) checkHolds() error {
 	return nil
 }
 
-// checkNoLeaks looks for texts that a customer had only for a while, or in a note.
+// checkNoLeaks searches the customers' title histories and comments for other parties' texts.
 func (s *scenario) checkNoLeaks() {
 	for _, c := range s.customers {
 		for _, rec := range c.records() {
@@ -267,7 +267,7 @@ func (s *scenario) checkSharedQuota() {
 		}
 		return nil
 	})
-	// The bindings also share what the connection has cached.
+	// The bindings also share the connection's cache.
 	if n := s.sim.Counts().ByPattern["GET /rest/api/3/myself"]; n >= customerCount {
 		s.Errorf("the own account was read %d times", n)
 	}

@@ -34,7 +34,7 @@ import (
 const (
 	customerCount = 20
 	hourlyQuota   = 1_000_000
-	// poll is long because the test asks for polls when it waits.
+	// poll is long because the test triggers polls when it waits.
 	poll = time.Minute
 )
 
@@ -75,24 +75,24 @@ fields:
 )
 
 type customer struct {
-	// name is also that of the site, the pact and the Jira component.
+	// name is also the name of the site, the pact and the Jira component.
 	name  string
 	pact  *pact.Pact
 	desk  *memory.System
 	agent *agent.Agent
 }
 
-// world is the hub, the provider and the customers.
+// fixture is the hub, the provider and the customers.
 type world struct {
 	*testing.T
 	ctx       context.Context
 	dir       string
 	ca        *authority.Authority
-	hub       string // address
+	hub       string
 	sim       *simkit.Server
 	provider  *agent.Agent
 	customers []*customer
-	// engineer edits Jira with a person's account.
+	// engineer edits Jira with a user's account.
 	engineer connectors.Sink
 
 	mu sync.Mutex

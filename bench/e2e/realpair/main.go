@@ -1,6 +1,5 @@
-// Command realpair syncs a real Redmine and a real Request Tracker on this
-// machine until it is interrupted: make run-real. It is the walk-through of
-// docs/two-real-systems.md, done by itself.
+// Command realpair, run by "make run-real", syncs a real Redmine and a real Request Tracker on this
+// machine until it is interrupted. It automates the steps of docs/two-real-systems.md.
 package main
 
 import (

@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/connectors/realtest"
 )
 
-// TestRunReal is make run-real, interrupted once it has said what to try.
+// TestRunReal runs the command and interrupts it once it has printed its instructions.
 func TestRunReal(t *testing.T) {
 	t.Chdir(filepath.Join("..", "..", ".."))
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
@@ -34,7 +34,7 @@ func TestRunReal(t *testing.T) {
 	}
 }
 
-// interrupter stops the run when it reads the text at.
+// interrupter is a writer that calls stop when it receives the text trigger.
 type interrupter struct {
 	text strings.Builder
 	at   string

@@ -44,7 +44,7 @@ type System struct {
 	EditBinding *strings.Replacer
 	// Poll is as in agent.System.
 	Poll time.Duration
-	// Rate is Env.RatePerSecond. Zero means that it never applies.
+	// Rate is Env.RatePerSecond. Zero means no effective limit.
 	Rate float64
 	// PausedBy is as in agent.Config.
 	PausedBy string
@@ -167,7 +167,7 @@ func (a *Agent) Restart() error {
 	return a.start()
 }
 
-// Capabilities returns those of the agent's object.
+// Capabilities returns the capabilities of the agent's connector object.
 func (a *Agent) Capabilities() connectors.Capabilities { return a.object.Capabilities() }
 
 // RegisterWebhook subscribes the agent's listener. Until then the agent only polls.
@@ -185,7 +185,7 @@ func (a *Agent) RegisterWebhook(ctx context.Context) error {
 // which an administrator sets webhooks up. url is "" if the connector accepts none.
 func (a *Agent) Webhook() (url, secret string) { return a.webhookURL, webhookSecret }
 
-// PollNow ends the agent's pause between two polls.
+// PollNow makes the agent poll without waiting for its interval.
 func (a *Agent) PollNow() error { return a.running.Hint(a.Connector, []connectors.Hint{{}}) }
 
 // Binds reports whether the agent's binding has a field of the pact.

@@ -23,7 +23,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// The ready bindings, with Jira in manual mode. GitHub has no internal comments.
+// This test uses the ready bindings, with Jira in manual mode. GitHub has no internal comments.
 func TestWhatUsersSeeInJiraAndGitHub(t *testing.T) {
 	const jira, github = 0, 1
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

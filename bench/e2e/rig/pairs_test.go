@@ -20,8 +20,6 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// switchover has a GitHub and a Jira simulator with three pairs of tickets that another
-// tool synced. The Jira title is the GitHub number. Jira's agent is paused.
 type switchover struct {
 	t    *testing.T
 	ctx  context.Context //nolint:containedctx // the deadline of the test

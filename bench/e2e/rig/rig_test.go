@@ -16,8 +16,8 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 )
 
-// Jira Cloud returns a written description as different JSON, and its history cannot
-// show who wrote it. That must not count as a system that changes our writes.
+// Jira Cloud returns a written description as different JSON, and its history cannot show who wrote
+// it. The agent must not mistake that for a sync loop.
 func TestRepeatedDescriptionEditsOpenNoHold(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()

@@ -46,7 +46,7 @@ fields:
   title: {type: text, max: 255, required: true}
 `
 
-// bindingFile lacks the name of the system's field.
+// bindingFile must be completed with the name of the system's title field.
 const bindingFile = `apiVersion: entente/v1
 kind: Binding
 metadata: {name: desk}
@@ -188,7 +188,7 @@ func TestEditArrivesThroughTheListener(t *testing.T) {
 	}
 }
 
-// refuseURLs ends a call to the relay that should have been refused.
+// refuseURLs fails a relay call that the hub should have refused.
 type refuseURLs struct{ wire.RelayReceiver }
 
 func (refuseURLs) URLs([]string) error { return errors.New("the hub handed out a URL") }
