@@ -35,7 +35,7 @@ func number(t *testing.T, name string, otherwise int) int {
 // real Request Tracker. ROUNDS sets the number of rounds, and SEED selects the plan.
 func TestAgents(t *testing.T) {
 	rounds, seed := number(t, "ROUNDS", 4), number(t, "SEED", 1)
-	ctx, p := pair.ForTest(t, filepath.Join("..", "..", ".."), 0, 8*time.Minute+time.Duration(rounds)*30*time.Second)
+	ctx, p := pair.StartForTest(t, filepath.Join("..", "..", ".."), 0, 8*time.Minute+time.Duration(rounds)*30*time.Second)
 	if err := p.UseDescriptionField(); err != nil {
 		t.Fatal(err)
 	}

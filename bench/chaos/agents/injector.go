@@ -34,9 +34,9 @@ func newInjector(p *pair.Pair) (*injector, error) {
 			return nil, errors.Join(err, in.close())
 		}
 		in.hubProxies[site] = hubProxy
-		hubProxy.Connect(p.HubAt)
+		hubProxy.Connect(p.HubAddress)
 		file := site + ".yaml"
-		if err := errors.Join(p.Reroute(file, system, proxy.URL()), p.Reroute(file, p.HubAt, hubProxy.Address())); err != nil {
+		if err := errors.Join(p.EditConfig(file, system, proxy.URL()), p.EditConfig(file, p.HubAddress, hubProxy.Address())); err != nil {
 			return nil, errors.Join(err, in.close())
 		}
 	}
@@ -175,7 +175,7 @@ func (in *injector) start(names ...string) error {
 
 // checkAlive returns an error if a process exited without being killed.
 func (in *injector) checkAlive(name string) error {
-	if !in.down[name] && in.pair.Ended(name) {
+	if !in.down[name] && in.pair.Exited(name) {
 		return fmt.Errorf("%s exited unexpectedly", name)
 	}
 	return nil

@@ -171,7 +171,7 @@ func (r *run) converge(ctx context.Context, inspect func(title string) bool) ([]
 	deadline := time.Now().Add(convergeTimeout)
 	for {
 		waiting, cancel := context.WithDeadline(ctx, deadline)
-		err := r.pair.SettleFor(waiting, minIdle)
+		err := r.pair.WaitIdleFor(waiting, minIdle)
 		cancel()
 		if ctx.Err() != nil {
 			return nil, ctx.Err()

@@ -53,7 +53,7 @@ func takeSnapshot(ctx context.Context, p *pair.Pair, inspect func(title string) 
 		}
 		for i := range all {
 			if inspect(all[i].Title) {
-				if err := p.Look(ctx, site, &all[i]); err != nil {
+				if err := p.LoadHistory(ctx, site, &all[i]); err != nil {
 					return nil, err
 				}
 			}
@@ -153,12 +153,12 @@ func (c *snapshot) preservedMarkers(inspect func(title string) bool) map[string]
 	for marker := range c.inConflict {
 		out[marker] = true
 	}
-	var replaced []pair.Replaced
+	var replaced []pair.Replacement
 	for _, tickets := range c.tickets {
 		for _, t := range tickets {
 			out[markerPattern.FindString(t.Description)] = true
 			if inspect(t.Title) {
-				replaced = append(replaced, t.Replaced...)
+				replaced = append(replaced, t.Replacements...)
 			}
 		}
 	}

@@ -21,11 +21,11 @@ func newFixture() (*groundTruth, *snapshot) {
 		tickets: map[string][]pair.Ticket{
 			pair.Acme: {{
 				Key: "7", Title: "one", Description: "at q3q.", Status: "new", Comments: []string{"I saw q5q"},
-				Replaced: []pair.Replaced{{Old: "at q2q.", New: "at q3q."}},
+				Replacements: []pair.Replacement{{Old: "at q2q.", New: "at q3q."}},
 			}},
 			pair.Globex: {{
 				Key: "8", Title: "one", Description: "at q3q.", Status: "new", Comments: []string{"I saw q5q"}, Internal: []string{"q6q"},
-				Replaced: []pair.Replaced{{Old: "at q1q.", New: "at q2q."}},
+				Replacements: []pair.Replacement{{Old: "at q1q.", New: "at q2q."}},
 			}},
 		},
 		inConflict: map[string]bool{"q4q": true},
@@ -57,7 +57,7 @@ func TestCheckClassifiesViolations(t *testing.T) {
 		}, []Kind{Duplicate, Difference}},
 		"an internal comment leaked":           {func(_ *groundTruth, c *snapshot) { at(c, pair.Acme).Internal = []string{"q6q"} }, []Kind{Duplicate}},
 		"an edit was lost":                     {func(_ *groundTruth, c *snapshot) { delete(c.inConflict, "q4q") }, []Kind{Loss}},
-		"an edit was overwritten by the agent": {func(_ *groundTruth, c *snapshot) { at(c, pair.Acme).Replaced = nil }, []Kind{Loss, Loss}},
+		"an edit was overwritten by the agent": {func(_ *groundTruth, c *snapshot) { at(c, pair.Acme).Replacements = nil }, []Kind{Loss, Loss}},
 		"both sides differ":                    {func(_ *groundTruth, c *snapshot) { at(c, pair.Acme).Status = "closed" }, []Kind{Difference}},
 		"both sides differ where a field is held": {func(_ *groundTruth, c *snapshot) {
 			at(c, pair.Acme).Status = "closed"

@@ -36,7 +36,7 @@ func rounds(t *testing.T) int {
 // equal content.
 func TestKillsDuringTheBackfill(t *testing.T) {
 	n := rounds(t)
-	ctx, p := pair.ForTest(t, filepath.Join("..", "..", ".."), initialIssues, 6*time.Minute+time.Duration(n)*15*time.Second)
+	ctx, p := pair.StartForTest(t, filepath.Join("..", "..", ".."), initialIssues, 6*time.Minute+time.Duration(n)*15*time.Second)
 	rng := rand.New(rand.NewPCG(1, 2))
 	names := []string{pair.Globex, pair.Hub, pair.Acme}
 	must(t, p.Run(names...))
@@ -44,7 +44,7 @@ func TestKillsDuringTheBackfill(t *testing.T) {
 	for round := range n {
 		name := names[round%len(names)]
 		linked := 1 + round*(initialIssues-2)/n // spread over the backfill
-		must(t, p.Linked(ctx, pair.Globex, min(linked, initialIssues)))
+		must(t, p.WaitLinked(ctx, pair.Globex, min(linked, initialIssues)))
 		pause(t, time.Duration(rng.IntN(600))*time.Millisecond)
 		must(t, p.Kill(name))
 		pause(t, time.Duration(rng.IntN(400))*time.Millisecond)
@@ -53,7 +53,7 @@ func TestKillsDuringTheBackfill(t *testing.T) {
 	}
 	timeout, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
-	must(t, p.Settle(timeout))
+	must(t, p.WaitIdle(timeout))
 
 	acme, err := p.Issues(ctx, true)
 	must(t, err)

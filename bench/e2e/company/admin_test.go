@@ -24,7 +24,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-var rich = company.Terms{Desk: memory.Config{Now: time.Now}, Pact: `apiVersion: entente/v1
+var rich = company.Options{System: memory.Config{Now: time.Now}, Pact: `apiVersion: entente/v1
 kind: Pact
 metadata: {name: tickets, version: 1}
 members: [acme, globex]
@@ -50,20 +50,20 @@ fields:
 `}
 
 // openBinding is a candidate binding that maps todo to another local status.
-var opener = strings.Replace(rich.Binding, "todo: new", "todo: open", 1)
+var openBinding = strings.Replace(rich.Binding, "todo: new", "todo: open", 1)
 
 type fields = map[string]value.Value
 
 // startRichPair starts acme with the options rich, and globex with opts.
-func richPair(t *testing.T, terms company.Terms) (acme, globex *company.Company) {
+func startRichPair(t *testing.T, opts company.Options) (acme, globex *company.Company) {
 	t.Helper()
 	c := hubtest.Start(t, 1, nil, nil)
-	acme, globex = rich.Start(t, c, "acme", c.Addresses()...), terms.Start(t, c, "globex", c.Addresses()...)
+	acme, globex = rich.Start(t, c, "acme", c.Addresses()...), opts.Start(t, c, "globex", c.Addresses()...)
 	company.Eventually(t, "both are ready", func() bool { return acme.Status().Ready && globex.Status().Ready })
 	return acme, globex
 }
 
-func check(t *testing.T, err error) {
+func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -79,29 +79,29 @@ func equal(t *testing.T, what string, got any, want string) {
 
 // waitForFields waits until the first ticket of each company has the fields in want, and its agent
 // is idle.
-func showing(t *testing.T, want fields, all ...*company.Company) {
+func waitForFields(t *testing.T, want fields, all ...*company.Company) {
 	t.Helper()
 	for _, m := range all {
 		for name, v := range want {
 			company.Eventually(t, fmt.Sprint(name, " ", v), func() bool {
-				rec, _ := m.Desk.Get("1")
+				rec, _ := m.System.Get("1")
 				return rec.Fields[name].Equal(v)
 			})
 		}
 	}
 	for _, m := range all {
-		m.Settled()
+		m.WaitIdle()
 	}
 }
 
-func planOf(t *testing.T, m *company.Company, req *adminv1.StartPlanRequest) *adminv1.PlanOutcome {
+func runPlan(t *testing.T, m *company.Company, req *adminv1.StartPlanRequest) *adminv1.PlanOutcome {
 	t.Helper()
 	started, err := m.Admin().StartPlan(t.Context(), req)
-	check(t, err)
+	must(t, err)
 	p := started.Plan
 	company.Eventually(t, "the plan", func() bool {
 		resp, err := m.Admin().GetPlan(t.Context(), &adminv1.GetPlanRequest{Id: p.Id})
-		check(t, err)
+		must(t, err)
 		p = resp.Plan
 		return p.State != adminv1.Plan_STATE_RUNNING
 	})
@@ -123,50 +123,50 @@ func differences(r *adminv1.PlanReplay) (out []string) {
 func TestFirstConnectionIsPlanned(t *testing.T) {
 	paused := rich
 	paused.Paused = true
-	acme, globex := richPair(t, paused)
-	acme.Desk.Create("ana", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
-	globex.Desk.Create("kim", fields{"title": value.Text("scanner"), "status": value.Text("waiting")}, time.Time{})
-	globex.Ticket("mouse")
+	acme, globex := startRichPair(t, paused)
+	acme.System.Create("ana", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
+	globex.System.Create("kim", fields{"title": value.Text("scanner"), "status": value.Text("waiting")}, time.Time{})
+	globex.CreateTicket("mouse")
 	company.Eventually(t, "the ticket is said", func() bool { return acme.Status().Systems[0].Linked == 1 })
-	acme.Settled()
+	acme.WaitIdle()
 	company.Eventually(t, "globex has heard", func() bool {
-		there, err := acme.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: "1", Field: "status"})
-		check(t, err)
-		here, err := globex.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: there.Record, Field: "status"})
-		return err == nil && here.Current != nil && globex.Status().Pacts[0].Cursor >= acme.Status().Pacts[0].Cursor
+		atAcme, err := acme.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: "1", Field: "status"})
+		must(t, err)
+		atGlobex, err := globex.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: atAcme.Record, Field: "status"})
+		return err == nil && atGlobex.Current != nil && globex.Status().Pacts[0].Cursor >= acme.Status().Pacts[0].Cursor
 	})
-	p := planOf(t, globex, &adminv1.StartPlanRequest{System: "desk"})
+	p := runPlan(t, globex, &adminv1.StartPlanRequest{System: "desk"})
 	equal(t, "inward", totals(p.Incoming), "1 0 map[] 0 map[]")
 	equal(t, "outward", totals(p.Outgoing), "2 0 map[] 0 map[value.unmapped:1]")
-	p = planOf(t, globex, &adminv1.StartPlanRequest{Source: strings.Replace(rich.Binding, "todo: new", "todo: fresh", 1)})
+	p = runPlan(t, globex, &adminv1.StartPlanRequest{Source: strings.Replace(rich.Binding, "todo: new", "todo: fresh", 1)})
 	equal(t, "refused in the dry run", p.Incoming.Holds, "map[system.invalid:1]")
 	equal(t, "tickets before", []any{acme.Titles(), globex.Titles()}, "[map[printer:1] map[mouse:1 scanner:1]]")
 
 	_, err := globex.Admin().ResumeSystems(context.Background(), &adminv1.ResumeSystemsRequest{})
-	check(t, err)
-	both(t, acme, globex)
+	must(t, err)
+	waitInSync(t, acme, globex)
 	equal(t, "tickets and holds after", []int{len(acme.Titles()), int(globex.Status().Holds)}, "[3 1]")
 }
 
 // A replay finds the same differences in a system with change history and in one without.
 func TestReplayComparesBindings(t *testing.T) {
-	forgetful, caps := rich, memory.All()
+	noHistory, caps := rich, memory.All()
 	caps.History = false
-	forgetful.Desk.Capabilities = &caps
-	acme, globex := richPair(t, forgetful)
-	acme.Desk.Create("ana", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
-	showing(t, fields{"status": value.Text("new")}, acme, globex)
+	noHistory.System.Capabilities = &caps
+	acme, globex := startRichPair(t, noHistory)
+	acme.System.Create("ana", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
+	waitForFields(t, fields{"status": value.Text("new")}, acme, globex)
 	globex.Stop()
 	globex.Run()
 	for _, status := range []string{"done", "new", "done"} {
-		check(t, globex.Desk.Edit("kim", "1", fields{"status": value.Text(status)}, time.Time{}))
-		showing(t, fields{"status": value.Text(status)}, acme, globex)
+		must(t, globex.System.Edit("kim", "1", fields{"status": value.Text(status)}, time.Time{}))
+		waitForFields(t, fields{"status": value.Text(status)}, acme, globex)
 	}
 	for _, m := range []*company.Company{acme, globex} {
-		p := planOf(t, m, &adminv1.StartPlanRequest{Source: opener, Since: timestamppb.New(time.Now().Add(-time.Hour))})
+		p := runPlan(t, m, &adminv1.StartPlanRequest{Source: openBinding, Since: timestamppb.New(time.Now().Add(-time.Hour))})
 		equal(t, "the past at "+m.Status().Site, differences(p.Replay), "[1 status:edited>held 1 status:writing>writing]")
 		equal(t, "the present", p.Effects, "[]")
-		equal(t, "edits of the future", planOf(t, m, &adminv1.StartPlanRequest{Source: opener, Since: timestamppb.New(time.Now().Add(time.Hour))}).Replay.Edits, "0")
+		equal(t, "edits of the future", runPlan(t, m, &adminv1.StartPlanRequest{Source: openBinding, Since: timestamppb.New(time.Now().Add(time.Hour))}).Replay.Edits, "0")
 	}
 }
 
@@ -174,11 +174,11 @@ func TestReplayComparesBindings(t *testing.T) {
 func undo(t *testing.T, m *company.Company, req *adminv1.UndoEditsRequest) (out []string) {
 	t.Helper()
 	u, err := m.Admin().UndoEdits(t.Context(), req)
-	check(t, err)
+	must(t, err)
 	req = proto.CloneOf(req)
 	req.Hash = u.Hash
 	u, err = m.Admin().UndoEdits(t.Context(), req)
-	check(t, err)
+	must(t, err)
 	for _, f := range u.Fields {
 		out = append(out, f.Field+":"+admin.ValueText(f.Current.Value)+">"+cmp.Or(admin.ValueText(f.Previous), f.Code))
 	}
@@ -186,28 +186,28 @@ func undo(t *testing.T, m *company.Company, req *adminv1.UndoEditsRequest) (out 
 	return out
 }
 
-func TestLabelsCountersAndComments(t *testing.T) {
-	acme, globex := richPair(t, rich)
+func TestExplainTraceAndUndoOfSetsCountersAndComments(t *testing.T) {
+	acme, globex := startRichPair(t, rich)
 	with := func(label string, stock int64) fields {
 		return fields{"title": value.Text("printer"), "labels": value.List(value.Text(label)), "effort": value.Int(stock)}
 	}
-	acme.Desk.Create("ana", with("old", 10), time.Time{})
-	showing(t, with("old", 10), acme, globex)
-	first := moment(t)
-	_, err := globex.Desk.AddComment("kim", "1", "sold three", false, time.Time{})
-	check(t, errors.Join(err, globex.Desk.Edit("kim", "1", with("sale", 7), time.Time{})))
-	company.Eventually(t, "the comment", func() bool { rec, _ := acme.Desk.Get("1"); return len(rec.Comments()) == 1 })
-	showing(t, with("sale", 7), acme, globex)
-	sold := moment(t)
-	check(t, globex.Desk.Edit("gil", "1", with("sale", 6), time.Time{}))
-	showing(t, with("sale", 6), acme, globex)
+	acme.System.Create("ana", with("old", 10), time.Time{})
+	waitForFields(t, with("old", 10), acme, globex)
+	first := timeBoundary(t)
+	_, err := globex.System.AddComment("kim", "1", "sold three", false, time.Time{})
+	must(t, errors.Join(err, globex.System.Edit("kim", "1", with("sale", 7), time.Time{})))
+	company.Eventually(t, "the comment", func() bool { rec, _ := acme.System.Get("1"); return len(rec.Comments()) == 1 })
+	waitForFields(t, with("sale", 7), acme, globex)
+	sold := timeBoundary(t)
+	must(t, globex.System.Edit("gil", "1", with("sale", 6), time.Time{}))
+	waitForFields(t, with("sale", 6), acme, globex)
 
 	for field, want := range map[string][2]string{"labels": {"2 parts, total 0", "old (removed)"}, "stock": {"2 parts, total 6", " -3 in total"}, "comments": {"1 parts, total 0", " sold three"}} {
 		why, err := acme.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: "1", Field: field})
-		check(t, err)
+		must(t, err)
 		equal(t, field, fmt.Sprintf("%d parts, total %d, %s", len(why.Parts), why.GetCounterTotal(), why.Systems[0].State), want[0]+", STATE_CURRENT")
 		trace, err := globex.Admin().TraceRecord(t.Context(), &adminv1.TraceRecordRequest{Record: "1", Field: field})
-		check(t, err)
+		must(t, err)
 		if !slices.ContainsFunc(trace.Events, func(l *adminv1.TraceEvent) bool {
 			return l.Kind == "edited" && l.Field == field && strings.HasPrefix(l.By, "kim") && strings.HasSuffix(l.Part+" "+admin.ValueText(l.Version.GetValue()), want[1])
 		}) {
@@ -219,30 +219,30 @@ func TestLabelsCountersAndComments(t *testing.T) {
 	kim, site := proto.CloneOf(hour), proto.CloneOf(hour)
 	kim.User, site.Site, site.Field = "kim", "globex", "stock"
 	equal(t, "kim's", undo(t, globex, kim), "[comments:sold three>undo.entry labels:(removed)>old labels:sale>(removed) stock:-3>+3]")
-	showing(t, with("old", 9), acme, globex)
+	waitForFields(t, with("old", 9), acme, globex)
 	equal(t, "the site's rest", undo(t, globex, site), "[stock:-1>+1]")
-	showing(t, with("old", 10), acme, globex)
+	waitForFields(t, with("old", 10), acme, globex)
 	equal(t, "the first undo", undo(t, globex, &adminv1.UndoEditsRequest{Undo: 1}), "[labels:(removed)>sale labels:old>(removed) stock:+3>-3]")
-	showing(t, with("sale", 7), acme, globex)
+	waitForFields(t, with("sale", 7), acme, globex)
 	equal(t, "the same again", undo(t, globex, &adminv1.UndoEditsRequest{Undo: 1}), "[]")
 
-	check(t, acme.Desk.Edit("ana", "1", with("sale", 12), time.Time{}))
-	showing(t, with("sale", 12), acme, globex)
+	must(t, acme.System.Edit("ana", "1", with("sale", 12), time.Time{}))
+	waitForFields(t, with("sale", 12), acme, globex)
 	site.Site = "acme"
 	equal(t, "another site's", undo(t, globex, site), "[stock:+5>undo.other_agent stock:10>undo.counter_baseline]")
 	acme.Stop()
 	acme.Run()
 	company.Eventually(t, "acme is ready", func() bool { return acme.Status().Ready })
-	acme.Settled()
+	acme.WaitIdle()
 	equal(t, "its own, after a restart", undo(t, acme, site), "[stock:+5>-5 stock:10>undo.counter_baseline]")
-	showing(t, with("sale", 7), acme, globex)
+	waitForFields(t, with("sale", 7), acme, globex)
 
 	equal(t, "at first", asOf(t, acme, first), "[labels:old stock:10 title:printer]")
 	equal(t, "after the sale", asOf(t, acme, sold), "[comments:sold three labels:(removed) labels:sale stock:-3 in total stock:10 title:printer]")
 }
 
 // timeBoundary returns a time between all past and all future events.
-func moment(t *testing.T) time.Time {
+func timeBoundary(t *testing.T) time.Time {
 	t.Helper()
 	now := time.Now()
 	company.Eventually(t, "the next millisecond", func() bool { return time.Now().UnixMilli() > now.UnixMilli() })
@@ -253,7 +253,7 @@ func moment(t *testing.T) time.Time {
 func asOf(t *testing.T, m *company.Company, at time.Time) (out []string) {
 	t.Helper()
 	trace, err := m.Admin().TraceRecord(t.Context(), &adminv1.TraceRecordRequest{Record: "1", AsOf: timestamppb.New(at)})
-	check(t, err)
+	must(t, err)
 	for _, f := range trace.Past {
 		if f.Field != "status" {
 			out = append(out, f.Field+":"+admin.ValueText(f.Version.GetValue()))
@@ -264,16 +264,16 @@ func asOf(t *testing.T, m *company.Company, at time.Time) (out []string) {
 }
 
 func TestReplayCountsFieldThatOnlyCandidateBinds(t *testing.T) {
-	terms := rich
-	terms.Binding = strings.Replace(rich.Binding, "  status: {field: status, map: {todo: new, done: done}, unmapped: hold}\n", "", 1)
-	acme, globex := richPair(t, terms)
-	globex.Desk.Create("kim", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
+	opts := rich
+	opts.Binding = strings.Replace(rich.Binding, "  status: {field: status, map: {todo: new, done: done}, unmapped: hold}\n", "", 1)
+	acme, globex := startRichPair(t, opts)
+	globex.System.Create("kim", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
 	company.Eventually(t, "the ticket is shared", func() bool { return acme.Titles()["printer"] == 1 })
 	for i, status := range []string{"new", "done", "done", "new"} {
 		title := value.Text(strconv.Itoa(i))
-		check(t, globex.Desk.Edit("kim", "1", fields{"title": title, "status": value.Text(status)}, time.Time{}))
-		showing(t, fields{"title": title}, acme, globex)
+		must(t, globex.System.Edit("kim", "1", fields{"title": title, "status": value.Text(status)}, time.Time{}))
+		waitForFields(t, fields{"title": title}, acme, globex)
 	}
-	p := planOf(t, globex, &adminv1.StartPlanRequest{Source: rich.Binding, Since: timestamppb.New(time.Now().Add(-time.Hour))})
+	p := runPlan(t, globex, &adminv1.StartPlanRequest{Source: rich.Binding, Since: timestamppb.New(time.Now().Add(-time.Hour))})
 	equal(t, "differences", differences(p.Replay), "[3 status:>edited]")
 }

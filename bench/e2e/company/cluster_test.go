@@ -17,28 +17,28 @@ import (
 
 // An agent that is configured with only a follower's address is redirected to the leader, and to
 // the next leader when the first one dies.
-func TestAgentKnowsOneFollower(t *testing.T) {
+func TestAgentIsRedirectedFromFollower(t *testing.T) {
 	c := hubtest.StartStable(t, 3, nil, func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = 2 * time.Second })
 	leader := c.Leader()
-	known := c.Nodes()[0]
-	if known == leader {
-		known = c.Nodes()[1]
+	configured := c.Nodes()[0]
+	if configured == leader {
+		configured = c.Nodes()[1]
 	}
-	acme, globex := company.Start(t, c, "acme", known.Address()), company.Start(t, c, "globex", known.Address())
-	acme.Ticket("before")
-	both(t, acme, globex)
+	acme, globex := company.Start(t, c, "acme", configured.Address()), company.Start(t, c, "globex", configured.Address())
+	acme.CreateTicket("before")
+	waitInSync(t, acme, globex)
 	if at := acme.Status().Hub.Address; at != leader.Address() && c.Leader() == leader {
 		t.Errorf("an agent with edits is at %s, the leader at %s", at, leader.Address())
 	}
 	leader.Kill()
-	acme.Ticket("while nobody leads")
+	acme.CreateTicket("while nobody leads")
 	globex.Retitle("before", "before, edited")
 	company.Eventually(t, "both edits at both desks", func() bool {
 		one, two := acme.Titles(), globex.Titles()
 		return one["before, edited"] == 1 && two["while nobody leads"] == 1 && len(one) == 2 && len(two) == 2
 	})
-	acme.Settled()
-	globex.Settled()
+	acme.WaitIdle()
+	globex.WaitIdle()
 }
 
 // Each node is restarted, the leader last, while both companies create tickets. No ticket is
@@ -46,13 +46,13 @@ func TestAgentKnowsOneFollower(t *testing.T) {
 func TestRollingRestartUnderAgents(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
 	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
-	acme.Ticket("first")
-	both(t, acme, globex)
-	opened := 1
+	acme.CreateTicket("first")
+	waitInSync(t, acme, globex)
+	created := 1
 	open := func() {
-		acme.Ticket(fmt.Sprintf("acme %d", opened))
-		globex.Ticket(fmt.Sprintf("globex %d", opened))
-		opened += 2
+		acme.CreateTicket(fmt.Sprintf("acme %d", created))
+		globex.CreateTicket(fmt.Sprintf("globex %d", created))
+		created += 2
 	}
 	leader := c.Leader()
 	var order []*hubtest.Node
@@ -73,7 +73,7 @@ func TestRollingRestartUnderAgents(t *testing.T) {
 		open()
 		company.Eventually(t, "readiness of "+n.Name, func() bool { return n.Hub().Readyz() == nil })
 	}
-	both(t, acme, globex)
+	waitInSync(t, acme, globex)
 	for _, n := range c.Nodes() {
 		refused = append(refused, refusals(n)...)
 	}
@@ -86,10 +86,10 @@ func TestRollingRestartUnderAgents(t *testing.T) {
 			t.Errorf("%q is there %d times", title, n)
 		}
 	}
-	if len(titles) != opened {
-		t.Errorf("%d tickets at the desks, %d were opened", len(titles), opened)
+	if len(titles) != created {
+		t.Errorf("%d tickets at the desks, %d were opened", len(titles), created)
 	}
-	company.Eventually(t, "one state on all nodes", func() bool { return held(c) != "" })
+	company.Eventually(t, "one state on all nodes", func() bool { return pactState(c) != "" })
 }
 
 // refusals returns a node's metric series of permanently refused ops.

@@ -59,57 +59,57 @@ fields:
 
 // Company is one agent and its ticket system. The system keeps its data when the agent stops.
 type Company struct {
-	Desk *sandbox.System
+	System *sandbox.System
 
 	tb     testing.TB
 	config agent.Config
 	agent  *agent.Agent // nil while stopped
-	stop   context.CancelFunc
-	ended  chan error
+	cancel context.CancelFunc
+	done   chan error
 }
 
 // Start runs a site's agent with the default pact and binding until the test ends. The agent dials
 // addresses, and any other node that the hub redirects it to.
 func Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
 	tb.Helper()
-	return Terms{Pact: pactText, Binding: bindingText}.Start(tb, c, site, addresses...)
+	return Options{Pact: pactText, Binding: bindingText}.Start(tb, c, site, addresses...)
 }
 
 // Options customize a company.
-type Terms struct {
+type Options struct {
 	Pact, Binding string // YAML source
-	Desk          sandbox.Config
+	System        sandbox.Config
 	Paused        bool // pause the agent at its first start
 	// Configure, if not nil, changes the agent's configuration before it starts.
 	Configure func(*agent.Config)
 }
 
 // Start is like the function Start, with these options.
-func (t Terms) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
+func (o Options) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
 	tb.Helper()
-	t.Desk.Name = "desk"
-	desk := sandbox.New(t.Desk)
+	o.System.Name = "desk"
+	system := sandbox.New(o.System)
 	tls := c.TLS(identity.Agent{Site: site, Name: "main"})
-	agreed := agreement(tb, t.Pact)
-	bound, findings := binding.Load("binding.yaml", []byte(t.Binding), agreed)
+	shared := loadPact(tb, o.Pact)
+	bound, findings := binding.Load("binding.yaml", []byte(o.Binding), shared)
 	if len(findings) > 0 {
 		tb.Fatal(findings)
 	}
-	m := &Company{Desk: desk, tb: tb, config: agent.Config{
+	m := &Company{System: system, tb: tb, config: agent.Config{
 		Site: site, Name: "main", Dir: filepath.Join(tb.TempDir(), string(site)), Hub: addresses,
 		Dial: func(address string) (*grpc.ClientConn, error) {
 			return grpc.NewClient(address, append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(tls)))...)
 		},
 		RecoveryKeyFile: filepath.Join(tb.TempDir(), "recovery.key"),
-		Pacts:           []*pact.Pact{agreed}, Software: "test", Log: slog.New(slog.DiscardHandler),
+		Pacts:           []*pact.Pact{shared}, Software: "test", Log: slog.New(slog.DiscardHandler),
 		Systems: []agent.System{{
-			Name: "desk", Object: desk.Object(), Binding: bound, Poll: 10 * time.Millisecond, AmbiguousWait: time.Second,
+			Name: "desk", Object: system.Object(), Binding: bound, Poll: 10 * time.Millisecond, AmbiguousWait: time.Second,
 		}},
 	}}
-	if t.Configure != nil {
-		t.Configure(&m.config)
+	if o.Configure != nil {
+		o.Configure(&m.config)
 	}
-	if t.Paused {
+	if o.Paused {
 		m.config.PausedBy = "ana"
 	}
 	m.Run()
@@ -118,7 +118,7 @@ func (t Terms) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresse
 	return m
 }
 
-func agreement(tb testing.TB, text string) *pact.Pact {
+func loadPact(tb testing.TB, text string) *pact.Pact {
 	tb.Helper()
 	p, findings := pactfile.Load("pact.yaml", []byte(text))
 	if len(findings) > 0 {
@@ -136,8 +136,8 @@ func (m *Company) Run() {
 		m.tb.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	m.agent, m.stop, m.ended = a, cancel, make(chan error, 1)
-	go func() { m.ended <- a.Run(ctx) }()
+	m.agent, m.cancel, m.done = a, cancel, make(chan error, 1)
+	go func() { m.done <- a.Run(ctx) }()
 }
 
 // Stop shuts the agent down gracefully.
@@ -146,8 +146,8 @@ func (m *Company) Stop() {
 	if m.agent == nil {
 		return
 	}
-	m.stop()
-	if err := errors.Join(<-m.ended, m.agent.Close()); err != nil {
+	m.cancel()
+	if err := errors.Join(<-m.done, m.agent.Close()); err != nil {
 		m.tb.Error(err)
 	}
 	m.agent = nil
@@ -156,7 +156,7 @@ func (m *Company) Stop() {
 // Copy clones a stopped agent and its store. The clone uses the same ticket system, and is stopped.
 func (m *Company) Copy() *Company {
 	m.tb.Helper()
-	c := &Company{Desk: m.Desk, tb: m.tb, config: m.config}
+	c := &Company{System: m.System, tb: m.tb, config: m.config}
 	c.config.Dir = filepath.Join(m.tb.TempDir(), string(m.config.Site))
 	if err := os.CopyFS(c.config.Dir, os.DirFS(m.config.Dir)); err != nil {
 		m.tb.Fatal(err)
@@ -175,9 +175,9 @@ func (m *Company) LoseDisk() {
 
 // CheckExit reports whether the agent has exited on its own. If so, it closes the agent and returns
 // its error.
-func (m *Company) Ended() (ended bool, err error) {
+func (m *Company) CheckExit() (ended bool, err error) {
 	select {
-	case err = <-m.ended:
+	case err = <-m.done:
 	default:
 		return false, nil
 	}
@@ -190,14 +190,14 @@ func (m *Company) Ended() (ended bool, err error) {
 func (m *Company) TakeOver() { m.config.TakeOver = true }
 
 // Timeout limits every wait. It allows for an agent's reconnect backoff of 15 seconds.
-const WaitMax = 2 * time.Minute
+const Timeout = 2 * time.Minute
 
 // Eventually polls until ok returns true, and fails the test after Timeout.
 func Eventually(tb testing.TB, what string, ok func() bool) {
 	tb.Helper()
-	for deadline := time.Now().Add(WaitMax); !ok(); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(Timeout); !ok(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			tb.Fatalf("not within %s: %s", WaitMax, what)
+			tb.Fatalf("not within %s: %s", Timeout, what)
 		}
 	}
 }
@@ -213,7 +213,7 @@ func (m *Company) Status() *adminv1.AgentStatus {
 }
 
 // WaitIdle waits until the agent is connected and has no pending work.
-func (m *Company) Settled() {
+func (m *Company) WaitIdle() {
 	m.tb.Helper()
 	Eventually(m.tb, fmt.Sprintf("rest at %s", m.config.Site), func() bool {
 		s := m.Status()
@@ -226,23 +226,25 @@ func (m *Company) Settled() {
 func (m *Company) Admin() *admin.API { return m.agent.Admin() }
 
 // CreateTicket creates a ticket as a user.
-func (m *Company) Ticket(title string) { m.Desk.Create("ana", titled(title), time.Time{}) }
+func (m *Company) CreateTicket(title string) { m.System.Create("ana", titleFields(title), time.Time{}) }
 
 // Retitle changes the title of the ticket titled from.
 func (m *Company) Retitle(from, to string) {
 	m.tb.Helper()
-	if err := m.Desk.Edit("ana", m.ticket(from), titled(to), time.Time{}); err != nil {
+	if err := m.System.Edit("ana", m.findTicket(from), titleFields(to), time.Time{}); err != nil {
 		m.tb.Fatal(err)
 	}
 }
 
-func titled(s string) map[string]value.Value { return map[string]value.Value{"title": value.Text(s)} }
+func titleFields(s string) map[string]value.Value {
+	return map[string]value.Value{"title": value.Text(s)}
+}
 
 // Titles counts the system's tickets by title.
 func (m *Company) Titles() map[string]int {
 	out := map[string]int{}
-	for _, key := range m.Desk.Keys() {
-		if r, ok := m.Desk.Get(key); ok {
+	for _, key := range m.System.Keys() {
+		if r, ok := m.System.Get(key); ok {
 			out[r.Fields["title"].AsText()]++
 		}
 	}
@@ -252,7 +254,7 @@ func (m *Company) Titles() map[string]int {
 // Attach adds a file to the ticket with the given title.
 func (m *Company) Attach(title, name string, content []byte) {
 	m.tb.Helper()
-	if _, err := m.Desk.AddAttachment("ana", m.ticket(title), name, content, false, time.Time{}); err != nil {
+	if _, err := m.System.AddAttachment("ana", m.findTicket(title), name, content, false, time.Time{}); err != nil {
 		m.tb.Fatal(err)
 	}
 }
@@ -260,22 +262,22 @@ func (m *Company) Attach(title, name string, content []byte) {
 // Files returns the name and SHA-256 of each file of the ticket with the given title.
 func (m *Company) Files(title string) []string {
 	m.tb.Helper()
-	key := m.ticket(title)
-	r, _ := m.Desk.Get(key)
+	key := m.findTicket(title)
+	r, _ := m.System.Get(key)
 	var out []string
 	for _, a := range r.Attachments() {
-		out = append(out, fmt.Sprintf("%s %x", a.Name, sha256.Sum256(m.Desk.Content(key, a.Key))))
+		out = append(out, fmt.Sprintf("%s %x", a.Name, sha256.Sum256(m.System.Content(key, a.Key))))
 	}
 	return out
 }
 
 // SpoolDir returns the directory of the agent's files in transit.
-func (m *Company) Spool() string { return filepath.Join(m.config.Dir, "spool") }
+func (m *Company) SpoolDir() string { return filepath.Join(m.config.Dir, "spool") }
 
-func (m *Company) ticket(title string) connectors.Key {
+func (m *Company) findTicket(title string) connectors.Key {
 	m.tb.Helper()
-	for _, key := range m.Desk.Keys() {
-		if r, ok := m.Desk.Get(key); ok && r.Fields["title"].AsText() == title {
+	for _, key := range m.System.Keys() {
+		if r, ok := m.System.Get(key); ok && r.Fields["title"].AsText() == title {
 			return key
 		}
 	}

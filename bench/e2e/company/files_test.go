@@ -14,7 +14,7 @@ import (
 )
 
 // waitForSameFiles waits until a ticket has the same n files at both companies.
-func sameFiles(t *testing.T, n int, title string, one, two *company.Company) {
+func waitForSameFiles(t *testing.T, n int, title string, one, two *company.Company) {
 	t.Helper()
 	company.Eventually(t, "the same files at both desks", func() bool {
 		a, b := one.Files(title), two.Files(title)
@@ -26,15 +26,15 @@ func sameFiles(t *testing.T, n int, title string, one, two *company.Company) {
 
 // Files arrive intact and exactly once between agents that are configured with different nodes,
 // although the leader that relays them dies.
-func TestFilesCross(t *testing.T) {
+func TestFilesSurviveLeaderLoss(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
-	known := c.Nodes()[0] // must stay alive, because it is acme's only configured address
-	if known == c.Leader() {
-		known = c.Nodes()[1]
+	configured := c.Nodes()[0] // must stay alive, because it is acme's only configured address
+	if configured == c.Leader() {
+		configured = c.Nodes()[1]
 	}
-	acme, globex := company.Start(t, c, "acme", known.Address()), company.Start(t, c, "globex", c.Addresses()...)
-	acme.Ticket("printer")
-	both(t, acme, globex)
+	acme, globex := company.Start(t, c, "acme", configured.Address()), company.Start(t, c, "globex", c.Addresses()...)
+	acme.CreateTicket("printer")
+	waitInSync(t, acme, globex)
 	large := bytes.Repeat([]byte("0123456789abcdef"), 1<<20) // 16 MiB
 	if testing.Short() {
 		large = large[:3<<20]
@@ -42,16 +42,16 @@ func TestFilesCross(t *testing.T) {
 	acme.Attach("printer", "log.bin", large)
 	acme.Attach("printer", "empty", nil)
 	globex.Attach("printer", "Übersicht (1).txt", []byte("from globex"))
-	sameFiles(t, 3, "printer", acme, globex)
+	waitForSameFiles(t, 3, "printer", acme, globex)
 	acme.Attach("printer", "second.bin", large[1:])
-	acme.Settled()
+	acme.WaitIdle()
 	company.Eventually(t, "another leader than the node that acme knows", func() bool {
-		return c.Leader() != known || known.Hub().TransferLeadership() == nil && c.Leader() != known
+		return c.Leader() != configured || configured.Hub().TransferLeadership() == nil && c.Leader() != configured
 	})
 	c.Leader().Kill()
-	sameFiles(t, 4, "printer", acme, globex)
-	acme.Settled()
-	globex.Settled()
+	waitForSameFiles(t, 4, "printer", acme, globex)
+	acme.WaitIdle()
+	globex.WaitIdle()
 	if n := len(globex.Files("printer")); n != 4 {
 		t.Errorf("%d files at rest, want 4", n)
 	}
@@ -59,35 +59,35 @@ func TestFilesCross(t *testing.T) {
 
 // The agent that has a file is offline, and then its spooled copy is corrupted. Only the file is
 // delayed, and it is fetched again from the source system.
-func TestFileOfSomebodyAway(t *testing.T) {
+func TestFileFromOfflineAgentArrivesLater(t *testing.T) {
 	c := hubtest.Start(t, 1, nil, nil)
 	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
-	acme.Ticket("printer")
-	both(t, acme, globex)
+	acme.CreateTicket("printer")
+	waitInSync(t, acme, globex)
 	globex.Stop()
 	acme.Attach("printer", "plan.txt", []byte("the plan"))
 	// The order matters: PendingAttachments is also 0 before the agent has seen the attachment.
 	company.Eventually(t, "the entry at the hub", func() bool { return len(spooled(t, acme)) == 1 && acme.Status().Systems[0].PendingAttachments == 0 })
-	acme.Settled()
+	acme.WaitIdle()
 	acme.Stop()
 	globex.Run()
 	company.Eventually(t, "a file that waits", func() bool { return globex.Status().Systems[0].PendingAttachments == 1 })
-	globex.Ticket("meanwhile")
-	globex.Settled()
+	globex.CreateTicket("meanwhile")
+	globex.WaitIdle()
 	for _, file := range spooled(t, acme) {
 		if err := os.WriteFile(file, []byte("The plan"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	acme.Run()
-	sameFiles(t, 1, "printer", acme, globex)
-	both(t, acme, globex)
+	waitForSameFiles(t, 1, "printer", acme, globex)
+	waitInSync(t, acme, globex)
 	company.Eventually(t, "nothing that waits", func() bool { return globex.Status().Systems[0].PendingAttachments == 0 })
 }
 
 func spooled(t *testing.T, m *company.Company) []string {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(m.Spool(), "*"))
+	files, err := filepath.Glob(filepath.Join(m.SpoolDir(), "*"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,17 +13,17 @@ import (
 func TestEmptyRequiredFieldGetsANote(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {edits: true}"}, site{})
 	acme, globex := all[0], all[1]
-	acme.Desk.Create("ana", map[string]value.Value{"status": value.Text("open")}, time.Time{})
+	acme.System.Create("ana", map[string]value.Value{"status": value.Text("open")}, time.Time{})
 	awaitNote(t, acme, "Automatic note", "title is required", "not shared with the partner until it is filled in")
-	settle(all...)
-	if keys := globex.Desk.Keys(); len(keys) > 0 {
+	waitIdle(all...)
+	if keys := globex.System.Keys(); len(keys) > 0 {
 		t.Errorf("globex has the tickets %v, although the note says otherwise", keys)
 	}
 	edit(t, acme, "1", "title", "Printer")
 	waitForTitle(t, globex, "Printer", 1)
-	settle(all...)
+	waitIdle(all...)
 
-	if err := acme.Desk.Edit("ana", "1", map[string]value.Value{"title": value.Null()}, time.Time{}); err != nil {
+	if err := acme.System.Edit("ana", "1", map[string]value.Value{"title": value.Null()}, time.Time{}); err != nil {
 		t.Fatal(err)
 	}
 	if note := awaitNote(t, acme, "keeps its previous value", "title is required"); strings.Contains(note.Body, "not shared") {

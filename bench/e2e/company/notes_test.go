@@ -54,7 +54,7 @@ fields:
 // site configures a member of the pact. Its binding is appended to notesBinding.
 type site struct {
 	binding    string
-	desk       memory.Config
+	system     memory.Config
 	noComments bool   // do not bind comments
 	status     string // replaces the rule for the field status
 }
@@ -64,24 +64,24 @@ func startSites(t *testing.T, sites ...site) []*company.Company {
 	t.Parallel()
 	names := []string{"acme", "globex", "initech"}[:len(sites)]
 	text := fmt.Sprintf(notesPact, strings.Join(names, ", "))
-	agreed, findings := pactfile.Load("pact.yaml", []byte(text))
+	shared, findings := pactfile.Load("pact.yaml", []byte(text))
 	if len(findings) > 0 {
 		t.Fatal(findings)
 	}
-	hub := hubtest.Start(t, 1, []*pact.Pact{agreed}, nil)
+	hub := hubtest.Start(t, 1, []*pact.Pact{shared}, nil)
 	var all []*company.Company
 	for i, s := range sites {
-		s.desk.Now = time.Now
-		terms := company.Terms{Pact: text, Binding: notesBinding + s.binding + "\n", Desk: s.desk, Configure: func(c *agent.Config) {
+		s.system.Now = time.Now
+		opts := company.Options{Pact: text, Binding: notesBinding + s.binding + "\n", System: s.system, Configure: func(c *agent.Config) {
 			c.Systems[0].Poll = 25 * time.Millisecond
 		}}
 		if s.noComments {
-			terms.Binding = strings.Replace(terms.Binding, "  comments:", "  # comments:", 1)
+			opts.Binding = strings.Replace(opts.Binding, "  comments:", "  # comments:", 1)
 		}
 		if s.status != "" {
-			terms.Binding = strings.Replace(terms.Binding, "status: status", "status: "+s.status, 1)
+			opts.Binding = strings.Replace(opts.Binding, "status: status", "status: "+s.status, 1)
 		}
-		all = append(all, terms.Start(t, hub, crdt.Site(names[i]), hub.Addresses()...))
+		all = append(all, opts.Start(t, hub, crdt.Site(names[i]), hub.Addresses()...))
 	}
 	return all
 }
@@ -89,16 +89,16 @@ func startSites(t *testing.T, sites ...site) []*company.Company {
 // share creates a ticket at the first company, and waits until the others have it.
 func share(t *testing.T, title string, all ...*company.Company) {
 	t.Helper()
-	all[0].Ticket(title)
+	all[0].CreateTicket(title)
 	for _, c := range all {
 		waitForTitle(t, c, title, 1)
 	}
-	settle(all...)
+	waitIdle(all...)
 }
 
-func settle(all ...*company.Company) {
+func waitIdle(all ...*company.Company) {
 	for _, c := range slices.Concat(all, all) {
-		c.Settled()
+		c.WaitIdle()
 	}
 }
 
@@ -107,14 +107,14 @@ const editGap = time.Second
 
 func edit(t *testing.T, c *company.Company, key connectors.Key, field, text string) {
 	t.Helper()
-	if err := c.Desk.Edit("ana", key, map[string]value.Value{field: value.Text(text)}, time.Time{}); err != nil {
+	if err := c.System.Edit("ana", key, map[string]value.Value{field: value.Text(text)}, time.Time{}); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func commentsWith(c *company.Company, text string) (found []connectors.Entry) {
-	for _, key := range c.Desk.Keys() {
-		rec, _ := c.Desk.Get(key)
+	for _, key := range c.System.Keys() {
+		rec, _ := c.System.Get(key)
 		for _, e := range rec.Comments() {
 			if strings.Contains(e.Body, text) {
 				found = append(found, e)
@@ -141,17 +141,17 @@ func awaitNote(t *testing.T, c *company.Company, texts ...string) connectors.Ent
 // from each company to all others, which proves that the earlier comments were processed.
 func requireComments(t *testing.T, all []*company.Company, want ...int) {
 	t.Helper()
-	settle(all...)
+	waitIdle(all...)
 	before := len(commentsWith(all[0], "probe"))
 	for _, c := range all {
-		if _, err := c.Desk.AddComment("ana", "1", "probe", c.Desk.Capabilities().Collections[connectors.Comments].Internal, time.Time{}); err != nil {
+		if _, err := c.System.AddComment("ana", "1", "probe", c.System.Capabilities().Collections[connectors.Comments].Internal, time.Time{}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, c := range all {
 		company.Eventually(t, "the probes arrive", func() bool { return len(commentsWith(c, "probe")) == before+len(all) })
 	}
-	settle(all...)
+	waitIdle(all...)
 	for i, c := range all {
 		if got := commentsWith(c, ""); len(got)-before-len(all) != want[i] {
 			t.Errorf("company %d has these comments, want %d besides the probes: %+v", i, want[i], got)
@@ -171,7 +171,7 @@ func withoutInternalComments() memory.Config {
 func TestPartnerLinksInEachForm(t *testing.T) {
 	all := startSites(t,
 		site{binding: "notes: {links: true}"},
-		site{binding: "notes: {links: true}", desk: memory.Config{LinkSlots: 1}},
+		site{binding: "notes: {links: true}", system: memory.Config{LinkSlots: 1}},
 		site{binding: "notes: {link_field: description}"})
 	acme, globex, initech := all[0], all[1], all[2]
 	share(t, "Printer", all...)
@@ -180,23 +180,23 @@ func TestPartnerLinksInEachForm(t *testing.T) {
 		t.Error("the note is public")
 	}
 	note := awaitNote(t, globex, "kept in sync")
-	if links := globex.Desk.Links("1"); len(links) != 1 || links[0].Number != "T-1" || strings.Contains(note.Body, links[0].Label) {
+	if links := globex.System.Links("1"); len(links) != 1 || links[0].Number != "T-1" || strings.Contains(note.Body, links[0].Label) {
 		t.Errorf("want one native link and the other one in the note, got %+v and:\n%s", links, note.Body)
 	}
 	company.Eventually(t, "the field shows both", func() bool {
-		rec, _ := initech.Desk.Get("1")
+		rec, _ := initech.System.Get("1")
 		return rec.Fields["description"].AsText() == "acme (desk) T-1; globex (desk) T-1"
 	})
 	requireComments(t, all, 1, 1, 0)
 
 	for _, c := range all {
 		c.Stop()
-		c.Desk.ResetCounts()
+		c.System.ResetCounts()
 		c.Run()
 	}
-	settle(all...)
+	waitIdle(all...)
 	for i, c := range all {
-		if counts := c.Desk.Counts(); counts.Writes()+counts.Calls[memory.CallSetLink] > 0 {
+		if counts := c.System.Counts(); counts.Writes()+counts.Calls[memory.CallSetLink] > 0 {
 			t.Errorf("company %d wrote after a restart: %v", i, counts.Calls)
 		}
 	}
@@ -209,7 +209,7 @@ func TestLostEditGetsOneNoteThatNeverSyncs(t *testing.T) {
 	awaitNote(t, acme, "kept in sync")
 
 	acme.Stop()
-	acme.Desk.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
+	acme.System.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
 	edit(t, acme, "1", "title", "Ana's title")
 	time.Sleep(editGap)
 	edit(t, globex, "1", "title", "Bo's title")
@@ -224,7 +224,7 @@ func TestLostEditGetsOneNoteThatNeverSyncs(t *testing.T) {
 	requireComments(t, all, 2, 0)
 
 	// The copy of a comment that quotes a note is an ordinary comment.
-	if _, err := globex.Desk.AddComment("bo", "1", "What is this? "+note.Body, false, time.Time{}); err != nil {
+	if _, err := globex.System.AddComment("bo", "1", "What is this? "+note.Body, false, time.Time{}); err != nil {
 		t.Fatal(err)
 	}
 	awaitNote(t, acme, "What is this?")
@@ -245,10 +245,10 @@ func TestDisputedEditGetsOneNote(t *testing.T) {
 	awaitNote(t, acme, "needs a decision", "waiting", "done")
 	edit(t, acme, "1", "status", "done") // as the note advises
 	company.Eventually(t, "the conflict ends", func() bool { return acme.Status().Holds == 0 })
-	settle(all...)
+	waitIdle(all...)
 	edit(t, acme, "1", "status", "open")
 	company.Eventually(t, "globex gets the decision", func() bool {
-		rec, _ := globex.Desk.Get("1")
+		rec, _ := globex.System.Get("1")
 		return rec.Fields["status"].AsText() == "open"
 	})
 	requireComments(t, all, 1, 0)
@@ -259,10 +259,10 @@ func TestHeldEditGetsOneNote(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {edits: true}"}, site{})
 	acme := all[0]
 	share(t, "Printer", all...)
-	acme.Desk.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
+	acme.System.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
 	edit(t, acme, "1", "priority", "high")
 	awaitNote(t, acme, "change to priority was not sent", "high", "choose another value")
-	if _, err := acme.Desk.AddAttachment("ana", "1", "dump.zip", []byte("more than ten bytes"), false, time.Time{}); err != nil {
+	if _, err := acme.System.AddAttachment("ana", "1", "dump.zip", []byte("more than ten bytes"), false, time.Time{}); err != nil {
 		t.Fatal(err)
 	}
 	awaitNote(t, acme, "file below by ana was not sent", "dump.zip", "too large")
@@ -295,16 +295,16 @@ func TestManyHoldsOfOneCauseGetFewNotes(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {edits: true}", noComments: true}, site{})
 	acme := all[0]
 	for range tickets {
-		acme.Desk.Create("ana", map[string]value.Value{"title": value.Text("Printer"), "priority": value.Text("high")}, time.Time{})
+		acme.System.Create("ana", map[string]value.Value{"title": value.Text("Printer"), "priority": value.Text("high")}, time.Time{})
 	}
 	awaitHolds := func() {
 		company.Eventually(t, "all are held", func() bool { return acme.Status().Holds == tickets })
-		settle(acme)
+		waitIdle(acme)
 	}
 	awaitHolds()
 	acme.Stop()
 	acme.Run()
-	settle(acme)
+	waitIdle(acme)
 	retryHolds(t, acme)
 	awaitHolds()
 	if n := len(commentsWith(acme, "was not sent")); n != limit {
@@ -314,25 +314,25 @@ func TestManyHoldsOfOneCauseGetFewNotes(t *testing.T) {
 
 func TestRefusedNoteOpensNoHoldAndIsRetriedOnRequest(t *testing.T) {
 	denied := memory.Fault{Kind: memory.Denied, Calls: []memory.Call{memory.CallAddEntry}}
-	all := startSites(t, site{binding: "notes: {links: true}", desk: memory.Config{Faults: []memory.Fault{denied}}}, site{})
+	all := startSites(t, site{binding: "notes: {links: true}", system: memory.Config{Faults: []memory.Fault{denied}}}, site{})
 	acme := all[0]
 	share(t, "Printer", all...)
-	company.Eventually(t, "the note is refused", func() bool { return acme.Desk.Counts().Calls[memory.CallAddEntry] > 0 })
+	company.Eventually(t, "the note is refused", func() bool { return acme.System.Counts().Calls[memory.CallAddEntry] > 0 })
 	acme.Retitle("Printer", "Scanner")
 	waitForTitle(t, all[1], "Scanner", 1)
 	requireNoHolds(t, all...)
-	if n := acme.Desk.Counts().Calls[memory.CallAddEntry]; n != 1 {
+	if n := acme.System.Counts().Calls[memory.CallAddEntry]; n != 1 {
 		t.Errorf("%d attempts, want 1", n)
 	}
-	acme.Desk.SetFaults()
+	acme.System.SetFaults()
 	requireSync(t, acme, "T-1", adminv1.SyncRecordResponse_STATE_REFRESHED)
 	awaitNote(t, acme, "kept in sync")
 }
 
 func TestPublicNotesNeedAnOptInAndNeverSync(t *testing.T) {
 	all := startSites(t,
-		site{binding: "notes: {links: true, edits: true}", desk: withoutInternalComments()},
-		site{binding: "notes: {links: true, edits: true, public: true}", desk: withoutInternalComments()})
+		site{binding: "notes: {links: true, edits: true}", system: withoutInternalComments()},
+		site{binding: "notes: {links: true, edits: true, public: true}", system: withoutInternalComments()})
 	share(t, "Printer", all...)
 	for _, c := range all {
 		edit(t, c, "1", "priority", "high")
@@ -349,17 +349,17 @@ func TestPublicNotesNeedAnOptInAndNeverSync(t *testing.T) {
 
 func TestNoteDoesNotReopenATicket(t *testing.T) {
 	reopen := memory.Fault{Kind: memory.Trigger, Calls: []memory.Call{memory.CallAddEntry}, Target: "status", Value: value.Text("open")}
-	all := startSites(t, site{binding: "notes: {edits: true}", desk: memory.Config{Faults: []memory.Fault{reopen}}}, site{})
+	all := startSites(t, site{binding: "notes: {edits: true}", system: memory.Config{Faults: []memory.Fault{reopen}}}, site{})
 	share(t, "Printer", all...)
 	status := func(c *company.Company) (text string, changes int) {
-		rec, _ := c.Desk.Get("1")
+		rec, _ := c.System.Get("1")
 		return rec.Fields["status"].AsText(), len(slices.DeleteFunc(rec.History, func(h connectors.Change) bool { return h.Field != "status" }))
 	}
 	edit(t, all[0], "1", "status", "done")
 	company.Eventually(t, "globex closes it", func() bool { text, _ := status(all[1]); return text == "done" })
 	edit(t, all[0], "1", "priority", "high")
 	company.Eventually(t, "the agent closes it again", func() bool { text, changes := status(all[0]); return text == "done" && changes == 3 })
-	settle(all...)
+	waitIdle(all...)
 	if text, changes := status(all[1]); text != "done" || changes != 1 {
 		t.Errorf("globex shows %q after %d changes", text, changes)
 	}
@@ -367,7 +367,7 @@ func TestNoteDoesNotReopenATicket(t *testing.T) {
 
 func requireSync(t *testing.T, c *company.Company, name string, want adminv1.SyncRecordResponse_State) *adminv1.SyncRecordResponse {
 	t.Helper()
-	got, err := c.Admin().SyncRecord(t.Context(), &adminv1.SyncRecordRequest{Record: name, Wait: durationpb.New(company.WaitMax)})
+	got, err := c.Admin().SyncRecord(t.Context(), &adminv1.SyncRecordRequest{Record: name, Wait: durationpb.New(company.Timeout)})
 	if err != nil || got.State != want {
 		t.Fatalf("sync %s: %+v, %v; want %s", name, got, err, want)
 	}
@@ -378,9 +378,9 @@ func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
 	all := startSites(t, site{binding: "manual: true\nmatch: it.title != 'Secret'"}, site{})
 	acme, globex := all[0], all[1]
 	for _, title := range []string{"Printer", "Private", "Secret", "Restricted"} {
-		acme.Ticket(title)
+		acme.CreateTicket(title)
 	}
-	if err := acme.Desk.SetRestricted("4", true); err != nil {
+	if err := acme.System.SetRestricted("4", true); err != nil {
 		t.Fatal(err)
 	}
 	share(t, "From globex", globex, acme)
@@ -405,7 +405,7 @@ func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
 		jobs, err := acme.Admin().Jobs(t.Context())
 		return err == nil && len(jobs) == 1 && jobs[0].State == adminv1.Job_STATE_DONE
 	})
-	settle(all...)
+	waitIdle(all...)
 
 	title := "Printer"
 	for _, loseDisk := range []bool{false, true} {
@@ -413,7 +413,7 @@ func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
 			acme.LoseDisk()
 		}
 		acme.Run()
-		settle(acme)
+		waitIdle(acme)
 		acme.Retitle(title, title+"!")
 		title += "!"
 		waitForTitle(t, globex, title, 1)
@@ -422,7 +422,7 @@ func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
 		t.Errorf("partners: %+v", got.Copies)
 	}
 	requireNoHolds(t, all...)
-	if got := globex.Titles(); len(globex.Desk.Keys()) != 2 {
+	if got := globex.Titles(); len(globex.System.Keys()) != 2 {
 		t.Errorf("globex has %v", got)
 	}
 }

@@ -60,7 +60,7 @@ func TestNotifications(t *testing.T) {
 	socket := filepath.Join(dir, "admin.sock")
 	acme, globex := startSink(t, webhook.Spec(), webhookEnv(), nil, system, socket)
 	for i := range 20 {
-		acme.Ticket(fmt.Sprint("private title ", i))
+		acme.CreateTicket(fmt.Sprint("private title ", i))
 	}
 	company.Eventually(t, "20 holds", func() bool { return globex.Status().Holds == 20 })
 

@@ -45,21 +45,21 @@ fields:
 
 // startPair starts a hub and two companies. Options without a pact get a two-way sync of titles and
 // comments.
-func startPair(t *testing.T, acmeTerms, globexTerms company.Terms) (acme, globex *company.Company) {
+func startPair(t *testing.T, acmeOpts, globexOpts company.Options) (acme, globex *company.Company) {
 	t.Helper()
 	t.Parallel()
-	for _, terms := range []*company.Terms{&acmeTerms, &globexTerms} {
-		if terms.Pact == "" {
-			terms.Pact, terms.Binding = fmt.Sprintf(portPact, ""), fmt.Sprintf(portBinding, "")
+	for _, opts := range []*company.Options{&acmeOpts, &globexOpts} {
+		if opts.Pact == "" {
+			opts.Pact, opts.Binding = fmt.Sprintf(portPact, ""), fmt.Sprintf(portBinding, "")
 		}
-		terms.Desk.Now = time.Now
+		opts.System.Now = time.Now
 	}
-	agreed, findings := pactfile.Load("pact.yaml", []byte(acmeTerms.Pact))
+	shared, findings := pactfile.Load("pact.yaml", []byte(acmeOpts.Pact))
 	if len(findings) > 0 {
 		t.Fatal(findings)
 	}
-	c := hubtest.Start(t, 1, []*pact.Pact{agreed}, nil)
-	return acmeTerms.Start(t, c, "acme", c.Addresses()...), globexTerms.Start(t, c, "globex", c.Addresses()...)
+	c := hubtest.Start(t, 1, []*pact.Pact{shared}, nil)
+	return acmeOpts.Start(t, c, "acme", c.Addresses()...), globexOpts.Start(t, c, "globex", c.Addresses()...)
 }
 
 func waitForTitle(t *testing.T, c *company.Company, title string, want int) {
@@ -70,7 +70,7 @@ func waitForTitle(t *testing.T, c *company.Company, title string, want int) {
 func requireNoHolds(t *testing.T, all ...*company.Company) {
 	t.Helper()
 	for _, c := range all {
-		c.Settled()
+		c.WaitIdle()
 		if s := c.Status(); s.Holds != 0 {
 			t.Errorf("%s has %d holds", s.Site, s.Holds)
 		}
@@ -83,14 +83,14 @@ func load(t *testing.T, acme, globex *company.Company, n int) {
 	t.Helper()
 	acme.Stop()
 	for i := range n {
-		acme.Ticket(fmt.Sprint("ticket ", i))
+		acme.CreateTicket(fmt.Sprint("ticket ", i))
 	}
-	acme.Desk.ResetCounts()
+	acme.System.ResetCounts()
 	acme.Run()
-	company.Eventually(t, "the first load", func() bool { return len(globex.Desk.Keys()) >= n })
+	company.Eventually(t, "the first load", func() bool { return len(globex.System.Keys()) >= n })
 	requireNoHolds(t, acme, globex)
-	if titles := globex.Titles(); len(titles) != n || len(globex.Desk.Keys()) != n {
-		t.Errorf("globex has %d tickets with %d titles, want %d", len(globex.Desk.Keys()), len(titles), n)
+	if titles := globex.Titles(); len(titles) != n || len(globex.System.Keys()) != n {
+		t.Errorf("globex has %d tickets with %d titles, want %d", len(globex.System.Keys()), len(titles), n)
 	}
 }
 
@@ -117,8 +117,8 @@ func (c *countCalls) Write(ctx context.Context, ws []connectors.Write) []connect
 
 func TestFirstLoadUsesBatches(t *testing.T) {
 	var source, target countCalls
-	desk := memory.Config{ReadBatch: 50, WriteBatch: 50, Select: true}
-	acme, globex := startPair(t, company.Terms{Desk: desk, Configure: source.wrap}, company.Terms{Desk: desk, Configure: target.wrap})
+	system := memory.Config{ReadBatch: 50, WriteBatch: 50, Select: true}
+	acme, globex := startPair(t, company.Options{System: system, Configure: source.wrap}, company.Options{System: system, Configure: target.wrap})
 	load(t, acme, globex, 400)
 	// Batch sizes depend on timing, hence the wide margin.
 	if reads, writes := source.reads.Load(), target.writes.Load(); reads > 200 || writes > 200 {
@@ -129,8 +129,8 @@ func TestFirstLoadUsesBatches(t *testing.T) {
 func TestListedAndReturnedRecordsSaveReads(t *testing.T) {
 	var source, target countCalls
 	acme, globex := startPair(t,
-		company.Terms{Desk: memory.Config{ItemRecords: true}, Configure: source.wrap},
-		company.Terms{Desk: memory.Config{WriteRecords: true, OmitOwnWrites: true}, Configure: target.wrap})
+		company.Options{System: memory.Config{ItemRecords: true}, Configure: source.wrap},
+		company.Options{System: memory.Config{WriteRecords: true, OmitOwnWrites: true}, Configure: target.wrap})
 	load(t, acme, globex, 40)
 	if reads := source.reads.Load(); reads != 0 {
 		t.Errorf("%d reads at the source, although its listings carry the records", reads)
@@ -145,47 +145,47 @@ func TestListedAndReturnedRecordsSaveReads(t *testing.T) {
 }
 
 func TestTombstoneSurvivesARestartAndDeletesTheCopy(t *testing.T) {
-	acme, globex := startPair(t, company.Terms{Desk: memory.Config{Tombstones: true, Ack: true}}, company.Terms{})
+	acme, globex := startPair(t, company.Options{System: memory.Config{Tombstones: true, Ack: true}}, company.Options{})
 	load(t, acme, globex, 3)
-	acked := acme.Desk.Acked()
-	acme.Desk.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Calls: []memory.Call{memory.CallRead}})
-	if err := acme.Desk.Delete(acme.Desk.Keys()[0]); err != nil {
+	acked := acme.System.Acked()
+	acme.System.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Calls: []memory.Call{memory.CallRead}})
+	if err := acme.System.Delete(acme.System.Keys()[0]); err != nil {
 		t.Fatal(err)
 	}
-	company.Eventually(t, "the deletion is acknowledged", func() bool { return !slices.Equal(acme.Desk.Acked(), acked) })
+	company.Eventually(t, "the deletion is acknowledged", func() bool { return !slices.Equal(acme.System.Acked(), acked) })
 	acme.Stop()
-	acme.Desk.SetFaults()
+	acme.System.SetFaults()
 	acme.Run()
-	company.Eventually(t, "the copy is deleted", func() bool { return globex.Desk.Counts().Kinds[connectors.WriteDelete] == 1 })
+	company.Eventually(t, "the copy is deleted", func() bool { return globex.System.Counts().Kinds[connectors.WriteDelete] == 1 })
 	requireNoHolds(t, acme, globex)
 }
 
 func TestExpiredCursorLeadsToARescan(t *testing.T) {
-	acme, globex := startPair(t, company.Terms{}, company.Terms{})
+	acme, globex := startPair(t, company.Options{}, company.Options{})
 	load(t, acme, globex, 3)
 	acme.Stop()
 	acme.Retitle("ticket 1", "edited in the gap")
-	acme.Desk.ExpireCursors()
+	acme.System.ExpireCursors()
 	acme.Run()
 	waitForTitle(t, globex, "edited in the gap", 1)
 	requireNoHolds(t, acme, globex)
-	if f := acme.Status().Systems[0].LastFailure; f == nil || f.Code != "system.cursor_expired" || len(globex.Desk.Keys()) != 3 {
-		t.Errorf("status shows the failure %+v, and globex has %d tickets", f, len(globex.Desk.Keys()))
+	if f := acme.Status().Systems[0].LastFailure; f == nil || f.Code != "system.cursor_expired" || len(globex.System.Keys()) != 3 {
+		t.Errorf("status shows the failure %+v, and globex has %d tickets", f, len(globex.System.Keys()))
 	}
 }
 
 func TestRejectedCredentialsPauseTheConnectionWithoutHolds(t *testing.T) {
 	var secret atomic.Value
 	secret.Store("expired")
-	acme, globex := startPair(t, company.Terms{}, company.Terms{Configure: func(c *agent.Config) {
+	acme, globex := startPair(t, company.Options{}, company.Options{Configure: func(c *agent.Config) {
 		c.Connections = []agent.Connection{{
 			Name: "desk", Connection: noConnection{}, Secret: connectors.SecretFunc(func() string { return secret.Load().(string) }),
 		}}
 	}})
 	load(t, acme, globex, 3)
-	globex.Desk.SetFaults(memory.Fault{Kind: memory.Unauthenticated, Share: 1})
+	globex.System.SetFaults(memory.Fault{Kind: memory.Unauthenticated, Share: 1})
 	acme.Retitle("ticket 1", "edited")
-	acme.Ticket("created")
+	acme.CreateTicket("created")
 	globex.Retitle("ticket 2", "edited at globex")
 	company.Eventually(t, "the pause", func() bool {
 		s := globex.Status()
@@ -194,7 +194,7 @@ func TestRejectedCredentialsPauseTheConnectionWithoutHolds(t *testing.T) {
 	if s := globex.Status(); s.Ready || s.Holds != 0 || !strings.Contains(admin.ProblemText(s), "desk: authentication failed") {
 		t.Errorf("ready %v, %d holds, problems %q", s.Ready, s.Holds, s.Problems)
 	}
-	globex.Desk.SetFaults()
+	globex.System.SetFaults()
 	secret.Store("renewed")
 	waitForTitle(t, globex, "edited", 1)
 	waitForTitle(t, globex, "created", 1)
@@ -221,11 +221,11 @@ func TestReadOnlySourceFeedsWriteOnlySink(t *testing.T) {
 	oneWay := fmt.Sprintf(portPact, ", writer: acme")
 	oneWay = strings.Replace(oneWay, "collection<comment>", "collection<comment>, writer: acme", 1)
 	acme, globex := startPair(t,
-		company.Terms{Pact: oneWay, Binding: fmt.Sprintf(portBinding, ", direction: send"), Configure: func(c *agent.Config) {
+		company.Options{Pact: oneWay, Binding: fmt.Sprintf(portBinding, ", direction: send"), Configure: func(c *agent.Config) {
 			object := c.Systems[0].Object
 			c.Systems[0].Object = readOnly{object, object.(connectors.Source)}
 		}},
-		company.Terms{Pact: oneWay, Binding: fmt.Sprintf(portBinding, ", direction: receive"), Configure: func(c *agent.Config) {
+		company.Options{Pact: oneWay, Binding: fmt.Sprintf(portBinding, ", direction: receive"), Configure: func(c *agent.Config) {
 			object := c.Systems[0].Object
 			c.Systems[0].Object = writeOnly{object, object.(connectors.Sink)}
 		}})
@@ -233,15 +233,15 @@ func TestReadOnlySourceFeedsWriteOnlySink(t *testing.T) {
 	globex.Stop()
 	globex.Run()
 	acme.Retitle("ticket 1", "edited")
-	if _, err := acme.Desk.AddComment("ana", acme.Desk.Keys()[0], "hello", false, time.Time{}); err != nil {
+	if _, err := acme.System.AddComment("ana", acme.System.Keys()[0], "hello", false, time.Time{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := acme.Desk.Delete(acme.Desk.Keys()[2]); err != nil {
+	if err := acme.System.Delete(acme.System.Keys()[2]); err != nil {
 		t.Fatal(err)
 	}
-	company.Eventually(t, "the three changes", func() bool { return globex.Desk.Counts().Writes() >= 6 })
+	company.Eventually(t, "the three changes", func() bool { return globex.System.Counts().Writes() >= 6 })
 	requireNoHolds(t, acme, globex)
-	counts := globex.Desk.Counts()
+	counts := globex.System.Counts()
 	if got := fmt.Sprint(counts.Kinds); got != "map[create:3 update:1 add entry:1 delete:1]" || counts.Calls[memory.CallRead] != 0 {
 		t.Errorf("the sink got %s and %d reads", got, counts.Calls[memory.CallRead])
 	}

@@ -19,7 +19,7 @@ import (
 
 // pactState returns the pact's document and register digest if all nodes agree on them, and ""
 // otherwise.
-func held(c *hubtest.Cluster) string {
+func pactState(c *hubtest.Cluster) string {
 	all := ""
 	for _, n := range c.Nodes() {
 		info, err := n.Hub().State().Pact(company.Pact)
@@ -42,37 +42,37 @@ func epochOf(c *hubtest.Cluster) crdt.Epoch {
 
 // makeHistory creates tickets on both sides, edits of each other's tickets, and a conflict. It
 // returns the resulting pactState. Only the agents supply the pact to the hub.
-func history(t *testing.T, c *hubtest.Cluster, acme, globex *company.Company, round int) string {
+func makeHistory(t *testing.T, c *hubtest.Cluster, acme, globex *company.Company, round int) string {
 	t.Helper()
 	name := func(side string, i int) string { return fmt.Sprintf("%s %d in round %d", side, i, round) }
 	for i := range 10 {
-		acme.Ticket(name("acme", i))
-		globex.Ticket(name("globex", i))
+		acme.CreateTicket(name("acme", i))
+		globex.CreateTicket(name("globex", i))
 	}
-	both(t, acme, globex)
+	waitInSync(t, acme, globex)
 	globex.Stop()
 	acme.Retitle(name("globex", 1), name("changed by acme", 1))
 	acme.Retitle(name("acme", 3), name("lost to globex or won", 3))
-	acme.Settled()
+	acme.WaitIdle()
 	globex.Retitle(name("acme", 2), name("changed by globex", 2))
 	globex.Retitle(name("acme", 3), name("lost to acme or won", 3))
 	globex.Run()
 	company.Eventually(t, "this round's conflict", func() bool { return int(acme.Status().Pacts[0].Conflicts) >= round })
-	both(t, acme, globex)
+	waitInSync(t, acme, globex)
 	before := ""
-	company.Eventually(t, "one state on all nodes", func() bool { before = held(c); return before != "" })
+	company.Eventually(t, "one state on all nodes", func() bool { before = pactState(c); return before != "" })
 	return before
 }
 
 // waitInSync waits until both systems have the same titles and both agents are idle.
-func both(t *testing.T, acme, globex *company.Company) {
+func waitInSync(t *testing.T, acme, globex *company.Company) {
 	t.Helper()
 	company.Eventually(t, "the same tickets at both desks", func() bool {
 		one, two := acme.Titles(), globex.Titles()
 		return fmt.Sprint(one) == fmt.Sprint(two)
 	})
-	acme.Settled()
-	globex.Settled()
+	acme.WaitIdle()
+	globex.WaitIdle()
 }
 
 // wipe kills all nodes and deletes their data.
@@ -90,14 +90,14 @@ func wipe(t *testing.T, c *hubtest.Cluster) {
 
 // requireReseeded waits until the agents have restored the pactState before. It then checks that
 // syncing continues and that no ticket is duplicated.
-func same(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company.Company) {
+func requireReseeded(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company.Company) {
 	t.Helper()
-	company.Eventually(t, "the state of before, from the agents alone", func() bool { return held(c) == before })
+	company.Eventually(t, "the state of before, from the agents alone", func() bool { return pactState(c) == before })
 	company.Eventually(t, "an offer of each agent", func() bool {
 		return acme.Status().Pacts[0].ReseedAccepted > 0 && globex.Status().Pacts[0].ReseedAccepted > 0
 	})
-	both(t, acme, globex)
-	if after := held(c); after != before {
+	waitInSync(t, acme, globex)
+	if after := pactState(c); after != before {
 		t.Errorf("at rest the hub holds %s, want %s", after, before)
 	}
 	for _, one := range []*company.Company{acme, globex} {
@@ -106,8 +106,8 @@ func same(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company
 			t.Errorf("an agent says of its offer: %+v", p)
 		}
 	}
-	acme.Ticket("after")
-	both(t, acme, globex)
+	acme.CreateTicket("after")
+	waitInSync(t, acme, globex)
 	for title, n := range globex.Titles() {
 		if n != 1 {
 			t.Errorf("%q is there %d times", title, n)
@@ -123,23 +123,23 @@ func same(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company
 func TestHubLosesEverything(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
 	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
-	before := history(t, c, acme, globex, 1)
+	before := makeHistory(t, c, acme, globex, 1)
 	epoch := epochOf(c)
 	wipe(t, c)
 	for _, n := range c.Nodes() {
 		c.Restart(n)
 	}
-	same(t, c, before, acme, globex)
+	requireReseeded(t, c, before, acme, globex)
 	if now := epochOf(c); now == epoch {
 		t.Errorf("a hub that lost everything has epoch %s still", now)
 	}
 }
 
 // A three-node hub is restored from a backup that lacks half of its data.
-func TestHubRestoredFromYesterday(t *testing.T) {
+func TestHubRestoredFromOldBackup(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
 	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
-	yesterday := history(t, c, acme, globex, 1)
+	atBackup := makeHistory(t, c, acme, globex, 1)
 	file := filepath.Join(t.TempDir(), "yesterday.backup")
 	var plain bytes.Buffer
 	if err := c.Leader().Hub().Backup(t.Context(), &plain); err != nil {
@@ -149,8 +149,8 @@ func TestHubRestoredFromYesterday(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before := history(t, c, acme, globex, 2)
-	if before == yesterday {
+	before := makeHistory(t, c, acme, globex, 2)
+	if before == atBackup {
 		t.Fatal("nothing happened since yesterday")
 	}
 	wipe(t, c)
@@ -174,12 +174,12 @@ func TestHubRestoredFromYesterday(t *testing.T) {
 	}
 	company.Eventually(t, "three voters", func() bool {
 		m, err := c.Leader().Hub().Cluster().ListMembers(t.Context(), &adminv1.ListMembersRequest{})
-		return err == nil && m.GetFailureTolerance() == 1 && roles(m) == 3
+		return err == nil && m.GetFailureTolerance() == 1 && countVoters(m) == 3
 	})
-	same(t, c, before, acme, globex)
+	requireReseeded(t, c, before, acme, globex)
 }
 
-func roles(m *adminv1.ListMembersResponse) (voters int) {
+func countVoters(m *adminv1.ListMembersResponse) (voters int) {
 	for _, one := range m.Members {
 		if one.Role != adminv1.MemberRole_MEMBER_ROLE_LEARNER {
 			voters++

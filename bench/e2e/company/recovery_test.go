@@ -13,7 +13,7 @@ import (
 // Recovery from a stale, a deleted or a damaged store keeps the edits of both sites and opens no
 // conflict.
 func TestRecoveryKeepsEditsWithoutConflicts(t *testing.T) {
-	_, acme, globex := pair(t)
+	_, acme, globex := startSyncedPair(t)
 	for _, loss := range []struct {
 		name, ticket string
 		apply        func(backup *company.Company)
@@ -21,7 +21,7 @@ func TestRecoveryKeepsEditsWithoutConflicts(t *testing.T) {
 		{"stale", "1", func(backup *company.Company) { acme = backup }},
 		{"deleted", "2", func(*company.Company) { acme.LoseDisk() }},
 		{"damaged", "3", func(*company.Company) {
-			check(t, os.Truncate(filepath.Join(filepath.Dir(acme.Spool()), "store", "db", "MANIFEST"), 5))
+			must(t, os.Truncate(filepath.Join(filepath.Dir(acme.SpoolDir()), "store", "db", "MANIFEST"), 5))
 		}},
 	} {
 		reverted, overtaken := "globex "+loss.ticket, "acme "+loss.ticket
@@ -32,19 +32,19 @@ func TestRecoveryKeepsEditsWithoutConflicts(t *testing.T) {
 		acme.Retitle(overtaken, "v1")
 		waitForTitle(t, acme, "closed", 1)
 		waitForTitle(t, globex, "v1", 1)
-		both(t, acme, globex)
+		waitInSync(t, acme, globex)
 
 		acme.Stop()
 		acme.Retitle("closed", reverted)
 		globex.Retitle("v1", "v2 "+loss.name)
 		loss.apply(backup)
 		acme.Run()
-		both(t, acme, globex)
+		waitInSync(t, acme, globex)
 		titles, conflicts := globex.Titles(), globex.Status().Pacts[0].Conflicts
 		if titles[reverted] != 1 || titles["v2 "+loss.name] != 1 || conflicts != 0 {
 			t.Fatalf("%s store: %d conflicts, titles %v", loss.name, conflicts, titles)
 		}
 		requireNoHolds(t, acme, globex)
 	}
-	once(t, 20, acme, globex)
+	requireNoDuplicates(t, 20, acme, globex)
 }

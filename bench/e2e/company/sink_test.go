@@ -28,7 +28,7 @@ func startSink(t *testing.T, spec connectors.Spec, env connectors.Env, scope any
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
 	env.Name, env.URL, env.RatePerSecond = spec.Name, server.URL, 1e6
-	return startPair(t, company.Terms{}, company.Terms{
+	return startPair(t, company.Options{}, company.Options{
 		Pact: fmt.Sprintf(portPact, ""), Binding: fmt.Sprintf(portBinding, "") + "write_only: true\n",
 		Configure: func(c *agent.Config) {
 			c.AdminSocket = socket
@@ -49,10 +49,10 @@ func startSink(t *testing.T, spec connectors.Spec, env connectors.Env, scope any
 // element is empty.
 func editAndLoseStore(t *testing.T, acme, globex *company.Company, log func() []string, want ...string) {
 	for i, step := range []func(){
-		func() { acme.Ticket("first") },
+		func() { acme.CreateTicket("first") },
 		func() { acme.Retitle("first", "second") },
 		func() {
-			if _, err := acme.Desk.AddComment("ana", acme.Desk.Keys()[0], "hello", false, time.Time{}); err != nil {
+			if _, err := acme.System.AddComment("ana", acme.System.Keys()[0], "hello", false, time.Time{}); err != nil {
 				t.Fatal(err)
 			}
 		},
@@ -69,8 +69,8 @@ func editAndLoseStore(t *testing.T, acme, globex *company.Company, log func() []
 			s := globex.Status().Systems[0]
 			return len(log()) >= len(expected) && s.PendingReads+s.PendingWrites == 0
 		})
-		acme.Settled()
-		globex.Settled()
+		acme.WaitIdle()
+		globex.WaitIdle()
 		if holds, err := globex.Admin().Holds(t.Context(), nil); err != nil || len(holds) > 0 {
 			t.Fatalf("after step %d: holds %+v, error %v", i+1, holds, err)
 		}

@@ -25,7 +25,7 @@ func awaitHoldCount(t *testing.T, c *company.Company, want int) {
 }
 
 func TestRejectedChangeGetsOneNoteWhereItIsHeld(t *testing.T) {
-	all := startSites(t, site{binding: editNotes}, site{binding: editNotes, desk: rejectUpdates()})
+	all := startSites(t, site{binding: editNotes}, site{binding: editNotes, system: rejectUpdates()})
 	acme, globex := all[0], all[1]
 	share(t, "Printer", all...)
 	edit(t, acme, "1", "title", "Scanner")
@@ -54,15 +54,15 @@ func TestRejectedChangeGetsOneNoteWhereItIsHeld(t *testing.T) {
 
 func TestValueLeftOutOfACreateGetsANote(t *testing.T) {
 	all := startSites(t, site{}, site{binding: editNotes, status: "{field: status, map: {open: open}, unmapped: hold}"})
-	all[0].Desk.Create("ana", map[string]value.Value{"title": value.Text("Printer"), "status": value.Text("parked")}, time.Time{})
+	all[0].System.Create("ana", map[string]value.Value{"title": value.Text("Printer"), "status": value.Text("parked")}, time.Time{})
 	awaitNote(t, all[1], "A change to status from acme could not be applied here", "parked", "no matching value")
 	requireComments(t, all, 0, 1)
 }
 
 func TestRejectedChangeGetsNoPublicNote(t *testing.T) {
-	desk := withoutInternalComments()
-	desk.Faults = rejectUpdates().Faults
-	all := startSites(t, site{desk: withoutInternalComments()}, site{binding: editNotes, desk: desk})
+	system := withoutInternalComments()
+	system.Faults = rejectUpdates().Faults
+	all := startSites(t, site{system: withoutInternalComments()}, site{binding: editNotes, system: system})
 	share(t, "Printer", all...)
 	edit(t, all[0], "1", "title", "Scanner")
 	awaitHoldCount(t, all[1], 1)
@@ -70,7 +70,7 @@ func TestRejectedChangeGetsNoPublicNote(t *testing.T) {
 }
 
 func TestEditorGetsOneNoteWhenAPartnerSharesItsHold(t *testing.T) {
-	all := startSites(t, site{binding: editNotes}, site{binding: "share_holds: true", desk: rejectUpdates()}, site{binding: editNotes})
+	all := startSites(t, site{binding: editNotes}, site{binding: "share_holds: true", system: rejectUpdates()}, site{binding: editNotes})
 	acme, globex := all[0], all[1]
 	share(t, "Printer", all...)
 	edit(t, acme, "1", "title", "Scanner")

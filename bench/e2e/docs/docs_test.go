@@ -17,7 +17,7 @@ var root = filepath.Join("..", "..", "..")
 
 // coveredElsewhere maps commands that this package cannot run to the place that covers them.
 // Running them here would recurse or need real systems.
-var elsewhere = map[string]string{
+var coveredElsewhere = map[string]string{
 	"make test":             "CI runs it: .ci/run",
 	"make test-integration": "CI runs it: .ci/run",
 	"make test-system":      "CI runs its short pass: .ci/run",
@@ -42,7 +42,7 @@ var elsewhere = map[string]string{
 }
 
 // testedPages maps pages to the tests that run them from start to end.
-var wholePages = map[string]string{
+var testedPages = map[string]string{
 	"docs/two-real-systems.md": "bench/e2e/pair: TestWalkThrough",
 	"docs/quickstart.md":       "bench/e2e/cluster: TestQuickstart",
 	"docs/operate-hub.md":      "bench/e2e/cluster: TestWalkThrough",
@@ -65,11 +65,11 @@ func TestEveryCommandHasATest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if wholePages[page] != "" {
+		if testedPages[page] != "" {
 			continue
 		}
 		for _, command := range commands(t, page) {
-			if elsewhere[base(command)] == "" {
+			if coveredElsewhere[stripVariables(command)] == "" {
 				t.Errorf("%s: no test runs %q", page, command)
 			}
 		}
@@ -91,7 +91,7 @@ func TestExamples(t *testing.T) {
 }
 
 // stripVariables removes make variables: "make sim SEEDS=9" becomes "make sim".
-func base(command string) string {
+func stripVariables(command string) string {
 	return strings.TrimSpace(regexp.MustCompile(`\s[A-Z]+=\S+`).ReplaceAllString(command, ""))
 }
 

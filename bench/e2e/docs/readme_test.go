@@ -24,11 +24,11 @@ func TestReadme(t *testing.T) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // isolates these agents from those of other tests
 	ran := 0
 	for _, command := range commands(t, "README.md") {
-		switch _, other := elsewhere[base(command)]; {
+		switch _, other := coveredElsewhere[stripVariables(command)]; {
 		case other:
-			dry(ctx, t, command)
+			dryRun(ctx, t, command)
 		case command == "make run":
-			stop := background(ctx, t, command)
+			stop := startInBackground(ctx, t, command)
 			defer stop()
 			ran++
 		default:
@@ -54,7 +54,7 @@ func shell(ctx context.Context, command string) *exec.Cmd {
 }
 
 // dryRun checks that the make target exists.
-func dry(ctx context.Context, t *testing.T, command string) {
+func dryRun(ctx context.Context, t *testing.T, command string) {
 	t.Helper()
 	if out, err := shell(ctx, strings.Replace(command, "make ", "make -n ", 1)).CombinedOutput(); err != nil {
 		t.Errorf("%s: %v\n%s", command, err, out)
@@ -63,25 +63,25 @@ func dry(ctx context.Context, t *testing.T, command string) {
 
 // startInBackground starts a command and waits until it prints its instructions. stop interrupts it
 // like Ctrl-C, and waits for it to exit.
-func background(ctx context.Context, t *testing.T, command string) (stop func()) {
+func startInBackground(ctx context.Context, t *testing.T, command string) (stop func()) {
 	t.Helper()
 	cmd := shell(ctx, command)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
 	}
-	var complaints bytes.Buffer
-	cmd.Stderr = &complaints
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	lines := bufio.NewScanner(out)
-	said := false
-	for !said && lines.Scan() {
-		said = strings.Contains(lines.Text(), "Ctrl-C")
+	ready := false
+	for !ready && lines.Scan() {
+		ready = strings.Contains(lines.Text(), "Ctrl-C")
 	}
-	if !said {
-		t.Errorf("%s ended without saying what to try: %v\n%s", command, cmd.Wait(), complaints.String())
+	if !ready {
+		t.Errorf("%s ended without saying what to try: %v\n%s", command, cmd.Wait(), stderr.String())
 		return func() {}
 	}
 	return func() {

@@ -24,7 +24,7 @@ type ticket struct {
 }
 
 // tracker is a user's view of a ticket system. Values are the system's own, not the pact's.
-type desk interface {
+type tracker interface {
 	list(ctx context.Context) ([]ticket, error)
 	comments(ctx context.Context, key string) ([]string, error)
 	create(ctx context.Context, f fields) error
@@ -32,14 +32,14 @@ type desk interface {
 	comment(ctx context.Context, key, text string) error
 }
 
-type simulatedDesk struct{ *simkit.Server }
+type simulatedTracker struct{ *simkit.Server }
 
-func (d simulatedDesk) tickets() (all []simkit.Ticket) {
+func (d simulatedTracker) tickets() (all []simkit.Ticket) {
 	d.Use(func(t simkit.Tracker) { all = t.Tickets() })
 	return all
 }
 
-func (d simulatedDesk) list(context.Context) (all []ticket, _ error) {
+func (d simulatedTracker) list(context.Context) (all []ticket, _ error) {
 	for _, t := range d.tickets() {
 		t.Fields["labels"] = joinLabels(strings.Split(t.Fields["labels"], ","))
 		all = append(all, ticket{string(t.Key), t.Fields})
@@ -47,7 +47,7 @@ func (d simulatedDesk) list(context.Context) (all []ticket, _ error) {
 	return all, nil
 }
 
-func (d simulatedDesk) comments(_ context.Context, key string) (texts []string, _ error) {
+func (d simulatedTracker) comments(_ context.Context, key string) (texts []string, _ error) {
 	all := d.tickets()
 	for _, c := range all[slices.IndexFunc(all, func(t simkit.Ticket) bool { return string(t.Key) == key })].Comments {
 		texts = append(texts, c.Text)
@@ -55,17 +55,17 @@ func (d simulatedDesk) comments(_ context.Context, key string) (texts []string, 
 	return texts, nil
 }
 
-func (d simulatedDesk) create(_ context.Context, f fields) (err error) {
+func (d simulatedTracker) create(_ context.Context, f fields) (err error) {
 	d.Use(func(t simkit.Tracker) { _, err = t.Create(f) })
 	return err
 }
 
-func (d simulatedDesk) edit(_ context.Context, key string, f fields) (err error) {
+func (d simulatedTracker) edit(_ context.Context, key string, f fields) (err error) {
 	d.Use(func(t simkit.Tracker) { err = t.Edit(connectors.Key(key), f) })
 	return err
 }
 
-func (d simulatedDesk) comment(_ context.Context, key, text string) (err error) {
+func (d simulatedTracker) comment(_ context.Context, key, text string) (err error) {
 	d.Use(func(t simkit.Tracker) { err = t.Comment(connectors.Key(key), text) })
 	return err
 }
@@ -84,9 +84,9 @@ func decode(from, to any) error {
 }
 
 // redmineTracker returns statuses and priorities as IDs.
-type redmineDesk struct{ *realtest.RedmineServer }
+type redmineTracker struct{ *realtest.RedmineServer }
 
-func (d redmineDesk) list(ctx context.Context) (all []ticket, _ error) {
+func (d redmineTracker) list(ctx context.Context) (all []ticket, _ error) {
 	rows, err := d.Issues(ctx, d.Human)
 	if err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (d redmineDesk) list(ctx context.Context) (all []ticket, _ error) {
 	return all, err
 }
 
-func (d redmineDesk) comments(ctx context.Context, key string) (texts []string, _ error) {
+func (d redmineTracker) comments(ctx context.Context, key string) (texts []string, _ error) {
 	row, err := d.Issue(ctx, d.Human, key)
 	if err != nil {
 		return nil, err
@@ -129,7 +129,7 @@ func redmineBody(f fields) map[string]any {
 	return body
 }
 
-func (d redmineDesk) create(ctx context.Context, f fields) error {
+func (d redmineTracker) create(ctx context.Context, f fields) error {
 	key, err := d.Create(ctx, d.Human, redmineBody(f))
 	if err != nil || f["status"] == "1" {
 		return err
@@ -138,18 +138,18 @@ func (d redmineDesk) create(ctx context.Context, f fields) error {
 	return d.edit(ctx, key, fields{"status": f["status"]})
 }
 
-func (d redmineDesk) edit(ctx context.Context, key string, f fields) error {
+func (d redmineTracker) edit(ctx context.Context, key string, f fields) error {
 	return d.Edit(ctx, d.Human, key, redmineBody(f))
 }
 
-func (d redmineDesk) comment(ctx context.Context, key, text string) error {
+func (d redmineTracker) comment(ctx context.Context, key, text string) error {
 	return d.Comment(ctx, d.Human, key, text, false)
 }
 
 // rtTracker reports the status new as open, because GitHub does not distinguish them.
-type rtDesk struct{ *realtest.RTServer }
+type rtTracker struct{ *realtest.RTServer }
 
-func (d rtDesk) list(ctx context.Context) (all []ticket, _ error) {
+func (d rtTracker) list(ctx context.Context) (all []ticket, _ error) {
 	rows, err := d.Tickets(ctx, d.Human)
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func (d rtDesk) list(ctx context.Context) (all []ticket, _ error) {
 	return all, err
 }
 
-func (d rtDesk) comments(ctx context.Context, key string) (texts []string, _ error) {
+func (d rtTracker) comments(ctx context.Context, key string) (texts []string, _ error) {
 	url := d.URL + "/REST/2.0/ticket/" + key + "/attachments?fields=Content&per_page=100"
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
@@ -219,15 +219,15 @@ func rtBody(f fields) map[string]any {
 	return body
 }
 
-func (d rtDesk) create(ctx context.Context, f fields) error {
+func (d rtTracker) create(ctx context.Context, f fields) error {
 	_, err := d.Create(ctx, d.Human, rtBody(f))
 	return err
 }
 
-func (d rtDesk) edit(ctx context.Context, key string, f fields) error {
+func (d rtTracker) edit(ctx context.Context, key string, f fields) error {
 	return d.Edit(ctx, d.Human, key, rtBody(f))
 }
 
-func (d rtDesk) comment(ctx context.Context, key, text string) error {
+func (d rtTracker) comment(ctx context.Context, key, text string) error {
 	return d.Comment(ctx, d.Human, key, text, false)
 }

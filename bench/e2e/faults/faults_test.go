@@ -42,7 +42,7 @@ const (
 	// beforeRetry and afterRetry are the delays of late writes. The rig's agents retry after 5 s.
 	beforeRetry, afterRetry = 2 * time.Second, 12 * time.Second
 	// testTimeout limits a whole test on a busy machine.
-	patience = 15 * time.Minute
+	testTimeout = 15 * time.Minute
 )
 
 func TestJiraWithRedmine(t *testing.T) {
@@ -53,7 +53,7 @@ func TestJiraWithRedmine(t *testing.T) {
 		real: rig.System{
 			Connector: "redmine", URL: redmine.URL, Auth: token(redmine.Service), Scope: map[string]string{"project": redmine.Project},
 		},
-		desk: redmineDesk{redmine},
+		tracker: redmineTracker{redmine},
 		choices: map[string][]choice{
 			"status":   {{"To Do", "1"}, {"In Progress", "2"}, {"Done", "3"}},
 			"priority": {{"Low", "1"}, {"Medium", "2"}, {"High", "3"}, {"Highest", "4"}},
@@ -73,7 +73,7 @@ func TestGitHubWithRT(t *testing.T) {
 			// Users edit descriptions on both sides, which in RT takes a custom field.
 			EditBinding: strings.NewReplacer("description: Content", "description: Description"),
 		},
-		desk: rtDesk{rt}, commentsReopen: true,
+		tracker: rtTracker{rt}, commentsReopen: true,
 		choices: map[string][]choice{
 			"status": {{"open", "open"}, {"closed", "resolved"}},
 			"labels": {{"bug", "bug"}, {"bug,docs", "bug,docs"}, {"design,docs", "design,docs"}, {"feature", "feature"}},
@@ -91,7 +91,7 @@ type pair struct {
 	simulator simkit.Definition
 	lagOption string
 	real      rig.System
-	desk      desk
+	tracker   tracker
 	// These two are copied to the workload.
 	choices        map[string][]choice
 	commentsReopen bool
@@ -109,11 +109,11 @@ func must(t *testing.T, what string, err error) {
 }
 
 func (p *pair) run(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	p.sim = simkit.New(p.simulator, simkit.Config{Seed: *seed, Quota: -1, SearchLag: searchLag})
 	t.Cleanup(p.sim.Close)
-	w := &workload{desks: [2]desk{simulatedDesk{p.sim}, p.desk}, choices: p.choices, commentsReopen: p.commentsReopen, actions: map[string]int{}}
+	w := &workload{trackers: [2]tracker{simulatedTracker{p.sim}, p.tracker}, choices: p.choices, commentsReopen: p.commentsReopen, actions: map[string]int{}}
 	randoms := [2]*rand.Rand{rand.New(rand.NewPCG(*seed, 0)), rand.New(rand.NewPCG(*seed, 1))}
 	for _, side := range []int{0, 1, 1, 0} {
 		must(t, "create a ticket", w.create(ctx, randoms[side], side))
@@ -139,7 +139,7 @@ func (p *pair) run(t *testing.T) {
 				return nil
 			})
 		}
-		group.Go(func() error { return p.disturb(ctx, round) })
+		group.Go(func() error { return p.injectRoundFault(ctx, round) })
 		must(t, fmt.Sprint("round ", round), group.Wait())
 	}
 	p.sim.SetFaults()
@@ -201,7 +201,7 @@ func randomFaults() []simkit.Fault {
 
 // injectRoundFault injects one major fault, depending on the round: an authentication failure, an
 // agent restart, or none.
-func (p *pair) disturb(ctx context.Context, round int) error {
+func (p *pair) injectRoundFault(ctx context.Context, round int) error {
 	switch round % 4 {
 	case 0:
 		// The round lasts until the agents have written, however slow the machine is.
@@ -243,7 +243,7 @@ func (p *pair) verify(ctx context.Context, t *testing.T, w *workload) {
 		}
 	}
 	must(t, "wait for the agents", p.awaitPolls(ctx))
-	settled, writes := time.Since(began), p.writes()
+	converged, writes := time.Since(began), p.writes()
 	for _, a := range p.rig.Agents {
 		must(t, "restart an agent", a.Restart())
 	}
@@ -254,7 +254,7 @@ func (p *pair) verify(ctx context.Context, t *testing.T, w *workload) {
 	d, err := w.compare(ctx)
 	must(t, "read the systems", err)
 	t.Logf("%d tickets, %d write calls, settled %s after the faults: %d lost, %d duplicated, %d writes at rest",
-		len(w.tickets), writes, settled.Round(time.Second), len(d.lost), len(d.duplicated), writesAtRest)
+		len(w.tickets), writes, converged.Round(time.Second), len(d.lost), len(d.duplicated), writesAtRest)
 	if len(d.lost)+len(d.duplicated)+writesAtRest > 0 {
 		t.Errorf("%d writes at rest, %s", writesAtRest, d)
 	}

@@ -22,7 +22,7 @@ type choice [2]string
 // exception is the title of every third ticket, which both sides edit: the last edit of either side
 // may win.
 type workload struct {
-	desks [2]desk
+	trackers [2]tracker
 	// choices has the fields that are synced besides the title and the description.
 	// The first status is the initial one.
 	choices map[string][]choice
@@ -68,9 +68,9 @@ func numberOf(t ticket) (n int) {
 }
 
 // newValue returns a value that differs from the side's current one.
-func (w *workload) newValue(random *rand.Rand, number, side int, field, shown string) choice {
+func (w *workload) newValue(random *rand.Rand, number, side int, field, observed string) choice {
 	if choices, ok := w.choices[field]; ok {
-		others := slices.DeleteFunc(slices.Clone(choices), func(c choice) bool { return c[side] == shown })
+		others := slices.DeleteFunc(slices.Clone(choices), func(c choice) bool { return c[side] == observed })
 		return others[random.IntN(len(others))]
 	}
 	w.serial++
@@ -93,7 +93,7 @@ func (w *workload) create(ctx context.Context, random *rand.Rand, side int) erro
 	w.tickets = append(w.tickets, e)
 	w.actions["create"]++
 	w.mu.Unlock()
-	return w.desks[side].create(ctx, f)
+	return w.trackers[side].create(ctx, f)
 }
 
 // edits reports whether the user on a side changes a field of a ticket.
@@ -111,11 +111,11 @@ func (w *workload) act(ctx context.Context, random *rand.Rand, side int) error {
 	if random.IntN(8) == 0 {
 		return w.create(ctx, random, side)
 	}
-	shown, err := w.desks[side].list(ctx)
+	observed, err := w.trackers[side].list(ctx)
 	if err != nil {
 		return err
 	}
-	t := shown[random.IntN(len(shown))]
+	t := observed[random.IntN(len(observed))]
 	number := numberOf(t)
 	if number < 0 {
 		return fmt.Errorf("nobody entered the title %q", t.fields["title"])
@@ -128,14 +128,14 @@ func (w *workload) act(ctx context.Context, random *rand.Rand, side int) error {
 		e.comments = append(e.comments, text)
 		w.actions["comment"]++
 		w.mu.Unlock()
-		return w.desks[side].comment(ctx, t.key, text)
+		return w.trackers[side].comment(ctx, t.key, text)
 	}
 	name := editable[random.IntN(len(editable))]
 	v := w.newValue(random, number, side, name, t.fields[name])
 	e.edited[side][name] = v
 	w.actions[name]++
 	w.mu.Unlock()
-	return w.desks[side].edit(ctx, t.key, fields{name: v[side]})
+	return w.trackers[side].edit(ctx, t.key, fields{name: v[side]})
 }
 
 // differences lists where the systems differ from the users' input.
@@ -162,12 +162,12 @@ func (d *differences) wantOnce(count int, what string) {
 // compare reads both systems. The users must have stopped.
 func (w *workload) compare(ctx context.Context) (d differences, err error) {
 	copies := make([][2][]ticket, len(w.tickets))
-	for side, desk := range w.desks {
-		shown, err := desk.list(ctx)
+	for side, system := range w.trackers {
+		observed, err := system.list(ctx)
 		if err != nil {
 			return d, err
 		}
-		for _, t := range shown {
+		for _, t := range observed {
 			if n := numberOf(t); n >= 0 && n < len(copies) {
 				copies[n][side] = append(copies[n][side], t)
 			} else {
@@ -181,7 +181,7 @@ func (w *workload) compare(ctx context.Context) (d differences, err error) {
 			if d.wantOnce(len(found), what); len(found) == 0 {
 				continue
 			}
-			comments, err := w.desks[side].comments(ctx, found[0].key)
+			comments, err := w.trackers[side].comments(ctx, found[0].key)
 			if err != nil {
 				return d, err
 			}
@@ -201,14 +201,14 @@ func (w *workload) compare(ctx context.Context) (d differences, err error) {
 }
 
 // compareComments allows a byline before the text of a comment, and each of the agent's notes once.
-func (d *differences) compareComments(ticket string, shown, entered []string) {
+func (d *differences) compareComments(ticket string, observed, entered []string) {
 	for _, text := range entered {
-		before := len(shown)
-		shown = slices.DeleteFunc(shown, func(s string) bool { return strings.HasSuffix(s, text) })
-		d.wantOnce(before-len(shown), fmt.Sprintf("%s: comment %q", ticket, text))
+		before := len(observed)
+		observed = slices.DeleteFunc(observed, func(s string) bool { return strings.HasSuffix(s, text) })
+		d.wantOnce(before-len(observed), fmt.Sprintf("%s: comment %q", ticket, text))
 	}
-	for i, text := range shown {
-		if isNote := strings.Contains(text, "Ref. syncnote"); isNote && !slices.Contains(shown[:i], text) {
+	for i, text := range observed {
+		if isNote := strings.Contains(text, "Ref. syncnote"); isNote && !slices.Contains(observed[:i], text) {
 			continue
 		}
 		d.duplicated = append(d.duplicated, fmt.Sprintf("%s has the unknown comment %q", ticket, text))

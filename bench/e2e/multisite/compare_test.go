@@ -38,7 +38,7 @@ func (d *differences) wantOnce(count int, what string) {
 }
 
 // compare reads all systems. The users must have stopped.
-func (p *people) compare() *differences {
+func (p *workload) compare() *differences {
 	d := &differences{}
 	winners := map[string]string{} // the first site's value, by ticket and field
 	for _, s := range p.sites {
@@ -55,28 +55,28 @@ func (p *people) compare() *differences {
 			if d.wantOnce(len(copies[n]), where); len(copies[n]) == 0 {
 				continue
 			}
-			shown := copies[n][0]
+			observed := copies[n][0]
 			for _, field := range scalars {
 				allowed, id := e.allowed(s, field), fmt.Sprint(n, field)
 				if winner, ok := winners[id]; ok && e.editor[field] == nil {
 					allowed = []string{winner}
 				}
-				winners[id] = shown.Fields[field]
-				if allowed != nil && !slices.Contains(allowed, shown.Fields[field]) {
-					d.lost = append(d.lost, fmt.Sprintf("%s: %s is %q, want one of %q (edited at %v)", where, field, shown.Fields[field], allowed, e.editor[field]))
+				winners[id] = observed.Fields[field]
+				if allowed != nil && !slices.Contains(allowed, observed.Fields[field]) {
+					d.lost = append(d.lost, fmt.Sprintf("%s: %s is %q, want one of %q (edited at %v)", where, field, observed.Fields[field], allowed, e.editor[field]))
 				}
 			}
 			if s.agent.Binds("labels") {
-				d.compareLabels(where, shown.Fields["labels"], e.labels)
+				d.compareLabels(where, observed.Fields["labels"], e.labels)
 			}
-			d.compareComments(where, s, shown.Comments, e)
+			d.compareComments(where, s, observed.Comments, e)
 		}
 	}
 	return d
 }
 
 // allowed returns the final values that a site may have, or nil if any value is allowed.
-func (e *entered) allowed(s *site, field string) (values []string) {
+func (e *expected) allowed(s *site, field string) (values []string) {
 	values = slices.Sorted(maps.Values(e.edits[field]))
 	if initial, ok := e.initial[field]; ok && values == nil {
 		values = []string{initial}
@@ -90,8 +90,8 @@ func (e *entered) allowed(s *site, field string) (values []string) {
 	return values
 }
 
-func (d *differences) compareLabels(where, shown string, entered []string) {
-	labels := strings.FieldsFunc(shown, func(r rune) bool { return r == ',' })
+func (d *differences) compareLabels(where, observed string, entered []string) {
+	labels := strings.FieldsFunc(observed, func(r rune) bool { return r == ',' })
 	for _, label := range entered {
 		before := len(labels)
 		labels = slices.DeleteFunc(labels, func(l string) bool { return l == label })
@@ -103,11 +103,11 @@ func (d *differences) compareLabels(where, shown string, entered []string) {
 }
 
 // compareComments allows a byline before a comment, and internal notes by the agent.
-func (d *differences) compareComments(where string, s *site, shown []simkit.Comment, e *entered) {
+func (d *differences) compareComments(where string, s *site, observed []simkit.Comment, e *expected) {
 	remove := func(match func(simkit.Comment) bool) int {
-		before := len(shown)
-		shown = slices.DeleteFunc(shown, match)
-		return before - len(shown)
+		before := len(observed)
+		observed = slices.DeleteFunc(observed, match)
+		return before - len(observed)
 	}
 	for _, text := range e.comments {
 		d.wantOnce(remove(func(c simkit.Comment) bool { return !c.Internal && strings.HasSuffix(c.Text, text) }), fmt.Sprintf("%s: %q", where, text))
@@ -117,11 +117,11 @@ func (d *differences) compareComments(where string, s *site, shown []simkit.Comm
 			d.wantOnce(remove(func(c simkit.Comment) bool { return c.Internal && c.Text == text }), fmt.Sprintf("%s: %q", where, text))
 		}
 	}
-	for i, c := range shown {
+	for i, c := range observed {
 		switch {
 		case strings.Contains(c.Text, "confidential"):
 			d.leaked = append(d.leaked, fmt.Sprintf("%s has %q", where, c.Text))
-		case !c.Internal || slices.Contains(shown[:i], c):
+		case !c.Internal || slices.Contains(observed[:i], c):
 			d.duplicated = append(d.duplicated, fmt.Sprintf("%s has the unknown or repeated comment %q", where, c.Text))
 		}
 	}

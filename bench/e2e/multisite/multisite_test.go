@@ -33,7 +33,7 @@ const (
 	// actionsPerRound is the number of actions at each site, actionPause apart.
 	actionsPerRound = 5
 	actionPause     = 600 * time.Millisecond
-	patience        = 15 * time.Minute
+	testTimeout     = 15 * time.Minute
 )
 
 // lagOptions shortens the search lag that the connectors allow for. The simulators have no lag
@@ -69,10 +69,10 @@ func must(t *testing.T, what string, err error) {
 }
 
 func TestAllTicketSystemsInOnePact(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	r, sites := start(ctx, t)
-	p := &people{sites: sites, random: rand.New(rand.NewPCG(*seed, 0)), actions: map[string]int{}}
+	p := &workload{sites: sites, random: rand.New(rand.NewPCG(*seed, 0)), actions: map[string]int{}}
 	for _, s := range sites {
 		s.SetFaults(faults()...)
 		must(t, "create a ticket in "+s.String(), p.create(s))
@@ -104,7 +104,7 @@ func TestAllTicketSystemsInOnePact(t *testing.T) {
 		}
 	}
 	awaitPolls(ctx, t, r, sites)
-	settled, before := time.Since(began), writes(sites)
+	converged, before := time.Since(began), writes(sites)
 	for _, a := range r.Agents {
 		must(t, "restart an agent", a.Restart())
 	}
@@ -113,7 +113,7 @@ func TestAllTicketSystemsInOnePact(t *testing.T) {
 	}
 	atRest, d := writes(sites)-before, p.compare()
 	t.Logf("seed %d, %d systems, actions %v, %d failed calls, %d write calls, settled after %s: %d writes at rest, %s",
-		*seed, len(sites), p.actions, failed, before, settled.Round(time.Second), atRest, d)
+		*seed, len(sites), p.actions, failed, before, converged.Round(time.Second), atRest, d)
 	if atRest+d.count() > 0 {
 		t.FailNow()
 	}

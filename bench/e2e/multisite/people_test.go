@@ -54,7 +54,7 @@ var (
 )
 
 // expected is the users' input to one ticket, in the pact's values.
-type entered struct {
+type expected struct {
 	initial map[string]string
 	// editor is the only site that edits a field, so its last edit must be the final
 	// value. The title of every third ticket has none: all sites edit it.
@@ -71,10 +71,10 @@ type entered struct {
 }
 
 // workload simulates the users of all sites. It is not safe for concurrent use.
-type people struct {
+type workload struct {
 	sites   []*site
 	random  *rand.Rand
-	tickets []*entered // by the number in the title
+	tickets []*expected // by the number in the title
 	serial  int
 	actions map[string]int // by kind
 }
@@ -87,22 +87,22 @@ func numberOf(t simkit.Ticket) (n int) {
 	return n
 }
 
-func (p *people) text(number int, kind string) string {
+func (p *workload) text(number int, kind string) string {
 	p.serial++
 	return fmt.Sprintf("Ticket %d %s version %04d", number, kind, p.serial)
 }
 
-func (p *people) create(s *site) (err error) {
+func (p *workload) create(s *site) (err error) {
 	n := len(p.tickets)
-	e := &entered{
+	e := &expected{
 		initial: map[string]string{"title": p.text(n, "title"), "description": p.text(n, "description"), "status": "open"},
 		editor:  map[string]*site{}, edits: map[string]map[*site]string{}, notes: map[string]*site{},
 	}
 	for _, field := range scalars {
 		e.edits[field] = map[*site]string{}
 		if field != "title" || n%3 != 0 {
-			able := slices.DeleteFunc(slices.Clone(p.sites), func(s *site) bool { return !s.updates(field) })
-			e.editor[field] = able[p.random.IntN(len(able))]
+			candidates := slices.DeleteFunc(slices.Clone(p.sites), func(s *site) bool { return !s.updates(field) })
+			e.editor[field] = candidates[p.random.IntN(len(candidates))]
 		}
 	}
 	p.tickets = append(p.tickets, e)
@@ -119,10 +119,10 @@ func (s *site) updates(field string) bool {
 }
 
 // act makes one random change to a ticket at the site.
-func (p *people) act(s *site) (err error) {
+func (p *workload) act(s *site) (err error) {
 	s.Use(func(t simkit.Tracker) {
-		shown := ticketsOf(t)
-		ticket := shown[p.random.IntN(len(shown))]
+		observed := ticketsOf(t)
+		ticket := observed[p.random.IntN(len(observed))]
 		n := numberOf(ticket)
 		if n < 0 || n >= len(p.tickets) {
 			err = fmt.Errorf("nobody entered the title %q", ticket.Fields["title"])
@@ -155,7 +155,7 @@ func (p *people) act(s *site) (err error) {
 	return err
 }
 
-func (p *people) edit(s *site, t simkit.Tracker, ticket simkit.Ticket, field string) error {
+func (p *workload) edit(s *site, t simkit.Tracker, ticket simkit.Ticket, field string) error {
 	n, terms := numberOf(ticket), s.Definition.Terms
 	text := p.text(n, field)
 	if enums[field] != nil {

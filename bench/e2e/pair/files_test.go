@@ -26,50 +26,50 @@ import (
 
 // Attachments arrive on the other side exactly once and intact, even if the receiving agent is
 // killed during the upload, or after the system stored the file but before it responded.
-func TestFilesCross(t *testing.T) {
-	ctx, p := pair.ForTest(t, filepath.Join("..", "..", ".."), 1, 8*time.Minute)
-	gates := map[string]*gate{pair.Acme: newGate(t, p.Redmine.URL), pair.Globex: newGate(t, p.RT.URL)}
-	must(t, p.Reroute("acme.yaml", p.Redmine.URL, gates[pair.Acme].URL))
-	must(t, p.Reroute("globex.yaml", p.RT.URL, gates[pair.Globex].URL))
+func TestFilesSurviveKilledAgents(t *testing.T) {
+	ctx, p := pair.StartForTest(t, filepath.Join("..", "..", ".."), 1, 8*time.Minute)
+	proxies := map[string]*uploadProxy{pair.Acme: newUploadProxy(t, p.Redmine.URL), pair.Globex: newUploadProxy(t, p.RT.URL)}
+	must(t, p.EditConfig("acme.yaml", p.Redmine.URL, proxies[pair.Acme].URL))
+	must(t, p.EditConfig("globex.yaml", p.RT.URL, proxies[pair.Globex].URL))
 	must(t, p.Run(pair.Hub, pair.Acme, pair.Globex))
-	settle(ctx, t, p)
-	acme, globex := both(ctx, t, p)
-	work := desks{p: p, issue: find(t, acme, 1).Key, ticket: find(t, globex, 1).Key, attached: map[string][]byte{}}
+	waitIdle(ctx, t, p)
+	acme, globex := readBoth(ctx, t, p)
+	files := attachments{p: p, issue: find(t, acme, 1).Key, ticket: find(t, globex, 1).Key, attached: map[string][]byte{}}
 
-	must(t, p.RT.Attach(ctx, p.RT.Human, work.ticket, "internal.txt", []byte(pair.Private), true))
-	work.attach(ctx, t, pair.Acme, "Übersicht (報告).pdf")
-	work.attach(ctx, t, pair.Globex, "Grüße & mehr.txt")
-	work.arrive(ctx, t)
+	must(t, p.RT.Attach(ctx, p.RT.Human, files.ticket, "internal.txt", []byte(pair.PrivateNote), true))
+	files.attach(ctx, t, pair.Acme, "Übersicht (報告).pdf")
+	files.attach(ctx, t, pair.Globex, "Grüße & mehr.txt")
+	files.waitForFiles(ctx, t)
 
 	for _, site := range []string{pair.Globex, pair.Acme} { // the site whose agent uploads the file
-		for _, taken := range []bool{false, true} {
-			halt := gates[site].arm(taken)
+		for _, stored := range []bool{false, true} {
+			upload := proxies[site].interruptNext(stored)
 			from := map[string]string{pair.Globex: pair.Acme, pair.Acme: pair.Globex}[site]
-			work.attach(ctx, t, from, fmt.Sprintf("to %s, taken %t.bin", site, taken))
+			files.attach(ctx, t, from, fmt.Sprintf("to %s, taken %t.bin", site, stored))
 			select {
-			case <-halt.reached:
+			case <-upload.reached:
 			case <-ctx.Done():
 				t.Fatalf("the agent of %s wrote no file", site)
 			}
 			must(t, p.Kill(site))
-			close(halt.killed)
+			close(upload.killed)
 			must(t, p.Run(site))
-			work.arrive(ctx, t)
+			files.waitForFiles(ctx, t)
 		}
 	}
-	settle(ctx, t, p)
-	work.arrive(ctx, t) // check again for late duplicates
+	waitIdle(ctx, t, p)
+	files.waitForFiles(ctx, t) // check again for late duplicates
 }
 
 // attachments tracks the files that users attach to one ticket on either side.
-type desks struct {
+type attachments struct {
 	p             *pair.Pair
 	issue, ticket string
 	attached      map[string][]byte
 }
 
 // attach attaches a random file that is larger than a connection's buffers.
-func (d *desks) attach(ctx context.Context, t *testing.T, site, name string) {
+func (d *attachments) attach(ctx context.Context, t *testing.T, site, name string) {
 	t.Helper()
 	var seed [32]byte
 	copy(seed[:], name)
@@ -84,9 +84,9 @@ func (d *desks) attach(ctx context.Context, t *testing.T, site, name string) {
 }
 
 // waitForFiles waits until both sides have each attached file exactly once, and no others.
-func (d *desks) arrive(ctx context.Context, t *testing.T) {
+func (d *attachments) waitForFiles(ctx context.Context, t *testing.T) {
 	t.Helper()
-	want := summary(d.attached)
+	want := describeFiles(d.attached)
 	for deadline := time.Now().Add(90 * time.Second); ; time.Sleep(500 * time.Millisecond) {
 		redmine, err := d.p.Redmine.Files(ctx, d.p.Redmine.Human, d.issue)
 		must(t, err)
@@ -96,7 +96,7 @@ func (d *desks) arrive(ctx context.Context, t *testing.T) {
 			t.Fatalf("request tracker has its internal file %d times", len(internal))
 		}
 		delete(rt, "internal.txt")
-		atAcme, atGlobex := counted(redmine), counted(rt)
+		atAcme, atGlobex := describeCopies(redmine), describeCopies(rt)
 		switch {
 		case atAcme == want && atGlobex == want:
 			return
@@ -106,16 +106,16 @@ func (d *desks) arrive(ctx context.Context, t *testing.T) {
 	}
 }
 
-func summary(files map[string][]byte) string {
+func describeFiles(files map[string][]byte) string {
 	all := map[string][][]byte{}
 	for name, content := range files {
 		all[name] = [][]byte{content}
 	}
-	return counted(all)
+	return describeCopies(all)
 }
 
 // describeCopies returns one line for each copy of each file.
-func counted(files map[string][][]byte) string {
+func describeCopies(files map[string][][]byte) string {
 	var out strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		for _, content := range files[name] {
@@ -127,24 +127,24 @@ func counted(files map[string][][]byte) string {
 
 // uploadProxy forwards an agent's requests to its system. After interruptNext, it interrupts one
 // upload.
-type gate struct {
+type uploadProxy struct {
 	*httptest.Server
-	next atomic.Pointer[halt]
+	next atomic.Pointer[interruption]
 }
 
 // interruption blocks an upload halfway or, if stored is set, after the system has stored the file.
-type halt struct {
-	taken           bool
+type interruption struct {
+	stored          bool
 	reached, killed chan struct{}
 }
 
-func (g *gate) arm(taken bool) *halt {
-	h := &halt{taken, make(chan struct{}), make(chan struct{})}
+func (g *uploadProxy) interruptNext(stored bool) *interruption {
+	h := &interruption{stored, make(chan struct{}), make(chan struct{})}
 	g.next.Store(h)
 	return h
 }
 
-func newGate(t *testing.T, system string) *gate {
+func newUploadProxy(t *testing.T, system string) *uploadProxy {
 	t.Helper()
 	target, err := url.Parse(system)
 	must(t, err)
@@ -152,15 +152,15 @@ func newGate(t *testing.T, system string) *gate {
 		Rewrite:      func(r *httputil.ProxyRequest) { r.SetURL(target) },
 		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }, // the agent was killed
 	}
-	g := &gate{}
+	g := &uploadProxy{}
 	g.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := g.next.Load()
-		if h == nil || !carries(r, h.taken) {
+		if h == nil || !isUpload(r, h.stored) {
 			proxy.ServeHTTP(w, r)
 			return
 		}
 		g.next.Store(nil)
-		if h.taken {
+		if h.stored {
 			proxy.ServeHTTP(httptest.NewRecorder(), r)
 		} else if _, err := io.CopyN(io.Discard, r.Body, r.ContentLength/2); err != nil {
 			t.Error(err)
@@ -175,12 +175,12 @@ func newGate(t *testing.T, system string) *gate {
 
 // isUpload reports whether a request uploads a file or, if stored is set, attaches it to its
 // ticket. In Redmine these are two requests.
-func carries(r *http.Request, taken bool) bool {
-	if taken && r.Method == http.MethodPut {
+func isUpload(r *http.Request, stored bool) bool {
+	if stored && r.Method == http.MethodPut {
 		b, err := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(b))
 		return err == nil && bytes.Contains(b, []byte(`"uploads"`))
 	}
 	kind := r.Header.Get("Content-Type")
-	return r.Method == http.MethodPost && (strings.HasPrefix(kind, "multipart/") || !taken && kind == "application/octet-stream")
+	return r.Method == http.MethodPost && (strings.HasPrefix(kind, "multipart/") || !stored && kind == "application/octet-stream")
 }

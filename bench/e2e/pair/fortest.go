@@ -13,7 +13,7 @@ import (
 // StartForTest calls Start, creates n issues in Redmine, and closes the pair when the test ends. If
 // the systems are not installed, it skips the test, or fails it under CI=true. root is the path of
 // the repository, and limit is the timeout of the returned context.
-func ForTest(t *testing.T, root string, n int, limit time.Duration) (context.Context, *Pair) {
+func StartForTest(t *testing.T, root string, n int, limit time.Duration) (context.Context, *Pair) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	t.Cleanup(cancel)
@@ -40,4 +40,4 @@ func ForTest(t *testing.T, root string, n int, limit time.Duration) (context.Con
 	return ctx, p
 }
 
-const Example = "deploy/examples/redmine-rt"
+const exampleDir = "deploy/examples/redmine-rt"

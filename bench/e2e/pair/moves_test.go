@@ -21,7 +21,7 @@ type movesPair struct {
 }
 
 func TestBackfillMovesAndMerges(t *testing.T) {
-	ctx, started := pair.ForTest(t, filepath.Join("..", "..", ".."), 0, 30*time.Minute)
+	ctx, started := pair.StartForTest(t, filepath.Join("..", "..", ".."), 0, 30*time.Minute)
 	p := movesPair{started, ctx}
 	t.Run("backfill", p.testBackfill) // it also starts the agents
 	t.Run("live edits notify", p.testLiveEditsNotify)
@@ -59,8 +59,8 @@ func (p movesPair) isHeld(site, key, code string) bool {
 
 func (p movesPair) titled(t *testing.T, title string) (issue, ticket pair.Ticket) {
 	t.Helper()
-	settle(p.ctx, t, p.Pair)
-	acme, globex := both(p.ctx, t, p.Pair)
+	waitIdle(p.ctx, t, p.Pair)
+	acme, globex := readBoth(p.ctx, t, p.Pair)
 	has := func(one pair.Ticket) bool { return one.Title == title }
 	a, g := slices.IndexFunc(acme, has), slices.IndexFunc(globex, has)
 	if a < 0 || g < 0 {
@@ -101,10 +101,10 @@ func (p movesPair) testBackfill(t *testing.T) {
 
 	const poll = "    poll: 1s\n"
 	onlyBackfills := poll + "    backfill_before: " + time.Now().AddDate(0, 0, 2).Format(time.DateOnly) + "\n"
-	must(t, p.Reroute("acme.yaml", poll, onlyBackfills))
-	must(t, p.Reroute("globex.yaml", poll, onlyBackfills))
+	must(t, p.EditConfig("acme.yaml", poll, onlyBackfills))
+	must(t, p.EditConfig("globex.yaml", poll, onlyBackfills))
 	must(t, p.Run(pair.Hub, pair.Acme, pair.Globex))
-	settle(p.ctx, t, p.Pair)
+	waitIdle(p.ctx, t, p.Pair)
 
 	const sixWrites = "each of about 6 writes (1 record, 3 comments, 2 files)"
 	p.wantOutput(t, pair.Acme, "backfill start redmine --dry-run --wait", "warning: globex/rt cannot suppress", sixWrites, "Scrips")
@@ -130,18 +130,18 @@ func (p movesPair) testBackfill(t *testing.T) {
 		files, _ := p.RT.Files(p.ctx, p.RT.Human, ticket.Key)
 		return len(files) == 2
 	})
-	settle(p.ctx, t, p.Pair)
+	waitIdle(p.ctx, t, p.Pair)
 	p.wantRTMails(t, ticket.Key, 6) // as the warning predicted
 
 	for _, site := range []string{pair.Acme, pair.Globex} {
 		must(t, p.Stop(site))
-		must(t, p.Reroute(site+".yaml", onlyBackfills, poll))
+		must(t, p.EditConfig(site+".yaml", onlyBackfills, poll))
 		must(t, p.Run(site))
 	}
 }
 
 func (p movesPair) testLiveEditsNotify(t *testing.T) {
-	settle(p.ctx, t, p.Pair)
+	waitIdle(p.ctx, t, p.Pair)
 	must(t, p.Redmine.Comment(p.ctx, p.Redmine.Human, p.createIssue(t, "live issue"), "a live note", false))
 	_, ticket := p.titled(t, "live issue")
 	p.wantRTMails(t, ticket.Key, 2)

@@ -31,11 +31,11 @@ const (
 
 // Pair is the two systems and the processes that sync them. It is not safe for concurrent use.
 type Pair struct {
-	Redmine *realtest.RedmineServer
-	RT      *realtest.RTServer
-	Dir     string // configuration, data and logs
-	Binary  string
-	HubAt   string // address of the hub's agent port
+	Redmine    *realtest.RedmineServer
+	RT         *realtest.RTServer
+	Dir        string // configuration, data and logs
+	Binary     string
+	HubAddress string // address of the hub's agent port
 
 	processes         map[string]*process.Process
 	customDescription bool // see UseDescriptionField
@@ -58,7 +58,7 @@ func Start(ctx context.Context, root, dir string, progress io.Writer) (*Pair, er
 	if p.RT, err = realtest.StartRT(ctx); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
-	if err := p.configure(ctx, filepath.Join(root, Example)); err != nil {
+	if err := p.configure(ctx, filepath.Join(root, exampleDir)); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
 	return p, nil
@@ -71,7 +71,7 @@ func (p *Pair) configure(ctx context.Context, example string) error {
 	if err != nil {
 		return err
 	}
-	p.HubAt = ports[0]
+	p.HubAddress = ports[0]
 	replace := strings.NewReplacer(
 		"http://127.0.0.1:3100", p.Redmine.URL, "http://127.0.0.1:3200", p.RT.URL,
 		"project: sync", "project: "+p.Redmine.Project, "queue: sync", "queue: "+p.RT.Queue,
@@ -113,7 +113,7 @@ func (p *Pair) configure(ctx context.Context, example string) error {
 }
 
 // EditConfig replaces text in a configuration file. Running processes are not affected.
-func (p *Pair) Reroute(file, from, to string) error {
+func (p *Pair) EditConfig(file, from, to string) error {
 	text, err := os.ReadFile(filepath.Join(p.Dir, file))
 	if err != nil {
 		return err
@@ -128,7 +128,7 @@ func (p *Pair) Reroute(file, from, to string) error {
 // first message, so that users can edit it there. Call it before the agents start.
 func (p *Pair) UseDescriptionField() error {
 	p.customDescription = true
-	return p.Reroute("bindings/globex.yaml", "description: Content", "description: Description")
+	return p.EditConfig("bindings/globex.yaml", "description: Content", "description: Description")
 }
 
 func (p *Pair) write(rel, content string) error {
@@ -159,7 +159,7 @@ func (p *Pair) Run(names ...string) error {
 func (p *Pair) Kill(name string) error { return p.processes[name].Kill() }
 
 // Exited reports whether a started process has exited.
-func (p *Pair) Ended(name string) bool {
+func (p *Pair) Exited(name string) bool {
 	select {
 	case <-p.processes[name].Done():
 		return true

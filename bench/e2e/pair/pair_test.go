@@ -19,25 +19,25 @@ func TestBackfillAndEditsOnBothSides(t *testing.T) {
 	if testing.Short() {
 		seeds = 12
 	}
-	ctx, p := pair.ForTest(t, filepath.Join("..", "..", ".."), seeds, 8*time.Minute)
+	ctx, p := pair.StartForTest(t, filepath.Join("..", "..", ".."), seeds, 8*time.Minute)
 	must(t, p.Run(pair.Hub, pair.Acme, pair.Globex))
-	settle(ctx, t, p)
-	acme, globex := both(ctx, t, p)
+	waitIdle(ctx, t, p)
+	acme, globex := readBoth(ctx, t, p)
 	if len(acme) != seeds || len(globex) != seeds {
 		t.Fatalf("after the backfill acme has %d, globex %d, want %d", len(acme), len(globex), seeds)
 	}
-	equal(t, acme, globex)
-	noCanary(t, globex)
+	requireEqual(t, acme, globex)
+	requireNoCanary(t, globex)
 	if n := pair.Writes(acme); n != 0 {
 		t.Errorf("the backfill wrote %d times to its own source", n)
 	}
 
-	edits := editEverywhere(ctx, t, p, acme, globex)
-	settle(ctx, t, p)
+	edits := editOnBothSides(ctx, t, p, acme, globex)
+	waitIdle(ctx, t, p)
 	before := pair.Writes(acme, globex)
-	acme, globex = both(ctx, t, p)
-	equal(t, acme, globex)
-	noCanary(t, globex)
+	acme, globex = readBoth(ctx, t, p)
+	requireEqual(t, acme, globex)
+	requireNoCanary(t, globex)
 	checkEdits(t, acme, globex)
 	if n := pair.Writes(acme, globex) - before; n > edits {
 		t.Errorf("%d edits made %d writes", edits, n)
@@ -46,7 +46,7 @@ func TestBackfillAndEditsOnBothSides(t *testing.T) {
 	// Idle agents must not write, not even one echo.
 	quiet := pair.Writes(acme, globex)
 	time.Sleep(5 * time.Second)
-	acme, globex = both(ctx, t, p)
+	acme, globex = readBoth(ctx, t, p)
 	if n := pair.Writes(acme, globex); n != quiet {
 		t.Errorf("%d writes at rest", n-quiet)
 	}
@@ -59,31 +59,31 @@ func TestBackfillAndEditsOnBothSides(t *testing.T) {
 
 // editOnBothSides makes user edits on both sides and returns the maximum number of writes that they
 // may cause.
-func editEverywhere(ctx context.Context, t *testing.T, p *pair.Pair, acme, globex []pair.Ticket) int {
+func editOnBothSides(ctx context.Context, t *testing.T, p *pair.Pair, acme, globex []pair.Ticket) int {
 	t.Helper()
 	issue := func(n int) string { return find(t, acme, n).Key }
 	ticket := func(n int) string { return find(t, globex, n).Key }
-	human, hana := p.Redmine.Human, p.RT.Human
+	redmineUser, rtUser := p.Redmine.Human, p.RT.Human
 	for _, edit := range []func() error{
 		// Concurrent edits of different fields.
 		func() error {
-			return p.Redmine.Edit(ctx, human, issue(1), map[string]any{"description": "Acme knows more now."})
+			return p.Redmine.Edit(ctx, redmineUser, issue(1), map[string]any{"description": "Acme knows more now."})
 		},
-		func() error { return p.RT.Edit(ctx, hana, ticket(1), map[string]any{"Status": "stalled"}) },
+		func() error { return p.RT.Edit(ctx, rtUser, ticket(1), map[string]any{"Status": "stalled"}) },
 		// Concurrent edits of the same field.
-		func() error { return p.Redmine.Edit(ctx, human, issue(2), map[string]any{"priority_id": 3}) },
-		func() error { return p.RT.Edit(ctx, hana, ticket(2), map[string]any{"Priority": 0}) },
+		func() error { return p.Redmine.Edit(ctx, redmineUser, issue(2), map[string]any{"priority_id": 3}) },
+		func() error { return p.RT.Edit(ctx, rtUser, ticket(2), map[string]any{"Priority": 0}) },
 		// A status change in each direction.
-		func() error { return p.Redmine.Edit(ctx, human, issue(3), map[string]any{"status_id": 3}) },
-		func() error { return p.RT.Edit(ctx, hana, ticket(4), map[string]any{"Status": "open"}) },
+		func() error { return p.Redmine.Edit(ctx, redmineUser, issue(3), map[string]any{"status_id": 3}) },
+		func() error { return p.RT.Edit(ctx, rtUser, ticket(4), map[string]any{"Status": "open"}) },
 		// Multi-line and internal comments in each direction.
-		func() error { return p.Redmine.Comment(ctx, human, issue(5), "From Acme,\nwith love.", false) },
-		func() error { return p.Redmine.Comment(ctx, human, issue(5), pair.Private, true) },
-		func() error { return p.RT.Comment(ctx, hana, ticket(6), "From Globex,\nfor you.", false) },
-		func() error { return p.RT.Comment(ctx, hana, ticket(6), "internal to Globex", true) },
+		func() error { return p.Redmine.Comment(ctx, redmineUser, issue(5), "From Acme,\nwith love.", false) },
+		func() error { return p.Redmine.Comment(ctx, redmineUser, issue(5), pair.PrivateNote, true) },
+		func() error { return p.RT.Comment(ctx, rtUser, ticket(6), "From Globex,\nfor you.", false) },
+		func() error { return p.RT.Comment(ctx, rtUser, ticket(6), "internal to Globex", true) },
 		// A new ticket at Globex.
 		func() error {
-			_, err := p.RT.Create(ctx, hana, map[string]any{
+			_, err := p.RT.Create(ctx, rtUser, map[string]any{
 				"Subject": "[G-01] VPN", "Status": "open",
 				"Content": "made in RT", "ContentType": "text/plain",
 			})
@@ -134,14 +134,14 @@ func checkEdits(t *testing.T, acme, globex []pair.Ticket) {
 	}
 }
 
-func settle(ctx context.Context, t *testing.T, p *pair.Pair) {
+func waitIdle(ctx context.Context, t *testing.T, p *pair.Pair) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Minute)
 	defer cancel()
-	must(t, p.Settle(ctx))
+	must(t, p.WaitIdle(ctx))
 }
 
-func both(ctx context.Context, t *testing.T, p *pair.Pair) (acme, globex []pair.Ticket) {
+func readBoth(ctx context.Context, t *testing.T, p *pair.Pair) (acme, globex []pair.Ticket) {
 	t.Helper()
 	acme, err := p.Issues(ctx, true)
 	must(t, err)
@@ -150,7 +150,7 @@ func both(ctx context.Context, t *testing.T, p *pair.Pair) (acme, globex []pair.
 	return acme, globex
 }
 
-func equal(t *testing.T, acme, globex []pair.Ticket) {
+func requireEqual(t *testing.T, acme, globex []pair.Ticket) {
 	t.Helper()
 	if d := pair.Difference(acme, globex); d != "" {
 		t.Fatalf("both sides differ:\n%s", d)
@@ -158,7 +158,7 @@ func equal(t *testing.T, acme, globex []pair.Ticket) {
 }
 
 // requireNoCanary checks that none of Acme's private texts reached Globex.
-func noCanary(t *testing.T, globex []pair.Ticket) {
+func requireNoCanary(t *testing.T, globex []pair.Ticket) {
 	t.Helper()
 	if strings.Contains(fmt.Sprint(globex), "CANARY") {
 		t.Error("a private note of acme reached globex")

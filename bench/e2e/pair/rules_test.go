@@ -33,9 +33,9 @@ type rulesPair struct {
 // TestSharingRules checks private issues, RT's rule that reopens tickets, closed issues and group
 // assignees. The subtests share the servers. Acme's user is mapped to Globex's.
 func TestSharingRules(t *testing.T) {
-	ctx, servers := pair.ForTest(t, filepath.Join("..", "..", ".."), 0, 20*time.Minute)
+	ctx, servers := pair.StartForTest(t, filepath.Join("..", "..", ".."), 0, 20*time.Minute)
 	p := rulesPair{servers, ctx}
-	must(t, p.Reroute("bindings/globex.yaml", "field: Owner,",
+	must(t, p.EditConfig("bindings/globex.yaml", "field: Owner,",
 		fmt.Sprintf("field: Owner, people: {%s: %s},", p.Redmine.Human.Email, p.RT.Human.Email)))
 	existing := map[string]int{"resolved": redmineResolved, "closed": redmineClosed, "rejected": redmineRejected, "waiting": redmineFeedback}
 	for name, status := range existing {
@@ -80,7 +80,7 @@ func (p rulesPair) edit(t *testing.T, issue string, fields map[string]any) {
 
 func (p rulesPair) sides(t *testing.T, title string) (acme, globex pair.Ticket) {
 	t.Helper()
-	settle(p.ctx, t, p.Pair)
+	waitIdle(p.ctx, t, p.Pair)
 	issues, err := p.Issues(p.ctx, false)
 	must(t, err)
 	tickets, err := p.Tickets(p.ctx, false)
@@ -90,8 +90,8 @@ func (p rulesPair) sides(t *testing.T, title string) (acme, globex pair.Ticket) 
 	if i < 0 || j < 0 {
 		t.Fatalf("%q is missing: acme has %+v, globex %+v", title, issues, tickets)
 	}
-	must(t, p.Look(p.ctx, pair.Acme, &issues[i]))
-	must(t, p.Look(p.ctx, pair.Globex, &tickets[j]))
+	must(t, p.LoadHistory(p.ctx, pair.Acme, &issues[i]))
+	must(t, p.LoadHistory(p.ctx, pair.Globex, &tickets[j]))
 	return issues[i], tickets[j]
 }
 
@@ -173,12 +173,12 @@ func (p rulesPair) testPrivateIssues(t *testing.T) {
 	issue := p.create(t, "private later")
 	_, ticket := p.sides(t, "private later")
 	p.edit(t, issue, map[string]any{"is_private": true, "description": "CANARY text", "notes": "CANARY note"})
-	settle(p.ctx, t, p.Pair)
+	waitIdle(p.ctx, t, p.Pair)
 	must(t, p.RT.Comment(p.ctx, p.RT.Human, ticket.Key, "Any news?", false))
-	settle(p.ctx, t, p.Pair)
+	waitIdle(p.ctx, t, p.Pair)
 	tickets, err := p.Tickets(p.ctx, true)
 	must(t, err)
-	noCanary(t, tickets)
+	requireNoCanary(t, tickets)
 	if status, err := p.Agent(pair.Acme).Status(p.ctx); err != nil || status.Holds != 1 {
 		t.Errorf("acme's status has %d holds, want 1 (%v)", status.Holds, err)
 	}

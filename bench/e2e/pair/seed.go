@@ -26,7 +26,7 @@ func (p *Pair) Seed(ctx context.Context, n int) error {
 			if err := p.Redmine.Comment(ctx, p.Redmine.Human, id, fmt.Sprintf("I saw it too, %d", i), false); err != nil {
 				return err
 			}
-			if err := p.Redmine.Comment(ctx, p.Redmine.Human, id, Private, true); err != nil {
+			if err := p.Redmine.Comment(ctx, p.Redmine.Human, id, PrivateNote, true); err != nil {
 				return err
 			}
 		}
@@ -35,4 +35,4 @@ func (p *Pair) Seed(ctx context.Context, n int) error {
 }
 
 // PrivateNote is the text of the private comments. It must never reach Globex.
-const Private = "CANARY the customer does not pay"
+const PrivateNote = "CANARY the customer does not pay"

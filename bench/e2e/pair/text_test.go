@@ -23,11 +23,11 @@ type textPair struct {
 // TestText checks e-mail, text formats, length limits and the order of comments. The
 // subtests share the servers.
 func TestText(t *testing.T) {
-	ctx, servers := pair.ForTest(t, filepath.Join("..", "..", ".."), 0, 12*time.Minute)
+	ctx, servers := pair.StartForTest(t, filepath.Join("..", "..", ".."), 0, 12*time.Minute)
 	p := textPair{servers, ctx}
-	must(t, p.Reroute("pacts/tickets.yaml", "max: 200, required: true}", "max: 250, required: true}\n  due: {type: date}"))
-	must(t, p.Reroute("bindings/acme.yaml", "  title: subject\n", "  title: subject\n  due: due_date\n"))
-	must(t, p.Reroute("bindings/globex.yaml", "  title: Subject\n", "  title: Subject\n  due: Due\n"))
+	must(t, p.EditConfig("pacts/tickets.yaml", "max: 200, required: true}", "max: 250, required: true}\n  due: {type: date}"))
+	must(t, p.EditConfig("bindings/acme.yaml", "  title: subject\n", "  title: subject\n  due: due_date\n"))
+	must(t, p.EditConfig("bindings/globex.yaml", "  title: Subject\n", "  title: Subject\n  due: Due\n"))
 	issue := p.newIssue(t, map[string]any{"subject": "order"})
 	for i := range 6 { // Redmine accepts several notes within one second
 		must(t, p.Redmine.Comment(ctx, p.Redmine.Human, issue, fmt.Sprint("note ", i+1), false))
@@ -47,8 +47,8 @@ func (p textPair) newIssue(t *testing.T, fields map[string]any) string {
 
 func (p textPair) settled(t *testing.T, word string) (acme, globex pair.Ticket) {
 	t.Helper()
-	settle(p.ctx, t, p.Pair)
-	issues, tickets := both(p.ctx, t, p.Pair)
+	waitIdle(p.ctx, t, p.Pair)
+	issues, tickets := readBoth(p.ctx, t, p.Pair)
 	titled := func(ticket pair.Ticket) bool { return strings.Contains(ticket.Title, word) }
 	i, j := slices.IndexFunc(issues, titled), slices.IndexFunc(tickets, titled)
 	if i < 0 || j < 0 {

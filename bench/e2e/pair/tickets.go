@@ -21,11 +21,11 @@ type Ticket struct {
 	// ServiceWrites counts the history entries made by the agent's service account.
 	ServiceWrites int
 	// Replacements are the users' edits of the description, from the system's history.
-	Replaced []Replaced
+	Replacements []Replacement
 }
 
 // Replacement is one edit of a text.
-type Replaced struct{ Old, New string }
+type Replacement struct{ Old, New string }
 
 var (
 	redmineStatus   = map[string]string{"New": "new", "In Progress": "in_progress", "Feedback": "waiting", "Resolved": "resolved", "Closed": "closed", "Rejected": "closed"}
@@ -43,11 +43,11 @@ func (p *Pair) Issues(ctx context.Context, deep bool) ([]Ticket, error) {
 	var out []Ticket
 	for _, row := range rows {
 		t := Ticket{
-			Key: number(row["id"]), Title: text(row["subject"]), Description: lines(text(row["description"])),
+			Key: number(row["id"]), Title: text(row["subject"]), Description: normalize(text(row["description"])),
 			Status: redmineStatus[name(row["status"])], Priority: redminePriority[name(row["priority"])],
 		}
 		if deep {
-			if err := p.Look(ctx, Acme, &t); err != nil {
+			if err := p.LoadHistory(ctx, Acme, &t); err != nil {
 				return nil, err
 			}
 		}
@@ -57,14 +57,14 @@ func (p *Pair) Issues(ctx context.Context, deep bool) ([]Ticket, error) {
 }
 
 // LoadHistory fills in the comments, service writes and replacements of a site's ticket.
-func (p *Pair) Look(ctx context.Context, site string, t *Ticket) error {
+func (p *Pair) LoadHistory(ctx context.Context, site string, t *Ticket) error {
 	if site == Acme {
-		return p.journals(ctx, t)
+		return p.loadRedmineHistory(ctx, t)
 	}
-	return p.transactions(ctx, t)
+	return p.loadRTHistory(ctx, t)
 }
 
-func (p *Pair) journals(ctx context.Context, t *Ticket) error {
+func (p *Pair) loadRedmineHistory(ctx context.Context, t *Ticket) error {
 	issue, err := p.Redmine.Issue(ctx, p.Redmine.Human, t.Key)
 	if err != nil {
 		return err
@@ -78,11 +78,11 @@ func (p *Pair) journals(ctx context.Context, t *Ticket) error {
 		} else {
 			for _, d := range list(j["details"]) {
 				if text(d["name"]) == "description" {
-					t.Replaced = append(t.Replaced, Replaced{lines(text(d["old_value"])), lines(text(d["new_value"]))})
+					t.Replacements = append(t.Replacements, Replacement{normalize(text(d["old_value"])), normalize(text(d["new_value"]))})
 				}
 			}
 		}
-		switch note := lines(text(j["notes"])); {
+		switch note := normalize(text(j["notes"])); {
 		case note == "":
 		case j["private_notes"] == true:
 			t.Internal = append(t.Internal, note)
@@ -103,11 +103,11 @@ func (p *Pair) Tickets(ctx context.Context, deep bool) ([]Ticket, error) {
 	var out []Ticket
 	for _, row := range rows {
 		t := Ticket{
-			Key: number(row["id"]), Title: text(row["Subject"]), Description: lines(customField(row, "Description")),
+			Key: number(row["id"]), Title: text(row["Subject"]), Description: normalize(customField(row, "Description")),
 			Status: rtStatus[text(row["Status"])], Priority: rtPriority[number(row["Priority"])],
 		}
 		if deep {
-			if err := p.Look(ctx, Globex, &t); err != nil {
+			if err := p.LoadHistory(ctx, Globex, &t); err != nil {
 				return nil, err
 			}
 		}
@@ -116,7 +116,7 @@ func (p *Pair) Tickets(ctx context.Context, deep bool) ([]Ticket, error) {
 	return out, nil
 }
 
-func (p *Pair) transactions(ctx context.Context, t *Ticket) error {
+func (p *Pair) loadRTHistory(ctx context.Context, t *Ticket) error {
 	rows, err := p.RT.History(ctx, p.RT.Human, t.Key, "Type,Field,Creator,OldValue,NewValue,Data")
 	if err != nil {
 		return err
@@ -126,16 +126,16 @@ func (p *Pair) transactions(ctx context.Context, t *Ticket) error {
 		return err
 	}
 	for _, row := range rows {
-		body := lines(bodies[number(row["id"])])
+		body := normalize(bodies[number(row["id"])])
 		if login(row["Creator"]) == p.RT.Service.Login {
 			t.ServiceWrites++
 		} else if text(row["Type"]) == "CustomField" { // the description is the only custom field that users edit
-			t.Replaced = append(t.Replaced, Replaced{lines(text(row["OldValue"])), lines(text(row["NewValue"]))})
+			t.Replacements = append(t.Replacements, Replacement{normalize(text(row["OldValue"])), normalize(text(row["NewValue"]))})
 		}
 		switch kind := text(row["Type"]); {
 		case kind == "Create" && !p.customDescription:
 			t.Description = body
-		case kind == "Comment" && lines(text(row["Data"])) == "Description updated":
+		case kind == "Comment" && normalize(text(row["Data"])) == "Description updated":
 			_, t.Description, _ = strings.Cut(body, "\n\n")
 		case kind == "Correspond":
 			t.Comments = append(t.Comments, body)
@@ -177,32 +177,32 @@ func (p *Pair) messages(ctx context.Context, ticket string) (map[string]string, 
 // "" if they are equal. Titles must be unique.
 func Difference(acme, globex []Ticket) string {
 	var out []string
-	at := map[string]Ticket{}
+	byTitle := map[string]Ticket{}
 	for _, t := range acme {
-		if _, twice := at[t.Title]; twice {
+		if _, duplicate := byTitle[t.Title]; duplicate {
 			out = append(out, fmt.Sprintf("acme has %q twice", t.Title))
 		}
-		at[t.Title] = t
+		byTitle[t.Title] = t
 	}
 	for _, g := range globex {
-		a, ok := at[g.Title]
+		a, ok := byTitle[g.Title]
 		if !ok {
 			out = append(out, fmt.Sprintf("globex alone (or twice) has %q (%s)", g.Title, g.Key))
 			continue
 		}
-		delete(at, g.Title)
+		delete(byTitle, g.Title)
 		for _, f := range [][3]string{
 			{"description", a.Description, g.Description},
 			{"status", a.Status, g.Status},
 			{"priority", a.Priority, g.Priority},
-			{"comments", bodies(a), bodies(g)},
+			{"comments", commentBodies(a), commentBodies(g)},
 		} {
 			if f[1] != f[2] {
 				out = append(out, fmt.Sprintf("%q: %s: acme %q, globex %q", g.Title, f[0], f[1], f[2]))
 			}
 		}
 	}
-	for title := range at {
+	for title := range byTitle {
 		out = append(out, fmt.Sprintf("acme alone has %q", title))
 	}
 	slices.Sort(out)
@@ -210,7 +210,7 @@ func Difference(acme, globex []Ticket) string {
 }
 
 // commentBodies joins the public comments without their bylines.
-func bodies(t Ticket) string {
+func commentBodies(t Ticket) string {
 	var out []string
 	for _, c := range t.Comments {
 		if first, rest, ok := strings.Cut(c, "\n"); ok && strings.HasSuffix(first, "):") {
@@ -237,7 +237,7 @@ func text(v any) string {
 	return s
 }
 
-func lines(s string) string { return strings.TrimSpace(strings.ReplaceAll(s, "\r\n", "\n")) }
+func normalize(s string) string { return strings.TrimSpace(strings.ReplaceAll(s, "\r\n", "\n")) }
 
 func number(v any) string {
 	switch n := v.(type) {

@@ -13,15 +13,15 @@ import (
 var ErrNotSettled = errors.New("the pair did not settle")
 
 // defaultIdle is longer than both agents' poll intervals and the connectors' overlap windows.
-const settledFor = 4 * time.Second
+const defaultIdle = 4 * time.Second
 
 // WaitIdle waits until both agents have been idle for a while: connected, at the head of the feed,
 // with nothing to read, write or publish.
-func (p *Pair) Settle(ctx context.Context) error { return p.SettleFor(ctx, settledFor) }
+func (p *Pair) WaitIdle(ctx context.Context) error { return p.WaitIdleFor(ctx, defaultIdle) }
 
 // WaitIdleFor is like WaitIdle with a custom idle time. Callers that use a short one must allow for
 // late changes.
-func (p *Pair) SettleFor(ctx context.Context, idle time.Duration) error {
+func (p *Pair) WaitIdleFor(ctx context.Context, idle time.Duration) error {
 	var since time.Time
 	var busy string
 	for {
@@ -31,7 +31,7 @@ func (p *Pair) SettleFor(ctx context.Context, idle time.Duration) error {
 			status, err := p.Agent(site).Status(ctx)
 			if err != nil {
 				busy = fmt.Sprintf("%s: %v", site, err)
-			} else if reason := waits(status); reason != "" {
+			} else if reason := pendingWork(status); reason != "" {
 				busy = site + ": " + reason
 			}
 			listed = listed && listedSince(status, since.Add(idle/2))
@@ -63,7 +63,7 @@ func listedSince(s *adminv1.AgentStatus, t time.Time) bool {
 }
 
 // pendingWork describes an agent's remaining work, or returns "" if it is idle.
-func waits(s *adminv1.AgentStatus) string {
+func pendingWork(s *adminv1.AgentStatus) string {
 	switch {
 	case !s.Ready:
 		return admin.ProblemText(s)
@@ -84,7 +84,7 @@ func waits(s *adminv1.AgentStatus) string {
 }
 
 // WaitLinked waits until a site has linked at least n records.
-func (p *Pair) Linked(ctx context.Context, site string, n int) error {
+func (p *Pair) WaitLinked(ctx context.Context, site string, n int) error {
 	for {
 		status, err := p.Agent(site).Status(ctx)
 		if err == nil && len(status.Systems) == 1 && int(status.Systems[0].Linked) >= n {

@@ -21,7 +21,7 @@ import (
 func TestWalkThrough(t *testing.T) {
 	root, err := filepath.Abs(filepath.Join("..", "..", ".."))
 	must(t, err)
-	ctx, p := pair.ForTest(t, root, 0, 8*time.Minute)
+	ctx, p := pair.StartForTest(t, root, 0, 8*time.Minute)
 	page, err := os.ReadFile(filepath.Join(root, "docs", "two-real-systems.md"))
 	must(t, err)
 	blocks, setup := shellBlocks(string(page))

@@ -29,7 +29,7 @@ type ticket struct {
 
 // scenario edits issues in Jira and tracks each customer's expected copies.
 type scenario struct {
-	*world
+	*fixture
 	issues map[*customer][]connectors.Key
 	copies map[*customer]map[connectors.Key]*ticket
 	// allowed lists all texts that a customer may have received at any time.
@@ -133,13 +133,13 @@ func (s *scenario) editAtCustomer(c *customer) {
 	records, copied := c.records(), s.copies[c][s.issues[c][0]]
 	key := records[slices.IndexFunc(records, func(r connectors.Record) bool { return r.Fields["title"].AsText() == copied.title })].Key
 	copied.title = text
-	c.desk.ResetCounts()
-	_, err := c.desk.AddComment(customerUser, key, text, false, time.Time{})
+	c.system.ResetCounts()
+	_, err := c.system.AddComment(customerUser, key, text, false, time.Time{})
 	s.check(err)
-	c.desk.Create(customerUser, values{"title": value.Text(text)}, time.Time{})
-	s.check(c.desk.Edit(customerUser, key, values{"title": value.Text(text)}, time.Time{}))
+	c.system.Create(customerUser, values{"title": value.Text(text)}, time.Time{})
+	s.check(c.system.Edit(customerUser, key, values{"title": value.Text(text)}, time.Time{}))
 	s.await("edit at a customer", func() error {
-		if n := c.desk.Counts().Calls[memory.CallRead]; n < 2 {
+		if n := c.system.Counts().Calls[memory.CallRead]; n < 2 {
 			return fmt.Errorf("the agent has read %d records", n)
 		}
 		return s.checkIdle()
@@ -153,8 +153,8 @@ func lastLine(body string) string { return body[strings.LastIndex(body, "\n")+1:
 
 // records returns the records that the agent created in a customer's system.
 func (c *customer) records() (records []connectors.Record) {
-	for _, key := range c.desk.Keys() {
-		if rec, ok := c.desk.Get(key); ok && rec.CreatedBy.Ref() != customerUser {
+	for _, key := range c.system.Keys() {
+		if rec, ok := c.system.Get(key); ok && rec.CreatedBy.Ref() != customerUser {
 			records = append(records, rec)
 		}
 	}

@@ -76,14 +76,14 @@ fields:
 
 type customer struct {
 	// name is also the name of the site, the pact and the Jira component.
-	name  string
-	pact  *pact.Pact
-	desk  *memory.System
-	agent *agent.Agent
+	name   string
+	pact   *pact.Pact
+	system *memory.System
+	agent  *agent.Agent
 }
 
 // fixture is the hub, the provider and the customers.
-type world struct {
+type fixture struct {
 	*testing.T
 	ctx       context.Context
 	dir       string
@@ -100,20 +100,20 @@ type world struct {
 	charged map[time.Time]int64
 }
 
-func (w *world) check(err error) {
+func (w *fixture) check(err error) {
 	w.Helper()
 	if err != nil {
 		w.Fatal(err)
 	}
 }
 
-func start(t *testing.T) *world {
+func start(t *testing.T) *fixture {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
-	w := &world{T: t, ctx: ctx, dir: t.TempDir(), charged: map[time.Time]int64{}}
+	w := &fixture{T: t, ctx: ctx, dir: t.TempDir(), charged: map[time.Time]int64{}}
 	var pacts []*pact.Pact
 	for i := range customerCount {
-		c := &customer{name: fmt.Sprintf("customer-%02d", i), desk: memory.New(memory.Config{Now: time.Now, EntryCorrelation: true})}
+		c := &customer{name: fmt.Sprintf("customer-%02d", i), system: memory.New(memory.Config{Now: time.Now, EntryCorrelation: true})}
 		p, findings := pactfile.Load(c.name, fmt.Appendf(nil, pactFile, c.name))
 		if p == nil {
 			t.Fatal(findings)
@@ -126,13 +126,13 @@ func start(t *testing.T) *world {
 		b := w.loadBinding(c, fmt.Sprintf(customerBinding, c.name))
 		c.agent = w.startAgent(agent.Config{
 			Site: crdt.Site(c.name), Pacts: []*pact.Pact{c.pact},
-			Systems: []agent.System{{Name: "desk", Object: c.desk.Object(), Binding: b, Poll: poll}},
+			Systems: []agent.System{{Name: "desk", Object: c.system.Object(), Binding: b, Poll: poll}},
 		})
 	}
 	return w
 }
 
-func (w *world) loadBinding(c *customer, text string) *binding.Binding {
+func (w *fixture) loadBinding(c *customer, text string) *binding.Binding {
 	b, findings := binding.Load(c.name+".yaml", []byte(text), c.pact)
 	if len(findings) > 0 {
 		w.Fatal(findings)
@@ -140,7 +140,7 @@ func (w *world) loadBinding(c *customer, text string) *binding.Binding {
 	return b
 }
 
-func (w *world) startHub(pacts []*pact.Pact) {
+func (w *fixture) startHub(pacts []*pact.Pact) {
 	var err error
 	w.ca, err = authority.New("provider", time.Now)
 	w.check(err)
@@ -169,7 +169,7 @@ func (w *world) startHub(pacts []*pact.Pact) {
 }
 
 // startJira starts the simulator and returns the provider's only connection to it.
-func (w *world) startJira() connectors.Connection {
+func (w *fixture) startJira() connectors.Connection {
 	def := jirasim.Cloud()
 	w.sim = simkit.New(def, simkit.Config{Quota: hourlyQuota})
 	w.Cleanup(w.sim.Close)
@@ -193,9 +193,9 @@ func (w *world) startJira() connectors.Connection {
 		w.check(err)
 		return conn
 	}
-	person := open(def.UserAuth)
-	w.Cleanup(func() { person.Close() })
-	o, err := person.Object(connectors.ObjectConfig{Scope: jira.Scope{Project: jirasim.Project}})
+	user := open(def.UserAuth)
+	w.Cleanup(func() { user.Close() })
+	o, err := user.Object(connectors.ObjectConfig{Scope: jira.Scope{Project: jirasim.Project}})
 	w.check(err)
 	w.engineer = o.(connectors.Sink)
 	return open(def.SyncAuth)
@@ -206,7 +206,7 @@ func quotaWindow() time.Time { return time.Now().Truncate(time.Hour) }
 
 // startProvider selects a customer's issues in the two ways that exist: Jira evaluates
 // the scope's JQL for most customers, and the agent evaluates "match" for every fourth.
-func (w *world) startProvider(conn connectors.Connection, pacts []*pact.Pact) {
+func (w *fixture) startProvider(conn connectors.Connection, pacts []*pact.Pact) {
 	c := agent.Config{Site: "provider", Pacts: pacts, Connections: []agent.Connection{{Name: "jira", Connection: conn}}}
 	for i, customer := range w.customers {
 		jql, match := fmt.Sprintf(`, jql: 'component = "%s"'`, customer.name), ""
@@ -225,7 +225,7 @@ func (w *world) startProvider(conn connectors.Connection, pacts []*pact.Pact) {
 	w.provider = w.startAgent(c)
 }
 
-func (w *world) startAgent(c agent.Config) *agent.Agent {
+func (w *fixture) startAgent(c agent.Config) *agent.Agent {
 	cert, err := w.ca.Issue(identity.Agent{Site: c.Site, Name: "main"})
 	w.check(err)
 	peer, err := authority.TLSConfig(cert, w.ca.CertPEM())
@@ -246,7 +246,7 @@ func (w *world) startAgent(c agent.Config) *agent.Agent {
 }
 
 // await makes the agents poll until check succeeds.
-func (w *world) await(step string, check func() error) {
+func (w *fixture) await(step string, check func() error) {
 	w.Helper()
 	var polled time.Time
 	err := rig.Await(w.ctx, func() error {
@@ -264,7 +264,7 @@ func (w *world) await(step string, check func() error) {
 	}
 }
 
-func (w *world) agents() []*agent.Agent {
+func (w *fixture) agents() []*agent.Agent {
 	agents := []*agent.Agent{w.provider}
 	for _, c := range w.customers {
 		agents = append(agents, c.agent)
@@ -272,7 +272,7 @@ func (w *world) agents() []*agent.Agent {
 	return agents
 }
 
-func (w *world) logHolds() {
+func (w *fixture) logHolds() {
 	for _, a := range w.agents() {
 		if holds, err := a.Admin().Holds(context.Background(), nil); len(holds) > 0 || err != nil {
 			w.Logf("holds: %+v, error %v", holds, err)
@@ -281,7 +281,7 @@ func (w *world) logHolds() {
 }
 
 // checkIdle returns an error while an agent has work left.
-func (w *world) checkIdle() error {
+func (w *fixture) checkIdle() error {
 	for _, a := range w.agents() {
 		status, err := a.Admin().Status(context.Background())
 		if err != nil {

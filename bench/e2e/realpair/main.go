@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/bench/e2e/pair"
 )
 
-const seeds = 10
+const issueCount = 10
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -38,15 +38,15 @@ func run(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, p.Close()) }()
-	fmt.Fprintf(out, "making %d issues in Redmine\n", seeds)
-	if err := p.Seed(ctx, seeds); err != nil {
+	fmt.Fprintf(out, "making %d issues in Redmine\n", issueCount)
+	if err := p.Seed(ctx, issueCount); err != nil {
 		return err
 	}
 	if err := p.Run(pair.Hub, pair.Acme, pair.Globex); err != nil {
 		return err
 	}
 	began := time.Now()
-	if err := p.Settle(ctx); err != nil {
+	if err := p.WaitIdle(ctx); err != nil {
 		return err
 	}
 	acme, err := p.Issues(ctx, true)
@@ -61,12 +61,12 @@ func run(ctx context.Context, out io.Writer) (err error) {
 		return fmt.Errorf("both sides differ after the backfill:\n%s", d)
 	}
 	fmt.Fprintf(out, "%d issues are tickets, equal field by field, after %s\n", len(globex), time.Since(began).Round(time.Second))
-	tell(out, p, acme[0].Key, globex[0].Key)
+	printInstructions(out, p, acme[0].Key, globex[0].Key)
 	<-ctx.Done()
 	return nil
 }
 
-func tell(out io.Writer, p *pair.Pair, issue, ticket string) {
+func printInstructions(out io.Writer, p *pair.Pair, issue, ticket string) {
 	fmt.Fprintf(out, `
 Acme's Redmine            %s
 Globex's Request Tracker  %s

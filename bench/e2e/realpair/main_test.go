@@ -19,7 +19,7 @@ func TestRunReal(t *testing.T) {
 	t.Chdir(filepath.Join("..", "..", ".."))
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	out := &interrupter{at: "Ctrl-C", stop: cancel}
+	out := &interrupter{trigger: "Ctrl-C", stop: cancel}
 	err := run(ctx, out)
 	if errors.Is(err, realtest.ErrUnavailable) && os.Getenv("CI") != "true" {
 		t.Skipf("SKIPPED, NOTHING WAS TESTED: %v; run .ci/setup-real as root on Debian 12", err)
@@ -36,13 +36,13 @@ func TestRunReal(t *testing.T) {
 
 // interrupter is a writer that calls stop when it receives the text trigger.
 type interrupter struct {
-	text strings.Builder
-	at   string
-	stop context.CancelFunc
+	text    strings.Builder
+	trigger string
+	stop    context.CancelFunc
 }
 
 func (w *interrupter) Write(b []byte) (int, error) {
-	if strings.Contains(string(b), w.at) {
+	if strings.Contains(string(b), w.trigger) {
 		w.stop()
 	}
 	return w.text.Write(b)

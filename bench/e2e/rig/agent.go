@@ -107,8 +107,8 @@ func (a *Agent) connect() (connectors.Connection, *binding.Binding, error) {
 }
 
 func (a *Agent) start() error {
-	r, who := a.rig, identity.Agent{Site: a.site, Name: "main"}
-	cert, err := r.ca.Issue(who)
+	r, id := a.rig, identity.Agent{Site: a.site, Name: "main"}
+	cert, err := r.ca.Issue(id)
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (a *Agent) start() error {
 		return err
 	}
 	c := agent.Config{
-		Site: who.Site, Name: who.Name, Dir: filepath.Join(r.dir, string(a.site)), Hub: []string{r.address}, Dial: config.Dialer(peer),
+		Site: id.Site, Name: id.Name, Dir: filepath.Join(r.dir, string(a.site)), Hub: []string{r.address}, Dial: config.Dialer(peer),
 		Pacts: []*pact.Pact{r.pact}, Software: "rig", PausedBy: a.PausedBy, Log: r.log.With("site", a.site),
 		Connections: []agent.Connection{{Name: a.Connector, Connection: conn, Secret: a.Auth.Secret}},
 		Systems: []agent.System{{

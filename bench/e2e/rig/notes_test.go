@@ -28,7 +28,7 @@ func TestWhatUsersSeeInJiraAndGitHub(t *testing.T) {
 	const jira, github = 0, 1
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	s := &switchover{t: t, ctx: ctx}
+	s := &fixture{t: t, ctx: ctx}
 	withRole := jirasim.Cloud()
 	withRole.Scope = maps.Clone(withRole.Scope)
 	withRole.Scope["internal_role"] = "Administrators"
@@ -88,7 +88,7 @@ func TestSyncByNumberAndLinkInEachSystem(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 			defer cancel()
-			s := &switchover{t: t, ctx: ctx}
+			s := &fixture{t: t, ctx: ctx}
 			r := s.startManual(d, githubsim.Definition(), "First", "Second")
 			number := s.tickets(0)[1].Number
 			result, err := r.Agents[0].Admin().SyncRecord(ctx, &adminv1.SyncRecordRequest{Record: number, Wait: durationpb.New(time.Minute)})
@@ -112,7 +112,7 @@ func TestSyncByNumberAndLinkInEachSystem(t *testing.T) {
 }
 
 // startManual syncs two simulators. The first one is manual, and has tickets with the titles.
-func (s *switchover) startManual(first, second simkit.Definition, titles ...string) *rig.Rig {
+func (s *fixture) startManual(first, second simkit.Definition, titles ...string) *rig.Rig {
 	var systems [2]rig.System
 	for i, d := range []simkit.Definition{first, second} {
 		s.sims[i] = simkit.New(d, simkit.Config{Quota: -1})

@@ -20,17 +20,17 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-type switchover struct {
+type fixture struct {
 	t    *testing.T
 	ctx  context.Context //nolint:containedctx // the deadline of the test
 	sims [2]*simkit.Server
 	rig  *rig.Rig
 }
 
-func newSwitchover(t *testing.T) *switchover {
+func newSwitchover(t *testing.T) *fixture {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
-	s := &switchover{t: t, ctx: ctx}
+	s := &fixture{t: t, ctx: ctx}
 	var systems [2]rig.System
 	for i, d := range []simkit.Definition{githubsim.Definition(), jirasim.Cloud()} {
 		s.sims[i] = simkit.New(d, simkit.Config{Quota: -1})
@@ -50,14 +50,14 @@ func newSwitchover(t *testing.T) *switchover {
 	return s
 }
 
-func (s *switchover) must(err error) {
+func (s *fixture) must(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-func (s *switchover) create(side int, title string) {
+func (s *fixture) create(side int, title string) {
 	s.sims[side].Use(func(tracker simkit.Tracker) {
 		key, err := tracker.Create(map[string]string{"title": title})
 		s.must(err)
@@ -65,13 +65,13 @@ func (s *switchover) create(side int, title string) {
 	})
 }
 
-func (s *switchover) tickets(side int) (all []simkit.Ticket) {
+func (s *fixture) tickets(side int) (all []simkit.Ticket) {
 	s.sims[side].Use(func(tracker simkit.Tracker) { all = tracker.Tickets() })
 	return all
 }
 
 // dryRun waits until the request's problems are the given codes, one per pair.
-func (s *switchover) dryRun(r *adminv1.LinkPairsRequest, codes ...string) (result *adminv1.LinkPairsResponse) {
+func (s *fixture) dryRun(r *adminv1.LinkPairsRequest, codes ...string) (result *adminv1.LinkPairsResponse) {
 	s.t.Helper()
 	s.must(rig.Await(s.ctx, func() (err error) {
 		// The first agent has published everything once it is idle.
@@ -91,7 +91,7 @@ func (s *switchover) dryRun(r *adminv1.LinkPairsRequest, codes ...string) (resul
 }
 
 // applyAndSync links the pairs, and checks that only a new comment is copied afterwards.
-func (s *switchover) applyAndSync(r *adminv1.LinkPairsRequest) {
+func (s *fixture) applyAndSync(r *adminv1.LinkPairsRequest) {
 	s.t.Helper()
 	before := [2][]simkit.Ticket{s.tickets(0), s.tickets(1)}
 	result, err := s.rig.Agents[1].Admin().LinkPairs(s.ctx, r)

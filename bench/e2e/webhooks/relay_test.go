@@ -26,7 +26,7 @@ func TestEditArrivesThroughTheRelayOfEveryNode(t *testing.T) {
 	}})
 	t.Cleanup(balancer.Close)
 	receiver.Store("n1")
-	w := newWorld(t, 3, func(c *hub.Config) {
+	w := newFixture(t, 3, func(c *hub.Config) {
 		c.WebhookRelay = &hub.WebhookRelay{Listener: listen(t), PublicURL: balancer.URL}
 		relays.Store(filepath.Base(c.Dir), c.WebhookRelay.Listener.Addr().String())
 	})

@@ -55,7 +55,7 @@ system: {name: desk}
 fields:
   title: `
 
-type world struct {
+type fixture struct {
 	*testing.T
 	pact    *pact.Pact
 	hub     *hubtest.Cluster
@@ -66,16 +66,16 @@ type world struct {
 	issue   connectors.Key
 }
 
-func newWorld(t *testing.T, nodes int, tune func(*hub.Config)) *world {
+func newFixture(t *testing.T, nodes int, tune func(*hub.Config)) *fixture {
 	p, findings := pactfile.Load("pact.yaml", []byte(pactFile))
 	check(t, yamlfile.Err(findings))
-	w := &world{T: t, pact: p, hub: hubtest.Start(t, nodes, []*pact.Pact{p}, tune)}
+	w := &fixture{T: t, pact: p, hub: hubtest.Start(t, nodes, []*pact.Pact{p}, tune)}
 	w.hub.Leader()
 	return w
 }
 
 // sync starts both agents, and waits for the first load and the registration.
-func (w *world) sync(server webhook.Server, relay bool) {
+func (w *fixture) sync(server webhook.Server, relay bool) {
 	def := jirasim.Cloud()
 	w.jira = simkit.New(def, simkit.Config{Quota: -1})
 	site := httptest.NewServer(w.jira)
@@ -108,7 +108,7 @@ func (w *world) sync(server webhook.Server, relay bool) {
 	hubtest.Eventually(w, "registration", func() bool { return w.status().Registrations[0].State == adminv1.WebhookRegistration_STATE_REGISTERED })
 }
 
-func (w *world) startAgent(site crdt.Site, titleField string, c agent.Config) *agent.Agent {
+func (w *fixture) startAgent(site crdt.Site, titleField string, c agent.Config) *agent.Agent {
 	b, findings := binding.Load("binding.yaml", []byte(bindingFile+titleField), w.pact)
 	check(w.T, yamlfile.Err(findings))
 	c.Systems[0].Name, c.Systems[0].Binding = "desk", b
@@ -125,14 +125,14 @@ func (w *world) startAgent(site crdt.Site, titleField string, c agent.Config) *a
 	return a
 }
 
-func (w *world) status() *adminv1.WebhookStatus {
+func (w *fixture) status() *adminv1.WebhookStatus {
 	status, err := w.source.Admin().Status(context.Background())
 	check(w.T, err)
 	return status.Connections[0].Webhooks
 }
 
 // edit changes the title in Jira, and waits for a delivery and for the other side.
-func (w *world) edit(title string) {
+func (w *fixture) edit(title string) {
 	w.Helper()
 	before := w.status().Accepted
 	w.jira.Use(func(tracker simkit.Tracker) { check(w.T, tracker.Edit(w.issue, map[string]string{"title": title})) })
@@ -140,7 +140,7 @@ func (w *world) edit(title string) {
 	w.awaitTitle(title)
 }
 
-func (w *world) awaitTitle(title string) {
+func (w *fixture) awaitTitle(title string) {
 	w.Helper()
 	hubtest.Eventually(w, "title "+title, func() bool {
 		keys := w.target.Keys()
@@ -166,7 +166,7 @@ func check(t *testing.T, err error) {
 }
 
 func TestEditArrivesThroughTheListener(t *testing.T) {
-	w, l := newWorld(t, 1, nil), listen(t)
+	w, l := newFixture(t, 1, nil), listen(t)
 	w.sync(webhook.Server{Listener: l, PublicURL: "http://" + l.Addr().String()}, false)
 	w.edit("second")
 	forged, err := http.Post(w.status().Url, "application/json", strings.NewReader("{}"))
@@ -193,7 +193,7 @@ type refuseURLs struct{ wire.RelayReceiver }
 
 func (refuseURLs) URLs([]string) error { return errors.New("the hub handed out a URL") }
 
-func callRelay(ctx context.Context, w *world, site crdt.Site) error {
+func callRelay(ctx context.Context, w *fixture, site crdt.Site) error {
 	conn := w.hub.Dial(w.hub.Leader(), identity.Agent{Site: site, Name: "main"})
 	for {
 		err := wire.ListenWebhooks(ctx, conn, []wire.RelaySecret{{1}}, refuseURLs{})
@@ -204,13 +204,13 @@ func callRelay(ctx context.Context, w *world, site crdt.Site) error {
 }
 
 func TestRelayIsOffByDefault(t *testing.T) {
-	if err := callRelay(t.Context(), newWorld(t, 1, nil), "acme"); !errors.Is(err, wire.ErrNoWebhookRelay) {
+	if err := callRelay(t.Context(), newFixture(t, 1, nil), "acme"); !errors.Is(err, wire.ErrNoWebhookRelay) {
 		t.Errorf("got %v, want ErrNoWebhookRelay", err)
 	}
 }
 
 func TestRelayServesOnlyMembers(t *testing.T) {
-	w := newWorld(t, 1, func(c *hub.Config) {
+	w := newFixture(t, 1, func(c *hub.Config) {
 		c.WebhookRelay = &hub.WebhookRelay{Listener: listen(t), PublicURL: "https://hub.example"}
 	})
 	if err := callRelay(t.Context(), w, "initech"); wire.ReasonOf(err) != wire.ReasonPactNotMember {
