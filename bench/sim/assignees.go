@@ -21,5 +21,6 @@ func (f *finalState) unassignable(sys *system, h *holds.Hold) bool {
 		return false
 	}
 	who, err := crdt.OpenPlain(sys.agent.desired(h.Record, scenario.AssigneeField).Op.Value)
-	return err == nil && who.Equal(scenario.Accounts()[sys.plan.Profile]) || f.deleted[h.Record] || f.truth.deleted[place{sys, f.links[sys][h.Record]}]
+	return err == nil && who.Equal(scenario.Accounts()[sys.plan.Profile]) || f.deleted[h.Record] ||
+		f.truth.deleted[place{sys, f.links[sys][h.Record]}]
 }

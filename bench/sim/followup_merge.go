@@ -74,13 +74,15 @@ func (f *followUp) setMerge(unmerge bool) {
 func (f *finalState) checkMerged() {
 	for _, sys := range f.systems {
 		if !sys.hasHold(f.mergeSource, "record.merged") {
-			f.fail("no change dropped", f.traceFilter(f.mergeSource), "the merge source %s has no record.merged hold", sys.recordName(f.sourceKeys[sys]))
+			f.fail("no change dropped", f.traceFilter(f.mergeSource), "the merge source %s has no record.merged hold",
+				sys.recordName(f.sourceKeys[sys]))
 		}
 	}
 	for _, field := range f.systems[0].binding.Fields() {
 		ours, theirs := f.mergeAgent.desired(f.mergeTarget, field).Op, f.mergeAgent.desired(f.mergeSource, field).Op
 		if theirs.Stamp > ours.Stamp && !bytes.Equal(theirs.Value, ours.Value) {
-			f.fail("no lost update", f.traceFilter(f.mergeSource, shortID(f.mergeTarget)), "%s of %s was not copied to the merge target", field, shortID(f.mergeSource))
+			f.fail("no lost update", f.traceFilter(f.mergeSource, shortID(f.mergeTarget)), "%s of %s was not copied to the merge target",
+				field, shortID(f.mergeSource))
 		}
 	}
 }

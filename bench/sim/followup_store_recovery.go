@@ -177,7 +177,8 @@ func (f *finalState) checkNoOverwrittenEdit(o *outage) {
 			for _, field := range sys.binding.Fields() {
 				at := sharedField{id, field}
 				if slices.Contains(o.editors[at], sys) && !o.contested(at) && !sameLocals(sys, field, &was, &now) {
-					f.fail("no lost update", f.traceFilter(id), "recovery overwrote %s in %s, the only system that edited it", field, sys.recordName(p.key))
+					f.fail("no lost update", f.traceFilter(id), "recovery overwrote %s in %s, the only system that edited it",
+						field, sys.recordName(p.key))
 				}
 			}
 		}

@@ -94,7 +94,8 @@ func (f *followUp) checkWhileUnlinked(before *groundTruth, edits []edit) *finalS
 	p, full := f.unlinkedPlace, f.truth
 	for _, e := range edits {
 		if e.place == p && slices.ContainsFunc(f.hub.applied, func(op crdt.Op) bool { return bytes.Contains(op.Value, []byte(e.id)) }) {
-			f.fail("privacy", f.traceFilter(f.unlinkedID, e.id), "edit %s of %s was emitted while the record was unlinked", e.id, p.system.recordName(p.key))
+			f.fail("privacy", f.traceFilter(f.unlinkedID, e.id), "edit %s of %s was emitted while the record was unlinked",
+				e.id, p.system.recordName(p.key))
 		}
 	}
 	t := *full
@@ -165,7 +166,8 @@ func (f *finalState) checkInitialSyncTexts(now *finalState, p place, rec *connec
 			ours = "" // held, or equal
 		}
 		if got != want {
-			f.fail("no lost update", f.traceFilter(id), "initial sync of %s: local %q, pact %q, policy %s, but the result is %q", field, ours, theirs, policy, got)
+			f.fail("no lost update", f.traceFilter(id), "initial sync of %s: local %q, pact %q, policy %s, but the result is %q",
+				field, ours, theirs, policy, got)
 		}
 		for _, m := range []string{ours, theirs} {
 			f.truth.seen[m] = f.truth.seen[m] || m != got

@@ -49,7 +49,8 @@ func (h *hub) boot(m *state.Machine) {
 	h.machine = m
 	h.admission = admission.New(admission.Config{
 		Log: h, State: m, Now: func() time.Time { return time.UnixMilli(h.w.nowMillis) }, Self: "n1",
-		AgentAddress: func(string) string { return "" }, SiteRate: admission.Rate{Ops: 1 << 20, Bytes: 1 << 30}, PactRate: admission.Rate{Ops: 1 << 20, Bytes: 1 << 30}, OnPublishResult: func(wire.BatchResult) {},
+		AgentAddress: func(string) string { return "" }, SiteRate: admission.Rate{Ops: 1 << 20, Bytes: 1 << 30},
+		PactRate: admission.Rate{Ops: 1 << 20, Bytes: 1 << 30}, OnPublishResult: func(wire.BatchResult) {},
 		OnReseedResult: func(wire.BatchResult, bool) {},
 	})
 }

@@ -90,16 +90,19 @@ func (f *finalState) checkLabels() {
 		}
 		for _, sys := range f.systems {
 			key := f.links[sys][id]
-			if f.truth.deleted[place{sys, key}] || !sys.canWriteSafely(sys.profile.Labels) || f.unlinkedPlace == (place{sys, key}) || disputed && f.mismatchPlace.system == sys {
+			if f.truth.deleted[place{sys, key}] || !sys.canWriteSafely(sys.profile.Labels) || f.unlinkedPlace == (place{sys, key}) ||
+				disputed && f.mismatchPlace.system == sys {
 				continue
 			}
 			rec, _ := sys.mem.Get(key)
 			n := strings.Count(strings.ToLower(fmt.Sprint(rec.Fields[sys.profile.Labels])), t.id)
 			if n > 1 || n == 1 && mustBeAbsent || n == 0 && !removed {
-				f.fail("no lost update", f.traceFilter(id, t.id), "label %s of %s (removed: %v) appears %d times in %s", t.id, t.place.system.recordName(t.place.key), removed, n, sys.recordName(key))
+				f.fail("no lost update", f.traceFilter(id, t.id), "label %s of %s (removed: %v) appears %d times in %s",
+					t.id, t.place.system.recordName(t.place.key), removed, n, sys.recordName(key))
 			}
 			if other, ok := observed[t]; ok && other != n {
-				f.fail("convergence", f.traceFilter(id, t.id), "label %s appears %d times in %s, and %d times elsewhere", t.id, n, sys.recordName(key), other)
+				f.fail("convergence", f.traceFilter(id, t.id), "label %s appears %d times in %s, and %d times elsewhere",
+					t.id, n, sys.recordName(key), other)
 			}
 			observed[t] = n
 			if !sys.profile.HasLocalLabel && strings.Contains(fmt.Sprint(rec.Fields[sys.profile.Labels]), localLabel) {

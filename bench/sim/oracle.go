@@ -158,7 +158,8 @@ func (f *finalState) checkLinks(sys *system) {
 				f.fail("no change dropped", []string{sys.recordName(key)}, "%s was never shared", sys.recordName(key))
 			}
 			if other, twice := f.links[sys][id]; twice {
-				f.fail("no duplicate", f.traceFilter(id, sys.recordName(key)), "%s is linked to both %s and %s", shortID(id), sys.recordName(other), sys.recordName(key))
+				f.fail("no duplicate", f.traceFilter(id, sys.recordName(key)), "%s is linked to both %s and %s",
+					shortID(id), sys.recordName(other), sys.recordName(key))
 			}
 			f.links[sys][id], f.ids[place{sys, key}] = key, id
 			return nil
@@ -245,7 +246,8 @@ func (f *finalState) checkHolds(sys *system) {
 				ok = f.deleted[h.Record]
 			}
 			if !ok {
-				f.fail("progress", f.traceFilter(h.Record, sys.recordName(h.Key)), "%s has an unexpected hold on %s %s: %s", sys.recordName(key), shortID(h.Record), h.Field, h.Code)
+				f.fail("progress", f.traceFilter(h.Record, sys.recordName(h.Key)), "%s has an unexpected hold on %s %s: %s",
+					sys.recordName(key), shortID(h.Record), h.Field, h.Code)
 			}
 		}
 		st, err := core.StatusOf(tx, sys.name)
@@ -261,7 +263,8 @@ func (f *finalState) checkUnboundFields(sys *system) {
 	for _, key := range sys.mem.Keys() {
 		rec, _ := sys.mem.Get(key)
 		if got := rec.Fields[sys.profile.Private].AsText(); got != f.truth.private[place{sys, key}] {
-			f.fail("authorization", []string{sys.recordName(key)}, "%s has %q in the unbound field %s", sys.recordName(key), got, sys.profile.Private)
+			f.fail("authorization", []string{sys.recordName(key)}, "%s has %q in the unbound field %s",
+				sys.recordName(key), got, sys.profile.Private)
 		}
 	}
 }
@@ -423,7 +426,8 @@ func (f *finalState) checkWriteCount() {
 	}
 	others := len(f.systems) - 1
 	if limit := others * (4*f.truth.changes + 8*disruptions); written > limit {
-		f.fail("no echo", nil, "%d fields and comments were written for %d edits, %d failed writes and crashes", written, f.truth.changes, disruptions)
+		f.fail("no echo", nil, "%d fields and comments were written for %d edits, %d failed writes and crashes",
+			written, f.truth.changes, disruptions)
 	}
 }
 

@@ -31,7 +31,8 @@ func (w *world) checkNoEcho(op *crdt.Op) {
 	}
 	from := w.truth.edits[i].place
 	for _, a := range w.agents {
-		if a.site() != op.Author.Site || a == from.system.agent || a.crashes > 0 || w.plan.HubRestore || a.hasUndetectableEchoes() || w.truth.reemitted[emission{a, marker(v)}] {
+		if a.site() != op.Author.Site || a == from.system.agent || a.crashes > 0 || w.plan.HubRestore || a.hasUndetectableEchoes() ||
+			w.truth.reemitted[emission{a, marker(v)}] {
 			continue // a crash during a write may cause one echo
 		}
 		w.fail("no echo", []string{shortID(op.Key.Record), from.system.recordName(from.key)}, "%s emitted %s on %s, which a user wrote in %s",

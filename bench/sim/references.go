@@ -106,11 +106,13 @@ func (f *finalState) checkParents() {
 			rec, _ := sys.mem.Get(key)
 			observed := connectors.Key(rec.Fields[sys.profile.Parent].AsText())
 			if got := f.linkedID(sys, observed); got != want {
-				f.fail("convergence", f.traceFilter(id), "%s has parent %q (%s), but the register has %s", sys.recordName(key), observed, shortID(got), shortID(want))
+				f.fail("convergence", f.traceFilter(id), "%s has parent %q (%s), but the register has %s",
+					sys.recordName(key), observed, shortID(got), shortID(want))
 			}
 		}
 		if all := published[id]; len(all) == 1 && !held && f.linkedID(all[0].place.system, all[0].parent) != want {
-			f.fail("no lost update", f.traceFilter(id), "the parent of %s was set to %q, but the register has %s", all[0].place.system.recordName(all[0].place.key), all[0].parent, shortID(want))
+			f.fail("no lost update", f.traceFilter(id), "the parent of %s was set to %q, but the register has %s",
+				all[0].place.system.recordName(all[0].place.key), all[0].parent, shortID(want))
 		}
 	}
 }

@@ -77,7 +77,8 @@ func (f *finalState) checkDeletes() {
 			}
 			for _, e := range f.truth.edits {
 				if e.place == (place{sys, key}) && !seen[e.id] && !f.truth.excused[e.id] {
-					f.fail("delete safety", f.traceFilter(f.linkedID(sys, key), sys.recordName(key), e.id), "%s was deleted with edit %s, which the deleting user had not seen", sys.recordName(key), e.id)
+					f.fail("delete safety", f.traceFilter(f.linkedID(sys, key), sys.recordName(key), e.id),
+						"%s was deleted with edit %s, which the deleting user had not seen", sys.recordName(key), e.id)
 				}
 			}
 		}

@@ -37,7 +37,8 @@ func (s *secondPact) write() {
 	s.seq++
 	op := crdt.Op{
 		Key: key, Author: s.author, Seq: s.seq, Stamp: crdt.StampOf(s.w.nowMillis, uint16(s.seq)), PactVersion: 1, Binding: 1,
-		Base: crdt.Base{Pred: s.newest[key]}, Evidence: crdt.Evidence{Class: crdt.EvidenceHistory}, Value: crdt.Plain(value.Text(fmt.Sprint("entry ", s.seq))),
+		Base: crdt.Base{Pred: s.newest[key]}, Evidence: crdt.Evidence{Class: crdt.EvidenceHistory},
+		Value: crdt.Plain(value.Text(fmt.Sprint("entry ", s.seq))),
 	}
 	info, err := s.w.hub.machine.Pact(scenario.SecondPactName)
 	if err != nil {

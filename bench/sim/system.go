@@ -211,7 +211,7 @@ func (sys *system) normalize(field string, v value.Value, withAutomation bool) v
 	}
 	v = sys.applyUndeclared(map[string]value.Value{field: v})[field]
 	s := memory.New(memory.Config{Schema: sys.profile.Schema, Faults: faults})
-	rec, _ := s.Get(s.Create("somebody", map[string]value.Value{field: v}, time.Time{}))
+	rec, _ := s.Get(s.Create(userName, map[string]value.Value{field: v}, time.Time{}))
 	return rec.Fields[field]
 }
 

@@ -53,7 +53,7 @@ func (l *Ledger) checkRealTime() {
 		at     int64
 		offset crdt.Offset
 		e      *entry
-		answer bool
+		isAck  bool
 	}
 	byPact := map[crdt.Pact][]moment{}
 	for _, t := range l.attempts {
@@ -69,9 +69,9 @@ func (l *Ledger) checkRealTime() {
 		var newest moment
 		for _, m := range moments {
 			switch {
-			case m.answer && m.offset > newest.offset:
+			case m.isAck && m.offset > newest.offset:
 				newest = m
-			case !m.answer && m.offset < newest.offset:
+			case !m.isAck && m.offset < newest.offset:
 				l.violate(Order, "pact %s: %s was sent after %s was acked at offset %d, and is at %d",
 					pact, m.e.op.ID(), newest.e.op.ID(), newest.offset, m.offset)
 			}
