@@ -20,7 +20,7 @@ func encode(f connectors.TextFormat, markdown string) string {
 	}
 	text, err := markup.Write(markup.Format(f), markdown, "")
 	if err != nil {
-		panic(err) // the format is known, and the suite's texts are below markup.BytesMax
+		panic(err) // the format is known, and the suite's texts are below markup.MaxBytes
 	}
 	return text
 }

@@ -104,7 +104,7 @@ func testTextMarkup(c *check) {
 
 // testTextLimits writes texts of exactly the declared length, including markup.
 func testTextLimits(c *check) {
-	const largest = 512 << 10 // below markup.BytesMax
+	const largest = 512 << 10 // below markup.MaxBytes
 	ofLength := func(f connectors.TextFormat, n int) string {
 		return encode(f, strings.Repeat("x", max(1, min(n, largest)-len(encode(f, "x"))+1)))
 	}

@@ -20,7 +20,7 @@ func example(t testing.TB, f Format) string {
 	return strings.TrimSuffix(string(text), "\n")
 }
 
-func TestExamples(t *testing.T) {
+func TestTicketMatchesGoldenFiles(t *testing.T) {
 	ticket := example(t, Markdown)
 	for _, f := range Formats() {
 		got, err := Write(f, ticket, "")
@@ -39,7 +39,7 @@ func TestExamples(t *testing.T) {
 			continue // these formats cannot express all of it
 		}
 		if back, err := Read(f, got); err != nil || back != ticket {
-			t.Errorf("%s comes back as %v\n%s", f, err, back)
+			t.Errorf("%s reads back as %v\n%s", f, err, back)
 		}
 	}
 }
@@ -64,8 +64,8 @@ func TestScriptsAreDropped(t *testing.T) {
 	}
 }
 
-func TestErrors(t *testing.T) {
-	long := strings.Repeat("x", BytesMax+1)
+func TestInvalidInputReturnsErrors(t *testing.T) {
+	long := strings.Repeat("x", MaxBytes+1)
 	for _, c := range []struct {
 		format Format
 		text   string
@@ -88,7 +88,7 @@ func TestErrors(t *testing.T) {
 		t.Error(err)
 	}
 	if got, err := Write(ADF, "x", "{"); err != nil || !strings.Contains(got, `"text":"x"`) {
-		t.Errorf("a malformed text that stood there: %v %s", err, got)
+		t.Errorf("Write over a malformed current text: %v %s", err, got)
 	}
 	if _, err := Merge("x", "x", long); !errors.Is(err, ErrSize) {
 		t.Error(err)
@@ -103,34 +103,34 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, i int, text string) {
 		format := Formats()[uint(i)%uint(len(Formats()))]
-		says, err := Read(format, text)
+		canonical, err := Read(format, text)
 		if err != nil {
 			return
 		}
-		if len(says) > BytesMax {
+		if len(canonical) > MaxBytes {
 			return
 		}
-		if again, err := Canonical(says); err != nil || again != says {
-			t.Fatalf("%s: %v: %q is spelled\n%q and\n%q", format, err, text, says, again)
+		if again, err := Canonical(canonical); err != nil || again != canonical {
+			t.Fatalf("%s: %v: %q has two canonical forms:\n%q and\n%q", format, err, text, canonical, again)
 		}
-		checkStable(t, says, format)
+		checkStable(t, canonical, format)
 	})
 }
 
 func BenchmarkMarkup(b *testing.B) {
 	ticket := example(b, Markdown)
 	for _, f := range Formats() {
-		there := example(b, f)
+		written := example(b, f)
 		b.Run("read/"+string(f), func(b *testing.B) {
 			for b.Loop() {
-				if _, err := Read(f, there); err != nil {
+				if _, err := Read(f, written); err != nil {
 					b.Fatal(err)
 				}
 			}
 		})
 		b.Run("write/"+string(f), func(b *testing.B) {
 			for b.Loop() {
-				if _, err := Write(f, ticket, there); err != nil {
+				if _, err := Write(f, ticket, written); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -3,6 +3,8 @@ package markup
 import (
 	"strings"
 	"testing"
+
+	"github.com/entente-sync/entente/connectors/markup/internal/scan"
 )
 
 // convert converts a text for a system that has no previous text.
@@ -19,7 +21,7 @@ func convert(t *testing.T, from, to Format, text string) (canonical, written str
 }
 
 // showJoiners makes joiners visible in expected values.
-var showJoiners = strings.NewReplacer(string(joiner), "¦")
+var showJoiners = strings.NewReplacer(string(scan.Joiner), "¦")
 
 // checkWritten checks the conversion of a text, and that reading the result gives the same
 // canonical text.
@@ -62,23 +64,23 @@ func TestReferencesAreInert(t *testing.T) {
 	}
 }
 
-// afterEdit returns shown after the other side has appended text to it.
-func afterEdit(t *testing.T, f Format, shown, text string) string {
+// afterEdit returns current after another site has appended text to it.
+func afterEdit(t *testing.T, f Format, current, text string) string {
 	t.Helper()
-	canonical, err := Read(f, shown)
+	canonical, err := Read(f, current)
 	if err == nil {
-		shown, err = Write(f, canonical+text, shown)
+		current, err = Write(f, canonical+text, current)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	return shown
+	return current
 }
 
 func TestOwnReferencesStayLive(t *testing.T) {
 	for _, c := range []struct {
-		format            Format
-		shown, more, want string
+		format              Format
+		current, more, want string
 	}{
 		{Textile, "@ada, see #30 and r12", " not @adam or #3", "@ada, see #30 and r12 not &#64;adam or &#35;3"},
 		{Textile, "a {{Include(Plan)}}", " {{Include(Secret)}}", "a {{Include(Plan)}} &#123;{Include(Secret)}}"},
@@ -90,7 +92,7 @@ func TestOwnReferencesStayLive(t *testing.T) {
 		{Markdown, "see [log](out.zip) and ![plot](a.png)", " now", "see [log](out.zip) and ![plot](a.png) now"},
 		{Wiki, "[~ada] OPS-12 (/) :)", " OPS-1", `[~ada] OPS-12 (/) :) OPS\-1`},
 	} {
-		if got := showJoiners.Replace(afterEdit(t, c.format, c.shown, c.more)); got != c.want {
+		if got := showJoiners.Replace(afterEdit(t, c.format, c.current, c.more)); got != c.want {
 			t.Errorf("%s:\ngot  %q\nwant %q", c.format, got, c.want)
 		}
 	}

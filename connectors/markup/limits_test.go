@@ -6,10 +6,12 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/entente-sync/entente/connectors/markup/internal/tree"
 )
 
-// allocatedMax is the bound on all memory that converting unitBytes may allocate.
-const allocatedMax = 50 << 20
+// maxAllocated is the bound on all memory that converting tree.UnitBytes may allocate.
+const maxAllocated = 50 << 20
 
 // pattern generates a costly text: prefix, then unit repeated, then closer repeated as
 // often, then suffix. A %d in unit is replaced by a counter.
@@ -110,7 +112,7 @@ func allocated(f func()) uint64 {
 // fails with an unexpected error.
 func checkBound(t testing.TB, from Format, text string, formats ...Format) {
 	t.Helper()
-	limit := uint64(allocatedMax * max(len(text), unitBytes) / unitBytes)
+	limit := uint64(maxAllocated * max(len(text), tree.UnitBytes) / tree.UnitBytes)
 	expected := func(err error) bool {
 		return err == nil || errors.Is(err, ErrComplex) || errors.Is(err, ErrSize) || errors.Is(err, ErrMalformed)
 	}
@@ -134,7 +136,7 @@ func checkBound(t testing.TB, from Format, text string, formats ...Format) {
 // and 50 MB.
 func BenchmarkCostlyInput(b *testing.B) {
 	for _, p := range costlyPatterns() {
-		text := p.text(unitBytes)
+		text := p.text(tree.UnitBytes)
 		for _, to := range Formats() {
 			b.Run(p.String()+"/"+string(to), func(b *testing.B) {
 				b.ReportAllocs()
@@ -161,7 +163,7 @@ func TestCostlyInputIsBounded(t *testing.T) {
 			}
 			formats = formats[i/4%len(formats):][:1]
 		}
-		t.Run(p.String(), func(t *testing.T) { checkBound(t, p.format, p.text(unitBytes), formats...) })
+		t.Run(p.String(), func(t *testing.T) { checkBound(t, p.format, p.text(tree.UnitBytes), formats...) })
 	}
 }
 
@@ -174,11 +176,11 @@ func TestCostlyInputConverts(t *testing.T) {
 	}{
 		{pattern{format: Textile, unit: ">", suffix: "a"}, 400_000},
 		{pattern{format: Markdown, unit: ">", suffix: "a"}, 400_000},
-		{pattern{format: HTML, unit: "<div>", suffix: "a"}, unitBytes},
-		{pattern{format: Textile, unit: "*a {{a("}, unitBytes},
-		{pattern{format: HTML, unit: "<b>a.</b>b"}, unitBytes},
-		{pattern{format: HTML, prefix: "<table><tr>" + strings.Repeat("<td>a", 127), unit: "<tr>"}, unitBytes},
-		{pattern{format: Plain, unit: "2026-01-02 10:00:%d [INFO] <main> a_b *ok* (x=1)\n"}, unitBytes},
+		{pattern{format: HTML, unit: "<div>", suffix: "a"}, tree.UnitBytes},
+		{pattern{format: Textile, unit: "*a {{a("}, tree.UnitBytes},
+		{pattern{format: HTML, unit: "<b>a.</b>b"}, tree.UnitBytes},
+		{pattern{format: HTML, prefix: "<table><tr>" + strings.Repeat("<td>a", 127), unit: "<tr>"}, tree.UnitBytes},
+		{pattern{format: Plain, unit: "2026-01-02 10:00:%d [INFO] <main> a_b *ok* (x=1)\n"}, tree.UnitBytes},
 	} {
 		text := c.text(c.size)
 		checkBound(t, c.format, text, Markdown)
@@ -188,7 +190,7 @@ func TestCostlyInputConverts(t *testing.T) {
 	}
 }
 
-func TestDenseInputIsRefused(t *testing.T) {
+func TestDenseInputIsRejected(t *testing.T) {
 	dense := strings.Repeat("*a* ", 16_000)
 	_, readErr := Read(Textile, dense)
 	_, writeErr := Write(Wiki, dense, "")
@@ -222,16 +224,19 @@ func fuzzReader(f *testing.F, format Format) {
 				t.Errorf("merging an edit: %v", err)
 			}
 		}
-		if room := unitBytes - len(prefix) - len(suffix); room > 0 && unit != "" && choice%16 == 0 {
+		if room := tree.UnitBytes - len(prefix) - len(suffix); room > 0 && unit != "" && choice%16 == 0 {
 			checkBound(t, format, prefix+strings.Repeat(unit, room/len(unit))+suffix, Formats()[int(choice/16)%len(Formats())])
 		}
 	})
 }
 
 func FuzzMarkdown(f *testing.F) { fuzzReader(f, Markdown) }
-func FuzzTextile(f *testing.F)  { fuzzReader(f, Textile) }
-func FuzzWiki(f *testing.F)     { fuzzReader(f, Wiki) }
-func FuzzPlain(f *testing.F)    { fuzzReader(f, Plain) }
+
+func FuzzTextile(f *testing.F) { fuzzReader(f, Textile) }
+
+func FuzzWiki(f *testing.F) { fuzzReader(f, Wiki) }
+
+func FuzzPlain(f *testing.F) { fuzzReader(f, Plain) }
 
 func FuzzHTML(f *testing.F) {
 	f.Add("", testdata(f, "outlook.html"), "", uint8(100))

@@ -2,331 +2,187 @@ package markup
 
 import (
 	"slices"
-	"sort"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/entente-sync/entente/connectors/markup/internal/commonmark"
+	"github.com/entente-sync/entente/connectors/markup/internal/patch"
+	"github.com/entente-sync/entente/connectors/markup/internal/scan"
+	"github.com/entente-sync/entente/connectors/markup/internal/tree"
+	"github.com/entente-sync/entente/crdt/value/align"
 )
 
-// Merge applies an edit that was made in a plain text system to the rich text. before
-// is the result of writing markdown as Plain, and after is the edited text. Changed
-// words are replaced in place and keep their marks and links, and lines added to a
-// list become items. An edit that cannot be placed that way loses the formatting of
-// its own paragraph only. Merge returns ErrSize or ErrComplex.
-func Merge(markdown, before, after string) (_ string, err error) {
+// MergeEdit applies an edit that was made in a system to the CommonMark that was written to it.
+// before is the system's form of markdown, and after is the edited text. Content that the format
+// cannot express, such as an image in ADF or a table in a list item, stays in the parts that the
+// edit did not touch. If before is not a form of markdown, the result is that of Read. MergeEdit
+// returns the errors of Read.
+func MergeEdit(f Format, markdown, before, after string) (_ string, err error) {
 	defer recoverAsError(&err)
-	blocks, err := parse(Markdown, markdown, &preserved{})
+	if f == Plain {
+		return Merge(markdown, before, after)
+	}
+	newNodes, err := parse(f, after, &tree.SourceInfo{})
 	if err != nil {
 		return "", err
 	}
-	if _, err := parse(Plain, after, &preserved{}); err != nil {
-		return "", err
-	}
-	m := merger{leaves: leavesOf(blocks), after: trimLines(after)}
-	m.render(blocks)
-	switch shown := trimLines(m.before); {
-	case shown != trimLines(before):
-		return Read(Plain, after) // not an edit of this text
-	case shown == m.after:
-		return renderWithin(blocks, newBudget(len(markdown)))
-	}
-	if blocks, err = m.merge(blocks); err != nil {
-		return "", err
-	}
-	size := max(len(markdown), len(after))
-	if err := checkTree(blocks, size); err != nil {
-		return "", err
-	}
-	return renderWithin(normalize(blocks), newBudget(size))
-}
-
-// trimLines undoes the changes that systems make to the ends of lines.
-func trimLines(s string) string {
-	lines := strings.Split(strings.ReplaceAll(s, "\r\n", "\n"), "\n")
-	for i := range lines {
-		lines[i] = strings.TrimRight(lines[i], " \t\u00a0")
-	}
-	return strings.Trim(strings.ReplaceAll(strings.Join(lines, "\n"), "\u00a0", " "), "\n")
-}
-
-// merger maps each position of the plain text to its place in the tree.
-type merger struct {
-	leaves []*node
-	before string
-	owner  []int32 // for each byte of before: its leaf, or -1
-	offset []int32 // for each byte: its offset in the leaf
-	ends   []int   // the end of each top-level block in before
-	after  string
-}
-
-// leavesOf returns the text nodes of a tree, in order.
-func leavesOf(blocks []node) (out []*node) {
-	for i := range blocks {
-		if k := blocks[i].kind; k == kindText || k == kindCode || k == kindFence {
-			out = append(out, &blocks[i])
-		}
-		out = append(out, leavesOf(blocks[i].kids)...)
-	}
-	return out
-}
-
-// While rendering, each text is enclosed in two private-use characters, so that it can
-// be located in the output.
-const (
-	leafBegins = '\U000F0000'
-	leafEnds   = '\U000F0001'
-)
-
-// bareText removes those characters.
-var bareText = strings.NewReplacer(string(leafBegins), "", string(leafEnds), "")
-
-// render produces the same text as writePlain, and records the leaf of each byte.
-func (m *merger) render(blocks []node) {
-	texts := make([]string, len(m.leaves))
-	for i, leaf := range m.leaves {
-		texts[i] = leaf.text
-		leaf.text = string(leafBegins) + leaf.text + string(leafEnds)
-	}
-	var out strings.Builder
-	m.owner, m.offset = make([]int32, 0, len(m.after)), make([]int32, 0, len(m.after))
-	next := int32(0)
-	for i := range blocks {
-		if i > 0 {
-			m.put(&out, "\n\n", -1, 0)
-		}
-		now, at := int32(-1), 0
-		for _, c := range strings.ReplaceAll(plainBlock(&blocks[i]), "\u00a0", " ") {
-			switch c {
-			case leafBegins:
-				now, at, next = next, 0, next+1
-			case leafEnds:
-				now = -1
-			default:
-				size := 0
-				if now >= 0 {
-					size = sizeAs(texts[now][at:], c)
-				}
-				if size == 0 { // indentation does not belong to the leaf
-					m.put(&out, string(c), -1, 0)
-					continue
-				}
-				m.put(&out, string(c), now, at)
-				at += size
-			}
-		}
-		m.ends = append(m.ends, out.Len())
-	}
-	for i, leaf := range m.leaves {
-		leaf.text = texts[i]
-	}
-	m.before = out.String()
-}
-
-// sizeAs returns the size in bytes of the first character of s if it is rendered as c,
-// or else 0.
-func sizeAs(s string, c rune) int {
-	first, size := utf8.DecodeRuneInString(s)
-	if s == "" || first != c && (first != '\u00a0' || c != ' ') {
-		return 0
-	}
-	return size
-}
-
-func (m *merger) put(out *strings.Builder, s string, owner int32, at int) {
-	out.WriteString(s)
-	for i := range len(s) {
-		m.owner, m.offset = append(m.owner, owner), append(m.offset, int32(at+i))
-	}
-}
-
-// merge applies the edits. A block whose structure an edit affects is parsed again,
-// together with its neighbors if the edit joined or split them.
-func (m *merger) merge(blocks []node) ([]node, error) {
-	edits := m.edits()
-	rough := make([]bool, len(blocks))
-	joined := make([]bool, len(blocks)) // with the block before
-	added := map[int][]node{}           // after a block
-	var inPlace []edit
-	for _, e := range edits {
-		if m.within(e) {
-			inPlace = append(inPlace, e)
-			continue
-		}
-		if i := m.added(e); i >= 0 {
-			more, _ := readPlain(e.text, nil) // never fails
-			added[i] = append(added[i], more...)
-			continue
-		}
-		for i := sort.SearchInts(m.ends, e.from); i < len(blocks) && e.to >= m.start(i); i++ {
-			rough[i], joined[i] = true, joined[i] || i > 0 && e.from < m.start(i)
+	rich, richErr := parse(Markdown, markdown, &tree.SourceInfo{})
+	oldNodes, oldErr := parse(f, before, &tree.SourceInfo{})
+	if richErr == nil && oldErr == nil && !tree.Equal(rich, oldNodes) {
+		// The result must show exactly the words that the user left. That also fails if
+		// before has words that markdown lacks.
+		merged, err := commonmark.RenderWithin(tree.Normalize(rebase(&align.Matcher{}, rich, oldNodes, newNodes)), tree.NewBudget(len(markdown)+len(after)))
+		if err == nil && rendersAs(f, merged, newNodes) {
+			return merged, nil
 		}
 	}
-	m.apply(inPlace)
-	out := make([]node, 0, len(blocks))
-	for i := 0; i < len(blocks); {
-		end := i + 1
-		for end < len(blocks) && joined[end] {
-			end++
-		}
-		if rough[i] {
-			parsed, err := m.reparse(blocks, i, end, edits)
-			if err != nil {
-				return nil, err
-			}
-			out = append(out, parsed...)
-		} else {
-			out = append(append(out, blocks[i]), added[i]...)
-		}
-		i = end
-	}
-	if len(blocks) == 0 {
-		return readPlain(m.after, nil)
-	}
-	return out, nil
+	return commonmark.RenderWithin(newNodes, tree.NewBudget(len(after)))
 }
 
-// start returns the offset of a top-level block in before.
-func (m *merger) start(block int) int {
-	if block == 0 {
-		return 0
-	}
-	return m.ends[block-1] + len("\n\n")
-}
-
-// edits returns the differences. An insertion between two blocks can be aligned in
-// several ways; it is shifted so that its empty line comes first.
-func (m *merger) edits() []edit {
-	const shiftMax = 256 // each step copies the text
-	edits := diffWords(m.before, m.after)
-	for i, e := range edits {
-		moved := e
-		splits := strings.Contains(e.text, "\n\n")
-		for splits && moved.from == moved.to && moved.from > max(0, e.from-shiftMax) && !strings.HasPrefix(moved.text, "\n\n") &&
-			moved.text[len(moved.text)-1] == m.before[moved.from-1] {
-			moved.text = moved.text[len(moved.text)-1:] + moved.text[:len(moved.text)-1]
-			moved.from, moved.to = moved.from-1, moved.to-1
-		}
-		if strings.HasPrefix(moved.text, "\n\n") && (i == 0 || edits[i-1].to <= moved.from) {
-			edits[i] = moved
-		}
-	}
-	return edits
-}
-
-// added returns the block after which an edit inserts paragraphs, or -1 for any other
-// edit.
-func (m *merger) added(e edit) int {
-	if e.from != e.to || !strings.HasPrefix(e.text, "\n\n") {
-		return -1
-	}
-	if i, found := slices.BinarySearch(m.ends, e.from); found {
-		return i
-	}
-	return -1
-}
-
-// within reports whether an edit changes only the words of one text node.
-func (m *merger) within(e edit) bool {
-	leaf := m.leafAt(e)
-	if leaf < 0 || m.added(e) >= 0 || strings.Contains(e.text, "\n") && m.leaves[leaf].kind != kindFence {
+// rendersAs reports whether markdown, written in a format, has the words of blocks.
+func rendersAs(f Format, markdown string, blocks []tree.Node) bool {
+	text, err := Write(f, markdown, "")
+	if err != nil {
 		return false
 	}
-	for i := e.from; i < e.to; i++ {
-		if m.owner[i] != leaf {
-			return false
+	got, err := parse(f, text, &tree.SourceInfo{})
+	return err == nil && slices.Equal(patch.AllTerms(got), patch.AllTerms(blocks))
+}
+
+// rebase applies the edit from oldNodes to newNodes to rich, of which oldNodes is a lossy copy.
+func rebase(m *align.Matcher, rich, oldNodes, newNodes []tree.Node) []tree.Node {
+	// edited[i] pairs oldNodes[i] with its new version, and inserted[i] holds the blocks inserted
+	// before it.
+	edited, inserted := make([]patch.Pair, 0, len(oldNodes)), make([][]tree.Node, len(oldNodes)+1)
+	for _, x := range patch.PairBlocks(m, oldNodes, newNodes) {
+		if x.Old != nil {
+			edited = append(edited, x)
+		} else {
+			inserted[len(edited)] = append(inserted[len(edited)], *x.New)
 		}
 	}
+	var out []tree.Node
+	at := 0
+	for copies := patch.PairBlocks(m, rich, oldNodes); len(copies) > 0; {
+		// A group is some rich blocks and their copies. A format can split and join blocks.
+		n := groupSize(copies)
+		var originals []tree.Node
+		end := at
+		for _, x := range copies[:n] {
+			if x.Old != nil {
+				originals = append(originals, *x.Old)
+			}
+			if x.New != nil {
+				end++
+			}
+		}
+		copies = copies[n:]
+		out, inserted[at] = append(out, inserted[at]...), nil
+		var results []tree.Node
+		untouched := true
+		for i := at; i < end; i++ {
+			untouched = untouched && edited[i].Same && len(inserted[i]) == 0
+			results = append(append(results, inserted[i]...), patch.NewSides(edited[i:i+1])...)
+		}
+		switch {
+		case untouched:
+			out = append(out, originals...)
+		case len(originals) == 1 && end-at == 1 && len(results) == 1 && isContainer(&oldNodes[at]) &&
+			originals[0].Kind == oldNodes[at].Kind && patch.SameShape(&oldNodes[at], &results[0]) && oldNodes[at].Kind != tree.KindRow:
+			originals[0].Children = rebase(m, originals[0].Children, oldNodes[at].Children, results[0].Children)
+			out = append(out, originals[0])
+		default:
+			out = append(out, applyWordEdits(m, originals, oldNodes[at:end], results)...)
+		}
+		at = end
+	}
+	return append(out, inserted[at]...)
+}
+
+func isContainer(b *tree.Node) bool { return len(b.Children) > 0 && !tree.HasInlines(b) }
+
+// groupSize returns the number of leading pairs that belong together: one, or a run of
+// changed pairs in which not every block has a counterpart.
+func groupSize(pairs []patch.Pair) int {
+	isWhole := func(x patch.Pair) bool { return x.Old != nil && x.New != nil }
+	if pairs[0].Same || isWhole(pairs[0]) && (len(pairs) == 1 || isWhole(pairs[1])) {
+		return 1
+	}
+	n := 1
+	for n < len(pairs) && !pairs[n].Same && !(isWhole(pairs[n]) && isWhole(pairs[n-1])) {
+		n++
+	}
+	return n
+}
+
+// applyWordEdits applies the edit from oldNodes to newNodes to the text of rich if it changes only
+// words, each within one text node. Otherwise it returns newNodes.
+func applyWordEdits(m *align.Matcher, rich, oldNodes, newNodes []tree.Node) []tree.Node {
+	oldLeaves, newLeaves := leavesOf(oldNodes), leavesOf(newNodes)
+	if !slices.Equal(skeleton(oldNodes), skeleton(newNodes)) {
+		return newNodes
+	}
+	rich = tree.Clone(rich)
+	richLeaves := leavesOf(rich)
+	// The terms of all text nodes, with a separator after each node.
+	split := func(leaves []*tree.Node) (all []string, first []int) {
+		for _, leaf := range leaves {
+			own, _ := scan.Terms(leaf.Text)
+			first, all = append(first, len(all)), append(append(all, own...), "")
+		}
+		return all, append(first, len(all))
+	}
+	oldTerms, oldFirst := split(oldLeaves)
+	richTerms, richFirst := split(richLeaves)
+	places := m.Match(oldTerms, richTerms)
+	for i, leaf := range oldLeaves {
+		updated, _ := scan.Terms(newLeaves[i].Text)
+		updated = append(updated, "")
+		base, from, next := oldFirst[i], 0, 0
+		for k, j := range m.Match(oldTerms[base:oldFirst[i+1]], updated) {
+			if j < 0 || leaf.Text == newLeaves[i].Text {
+				continue
+			}
+			if (k > from || j > next) && !replaceTerms(richTerms, places, base+from, base+k, from == 0, updated[next:j]) {
+				return newNodes
+			}
+			from, next = k+1, j+1
+		}
+	}
+	for i, leaf := range richLeaves {
+		leaf.Text = strings.Join(richTerms[richFirst[i]:richFirst[i+1]], "")
+	}
+	return rich
+}
+
+// replaceTerms replaces the terms that places[from:to] point to. An empty range is an
+// insertion after the previous term, or before the next one at the start of a node.
+func replaceTerms(terms []string, places []int, from, to int, atStart bool, with []string) bool {
+	switch {
+	case from == to && atStart:
+		if places[from] >= 0 {
+			terms[places[from]] = strings.Join(with, "") + terms[places[from]]
+		}
+		return places[from] >= 0
+	case from == to:
+		if places[from-1] >= 0 {
+			terms[places[from-1]] += strings.Join(with, "")
+		}
+		return places[from-1] >= 0
+	case slices.Contains(places[from:to], -1):
+		return false
+	}
+	for _, at := range places[from:to] {
+		terms[at] = ""
+	}
+	terms[places[from]] = strings.Join(with, "")
 	return true
 }
 
-// leafAt returns the text node of an edit's first byte or, for an insertion, the one
-// that ends there.
-func (m *merger) leafAt(e edit) int32 {
-	if e.from == e.to && e.from > 0 && m.owner[e.from-1] >= 0 {
-		return m.owner[e.from-1]
+// skeleton returns the fingerprints of blocks without their text.
+func skeleton(blocks []tree.Node) []string {
+	blocks = tree.Clone(blocks)
+	for _, leaf := range leavesOf(blocks) {
+		leaf.Text = "."
 	}
-	if e.from < len(m.owner) {
-		return m.owner[e.from]
-	}
-	return -1
-}
-
-// apply makes edits that are each within one text node.
-func (m *merger) apply(edits []edit) {
-	for len(edits) > 0 {
-		at := m.leafAt(edits[0])
-		leaf, copied := m.leaves[at], 0
-		var b strings.Builder
-		for ; len(edits) > 0 && m.leafAt(edits[0]) == at; edits = edits[1:] {
-			var from, to int
-			switch e := edits[0]; {
-			case e.from < e.to:
-				from, to = int(m.offset[e.from]), m.behind(e.to-1)
-			case e.from > 0 && m.owner[e.from-1] == at:
-				from = m.behind(e.from - 1)
-				to = from
-			}
-			b.WriteString(leaf.text[copied:max(copied, from)] + edits[0].text)
-			copied = max(copied, to)
-		}
-		leaf.text = b.String() + leaf.text[copied:]
-	}
-}
-
-// behind returns the offset after byte i of before, within its text node.
-func (m *merger) behind(i int) int {
-	text := m.leaves[m.owner[i]].text
-	at := int(m.offset[i]) + 1
-	for at < len(text) && !utf8.RuneStart(text[at]) {
-		at++
-	}
-	return at
-}
-
-// reparse parses the edited text of the blocks from..to. Lists and quotes look the
-// same in plain text and in CommonMark. Unchanged lines keep their marks.
-func (m *merger) reparse(blocks []node, from, to int, edits []edit) ([]node, error) {
-	begin := 0
-	if from > 0 {
-		begin = moved(m.ends[from-1]+2, edits, false)
-	}
-	text := m.after[min(begin, len(m.after)):max(begin, min(moved(m.ends[to-1], edits, true), len(m.after)))]
-	read := readPlain
-	for _, b := range blocks[from:to] {
-		if b.kind != kindParagraph && b.kind != kindFence {
-			read = readMarkdown
-		}
-	}
-	out, err := read(text, &preserved{})
-	if err != nil {
-		return nil, err
-	}
-	out = normalize(out)
-	known := map[string][]node{}
-	remember(known, blocks[from:to])
-	restore(known, out)
-	return out, nil
-}
-
-func remember(known map[string][]node, blocks []node) {
-	for i := range blocks {
-		b := &blocks[i]
-		if b.kind == kindParagraph || b.kind == kindHeading || b.kind == kindCell {
-			known[trimLines(plainWords(b.kids))] = slices.Clone(b.kids)
-			continue
-		}
-		remember(known, b.kids)
-	}
-}
-
-func restore(known map[string][]node, blocks []node) {
-	for i := range blocks {
-		b := &blocks[i]
-		if b.kind == kindParagraph || b.kind == kindHeading || b.kind == kindCell {
-			if kids, ok := known[trimLines(plainWords(b.kids))]; ok {
-				b.kids = kids
-			}
-			continue
-		}
-		restore(known, b.kids)
-	}
+	return patch.Fingerprints(blocks)
 }

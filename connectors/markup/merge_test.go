@@ -4,16 +4,21 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/entente-sync/entente/connectors/markup/internal/commonmark"
+	"github.com/entente-sync/entente/connectors/markup/internal/scan"
+	"github.com/entente-sync/entente/connectors/markup/internal/tree"
+	"github.com/entente-sync/entente/connectors/markup/internal/treetest"
 )
 
-func TestMerge(t *testing.T) {
+func TestMergeKeepsFormatting(t *testing.T) {
 	const text = "# Outage in Berlin\n\nThe **printer** is [broken](https://example.com/p1), since _monday_.\n\n- call *Ann*\n- wait\n\n```sh\nlpstat\n```"
-	const shown = "Outage in Berlin\n\nThe printer is broken (https://example.com/p1), since monday.\n\n- call Ann\n- wait\n\nlpstat"
-	if plain, err := Write(Plain, text, ""); err != nil || plain != shown {
+	const current = "Outage in Berlin\n\nThe printer is broken (https://example.com/p1), since monday.\n\n- call Ann\n- wait\n\nlpstat"
+	if plain, err := Write(Plain, text, ""); err != nil || plain != current {
 		t.Fatalf("%v\n%s", err, plain)
 	}
 	for _, c := range []struct{ name, after, want string }{
-		{"nothing", shown, "# Outage in Berlin\n\nThe **printer** is [broken](https://example.com/p1), since *monday*.\n\n- call *Ann*\n- wait\n\n```sh\nlpstat\n```"},
+		{"nothing", current, "# Outage in Berlin\n\nThe **printer** is [broken](https://example.com/p1), since *monday*.\n\n- call *Ann*\n- wait\n\n```sh\nlpstat\n```"},
 		{
 			"words keep their marks", "Outage in Paris\n\nThe plotter is broken (https://example.com/p1), since tuesday.\n\n- call Eve\n- wait\n\nlpstat -a",
 			"# Outage in Paris\n\nThe **plotter** is [broken](https://example.com/p1), since *tuesday*.\n\n- call *Eve*\n- wait\n\n```sh\nlpstat -a\n```",
@@ -23,12 +28,12 @@ func TestMerge(t *testing.T) {
 			"# Outage in Berlin\n\nThe **printer** is [broken](https://example.com/p1), since *monday*.\n\n- call *Ann*\n- send a man\n- wait\n\n```sh\nlpstat\n```",
 		},
 		{
-			"a new paragraph", shown + "\n\nSolved: 1 * 2 * 3",
+			"a new paragraph", current + "\n\nSolved: 1 * 2 * 3",
 			"# Outage in Berlin\n\nThe **printer** is [broken](https://example.com/p1), since *monday*.\n\n- call *Ann*\n- wait\n\n```sh\nlpstat\n```\n\nSolved: 1 * 2 * 3",
 		},
 		{"another text", "All new", "All new"},
 	} {
-		got, err := Merge(text, shown, c.after)
+		got, err := Merge(text, current, c.after)
 		if err != nil || got != c.want {
 			t.Errorf("%s: %v\n%s\nwant\n%s", c.name, err, got, c.want)
 		}
@@ -36,9 +41,9 @@ func TestMerge(t *testing.T) {
 }
 
 // A merged edit renders as the text that the user typed.
-func TestMergeShowsTheEdit(t *testing.T) {
+func TestMergeReturnsCanonicalText(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		text := renderCanonical(normalize(drawBlocks(t, 0)))
+		text := commonmark.Render(tree.Normalize(treetest.DrawBlocks(t, 0)))
 		before, err := Write(Plain, text, "")
 		if err != nil {
 			t.Fatal(err)
@@ -46,7 +51,7 @@ func TestMergeShowsTheEdit(t *testing.T) {
 		if same, err := Merge(text, before, before); err != nil || same != text {
 			t.Fatalf("no edit changed %v\n%s\nto\n%s", err, text, same)
 		}
-		words := tokens(before)
+		words := scan.Tokens(before)
 		at := rapid.IntRange(0, len(words)).Draw(t, "at")
 		after := ""
 		for i, w := range append(words, "") {
@@ -68,7 +73,7 @@ func TestMergeShowsTheEdit(t *testing.T) {
 
 func TestDiffWords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		a, b := drawText(t)+drawText(t)+drawText(t), drawText(t)+drawText(t)
+		a, b := treetest.DrawText(t)+treetest.DrawText(t)+treetest.DrawText(t), treetest.DrawText(t)+treetest.DrawText(t)
 		out, from := "", 0
 		edits := diffWords(a, b)
 		for _, e := range edits {

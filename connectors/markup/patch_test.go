@@ -12,6 +12,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/connectors/kit/contract"
+	"github.com/entente-sync/entente/connectors/markup/internal/commonmark"
+	"github.com/entente-sync/entente/connectors/markup/internal/patch"
+	"github.com/entente-sync/entente/connectors/markup/internal/tree"
+	"github.com/entente-sync/entente/connectors/markup/internal/treetest"
 )
 
 func mustRead(t rapid.TB, f Format, text string) string {
@@ -23,9 +27,9 @@ func mustRead(t rapid.TB, f Format, text string) string {
 	return markdown
 }
 
-func mustWrite(t rapid.TB, f Format, markdown, shown string) string {
+func mustWrite(t rapid.TB, f Format, markdown, current string) string {
 	t.Helper()
-	text, err := Write(f, markdown, shown)
+	text, err := Write(f, markdown, current)
 	if err != nil {
 		t.Fatalf("%s: %v", f, err)
 	}
@@ -42,8 +46,8 @@ func TestEditKeepsContentAtItsOrigin(t *testing.T) {
 		return adfDoc(`{"type":"taskList","attrs":{"localId":"task-1"},"content":[` + strings.Join(items, ",") + `]}`)
 	}
 	for _, c := range []struct {
-		format                Format
-		shown, from, to, want string
+		format                  Format
+		current, from, to, want string
 	}{
 		{ADF, adfDoc(adfParagraph(ann, " look")), "look", "and @Anna look", adfDoc(adfParagraph(ann, " and @Anna look"))},
 		{ADF, adfDoc(adfParagraph(ann, " look")), "@Ann", "@Anna @Ann.Lee @Ann", adfDoc(adfParagraph("@Anna @Ann.Lee ", ann, " look"))},
@@ -65,11 +69,11 @@ func TestEditKeepsContentAtItsOrigin(t *testing.T) {
 		{Wiki, "{panel:title=Plan|borderStyle=dashed}\n{color:red}old{color} text\n{panel}", "text", "new words", "{panel:title=Plan|borderStyle=dashed}\n{color:red}old{color} new words\n{panel}"},
 		{Textile, "{{toc}}\n\np=. a %{color:red}b%\n\nsee !>a.png! [[Plan]]", "see", "**look**", "{{toc}}\n\np=. a %{color:red}b%\n\n*look* !>a.png! [[Plan]]"},
 	} {
-		markdown := mustRead(t, c.format, c.shown)
+		markdown := mustRead(t, c.format, c.current)
 		if !strings.Contains(markdown, c.from) {
 			t.Errorf("%s: no %q in %q", c.format, c.from, markdown)
 		}
-		if got := mustWrite(t, c.format, strings.Replace(markdown, c.from, c.to, 1), c.shown); got != c.want {
+		if got := mustWrite(t, c.format, strings.Replace(markdown, c.from, c.to, 1), c.current); got != c.want {
 			t.Errorf("%s: %q to %q gives\n%s\nwant\n%s", c.format, c.from, c.to, got, c.want)
 		}
 	}
@@ -78,9 +82,9 @@ func TestEditKeepsContentAtItsOrigin(t *testing.T) {
 // An edit must not change the arguments of a macro, which would run with them.
 func TestEditedMacroIsInert(t *testing.T) {
 	for _, f := range []Format{Textile, Markdown} {
-		for _, shown := range []string{"{{include(The Public Page)}}", "{{Include(The Public Page)}}", "[[The Public Page]]"} {
-			got := mustWrite(t, f, strings.Replace(mustRead(t, f, shown), "Public", "Secret", 1), shown)
-			if !strings.Contains(got, "Secret") || strings.HasPrefix(got, shown[:2]) {
+		for _, current := range []string{"{{include(The Public Page)}}", "{{Include(The Public Page)}}", "[[The Public Page]]"} {
+			got := mustWrite(t, f, strings.Replace(mustRead(t, f, current), "Public", "Secret", 1), current)
+			if !strings.Contains(got, "Secret") || strings.HasPrefix(got, current[:2]) {
 				t.Errorf("%s: %q", f, got)
 			}
 		}
@@ -90,12 +94,18 @@ func TestEditedMacroIsInert(t *testing.T) {
 // adfInventory lists the nodes and marks of a document with their attributes, in order.
 func adfInventory(t testing.TB, doc string) (nodes []string) {
 	t.Helper()
-	root, err := decodeADF(doc)
-	if err != nil {
+	type element struct {
+		Type    string
+		Attrs   map[string]any
+		Marks   []any
+		Content []*element
+	}
+	root := &element{}
+	if err := json.Unmarshal([]byte(doc), root); err != nil {
 		t.Fatal(err)
 	}
-	var walk func(e *adfElement, path string)
-	walk = func(e *adfElement, path string) {
+	var walk func(e *element, path string)
+	walk = func(e *element, path string) {
 		if e.Type != "text" {
 			nodes = append(nodes, fmt.Sprint(path, e.Type, e.Attrs, e.Marks))
 		}
@@ -111,9 +121,9 @@ var htmlTag = regexp.MustCompile(`<[^/][^>]*>`)
 
 // editEachWord replaces each word of the text nodes of a document in turn, in each other
 // format, and calls check with the text that is written back.
-func editEachWord(t *testing.T, f Format, shown string, words []string, check func(via Format, word, got string)) {
+func editEachWord(t *testing.T, f Format, current string, words []string, check func(via Format, word, got string)) {
 	t.Helper()
-	markdown := mustRead(t, f, shown)
+	markdown := mustRead(t, f, current)
 	for _, via := range Formats() {
 		before := mustWrite(t, via, markdown, "")
 		for _, word := range words {
@@ -125,7 +135,7 @@ func editEachWord(t *testing.T, f Format, shown string, words []string, check fu
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := mustWrite(t, f, edited, shown)
+			got := mustWrite(t, f, edited, current)
 			if strings.Count(got, "EDITED") != 1 {
 				t.Errorf("the edit of %q in %s is lost:\n%s", word, via, got)
 			}
@@ -212,37 +222,37 @@ func TestEditKeepsEveryHTMLTag(t *testing.T) {
 func TestPatchedTextHasTheNewWords(t *testing.T) {
 	for f, source := range map[Format]string{ADF: testdata(t, "rich.adf"), HTML: testdata(t, "outlook.html"), Markdown: "", Textile: "", Wiki: ""} {
 		rapid.Check(t, func(t *rapid.T) {
-			shown := source
-			if shown == "" || rapid.Bool().Draw(t, "generated") {
-				shown = mustWrite(t, f, renderCanonical(normalize(drawBlocks(t, 1))), "")
+			current := source
+			if current == "" || rapid.Bool().Draw(t, "generated") {
+				current = mustWrite(t, f, commonmark.Render(tree.Normalize(treetest.DrawBlocks(t, 1))), "")
 			}
-			lines := strings.Split(mustRead(t, f, shown), "\n")
+			lines := strings.Split(mustRead(t, f, current), "\n")
 			for range rapid.IntRange(1, 4).Draw(t, "edits") {
 				i, j := rapid.IntRange(0, len(lines)-1).Draw(t, "i"), rapid.IntRange(0, len(lines)-1).Draw(t, "j")
-				lines[i] = rapid.SampledFrom([]string{"", lines[j], lines[i] + " new", lines[i] + "\n" + lines[j], "- " + lines[i], "> " + lines[i], lines[i] + "\n\n" + drawText(t)}).Draw(t, "line")
+				lines[i] = rapid.SampledFrom([]string{"", lines[j], lines[i] + " new", lines[i] + "\n" + lines[j], "- " + lines[i], "> " + lines[i], lines[i] + "\n\n" + treetest.DrawText(t)}).Draw(t, "line")
 			}
 			markdown := strings.Join(lines, "\n")
-			checkPatch(t, f, markdown, shown)
+			checkPatch(t, f, markdown, current)
 		})
 	}
 }
 
-func checkPatch(t rapid.TB, f Format, markdown, shown string) {
+func checkPatch(t rapid.TB, f Format, markdown, current string) {
 	anyOrder := f == ADF // a macro that is moved to where the schema forbids it comes after that block
 	letters := func(f Format, text string) string {
-		blocks, err := parse(f, text, &preserved{})
+		blocks, err := parse(f, text, &tree.SourceInfo{})
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", f, err, text)
 		}
-		all := []rune(strings.Join(allTerms(blocks), ""))
+		all := []rune(strings.Join(patch.AllTerms(blocks), ""))
 		if anyOrder {
 			slices.Sort(all)
 		}
 		return string(all)
 	}
-	got := mustWrite(t, f, markdown, shown)
-	patched, anew, want := letters(f, got), letters(f, mustWrite(t, f, markdown, "")), letters(Markdown, markdown)
-	if strings.ContainsAny(got, reserved) || patched != want && anew == want {
-		t.Fatalf("%s\n%s\nwritten over\n%s\ngives\n%s\n%s\n%s", f, markdown, shown, got, patched, want)
+	got := mustWrite(t, f, markdown, current)
+	patched, rewritten, want := letters(f, got), letters(f, mustWrite(t, f, markdown, "")), letters(Markdown, markdown)
+	if strings.ContainsAny(got, tree.Reserved) || patched != want && rewritten == want {
+		t.Fatalf("%s\n%s\nwritten over\n%s\ngives\n%s\n%s\n%s", f, markdown, current, got, patched, want)
 	}
 }

@@ -1,12 +1,30 @@
 package markup
 
 import (
-	"strconv"
 	"strings"
+
+	"github.com/entente-sync/entente/connectors/markup/internal/scan"
+	"github.com/entente-sync/entente/connectors/markup/internal/textile"
+	"github.com/entente-sync/entente/connectors/markup/internal/tree"
 )
 
+// InertPlain makes the macros, mentions and links in a plain text inert, for a Redmine without text
+// formatting, which still interprets them. Those that are live in current, the system's current
+// text, stay live. StripInert returns the original text.
+func InertPlain(text, current string) string {
+	previous := &tree.SourceInfo{Parsed: []tree.Node{tree.Text(scan.LineEndings.Replace(current))}}
+	lines := strings.Split(text, "\n")
+	for i := range lines {
+		lines[i] = textile.References.Neutralize(lines[i], previous)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// StripInert removes the invisible characters that InertPlain inserts.
+func StripInert(text string) string { return strings.ReplaceAll(text, string(scan.Joiner), "") }
+
 // readPlain treats every line as literal text, even if it looks like markup.
-func readPlain(source string, _ *preserved) ([]node, error) {
+func readPlain(source string, _ *tree.SourceInfo) ([]tree.Node, error) {
 	lines := strings.Split(strings.ReplaceAll(source, "\t", "    "), "\n")
 	for i, line := range lines {
 		rest := strings.TrimLeft(line, " ")
@@ -14,82 +32,9 @@ func readPlain(source string, _ *preserved) ([]node, error) {
 			lines[i] = strings.Repeat("\u00a0", len(line)-len(rest)) + rest
 		}
 	}
-	return []node{paragraph(textOf(strings.Join(lines, "\n")))}, nil
+	return []tree.Node{tree.Paragraph(tree.Text(strings.Join(lines, "\n")))}, nil
 }
 
-// writePlain renders structure with the conventions of plain text e-mail.
-func writePlain(blocks []node, _ *preserved) string {
-	parts := make([]string, len(blocks))
-	for i := range blocks {
-		parts[i] = plainBlock(&blocks[i])
-	}
-	return strings.ReplaceAll(strings.Join(parts, "\n\n"), "\u00a0", " ")
-}
-
-func plainBlock(b *node) string {
-	switch b.kind {
-	case kindFence:
-		return b.text
-	case kindRule:
-		return "----------"
-	case kindQuote:
-		return indent(writePlain(b.kids, nil), "> ", "> ")
-	case kindPanel:
-		return indent(strings.ToUpper(b.text[:1])+strings.ToLower(b.text[1:])+": "+writePlain(b.kids, nil), "> ", "> ")
-	case kindBullets, kindNumbers:
-		lines := make([]string, len(b.kids))
-		for i := range b.kids {
-			sign := "- "
-			if b.kind == kindNumbers {
-				sign = strconv.Itoa(b.level+i) + ". "
-			}
-			sign += [...]string{"", "[ ] ", "[x] "}[b.kids[i].level]
-			lines[i] = indent(strings.ReplaceAll(writePlain(b.kids[i].kids, nil), "\n\n", "\n"), sign, "  ")
-		}
-		return strings.Join(lines, "\n")
-	case kindTable:
-		lines := make([]string, len(b.kids))
-		for i := range b.kids {
-			cells := make([]string, len(b.kids[i].kids))
-			for j := range cells {
-				cells[j] = plainWords(b.kids[i].kids[j].kids)
-			}
-			lines[i] = strings.TrimRight(strings.Join(cells, " | "), " ")
-		}
-		return strings.Join(lines, "\n")
-	}
-	return plainWords(b.kids)
-}
-
-// plainWords appends the URL to a link, unless its text is the URL.
-func plainWords(kids []node) string {
-	var b strings.Builder
-	for i := range kids {
-		switch k := &kids[i]; k.kind {
-		case kindText, kindCode:
-			b.WriteString(k.text)
-		case kindBreak:
-			b.WriteByte('\n')
-		case kindImage:
-			b.WriteString(shownAddress(k.text, k.to))
-		case kindLink:
-			b.WriteString(shownAddress(plainWords(k.kids), k.to))
-		default:
-			b.WriteString(plainWords(k.kids))
-		}
-	}
-	return b.String()
-}
-
-func shownAddress(words, to string) string {
-	bare := bareText.Replace(words)
-	switch {
-	case strings.HasPrefix(to, AttachmentScheme):
-		return attachmentLabel(words, attachmentName(to))
-	case words == "":
-		return to
-	case strings.Contains(bare, to) || "mailto:"+bare == to:
-		return words
-	}
-	return words + " (" + to + ")"
+func writePlain(blocks []tree.Node, _ *tree.SourceInfo) string {
+	return tree.PlainText(tree.LocalizeAttachments(tree.ImageAsLabel, blocks))
 }

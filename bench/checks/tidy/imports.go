@@ -51,6 +51,11 @@ func Layers() [][]string {
 			"agent/core/operator",
 		},
 		{"crdt/value", "crdt", "crdt/hlc", "crdt/seal", "crdt/crdttest"},
+		{
+			"connectors/markup/internal/scan", "connectors/markup/internal/urls", "connectors/markup/internal/tree", "connectors/markup/internal/inert",
+			"connectors/markup/internal/patch", "connectors/markup/internal/linemarkup", "connectors/markup/internal/wiki", "connectors/markup/internal/textile",
+			"connectors/markup/internal/adf", "connectors/markup/internal/html", "connectors/markup/internal/commonmark", "connectors/markup",
+		},
 		{"connectors/markup", "connectors", "connectors/kit/httpx", "connectors/memory", "connectors/conformance", "connectors/all"},
 	}
 }
