@@ -22,7 +22,7 @@ func (o *object) correlationOperation(correlation string) operation {
 
 func correlationOf(w *workItem) string {
 	for _, r := range w.Relations {
-		// The comment tells it from a partner's URL that SetLink added.
+		// The comment distinguishes it from a partner's URL that SetLink added.
 		if _, key, _ := strings.Cut(r.URL, correlationPrefix); r.Rel == relHyperlink && correlationPattern.MatchString(key) &&
 			!strings.Contains(r.Attributes.Comment, "[entente:") {
 			return key

@@ -135,16 +135,16 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	comment := strings.ToValidUTF8(title[:min(len(title), maxStringLength-len(suffix))], "") + suffix
 	_, err := o.modify(ctx, connectors.Write{Key: key, Quiet: true}, func(item *workItem) ([]operation, error) {
 		var ops []operation
-		shown := false
+		exists := false
 		for i, r := range slices.Backward(item.Relations) {
 			ours := r.Rel == relHyperlink && strings.HasSuffix(r.Attributes.Comment, suffix)
 			if ours && (r.URL != link.URL || r.Attributes.Comment != comment) {
 				ops = append(ops, removeRelation(i))
 			} else if r.Rel == relHyperlink && r.URL == link.URL {
-				shown = true // possibly by a user; a work item cannot have a URL twice
+				exists = true // possibly by a user; a work item cannot have a URL twice
 			}
 		}
-		if !shown {
+		if !exists {
 			ops = append(ops, addRelation(relHyperlink, link.URL, comment))
 		}
 		return ops, nil

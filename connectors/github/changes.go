@@ -36,8 +36,8 @@ type issueFeed struct {
 	Head map[int]int64 `json:"head,omitempty"`
 	// Floor is the time before which all changes were listed.
 	Floor int64 `json:"floor"`
-	// Seen has the versions from Floor on that were listed, by number. It tells
-	// edits within one second apart, and keeps an issue from being listed twice.
+	// Seen has the versions from Floor on that were listed, by number. It distinguishes edits
+	// within one second, and keeps an issue from being listed twice.
 	Seen map[int]version `json:"seen,omitempty"`
 	// CatchUp is set while changes that did not fit the head are being listed.
 	CatchUp *catchUp `json:"catch_up,omitempty"`
@@ -83,7 +83,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 			return connectors.Page{}, err
 		}
 	}
-	items := pos.take(q.Limit)
+	items := pos.pop(q.Limit)
 	return connectors.Page{Items: items, Next: cursor.Encode(changesVersion, pos), More: !pos.empty() || pos.Issues.CatchUp != nil}, nil
 }
 

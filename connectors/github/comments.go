@@ -31,7 +31,7 @@ func (o *object) writeEntry(ctx context.Context, w connectors.Write) (string, er
 	return "", o.changeComment(ctx, op, t, w)
 }
 
-// checkEntry returns what is wrong with an entry operation, or "".
+// checkEntry returns the reason why an entry operation is invalid, or "".
 func (o *object) checkEntry(w connectors.Write) string {
 	c := o.Capabilities().Collections[w.Collection]
 	supported := map[connectors.WriteKind]bool{

@@ -89,7 +89,7 @@ func (c *connection) fail(op string, class connectors.Class, field, message stri
 	return &connectors.Error{Class: class, System: c.env.Name, Op: op, Field: field, Message: message}
 }
 
-// malformed returns the error for valid JSON that lacks what GitHub always sends.
+// malformed returns the error for valid JSON that lacks a required member.
 func (c *connection) malformed(r httpx.Request) error {
 	class := connectors.ClassAmbiguous
 	if r.Method == "" || r.Safe {
@@ -98,7 +98,7 @@ func (c *connection) malformed(r httpx.Request) error {
 	return c.fail(r.Op, class, "", "the response is not one of GitHub's API; check the url and the proxy")
 }
 
-// A resource is a decoded response that can tell whether it has its required members.
+// A resource is a decoded response that can check its required members.
 type resource interface{ valid() bool }
 
 // fetch sends r and decodes one resource.

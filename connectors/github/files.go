@@ -68,15 +68,15 @@ func assetURL(comment string) string {
 
 func (o *object) attach(ctx context.Context, op string, t target, w connectors.Write) (string, error) {
 	f := &file{bytes: w.Entry.Bytes, name: w.Entry.Name, media: w.Entry.Media}
-	shown := "`" + cmp.Or(unsafeInCodeSpan.ReplaceAllString(f.name, "_"), "file") + "`"
-	text := "Attachment: " + shown + " (empty)" // GitHub rejects empty assets
+	label := "`" + cmp.Or(unsafeInCodeSpan.ReplaceAllString(f.name, "_"), "file") + "`"
+	text := "Attachment: " + label + " (empty)" // GitHub rejects empty assets
 	if f.bytes != 0 {
 		a, err := o.upload(ctx, op, t, w.Entry)
 		if err != nil {
 			// An asset without its comment is not an attachment.
 			return "", connectors.NotWritten(err)
 		}
-		f.asset, text = a.ID, fmt.Sprintf("Attachment: [%s](%s)", shown, a.URL)
+		f.asset, text = a.ID, fmt.Sprintf("Attachment: [%s](%s)", label, a.URL)
 	}
 	return o.addComment(ctx, op, t, marker{correlation: w.Correlation, file: f}.appendTo(text))
 }

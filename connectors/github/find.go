@@ -65,7 +65,7 @@ func (o *object) lookUpCreated(ctx context.Context, correlation string) ([]int, 
 	// An issue can appear late, behind the position. If the listing takes long, that
 	// can happen to any issue updated shortly before it began.
 	offset, _ := o.client.ClockOffset()
-	settled := o.env.Now().Add(offset).Unix() - o.overlap() - 1
+	watermark := o.env.Now().Add(offset).Unix() - o.overlap() - 1
 	for since, more := x.since, true; more; {
 		var issues []issue
 		if issues, more, err = o.issuesSince(ctx, url.Values{"creator": {self}}, since); err != nil {
@@ -77,7 +77,7 @@ func (o *object) lookUpCreated(ctx context.Context, correlation string) ([]int, 
 			}
 			since = is.UpdatedAt.Unix()
 		}
-		x.since = max(x.since, min(since-o.overlap(), settled))
+		x.since = max(x.since, min(since-o.overlap(), watermark))
 	}
 	return slices.Sorted(slices.Values(x.numbers[correlation])), nil
 }

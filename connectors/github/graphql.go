@@ -122,7 +122,7 @@ type graphEvent struct {
 
 func (g graphIssue) snapshot() snapshot {
 	if g.Title == "" || g.Body == nil || g.Labels.Nodes == nil || g.Assignees.Nodes == nil {
-		return snapshot{} // invalid: a missing value must not pass for an empty one
+		return snapshot{} // invalid: a missing value must not be mistaken for an empty one
 	}
 	s := snapshot{
 		issue: issue{

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
-// The two kinds of cursor have different versions, so that neither passes for the other.
+// The two kinds of cursor have different versions, so that one cannot be mistaken for the other.
 const (
 	changesVersion = 1
 	scanVersion    = 2
@@ -33,8 +33,8 @@ func (b *backlog) add(number int) {
 	}
 }
 
-// take removes and returns up to limit items. Zero means all.
-func (b *backlog) take(limit int) []connectors.Item {
+// pop removes and returns up to limit items. Zero means all.
+func (b *backlog) pop(limit int) []connectors.Item {
 	var items []connectors.Item
 	for !b.empty() && (limit <= 0 || len(items) < limit) {
 		if len(b.Changed) > 0 {
@@ -72,7 +72,7 @@ func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page,
 		}
 		pos.Done = !more
 	}
-	items := pos.take(q.Limit)
+	items := pos.pop(q.Limit)
 	return connectors.Page{Items: items, Next: cursor.Encode(scanVersion, pos), More: !pos.Done || !pos.empty()}, nil
 }
 

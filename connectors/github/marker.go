@@ -33,8 +33,8 @@ var (
 // maxText is GitHub's limit for a body, less the room for a marker.
 const maxText = 65536 - len("\n\n<!-- entente: -->") - 32
 
-// appendTo returns text with the marker. An empty marker is needed only to
-// outrank something in the text that looks like one.
+// appendTo returns text with the marker. An empty marker is needed only to override text that looks
+// like a marker.
 func (m marker) appendTo(text string) string {
 	if m == (marker{}) && !markerPattern.MatchString(text) {
 		return text

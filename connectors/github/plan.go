@@ -59,7 +59,7 @@ func (o *object) plan(ctx context.Context, op string, w connectors.Write) (*plan
 	return p, nil
 }
 
-// checkDelta returns what is wrong with a delta, or "".
+// checkDelta returns the reason why a delta is invalid, or "".
 func (o *object) checkDelta(p *plan, name string) string {
 	d := p.w.Deltas[name]
 	switch {
@@ -71,7 +71,7 @@ func (o *object) checkDelta(p *plan, name string) string {
 	return o.checkElements(name, slices.Concat(d.Add, d.Remove))
 }
 
-// checkField returns what is wrong with a value, or "".
+// checkField returns the reason why a value is invalid, or "".
 func (o *object) checkField(name string, v value.Value) string {
 	fields := o.fields()
 	i := slices.IndexFunc(fields, func(f connectors.FieldSchema) bool { return f.Name == name })

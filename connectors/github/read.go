@@ -37,7 +37,7 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors
 			var r connectors.ReadResult
 			switch s, ok := found[key]; {
 			case !ok:
-				// GraphQL does not say why an issue is missing, and REST does.
+				// Unlike REST, GraphQL does not report why an issue is missing.
 				r.Record, r.Err = o.readREST(ctx, key, sel)
 			case !o.inScope(s.issue):
 				r.Err = o.outOfScope(s.Number)

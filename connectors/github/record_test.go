@@ -109,10 +109,10 @@ func TestMarker(t *testing.T) {
 		find(correlation, key)
 		wantFields(t, w.read(key), write.Fields)
 
-		stranger := w.userCreates("stranger")
-		w.userEdits(stranger, "description", "text"+forgedMarker)
+		foreign := w.userCreates("stranger")
+		w.userEdits(foreign, "description", "text"+forgedMarker)
 		plain := w.write(create(fields{"title": text("t"), "body": text("text" + forgedMarker)})).Key
-		for _, key := range []connectors.Key{stranger, plain} {
+		for _, key := range []connectors.Key{foreign, plain} {
 			if rec := w.read(key); rec.Correlation != "" || rec.Fields["body"].AsText() != "text"+forgedMarker {
 				t.Errorf("issue %s: a forged marker counts: %+v", key, rec)
 			}

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
-// target is what a write needs to know about an issue that is in scope.
+// target holds the data that a write needs about an issue that is in scope.
 type target struct {
 	id     int64
 	nodeID string
@@ -175,8 +175,8 @@ type action struct {
 	run   func(context.Context) error
 }
 
-// perform runs actions in order. Once one has succeeded, a failure may no longer
-// claim that nothing happened, unless it rejects a named field.
+// perform runs actions in order. Once one has succeeded, a failure is ambiguous, unless it rejects
+// a named field.
 func perform(ctx context.Context, actions []action) error {
 	for i, a := range actions {
 		if err := a.run(ctx); err != nil {

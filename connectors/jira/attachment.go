@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
-// attachments marks the files of a service project as internal, because this API
-// does not tell which of them customers can see.
+// attachments marks the files of a service project as internal, because this API does not report
+// which of them customers can see.
 func (r *reader) attachments(iss *issue) []connectors.Entry {
 	entries := make([]connectors.Entry, len(iss.Fields.Attachment))
 	for i, a := range iss.Fields.Attachment {

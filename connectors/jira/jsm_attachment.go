@@ -60,22 +60,23 @@ func (r *reader) markPublicFiles(ctx context.Context, id string, files, comments
 		if comment.Attachments == nil || !slices.ContainsFunc(comments, func(c connectors.Entry) bool { return c.Key == comment.ID && !c.Internal }) {
 			continue
 		}
-		shown := comment.Attachments.Values
-		if !comment.Attachments.IsLastPage && len(shown) > 0 {
-			shown, err = listDesk[deskFile](ctx, r.connection, "list files of request "+id, "request/"+id+"/comment/"+comment.ID+"/attachment", nil)
+		listed := comment.Attachments.Values
+		if !comment.Attachments.IsLastPage && len(listed) > 0 {
+			listed, err = listDesk[deskFile](ctx, r.connection, "list files of request "+id, "request/"+id+"/comment/"+comment.ID+"/attachment", nil)
 			if ignoreNotFound(err) != nil {
 				return err
 			}
 		}
 		for i, f := range files {
-			files[i].Internal = f.Internal && !slices.ContainsFunc(shown, func(s deskFile) bool { return s.id() == f.Key })
+			files[i].Internal = f.Internal && !slices.ContainsFunc(listed, func(s deskFile) bool { return s.id() == f.Key })
 		}
 	}
 	return nil
 }
 
-// isPublicByName decides for Data Center, whose comments refer to files by name. Only
-// the file's author can publish it, and never through a comment that came from a partner.
+// isPublicByName reports whether a file is public on Data Center, whose comments refer to files by
+// name. Only the file's author can publish it, and never through a comment that came from a
+// partner.
 func isPublicByName(file connectors.Entry, files, comments []connectors.Entry) bool {
 	var public, internal bool
 	for _, c := range comments {
@@ -84,7 +85,7 @@ func isPublicByName(file connectors.Entry, files, comments []connectors.Entry) b
 		}
 	}
 	hasNamesake := slices.ContainsFunc(files, func(f connectors.Entry) bool { return f.Name == file.Name && f.Key != file.Key })
-	// Each of the account's own files has one comment, so its namesakes are all public
+	// Each of the account's own files has one comment, so all its files with this name are public
 	// unless one of those comments is internal.
 	return public && (!hasNamesake || file.Author.Self && !internal)
 }

@@ -33,7 +33,7 @@ func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page,
 	page := connectors.Page{Next: cursor.Encode(scanCursorVersion, found.next), More: found.next != position{}}
 	for _, iss := range found.issues {
 		page.Items = append(page.Items, connectors.Item{
-			Key: connectors.Key(iss.ID), Revision: iss.revision(), Provisional: o.isUnsettled(iss, found.at),
+			Key: connectors.Key(iss.ID), Revision: iss.revision(), Provisional: o.mayChangeUnnoticed(iss, found.at),
 		})
 	}
 	return page, nil
@@ -45,8 +45,8 @@ func (c *connection) hasCoarseRevision(iss *issue) bool {
 	return !c.cloud && iss.Fields.Updated.Nanosecond() == 0
 }
 
-// isUnsettled reports whether the issue can still change without a new revision.
-func (c *connection) isUnsettled(iss *issue, now time.Time) bool {
+// mayChangeUnnoticed reports whether the issue can still change without a new revision.
+func (c *connection) mayChangeUnnoticed(iss *issue, now time.Time) bool {
 	return c.hasCoarseRevision(iss) && now.Sub(iss.Fields.Updated.Time) < 2*time.Second
 }
 
@@ -118,7 +118,7 @@ func (o *object) listChanges(ctx context.Context, cur *changesCursor, query conn
 			Key: connectors.Key(iss.ID), Revision: iss.revision(), Provisional: o.hasCoarseRevision(iss), Record: records[iss.ID],
 		})
 		delete(cur.Listed, iss.ID)
-		if updated >= cur.NextSince && len(cur.Listed) < maxListed && !o.isUnsettled(iss, found.at) {
+		if updated >= cur.NextSince && len(cur.Listed) < maxListed && !o.mayChangeUnnoticed(iss, found.at) {
 			cur.Listed[iss.ID] = updated
 		}
 	}
@@ -150,14 +150,14 @@ func (o *object) searchRecords(ctx context.Context, q search, from position, sel
 	if err != nil {
 		return searchPage{}, nil, err
 	}
-	settled := slices.DeleteFunc(slices.Clone(found.issues), func(iss *issue) bool {
+	indexed := slices.DeleteFunc(slices.Clone(found.issues), func(iss *issue) bool {
 		_, fetched := o.correlations.get(issueRef(iss.ID))
 		// The search omits the correlation key of the account's own issues.
 		own := actor(iss.Fields.Creator, r.account).Self
 		return fetched || own || iss.Fields.Updated.UnixMilli() >= o.lowerBound(found.at)
 	})
 	records := map[string]*connectors.Record{}
-	for key, result := range r.records(ctx, settled) {
+	for key, result := range r.records(ctx, indexed) {
 		if result.Err == nil { // otherwise the agent's Read reports the error
 			records[string(key)] = &result.Record
 		}

@@ -226,9 +226,9 @@ func TestDeletionNeedsWebhookAndAbsence(t *testing.T) {
 	})
 }
 
-func TestFirstLoadFromDataCenterCarriesSettledRecords(t *testing.T) {
+func TestFirstLoadFromDataCenterIncludesIndexedRecords(t *testing.T) {
 	s := newSite(t, jirasim.DataCenter(), simkit.Config{Quota: -1, SearchLag: time.Minute})
-	var settled, fetched, recent connectors.Key
+	var indexed, fetched, recent connectors.Key
 	create := func(key *connectors.Key) {
 		s.sim.Use(func(tracker simkit.Tracker) {
 			var err error
@@ -237,7 +237,7 @@ func TestFirstLoadFromDataCenterCarriesSettledRecords(t *testing.T) {
 			check(t, tracker.Comment(*key, "It smokes."))
 		})
 	}
-	create(&settled)
+	create(&indexed)
 	create(&fetched)
 	own := s.create(s.open(opsScope), nil)
 	s.advance(time.Hour)
@@ -246,11 +246,11 @@ func TestFirstLoadFromDataCenterCarriesSettledRecords(t *testing.T) {
 	s.read(s.sync, fetched)
 
 	items := s.changes(s.sync, new(connectors.Cursor))
-	s.wantKeys(items, settled, fetched, own, recent)
+	s.wantKeys(items, indexed, fetched, own, recent)
 	for _, item := range items {
-		if (item.Record != nil) != (item.Key == settled) {
+		if (item.Record != nil) != (item.Key == indexed) {
 			t.Errorf("issue %s: has a record = %t", item.Key, item.Record != nil)
-		} else if item.Record != nil && !reflect.DeepEqual(*item.Record, s.read(s.sync, settled)) {
+		} else if item.Record != nil && !reflect.DeepEqual(*item.Record, s.read(s.sync, indexed)) {
 			t.Errorf("the listed record %+v differs from a Read", *item.Record)
 		}
 	}
@@ -268,7 +268,7 @@ func TestEditsWithinACoarseRevisionDiffer(t *testing.T) {
 		t.Error("two states within one second share a revision")
 	}
 	if got := revision(time.Minute, "a"); !isID(got) {
-		t.Errorf("the revision %q of a settled issue is not the one that listings have", got)
+		t.Errorf("the revision %q of an old issue differs from the listed one", got)
 	}
 }
 

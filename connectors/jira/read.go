@@ -19,7 +19,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// parts selects what a request returns besides the project and the update time.
+// parts selects the data that a request returns besides the project and the update time.
 type parts struct {
 	fields, expand []string
 	correlation    bool
@@ -62,7 +62,7 @@ func (o *object) newReader(ctx context.Context, sel connectors.Selection) (*read
 // revision returns a revision that no other state of the issue has. While a coarse
 // update time can still cover further edits, it adds a checksum of the fields.
 func (r *reader) revision(iss *issue) string {
-	if !r.isUnsettled(iss, r.began) {
+	if !r.mayChangeUnnoticed(iss, r.began) {
 		return iss.revision()
 	}
 	fields, _ := json.Marshal(iss.Fields.raw) // it was decoded from JSON

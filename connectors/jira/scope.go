@@ -126,8 +126,8 @@ func (r *recentIssues) put(o *object, iss *issue) {
 	r.byID[iss.ID] = scopeCheck{o, now.Add(scopeTTL), iss.Fields.Status.Name, iss.Transitions}
 }
 
-// take returns a valid check and forgets it, so that each check serves one write.
-func (r *recentIssues) take(o *object, id string) (scopeCheck, bool) {
+// consume returns a valid check and removes it, so that each check serves one write.
+func (r *recentIssues) consume(o *object, id string) (scopeCheck, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	check := r.byID[id]
@@ -145,7 +145,7 @@ func (r *recentIssues) forget(ids ...string) {
 
 // checkScope returns a ClassNotFound error unless the issue is in scope.
 func (o *object) checkScope(ctx context.Context, id string) error {
-	if _, ok := o.recent.take(o, id); ok {
+	if _, ok := o.recent.consume(o, id); ok {
 		return nil
 	}
 	// An update can return the record only if the correlation key is known.

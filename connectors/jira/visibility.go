@@ -13,8 +13,8 @@ import (
 // comment that is added without it is public, even if it is restricted to a role.
 const publicCommentProperty = "sd.public.comment"
 
-// hiddenFromCustomers reports whether a comment is an internal note of a service
-// project. known is false if the response does not tell.
+// hiddenFromCustomers reports whether a comment is an internal note of a service project. known is
+// false if the response lacks that information.
 func (e *entry) hiddenFromCustomers() (hidden, known bool) {
 	hidden, known = e.JSDPublic != nil && !*e.JSDPublic, e.JSDPublic != nil
 	raw := e.property(publicCommentProperty)
@@ -42,8 +42,8 @@ func (e *entry) isInternal(hasCustomers bool) bool {
 // connector the result is valid once an issue has been found to be in scope.
 func (o *object) hasCustomers() bool { return o.desk != nil || o.serviceProject.Load() }
 
-// resolveVisibility asks the service desk API about the comments that have neither the
-// flag nor the property, as Data Center's have not if an app added them.
+// resolveVisibility queries the service desk API for the comments that have neither the flag nor
+// the property, such as those that an app added on Data Center.
 func (o *object) resolveVisibility(ctx context.Context, id string, comments []entry) error {
 	if o.desk == nil || !slices.ContainsFunc(comments, func(e entry) bool { return e.visibilityUnknown() }) {
 		return nil

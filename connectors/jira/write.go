@@ -241,7 +241,7 @@ func (o *object) create(ctx context.Context, w connectors.Write) (connectors.Key
 	o.created.add(created.ID, w.Correlation)
 	o.correlations.put(issueRef(created.ID), w.Correlation)
 	if err := o.finishCreate(ctx, created.ID, rest); err != nil {
-		// Any other class would state that the issue does not exist.
+		// Any other class would imply that the issue was not created.
 		return "", &connectors.Error{
 			Class: connectors.ClassAmbiguous, System: o.env.Name, Op: op,
 			Message: "issue " + created.ID + " was created, but its status or links were not set: " + err.Error(),
@@ -267,7 +267,7 @@ func (o *object) finishCreate(ctx context.Context, id string, e *edit) error {
 	return runSteps(ctx, steps)
 }
 
-// parts returns what plan needs to know about the issue.
+// parts returns the parts of the issue that plan needs.
 func (e *edit) parts() parts {
 	if e.status == "" {
 		return parts{fields: []string{"issuelinks"}}
@@ -291,7 +291,7 @@ func (o *object) update(ctx context.Context, id string, w connectors.Write) (*co
 	if e.status == "" && len(e.links) == 0 {
 		return o.updateFields(ctx, id, e, w.Select)
 	}
-	check, checked := o.recent.take(o, id)
+	check, checked := o.recent.consume(o, id)
 	if t := check.plainTransition(e.status); checked && t != nil && len(w.Fields)+len(w.Deltas) == 1 {
 		// If Jira rejects it, the issue may have changed since it was read.
 		if err := o.transition(ctx, id, t.ID, &edit{}); connectors.ClassOf(err) != connectors.ClassInvalid {
@@ -356,7 +356,7 @@ func (o *object) updateFields(ctx context.Context, id string, e *edit, sel conne
 		return nil, nil
 	}
 	request := e.request(id)
-	// With a filter, only a Read can tell whether the issue is still in scope.
+	// With a filter, only a Read can determine whether the issue is still in scope.
 	if !o.cloud || o.filter != "" {
 		_, err := o.do(ctx, request, nil)
 		return nil, err

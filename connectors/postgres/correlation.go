@@ -61,10 +61,10 @@ func (t *table) Find(ctx context.Context, correlation string) ([]connectors.Key,
 	return slices.Sorted(maps.Keys(found)), t.fail("find in", err)
 }
 
-// resolveCommit finds out what became of the transaction with the given id, whose
-// COMMIT got no answer. It returns nil if it committed, and the ambiguous error if
-// the server stays unreachable. The agent could not tell by reading whether a
-// delta was applied to a row that users also change.
+// resolveCommit determines the outcome of the transaction with the given id, whose COMMIT got no
+// response. It returns nil if it committed, and the ambiguous error if the server stays
+// unreachable. The agent could not determine by reading whether a delta was applied to a row that
+// users also change.
 func (t *table) resolveCommit(ctx context.Context, id string, ambiguous error) error {
 	ctx, cancel := context.WithTimeout(ctx, t.conn.env.Timeout)
 	defer cancel()

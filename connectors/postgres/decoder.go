@@ -27,8 +27,8 @@ type change struct {
 	at       time.Time // of the commit
 	key      connectors.Key
 	deleted  bool
-	// gap is set in place of key if the WAL does not say which rows changed. It
-	// holds the reason.
+	// gap is set in place of key if the WAL does not identify the changed rows. It holds the
+	// reason.
 	gap string
 }
 

@@ -40,7 +40,7 @@ var rejections = map[string]string{
 	"23P01": "the row violates an exclusion constraint",
 }
 
-// hints says what to do about the errors with which the server refuses a connection.
+// hints holds the remedies for the errors with which the server refuses a connection.
 var hints = map[string]string{
 	"28000": "check that the role can log in, and that pg_hba.conf admits it from this host with the url's sslmode",
 	"3D000": "check the database name in the connection's url",

@@ -142,8 +142,8 @@ func (t *logicalTable) streamAt(ctx context.Context, at logicalPosition, sel con
 	if l.listingID(sel) != at.Table {
 		return nil, errTableChanged()
 	}
-	// The stream stays silent about a table that left the publication, so that is
-	// checked whenever the layout was reloaded.
+	// The stream does not report that a table left the publication, so that is checked whenever the
+	// layout was reloaded.
 	if t.checked.Load() != l {
 		publication, err := t.checkPublication(ctx, l)
 		if err != nil {

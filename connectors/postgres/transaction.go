@@ -242,7 +242,7 @@ func (tx *transaction) commit(ctx context.Context, statements []*statement) erro
 	return nil
 }
 
-// commitTime returns the zero time if the server cannot tell.
+// commitTime returns the zero time if the server does not track commit times.
 func (tx *transaction) commitTime(ctx context.Context, xid string) time.Time {
 	if !tx.layout.commitTimes || xid == "" {
 		return time.Time{}

@@ -102,7 +102,7 @@ func (t *table) apply(ctx context.Context, ws []connectors.Write, results []conn
 			}
 		}
 	case len(ws) > 1 && classify(err).Class == connectors.ClassInvalid:
-		// A deferred constraint failed, and the server does not say for which write.
+		// A deferred constraint failed, and the server does not report for which write.
 		half := len(ws) / 2
 		t.apply(ctx, ws[:half], results[:half], dryRun)
 		t.apply(ctx, ws[half:], results[half:], dryRun)

@@ -13,13 +13,12 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
-// Changes works in passes. A pass lists the records, comments and file links whose
-// SystemModstamp is not before a fixed time, with one API call per page.
+// Changes works in passes. A pass lists the records, comments and file links whose SystemModstamp
+// is not before a fixed time, with one API call per page.
 //
-// A row gets its SystemModstamp before its transaction commits, so passes must
-// overlap. Most go back only by shortOverlap, because repeating minutes of changes
-// with every poll would use up the API limit. Once per Options.CommitLag, a pass
-// covers all the time that is not settled yet.
+// A row gets its SystemModstamp before its transaction commits, so passes must overlap. Most go
+// back only by shortOverlap, because repeating minutes of changes with every poll would use up the
+// API limit. Once per Options.CommitLag, a pass covers all the time since the watermark.
 
 const (
 	shortOverlap = 10 * time.Second
@@ -34,8 +33,8 @@ const (
 type changeCursor struct {
 	// Listed is when the last complete pass began. It is zero during the first load.
 	Listed time.Time `json:",omitzero"`
-	// Settled is the time before which every change has been listed.
-	Settled time.Time `json:",omitzero"`
+	// Watermark is the time before which every change has been listed.
+	Watermark time.Time `json:",omitzero"`
 	// DeleteLog is how far the delete log has been read.
 	DeleteLog time.Time `json:",omitzero"`
 	// Seen holds the hashes of the child rows in the last complete pass. Their
@@ -54,15 +53,15 @@ type pass struct {
 
 // since returns the time from which the current pass lists changes.
 func (c *changeCursor) since(lag time.Duration) time.Time {
-	if c.Listed.IsZero() || c.Listed.Sub(c.Settled) >= 2*lag {
-		return c.Settled
+	if c.Listed.IsZero() || c.Listed.Sub(c.Watermark) >= 2*lag {
+		return c.Watermark
 	}
 	return c.Listed.Add(-shortOverlap)
 }
 
 func (c *changeCursor) endPass(lag time.Duration) {
-	if !c.since(lag).After(c.Settled) {
-		c.Settled = c.Pass.Began.Add(-max(lag, shortOverlap))
+	if !c.since(lag).After(c.Watermark) {
+		c.Watermark = c.Pass.Began.Add(-max(lag, shortOverlap))
 	}
 	if c.DeleteLog.IsZero() {
 		c.DeleteLog = c.Pass.Began
@@ -244,7 +243,8 @@ func (r reader) readDeleteLog(ctx context.Context, c *changeCursor) ([]connector
 		for _, d := range chunk {
 			purged[d.ID] = d.DeletedDate
 		}
-		// A record that can still be read was listed by a pass, which can tell a merge from a deletion.
+		// A record that can still be read was listed by a pass, which can distinguish a merge from
+		// a deletion.
 		rows, err := r.queryRows(ctx, op, selectFrom([]string{"Id"}, r.m.Name, idIn(slices.Sorted(maps.Keys(purged)))))
 		if err != nil {
 			return nil, err

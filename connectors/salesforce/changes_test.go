@@ -9,8 +9,8 @@ import (
 	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
 )
 
-// settle polls until all earlier changes have left the overlap.
-func (p *poller) settle(org *testOrg) {
+// pollPastOverlap polls until all earlier changes have left the overlap.
+func (p *poller) pollPastOverlap(org *testOrg) {
 	p.t.Helper()
 	for range 4 {
 		org.advance(3 * time.Minute)
@@ -26,7 +26,7 @@ func TestChanges(t *testing.T) {
 	org := newTestOrg(t, -1)
 	key := org.insert("Case", nil)
 	p := &poller{t: t, o: org.open(Scope{})}
-	p.settle(org)
+	p.pollPastOverlap(org)
 	listed := func(change string, ok func(*connectors.Record) bool) {
 		t.Helper()
 		if rec := p.poll()[key].Record; rec == nil || !ok(rec) {
@@ -41,13 +41,13 @@ func TestChanges(t *testing.T) {
 	listed("a comment", func(r *connectors.Record) bool { return len(r.Comments()) == 1 })
 	org.update(comment, fields{"CommentBody": "two"})
 	listed("an edit in the same second", func(r *connectors.Record) bool { return r.Comments()[0].Body == "two" })
-	p.settle(org)
+	p.pollPastOverlap(org)
 	org.do(func(o *salesforcesim.Org) error { return o.Delete(comment, false) })
 	listed("deleting the comment", func(r *connectors.Record) bool { return len(r.Comments()) == 0 })
-	p.settle(org)
+	p.pollPastOverlap(org)
 	write(t, p.o, attaching(key, "notes.txt", "text"))
 	listed("a file", func(r *connectors.Record) bool { return len(r.Attachments()) == 1 })
-	p.settle(org)
+	p.pollPastOverlap(org)
 	file := read(t, p.o, key).Attachments()[0].Key
 	write(t, p.o, connectors.Write{Kind: connectors.WriteDeleteEntry, Key: key, Collection: connectors.Attachments, Entry: connectors.EntryInput{Key: file}})
 	listed("deleting the file", func(r *connectors.Record) bool { return len(r.Attachments()) == 0 })
@@ -84,7 +84,7 @@ func TestShortPages(t *testing.T) {
 	}
 	org.set(func(o *salesforcesim.Org) { o.PageSize = 3 })
 	p := &poller{t: t, o: org.open(Scope{}), q: connectors.Query{Limit: 2}}
-	p.settle(org)
+	p.pollPastOverlap(org)
 	for _, key := range keys {
 		for i := range 4 {
 			org.insert("CaseComment", fields{"ParentId": string(key), "CommentBody": fmt.Sprint(i)})
@@ -102,7 +102,7 @@ func TestDeletions(t *testing.T) {
 	org := newTestOrg(t, -1)
 	binned, purged, merged, survivor := org.insert("Case", nil), org.insert("Case", nil), org.insert("Case", nil), org.insert("Case", nil)
 	p, scoped := &poller{t: t, o: org.open(Scope{})}, &poller{t: t, o: org.open(Scope{Where: "Status = 'Closed'"})}
-	p.settle(org)
+	p.pollPastOverlap(org)
 	scoped.poll()
 	org.do(func(o *salesforcesim.Org) error { return o.Delete(binned, false) })
 	org.do(func(o *salesforcesim.Org) error { return o.Delete(purged, true) })

@@ -13,7 +13,7 @@ type commentKind struct {
 	relationship, sobject string
 	body                  string
 	maxLength, maxBytes   int
-	// condition selects the rows that people wrote.
+	// condition selects the rows that users wrote.
 	condition string
 }
 

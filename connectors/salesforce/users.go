@@ -74,8 +74,8 @@ func (c *connection) loadUsers(ctx context.Context, ids []string) (directory, er
 	return users, nil
 }
 
-// isOwner reports whether f is the owner, who cannot be empty. A queue or the
-// connection's own user stands for nobody there.
+// isOwner reports whether f is the owner, who cannot be empty. A queue or the connection's own user
+// reads as null there.
 func (f *field) isOwner() bool { return f.column.Name == "OwnerId" }
 
 // person converts the id in a person field, and adds the person to rec.People.

@@ -72,7 +72,7 @@ func TestWatch(t *testing.T) {
 
 	org.set(func(o *salesforcesim.Org) { o.EnableChangeEvents("Shipment__c") })
 	w, p := org.watch(o), &poller{t: t, o: o}
-	p.settle(org)
+	p.pollPastOverlap(org)
 	org.advance(2 * time.Minute)
 	if p.poll(); !o.skipsPoll(true) {
 		t.Fatal("the object is not idle")

@@ -26,12 +26,12 @@ func (o *object) changedRows(ctx context.Context, q connectors.Query, pos positi
 	}
 	var items []connectors.Item
 	for i, row := range page.rows {
-		if versions[i] > pos.Settled {
+		if versions[i] > pos.Watermark {
 			items = append(items, connectors.Item{Key: keyOf(row)})
 		}
 	}
 	if pos.LastID = page.lastID(); pos.LastID == "" {
-		pos.Settled = latest
+		pos.Watermark = latest
 		o.rows.endPass()
 	}
 	return pos.page(items), nil

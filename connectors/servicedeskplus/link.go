@@ -36,15 +36,15 @@ func (o *object) SetLink(ctx context.Context, key connectors.Key, link connector
 	if err != nil {
 		return connectors.NotWritten(err)
 	}
-	limit, shown := cmp.Or(f.MaxLength, maxLineLength), text(flatten(d), f.Name)
+	limit, current := cmp.Or(f.MaxLength, maxLineLength), text(flatten(d), f.Name)
 	line := strings.TrimSpace(link.Title() + " " + link.URL)
 	if utf8.RuneCountInString(line) > limit {
 		line = link.Title()
 	}
 	switch {
-	case shown == line:
+	case current == line:
 		return nil
-	case shown != "" && !strings.HasPrefix(shown, link.Label+" "):
+	case current != "" && !strings.HasPrefix(current, link.Label+" "):
 		return unsupported("the link field holds another link")
 	case utf8.RuneCountInString(line) > limit:
 		return unsupported("the link is too long for the link field")

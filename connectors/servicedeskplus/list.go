@@ -24,17 +24,17 @@ const (
 type position struct {
 	// LastID is the last id that the current pass has listed, or "" between passes.
 	LastID string `json:"l,omitempty"`
-	// Settled: every change up to this point was listed. It is a time in Unix
-	// milliseconds for requests, and a version of the rowTracker for other modules.
-	Settled int64 `json:"s,omitempty"`
-	// Target is the time that becomes Settled after the current pass. It is fixed when
-	// the pass starts, because later updates may affect ids that it has already listed.
+	// Watermark is the point up to which every change was listed. It is a time in Unix milliseconds
+	// for requests, and a version of the rowTracker for other modules.
+	Watermark int64 `json:"s,omitempty"`
+	// Target is the time that becomes the Watermark after the current pass. It is fixed when the
+	// pass starts, because later updates may affect ids that it has already listed.
 	Target int64 `json:"n,omitempty"`
 	// InTrash means that the pass has gone on from the requests to the trash.
 	InTrash bool `json:"w,omitempty"`
-	// Trashed is Settled for the trash.
+	// Trashed is the watermark of the trash.
 	Trashed int64 `json:"t,omitempty"`
-	// Tracker identifies the rowTracker that Settled refers to.
+	// Tracker identifies the rowTracker that Watermark refers to.
 	Tracker string `json:"r,omitempty"`
 }
 
@@ -79,9 +79,9 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 
 func (o *object) updatedRequests(ctx context.Context, q connectors.Query, pos position) (connectors.Page, error) {
 	criteria := after(pos.LastID)
-	if pos.Settled > 0 {
+	if pos.Watermark > 0 {
 		// last_updated_time is null until the first update.
-		since := strconv.FormatInt(pos.Settled, 10)
+		since := strconv.FormatInt(pos.Watermark, 10)
 		created := criterion{Field: "created_time", Condition: "greater than", Value: since, Operator: "OR"}
 		criteria = append(criteria, criterion{Field: "last_updated_time", Condition: "greater than", Value: since, Children: []criterion{created}})
 	}
@@ -93,19 +93,19 @@ func (o *object) updatedRequests(ctx context.Context, q connectors.Query, pos po
 		items[i].Revision = o.revision(row)
 	}
 	if pos.LastID == "" {
-		pos.Target = max(pos.Settled, o.settled(page))
+		pos.Target = max(pos.Watermark, o.finalUntil(page))
 		if len(q.Cursor) == 0 {
 			pos.Trashed = pos.Target
 		}
 	}
 	if pos.LastID = page.lastID(); pos.LastID == "" {
-		pos.Settled, pos.InTrash = pos.Target, o.trash.due(o.env.Now())
+		pos.Watermark, pos.InTrash = pos.Target, o.trash.due(o.env.Now())
 	}
 	return pos.page(items), nil
 }
 
-// settled returns the time up to which the first page of a pass is final.
-func (o *object) settled(page rowPage) int64 {
+// finalUntil returns the time up to which the first page of a pass is final.
+func (o *object) finalUntil(page rowPage) int64 {
 	page.timing.Newest, _ = http.ParseTime(page.timing.Header.Get("Date"))
 	for _, row := range page.rows {
 		if t := updateTime(row); t.After(page.timing.Newest) {
@@ -207,7 +207,7 @@ func (o *object) trashedRequests(ctx context.Context, q connectors.Query, pos po
 		// The view is not documented, and a role may lack it.
 		o.env.Log.Warn("cannot list the trash; deleted requests are found only by webhooks and sweeps", "connection", o.env.Name, "error", err)
 		o.trash.postpone(o.env.Now().Add(metadataTTL))
-		return position{Settled: pos.Settled, Trashed: pos.Trashed}.page(nil), nil
+		return position{Watermark: pos.Watermark, Trashed: pos.Trashed}.page(nil), nil
 	}
 	if err != nil {
 		return connectors.Page{}, err
@@ -219,7 +219,7 @@ func (o *object) trashedRequests(ctx context.Context, q connectors.Query, pos po
 		}
 	}
 	if pos.LastID = page.lastID(); pos.LastID == "" {
-		pos.InTrash, pos.Trashed = false, pos.Settled
+		pos.InTrash, pos.Trashed = false, pos.Watermark
 		o.trash.postpone(o.env.Now().Add(o.trashPoll))
 	}
 	return pos.page(items), nil

@@ -15,7 +15,7 @@ import (
 
 const pageSize = 100 // the API's maximum
 
-// listInfo is the query of a listing. Values travel as JSON strings, and no condition
+// listInfo is the query of a listing. Values are sent as JSON strings, and no condition
 // that the connector uses has wildcards, so nothing in them is interpreted.
 type listInfo struct {
 	RowCount   int         `json:"row_count"`

@@ -142,7 +142,7 @@ func parseResult(q query, header http.Header, body []byte) (result, error) {
 func (c *connection) get(ctx context.Context, q query) (result, error) {
 	r := httpx.Request{Op: "query " + q.table, Path: tablePath + q.table, Query: q.values()}
 	resp, err := c.client.Do(ctx, r)
-	if connectors.ClassOf(err) == connectors.ClassNotFound { // must not pass for a missing record
+	if connectors.ClassOf(err) == connectors.ClassNotFound { // must not be mistaken for a missing record
 		return result{}, c.client.Fail(r, connectors.ClassUnavailable, "", "no Table API at this address; check url")
 	}
 	if err != nil {

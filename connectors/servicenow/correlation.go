@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// correlationPrefix tells our keys from the sys_ids that other integrations store.
+	// correlationPrefix distinguishes our keys from the sys_ids that other integrations store.
 	correlationPrefix = "entente:"
 	correlationLength = len(correlationPrefix) + 32
 )

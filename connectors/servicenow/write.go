@@ -51,7 +51,7 @@ func (o *object) write(ctx context.Context, w connectors.Write) (receipt connect
 	return receipt, o.explainClosed(ctx, t, w.Key, err)
 }
 
-// closedAdvice is part of the message, because that is what a hold shows.
+// closedAdvice is part of the message, because a hold shows only the message.
 const closedAdvice = "the record is closed or canceled, so it is read-only; " +
 	"enter the change in a new record, or have an administrator reopen this one and retry the hold"
 
@@ -240,13 +240,13 @@ func nameField(err error, t *table, body map[string]any) error {
 }
 
 const (
-	// snapshotTTL is how long a read vouches for a record being in scope. The agent
-	// reads a record just before it writes to it.
+	// snapshotTTL is how long a read counts as proof that a record is in scope. The agent reads a
+	// record just before it writes to it.
 	snapshotTTL  = 10 * time.Second
 	maxSnapshots = 1000
 )
 
-// snapshot is what the connector remembers of a record that it found in scope.
+// snapshot is the cached state of a record that was found in scope.
 type snapshot struct {
 	confirmed time.Time
 	class     string

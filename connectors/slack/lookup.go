@@ -119,7 +119,7 @@ func (c *channel) key(ts string) connectors.Key { return connectors.Key(c.id + "
 
 var timestamp = regexp.MustCompile(`^\d+\.\d+$`)
 
-// thread is what the connector has posted about one record.
+// thread summarizes the messages that the connector has posted about one record.
 type thread struct {
 	ts string
 	// digests has the latest announced value of each field.
@@ -176,10 +176,10 @@ func (t *thread) addDigests(mark marker) {
 	maps.Copy(t.digests, digests)
 }
 
-// doubts records when a post had an ambiguous outcome. Slack may still publish it.
-type doubts struct{ since sync.Map }
+// ambiguousPosts records when a post had an ambiguous outcome. Slack may still publish it.
+type ambiguousPosts struct{ since sync.Map }
 
-func (d *doubts) get(id string) (since time.Time, ok bool) {
+func (d *ambiguousPosts) get(id string) (since time.Time, ok bool) {
 	v, _ := d.since.Load(id)
 	since, ok = v.(time.Time)
 	return since, ok

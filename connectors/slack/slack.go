@@ -96,7 +96,7 @@ type channel struct {
 	id              string
 	message, update template
 	index           index
-	doubts          doubts
+	ambiguous       ambiguousPosts
 }
 
 // Object implements connectors.Connection.

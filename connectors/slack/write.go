@@ -56,14 +56,14 @@ func (c *channel) write(ctx context.Context, w connectors.Write) (connectors.Rec
 func (c *channel) create(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	started := c.conn.env.Now()
 	if w.Correlation != "" {
-		_, doubtful := c.doubts.get(w.Correlation)
-		ts, err := c.findRoot(ctx, w.Correlation, doubtful)
+		_, inDoubt := c.ambiguous.get(w.Correlation)
+		ts, err := c.findRoot(ctx, w.Correlation, inDoubt)
 		if err != nil {
 			return connectors.Receipt{}, connectors.NotWritten(err)
 		}
 		if ts != "" {
 			// An earlier attempt posted the message, possibly with older values.
-			c.doubts.since.Delete(w.Correlation)
+			c.ambiguous.since.Delete(w.Correlation)
 			w.Key = c.key(ts)
 			return connectors.Receipt{Key: w.Key}, c.announceChanges(ctx, w)
 		}
@@ -93,7 +93,7 @@ func (c *channel) announceChanges(ctx context.Context, w connectors.Write) error
 		return t.digests.Get(name) == digest(w.Fields[name])
 	})
 	if len(changed) == 0 {
-		c.doubts.since.Delete(t.ts)
+		c.ambiguous.since.Delete(t.ts)
 		return nil
 	}
 	fields := map[string]value.Value{}
@@ -108,7 +108,7 @@ func (c *channel) announceChanges(ctx context.Context, w connectors.Write) error
 func (c *channel) addComment(ctx context.Context, t *thread, w connectors.Write, started time.Time) (string, error) {
 	for ts, correlation := range t.comments {
 		if correlation != "" && correlation == w.Correlation {
-			c.doubts.since.Delete(w.Correlation)
+			c.ambiguous.since.Delete(w.Correlation)
 			return ts, nil
 		}
 	}
@@ -134,13 +134,13 @@ func (c *channel) changeComment(ctx context.Context, t *thread, w connectors.Wri
 // post publishes a message that a search, begun at searched, did not find, and returns
 // its ts. It refuses while an earlier post with the same id could still appear.
 func (c *channel) post(ctx context.Context, id string, form url.Values, searched time.Time) (string, error) {
-	if since, ok := c.doubts.get(id); ok {
+	if since, ok := c.ambiguous.get(id); ok {
 		if wait := c.conn.maxStaleness - searched.Sub(since); wait > 0 {
 			e := c.fail(methodPost, connectors.ClassUnavailable, "waiting to see whether an earlier attempt posted the message")
 			e.RetryAfter = min(wait, c.conn.maxStaleness)
 			return "", e
 		}
-		c.doubts.since.Delete(id)
+		c.ambiguous.since.Delete(id)
 	}
 	for _, name := range []string{"mrkdwn", "unfurl_links", "unfurl_media"} {
 		form.Set(name, "false")
@@ -151,7 +151,7 @@ func (c *channel) post(ctx context.Context, id string, form url.Values, searched
 		err = c.conn.Fail(r, connectors.ClassAmbiguous, "", "the response has no ts")
 	}
 	if connectors.ClassOf(err) == connectors.ClassAmbiguous && id != "" {
-		c.doubts.since.Store(id, c.conn.env.Now())
+		c.ambiguous.since.Store(id, c.conn.env.Now())
 	}
 	if err != nil {
 		return "", err

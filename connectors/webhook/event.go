@@ -44,8 +44,8 @@ var eventTypes = map[connectors.WriteKind]string{
 	connectors.WriteDeleteEntry: "comment.deleted",
 }
 
-// typeSnapshot replaces record.updated after the agent has lost its store and cannot
-// tell what changed, so that no automation runs for a change that never happened.
+// typeSnapshot replaces record.updated after the agent has lost its store and cannot determine
+// which fields changed, so that no automation runs for a change that never happened.
 const typeSnapshot = "record.snapshot"
 
 func newEvent(system string, w connectors.Write) (*event, error) {

@@ -22,8 +22,8 @@ const (
 	// sharedPageTTL exceeds the time between two polls of an idle object.
 	sharedPageTTL = 5 * time.Minute
 
-	// At the end of the export, a connection uses one in so many of the allowed calls:
-	// after a call that found changes, and after one that found none.
+	// At the end of the export, a connection uses only one in N of the allowed calls. These are the
+	// values of N after a call that found changes, and after one that found none.
 	busyDivisor = 2
 	idleDivisor = 10
 )
@@ -39,7 +39,7 @@ type exportRequest struct {
 	size  int
 }
 
-// exportPage is what listings need of one response of the export.
+// exportPage is the part of an export response that listings need.
 type exportPage struct {
 	rows []exportRow
 	next string
@@ -110,7 +110,7 @@ func (c *connection) export(ctx context.Context, r exportRequest) (*exportPage, 
 // filtered, so all of them need the same pages, and it allows only ten calls a minute.
 // The object that is ahead fetches a page and the others replay it.
 type feed struct {
-	turn  chan struct{} // a lock for the rest that a waiting caller can give up on
+	turn  chan struct{} // a lock for the fields below; unlike a mutex, waiting can be canceled
 	pages cache.Map[exportRequest, *exportPage]
 	// tail is the cursor at the end of the export, which is not polled before quietUntil.
 	tail       string

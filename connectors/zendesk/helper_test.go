@@ -100,7 +100,7 @@ func (s *site) personEdit(key connectors.Key, field, text string) {
 	s.person(func(a *zendesksim.Account) error { return a.Edit(key, map[string]string{field: text}) })
 }
 
-func (s *site) shown() (tickets []simkit.Ticket) {
+func (s *site) tickets() (tickets []simkit.Ticket) {
 	s.sim.Use(func(tracker simkit.Tracker) { tickets = tracker.Tickets() })
 	return tickets
 }

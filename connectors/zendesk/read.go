@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/batch"
 )
 
-// settleTime is how long after updated_at no further update can get the same updated_at.
-const settleTime = 2 * time.Second
+// timestampWindow is how long after updated_at a further update can still get the same updated_at.
+const timestampWindow = 2 * time.Second
 
 // snapshot is a ticket with its audits. It is read-only.
 type snapshot struct {
@@ -21,8 +21,8 @@ type snapshot struct {
 	audits []audit
 	// at is the local time of the response.
 	at time.Time
-	// settled means that every later update changes updated_at, so safe_update detects it.
-	settled bool
+	// timestampFinal means that every later update changes updated_at, so safe_update detects it.
+	timestampFinal bool
 	// returned means that Read returned this state, so the caller's next write is based on it.
 	returned bool
 }
@@ -110,7 +110,7 @@ func (c *connection) readAudits(ctx context.Context, id int64) (*snapshot, error
 		if i := slices.IndexFunc(p.Tickets, func(t *ticket) bool { return t != nil && t.ID == id }); i >= 0 && s.ticket == nil {
 			s.ticket = p.Tickets[i]
 			date, err := http.ParseTime(h.Get("Date"))
-			s.settled = err == nil && date.Sub(s.ticket.UpdatedAt) >= settleTime
+			s.timestampFinal = err == nil && date.Sub(s.ticket.UpdatedAt) >= timestampWindow
 		}
 		return nil
 	})

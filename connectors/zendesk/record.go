@@ -77,8 +77,8 @@ func (s *snapshot) userIDs() []int64 {
 	return ids
 }
 
-// resolvePerson replaces the user id in a person field with its Person.Ref. The account
-// itself counts as nobody: it stands in where Zendesk demands an assignee or a requester.
+// resolvePerson replaces the user id in a person field with its Person.Ref. The account itself
+// reads as null, because it is the placeholder where Zendesk requires an assignee or a requester.
 func (b *recordBuilder) resolvePerson(field string, v value.Value) value.Value {
 	if field != fieldAssignee && field != fieldRequester {
 		return v

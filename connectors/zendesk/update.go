@@ -89,7 +89,7 @@ func (o *object) safeUpdate(ctx context.Context, w connectors.Write, build func(
 		case err == nil && (resp.Ticket == nil || resp.Ticket.ID != s.ticket.ID):
 			return nil, false, o.fail(connectors.ClassAmbiguous, r.Op, "", "the response lacks the ticket")
 		case err == nil:
-			return o.keep(s, resp), s.settled && resp.Audit != nil, nil
+			return o.keep(s, resp), s.timestampFinal && resp.Audit != nil, nil
 		case connectors.ClassOf(err) == connectors.ClassAmbiguous && len(w.Fields) > 0 && body["comment"] != nil:
 			// The agent repeats an update at once. In a later second than the stamp, safe_update
 			// accepts only one of the two requests, so the description's note is not doubled.
@@ -168,7 +168,7 @@ func (c *connection) checkUpdateLimit(op string, id int64) error {
 func (o *object) changeTags(ctx context.Context, w connectors.Write, m *metadata) error {
 	s, err := o.recent(ctx, w.Key, scopeProofTTL)
 	if err != nil {
-		return partly(err, len(w.Fields) > 0)
+		return tagChangeError(err, len(w.Fields) > 0)
 	}
 	d, path, op := w.Deltas[fieldTags], apiPath+"tickets/"+string(w.Key)+"/tags", "update the tags of ticket "+string(w.Key)
 	// A tag that cannot be added is not on the ticket, and a comma in it would name two others.
@@ -184,15 +184,16 @@ func (o *object) changeTags(ctx context.Context, w connectors.Write, m *metadata
 	}
 	for i, r := range requests {
 		if err := o.sendUpdate(ctx, s.ticket, r, nil); err != nil {
-			return partly(err, len(w.Fields) > 0 || i > 0)
+			return tagChangeError(err, len(w.Fields) > 0 || i > 0)
 		}
 	}
 	return nil
 }
 
-// partly returns the error of a change of tags. written means that an earlier part of the
-// same write took effect, which only a rejection that names its field may leave unsaid.
-func partly(err error, written bool) error {
+// tagChangeError returns the error of a change of tags. written means that an earlier part of the
+// same write took effect. The error is then ambiguous, unless it is a rejection that names its
+// field.
+func tagChangeError(err error, written bool) error {
 	cause, ok := errors.AsType[*connectors.Error](err)
 	if !ok {
 		return err

@@ -79,8 +79,8 @@ func (t *ticket) correlation() string {
 	return ""
 }
 
-// revision identifies the state of a ticket with that many comments. updated_at has
-// whole seconds, so the content tells the states within one second apart.
+// revision identifies the state of a ticket with that many comments. updated_at has whole seconds,
+// so the content distinguishes the states within one second.
 func (t *ticket) revision(comments int) string {
 	content := *t
 	content.Via, content.CommentCount = via{}, nil

@@ -120,7 +120,8 @@ func (o *object) encodePeople(ctx context.Context, e *edit) error {
 	return nil
 }
 
-// bodyFor returns the request for a ticket in the state t, with what Zendesk's rules demand.
+// bodyFor returns the request for a ticket in the state t, with the additional fields that
+// Zendesk's rules require.
 func (e *edit) bodyFor(t *ticket) ticketBody {
 	body := maps.Clone(e.body)
 	status, setsStatus := body["status"].(string)

@@ -29,7 +29,7 @@ func TestSafeUpdate(t *testing.T) {
 	_ = wantError(t, s.set(key, texts(fieldSubject, "ours again")).Err, connectors.ClassConflict, "", "")
 	wantFields(t, s.read(key), texts(fieldSubject, "theirs"))
 
-	// Zendesk misses an edit in the same second. The result must not pass for a complete read.
+	// Zendesk misses an edit in the same second. The result must not be mistaken for a complete read.
 	s.personEdit(key, "title", "missed")
 	result := s.set(key, texts(fieldSubject, "last"))
 	must(t, result.Err)
@@ -43,10 +43,10 @@ func TestSafeUpdate(t *testing.T) {
 	_ = wantError(t, s.comment(key, "<p>for another group</p>"), connectors.ClassNotFound, "", "scope")
 }
 
-func TestUpdateOfSettledTicketReturnsRecord(t *testing.T) {
+func TestUpdateAfterTimestampWindowReturnsRecord(t *testing.T) {
 	s := newSite(t, -1)
 	key := s.mustCreate(texts(fieldSubject, "first"))
-	s.advance(settleTime)
+	s.advance(timestampWindow)
 	s.read(key)
 	got, want := s.set(key, texts(fieldSubject, "second")).Record, s.read(key)
 	if got == nil || got.Revision != want.Revision || len(got.History) != 1 || got.History[0].ID != want.History[0].ID {
@@ -144,10 +144,10 @@ func TestDescriptionEditsBecomeNotes(t *testing.T) {
 		must(t, s.set(key, texts(fieldDescription, "<p>one</p><p>two</p>")).Err)
 	}
 	s.person(func(a *zendesksim.Account) error { return a.Note(key, "The description of this ticket is now: secret") })
-	rec, shown := s.read(key), s.shown()[0]
+	rec, ticket := s.read(key), s.tickets()[0]
 	wantFields(t, rec, texts(fieldDescription, "<p>one</p><p>two</p>"))
-	if len(rec.History) != 1 || len(rec.Comments()) != 1 || len(shown.Comments) != 2 || !shown.Comments[0].Internal {
-		t.Errorf("history %+v, comments %+v, shown %+v; want one change, stored as one note", rec.History, rec.Comments(), shown.Comments)
+	if len(rec.History) != 1 || len(rec.Comments()) != 1 || len(ticket.Comments) != 2 || !ticket.Comments[0].Internal {
+		t.Errorf("history %+v, comments %+v, shown %+v; want one change, stored as one note", rec.History, rec.Comments(), ticket.Comments)
 	}
 
 	s.person(func(a *zendesksim.Account) (err error) {
@@ -229,7 +229,7 @@ func FuzzHostileText(f *testing.F) {
 			t.Errorf("Find(%q) = %v, %v", text, keys, err)
 		}
 		must(t, s.changeLabels(key, connectors.Delta{Remove: []string{text}}))
-		if got := s.shown()[0].Fields["labels"]; got != "kept" && text != "kept" {
+		if got := s.tickets()[0].Fields["labels"]; got != "kept" && text != "kept" {
 			t.Errorf("removing the tag %q left %q", text, got)
 		}
 		body := "<p>[" + strings.NewReplacer("\r", "", wordJoiner, "").Replace(strings.ToValidUTF8(text, "")) + "]</p>"
@@ -253,12 +253,12 @@ func TestLongSubjectWithPlaceholders(t *testing.T) {
 			wantFields(t, s.read(updated), subject)
 		}
 	}
-	for _, ticket := range s.shown() {
+	for _, ticket := range s.tickets() {
 		if title := ticket.Fields["title"]; liquidStart.MatchString(title) {
 			t.Errorf("Zendesk got a placeholder in %q", title)
 		}
 	}
-	_ = wantError(t, s.set(s.shown()[0].Key, texts(fieldSubject, strings.Repeat("x", maxSubjectLength+1))).Err, connectors.ClassInvalid, fieldSubject, "255")
+	_ = wantError(t, s.set(s.tickets()[0].Key, texts(fieldSubject, strings.Repeat("x", maxSubjectLength+1))).Err, connectors.ClassInvalid, fieldSubject, "255")
 }
 
 // Within the second of the last update, safe_update would accept both a retry and the

@@ -42,10 +42,10 @@ func FileSecret(path string) (connectors.Secret, error) {
 type secretFile struct {
 	path string
 
-	mu      sync.Mutex
-	text    string
-	info    os.FileInfo // of the file that text was read from
-	settled bool        // any later change will show in info
+	mu     sync.Mutex
+	text   string
+	info   os.FileInfo // of the file that text was read from
+	stable bool        // any later change will show in info
 }
 
 func (f *secretFile) get() string {
@@ -55,7 +55,7 @@ func (f *secretFile) get() string {
 	if err != nil || !info.Mode().IsRegular() {
 		return f.text
 	}
-	if !f.settled || !os.SameFile(info, f.info) || info.Size() != f.info.Size() || !info.ModTime().Equal(f.info.ModTime()) {
+	if !f.stable || !os.SameFile(info, f.info) || info.Size() != f.info.Size() || !info.ModTime().Equal(f.info.ModTime()) {
 		_ = f.load() // on failure the last valid value stays in use
 	}
 	return f.text
@@ -71,7 +71,7 @@ func (f *secretFile) load() error {
 	if err != nil {
 		return fmt.Errorf("read secret: %w", err)
 	}
-	settled := time.Since(info.ModTime()) > mtimeResolution
+	stable := time.Since(info.ModTime()) > mtimeResolution
 	data, err := io.ReadAll(io.LimitReader(file, maxSecretBytes+1))
 	if err != nil {
 		return fmt.Errorf("read secret: %w", err)
@@ -82,6 +82,6 @@ func (f *secretFile) load() error {
 	if strings.TrimSpace(string(data)) == "" {
 		return fmt.Errorf("secret file %s is empty", f.path)
 	}
-	f.text, f.info, f.settled = strings.TrimRight(string(data), "\r\n"), info, settled
+	f.text, f.info, f.stable = strings.TrimRight(string(data), "\r\n"), info, stable
 	return nil
 }

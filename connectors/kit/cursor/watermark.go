@@ -60,8 +60,8 @@ func (w *Watermark) estimateClock(l Listing) time.Time {
 		if age <= anchorOverlaps*w.Overlap {
 			return estimate
 		}
-		// An old anchor only vouches for the timestamps up to its own, which lets
-		// callers that poll rarely make progress too.
+		// An old anchor is only valid for the timestamps up to its own, which lets callers that
+		// poll rarely make progress too.
 		clock = later(clock, w.anchor.Add(w.Overlap))
 	}
 	w.anchor, w.anchoredAt = l.Newest, l.Received

@@ -85,8 +85,8 @@ func (s *Server) LateCalls() int {
 	return s.late
 }
 
-// FaultHeader marks the responses that a fault produced, so that a contract check
-// does not hold them against the simulator.
+// FaultHeader marks the responses that a fault produced, so that a contract check does not report
+// them as violations.
 const FaultHeader = "X-Simulated-Fault"
 
 func (f *Fault) respond(w http.ResponseWriter) {

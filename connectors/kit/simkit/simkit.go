@@ -95,9 +95,9 @@ type WebhookAdmin interface {
 	SetUpWebhook(url, secret string)
 }
 
-// Terms maps a field and a value of the ticket pact to the value that a person sees in
-// a system. A value that is not listed is the same in both. Terms are kept apart from
-// the ready bindings, so that end-to-end checks can find a mistake in those.
+// Terms maps a field and a value of the ticket pact to the value that a user sees in a system. A
+// value that is not listed is the same in both. Terms are independent of the built-in bindings, so
+// that end-to-end checks can find a mistake in those.
 type Terms map[string]map[string]string
 
 // Local returns a value in the system's terms. Labels are separated by commas.

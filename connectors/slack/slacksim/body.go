@@ -16,9 +16,9 @@ type body struct {
 	text     string
 	blocks   json.RawMessage
 	metadata *metadata
-	// shown is what a reader sees, and pings are the mentions that notify.
-	shown string
-	pings []string
+	// visible is what a reader sees, and pings are the mentions that notify.
+	visible string
+	pings   []string
 }
 
 type metadata struct {
@@ -47,7 +47,7 @@ var (
 	unescape        = strings.NewReplacer("&amp;", "&", "&lt;", "<", "&gt;", ">")
 )
 
-func typed(text string) body { return body{text: escape.Replace(text), shown: text} }
+func typed(text string) body { return body{text: escape.Replace(text), visible: text} }
 
 // parseBody returns the content in the arguments of a call, or an error code.
 func parseBody(form url.Values) (b body, code string) {
@@ -74,7 +74,7 @@ func parseBody(form url.Values) (b body, code string) {
 		}
 	}
 	if !form.Has("blocks") {
-		b.shown = unescape.Replace(b.text)
+		b.visible = unescape.Replace(b.text)
 		return b, ""
 	}
 	b.blocks = json.RawMessage(form.Get("blocks"))
@@ -101,10 +101,10 @@ func (b *body) addNodes(nodes []node, parent string) bool {
 			if n.Type == "text" && n.Text == "" || n.Type == "link" && n.URL == "" {
 				return false
 			}
-			b.shown += cmp.Or(n.Text, n.URL)
+			b.visible += cmp.Or(n.Text, n.URL)
 		case "rich_text_section/broadcast", "rich_text_section/user", "rich_text_section/usergroup":
 			name := cmp.Or(n.Range, n.User, n.Group)
-			b.shown, b.pings = b.shown+"@"+name, append(b.pings, name)
+			b.visible, b.pings = b.visible+"@"+name, append(b.pings, name)
 		default:
 			return false
 		}

@@ -91,9 +91,9 @@ func (w *Workspace) Tickets() []simkit.Ticket {
 	for _, m := range w.channels[Channel] {
 		if m.thread == "" {
 			position[m.ts] = len(tickets)
-			tickets = append(tickets, simkit.Ticket{Key: connectors.Key(m.ts), Number: m.ts, Fields: map[string]string{"title": m.shown}})
+			tickets = append(tickets, simkit.Ticket{Key: connectors.Key(m.ts), Number: m.ts, Fields: map[string]string{"title": m.visible}})
 		} else if i, ok := position[m.thread]; ok {
-			tickets[i].Comments = append(tickets[i].Comments, simkit.Comment{Author: m.author.name, Text: m.shown})
+			tickets[i].Comments = append(tickets[i].Comments, simkit.Comment{Author: m.author.name, Text: m.visible})
 		}
 	}
 	return tickets

@@ -20,17 +20,17 @@ func (a *Account) Tickets() (tickets []simkit.Ticket) {
 			continue
 		}
 		comments := t.comments()
-		shown := simkit.Ticket{Key: connectors.Key(text(t.id)), Number: "#" + text(t.id), Fields: map[string]string{
+		visible := simkit.Ticket{Key: connectors.Key(text(t.id)), Number: "#" + text(t.id), Fields: map[string]string{
 			"title": t.values["subject"], "description": plainText(comments[0].html), "status": t.values["status"],
 			"priority": t.values["priority"], "labels": strings.Join(t.tags(), ","), "assignee": "",
 		}}
 		if assignee := number(t.values["assignee_id"]); assignee != SyncUser {
-			shown.Fields["assignee"] = a.user(assignee).Email
+			visible.Fields["assignee"] = a.user(assignee).Email
 		}
 		for _, c := range comments[1:] {
-			shown.Comments = append(shown.Comments, simkit.Comment{Author: a.user(c.author).Name, Text: plainText(c.html), Internal: !c.public})
+			visible.Comments = append(visible.Comments, simkit.Comment{Author: a.user(c.author).Name, Text: plainText(c.html), Internal: !c.public})
 		}
-		tickets = append(tickets, shown)
+		tickets = append(tickets, visible)
 	}
 	return tickets
 }

@@ -43,8 +43,7 @@ const (
 	ClientSecret = "simulated-client-secret"
 )
 
-// noDescription is what a person types who has nothing to describe, since the first
-// comment cannot be empty.
+// noDescription replaces an empty description, because the first comment cannot be empty.
 const noDescription = "(No description)"
 
 // Definition describes the simulator. Its export_lag suits a simulator without lag.
