@@ -5,16 +5,11 @@ package cluster_test
 import (
 	"context"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
-
-	"github.com/entente-sync/entente/bench/testbin"
 )
 
 // TestOperateAgent runs docs/operate-agent.md. Between its blocks, the test waits and
@@ -103,18 +98,15 @@ func runPage(t *testing.T, name string, ports []string, before map[string]string
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 	defer cancel()
-	root, err := filepath.Abs(filepath.Join("..", "..", ".."))
-	must(t, err)
-	page, err := os.ReadFile(filepath.Join(root, "docs", name))
-	must(t, err)
+	page := readPage(t, name)
 	work := t.TempDir()
-	must(t, testbin.Install(ctx, root, filepath.Join(work, "entente")))
+	install(ctx, t, work)
 	sockets, err := os.MkdirTemp("", "e-*") // socket paths must be short
 	must(t, err)
 	defer os.RemoveAll(sockets)
-	blocks := shellBlocks(string(page))
+	blocks := shellBlocks(page)
 	for text, commands := range before {
-		i := slices.IndexFunc(shellBlocks(string(page)), func(block string) bool { return strings.Contains(block, text) })
+		i := slices.IndexFunc(shellBlocks(page), func(block string) bool { return strings.Contains(block, text) })
 		if i < 0 {
 			t.Fatalf("%s has no block with %q", name, text)
 		}
@@ -125,10 +117,7 @@ func runPage(t *testing.T, name string, ports []string, before map[string]string
 		_, port, _ := strings.Cut(address, ":")
 		script = strings.ReplaceAll(script, ports[i], port)
 	}
-	cmd := exec.CommandContext(ctx, "bash", "-c", script)
-	cmd.Dir = work
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd := bashCommand(ctx, work, script)
 	cmd.Env = append(os.Environ(), "PATH="+work+":"+os.Getenv("PATH"), "XDG_RUNTIME_DIR="+sockets, "XDG_CONFIG_HOME="+sockets, "TMPDIR="+work)
 	out, err := cmd.CombinedOutput()
 	if err != nil {

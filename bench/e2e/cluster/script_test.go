@@ -93,14 +93,8 @@ func runScript(t *testing.T, work, script string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 	defer cancel()
-	root, err := filepath.Abs(repoRoot)
-	must(t, err)
-	binary := filepath.Join(work, "entente")
-	must(t, testbin.Install(ctx, root, binary))
-	cmd := exec.CommandContext(ctx, "bash", "-c", script)
-	cmd.Dir, cmd.Env = work, append(os.Environ(), "ENTENTE="+binary)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that Cancel kills the nodes too
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd := bashCommand(ctx, work, script)
+	cmd.Env = append(os.Environ(), "ENTENTE="+install(ctx, t, work))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		logs, _ := filepath.Glob(filepath.Join(work, "*.log")) // the pattern is valid
 		for _, name := range logs {
@@ -109,4 +103,24 @@ func runScript(t *testing.T, work, script string) {
 		}
 		t.Fatalf("%v\n%s", err, out)
 	}
+}
+
+// install builds entente into dir and returns the binary's path.
+func install(ctx context.Context, t *testing.T, dir string) string {
+	t.Helper()
+	root, err := filepath.Abs(repoRoot)
+	must(t, err)
+	binary := filepath.Join(dir, "entente")
+	must(t, testbin.Install(ctx, root, binary))
+	return binary
+}
+
+// bashCommand returns a command that runs script in dir. Canceling ctx also kills the
+// processes that the script started.
+func bashCommand(ctx context.Context, dir, script string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "bash", "-c", script)
+	cmd.Dir = dir
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	return cmd
 }

@@ -38,9 +38,9 @@ fields:
   comments: {type: collection<comment>}
 `, Binding: `apiVersion: entente/v1
 kind: Binding
-metadata: {name: desk}
+metadata: {name: tracker}
 pact: tickets@1
-system: {name: desk, connector: memory}
+system: {name: tracker, connector: memory}
 fields:
   title: title
   status: {field: status, map: {todo: new, done: done}, unmapped: hold}
@@ -61,13 +61,6 @@ func startRichPair(t *testing.T, opts company.Options) (acme, globex *company.Co
 	acme, globex = rich.Start(t, c, "acme", c.Addresses()...), opts.Start(t, c, "globex", c.Addresses()...)
 	company.Eventually(t, "both are ready", func() bool { return acme.Status().Ready && globex.Status().Ready })
 	return acme, globex
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func equal(t *testing.T, what string, got any, want string) {
@@ -127,17 +120,17 @@ func TestFirstConnectionIsPlanned(t *testing.T) {
 	acme.System.Create("ana", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
 	globex.System.Create("kim", fields{"title": value.Text("scanner"), "status": value.Text("waiting")}, time.Time{})
 	globex.CreateTicket("mouse")
-	company.Eventually(t, "the ticket is said", func() bool { return acme.Status().Systems[0].Linked == 1 })
+	company.Eventually(t, "the ticket is shared", func() bool { return acme.Status().Systems[0].Linked == 1 })
 	acme.WaitIdle()
-	company.Eventually(t, "globex has heard", func() bool {
+	company.Eventually(t, "globex has received the ticket", func() bool {
 		atAcme, err := acme.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: "1", Field: "status"})
 		must(t, err)
 		atGlobex, err := globex.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: atAcme.Record, Field: "status"})
 		return err == nil && atGlobex.Current != nil && globex.Status().Pacts[0].Cursor >= acme.Status().Pacts[0].Cursor
 	})
-	p := runPlan(t, globex, &adminv1.StartPlanRequest{System: "desk"})
-	equal(t, "inward", totals(p.Incoming), "1 0 map[] 0 map[]")
-	equal(t, "outward", totals(p.Outgoing), "2 0 map[] 0 map[value.unmapped:1]")
+	p := runPlan(t, globex, &adminv1.StartPlanRequest{System: "tracker"})
+	equal(t, "incoming", totals(p.Incoming), "1 0 map[] 0 map[]")
+	equal(t, "outgoing", totals(p.Outgoing), "2 0 map[] 0 map[value.unmapped:1]")
 	p = runPlan(t, globex, &adminv1.StartPlanRequest{Source: strings.Replace(rich.Binding, "todo: new", "todo: fresh", 1)})
 	equal(t, "refused in the dry run", p.Incoming.Holds, "map[system.invalid:1]")
 	equal(t, "tickets before", []any{acme.Titles(), globex.Titles()}, "[map[printer:1] map[mouse:1 scanner:1]]")
@@ -164,9 +157,9 @@ func TestReplayComparesBindings(t *testing.T) {
 	}
 	for _, m := range []*company.Company{acme, globex} {
 		p := runPlan(t, m, &adminv1.StartPlanRequest{Source: openBinding, Since: timestamppb.New(time.Now().Add(-time.Hour))})
-		equal(t, "the past at "+m.Status().Site, differences(p.Replay), "[1 status:edited>held 1 status:writing>writing]")
-		equal(t, "the present", p.Effects, "[]")
-		equal(t, "edits of the future", runPlan(t, m, &adminv1.StartPlanRequest{Source: openBinding, Since: timestamppb.New(time.Now().Add(time.Hour))}).Replay.Edits, "0")
+		equal(t, "replay at "+m.Status().Site, differences(p.Replay), "[1 status:edited>held 1 status:writing>writing]")
+		equal(t, "effects on current records", p.Effects, "[]")
+		equal(t, "edits since a future time", runPlan(t, m, &adminv1.StartPlanRequest{Source: openBinding, Since: timestamppb.New(time.Now().Add(time.Hour))}).Replay.Edits, "0")
 	}
 }
 
@@ -218,27 +211,27 @@ func TestExplainTraceAndUndoOfSetsCountersAndComments(t *testing.T) {
 	hour := &adminv1.UndoEditsRequest{Since: timestamppb.New(time.Now().Add(-time.Hour)), Until: timestamppb.New(time.Now().Add(time.Hour))}
 	kim, site := proto.CloneOf(hour), proto.CloneOf(hour)
 	kim.User, site.Site, site.Field = "kim", "globex", "stock"
-	equal(t, "kim's", undo(t, globex, kim), "[comments:sold three>undo.entry labels:(removed)>old labels:sale>(removed) stock:-3>+3]")
+	equal(t, "undo of kim's edits", undo(t, globex, kim), "[comments:sold three>undo.entry labels:(removed)>old labels:sale>(removed) stock:-3>+3]")
 	waitForFields(t, with("old", 9), acme, globex)
-	equal(t, "the site's rest", undo(t, globex, site), "[stock:-1>+1]")
+	equal(t, "undo of the site's remaining edits", undo(t, globex, site), "[stock:-1>+1]")
 	waitForFields(t, with("old", 10), acme, globex)
-	equal(t, "the first undo", undo(t, globex, &adminv1.UndoEditsRequest{Undo: 1}), "[labels:(removed)>sale labels:old>(removed) stock:+3>-3]")
+	equal(t, "undo of the first undo", undo(t, globex, &adminv1.UndoEditsRequest{Undo: 1}), "[labels:(removed)>sale labels:old>(removed) stock:+3>-3]")
 	waitForFields(t, with("sale", 7), acme, globex)
-	equal(t, "the same again", undo(t, globex, &adminv1.UndoEditsRequest{Undo: 1}), "[]")
+	equal(t, "repeated undo", undo(t, globex, &adminv1.UndoEditsRequest{Undo: 1}), "[]")
 
 	must(t, acme.System.Edit("ana", "1", with("sale", 12), time.Time{}))
 	waitForFields(t, with("sale", 12), acme, globex)
 	site.Site = "acme"
-	equal(t, "another site's", undo(t, globex, site), "[stock:+5>undo.other_agent stock:10>undo.counter_baseline]")
+	equal(t, "undo of another site's edits", undo(t, globex, site), "[stock:+5>undo.other_agent stock:10>undo.counter_baseline]")
 	acme.Stop()
 	acme.Run()
 	company.Eventually(t, "acme is ready", func() bool { return acme.Status().Ready })
 	acme.WaitIdle()
-	equal(t, "its own, after a restart", undo(t, acme, site), "[stock:+5>-5 stock:10>undo.counter_baseline]")
+	equal(t, "undo of own edits after a restart", undo(t, acme, site), "[stock:+5>-5 stock:10>undo.counter_baseline]")
 	waitForFields(t, with("sale", 7), acme, globex)
 
-	equal(t, "at first", asOf(t, acme, first), "[labels:old stock:10 title:printer]")
-	equal(t, "after the sale", asOf(t, acme, sold), "[comments:sold three labels:(removed) labels:sale stock:-3 in total stock:10 title:printer]")
+	equal(t, "initial state", asOf(t, acme, first), "[labels:old stock:10 title:printer]")
+	equal(t, "state after the sale", asOf(t, acme, sold), "[comments:sold three labels:(removed) labels:sale stock:-3 in total stock:10 title:printer]")
 }
 
 // timeBoundary returns a time between all past and all future events.

@@ -28,14 +28,14 @@ func TestAgentIsRedirectedFromFollower(t *testing.T) {
 	acme.CreateTicket("before")
 	waitInSync(t, acme, globex)
 	if at := acme.Status().Hub.Address; at != leader.Address() && c.Leader() == leader {
-		t.Errorf("an agent with edits is at %s, the leader at %s", at, leader.Address())
+		t.Errorf("an agent with edits is connected to %s, want the leader %s", at, leader.Address())
 	}
 	leader.Kill()
-	acme.CreateTicket("while nobody leads")
+	acme.CreateTicket("during the election")
 	globex.Retitle("before", "before, edited")
-	company.Eventually(t, "both edits at both desks", func() bool {
+	company.Eventually(t, "both edits in both systems", func() bool {
 		one, two := acme.Titles(), globex.Titles()
-		return one["before, edited"] == 1 && two["while nobody leads"] == 1 && len(one) == 2 && len(two) == 2
+		return one["before, edited"] == 1 && two["during the election"] == 1 && len(one) == 2 && len(two) == 2
 	})
 	acme.WaitIdle()
 	globex.WaitIdle()
@@ -65,9 +65,7 @@ func TestRollingRestartUnderAgents(t *testing.T) {
 	for _, n := range append(order, leader) {
 		open()
 		refused = append(refused, refusals(n)...) // a restart resets the metrics
-		if err := n.Stop(); err != nil {
-			t.Fatal(err)
-		}
+		must(t, n.Stop())
 		open()
 		c.Restart(n)
 		open()
@@ -83,13 +81,13 @@ func TestRollingRestartUnderAgents(t *testing.T) {
 	titles := acme.Titles()
 	for title, n := range titles {
 		if n != 1 {
-			t.Errorf("%q is there %d times", title, n)
+			t.Errorf("%q exists %d times", title, n)
 		}
 	}
 	if len(titles) != created {
-		t.Errorf("%d tickets at the desks, %d were opened", len(titles), created)
+		t.Errorf("%d tickets in the systems, want %d", len(titles), created)
 	}
-	company.Eventually(t, "one state on all nodes", func() bool { return pactState(c) != "" })
+	company.Eventually(t, "the nodes agree", func() bool { return pactState(c) != "" })
 }
 
 // refusals returns a node's metric series of permanently refused ops.

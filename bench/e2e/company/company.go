@@ -15,13 +15,12 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -30,7 +29,6 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/wire"
 )
 
 // Pact is the name of the pact that all companies share.
@@ -49,9 +47,9 @@ fields:
 
 const bindingText = `apiVersion: entente/v1
 kind: Binding
-metadata: {name: desk}
+metadata: {name: tracker}
 pact: tickets@1
-system: {name: desk, connector: memory}
+system: {name: tracker, connector: memory}
 fields:
   files: {field: attachments, max: 64 MiB}
   title: title
@@ -87,7 +85,7 @@ type Options struct {
 // Start is like the function Start, with these options.
 func (o Options) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
 	tb.Helper()
-	o.System.Name = "desk"
+	o.System.Name = "tracker"
 	system := sandbox.New(o.System)
 	tls := c.TLS(identity.Agent{Site: site, Name: "main"})
 	shared := loadPact(tb, o.Pact)
@@ -97,13 +95,11 @@ func (o Options) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addres
 	}
 	m := &Company{System: system, tb: tb, config: agent.Config{
 		Site: site, Name: "main", Dir: filepath.Join(tb.TempDir(), string(site)), Hub: addresses,
-		Dial: func(address string) (*grpc.ClientConn, error) {
-			return grpc.NewClient(address, append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(tls)))...)
-		},
+		Dial:            config.Dialer(tls),
 		RecoveryKeyFile: filepath.Join(tb.TempDir(), "recovery.key"),
 		Pacts:           []*pact.Pact{shared}, Software: "test", Log: slog.New(slog.DiscardHandler),
 		Systems: []agent.System{{
-			Name: "desk", Object: system.Object(), Binding: bound, Poll: 10 * time.Millisecond, AmbiguousWait: time.Second,
+			Name: "tracker", Object: system.Object(), Binding: bound, Poll: 10 * time.Millisecond, AmbiguousWait: time.Second,
 		}},
 	}}
 	if o.Configure != nil {
@@ -197,7 +193,7 @@ func Eventually(tb testing.TB, what string, ok func() bool) {
 	tb.Helper()
 	for deadline := time.Now().Add(Timeout); !ok(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			tb.Fatalf("not within %s: %s", Timeout, what)
+			tb.Fatalf("timed out after %s waiting for: %s", Timeout, what)
 		}
 	}
 }
@@ -215,7 +211,7 @@ func (m *Company) Status() *adminv1.AgentStatus {
 // WaitIdle waits until the agent is connected and has no pending work.
 func (m *Company) WaitIdle() {
 	m.tb.Helper()
-	Eventually(m.tb, fmt.Sprintf("rest at %s", m.config.Site), func() bool {
+	Eventually(m.tb, fmt.Sprintf("%s is idle", m.config.Site), func() bool {
 		s := m.Status()
 		p, d := s.Pacts[0], s.Systems[0]
 		return s.Hub.Connected && p.Outbox == 0 && !p.Reseeding && p.Cursor == p.Head && d.PendingReads == 0 && d.PendingWrites == 0 && d.PendingNotes == 0

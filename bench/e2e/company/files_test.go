@@ -16,7 +16,7 @@ import (
 // waitForSameFiles waits until a ticket has the same n files at both companies.
 func waitForSameFiles(t *testing.T, n int, title string, one, two *company.Company) {
 	t.Helper()
-	company.Eventually(t, "the same files at both desks", func() bool {
+	company.Eventually(t, "the same files in both systems", func() bool {
 		a, b := one.Files(title), two.Files(title)
 		slices.Sort(a)
 		slices.Sort(b)
@@ -45,7 +45,7 @@ func TestFilesSurviveLeaderLoss(t *testing.T) {
 	waitForSameFiles(t, 3, "printer", acme, globex)
 	acme.Attach("printer", "second.bin", large[1:])
 	acme.WaitIdle()
-	company.Eventually(t, "another leader than the node that acme knows", func() bool {
+	company.Eventually(t, "a leader other than acme's configured node", func() bool {
 		return c.Leader() != configured || configured.Hub().TransferLeadership() == nil && c.Leader() != configured
 	})
 	c.Leader().Kill()
@@ -53,7 +53,7 @@ func TestFilesSurviveLeaderLoss(t *testing.T) {
 	acme.WaitIdle()
 	globex.WaitIdle()
 	if n := len(globex.Files("printer")); n != 4 {
-		t.Errorf("%d files at rest, want 4", n)
+		t.Errorf("%d files, want 4", n)
 	}
 }
 
@@ -67,29 +67,25 @@ func TestFileFromOfflineAgentArrivesLater(t *testing.T) {
 	globex.Stop()
 	acme.Attach("printer", "plan.txt", []byte("the plan"))
 	// The order matters: PendingAttachments is also 0 before the agent has seen the attachment.
-	company.Eventually(t, "the entry at the hub", func() bool { return len(spooled(t, acme)) == 1 && acme.Status().Systems[0].PendingAttachments == 0 })
+	company.Eventually(t, "the attachment is published", func() bool { return len(spooled(t, acme)) == 1 && acme.Status().Systems[0].PendingAttachments == 0 })
 	acme.WaitIdle()
 	acme.Stop()
 	globex.Run()
-	company.Eventually(t, "a file that waits", func() bool { return globex.Status().Systems[0].PendingAttachments == 1 })
+	company.Eventually(t, "a pending attachment", func() bool { return globex.Status().Systems[0].PendingAttachments == 1 })
 	globex.CreateTicket("meanwhile")
 	globex.WaitIdle()
 	for _, file := range spooled(t, acme) {
-		if err := os.WriteFile(file, []byte("The plan"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(file, []byte("The plan"), 0o600))
 	}
 	acme.Run()
 	waitForSameFiles(t, 1, "printer", acme, globex)
 	waitInSync(t, acme, globex)
-	company.Eventually(t, "nothing that waits", func() bool { return globex.Status().Systems[0].PendingAttachments == 0 })
+	company.Eventually(t, "no pending attachments", func() bool { return globex.Status().Systems[0].PendingAttachments == 0 })
 }
 
 func spooled(t *testing.T, m *company.Company) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(m.SpoolDir(), "*"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return files
 }

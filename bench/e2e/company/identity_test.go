@@ -11,40 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/bench/e2e/company"
-	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/hub/hubtest"
 )
-
-// startSyncedPair starts two companies that have each shared ten tickets.
-func startSyncedPair(t *testing.T) (c *hubtest.Cluster, acme, globex *company.Company) {
-	t.Helper()
-	c = hubtest.Start(t, 1, nil, nil)
-	acme, globex = company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
-	for i := range 10 {
-		acme.CreateTicket(fmt.Sprint("acme ", i))
-		globex.CreateTicket(fmt.Sprint("globex ", i))
-	}
-	waitInSync(t, acme, globex)
-	return c, acme, globex
-}
-
-// requireNoDuplicates checks that all titles are unique, and that the agents created n tickets in
-// total.
-func requireNoDuplicates(t *testing.T, n int, all ...*company.Company) {
-	t.Helper()
-	created := 0
-	for _, m := range all {
-		for title, n := range m.Titles() {
-			if n != 1 {
-				t.Errorf("%q is there %d times", title, n)
-			}
-		}
-		created += m.System.Counts().Kinds[connectors.WriteCreate]
-	}
-	if created != n {
-		t.Errorf("agents made %d tickets, want %d", created, n)
-	}
-}
 
 // An agent that loses its disk relinks every ticket from its recovery key and the hub, without
 // creating any. Edits made meanwhile on either side are synced.
@@ -101,28 +68,28 @@ func TestTwoCopiesOfOneAgent(t *testing.T) {
 	stopped := func(m *company.Company) bool {
 		ended, err := m.CheckExit()
 		if ended && !errors.Is(err, agent.ErrSuperseded) {
-			t.Fatalf("ended with %v", err)
+			t.Fatalf("the agent exited with %v, want ErrSuperseded", err)
 		}
 		return ended
 	}
-	company.Eventually(t, "the end of one copy", func() bool {
+	company.Eventually(t, "one copy exits", func() bool {
 		if stopped(acme) {
 			running, superseded = clone, acme
 			return true
 		}
 		return stopped(clone)
 	})
-	running.Retitle("acme 1", "by the one that works")
+	running.Retitle("acme 1", "edited at the running copy")
 	waitInSync(t, running, globex)
 	superseded.Run()
-	company.Eventually(t, "the same end again", func() bool { return stopped(superseded) })
+	company.Eventually(t, "the superseded copy exits again", func() bool { return stopped(superseded) })
 	if ended, err := running.CheckExit(); ended {
-		t.Fatalf("both copies ended: %v", err)
+		t.Fatalf("both copies exited: %v", err)
 	}
 	superseded.TakeOver()
 	superseded.Run()
-	company.Eventually(t, "the end of the other copy", func() bool { return stopped(running) })
-	globex.CreateTicket("for the one that took over")
+	company.Eventually(t, "the other copy exits", func() bool { return stopped(running) })
+	globex.CreateTicket("after the takeover")
 	waitInSync(t, superseded, globex)
 	requireNoDuplicates(t, 21, superseded, globex)
 }

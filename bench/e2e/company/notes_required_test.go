@@ -17,7 +17,7 @@ func TestEmptyRequiredFieldGetsANote(t *testing.T) {
 	awaitNote(t, acme, "Automatic note", "title is required", "not shared with the partner until it is filled in")
 	waitIdle(all...)
 	if keys := globex.System.Keys(); len(keys) > 0 {
-		t.Errorf("globex has the tickets %v, although the note says otherwise", keys)
+		t.Errorf("globex has the tickets %v, want none", keys)
 	}
 	edit(t, acme, "1", "title", "Printer")
 	waitForTitle(t, globex, "Printer", 1)
@@ -27,6 +27,6 @@ func TestEmptyRequiredFieldGetsANote(t *testing.T) {
 		t.Fatal(err)
 	}
 	if note := awaitNote(t, acme, "keeps its previous value", "title is required"); strings.Contains(note.Body, "not shared") {
-		t.Errorf("the note says that a shared ticket is not shared:\n%s", note.Body)
+		t.Errorf("the note wrongly describes the ticket as not shared:\n%s", note.Body)
 	}
 }

@@ -39,9 +39,9 @@ fields:
 // notesBinding shares internal comments too. It has no mapping for the priority "high".
 const notesBinding = `apiVersion: entente/v1
 kind: Binding
-metadata: {name: desk}
+metadata: {name: tracker}
 pact: tickets@1
-system: {name: desk, connector: memory}
+system: {name: tracker, connector: memory}
 share_number: true
 fields:
   title: title
@@ -94,12 +94,6 @@ func share(t *testing.T, title string, all ...*company.Company) {
 		waitForTitle(t, c, title, 1)
 	}
 	waitIdle(all...)
-}
-
-func waitIdle(all ...*company.Company) {
-	for _, c := range slices.Concat(all, all) {
-		c.WaitIdle()
-	}
 }
 
 // editGap orders two edits, although each agent only estimates the hub's clock.
@@ -176,7 +170,7 @@ func TestPartnerLinksInEachForm(t *testing.T) {
 	acme, globex, initech := all[0], all[1], all[2]
 	share(t, "Printer", all...)
 
-	if note := awaitNote(t, acme, "kept in sync", "globex (desk): T-1", "initech (desk): T-1"); !note.Internal {
+	if note := awaitNote(t, acme, "kept in sync", "globex (tracker): T-1", "initech (tracker): T-1"); !note.Internal {
 		t.Error("the note is public")
 	}
 	note := awaitNote(t, globex, "kept in sync")
@@ -185,7 +179,7 @@ func TestPartnerLinksInEachForm(t *testing.T) {
 	}
 	company.Eventually(t, "the field shows both", func() bool {
 		rec, _ := initech.System.Get("1")
-		return rec.Fields["description"].AsText() == "acme (desk) T-1; globex (desk) T-1"
+		return rec.Fields["description"].AsText() == "acme (tracker) T-1; globex (tracker) T-1"
 	})
 	requireComments(t, all, 1, 1, 0)
 
@@ -380,9 +374,7 @@ func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
 	for _, title := range []string{"Printer", "Private", "Secret", "Restricted"} {
 		acme.CreateTicket(title)
 	}
-	if err := acme.System.SetRestricted("4", true); err != nil {
-		t.Fatal(err)
-	}
+	must(t, acme.System.SetRestricted("4", true))
 	share(t, "From globex", globex, acme)
 
 	requireSync(t, acme, "t-1", adminv1.SyncRecordResponse_STATE_SHARED)
@@ -398,7 +390,7 @@ func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
 		t.Error("an unknown number gave no error")
 	}
 	acme.Retitle("Secret", "No longer secret") // the refused request has no later effect
-	if _, err := acme.Admin().StartJob(t.Context(), &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_BACKFILL, Name: "desk"}); err != nil {
+	if _, err := acme.Admin().StartJob(t.Context(), &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_BACKFILL, Name: "tracker"}); err != nil {
 		t.Fatal(err)
 	}
 	company.Eventually(t, "the backfill ends", func() bool {

@@ -50,9 +50,7 @@ func (c *slackChannel) messages() []string {
 
 func TestNotifications(t *testing.T) {
 	dir, err := os.MkdirTemp("", "notify") // a socket's path must be short
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	var status atomic.Int32
 	status.Store(http.StatusBadRequest)
@@ -90,7 +88,7 @@ func TestNotifications(t *testing.T) {
 	}
 	stop := start()
 	defer func() { stop() }()
-	expect("20 holds in desk (create.refused)")
+	expect("20 holds in tracker (create.refused)")
 	company.Eventually(t, "the delivery is stored", func() bool {
 		stored, _ := os.ReadFile(filepath.Join(dir, "notifications-slack.json"))
 		return strings.Contains(string(stored), "reported")
@@ -104,7 +102,7 @@ func TestNotifications(t *testing.T) {
 	if _, err := globex.Admin().ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{Code: "create.refused"}}); err != nil {
 		t.Fatal(err)
 	}
-	expect("cleared: holds in desk")
+	expect("cleared: holds in tracker")
 	company.Eventually(t, "20 writes", func() bool { return globex.Status().Systems[0].Written >= 20 })
 
 	status.Store(http.StatusUnauthorized)

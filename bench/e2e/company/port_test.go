@@ -34,9 +34,9 @@ fields:
 
 const portBinding = `apiVersion: entente/v1
 kind: Binding
-metadata: {name: desk}
+metadata: {name: tracker}
 pact: tickets@1
-system: {name: desk, connector: memory}
+system: {name: tracker, connector: memory}
 on_delete: delete
 fields:
   title: {field: title%[1]s}
@@ -179,7 +179,7 @@ func TestRejectedCredentialsPauseTheConnectionWithoutHolds(t *testing.T) {
 	secret.Store("expired")
 	acme, globex := startPair(t, company.Options{}, company.Options{Configure: func(c *agent.Config) {
 		c.Connections = []agent.Connection{{
-			Name: "desk", Connection: noConnection{}, Secret: connectors.SecretFunc(func() string { return secret.Load().(string) }),
+			Name: "tracker", Connection: noConnection{}, Secret: connectors.SecretFunc(func() string { return secret.Load().(string) }),
 		}}
 	}})
 	load(t, acme, globex, 3)
@@ -191,7 +191,7 @@ func TestRejectedCredentialsPauseTheConnectionWithoutHolds(t *testing.T) {
 		s := globex.Status()
 		return s.Connections[0].AuthFailure != nil && s.Systems[0].PendingReads+s.Systems[0].PendingWrites >= 2
 	})
-	if s := globex.Status(); s.Ready || s.Holds != 0 || !strings.Contains(admin.ProblemText(s), "desk: authentication failed") {
+	if s := globex.Status(); s.Ready || s.Holds != 0 || !strings.Contains(admin.ProblemText(s), "tracker: authentication failed") {
 		t.Errorf("ready %v, %d holds, problems %q", s.Ready, s.Holds, s.Problems)
 	}
 	globex.System.SetFaults()

@@ -33,11 +33,9 @@ func startSink(t *testing.T, spec connectors.Spec, env connectors.Env, scope any
 		Configure: func(c *agent.Config) {
 			c.AdminSocket = socket
 			conn, err := spec.Open(env)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			t.Cleanup(func() { _ = conn.Close() })
-			if c.Systems[0].Object, err = conn.Object(connectors.ObjectConfig{Name: "desk", Scope: scope}); err != nil {
+			if c.Systems[0].Object, err = conn.Object(connectors.ObjectConfig{Name: "tracker", Scope: scope}); err != nil {
 				t.Fatal(err)
 			}
 		},

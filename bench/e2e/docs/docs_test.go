@@ -22,7 +22,7 @@ var coveredElsewhere = map[string]string{
 	"make test-integration": "CI runs it: .ci/run",
 	"make test-system":      "CI runs its short pass: .ci/run",
 	"make test-long":        "too slow for CI; run by hand",
-	"make verify":           "is .ci/run",
+	"make verify":           "runs .ci/run",
 	"make run-real":         "bench/e2e/realpair: TestRunReal",
 	"make lint":             "CI runs it: .ci/run",
 	"make generate":         "CI runs it: .ci/run",
@@ -82,10 +82,10 @@ func TestExamples(t *testing.T) {
 		var out bytes.Buffer
 		code := cli.Run(t.Context(), append(strings.Fields(verb), filepath.Join(root, "docs")+"/..."), cli.Streams{Out: &out, Err: &out})
 		if code != 0 {
-			t.Errorf("entente %s docs/... ends with %d:\n%s", verb, code, out.String())
+			t.Errorf("entente %s docs/... exited with %d:\n%s", verb, code, out.String())
 		}
 		if verb == "binding test" && !regexp.MustCompile(`\d{2,} cases of \d{2,} bindings: 0 failed`).Match(out.Bytes()) {
-			t.Errorf("too little was tried:\n%s", out.String())
+			t.Errorf("too few cases ran:\n%s", out.String())
 		}
 	}
 }

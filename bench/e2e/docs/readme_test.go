@@ -81,7 +81,7 @@ func startInBackground(ctx context.Context, t *testing.T, command string) (stop 
 		ready = strings.Contains(lines.Text(), "Ctrl-C")
 	}
 	if !ready {
-		t.Errorf("%s ended without saying what to try: %v\n%s", command, cmd.Wait(), stderr.String())
+		t.Errorf("%s exited without printing its instructions: %v\n%s", command, cmd.Wait(), stderr.String())
 		return func() {}
 	}
 	return func() {

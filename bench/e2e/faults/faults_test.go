@@ -29,7 +29,7 @@ import (
 )
 
 var (
-	seed  = flag.Uint64("seed", 1, "seed of the people's actions and of the simulator's faults")
+	seed  = flag.Uint64("seed", 1, "seed of the users' actions and of the simulator's faults")
 	debug = flag.Bool("debug", false, "log everything that the agents do")
 )
 
@@ -132,7 +132,7 @@ func (p *pair) run(t *testing.T) {
 			group.Go(func() error {
 				for range actions {
 					if err := w.act(ctx, random, side); err != nil {
-						return fmt.Errorf("person on side %d: %w", side, err)
+						return fmt.Errorf("user on side %d: %w", side, err)
 					}
 					time.Sleep(actionPause)
 				}
@@ -164,7 +164,7 @@ func (p *pair) start(ctx context.Context, t *testing.T) {
 	t.Cleanup(front.Close)
 	d := p.simulator
 	d.Options[p.lagOption] = (2 * searchLag).String()
-	simulated := rig.System{Connector: d.Connector, URL: front.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: poll}
+	simulated := rig.Simulated(d, front.URL, poll)
 
 	backend, err := url.Parse(p.real.URL)
 	must(t, "parse the server's URL", err)
@@ -253,7 +253,7 @@ func (p *pair) verify(ctx context.Context, t *testing.T, w *workload) {
 	writesAtRest := p.writes() - writes
 	d, err := w.compare(ctx)
 	must(t, "read the systems", err)
-	t.Logf("%d tickets, %d write calls, settled %s after the faults: %d lost, %d duplicated, %d writes at rest",
+	t.Logf("%d tickets, %d write calls, converged %s after the faults: %d lost, %d duplicated, %d writes at rest",
 		len(w.tickets), writes, converged.Round(time.Second), len(d.lost), len(d.duplicated), writesAtRest)
 	if len(d.lost)+len(d.duplicated)+writesAtRest > 0 {
 		t.Errorf("%d writes at rest, %s", writesAtRest, d)

@@ -22,7 +22,7 @@ import (
 )
 
 var (
-	seed    = flag.Uint64("seed", 1, "seed of the people's actions and of the faults")
+	seed    = flag.Uint64("seed", 1, "seed of the users' actions and of the faults")
 	rounds  = flag.Int("rounds", 8, "rounds of edits; one agent restarts in each")
 	systems = flag.String("systems", "jira,github,servicenow,jsm,zendesk,azuredevops,servicedeskplus,salesforce", "simulators to join")
 	debug   = flag.Bool("debug", false, "log everything that the agents do")
@@ -112,7 +112,7 @@ func TestAllTicketSystemsInOnePact(t *testing.T) {
 		awaitPolls(ctx, t, r, sites)
 	}
 	atRest, d := writes(sites)-before, p.compare()
-	t.Logf("seed %d, %d systems, actions %v, %d failed calls, %d write calls, settled after %s: %d writes at rest, %s",
+	t.Logf("seed %d, %d systems, actions %v, %d failed calls, %d write calls, converged after %s: %d writes at rest, %s",
 		*seed, len(sites), p.actions, failed, before, converged.Round(time.Second), atRest, d)
 	if atRest+d.count() > 0 {
 		t.FailNow()

@@ -45,11 +45,11 @@ func TestFilesSurviveKilledAgents(t *testing.T) {
 		for _, stored := range []bool{false, true} {
 			upload := proxies[site].interruptNext(stored)
 			from := map[string]string{pair.Globex: pair.Acme, pair.Acme: pair.Globex}[site]
-			files.attach(ctx, t, from, fmt.Sprintf("to %s, taken %t.bin", site, stored))
+			files.attach(ctx, t, from, fmt.Sprintf("to %s, stored %t.bin", site, stored))
 			select {
 			case <-upload.reached:
 			case <-ctx.Done():
-				t.Fatalf("the agent of %s wrote no file", site)
+				t.Fatalf("the agent of %s uploaded no file", site)
 			}
 			must(t, p.Kill(site))
 			close(upload.killed)
@@ -101,7 +101,7 @@ func (d *attachments) waitForFiles(ctx context.Context, t *testing.T) {
 		case atAcme == want && atGlobex == want:
 			return
 		case time.Now().After(deadline), len(atAcme) > len(want), len(atGlobex) > len(want):
-			t.Fatalf("files that people attached:\n%s\nRedmine has:\n%s\nRequest Tracker has:\n%s", want, atAcme, atGlobex)
+			t.Fatalf("attached files:\n%s\nRedmine has:\n%s\nRequest Tracker has:\n%s", want, atAcme, atGlobex)
 		}
 	}
 }

@@ -3,9 +3,7 @@
 package pair_test
 
 import (
-	"context"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,14 +13,8 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-type movesPair struct {
-	*pair.Pair
-	ctx context.Context
-}
-
 func TestBackfillMovesAndMerges(t *testing.T) {
-	ctx, started := pair.StartForTest(t, filepath.Join("..", "..", ".."), 0, 30*time.Minute)
-	p := movesPair{started, ctx}
+	p := newFixture(t, 30*time.Minute)
 	t.Run("backfill", p.testBackfill) // it also starts the agents
 	t.Run("live edits notify", p.testLiveEditsNotify)
 	t.Run("merge", p.testMerge)
@@ -30,9 +22,9 @@ func TestBackfillMovesAndMerges(t *testing.T) {
 }
 
 // wantOutput runs a command against a site's agent and checks that it prints the texts.
-func (p movesPair) wantOutput(t *testing.T, site, command string, texts ...string) {
+func (p fixture) wantOutput(t *testing.T, site, command string, texts ...string) {
 	t.Helper()
-	cmd := exec.CommandContext(p.ctx, p.Binary, append(strings.Fields(command), "--socket", filepath.Join(p.Dir, "data", site, "admin.sock"))...)
+	cmd := exec.CommandContext(p.ctx, p.Binary, append(strings.Fields(command), "--socket", p.Socket(site))...)
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s$ entente %s\n%s", site, command, out)
 	for _, text := range texts {
@@ -43,7 +35,7 @@ func (p movesPair) wantOutput(t *testing.T, site, command string, texts ...strin
 }
 
 // await fails unless done becomes true well within the agent's longest backoff.
-func (p movesPair) await(t *testing.T, what string, done func() bool) {
+func (p fixture) await(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(300 * time.Millisecond) {
 		if time.Now().After(deadline) {
@@ -52,31 +44,12 @@ func (p movesPair) await(t *testing.T, what string, done func() bool) {
 	}
 }
 
-func (p movesPair) isHeld(site, key, code string) bool {
+func (p fixture) isHeld(site, key, code string) bool {
 	holds, _ := p.Agent(site).Holds(p.ctx, nil) // an error counts as no hold
 	return slices.ContainsFunc(holds, func(h *adminv1.Hold) bool { return h.Key == key && h.Code == code })
 }
 
-func (p movesPair) titled(t *testing.T, title string) (issue, ticket pair.Ticket) {
-	t.Helper()
-	waitIdle(p.ctx, t, p.Pair)
-	acme, globex := readBoth(p.ctx, t, p.Pair)
-	has := func(one pair.Ticket) bool { return one.Title == title }
-	a, g := slices.IndexFunc(acme, has), slices.IndexFunc(globex, has)
-	if a < 0 || g < 0 {
-		t.Fatalf("%q is not on both sides", title)
-	}
-	return acme[a], globex[g]
-}
-
-func (p movesPair) createIssue(t *testing.T, title string) string {
-	t.Helper()
-	key, err := p.Redmine.Create(p.ctx, p.Redmine.Human, map[string]any{"subject": title})
-	must(t, err)
-	return key
-}
-
-func (p movesPair) wantRTMails(t *testing.T, ticket string, want int) {
+func (p fixture) wantRTMails(t *testing.T, ticket string, want int) {
 	t.Helper()
 	got, err := p.RT.MailsSent(p.ctx, ticket)
 	must(t, err)
@@ -85,7 +58,7 @@ func (p movesPair) wantRTMails(t *testing.T, ticket string, want int) {
 	}
 }
 
-func (p movesPair) testBackfill(t *testing.T) {
+func (p fixture) testBackfill(t *testing.T) {
 	old := p.createIssue(t, "old issue")
 	for _, note := range []string{"one", "two", "three"} {
 		must(t, p.Redmine.Comment(p.ctx, p.Redmine.Human, old, note, false))
@@ -110,7 +83,7 @@ func (p movesPair) testBackfill(t *testing.T) {
 	p.wantOutput(t, pair.Acme, "backfill start redmine --dry-run --wait", "warning: globex/rt cannot suppress", sixWrites, "Scrips")
 	p.wantOutput(t, pair.Globex, "backfill start rt --dry-run --wait", "warning: acme/redmine cannot suppress", "each of about 2 writes", "Email notifications")
 	p.wantOutput(t, pair.Globex, "backfill start rt --wait", "done")
-	p.titled(t, "old ticket")
+	p.synced(t, "old ticket")
 	mails, err := p.Redmine.MailsSent()
 	must(t, err)
 	if mails != 3 {
@@ -120,12 +93,12 @@ func (p movesPair) testBackfill(t *testing.T) {
 	p.wantOutput(t, pair.Globex, "agent pause rt")
 	p.wantOutput(t, pair.Acme, "backfill start redmine --wait", "done")
 	p.await(t, "the whole issue in globex's plan", func() bool {
-		out, _ := exec.CommandContext(p.ctx, p.Binary, "binding", "plan", "--system", "rt", "--socket", filepath.Join(p.Dir, "data", pair.Globex, "admin.sock")).Output()
+		out, _ := exec.CommandContext(p.ctx, p.Binary, "binding", "plan", "--system", "rt", "--socket", p.Socket(pair.Globex)).Output()
 		return strings.Contains(string(out), sixWrites)
 	})
 	p.wantOutput(t, pair.Globex, "binding plan --system rt", "warning: globex/rt cannot suppress", sixWrites)
 	p.wantOutput(t, pair.Globex, "agent resume rt")
-	_, ticket := p.titled(t, "old issue")
+	_, ticket := p.synced(t, "old issue")
 	p.await(t, "the files", func() bool {
 		files, _ := p.RT.Files(p.ctx, p.RT.Human, ticket.Key)
 		return len(files) == 2
@@ -140,20 +113,20 @@ func (p movesPair) testBackfill(t *testing.T) {
 	}
 }
 
-func (p movesPair) testLiveEditsNotify(t *testing.T) {
+func (p fixture) testLiveEditsNotify(t *testing.T) {
 	waitIdle(p.ctx, t, p.Pair)
 	must(t, p.Redmine.Comment(p.ctx, p.Redmine.Human, p.createIssue(t, "live issue"), "a live note", false))
-	_, ticket := p.titled(t, "live issue")
+	_, ticket := p.synced(t, "live issue")
 	p.wantRTMails(t, ticket.Key, 2)
 }
 
-func (p movesPair) testMerge(t *testing.T) {
+func (p fixture) testMerge(t *testing.T) {
 	p.createIssue(t, "survivor")
 	must(t, p.Redmine.Comment(p.ctx, p.Redmine.Human, p.createIssue(t, "duplicate"), "early note", false))
-	issue, ticket := p.titled(t, "duplicate")
+	issue, ticket := p.synced(t, "duplicate")
 	must(t, p.RT.Comment(p.ctx, p.RT.Human, ticket.Key, "early reply", false))
 	must(t, p.RT.Attach(p.ctx, p.RT.Human, ticket.Key, "early.bin", []byte("early"), false))
-	_, survivor := p.titled(t, "survivor")
+	_, survivor := p.synced(t, "survivor")
 
 	must(t, p.RT.Edit(p.ctx, p.RT.Human, ticket.Key, map[string]any{"MergeInto": survivor.Key}))
 	p.await(t, "holds at both sites", func() bool {
@@ -165,7 +138,7 @@ func (p movesPair) testMerge(t *testing.T) {
 	p.wantOutput(t, pair.Globex, "holds ls", "record.merged_here")
 
 	must(t, p.Redmine.Comment(p.ctx, p.Redmine.Human, issue.Key, "late note", false))
-	survivingIssue, survivor := p.titled(t, "survivor")
+	survivingIssue, survivor := p.synced(t, "survivor")
 	for _, text := range []string{"early note", "early reply", "late note"} {
 		if n := strings.Count(strings.Join(survivor.Comments, "\n"), text); n != 1 {
 			t.Errorf("the surviving ticket has %q %d times, want once", text, n)
@@ -178,10 +151,10 @@ func (p movesPair) testMerge(t *testing.T) {
 	}
 }
 
-func (p movesPair) testMove(t *testing.T) {
+func (p fixture) testMove(t *testing.T) {
 	must(t, p.Redmine.NewProject(p.ctx, "other"))
 	p.createIssue(t, "moving")
-	issue, ticket := p.titled(t, "moving")
+	issue, ticket := p.synced(t, "moving")
 	must(t, p.Redmine.Edit(p.ctx, p.Redmine.Human, issue.Key, map[string]any{"project_id": "other"}))
 	must(t, p.RT.Comment(p.ctx, p.RT.Human, ticket.Key, "written meanwhile", false))
 	held := func() bool { return p.isHeld(pair.Globex, ticket.Key, "record.missing_elsewhere") }
@@ -191,7 +164,7 @@ func (p movesPair) testMove(t *testing.T) {
 
 	must(t, p.Redmine.Edit(p.ctx, p.Redmine.Human, issue.Key, map[string]any{"project_id": p.Redmine.Project}))
 	p.await(t, "the end of the partner's hold", func() bool { return !held() })
-	if issue, _ = p.titled(t, "moving"); !strings.Contains(strings.Join(issue.Comments, "\n"), "written meanwhile") {
+	if issue, _ = p.synced(t, "moving"); !strings.Contains(strings.Join(issue.Comments, "\n"), "written meanwhile") {
 		t.Errorf("the issue has the comments %q", issue.Comments)
 	}
 }

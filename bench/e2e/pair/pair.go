@@ -29,6 +29,9 @@ const (
 	Globex = "globex"
 )
 
+// exampleDir is the configuration that the pair uses, relative to the repository root.
+const exampleDir = "deploy/examples/redmine-rt"
+
 // Pair is the two systems and the processes that sync them. It is not safe for concurrent use.
 type Pair struct {
 	Redmine    *realtest.RedmineServer
@@ -45,12 +48,11 @@ type Pair struct {
 // configuration below dir. Call Run to start the hub and the agents.
 func Start(ctx context.Context, root, dir string, progress io.Writer) (*Pair, error) {
 	p := &Pair{Dir: dir, Binary: filepath.Join(dir, "entente"), processes: map[string]*process.Process{}}
-	say := func(format string, args ...any) { fmt.Fprintf(progress, format+"\n", args...) }
-	say("building entente")
+	fmt.Fprintln(progress, "building entente")
 	if err := testbin.Install(ctx, root, p.Binary); err != nil {
 		return nil, err
 	}
-	say("starting Redmine and Request Tracker")
+	fmt.Fprintln(progress, "starting Redmine and Request Tracker")
 	var err error
 	if p.Redmine, err = realtest.StartRedmine(ctx); err != nil {
 		return nil, err
@@ -107,9 +109,10 @@ func (p *Pair) configure(ctx context.Context, example string) error {
 			return fmt.Errorf("entente %s: %w: %s", strings.Join(args, " "), err, out)
 		}
 	}
-	return errors.Join(
-		p.write("secrets/redmine", p.Redmine.Service.Token+"\n"),
-		p.write("secrets/rt", p.RT.Service.Token+"\n"))
+	if err := p.write("secrets/redmine", p.Redmine.Service.Token+"\n"); err != nil {
+		return err
+	}
+	return p.write("secrets/rt", p.RT.Service.Token+"\n")
 }
 
 // EditConfig replaces text in a configuration file. Running processes are not affected.
@@ -119,7 +122,7 @@ func (p *Pair) EditConfig(file, from, to string) error {
 		return err
 	}
 	if !strings.Contains(string(text), from) {
-		return fmt.Errorf("%s does not name %s", file, from)
+		return fmt.Errorf("%s does not contain %q", file, from)
 	}
 	return p.write(file, strings.ReplaceAll(string(text), from, to))
 }
@@ -186,10 +189,11 @@ func (p *Pair) Log(name string) string {
 	return string(text)
 }
 
+// Socket returns the path of the admin socket of a site's agent.
+func (p *Pair) Socket(site string) string { return filepath.Join(p.Dir, "data", site, "admin.sock") }
+
 // Agent returns the admin client of a site.
-func (p *Pair) Agent(site string) *admin.API {
-	return admin.NewClient(filepath.Join(p.Dir, "data", site, "admin.sock"))
-}
+func (p *Pair) Agent(site string) *admin.API { return admin.NewClient(p.Socket(site)) }
 
 // Close kills all processes and stops both systems.
 func (p *Pair) Close() error {

@@ -108,7 +108,7 @@ func checkEdits(t *testing.T, acme, globex []pair.Ticket) {
 		t.Errorf("status from globex: %s", got)
 	}
 	if got := find(t, acme, 2).Priority; got != "high" && got != "low" {
-		t.Errorf("priority after a conflict is %s: neither side's", got)
+		t.Errorf("priority after a conflict is %s, want high or low", got)
 	}
 	for _, c := range []struct {
 		ticket pair.Ticket
@@ -121,7 +121,7 @@ func checkEdits(t *testing.T, acme, globex []pair.Ticket) {
 			}
 		}
 		if n != 1 {
-			t.Errorf("comment %q stands %d times in %s", c.want, n, c.ticket.Title)
+			t.Errorf("comment %q appears %d times in %s", c.want, n, c.ticket.Title)
 		}
 	}
 	if slices.ContainsFunc(acme, func(t pair.Ticket) bool {
@@ -153,7 +153,7 @@ func readBoth(ctx context.Context, t *testing.T, p *pair.Pair) (acme, globex []p
 func requireEqual(t *testing.T, acme, globex []pair.Ticket) {
 	t.Helper()
 	if d := pair.Difference(acme, globex); d != "" {
-		t.Fatalf("both sides differ:\n%s", d)
+		t.Fatalf("the two sides differ:\n%s", d)
 	}
 }
 

@@ -4,12 +4,9 @@ package pair_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,24 +22,18 @@ const (
 	redmineRejected = 6
 )
 
-type rulesPair struct {
-	*pair.Pair
-	ctx context.Context
-}
-
 // TestSharingRules checks private issues, RT's rule that reopens tickets, closed issues and group
 // assignees. The subtests share the servers. Acme's user is mapped to Globex's.
 func TestSharingRules(t *testing.T) {
-	ctx, servers := pair.StartForTest(t, filepath.Join("..", "..", ".."), 0, 20*time.Minute)
-	p := rulesPair{servers, ctx}
+	p := newFixture(t, 20*time.Minute)
 	must(t, p.EditConfig("bindings/globex.yaml", "field: Owner,",
 		fmt.Sprintf("field: Owner, people: {%s: %s},", p.Redmine.Human.Email, p.RT.Human.Email)))
 	existing := map[string]int{"resolved": redmineResolved, "closed": redmineClosed, "rejected": redmineRejected, "waiting": redmineFeedback}
 	for name, status := range existing {
-		issue := p.create(t, "was "+name)
+		issue := p.createIssue(t, "was "+name)
 		p.edit(t, issue, map[string]any{"notes": "first"})
 		p.edit(t, issue, map[string]any{"status_id": status, "notes": "second"})
-		must(t, p.Redmine.Attach(ctx, p.Redmine.Human, issue, "log.txt", []byte(name)))
+		must(t, p.Redmine.Attach(p.ctx, p.Redmine.Human, issue, "log.txt", []byte(name)))
 	}
 	must(t, p.Run(pair.Hub, pair.Acme, pair.Globex))
 
@@ -57,7 +48,7 @@ func TestSharingRules(t *testing.T) {
 	t.Run("group assignee", p.testGroupAssignee)
 	t.Run("private issues", p.testPrivateIssues)
 	for _, site := range []string{pair.Acme, pair.Globex} {
-		holds, err := p.Agent(site).Holds(ctx, nil)
+		holds, err := p.Agent(site).Holds(p.ctx, nil)
 		must(t, err)
 		if len(holds) > 0 {
 			t.Errorf("%s has holds: %+v", site, holds)
@@ -65,48 +56,24 @@ func TestSharingRules(t *testing.T) {
 	}
 }
 
-func (p rulesPair) create(t *testing.T, subject string) string {
-	t.Helper()
-	issue, err := p.Redmine.Create(p.ctx, p.Redmine.Human, map[string]any{"subject": subject})
-	must(t, err)
-	return issue
-}
-
 // edit acts as the administrator, who may also make issues private.
-func (p rulesPair) edit(t *testing.T, issue string, fields map[string]any) {
+func (p fixture) edit(t *testing.T, issue string, fields map[string]any) {
 	t.Helper()
 	must(t, p.Redmine.Edit(p.ctx, p.Redmine.Admin, issue, fields))
 }
 
-func (p rulesPair) sides(t *testing.T, title string) (acme, globex pair.Ticket) {
+func (p fixture) wantStatus(t *testing.T, title, status string, notes int) (acme pair.Ticket) {
 	t.Helper()
-	waitIdle(p.ctx, t, p.Pair)
-	issues, err := p.Issues(p.ctx, false)
-	must(t, err)
-	tickets, err := p.Tickets(p.ctx, false)
-	must(t, err)
-	titled := func(ticket pair.Ticket) bool { return ticket.Title == title }
-	i, j := slices.IndexFunc(issues, titled), slices.IndexFunc(tickets, titled)
-	if i < 0 || j < 0 {
-		t.Fatalf("%q is missing: acme has %+v, globex %+v", title, issues, tickets)
-	}
-	must(t, p.LoadHistory(p.ctx, pair.Acme, &issues[i]))
-	must(t, p.LoadHistory(p.ctx, pair.Globex, &tickets[j]))
-	return issues[i], tickets[j]
-}
-
-func (p rulesPair) wantStatus(t *testing.T, title, status string, notes int) (acme pair.Ticket) {
-	t.Helper()
-	acme, globex := p.sides(t, title)
+	acme, globex := p.synced(t, title)
 	if acme.Status != status || globex.Status != status || len(acme.Comments) != notes || len(globex.Comments) < notes {
 		t.Errorf("want %s with %d notes; acme has %+v, globex %+v", status, notes, acme, globex)
 	}
 	return acme
 }
 
-func (p rulesPair) testReopening(t *testing.T) {
-	issue := p.create(t, "reopening")
-	_, ticket := p.sides(t, "reopening")
+func (p fixture) testReopening(t *testing.T) {
+	issue := p.createIssue(t, "reopening")
+	_, ticket := p.synced(t, "reopening")
 	p.edit(t, issue, map[string]any{"status_id": redmineResolved, "notes": "Fixed."})
 	p.wantStatus(t, "reopening", "resolved", 1)
 	p.edit(t, issue, map[string]any{"notes": "Deployed."})
@@ -119,7 +86,7 @@ func (p rulesPair) testReopening(t *testing.T) {
 }
 
 // post calls Redmine's API as the administrator.
-func (p rulesPair) post(t *testing.T, path string, body, out any) {
+func (p fixture) post(t *testing.T, path string, body, out any) {
 	t.Helper()
 	encoded, err := json.Marshal(body)
 	must(t, err)
@@ -136,13 +103,13 @@ func (p rulesPair) post(t *testing.T, path string, body, out any) {
 	must(t, json.NewDecoder(res.Body).Decode(out))
 }
 
-func (p rulesPair) testGroupAssignee(t *testing.T) {
+func (p fixture) testGroupAssignee(t *testing.T) {
 	var created struct{ Group struct{ ID int } }
 	p.post(t, "/groups.json", map[string]any{"group": map[string]any{"name": "Support"}}, &created)
 	const developer = 4 // a default role that can be assigned issues
 	p.post(t, "/projects/"+p.Redmine.Project+"/memberships.json",
 		map[string]any{"membership": map[string]any{"user_id": created.Group.ID, "role_ids": []int{developer}}}, new(any))
-	issue := p.create(t, "assigned")
+	issue := p.createIssue(t, "assigned")
 	member := func(name string) any {
 		row, err := p.Redmine.Issue(p.ctx, p.Redmine.Human, issue)
 		must(t, err)
@@ -154,7 +121,7 @@ func (p rulesPair) testGroupAssignee(t *testing.T) {
 		owner    string
 	}{{member("author"), p.RT.Human.Login}, {created.Group.ID, "Nobody"}} {
 		p.edit(t, issue, map[string]any{"assigned_to_id": step.assignee})
-		_, ticket := p.sides(t, "assigned")
+		_, ticket := p.synced(t, "assigned")
 		row, err := p.RT.Ticket(p.ctx, p.RT.Human, ticket.Key)
 		must(t, err)
 		if owner, _ := row["Owner"].(map[string]any); owner["id"] != step.owner {
@@ -166,12 +133,12 @@ func (p rulesPair) testGroupAssignee(t *testing.T) {
 	}
 }
 
-func (p rulesPair) testPrivateIssues(t *testing.T) {
+func (p fixture) testPrivateIssues(t *testing.T) {
 	private, err := p.Redmine.Create(p.ctx, p.Redmine.Admin, map[string]any{"subject": "CANARY private", "is_private": true})
 	must(t, err)
 	must(t, p.Redmine.Attach(p.ctx, p.Redmine.Admin, private, "CANARY.txt", []byte("CANARY")))
-	issue := p.create(t, "private later")
-	_, ticket := p.sides(t, "private later")
+	issue := p.createIssue(t, "private later")
+	_, ticket := p.synced(t, "private later")
 	p.edit(t, issue, map[string]any{"is_private": true, "description": "CANARY text", "notes": "CANARY note"})
 	waitIdle(p.ctx, t, p.Pair)
 	must(t, p.RT.Comment(p.ctx, p.RT.Human, ticket.Key, "Any news?", false))
@@ -186,9 +153,9 @@ func (p rulesPair) testPrivateIssues(t *testing.T) {
 	for _, key := range []string{private, issue} {
 		p.edit(t, key, map[string]any{"is_private": false})
 	}
-	acme, globex := p.sides(t, "private later")
+	acme, globex := p.synced(t, "private later")
 	if globex.Description != "CANARY text" || len(globex.Comments) != 2 || !strings.Contains(fmt.Sprint(acme.Comments), "Any news?") {
 		t.Errorf("after the restriction, acme has %+v, globex %+v", acme, globex)
 	}
-	p.sides(t, "CANARY private")
+	p.synced(t, "CANARY private")
 }

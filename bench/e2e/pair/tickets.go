@@ -187,7 +187,7 @@ func Difference(acme, globex []Ticket) string {
 	for _, g := range globex {
 		a, ok := byTitle[g.Title]
 		if !ok {
-			out = append(out, fmt.Sprintf("globex alone (or twice) has %q (%s)", g.Title, g.Key))
+			out = append(out, fmt.Sprintf("%q (%s) is only at globex, or is a duplicate", g.Title, g.Key))
 			continue
 		}
 		delete(byTitle, g.Title)
@@ -203,7 +203,7 @@ func Difference(acme, globex []Ticket) string {
 		}
 	}
 	for title := range byTitle {
-		out = append(out, fmt.Sprintf("acme alone has %q", title))
+		out = append(out, fmt.Sprintf("%q is only at acme", title))
 	}
 	slices.Sort(out)
 	return strings.Join(out, "\n")

@@ -10,8 +10,6 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-var ErrNotSettled = errors.New("the pair did not settle")
-
 // defaultIdle is longer than both agents' poll intervals and the connectors' overlap windows.
 const defaultIdle = 4 * time.Second
 
@@ -23,9 +21,8 @@ func (p *Pair) WaitIdle(ctx context.Context) error { return p.WaitIdleFor(ctx, d
 // late changes.
 func (p *Pair) WaitIdleFor(ctx context.Context, idle time.Duration) error {
 	var since time.Time
-	var busy string
 	for {
-		busy = ""
+		busy := ""
 		listed := true // an agent also appears idle while it waits for a slow listing
 		for _, site := range []string{Acme, Globex} {
 			status, err := p.Agent(site).Status(ctx)
@@ -42,12 +39,12 @@ func (p *Pair) WaitIdleFor(ctx context.Context, idle time.Duration) error {
 		case since.IsZero():
 			since = time.Now()
 		case !listed:
-			busy = "a listing does not end"
+			busy = "a listing has not finished"
 		case time.Since(since) > idle:
 			return nil
 		}
 		if err := sleep(ctx, 200*time.Millisecond); err != nil {
-			return fmt.Errorf("%w: %s", ErrNotSettled, busy)
+			return fmt.Errorf("the agents did not become idle (%s): %w", busy, err)
 		}
 	}
 }
@@ -68,7 +65,7 @@ func pendingWork(s *adminv1.AgentStatus) string {
 	case !s.Ready:
 		return admin.ProblemText(s)
 	case !s.Hub.Connected:
-		return "no hub: " + s.Hub.Error
+		return "not connected to the hub: " + s.Hub.Error
 	}
 	for _, pact := range s.Pacts {
 		if pact.Cursor < pact.Head || pact.Outbox > 0 {
@@ -97,12 +94,10 @@ func (p *Pair) WaitLinked(ctx context.Context, site string, n int) error {
 }
 
 func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-timer.C:
+	case <-time.After(d):
 		return nil
 	}
 }

@@ -269,7 +269,7 @@ func (s *scenario) checkSharedQuota() {
 	})
 	// The bindings also share the connection's cache.
 	if n := s.sim.Counts().ByPattern["GET /rest/api/3/myself"]; n >= customerCount {
-		s.Errorf("the own account was read %d times", n)
+		s.Errorf("the agent's own account was read %d times", n)
 	}
 	s.Logf("%d calls by the agent; all calls by endpoint: %v", charged, s.sim.Counts().ByPattern)
 }

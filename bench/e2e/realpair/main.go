@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"syscall"
 	"time"
 
@@ -38,7 +37,7 @@ func run(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, p.Close()) }()
-	fmt.Fprintf(out, "making %d issues in Redmine\n", issueCount)
+	fmt.Fprintf(out, "creating %d issues in Redmine\n", issueCount)
 	if err := p.Seed(ctx, issueCount); err != nil {
 		return err
 	}
@@ -58,9 +57,9 @@ func run(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	if d := pair.Difference(acme, globex); d != "" {
-		return fmt.Errorf("both sides differ after the backfill:\n%s", d)
+		return fmt.Errorf("the two sides differ after the backfill:\n%s", d)
 	}
-	fmt.Fprintf(out, "%d issues are tickets, equal field by field, after %s\n", len(globex), time.Since(began).Round(time.Second))
+	fmt.Fprintf(out, "synced %d issues to identical tickets in %s\n", len(globex), time.Since(began).Round(time.Second))
 	printInstructions(out, p, acme[0].Key, globex[0].Key)
 	<-ctx.Done()
 	return nil
@@ -78,15 +77,15 @@ Three things to try, in another terminal:
    curl -X PUT -H 'X-Redmine-API-Key: %s' -H 'Content-Type: application/json' %s/issues/%s.json -d '{"issue":{"priority_id":4}}'
    curl -s -H 'Authorization: token %s' %s/REST/2.0/ticket/%s | grep -o '"Priority":"[0-9]*"'
 
-2. Globex answers the customer; the answer becomes a note in Redmine.
+2. Globex replies to the customer; the reply becomes a note in Redmine.
    curl -X POST -H 'Authorization: token %s' -H 'Content-Type: text/plain' %s/REST/2.0/ticket/%s/correspond -d 'We are on it.'
 
-3. See how both ends stand.
+3. Show the status of both agents.
    %s status --socket %s --socket %s
 
-Ctrl-C ends everything and removes it.
+Press Ctrl-C to stop everything and delete its data.
 `, p.Redmine.URL, p.RT.URL, p.Dir,
 		p.Redmine.Human.Token, p.Redmine.URL, issue, p.RT.Human.Token, p.RT.URL, ticket,
 		p.RT.Human.Token, p.RT.URL, ticket,
-		p.Binary, filepath.Join(p.Dir, "data", pair.Acme, "admin.sock"), filepath.Join(p.Dir, "data", pair.Globex, "admin.sock"))
+		p.Binary, p.Socket(pair.Acme), p.Socket(pair.Globex))
 }

@@ -27,9 +27,9 @@ func TestRunReal(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out.text.String())
 	}
-	for _, want := range []string{"10 issues are tickets, equal field by field", "Three things to try"} {
+	for _, want := range []string{"synced 10 issues to identical tickets", "Three things to try"} {
 		if !strings.Contains(out.text.String(), want) {
-			t.Errorf("it did not say %q:\n%s", want, out.text.String())
+			t.Errorf("the output lacks %q:\n%s", want, out.text.String())
 		}
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
@@ -50,6 +51,11 @@ type System struct {
 	PausedBy string
 }
 
+// Simulated returns the System for a simulator that is served at url.
+func Simulated(d simkit.Definition, url string, poll time.Duration) System {
+	return System{Connector: d.Connector, URL: url, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: poll}
+}
+
 // Agent is the agent of one site. It is not safe for concurrent use.
 type Agent struct {
 	// A change of System takes effect at the next Restart.
@@ -68,42 +74,42 @@ type Agent struct {
 }
 
 // connect opens the connection and the object, and loads the ready binding.
-func (a *Agent) connect() (connectors.Connection, *binding.Binding, error) {
+func (a *Agent) connect() (connectors.Connection, error) {
 	specs, err := all.Specs()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	spec := specs[a.Connector]
 	settings, problems := options.Parse(spec.Options, a.Options)
 	if len(problems) > 0 {
-		return nil, nil, problems[0]
+		return nil, problems[0]
 	}
 	text, err := builtin.Binding(a.rig.pact, builtin.Target{Name: string(a.site), Connection: a.Connector, Spec: spec, Options: settings, Scope: a.Scope})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if a.EditBinding != nil {
 		text = []byte(a.EditBinding.Replace(string(text)))
 	}
 	b, findings := binding.Load(a.Connector+".yaml", text, a.rig.pact)
 	if len(findings) > 0 {
-		return nil, nil, fmt.Errorf("ready binding: %v", findings)
+		return nil, fmt.Errorf("ready binding: %v", findings)
 	}
 	scope, invalid := config.ParseScope(spec, b.System(), b.Object(), b.Scope())
 	if len(invalid) > 0 {
-		return nil, nil, invalid[0]
+		return nil, invalid[0]
 	}
 	conn, err := spec.Open(connectors.Env{
 		Name: a.Connector, URL: a.URL, Options: settings, Auth: a.Auth, State: &a.state, RatePerSecond: cmp.Or(a.Rate, ratePerSecond), Log: a.rig.log,
 	})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if a.object, err = conn.Object(scope); err != nil {
-		return nil, nil, errors.Join(err, conn.Close())
+		return nil, errors.Join(err, conn.Close())
 	}
 	a.binding = b
-	return conn, b, nil
+	return conn, nil
 }
 
 func (a *Agent) start() error {
@@ -116,7 +122,7 @@ func (a *Agent) start() error {
 	if err != nil {
 		return err
 	}
-	conn, b, err := a.connect()
+	conn, err := a.connect()
 	if err != nil {
 		return err
 	}
@@ -125,7 +131,7 @@ func (a *Agent) start() error {
 		Pacts: []*pact.Pact{r.pact}, Software: "rig", PausedBy: a.PausedBy, Log: r.log.With("site", a.site),
 		Connections: []agent.Connection{{Name: a.Connector, Connection: conn, Secret: a.Auth.Secret}},
 		Systems: []agent.System{{
-			Name: b.System(), Connection: a.Connector, Object: a.object, Binding: b, Poll: a.Poll,
+			Name: a.binding.System(), Connection: a.Connector, Object: a.object, Binding: a.binding, Poll: a.Poll,
 			AmbiguousWait: time.Second, // tests inject ambiguous results, and must not wait for minutes
 		}},
 	}
@@ -166,9 +172,6 @@ func (a *Agent) Restart() error {
 	}
 	return a.start()
 }
-
-// Capabilities returns the capabilities of the agent's connector object.
-func (a *Agent) Capabilities() connectors.Capabilities { return a.object.Capabilities() }
 
 // RegisterWebhook subscribes the agent's listener. Until then the agent only polls.
 // It returns errors.ErrUnsupported if the connector cannot register webhooks.

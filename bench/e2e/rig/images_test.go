@@ -3,10 +3,7 @@
 package rig_test
 
 import (
-	"context"
 	"fmt"
-	"log/slog"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -21,25 +18,13 @@ import (
 )
 
 func TestInlineImageLinksToItsCopyInJiraCloud(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	var sims [2]*simkit.Server
-	var systems [2]rig.System
+	s := newFixture(t, jirasim.DataCenter(), jirasim.Cloud(), 20*time.Millisecond)
+	ctx, sims, systems, must := s.ctx, s.sims, s.systems, s.must
 	var users [2]connectors.Object
-	for i, d := range []simkit.Definition{jirasim.DataCenter(), jirasim.Cloud()} {
-		sims[i] = simkit.New(d, simkit.Config{Quota: -1})
-		t.Cleanup(sims[i].Close)
-		server := httptest.NewServer(sims[i])
-		t.Cleanup(server.Close)
-		systems[i] = rig.System{Connector: d.Connector, URL: server.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: 20 * time.Millisecond}
+	for i, sim := range sims {
+		d := sim.Definition
 		conn, err := jira.Spec().Open(connectors.Env{
-			Name: "user", URL: server.URL, Auth: d.UserAuth, Options: jira.Options{Deployment: d.Options["deployment"]},
+			Name: "user", URL: systems[i].URL, Auth: d.UserAuth, Options: jira.Options{Deployment: d.Options["deployment"]},
 			State: &connectors.MemoryState{}, RatePerSecond: 10_000,
 		})
 		must(err)
@@ -47,9 +32,7 @@ func TestInlineImageLinksToItsCopyInJiraCloud(t *testing.T) {
 		users[i], err = conn.Object(connectors.ObjectConfig{Scope: jira.Scope{Project: jirasim.Project}})
 		must(err)
 	}
-	r, err := rig.Start(ctx, t.TempDir(), slog.New(slog.DiscardHandler), systems)
-	must(err)
-	t.Cleanup(func() { must(r.Close()) })
+	s.start()
 
 	write := func(side int, w connectors.Write) {
 		t.Helper()
@@ -71,7 +54,7 @@ func TestInlineImageLinksToItsCopyInJiraCloud(t *testing.T) {
 			if rec = result.Record; !check(&rec) {
 				return fmt.Errorf("side %d has %v and %+v", side, rec.Fields["description"], rec.Children)
 			}
-			return r.CheckIdle()
+			return s.rig.CheckIdle()
 		}))
 		return rec
 	}
@@ -80,6 +63,7 @@ func TestInlineImageLinksToItsCopyInJiraCloud(t *testing.T) {
 	}
 
 	var key connectors.Key
+	var err error
 	sims[0].Use(func(tracker simkit.Tracker) { key, err = tracker.Create(map[string]string{"title": "Printer"}) })
 	must(err)
 	const text = "See !shot.png! here"

@@ -5,9 +5,7 @@ package rig_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"maps"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -26,13 +24,11 @@ import (
 // This test uses the ready bindings, with Jira in manual mode. GitHub has no internal comments.
 func TestWhatUsersSeeInJiraAndGitHub(t *testing.T) {
 	const jira, github = 0, 1
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	s := &fixture{t: t, ctx: ctx}
 	withRole := jirasim.Cloud()
 	withRole.Scope = maps.Clone(withRole.Scope)
 	withRole.Scope["internal_role"] = "Administrators"
-	r := s.startManual(withRole, githubsim.Definition(), "Stays here", "Printer")
+	s := startManual(t, withRole, "Stays here", "Printer")
+	ctx, r := s.ctx, s.rig
 
 	result, err := r.Agents[jira].Admin().SyncRecord(ctx, &adminv1.SyncRecordRequest{Record: "OPS-2", Wait: durationpb.New(time.Minute)})
 	if err != nil || result.State != adminv1.SyncRecordResponse_STATE_SHARED {
@@ -86,10 +82,8 @@ func TestSyncByNumberAndLinkInEachSystem(t *testing.T) {
 	for _, d := range simulators.All() {
 		t.Run(d.Name, func(t *testing.T) {
 			t.Parallel()
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-			defer cancel()
-			s := &fixture{t: t, ctx: ctx}
-			r := s.startManual(d, githubsim.Definition(), "First", "Second")
+			s := startManual(t, d, "First", "Second")
+			ctx, r := s.ctx, s.rig
 			number := s.tickets(0)[1].Number
 			result, err := r.Agents[0].Admin().SyncRecord(ctx, &adminv1.SyncRecordRequest{Record: number, Wait: durationpb.New(time.Minute)})
 			if err != nil || result.State != adminv1.SyncRecordResponse_STATE_SHARED {
@@ -111,23 +105,14 @@ func TestSyncByNumberAndLinkInEachSystem(t *testing.T) {
 	}
 }
 
-// startManual syncs two simulators. The first one is manual, and has tickets with the titles.
-func (s *fixture) startManual(first, second simkit.Definition, titles ...string) *rig.Rig {
-	var systems [2]rig.System
-	for i, d := range []simkit.Definition{first, second} {
-		s.sims[i] = simkit.New(d, simkit.Config{Quota: -1})
-		s.t.Cleanup(s.sims[i].Close)
-		server := httptest.NewServer(s.sims[i])
-		s.t.Cleanup(server.Close)
-		systems[i] = rig.System{Connector: d.Connector, URL: server.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: 100 * time.Millisecond}
-	}
-	systems[0].EditBinding = strings.NewReplacer("share_number:", "manual: true\nshare_number:")
+// startManual syncs a simulator in manual mode with GitHub, after creating tickets in it.
+func startManual(t *testing.T, d simkit.Definition, titles ...string) *fixture {
+	s := newFixture(t, d, githubsim.Definition(), 100*time.Millisecond)
+	s.systems[0].EditBinding = strings.NewReplacer("share_number:", "manual: true\nshare_number:")
 	for _, title := range titles {
 		s.create(0, title)
 	}
-	r, err := rig.Start(s.ctx, s.t.TempDir(), slog.New(slog.DiscardHandler), systems)
-	s.must(err)
-	s.t.Cleanup(func() { s.must(r.Close()) })
-	s.must(rig.Await(s.ctx, r.CheckIdle))
-	return r
+	s.start()
+	s.must(rig.Await(s.ctx, s.rig.CheckIdle))
+	return s
 }

@@ -13,14 +13,13 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/jira"
 	"github.com/entente-sync/entente/connectors/jira/jirasim"
@@ -49,9 +48,9 @@ fields:
 // bindingFile must be completed with the name of the system's title field.
 const bindingFile = `apiVersion: entente/v1
 kind: Binding
-metadata: {name: desk}
+metadata: {name: tracker}
 pact: tickets@1
-system: {name: desk}
+system: {name: tracker}
 fields:
   title: `
 
@@ -92,7 +91,7 @@ func (w *fixture) sync(server webhook.Server, relay bool) {
 		Name: "jira", URL: site.URL, Options: jira.Options{Deployment: jira.Cloud}, Auth: def.SyncAuth, RatePerSecond: 1000,
 	}.WithDefaults())
 	check(w.T, err)
-	issues, err := conn.Object(connectors.ObjectConfig{Name: "desk", Scope: jira.Scope{Project: jirasim.Project}})
+	issues, err := conn.Object(connectors.ObjectConfig{Name: "tracker", Scope: jira.Scope{Project: jirasim.Project}})
 	check(w.T, err)
 	w.metrics = prometheus.NewRegistry()
 	w.source = w.startAgent("acme", "summary", agent.Config{
@@ -111,12 +110,9 @@ func (w *fixture) sync(server webhook.Server, relay bool) {
 func (w *fixture) startAgent(site crdt.Site, titleField string, c agent.Config) *agent.Agent {
 	b, findings := binding.Load("binding.yaml", []byte(bindingFile+titleField), w.pact)
 	check(w.T, yamlfile.Err(findings))
-	c.Systems[0].Name, c.Systems[0].Binding = "desk", b
+	c.Systems[0].Name, c.Systems[0].Binding = "tracker", b
 	c.Site, c.Name, c.Dir, c.Hub, c.Pacts = site, "main", w.TempDir(), w.hub.Addresses(), []*pact.Pact{w.pact}
-	secure := grpc.WithTransportCredentials(credentials.NewTLS(w.hub.TLS(identity.Agent{Site: site, Name: c.Name})))
-	c.Dial = func(address string) (*grpc.ClientConn, error) {
-		return grpc.NewClient(address, append(wire.DialOptions(), secure)...)
-	}
+	c.Dial = config.Dialer(w.hub.TLS(identity.Agent{Site: site, Name: c.Name}))
 	a, err := agent.Open(c)
 	check(w.T, err)
 	done := make(chan error)
@@ -179,7 +175,7 @@ func TestEditArrivesThroughTheListener(t *testing.T) {
 	for _, want := range []string{
 		`entente_agent_webhook_deliveries_total{connection="jira",result="accepted"} 2`,
 		`entente_agent_webhook_deliveries_total{connection="jira",result="signature"} 1`,
-		`entente_agent_webhook_registered{system="desk"} 1`,
+		`entente_agent_webhook_registered{system="tracker"} 1`,
 		`entente_agent_connection_auth_paused{connection="jira"} 0`,
 	} {
 		if !strings.Contains(scrape.Body.String(), want+"\n") {

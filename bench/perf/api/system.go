@@ -35,11 +35,9 @@ func (s *system) close() {
 
 // config returns the settings of an agent that polls only on request.
 func (s *system) config() rig.System {
-	d := s.Definition
-	return rig.System{
-		Connector: d.Connector, URL: s.http.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: time.Hour,
-		EditBinding: strings.NewReplacer("links: true", "links: false"), // see measureLinks
-	}
+	c := rig.Simulated(s.Definition, s.http.URL, time.Hour)
+	c.EditBinding = strings.NewReplacer("links: true", "links: false") // see measureLinks
+	return c
 }
 
 // calls returns the number of calls since the last reset, and the listings among them.

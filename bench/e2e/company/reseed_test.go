@@ -52,27 +52,16 @@ func makeHistory(t *testing.T, c *hubtest.Cluster, acme, globex *company.Company
 	waitInSync(t, acme, globex)
 	globex.Stop()
 	acme.Retitle(name("globex", 1), name("changed by acme", 1))
-	acme.Retitle(name("acme", 3), name("lost to globex or won", 3))
+	acme.Retitle(name("acme", 3), name("acme's side of conflict", 3))
 	acme.WaitIdle()
 	globex.Retitle(name("acme", 2), name("changed by globex", 2))
-	globex.Retitle(name("acme", 3), name("lost to acme or won", 3))
+	globex.Retitle(name("acme", 3), name("globex's side of conflict", 3))
 	globex.Run()
 	company.Eventually(t, "this round's conflict", func() bool { return int(acme.Status().Pacts[0].Conflicts) >= round })
 	waitInSync(t, acme, globex)
 	before := ""
-	company.Eventually(t, "one state on all nodes", func() bool { before = pactState(c); return before != "" })
+	company.Eventually(t, "the nodes agree", func() bool { before = pactState(c); return before != "" })
 	return before
-}
-
-// waitInSync waits until both systems have the same titles and both agents are idle.
-func waitInSync(t *testing.T, acme, globex *company.Company) {
-	t.Helper()
-	company.Eventually(t, "the same tickets at both desks", func() bool {
-		one, two := acme.Titles(), globex.Titles()
-		return fmt.Sprint(one) == fmt.Sprint(two)
-	})
-	acme.WaitIdle()
-	globex.WaitIdle()
 }
 
 // wipe kills all nodes and deletes their data.
@@ -82,9 +71,7 @@ func wipe(t *testing.T, c *hubtest.Cluster) {
 		n.Kill()
 	}
 	for _, n := range c.Nodes() {
-		if err := os.RemoveAll(n.Dir); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.RemoveAll(n.Dir))
 	}
 }
 
@@ -92,29 +79,29 @@ func wipe(t *testing.T, c *hubtest.Cluster) {
 // syncing continues and that no ticket is duplicated.
 func requireReseeded(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company.Company) {
 	t.Helper()
-	company.Eventually(t, "the state of before, from the agents alone", func() bool { return pactState(c) == before })
-	company.Eventually(t, "an offer of each agent", func() bool {
+	company.Eventually(t, "the agents restore the previous state", func() bool { return pactState(c) == before })
+	company.Eventually(t, "each agent has reseeded", func() bool {
 		return acme.Status().Pacts[0].ReseedAccepted > 0 && globex.Status().Pacts[0].ReseedAccepted > 0
 	})
 	waitInSync(t, acme, globex)
 	if after := pactState(c); after != before {
-		t.Errorf("at rest the hub holds %s, want %s", after, before)
+		t.Errorf("the hub's final state is %s, want %s", after, before)
 	}
 	for _, one := range []*company.Company{acme, globex} {
 		p := one.Status().Pacts[0]
 		if p.Reseeding || p.ReseedRefused != 0 {
-			t.Errorf("an agent says of its offer: %+v", p)
+			t.Errorf("the reseed is incomplete: %+v", p)
 		}
 	}
 	acme.CreateTicket("after")
 	waitInSync(t, acme, globex)
 	for title, n := range globex.Titles() {
 		if n != 1 {
-			t.Errorf("%q is there %d times", title, n)
+			t.Errorf("%q exists %d times", title, n)
 		}
 	}
 	if globex.Titles()["after"] != 1 {
-		t.Error("the hub does not go on")
+		t.Error("a new ticket did not sync after the reseed")
 	}
 }
 
@@ -131,7 +118,7 @@ func TestHubLosesEverything(t *testing.T) {
 	}
 	requireReseeded(t, c, before, acme, globex)
 	if now := epochOf(c); now == epoch {
-		t.Errorf("a hub that lost everything has epoch %s still", now)
+		t.Errorf("the hub kept its epoch %s after losing all data", now)
 	}
 }
 
@@ -140,32 +127,24 @@ func TestHubRestoredFromOldBackup(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
 	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
 	atBackup := makeHistory(t, c, acme, globex, 1)
-	file := filepath.Join(t.TempDir(), "yesterday.backup")
+	file := filepath.Join(t.TempDir(), "old.backup")
 	var plain bytes.Buffer
-	if err := c.Leader().Hub().Backup(t.Context(), &plain); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.Leader().Hub().Backup(t.Context(), &plain))
 	saved, err := backup.Copy(file, &plain, nil, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	before := makeHistory(t, c, acme, globex, 2)
 	if before == atBackup {
-		t.Fatal("nothing happened since yesterday")
+		t.Fatal("the state has not changed since the backup")
 	}
 	wipe(t, c)
 	from, err := os.Open(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer from.Close()
 	first := c.Nodes()[1]
 	_, err = backup.Restore(from, backup.RestoreOptions{
 		Dir: first.Dir, Hub: saved.Hub, Node: first.Name, Random: rand.Reader, MemTableBytes: 2 << 20,
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	c.Restart(first)
 	for _, n := range c.Nodes() {
 		if n != first {

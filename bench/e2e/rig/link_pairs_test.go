@@ -5,8 +5,6 @@ package rig_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
-	"net/http/httptest"
 	"slices"
 	"testing"
 	"time"
@@ -20,54 +18,18 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-type fixture struct {
-	t    *testing.T
-	ctx  context.Context //nolint:containedctx // the deadline of the test
-	sims [2]*simkit.Server
-	rig  *rig.Rig
-}
-
-func newSwitchover(t *testing.T) *fixture {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	t.Cleanup(cancel)
-	s := &fixture{t: t, ctx: ctx}
-	var systems [2]rig.System
-	for i, d := range []simkit.Definition{githubsim.Definition(), jirasim.Cloud()} {
-		s.sims[i] = simkit.New(d, simkit.Config{Quota: -1})
-		t.Cleanup(s.sims[i].Close)
-		server := httptest.NewServer(s.sims[i])
-		t.Cleanup(server.Close)
-		systems[i] = rig.System{Connector: d.Connector, URL: server.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: 20 * time.Millisecond}
+// startSwitchover sets up a migration from another sync tool: GitHub and Jira have three
+// pairs of tickets, and each Jira title is the GitHub number. Jira's agent is paused.
+func startSwitchover(t *testing.T) *fixture {
+	s := newFixture(t, githubsim.Definition(), jirasim.Cloud(), 20*time.Millisecond)
+	for side := range s.sims {
 		for n := 1; n <= 3; n++ {
-			s.create(i, fmt.Sprint("#", n))
+			s.create(side, fmt.Sprint("#", n))
 		}
 	}
-	systems[1].PausedBy = "test"
-	var err error
-	s.rig, err = rig.Start(ctx, t.TempDir(), slog.New(slog.DiscardHandler), systems)
-	s.must(err)
-	t.Cleanup(func() { s.must(s.rig.Close()) })
+	s.systems[1].PausedBy = "test"
+	s.start()
 	return s
-}
-
-func (s *fixture) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-}
-
-func (s *fixture) create(side int, title string) {
-	s.sims[side].Use(func(tracker simkit.Tracker) {
-		key, err := tracker.Create(map[string]string{"title": title})
-		s.must(err)
-		s.must(tracker.Comment(key, fmt.Sprint("Old comment as side ", side, " shows it")))
-	})
-}
-
-func (s *fixture) tickets(side int) (all []simkit.Ticket) {
-	s.sims[side].Use(func(tracker simkit.Tracker) { all = tracker.Tickets() })
-	return all
 }
 
 // dryRun waits until the request's problems are the given codes, one per pair.
@@ -121,7 +83,7 @@ func (s *fixture) applyAndSync(r *adminv1.LinkPairsRequest) {
 }
 
 func TestLinkPairsCreatesNothing(t *testing.T) {
-	s := newSwitchover(t)
+	s := startSwitchover(t)
 	r := &adminv1.LinkPairsRequest{}
 	for i, ticket := range s.tickets(1) {
 		r.Pairs = append(r.Pairs, &adminv1.LinkPair{Local: ticket.Number, Partner: s.tickets(0)[i].Number})
@@ -146,7 +108,7 @@ func TestLinkPairsCreatesNothing(t *testing.T) {
 }
 
 func TestLinkByFieldKeepsUnmatchedRecordsOut(t *testing.T) {
-	s := newSwitchover(t)
+	s := startSwitchover(t)
 	s.create(1, "#99")
 	r := &adminv1.LinkPairsRequest{Field: "summary", Partial: true}
 	r.Hash = s.dryRun(r, "", "", "", "link.unknown_partner").Hash

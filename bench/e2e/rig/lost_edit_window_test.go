@@ -70,7 +70,7 @@ func TestLostEditWindow(t *testing.T) {
 	for i, h := range []http.Handler{source, meter} {
 		server := httptest.NewServer(h)
 		t.Cleanup(server.Close)
-		systems[i] = rig.System{Connector: d.Connector, URL: server.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: 50 * time.Millisecond}
+		systems[i] = rig.Simulated(d, server.URL, 50*time.Millisecond)
 	}
 	systems[1].Poll = time.Hour
 	r, err := rig.Start(ctx, t.TempDir(), slog.New(slog.DiscardHandler), systems)

@@ -125,7 +125,7 @@ func (p *workload) act(s *site) (err error) {
 		ticket := observed[p.random.IntN(len(observed))]
 		n := numberOf(ticket)
 		if n < 0 || n >= len(p.tickets) {
-			err = fmt.Errorf("nobody entered the title %q", ticket.Fields["title"])
+			err = fmt.Errorf("no user entered the title %q", ticket.Fields["title"])
 			return
 		}
 		e := p.tickets[n]

@@ -4,9 +4,7 @@ package provider
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -25,9 +23,8 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/identity"
-	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -64,9 +61,9 @@ fields:
 `
 	customerBinding = `apiVersion: entente/v1
 kind: Binding
-metadata: {name: desk}
+metadata: {name: tracker}
 pact: %[1]s@1
-system: {name: desk, connector: memory}
+system: {name: tracker, connector: memory}
 fields:
   title:    {field: title, direction: receive}
   status:   {field: status, direction: receive}
@@ -87,8 +84,7 @@ type fixture struct {
 	*testing.T
 	ctx       context.Context
 	dir       string
-	ca        *authority.Authority
-	hub       string
+	hub       *hubtest.Cluster
 	sim       *simkit.Server
 	provider  *agent.Agent
 	customers []*customer
@@ -120,13 +116,14 @@ func start(t *testing.T) *fixture {
 		}
 		c.pact, pacts, w.customers = p, append(pacts, p), append(w.customers, c)
 	}
-	w.startHub(pacts)
+	w.hub = hubtest.Start(t, 1, pacts, nil)
+	w.hub.Leader()
 	w.startProvider(w.startJira(), pacts)
 	for _, c := range w.customers {
 		b := w.loadBinding(c, fmt.Sprintf(customerBinding, c.name))
 		c.agent = w.startAgent(agent.Config{
 			Site: crdt.Site(c.name), Pacts: []*pact.Pact{c.pact},
-			Systems: []agent.System{{Name: "desk", Object: c.system.Object(), Binding: b, Poll: poll}},
+			Systems: []agent.System{{Name: "tracker", Object: c.system.Object(), Binding: b, Poll: poll}},
 		})
 	}
 	return w
@@ -138,34 +135,6 @@ func (w *fixture) loadBinding(c *customer, text string) *binding.Binding {
 		w.Fatal(findings)
 	}
 	return b
-}
-
-func (w *fixture) startHub(pacts []*pact.Pact) {
-	var err error
-	w.ca, err = authority.New("provider", time.Now)
-	w.check(err)
-	id, err := hub.NewID(rand.Reader)
-	w.check(err)
-	cert, err := w.ca.Issue(identity.Node{Hub: id.String(), Name: "n1"}, "127.0.0.1")
-	w.check(err)
-	peer, err := authority.TLSConfig(cert, w.ca.CertPEM())
-	w.check(err)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	w.check(err)
-	w.hub = listener.Addr().String()
-	h, err := hub.Open(w.ctx, hub.Config{
-		Dir: filepath.Join(w.dir, "hub"), TLS: peer, AgentListener: listener, Pacts: pacts,
-		OnFatal: func(err error) { w.Errorf("the hub stopped: %v", err) },
-		Timing:  hub.Timing{HeartbeatTimeout: 300 * time.Millisecond, DrainTimeout: time.Second},
-		Sizes:   hub.Sizes{Segment: 4 << 20, MemTable: 4 << 20, Reserve: 64 << 20, Ballast: -1},
-	})
-	w.check(err)
-	w.Cleanup(func() {
-		if err := h.Close(); err != nil {
-			w.Error(err)
-		}
-	})
-	w.check(rig.Await(w.ctx, h.Readyz))
 }
 
 // startJira starts the simulator and returns the provider's only connection to it.
@@ -226,11 +195,8 @@ func (w *fixture) startProvider(conn connectors.Connection, pacts []*pact.Pact) 
 }
 
 func (w *fixture) startAgent(c agent.Config) *agent.Agent {
-	cert, err := w.ca.Issue(identity.Agent{Site: c.Site, Name: "main"})
-	w.check(err)
-	peer, err := authority.TLSConfig(cert, w.ca.CertPEM())
-	w.check(err)
-	c.Name, c.Dir, c.Hub, c.Dial = "main", filepath.Join(w.dir, string(c.Site)), []string{w.hub}, config.Dialer(peer)
+	peer := w.hub.TLS(identity.Agent{Site: c.Site, Name: "main"})
+	c.Name, c.Dir, c.Hub, c.Dial = "main", filepath.Join(w.dir, string(c.Site)), w.hub.Addresses(), config.Dialer(peer)
 	a, err := agent.Open(c)
 	w.check(err)
 	ctx, cancel := context.WithCancel(context.Background())

@@ -39,5 +39,3 @@ func StartForTest(t *testing.T, root string, n int, limit time.Duration) (contex
 	}
 	return ctx, p
 }
-
-const exampleDir = "deploy/examples/redmine-rt"

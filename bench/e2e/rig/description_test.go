@@ -3,10 +3,7 @@
 package rig_test
 
 import (
-	"context"
 	"fmt"
-	"log/slog"
-	"net/http/httptest"
 	"testing"
 	"time"
 
@@ -19,28 +16,11 @@ import (
 // Jira Cloud returns a written description as different JSON, and its history cannot show who wrote
 // it. The agent must not mistake that for a sync loop.
 func TestRepeatedDescriptionEditsOpenNoHold(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	var sims [2]*simkit.Server
-	var systems [2]rig.System
-	for i := range sims {
-		d := jirasim.Cloud()
-		sims[i] = simkit.New(d, simkit.Config{Quota: -1})
-		t.Cleanup(sims[i].Close)
-		server := httptest.NewServer(sims[i])
-		t.Cleanup(server.Close)
-		systems[i] = rig.System{Connector: d.Connector, URL: server.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: 20 * time.Millisecond}
-	}
-	r, err := rig.Start(ctx, t.TempDir(), slog.New(slog.DiscardHandler), systems)
-	must(err)
-	t.Cleanup(func() { must(r.Close()) })
+	s := newFixture(t, jirasim.Cloud(), jirasim.Cloud(), 20*time.Millisecond)
+	s.start()
+	ctx, r, sims, must := s.ctx, s.rig, s.sims, s.must
 
+	var err error
 	var key connectors.Key
 	sims[0].Use(func(tracker simkit.Tracker) { key, err = tracker.Create(map[string]string{"title": "Printer"}) })
 	must(err)

@@ -118,7 +118,7 @@ func (w *workload) act(ctx context.Context, random *rand.Rand, side int) error {
 	t := observed[random.IntN(len(observed))]
 	number := numberOf(t)
 	if number < 0 {
-		return fmt.Errorf("nobody entered the title %q", t.fields["title"])
+		return fmt.Errorf("no user entered the title %q", t.fields["title"])
 	}
 	editable := slices.DeleteFunc(w.fieldNames(), func(name string) bool { return !w.edits(side, number, name) })
 	w.mu.Lock()

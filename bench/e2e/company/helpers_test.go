@@ -1,0 +1,69 @@
+//go:build integration
+
+package company_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/hub/hubtest"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// waitInSync waits until both systems have the same titles and both agents are idle.
+func waitInSync(t *testing.T, acme, globex *company.Company) {
+	t.Helper()
+	company.Eventually(t, "the same tickets in both systems", func() bool {
+		one, two := acme.Titles(), globex.Titles()
+		return fmt.Sprint(one) == fmt.Sprint(two)
+	})
+	acme.WaitIdle()
+	globex.WaitIdle()
+}
+
+// waitIdle waits for all agents twice, because one agent's work can cause more at another.
+func waitIdle(all ...*company.Company) {
+	for _, c := range slices.Concat(all, all) {
+		c.WaitIdle()
+	}
+}
+
+// startSyncedPair starts two companies that have each shared ten tickets.
+func startSyncedPair(t *testing.T) (c *hubtest.Cluster, acme, globex *company.Company) {
+	t.Helper()
+	c = hubtest.Start(t, 1, nil, nil)
+	acme, globex = company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
+	for i := range 10 {
+		acme.CreateTicket(fmt.Sprint("acme ", i))
+		globex.CreateTicket(fmt.Sprint("globex ", i))
+	}
+	waitInSync(t, acme, globex)
+	return c, acme, globex
+}
+
+// requireNoDuplicates checks that all titles are unique, and that the agents created n tickets in
+// total.
+func requireNoDuplicates(t *testing.T, n int, all ...*company.Company) {
+	t.Helper()
+	created := 0
+	for _, m := range all {
+		for title, n := range m.Titles() {
+			if n != 1 {
+				t.Errorf("%q exists %d times", title, n)
+			}
+		}
+		created += m.System.Counts().Kinds[connectors.WriteCreate]
+	}
+	if created != n {
+		t.Errorf("agents created %d tickets, want %d", created, n)
+	}
+}
