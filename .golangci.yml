@@ -1,6 +1,5 @@
-# Linters by explicit list: an upgrade of golangci-lint adds none by itself.
-# What is about this project's own rules (imports, purity) is a test:
-# bench/checks/tidy.
+# The linters are listed explicitly, so that an upgrade of golangci-lint enables no new ones.
+# The tests in bench/checks/tidy check the project's own rules, such as import direction.
 version: "2"
 run:
   timeout: 10m
@@ -24,7 +23,7 @@ linters:
     - wastedassign
   settings:
     errcheck:
-      # Closing what was only read, and writing to a terminal, cannot be mended.
+      # A caller cannot act on an error from closing a reader or writing to a terminal.
       exclude-functions:
         - (io.Closer).Close
         - (*os.File).Close
@@ -35,14 +34,14 @@ linters:
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
-        # They return their argument for the caller's convenience.
+        # These return their argument for the caller's convenience.
         - (*github.com/entente-sync/entente/hub/replica/failstop.Latch).Trip
         - github.com/entente-sync/entente/connectors/conformance.wantClass
     govet:
       enable-all: true
       disable:
-        - fieldalignment # order of fields is for readers
-        - shadow # err in an inner scope is idiom
+        - fieldalignment # fields are ordered for readability
+        - shadow # redeclaring err in an inner scope is idiomatic
     nolintlint:
       require-explanation: true
       require-specific: true

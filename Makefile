@@ -1,14 +1,14 @@
-# Each noun is one thing to have. Tools are fetched at pinned versions (.ci/tool).
+# Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
 .PHONY: certify help build run run-real smoke test test-integration test-system test-long lint proto-baseline generate sim crash crash-agent mutants bench bench-api bench-markup bench-sql fuzz-markup peers verify
 
-# Seeds of make sim, rounds of make crash and make crash-agent, and the seed that
-# plans them.
+# The number of seeds for make sim, and the number of rounds and the random seed for
+# make crash and make crash-agent.
 SEEDS ?= 200
 ROUNDS ?= 20
 SEED ?= 1
-# Where make bench and make peers leave all their figures; ARGS are their flags,
-# AGENT_ARGS those of the part about agents.
+# The result files of make bench and make peers. ARGS passes flags to the hub and peer
+# benchmarks, and AGENT_ARGS to the agent benchmark.
 LOAD_JSON = docs/performance-load.json
 AGENT_JSON = docs/performance-agent.json
 PEERS_JSON = docs/performance-peers.json
@@ -17,10 +17,10 @@ FUZZTIME ?= 5m
 # Regular expression that selects the mutants for make mutants.
 MUTANT ?= .
 
-help: ## this list
+help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-build: ## bin/entente
+build: ## build bin/entente
 	go build -o bin/entente ./cmd/entente
 
 run: ## sync a Jira simulator with a ServiceNow simulator, in one process
@@ -30,7 +30,7 @@ run-real: ## sync a real Redmine with a real Request Tracker (Debian, root)
 	.ci/setup-real
 	go run ./bench/e2e/realpair
 
-smoke: ## check the round trip of make run: JSON report, exit 0 or 1
+smoke: ## test the pair of make run automatically, and print a JSON report
 	go run ./cmd/entente dev --systems jira,servicenow --once
 
 test: ## fast tests of every package; needs only Go
@@ -50,7 +50,7 @@ certify: ## the conformance suite for every connector, on simulators and real se
 	.ci/setup-postgres
 	go test -json -count=1 -p 2 -timeout 30m -tags system -run '^TestConformance$$' ./connectors/... | go run ./bench/checks/certify
 
-lint: ## linters and schemas
+lint: ## run the linters and check the protobuf schemas
 	.ci/tool golangci-lint run ./...
 	.ci/tool buf lint
 	.ci/proto-breaking
@@ -58,11 +58,11 @@ lint: ## linters and schemas
 proto-baseline: ## at a release: record the protobuf schemas that later changes must stay compatible with
 	.ci/tool buf build --exclude-source-info -o proto/baseline.binpb
 
-generate: ## Go code of the protocol; JSON Schemas and the generated parts of the docs
+generate: ## regenerate the protobuf code, the JSON Schemas and the generated docs
 	.ci/tool buf generate
 	go test ./cmd/entente/cli ./cmd/entente/cli/authoring -run '^Test(Schemas|Reference|ConnectorDocs)$$' -update
 
-fuzz-markup: ## fuzz each rich text reader for FUZZTIME: no crash, no input over the memory bound
+fuzz-markup: ## fuzz each rich text reader for FUZZTIME, checking for crashes and excessive memory use
 	for reader in Markdown HTML ADF Wiki Textile Plain; do \
 		go test -run '^$$' -fuzz "^Fuzz$$reader$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 5x $(ARGS) ./connectors/markup || exit 1; \
 	done
@@ -70,20 +70,20 @@ fuzz-markup: ## fuzz each rich text reader for FUZZTIME: no crash, no input over
 bench-markup: ## time and memory to convert 64 kB of hostile rich text, for each pair of formats
 	go test -run '^$$' -bench '^BenchmarkCostlyInput$$' -benchtime 3x ./connectors/markup
 
-sim: ## simulation from SEEDS seeds
+sim: ## run the simulator with SEEDS seeds
 	SEEDS=$(SEEDS) go test -count=1 -v -timeout 120m ./bench/sim
 
 crash: ## ROUNDS rounds of faults against a hub of three processes (root, FUSE)
 	ROUNDS=$(ROUNDS) SEED=$(SEED) go test -tags long -count=1 -v -timeout 120m -run '^TestHub$$' ./bench/chaos
 
-crash-agent: ## ROUNDS rounds of faults while people work in a Redmine and a Request Tracker (Debian, root)
+crash-agent: ## ROUNDS rounds of faults against agents that sync Redmine with Request Tracker (Debian, root)
 	.ci/setup-real
 	ROUNDS=$(ROUNDS) SEED=$(SEED) go test -tags long -count=1 -v -timeout 120m -run '^TestAgents$$' ./bench/chaos/agents
 
 mutants: ## inject one bug at a time and check that a test fails; MUTANT=regexp
 	MUTANT='$(MUTANT)' go test -tags long -count=1 -v -timeout 60m -run '^TestMutantsAreKilled$$' ./bench/checks/mutants
 
-bench: ## merge and mapping ns/op; a hub against its ceiling; one agent
+bench: ## benchmark merging, mapping, a hub and an agent; updates docs/performance.md
 	go test -run '^$$' -bench . -benchmem ./crdt/... ./agent/binding
 	go run ./bench/perf/hub -json $(LOAD_JSON) -markdown docs/performance.md $(ARGS)
 	go run ./bench/perf/agent -json $(AGENT_JSON) -markdown docs/performance.md $(AGENT_ARGS)
@@ -96,10 +96,10 @@ bench-sql: ## rows/s and latency from PostgreSQL to PostgreSQL; ARGS="-rows N"
 bench-api: ## API calls per edit, per loaded record and per idle hour, on simulators; ARGS=--json
 	@go run ./bench/perf/api $(ARGS)
 
-peers: ## the same work for etcd, NATS, Redis and PostgreSQL; installs what it can (Debian, root)
+peers: ## run the hub's workload on etcd, NATS, Redis and PostgreSQL (Debian, root)
 	.ci/setup-peers
 	cd bench/perf/peers && go run . -json ../../../$(PEERS_JSON) -markdown ../../../docs/performance.md $(ARGS)
 	go run ./bench/perf/goals $(LOAD_JSON) $(AGENT_JSON) $(PEERS_JSON) docs/performance.md
 
-verify: ## all that a change must pass
+verify: ## run all checks that CI runs
 	.ci/run

@@ -1,4 +1,4 @@
-# One node. docs/architecture.md says what the hub can and cannot see.
+# A hub with a single node. To run several, see docs/operate-hub.md.
 apiVersion: entente/v1
 kind: Hub
 dir: data/hub

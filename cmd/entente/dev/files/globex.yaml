@@ -15,7 +15,7 @@ fields:
   priority:
     field: priority
     map:
-      high:   ["2", "1"]                # both are read as high; the first is what gets written
+      high:   ["2", "1"]                # both are read as high; the first is written
       normal: "3"
       low:    "4"
     unmapped: hold

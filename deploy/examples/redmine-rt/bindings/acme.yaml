@@ -1,5 +1,5 @@
-# Acme's private binding: Redmine's words for what the pact shares. Globex never
-# sees this file.
+# Acme's private binding: it maps Redmine's fields and values to the pact's.
+# Globex never sees this file.
 apiVersion: entente/v1
 kind: Binding
 metadata: {name: acme-redmine}
@@ -17,7 +17,7 @@ fields:
       in_progress: In Progress
       waiting: Feedback
       resolved: Resolved
-      closed: [Closed, Rejected]        # both are read as closed; the first is what gets written
+      closed: [Closed, Rejected]        # both are read as closed; the first is written
     unmapped: hold
   priority:
     field: priority
@@ -25,10 +25,10 @@ fields:
     unmapped: hold
   assignee: {field: assigned_to, match_by: email, unmapped: keep}
   comments:
-    field: comments                     # private notes stay home
-  files: {field: attachments, max: 5 MiB}   # Redmine's own limit, unless the administration raised it
+    field: comments                     # private notes are not sent
+  files: {field: attachments, max: 5 MiB}   # Redmine's default size limit
 tests:
-  - name: an immediate issue is not lowered by urgent
+  - name: urgent does not overwrite Immediate
     local:   {priority: Immediate}
     receive: {priority: urgent}
     expect:  {writes: {}}

@@ -1,4 +1,4 @@
-# Globex's private binding: Request Tracker's words for what the pact shares.
+# Globex's private binding: it maps Request Tracker's fields and values to the pact's.
 # Acme never sees this file.
 apiVersion: entente/v1
 kind: Binding
@@ -24,5 +24,5 @@ fields:
     unmapped: hold
   assignee: {field: Owner, match_by: email, unmapped: keep}
   comments:
-    field: comments                     # correspondence travels, RT's internal comments stay home
-  files: {field: attachments, max: 9 MiB}    # files of internal comments stay home
+    field: comments                     # correspondence is sent; RT's internal comments are not
+  files: {field: attachments, max: 9 MiB}    # files of internal comments are not sent

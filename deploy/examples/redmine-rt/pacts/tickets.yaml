@@ -1,12 +1,12 @@
-# What Acme and Globex agreed to share. The hub and both agents hold this same
-# text; a change needs a new version that every member accepts.
+# The fields that Acme and Globex share. The hub and both agents have identical
+# copies; a change needs a new version that every member accepts.
 apiVersion: entente/v1
 kind: Pact
 metadata: {name: tickets, version: 1}
 members: [acme, globex]
 record: ticket
 delete: {grant: []}                     # deletes are not synced
-limits: {history_days: 30}              # so long can edits be looked up and taken back
+limits: {history_days: 30}              # edits can be traced and undone for 30 days
 fields:
   title:       {type: text, max: 200, required: true}
   description: {type: richtext}

@@ -1,0 +1,123 @@
+package cli
+
+import (
+	"go/scanner"
+	gotoken "go/token"
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+var (
+	// mention matches "entente" and the lower-case words after it, which may be file names or codes.
+	mention = regexp.MustCompile(`(?:^|[^\w.-])entente((?: [a-z][a-z-]*\b(?:[./:_]\w+)?)+)`)
+	// codeSpan matches a fenced block or inline code in Markdown.
+	codeSpan = regexp.MustCompile("(?s)```.*?```|`[^`]+`")
+)
+
+// Messages and documentation must not suggest a command that was renamed or removed.
+func TestMentionedCommandsExist(t *testing.T) {
+	root, repo := newRoot(Streams{}), os.DirFS("../../..")
+	root.InitDefaultHelpCmd()
+	checked := 0
+	err := fs.WalkDir(repo, ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && name != "." && (d.Name()[0] == '.' || d.Name() == "testdata"):
+			return fs.SkipDir
+		case d.IsDir():
+			return nil
+		}
+		texts, err := userTexts(repo, name)
+		for _, text := range texts {
+			for _, m := range mention.FindAllStringSubmatch(text, -1) {
+				checked++
+				if !namesCommand(root, strings.Fields(m[1])) {
+					t.Errorf("%s: unknown command in %q", name, "entente"+m[1])
+				}
+			}
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if checked < 300 {
+		t.Errorf("only %d mentions were found", checked)
+	}
+}
+
+func TestNamesCommand(t *testing.T) {
+	root := newRoot(Streams{})
+	for line, want := range map[string]bool{
+		"status":                  true,
+		"record":                  true,
+		"record trace shows this": true,
+		"explain key.duplicate":   true,
+		"holds lists them":        true,
+		"trace":                   false,
+		"hub snapshot save":       false,
+		"hub backup upload":       false,
+		"holds release":           false,
+	} {
+		if got := namesCommand(root, strings.Fields(line)); got != want {
+			t.Errorf("entente %s: got %v, want %v", line, got, want)
+		}
+	}
+}
+
+// proseWords may follow a command that has subcommands, as in "entente holds lists them".
+var proseWords = []string{"and", "is", "lists", "or", "runs", "shows"}
+
+// namesCommand reports whether words begin with a subcommand of c. Words after a command without
+// subcommands are arguments or prose, and are ignored.
+func namesCommand(c *cobra.Command, words []string) bool {
+	if len(words) == 0 || !c.HasSubCommands() {
+		return true
+	}
+	for _, sub := range c.Commands() {
+		if sub.Name() == words[0] {
+			return namesCommand(sub, words[1:])
+		}
+	}
+	return c.HasParent() && slices.Contains(proseWords, words[0])
+}
+
+// userTexts returns the parts of a file in which users may read commands: the string literals of
+// non-test Go, the code spans of Markdown, and all of a text or YAML file.
+func userTexts(repo fs.FS, name string) ([]string, error) {
+	ext := path.Ext(name)
+	if !slices.Contains([]string{".go", ".md", ".txt", ".yaml"}, ext) || strings.HasSuffix(name, "_test.go") {
+		return nil, nil
+	}
+	src, err := fs.ReadFile(repo, name)
+	if err != nil {
+		return nil, err
+	}
+	switch ext {
+	case ".go":
+		return stringLiterals(src), nil
+	case ".md":
+		return codeSpan.FindAllString(string(src), -1), nil
+	}
+	return []string{string(src)}, nil
+}
+
+func stringLiterals(src []byte) (out []string) {
+	var s scanner.Scanner
+	s.Init(gotoken.NewFileSet().AddFile("", -1, len(src)), src, nil, 0)
+	for _, tok, lit := s.Scan(); tok != gotoken.EOF; _, tok, lit = s.Scan() {
+		if text, err := strconv.Unquote(lit); tok == gotoken.STRING && err == nil {
+			out = append(out, text)
+		}
+	}
+	return out
+}
