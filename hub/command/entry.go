@@ -28,9 +28,9 @@ var (
 	// ErrChecksum means that the entry is damaged. The node must stop and be replaced.
 	ErrChecksum = errors.New("log entry is damaged: checksum mismatch")
 	// ErrNewer means that the entry has a newer format. The node must stop and be upgraded.
-	ErrNewer = errors.New("log entry has a newer format than this version of entente supports")
+	ErrNewer = errors.New("log entry has a newer format than this version of Entente supports")
 	// ErrKind means that the entry contains an unknown command. The node must stop and be upgraded.
-	ErrKind = errors.New("log entry has a command that this version of entente does not support")
+	ErrKind = errors.New("log entry has a command that this version of Entente does not support")
 	// ErrMalformed means that the entry has a valid checksum but cannot be parsed.
 	ErrMalformed = errors.New("malformed log entry")
 )

@@ -133,7 +133,7 @@ func Describe(r Reason) Description {
 		return reasons[i]
 	}
 	return Description{
-		Reason: r, Text: "The peer returned a code that this version of entente does not know.",
+		Reason: r, Text: "The peer returned a code that this version of Entente does not know.",
 		Disposition: DispositionHold, Code: codes.Unknown,
 	}
 }
@@ -196,8 +196,8 @@ var reasons = []Description{
 	{ReasonBlobGone, "The attachment no longer exists in its source system.", true, DispositionNone, codes.NotFound},
 	{ReasonBlobInterrupted, "The transfer of the attachment was interrupted.", true, DispositionNone, codes.Unavailable},
 
-	{ReasonVersionNewer, "The peer uses a newer protocol or format than this version of entente supports.", false, DispositionHold, codes.FailedPrecondition},
-	{ReasonVersionOlder, "The peer uses an older protocol than this version of entente supports.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonVersionNewer, "The peer uses a newer protocol or format than this version of Entente supports.", false, DispositionHold, codes.FailedPrecondition},
+	{ReasonVersionOlder, "The peer uses an older protocol than this version of Entente supports.", false, DispositionNone, codes.FailedPrecondition},
 
 	{ReasonNodeMalformed, "The node's name, address or version is invalid.", false, DispositionNone, codes.InvalidArgument},
 	{ReasonNodeUnknown, "The hub has no node with this name.", false, DispositionNone, codes.NotFound},

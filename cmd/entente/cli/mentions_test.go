@@ -18,6 +18,9 @@ import (
 var (
 	// mention matches "entente" and the lower-case words after it, which may be file names or codes.
 	mention = regexp.MustCompile(`(?:^|[^\w.-])entente((?: [a-z][a-z-]*\b(?:[./:_]\w+)?)+)`)
+	// notCommand matches the words after "entente" in strings that are not commands: magic numbers
+	// of files, labels for hashing, and a few arguments of other programs.
+	notCommand = regexp.MustCompile(`^ (correlations|hub state|natural key|pages|pair|recovery key|seal|set element|sslmode|value|webhook relay)$`)
 	// codeSpan matches a fenced block or inline code in Markdown.
 	codeSpan = regexp.MustCompile("(?s)```.*?```|`[^`]+`")
 )
@@ -40,7 +43,7 @@ func TestMentionedCommandsExist(t *testing.T) {
 		for _, text := range texts {
 			for _, m := range mention.FindAllStringSubmatch(text, -1) {
 				checked++
-				if !namesCommand(root, strings.Fields(m[1])) {
+				if !notCommand.MatchString(m[1]) && !namesCommand(root, strings.Fields(m[1])) {
 					t.Errorf("%s: unknown command in %q", name, "entente"+m[1])
 				}
 			}

@@ -60,7 +60,7 @@ func newApply() *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, args []string) error {
 			if p.req.Hash == "" { // the agent would apply the binding unconditionally
-				return render.Usagef("--plan needs the hash that entente binding plan printed")
+				return render.Usagef("--plan needs the hash printed by entente binding plan")
 			}
 			p.req.Apply = true
 			return p.run(c, args)
