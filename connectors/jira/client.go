@@ -117,8 +117,8 @@ func (c *connection) notFound(id string) error {
 
 func isNotFound(err error) bool { return connectors.ClassOf(err) == connectors.ClassNotFound }
 
-// noAPI replaces a 404 for an endpoint that every Jira has, which must not pass
-// for an issue that was not found.
+// noAPI replaces a 404 for an endpoint that every Jira has, which must not be
+// mistaken for an issue that was not found.
 func (c *connection) noAPI(op string) error {
 	return c.fail(connectors.ClassUnavailable, op, "", "no Jira API at this address; check url, deployment and cloud_id")
 }

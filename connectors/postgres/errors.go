@@ -57,7 +57,7 @@ func problem(class connectors.Class, field, format string, args ...any) *connect
 // succeeds once an administrator has acted.
 func misconfigured(format string, args ...any) *connectors.Error {
 	e := problem(connectors.ClassUnavailable, "", format, args...)
-	e.Hint = "change the database or the settings as the message says, then check again"
+	e.Hint = "change the database or the settings as the message describes, then check again"
 	return e
 }
 

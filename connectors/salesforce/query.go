@@ -82,7 +82,7 @@ func (c *connection) queryAll(ctx context.Context, op string, queries ...string)
 }
 
 func (c *connection) malformed(op string) error {
-	return c.fail(op, connectors.ClassMalformed, "", "the response is not what the Salesforce API returns; check url")
+	return c.fail(op, connectors.ClassMalformed, "", "the response is not from the Salesforce API; check url")
 }
 
 type subresponse struct {

@@ -27,35 +27,35 @@ type attachment struct {
 
 var attachmentField = &field{id: "attachment", logName: "Attachment"}
 
-func (c *call) attachmentJSON(a *attachment) object {
+func (r renderer) attachmentJSON(a *attachment) object {
 	o := object{
-		"self": c.self("attachment", a.id), "id": a.id, "filename": a.name, "author": c.userJSON(a.author),
+		"self": r.self("attachment", a.id), "id": a.id, "filename": a.name, "author": r.userJSON(a.author),
 		"created": formatTime(a.created), "size": len(a.content), "mimeType": a.media,
-		"content": c.base + "/secure/attachment/" + a.id + "/" + url.PathEscape(a.name),
+		"content": r.base + "/secure/attachment/" + a.id + "/" + url.PathEscape(a.name),
 	}
-	if c.cloud {
-		o["content"] = c.self("attachment", "content", a.id)
+	if r.cloud {
+		o["content"] = r.self("attachment", "content", a.id)
 	}
 	return o
 }
 
-func (c *call) attach(is *issue, a *attachment) {
-	a.id, a.issue, a.author, a.created, a.token = strconv.Itoa(c.nextID("attachment")), is, c.user, c.nextTime(is), rand.Text()
+func (s *session) attach(is *issue, a *attachment) {
+	a.id, a.issue, a.author, a.created, a.token = strconv.Itoa(s.nextID("attachment")), is, s.user, s.nextTime(is), rand.Text()
 	is.attachments = append(is.attachments, a)
-	c.attachments[a.id] = a
-	c.commit(is, c.changeItem(attachmentField, nil, logEntry{a.id, a.name}))
-	c.emit("attachment_created", is, func(c *call) object { return object{"attachment": c.attachmentJSON(a)} })
+	s.attachments[a.id] = a
+	s.commit(is, s.changeItem(attachmentField, nil, logEntry{a.id, a.name}))
+	s.emit("attachment_created", is, func(s *session) object { return object{"attachment": s.render().attachmentJSON(a)} })
 }
 
-func (c *call) detach(a *attachment) {
+func (s *session) detach(a *attachment) {
 	is := a.issue
 	is.attachments = filter(is.attachments, func(other *attachment) bool { return other != a })
-	delete(c.attachments, a.id)
-	c.commit(is, c.changeItem(attachmentField, logEntry{a.id, a.name}, nil))
-	c.emit("attachment_deleted", is, func(c *call) object { return object{"attachment": c.attachmentJSON(a)} })
+	delete(s.attachments, a.id)
+	s.commit(is, s.changeItem(attachmentField, logEntry{a.id, a.name}, nil))
+	s.emit("attachment_deleted", is, func(s *session) object { return object{"attachment": s.render().attachmentJSON(a)} })
 }
 
-func (c *call) addAttachments(is *issue) (any, error) {
+func addAttachments(c *call, is *issue) (any, error) {
 	if c.r.Header.Get("X-Atlassian-Token") != "no-check" {
 		return reply{403, "XSRF check failed"}, nil
 	}
@@ -66,7 +66,7 @@ func (c *call) addAttachments(is *issue) (any, error) {
 	for _, a := range files {
 		c.attach(is, a)
 	}
-	return each(files, c.attachmentJSON), nil
+	return each(files, c.render().attachmentJSON), nil
 }
 
 // readFiles returns the files of a multipart request.
@@ -111,19 +111,19 @@ func onAttachment(h func(*call, *attachment) (any, error)) handler {
 	}
 }
 
-func (c *call) getAttachment(a *attachment) (any, error) {
-	o := c.attachmentJSON(a)
+func getAttachment(c *call, a *attachment) (any, error) {
+	o := c.render().attachmentJSON(a)
 	// Only this resource has a numeric ID.
 	o["id"], _ = strconv.Atoi(a.id)
 	return o, nil
 }
 
-func (c *call) deleteAttachment(a *attachment) (any, error) {
+func deleteAttachment(c *call, a *attachment) (any, error) {
 	c.detach(a)
 	return nil, nil
 }
 
-func (c *call) downloadAttachment(a *attachment) (any, error) {
+func downloadAttachment(c *call, a *attachment) (any, error) {
 	if c.cloud && c.query.Get("redirect") != "false" {
 		c.header.Set("Location", c.base+"/file/"+a.id+"/binary?token="+a.token)
 		return reply{status: http.StatusSeeOther}, nil
@@ -133,7 +133,7 @@ func (c *call) downloadAttachment(a *attachment) (any, error) {
 
 // downloadMedia stands in for Atlassian's media service, which takes a token
 // instead of the user's credentials.
-func (c *call) downloadMedia() (any, error) {
+func downloadMedia(c *call) (any, error) {
 	a := c.attachments[c.r.PathValue("id")]
 	if a == nil || c.query.Get("token") != a.token {
 		return nil, fail(401, "The token is not valid.")

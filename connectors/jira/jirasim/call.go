@@ -11,27 +11,16 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 )
 
-// call is one action of a user: an API request, or a use of the Tracker.
+// call is one API request. Handlers parse it, act through its session, and render the response.
 type call struct {
-	*Site
-	user *user
-	now  time.Time
-	// base is the site's URL as the client sees it.
-	base string
-
-	// These are set only for an API request. header belongs to the response.
+	*session
 	r      *http.Request
 	query  url.Values
-	header http.Header
-}
-
-func (s *Site) newCall(u *user, base string) *call {
-	return &call{Site: s, user: u, base: base, now: s.server.Now().UTC().Truncate(time.Millisecond)}
+	header http.Header // of the response
 }
 
 // A handler returns a JSON body for status 200, nil for status 204, a reply, or
@@ -86,8 +75,7 @@ func asAPIError(err error) *apiError {
 
 func (s *Site) serve(h handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		c := s.newCall(nil, simkit.BaseURL(r))
-		c.r, c.query, c.header = r, r.URL.Query(), w.Header()
+		c := &call{session: s.newSession(nil, simkit.BaseURL(r)), r: r, query: r.URL.Query(), header: w.Header()}
 		result, err := h(c)
 		if err != nil {
 			e := asAPIError(err)
@@ -141,7 +129,7 @@ func authenticated(h handler) handler {
 	}
 }
 
-func (c *call) isAdmin() bool { return c.user != syncUser || !c.DenyAdmin }
+func (s *session) isAdmin() bool { return s.user != syncUser || !s.DenyAdmin }
 
 func asAdmin(h handler) handler {
 	return func(c *call) (any, error) {
@@ -152,8 +140,8 @@ func asAdmin(h handler) handler {
 	}
 }
 
-func (c *call) issueNotFound() error {
-	if c.cloud {
+func (s *session) issueNotFound() error {
+	if s.cloud {
 		return fail(404, "Issue does not exist or you do not have permission to see it.")
 	}
 	return fail(404, "Issue Does Not Exist")

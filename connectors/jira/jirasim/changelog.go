@@ -20,29 +20,29 @@ type change struct {
 
 // changeItems returns the changelog items for a change of one field. Components
 // and versions have one item for each element that was added or removed.
-func (c *call) changeItems(f *field, from, to any) []object {
+func (s *session) changeItems(f *field, from, to any) []object {
 	before, after := elements(from), elements(to)
 	if slices.Equal(before, after) {
 		return nil
 	}
 	if f.kind != "component" && f.kind != "version" {
-		return []object{c.changeItem(f, from, to)}
+		return []object{s.changeItem(f, from, to)}
 	}
 	var items []object
 	for _, v := range after {
 		if !slices.Contains(before, v) {
-			items = append(items, c.changeItem(f, nil, v))
+			items = append(items, s.changeItem(f, nil, v))
 		}
 	}
 	for _, v := range before {
 		if !slices.Contains(after, v) {
-			items = append(items, c.changeItem(f, v, nil))
+			items = append(items, s.changeItem(f, v, nil))
 		}
 	}
 	return items
 }
 
-func (c *call) changeItem(f *field, from, to any) object {
+func (s *session) changeItem(f *field, from, to any) object {
 	o := object{"field": f.id, "fieldtype": "jira"}
 	if f.custom != "" {
 		o["field"], o["fieldtype"] = f.name, "custom"
@@ -50,11 +50,11 @@ func (c *call) changeItem(f *field, from, to any) object {
 		o["field"] = f.logName
 	}
 	// Data Center sends no field IDs, and Cloud none for parents and links.
-	if c.cloud && f.id != "parent" && f.id != "" {
+	if s.cloud && f.id != "parent" && f.id != "" {
 		o["fieldId"] = f.id
 	}
-	o["from"], o["fromString"] = c.logValue(f, from)
-	o["to"], o["toString"] = c.logValue(f, to)
+	o["from"], o["fromString"] = s.logValue(f, from)
+	o["to"], o["toString"] = s.logValue(f, to)
 	return o
 }
 
@@ -62,7 +62,7 @@ func (c *call) changeItem(f *field, from, to any) object {
 type logEntry struct{ id, text string }
 
 // logValue returns the ID and the text of a value in the changelog. Either may be nil.
-func (c *call) logValue(f *field, v any) (id, text any) {
+func (s *session) logValue(f *field, v any) (id, text any) {
 	switch v := v.(type) {
 	case nil:
 		if f.array && f.kind == "string" {
@@ -76,13 +76,13 @@ func (c *call) logValue(f *field, v any) (id, text any) {
 			return nil, strings.Join(each(v, display), " ")
 		}
 		ids := each(v, func(element any) string {
-			id, _ := c.logValue(f, element)
+			id, _ := s.logValue(f, element)
 			return display(id)
 		})
 		return "[" + strings.Join(ids, ", ") + "]", strings.Join(each(v, display), ",")
 	case richText:
 		// Cloud's changelog has wiki markup, even in version 3 of the API.
-		if c.cloud {
+		if s.cloud {
 			if wiki, err := convertMarkup(v.source, markup.ADF, markup.Wiki); err == nil {
 				return nil, wiki
 			}
@@ -93,7 +93,7 @@ func (c *call) logValue(f *field, v any) (id, text any) {
 		id = strconv.Itoa(v.id)
 	case *user:
 		id = v.key
-		if c.cloud {
+		if s.cloud {
 			id = v.accountID
 		}
 	case time.Time:

@@ -20,7 +20,7 @@ type edit struct {
 
 // validate applies a request to a copy of the issue's values. screen selects the
 // fields that may be set. If any field is invalid, the error names all of them.
-func (c *call) validate(is *issue, req editRequest, screen func(*field) bool) (edit, error) {
+func (s *session) validate(is *issue, req editRequest, screen func(*field) bool) (edit, error) {
 	e := edit{values: maps.Clone(is.values)}
 	problems := map[string]string{}
 	updates := map[string][]object{}
@@ -32,20 +32,20 @@ func (c *call) validate(is *issue, req editRequest, screen func(*field) bool) (e
 		updates[id] = []object{{"set": v}}
 	}
 	for id, operations := range updates {
-		f := c.fieldByID(id)
+		f := s.fieldByID(id)
 		if f == nil || !screen(f) {
 			problems[id] = "Field '" + id + "' cannot be set. It is not on the appropriate screen, or unknown."
 			continue
 		}
 		for _, operation := range operations {
 			for verb, v := range operation {
-				if err := c.applyOperation(&e, is, f, verb, v); err != nil {
+				if err := s.applyOperation(&e, is, f, verb, v); err != nil {
 					problems[id] = err.Error()
 				}
 			}
 		}
 	}
-	for _, f := range c.fields {
+	for _, f := range s.fields {
 		if (f.required || f.id == "priority") && e.values[f.id] == nil && problems[f.id] == "" {
 			problems[f.id] = f.name + " is required."
 			if f.id == "summary" {
@@ -65,22 +65,22 @@ func (c *call) validate(is *issue, req editRequest, screen func(*field) bool) (e
 	return e, err
 }
 
-func (c *call) applyOperation(e *edit, is *issue, f *field, verb string, v any) error {
+func (s *session) applyOperation(e *edit, is *issue, f *field, verb string, v any) error {
 	switch {
 	case f.id == "comment" && verb == "add":
 		var req noteRequest
 		if err := convert(v, &req); err != nil {
 			return err
 		}
-		n, err := c.parseNote(comments, &note{}, req)
+		n, err := s.parseNote(comments, &note{}, req)
 		e.comments = append(e.comments, n)
 		return err
 	case f.id != "comment" && verb == "set":
-		value, err := c.parseValue(f, is.project, v)
+		value, err := s.parseValue(f, is.project, v)
 		e.values[f.id] = value
 		return err
 	case f.array && (verb == "add" || verb == "remove"):
-		element, err := c.parseElement(f, is.project, v)
+		element, err := s.parseElement(f, is.project, v)
 		if err != nil {
 			return err
 		}
@@ -109,20 +109,20 @@ func checkHierarchy(is *issue, values map[string]any, problems map[string]string
 }
 
 // apply stores a validated edit. An edit that changes nothing leaves the update time alone.
-func (c *call) apply(is *issue, e edit) {
+func (s *session) apply(is *issue, e edit) {
 	var items []object
-	for _, f := range c.fields {
+	for _, f := range s.fields {
 		if f.id != "resolutiondate" {
-			items = append(items, c.changeItems(f, is.values[f.id], e.values[f.id])...)
+			items = append(items, s.changeItems(f, is.values[f.id], e.values[f.id])...)
 		}
 	}
 	reparent(is, is.values["parent"], e.values["parent"])
 	is.values, is.properties = e.values, e.properties
 	if len(items) > 0 {
-		c.commit(is, items...)
+		s.commit(is, items...)
 	}
 	for _, n := range e.comments {
-		c.saveNote(comments, is, n)
+		s.saveNote(comments, is, n)
 	}
 }
 

@@ -7,6 +7,20 @@ import (
 	"time"
 )
 
+// session is one action of a user, through the API or the Tracker. Its methods apply
+// Jira's rules and do not depend on HTTP.
+type session struct {
+	*Site
+	user *user
+	now  time.Time
+	// base is the site's URL as the client sees it.
+	base string
+}
+
+func (s *Site) newSession(u *user, base string) *session {
+	return &session{Site: s, user: u, base: base, now: s.server.Now().UTC().Truncate(time.Millisecond)}
+}
+
 type issue struct {
 	id      int
 	key     string
@@ -39,13 +53,13 @@ func (is *issue) subtasks() []*issue {
 	return filter(is.children, func(child *issue) bool { return child.level() < 0 })
 }
 
-func (c *call) canSee(is *issue) bool {
-	return c.user != syncUser || is.values["security"] != confidential
+func (s *session) canSee(is *issue) bool {
+	return s.user != syncUser || is.values["security"] != confidential
 }
 
 // visibleIssue returns the issue with an ID or key, or nil.
-func (c *call) visibleIssue(idOrKey string) *issue {
-	if is := c.byRef[strings.ToUpper(idOrKey)]; is != nil && c.canSee(is) {
+func (s *session) visibleIssue(idOrKey string) *issue {
+	if is := s.byRef[strings.ToUpper(idOrKey)]; is != nil && s.canSee(is) {
 		return is
 	}
 	return nil
@@ -56,40 +70,40 @@ func (s *Site) project(idOrKey string) *project {
 }
 
 // nextTime returns the time of the next change to an issue.
-func (c *call) nextTime(is *issue) time.Time {
-	if c.now.After(is.updated()) {
-		return c.now
+func (s *session) nextTime(is *issue) time.Time {
+	if s.now.After(is.updated()) {
+		return s.now
 	}
 	return is.updated().Add(time.Millisecond)
 }
 
 // commit ends a change to an issue. It advances the update time, appends the
 // items to the changelog and sends the webhook.
-func (c *call) commit(is *issue, items ...object) {
-	is.values["updated"] = c.nextTime(is)
-	c.index(is)
+func (s *session) commit(is *issue, items ...object) {
+	is.values["updated"] = s.nextTime(is)
+	s.index(is)
 	if len(items) == 0 {
 		return
 	}
-	entry := &change{c.nextID("change"), is, c.user, is.updated(), items}
+	entry := &change{s.nextID("change"), is, s.user, is.updated(), items}
 	is.history = append(is.history, entry)
 	is.snapshots[len(is.snapshots)-1].history = is.history
-	c.emit("jira:issue_updated", is, func(c *call) object {
+	s.emit("jira:issue_updated", is, func(s *session) object {
 		return object{"issue_event_type_name": "issue_updated", "changelog": object{"id": strconv.Itoa(entry.id), "items": items}}
 	})
 }
 
 // index adds the issue's current state to the search index.
-func (c *call) index(is *issue) {
+func (s *session) index(is *issue) {
 	snapshot := *is
 	snapshot.values, snapshot.snapshots = maps.Clone(is.values), nil
-	is.snapshots = append(is.snapshots[max(c.indexedAt(is), 0):], &snapshot)
+	is.snapshots = append(is.snapshots[max(s.indexedAt(is), 0):], &snapshot)
 }
 
 // indexedAt returns the position of the snapshot that search sees now, or -1.
-func (c *call) indexedAt(is *issue) int {
+func (s *session) indexedAt(is *issue) int {
 	i := len(is.snapshots) - 1
-	for c.server.SearchLag > 0 && i >= 0 && is.snapshots[i].updated().Add(c.server.SearchLag).After(c.now) {
+	for s.server.SearchLag > 0 && i >= 0 && is.snapshots[i].updated().Add(s.server.SearchLag).After(s.now) {
 		i--
 	}
 	return i
@@ -97,17 +111,17 @@ func (c *call) indexedAt(is *issue) int {
 
 // onCreateScreen reports whether a field can be set on a new issue of a type.
 // Data Center has a parent only for subtasks.
-func (c *call) onCreateScreen(f *field, issueType *item) bool {
-	return f.onScreen && (f.id != "parent" || c.cloud || issueType.hierarchyLevel() < 0)
+func (s *session) onCreateScreen(f *field, issueType *item) bool {
+	return f.onScreen && (f.id != "parent" || s.cloud || issueType.hierarchyLevel() < 0)
 }
 
-func (c *call) onEditScreen(f *field) bool {
-	return f.id == "comment" || f.onScreen && (f.id != "parent" || c.cloud)
+func (s *session) onEditScreen(f *field) bool {
+	return f.id == "comment" || f.onScreen && (f.id != "parent" || s.cloud)
 }
 
-func (c *call) create(req editRequest) (*issue, error) {
+func (s *session) create(req editRequest) (*issue, error) {
 	ref, _ := req.Fields["project"].(object)
-	p := c.project(identifier(ref, "id", "key"))
+	p := s.project(identifier(ref, "id", "key"))
 	if p == nil {
 		return nil, failField("project", "Specify a valid project ID or key")
 	}
@@ -117,54 +131,54 @@ func (c *call) create(req editRequest) (*issue, error) {
 		return nil, failField("issuetype", "Specify an issue type")
 	}
 	is := &issue{project: p, values: map[string]any{
-		"status": p.statuses[0], "priority": defaultPriority, "creator": c.user, "reporter": c.user, "created": c.now, "updated": c.now,
+		"status": p.statuses[0], "priority": defaultPriority, "creator": s.user, "reporter": s.user, "created": s.now, "updated": s.now,
 	}}
-	e, err := c.validate(is, req, func(f *field) bool { return c.onCreateScreen(f, issueType) })
+	e, err := s.validate(is, req, func(f *field) bool { return s.onCreateScreen(f, issueType) })
 	if err != nil {
 		return nil, err
 	}
 	p.lastNumber++
-	is.id, is.number, is.key = c.nextID("issue"), p.lastNumber, p.key+"-"+strconv.Itoa(p.lastNumber)
+	is.id, is.number, is.key = s.nextID("issue"), p.lastNumber, p.key+"-"+strconv.Itoa(p.lastNumber)
 	is.values, is.properties = e.values, e.properties
 	reparent(is, nil, is.values["parent"])
-	c.issues = append(c.issues, is)
-	c.byRef[is.key], c.byRef[strconv.Itoa(is.id)] = is, is
-	c.index(is)
-	c.emit("jira:issue_created", is, func(*call) object { return object{"issue_event_type_name": "issue_created"} })
+	s.issues = append(s.issues, is)
+	s.byRef[is.key], s.byRef[strconv.Itoa(is.id)] = is, is
+	s.index(is)
+	s.emit("jira:issue_created", is, func(*session) object { return object{"issue_event_type_name": "issue_created"} })
 	return is, nil
 }
 
-func (c *call) update(is *issue, req editRequest) error {
-	e, err := c.validate(is, req, c.onEditScreen)
+func (s *session) update(is *issue, req editRequest) error {
+	e, err := s.validate(is, req, s.onEditScreen)
 	if err != nil {
 		return err
 	}
-	c.apply(is, e)
+	s.apply(is, e)
 	return nil
 }
 
 // remove deletes an issue with its subtasks. Other children lose their parent.
-func (c *call) remove(is *issue) {
+func (s *session) remove(is *issue) {
 	for _, child := range is.children {
 		if child.level() < 0 {
-			c.remove(child)
+			s.remove(child)
 			continue
 		}
 		e := edit{values: maps.Clone(child.values), properties: child.properties}
 		e.values["parent"] = nil
-		c.apply(child, e)
+		s.apply(child, e)
 	}
-	c.emit("jira:issue_deleted", is, nil)
+	s.emit("jira:issue_deleted", is, nil)
 	reparent(is, is.values["parent"], nil)
-	c.issues = filter(c.issues, func(other *issue) bool { return other != is })
-	delete(c.byRef, is.key)
-	delete(c.byRef, strconv.Itoa(is.id))
+	s.issues = filter(s.issues, func(other *issue) bool { return other != is })
+	delete(s.byRef, is.key)
+	delete(s.byRef, strconv.Itoa(is.id))
 	for _, l := range is.links {
-		c.unlink(l)
+		s.unlink(l)
 	}
 }
 
-func (c *call) createIssue() (any, error) {
+func createIssue(c *call) (any, error) {
 	var req editRequest
 	if err := c.decode(&req); err != nil {
 		return nil, err
@@ -178,11 +192,11 @@ func (c *call) createIssue() (any, error) {
 
 // finishCreate applies the optional transition of a create, which may fail while
 // the issue remains, and returns the response.
-func (c *call) finishCreate(is *issue, req editRequest) object {
-	o := c.issueRef(is)
-	if c.cloud && req.Transition != nil {
+func (s *session) finishCreate(is *issue, req editRequest) object {
+	o := s.render().issueRef(is)
+	if s.cloud && req.Transition != nil {
 		outcome := &apiError{status: 200}
-		if err := c.transition(is, editRequest{Transition: req.Transition}); err != nil {
+		if err := s.transition(is, editRequest{Transition: req.Transition}); err != nil {
 			outcome = asAPIError(err)
 		}
 		o["transition"] = object{"status": outcome.status, "errorCollection": outcome.body()}
@@ -190,7 +204,7 @@ func (c *call) finishCreate(is *issue, req editRequest) object {
 	return o
 }
 
-func (c *call) createIssues() (any, error) {
+func createIssues(c *call) (any, error) {
 	var req struct {
 		IssueUpdates []editRequest `json:"issueUpdates"`
 	}
@@ -216,12 +230,12 @@ func (c *call) createIssues() (any, error) {
 	return created(body), nil
 }
 
-func (c *call) getIssue(is *issue) (any, error) {
+func getIssue(c *call, is *issue) (any, error) {
 	v := c.newView(c.list("fields"), "*all", c.list("expand"), c.list("properties"))
-	return v.describe(c.issueJSON(is, v)), nil
+	return v.describe(c.render().issueJSON(is, v)), nil
 }
 
-func (c *call) editIssue(is *issue) (any, error) {
+func editIssue(c *call, is *issue) (any, error) {
 	var req editRequest
 	if err := c.decode(&req); err != nil {
 		return nil, err
@@ -233,12 +247,12 @@ func (c *call) editIssue(is *issue) (any, error) {
 		return nil, err
 	}
 	if c.cloud && c.query.Get("returnIssue") == "true" {
-		return c.issueJSON(is, c.newView(nil, "*all", c.list("expand"), nil)), nil
+		return c.render().issueJSON(is, c.newView(nil, "*all", c.list("expand"), nil)), nil
 	}
 	return nil, nil
 }
 
-func (c *call) assignIssue(is *issue) (any, error) {
+func assignIssue(c *call, is *issue) (any, error) {
 	var ref object
 	if err := c.decode(&ref); err != nil {
 		return nil, err
@@ -246,7 +260,7 @@ func (c *call) assignIssue(is *issue) (any, error) {
 	return nil, c.update(is, editRequest{Fields: object{"assignee": ref}})
 }
 
-func (c *call) deleteIssue(is *issue) (any, error) {
+func deleteIssue(c *call, is *issue) (any, error) {
 	if len(is.subtasks()) > 0 && c.query.Get("deleteSubtasks") != "true" {
 		return nil, fail(400, "The issue '%s' has subtasks. You must specify the 'deleteSubtasks' parameter to delete this issue and all its subtasks.", is.key)
 	}

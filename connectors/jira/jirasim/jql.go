@@ -40,7 +40,7 @@ var (
 // parser compiles the JQL subset that the package comment describes. After the
 // first error it consumes no more tokens, so that every loop ends.
 type parser struct {
-	*call
+	*session
 	tokens []token
 	err    error
 	// lenient makes an unknown issue match nothing instead of failing the query.
@@ -48,8 +48,8 @@ type parser struct {
 	depth   int
 }
 
-func (c *call) parseJQL(text string, lenient bool) (jqlQuery, error) {
-	p := &parser{call: c, lenient: lenient}
+func (s *session) parseJQL(text string, lenient bool) (jqlQuery, error) {
+	p := &parser{session: s, lenient: lenient}
 	p.scan(text)
 	var q jqlQuery
 	if len(p.tokens) > 0 && !p.at("order") {

@@ -11,53 +11,53 @@ type link struct {
 }
 
 // linkJSON renders a link. As a field of an issue, it names only the other end.
-func (c *call) linkJSON(l *link, on *issue) object {
+func (r renderer) linkJSON(l *link, on *issue) object {
 	id := strconv.Itoa(l.id)
-	o := object{"id": id, "self": c.self("issueLink", id), "type": c.itemJSON(l.kind)}
+	o := object{"id": id, "self": r.self("issueLink", id), "type": r.itemJSON(l.kind)}
 	if on == nil || on.id != l.source.id {
-		o["inwardIssue"] = c.linkedIssueJSON(l.source)
+		o["inwardIssue"] = r.linkedIssueJSON(l.source)
 	}
 	if on == nil || on.id != l.destination.id {
-		o["outwardIssue"] = c.linkedIssueJSON(l.destination)
+		o["outwardIssue"] = r.linkedIssueJSON(l.destination)
 	}
 	return o
 }
 
 // link adds a link unless an equal one exists.
-func (c *call) link(kind *item, source, destination *issue) *link {
+func (s *session) link(kind *item, source, destination *issue) *link {
 	l := find(source.links, func(l *link) bool { return l.kind == kind && l.destination == destination })
 	if l != nil {
 		return l
 	}
-	l = &link{c.nextID("link"), kind, source, destination}
-	c.links[strconv.Itoa(l.id)] = l
+	l = &link{s.nextID("link"), kind, source, destination}
+	s.links[strconv.Itoa(l.id)] = l
 	source.links, destination.links = append(source.links, l), append(destination.links, l)
-	c.commitLink(l, "issuelink_created")
+	s.commitLink(l, "issuelink_created")
 	return l
 }
 
-func (c *call) unlink(l *link) {
-	delete(c.links, strconv.Itoa(l.id))
+func (s *session) unlink(l *link) {
+	delete(s.links, strconv.Itoa(l.id))
 	for _, is := range []*issue{l.source, l.destination} {
 		is.links = filter(is.links, func(other *link) bool { return other != l })
 	}
-	c.commitLink(l, "issuelink_deleted")
+	s.commitLink(l, "issuelink_deleted")
 }
 
-func (c *call) commitLink(l *link, event string) {
+func (s *session) commitLink(l *link, event string) {
 	record := func(is, other *issue, direction string) {
-		if c.byRef[is.key] == nil {
+		if s.byRef[is.key] == nil {
 			return
 		}
 		var from, to any = nil, logEntry{other.key, "This issue " + identifier(l.kind.extra, direction) + " " + other.key}
 		if event == "issuelink_deleted" {
 			from, to = to, from
 		}
-		c.commit(is, c.changeItem(&field{logName: "Link"}, from, to))
+		s.commit(is, s.changeItem(&field{logName: "Link"}, from, to))
 	}
 	record(l.source, l.destination, "outward")
 	record(l.destination, l.source, "inward")
-	c.emit(event, nil, func(*call) object {
+	s.emit(event, nil, func(*session) object {
 		typeID, _ := strconv.Atoi(l.kind.id)
 		return object{"issueLink": object{
 			"id": l.id, "sourceIssueId": l.source.id, "destinationIssueId": l.destination.id, "systemLink": false,
@@ -66,7 +66,7 @@ func (c *call) commitLink(l *link, event string) {
 	})
 }
 
-func (c *call) createLink() (any, error) {
+func createLink(c *call) (any, error) {
 	var req struct {
 		Type         object       `json:"type"`
 		InwardIssue  object       `json:"inwardIssue"`
@@ -93,7 +93,7 @@ func (c *call) createLink() (any, error) {
 		}
 		c.saveNote(comments, source, n)
 	}
-	c.header.Set("Location", c.self("issueLink", strconv.Itoa(c.link(kind, source, destination).id)))
+	c.header.Set("Location", c.render().self("issueLink", strconv.Itoa(c.link(kind, source, destination).id)))
 	return created(nil), nil
 }
 
@@ -108,9 +108,9 @@ func onLink(h func(*call, *link) (any, error)) handler {
 	}
 }
 
-func (c *call) getLink(l *link) (any, error) { return c.linkJSON(l, nil), nil }
+func getLink(c *call, l *link) (any, error) { return c.render().linkJSON(l, nil), nil }
 
-func (c *call) deleteLink(l *link) (any, error) {
+func deleteLink(c *call, l *link) (any, error) {
 	c.unlink(l)
 	return nil, nil
 }

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-func (c *call) myself() (any, error) {
-	o := c.userJSON(c.user)
+func myself(c *call) (any, error) {
+	o := c.render().userJSON(c.user)
 	o["emailAddress"], o["locale"] = c.user.email, "en_US"
 	return o, nil
 }
 
-func (c *call) serverInfo() (any, error) {
+func serverInfo(c *call) (any, error) {
 	o := object{"baseUrl": c.base, "serverTitle": "Jira simulator", "serverTime": formatTime(c.now)}
 	if c.cloud {
 		o["deploymentType"], o["version"], o["versionNumbers"], o["serverTimeZone"] = "Cloud", "1001.0.0-SNAPSHOT", []int{1001, 0, 0}, siteZone.String()
@@ -30,7 +30,7 @@ var permissions = strings.Fields(`ADMINISTER USER_PICKER ADMINISTER_PROJECTS BRO
 	CREATE_ATTACHMENTS DELETE_ALL_ATTACHMENTS DELETE_OWN_ATTACHMENTS WORK_ON_ISSUES EDIT_ALL_WORKLOGS EDIT_OWN_WORKLOGS
 	DELETE_ALL_WORKLOGS DELETE_OWN_WORKLOGS`)
 
-func (c *call) myPermissions() (any, error) {
+func myPermissions(c *call) (any, error) {
 	for _, ref := range slices.Concat(c.query["projectKey"], c.query["projectId"]) {
 		if c.project(ref) == nil {
 			return nil, fail(404, "Could not find project with key %s", ref)
@@ -57,7 +57,7 @@ func (c *call) myPermissions() (any, error) {
 	return object{"permissions": granted}, nil
 }
 
-func (c *call) listFields() (any, error) {
+func listFields(c *call) (any, error) {
 	return each(c.fields, func(f *field) object {
 		o := object{
 			"id": f.id, "name": f.name, "custom": f.custom != "", "orderable": f.onScreen, "navigable": f.navigable(),
@@ -75,50 +75,54 @@ func (c *call) listFields() (any, error) {
 }
 
 func listItems(items []*item) handler {
-	return func(c *call) (any, error) { return each(items, c.itemJSON), nil }
+	return func(c *call) (any, error) { return each(items, c.render().itemJSON), nil }
 }
 
 func searchItems(items []*item) handler {
-	return func(c *call) (any, error) { return pageBean(c, items, 50, c.itemJSON), nil }
+	return func(c *call) (any, error) { return pageBean(c, items, 50, c.render().itemJSON), nil }
 }
 
-func (c *call) listLinkTypes() (any, error) {
-	return object{"issueLinkTypes": each(linkTypes, c.itemJSON)}, nil
+func listLinkTypes(c *call) (any, error) {
+	return object{"issueLinkTypes": each(linkTypes, c.render().itemJSON)}, nil
 }
 
-func (c *call) attachmentMeta() (any, error) {
+func attachmentMeta(c *call) (any, error) {
 	return object{"enabled": true, "uploadLimit": uploadLimit}, nil
 }
 
-func (c *call) searchProjects() (any, error) {
+func searchProjects(c *call) (any, error) {
 	keys := c.query["keys"]
 	found := filter(c.projects, func(p *project) bool {
 		return (keys == nil || slices.Contains(keys, p.key)) && strings.Contains(strings.ToLower(p.key+" "+p.name), strings.ToLower(c.query.Get("query")))
 	})
-	return pageBean(c, found, 50, c.projectJSON), nil
+	return pageBean(c, found, 50, c.render().projectJSON), nil
 }
 
-func (c *call) getProject(p *project) (any, error) {
-	o := c.projectJSON(p)
-	o["issueTypes"], o["components"], o["versions"] = each(issueTypes, c.itemJSON), each(p.components, c.itemJSON), each(p.versions, c.itemJSON)
+func getProject(c *call, p *project) (any, error) {
+	o := c.render().projectJSON(p)
+	o["issueTypes"], o["components"], o["versions"] = each(issueTypes, c.render().itemJSON), each(p.components, c.render().itemJSON), each(p.versions, c.render().itemJSON)
 	return o, nil
 }
 
-func (c *call) listComponents(p *project) (any, error) { return each(p.components, c.itemJSON), nil }
-
-func (c *call) listVersions(p *project) (any, error) { return each(p.versions, c.itemJSON), nil }
-
-func (c *call) listSecurityLevels(*project) (any, error) {
-	return object{"levels": each(filter(securityLevels, c.canChoose), c.itemJSON)}, nil
+func listComponents(c *call, p *project) (any, error) {
+	return each(p.components, c.render().itemJSON), nil
 }
 
-func (c *call) listStatuses(p *project) (any, error) {
+func listVersions(c *call, p *project) (any, error) {
+	return each(p.versions, c.render().itemJSON), nil
+}
+
+func listSecurityLevels(c *call, _ *project) (any, error) {
+	return object{"levels": each(filter(securityLevels, c.canChoose), c.render().itemJSON)}, nil
+}
+
+func listStatuses(c *call, p *project) (any, error) {
 	return each(issueTypes, func(t *item) object {
-		return object{"self": c.self(t.resource, t.id), "id": t.id, "name": t.name, "subtask": t.hierarchyLevel() < 0, "statuses": each(p.statuses, c.itemJSON)}
+		return object{"self": c.render().self(t.resource, t.id), "id": t.id, "name": t.name, "subtask": t.hierarchyLevel() < 0, "statuses": each(p.statuses, c.render().itemJSON)}
 	}), nil
 }
 
-func (c *call) getEditMeta(is *issue) (any, error) { return c.editMeta(is), nil }
+func getEditMeta(c *call, is *issue) (any, error) { return c.render().editMeta(is), nil }
 
 // createMetaPage renders a page of create metadata. Cloud names the list by its
 // content, and Data Center names it "values".
@@ -131,29 +135,29 @@ func createMetaPage[T any](c *call, cloudName string, all []T, render func(T) ob
 	return o
 }
 
-func (c *call) createMetaTypes() (any, error) {
+func createMetaTypes(c *call) (any, error) {
 	if c.r.PathValue("createmeta") != "createmeta" || c.r.PathValue("issuetypes") != "issuetypes" {
-		return c.noSuchResource()
+		return noSuchResource(c)
 	}
 	return onProject(func(c *call, _ *project) (any, error) {
-		return createMetaPage(c, "issueTypes", issueTypes, c.itemJSON), nil
+		return createMetaPage(c, "issueTypes", issueTypes, c.render().itemJSON), nil
 	})(c)
 }
 
-func (c *call) createMetaFields(p *project) (any, error) {
+func createMetaFields(c *call, p *project) (any, error) {
 	issueType := findItem(issueTypes, object{"id": c.r.PathValue("id")}, "")
 	if issueType == nil {
 		return nil, fail(400, "Issue type with id '%s' does not exist.", c.r.PathValue("id"))
 	}
 	screen := filter(c.fields, func(f *field) bool { return c.onCreateScreen(f, issueType) })
 	return createMetaPage(c, "fields", screen, func(f *field) object {
-		o := c.fieldMeta(f, p)
+		o := c.render().fieldMeta(f, p)
 		maps.Copy(o, object{"fieldId": f.id, "required": f.required || f.id == "parent" && issueType.hierarchyLevel() < 0})
 		return o
 	}), nil
 }
 
-func (c *call) getUser() (any, error) {
+func getUser(c *call) (any, error) {
 	u := find(users, func(u *user) bool {
 		if c.cloud {
 			return u.accountID == c.query.Get("accountId")
@@ -163,21 +167,21 @@ func (c *call) getUser() (any, error) {
 	if u == nil {
 		return nil, fail(404, "Specified user does not exist or you do not have required permissions")
 	}
-	return c.userJSON(u), nil
+	return c.render().userJSON(u), nil
 }
 
-func (c *call) bulkUsers() (any, error) {
+func bulkUsers(c *call) (any, error) {
 	ids := c.query["accountId"]
 	if len(ids) == 0 {
 		return nil, fail(400, "The accountId query parameter is required.")
 	}
 	found := filter(users, func(u *user) bool { return slices.Contains(ids, u.accountID) })
 	page, o := paginate(c, found, 10, 200)
-	o["values"], o["isLast"] = each(page, c.userJSON), c.number("startAt", 0)+len(page) >= len(found)
+	o["values"], o["isLast"] = each(page, c.render().userJSON), c.number("startAt", 0)+len(page) >= len(found)
 	return o, nil
 }
 
-func (c *call) searchUsers() (any, error) {
+func searchUsers(c *call) (any, error) {
 	if c.cloud && !c.query.Has("query") && !c.query.Has("accountId") {
 		return nil, fail(400, "One of 'query', 'accountId' or 'property' query parameters must be provided.")
 	}
@@ -187,7 +191,7 @@ func (c *call) searchUsers() (any, error) {
 	return c.matchingUsers(), nil
 }
 
-func (c *call) searchAssignableUsers() (any, error) {
+func searchAssignableUsers(c *call) (any, error) {
 	if c.project(c.query.Get("project")) == nil && c.visibleIssue(c.query.Get("issueKey")) == nil {
 		return nil, fail(404, "No project or issue was found.")
 	}
@@ -211,5 +215,5 @@ func (c *call) matchingUsers() []object {
 		byEmail := u.email == text || strings.HasPrefix(u.email, text) && (!c.cloud || !u.hideEmail)
 		return byEmail || strings.Contains(" "+strings.ToLower(u.displayName), " "+text)
 	})
-	return each(window(found, c.number("startAt", 0), c.number("maxResults", 50)), c.userJSON)
+	return each(window(found, c.number("startAt", 0), c.number("maxResults", 50)), c.render().userJSON)
 }

@@ -55,11 +55,11 @@ type noteRequest struct {
 }
 
 // parseNote returns a copy of old with the request applied.
-func (c *call) parseNote(kind noteKind, old *note, req noteRequest) (*note, error) {
+func (s *session) parseNote(kind noteKind, old *note, req noteRequest) (*note, error) {
 	n := *old
 	var err error
 	if kind == comments {
-		if n.body, err = c.parseRich(req.Body); err != nil && c.cloud && !errors.Is(err, errTooLong) {
+		if n.body, err = s.parseRich(req.Body); err != nil && s.cloud && !errors.Is(err, errTooLong) {
 			return nil, failField("comment", "Comment body is not valid!")
 		}
 		if err != nil {
@@ -68,11 +68,11 @@ func (c *call) parseNote(kind noteKind, old *note, req noteRequest) (*note, erro
 		if n.body == (richText{}) {
 			return nil, failField("comment", "Comment body can not be empty!")
 		}
-	} else if err := c.parseWork(&n, req); err != nil {
+	} else if err := s.parseWork(&n, req); err != nil {
 		return nil, err
 	}
 	if req.Visibility != nil {
-		if n.visibility, err = c.parseVisibility(req.Visibility); err != nil {
+		if n.visibility, err = s.parseVisibility(req.Visibility); err != nil {
 			return nil, err
 		}
 	}
@@ -80,10 +80,10 @@ func (c *call) parseNote(kind noteKind, old *note, req noteRequest) (*note, erro
 	return &n, err
 }
 
-func (c *call) parseWork(n *note, req noteRequest) error {
+func (s *session) parseWork(n *note, req noteRequest) error {
 	var err error
 	if req.Comment != nil {
-		if n.body, err = c.parseRich(req.Comment); err != nil {
+		if n.body, err = s.parseRich(req.Comment); err != nil {
 			return failField("comment", err.Error())
 		}
 	}
@@ -92,7 +92,7 @@ func (c *call) parseWork(n *note, req noteRequest) error {
 			return fail(400, `Invalid date format. Please enter the date in the format "yyyy-MM-dd'T'HH:mm:ss.SSSZ".`)
 		}
 	}
-	n.started = cmp.Or(n.started, c.now)
+	n.started = cmp.Or(n.started, s.now)
 	if req.TimeSpent != "" {
 		d, ok := parsePeriod(req.TimeSpent, 8*time.Hour, 5)
 		if !ok || req.Seconds != 0 {
@@ -107,7 +107,7 @@ func (c *call) parseWork(n *note, req noteRequest) error {
 	return nil
 }
 
-func (c *call) parseVisibility(raw json.RawMessage) (object, error) {
+func (s *session) parseVisibility(raw json.RawMessage) (object, error) {
 	var v object
 	if err := json.Unmarshal(raw, &v); err != nil {
 		return nil, errPayload
@@ -116,31 +116,31 @@ func (c *call) parseVisibility(raw json.RawMessage) (object, error) {
 		return nil, nil
 	}
 	kind, name := identifier(v, "type"), identifier(v, "value", "identifier")
-	if !slices.Contains(audiences[kind], name) || name == managers && c.user == syncUser {
+	if !slices.Contains(audiences[kind], name) || name == managers && s.user == syncUser {
 		return nil, failField("commentLevel", fmt.Sprintf("You are currently not a member of the %s: %s.", kind, name))
 	}
 	v = object{"type": kind, "value": name}
-	if c.cloud && kind == "role" {
+	if s.cloud && kind == "role" {
 		v["identifier"] = name
 	}
 	return v, nil
 }
 
-func (c *call) visibleNotes(list []*note) []*note {
-	return filter(list, func(n *note) bool { return c.user != syncUser || n.visibility["value"] != managers })
+func (s *session) visibleNotes(list []*note) []*note {
+	return filter(list, func(n *note) bool { return s.user != syncUser || n.visibility["value"] != managers })
 }
 
 // saveNote adds a note, or replaces the one with the same ID.
-func (c *call) saveNote(kind noteKind, is *issue, n *note) {
-	n.editor, n.updated = c.user, c.nextTime(is)
+func (s *session) saveNote(kind noteKind, is *issue, n *note) {
+	n.editor, n.updated = s.user, s.nextTime(is)
 	list, event := kind.of(is), "updated"
 	if n.id == 0 {
-		n.id, n.issue, n.author, n.created = c.nextID(string(kind)), is, c.user, n.updated
+		n.id, n.issue, n.author, n.created = s.nextID(string(kind)), is, s.user, n.updated
 		*list, event = append(*list, n), "created"
 	} else {
 		replaceNote(list, n)
 	}
-	c.commitNote(kind, n, event)
+	s.commitNote(kind, n, event)
 }
 
 func replaceNote(list *[]*note, n *note) {
@@ -148,15 +148,15 @@ func replaceNote(list *[]*note, n *note) {
 	(*list)[slices.IndexFunc(*list, func(old *note) bool { return old.id == n.id })] = n
 }
 
-func (c *call) removeNote(kind noteKind, n *note) {
+func (s *session) removeNote(kind noteKind, n *note) {
 	list := kind.of(n.issue)
 	*list = filter(*list, func(other *note) bool { return other != n })
-	c.commitNote(kind, n, "deleted")
+	s.commitNote(kind, n, "deleted")
 }
 
 // commitNote updates the issue after a change to one of its notes. Comments are
 // not in the changelog. Worklogs are, through the time spent.
-func (c *call) commitNote(kind noteKind, n *note, event string) {
+func (s *session) commitNote(kind noteKind, n *note, event string) {
 	is := n.issue
 	var items []object
 	if kind == worklogs {
@@ -165,26 +165,26 @@ func (c *call) commitNote(kind noteKind, n *note, event string) {
 			total += float64(w.seconds)
 		}
 		id := strconv.Itoa(n.id)
-		items = append(c.changeItems(c.fieldByID("timespent"), is.values["timespent"], total), c.changeItem(&field{logName: "WorklogId"}, nil, logEntry{id, id}))
+		items = append(s.changeItems(s.fieldByID("timespent"), is.values["timespent"], total), s.changeItem(&field{logName: "WorklogId"}, nil, logEntry{id, id}))
 		is.values["timespent"] = total
 	} else if event == "deleted" {
-		delete(c.commentIssues, n.id)
+		delete(s.commentIssues, n.id)
 	} else {
-		c.commentIssues[n.id] = is
+		s.commentIssues[n.id] = is
 	}
-	c.commit(is, items...)
-	c.emit(string(kind)+"_"+event, is, func(c *call) object { return object{string(kind): c.noteJSON(kind, n, false)} })
+	s.commit(is, items...)
+	s.emit(string(kind)+"_"+event, is, func(s *session) object { return object{string(kind): s.render().noteJSON(kind, n, false)} })
 }
 
-func (c *call) notesJSON(kind noteKind, list []*note, withProperties bool) []object {
-	return each(list, func(n *note) object { return c.noteJSON(kind, n, withProperties) })
+func (r renderer) notesJSON(kind noteKind, list []*note, withProperties bool) []object {
+	return each(list, func(n *note) object { return r.noteJSON(kind, n, withProperties) })
 }
 
-func (c *call) noteJSON(kind noteKind, n *note, withProperties bool) object {
+func (r renderer) noteJSON(kind noteKind, n *note, withProperties bool) object {
 	id, issueID := strconv.Itoa(n.id), strconv.Itoa(n.issue.id)
 	o := object{
-		"self": c.self("issue", issueID, string(kind), id), "id": id,
-		"author": c.userJSON(n.author), "updateAuthor": c.userJSON(n.editor),
+		"self": r.self("issue", issueID, string(kind), id), "id": id,
+		"author": r.userJSON(n.author), "updateAuthor": r.userJSON(n.editor),
 		"created": formatTime(n.created), "updated": formatTime(n.updated),
 	}
 	if n.visibility != nil {
@@ -194,15 +194,15 @@ func (c *call) noteJSON(kind noteKind, n *note, withProperties bool) object {
 		o["properties"] = each(slices.Sorted(maps.Keys(n.properties)), func(key string) property { return property{key, n.properties[key]} })
 	}
 	if kind == comments {
-		o["body"] = c.valueJSON(n.body)
-		if c.cloud {
+		o["body"] = r.valueJSON(n.body)
+		if r.cloud {
 			o["jsdPublic"] = !n.internal()
 		}
 		return o
 	}
 	o["issueId"], o["started"], o["timeSpentSeconds"], o["timeSpent"] = issueID, formatTime(n.started), n.seconds, formatWork(n.seconds)
 	if n.body != (richText{}) {
-		o["comment"] = c.valueJSON(n.body)
+		o["comment"] = r.valueJSON(n.body)
 	}
 	return o
 }
@@ -256,7 +256,7 @@ func (k noteKind) list(c *call, is *issue) (any, error) {
 		}
 	}
 	list, o := paginate(c, list, limit, limit)
-	o[string(k)+"s"] = c.notesJSON(k, list, c.expandsProperties())
+	o[string(k)+"s"] = c.render().notesJSON(k, list, c.expandsProperties())
 	return o, nil
 }
 
@@ -265,7 +265,7 @@ func (k noteKind) get(c *call, is *issue) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.noteJSON(k, n, c.expandsProperties()), nil
+	return c.render().noteJSON(k, n, c.expandsProperties()), nil
 }
 
 func (k noteKind) add(c *call, is *issue) (any, error) {
@@ -294,7 +294,7 @@ func (k noteKind) write(c *call, is *issue, old *note) (object, error) {
 		return nil, err
 	}
 	c.saveNote(k, is, n)
-	o := c.noteJSON(k, n, c.expandsProperties())
+	o := c.render().noteJSON(k, n, c.expandsProperties())
 	c.header.Set("Location", identifier(o, "self"))
 	return o, nil
 }
@@ -309,15 +309,15 @@ func (k noteKind) delete(c *call, is *issue) (any, error) {
 }
 
 // commentByID returns a comment that the user can see, or nil.
-func (c *call) commentByID(id int) *note {
-	is := c.commentIssues[id]
-	if is == nil || c.visibleIssue(is.key) == nil {
+func (s *session) commentByID(id int) *note {
+	is := s.commentIssues[id]
+	if is == nil || s.visibleIssue(is.key) == nil {
 		return nil
 	}
-	return find(c.visibleNotes(is.comments), func(n *note) bool { return n.id == id })
+	return find(s.visibleNotes(is.comments), func(n *note) bool { return n.id == id })
 }
 
-func (c *call) listCommentsByID() (any, error) {
+func listCommentsByID(c *call) (any, error) {
 	var req struct {
 		IDs []int `json:"ids"`
 	}
@@ -329,5 +329,5 @@ func (c *call) listCommentsByID() (any, error) {
 	}
 	slices.Sort(req.IDs)
 	list := filter(each(slices.Compact(req.IDs), c.commentByID), func(n *note) bool { return n != nil })
-	return object{"startAt": 0, "maxResults": 1000, "total": len(list), "isLast": true, "values": c.notesJSON(comments, list, c.expandsProperties())}, nil
+	return object{"startAt": 0, "maxResults": 1000, "total": len(list), "isLast": true, "values": c.render().notesJSON(comments, list, c.expandsProperties())}, nil
 }

@@ -63,9 +63,9 @@ func (c *call) serveProperties(properties *object) (any, error) {
 	return property{key, value}, nil
 }
 
-func (c *call) issueProperties(is *issue) (any, error) { return c.serveProperties(&is.properties) }
+func issueProperties(c *call, is *issue) (any, error) { return c.serveProperties(&is.properties) }
 
-func (c *call) commentProperties() (any, error) {
+func commentProperties(c *call) (any, error) {
 	id, _ := strconv.Atoi(c.r.PathValue("id"))
 	n := c.commentByID(id)
 	if n == nil {
@@ -74,7 +74,7 @@ func (c *call) commentProperties() (any, error) {
 	return c.serveProperties(&n.properties)
 }
 
-func (c *call) worklogProperties(is *issue) (any, error) {
+func worklogProperties(c *call, is *issue) (any, error) {
 	n, err := worklogs.note(c, is)
 	if err != nil {
 		return nil, err

@@ -12,13 +12,13 @@ type remoteLink struct {
 	globalID, title, url string
 }
 
-func (c *call) remoteLinkRef(is *issue, l remoteLink) object {
-	return object{"id": l.id, "self": c.self("issue", is.key, "remotelink", strconv.Itoa(l.id))}
+func (r renderer) remoteLinkRef(is *issue, l remoteLink) object {
+	return object{"id": l.id, "self": r.self("issue", is.key, "remotelink", strconv.Itoa(l.id))}
 }
 
-func (c *call) listRemoteLinks(is *issue) (any, error) {
+func listRemoteLinks(c *call, is *issue) (any, error) {
 	return each(is.remoteLinks, func(l remoteLink) object {
-		o := c.remoteLinkRef(is, l)
+		o := c.render().remoteLinkRef(is, l)
 		o["object"] = object{"url": l.url, "title": l.title}
 		if l.globalID != "" {
 			o["globalId"] = l.globalID
@@ -28,7 +28,7 @@ func (c *call) listRemoteLinks(is *issue) (any, error) {
 }
 
 // saveRemoteLink adds a link, or replaces the one with the same global ID.
-func (c *call) saveRemoteLink(is *issue) (any, error) {
+func saveRemoteLink(c *call, is *issue) (any, error) {
 	var req struct {
 		GlobalID string `json:"globalId"`
 		Object   struct{ URL, Title string }
@@ -56,11 +56,11 @@ func (c *call) saveRemoteLink(is *issue) (any, error) {
 		l.id = c.nextID("remotelink")
 		is.remoteLinks = append(is.remoteLinks, l)
 		c.commit(is, c.changeItem(logged, nil, entry(l)))
-		return created(c.remoteLinkRef(is, l)), nil
+		return created(c.render().remoteLinkRef(is, l)), nil
 	}
 	old := is.remoteLinks[i]
 	l.id, is.remoteLinks = old.id, slices.Clone(is.remoteLinks)
 	is.remoteLinks[i] = l
 	c.commit(is, c.changeItem(logged, entry(old), entry(l)))
-	return c.remoteLinkRef(is, l), nil
+	return c.render().remoteLinkRef(is, l), nil
 }

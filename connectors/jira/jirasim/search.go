@@ -14,13 +14,13 @@ import (
 
 // search returns the issues that match, in the state that the index has for
 // them. The issues in reconcile are read in their current state.
-func (c *call) search(q jqlQuery, reconcile []int) []*issue {
+func (s *session) search(q jqlQuery, reconcile []int) []*issue {
 	var found []*issue
-	for _, is := range c.issues {
-		if !c.canSee(is) {
+	for _, is := range s.issues {
+		if !s.canSee(is) {
 			continue
 		}
-		if i := c.indexedAt(is); i < len(is.snapshots)-1 && !slices.Contains(reconcile, is.id) {
+		if i := s.indexedAt(is); i < len(is.snapshots)-1 && !slices.Contains(reconcile, is.id) {
 			if i < 0 {
 				continue
 			}
@@ -47,11 +47,11 @@ func (q jqlQuery) compare(a, b *issue) int {
 // pageToken encodes an offset for one query. Atlassian documents that a token
 // expires after seven days, and does not promise that pages are stable: an
 // issue that moves in the sort order shifts the issues behind it.
-func (c *call) pageToken(query string, offset int) string {
-	return base64.URLEncoding.EncodeToString(fmt.Appendf(nil, "%d %d %d", offset, c.now.Unix(), crc32.ChecksumIEEE([]byte(query))))
+func (s *session) pageToken(query string, offset int) string {
+	return base64.URLEncoding.EncodeToString(fmt.Appendf(nil, "%d %d %d", offset, s.now.Unix(), crc32.ChecksumIEEE([]byte(query))))
 }
 
-func (c *call) pageOffset(query, token string) (int, error) {
+func (s *session) pageOffset(query, token string) (int, error) {
 	if token == "" {
 		return 0, nil
 	}
@@ -60,7 +60,7 @@ func (c *call) pageOffset(query, token string) (int, error) {
 	var sum uint32
 	text, _ := base64.URLEncoding.DecodeString(token)
 	_, err := fmt.Sscan(string(text), &offset, &issued, &sum)
-	if err != nil || offset < 0 || sum != crc32.ChecksumIEEE([]byte(query)) || c.now.Sub(time.Unix(issued, 0)) > 7*24*time.Hour {
+	if err != nil || offset < 0 || sum != crc32.ChecksumIEEE([]byte(query)) || s.now.Sub(time.Unix(issued, 0)) > 7*24*time.Hour {
 		return 0, fail(400, "The provided next page token is invalid or expired.")
 	}
 	return offset, nil
@@ -98,24 +98,24 @@ func pageBean[T any](c *call, list []T, limit int, render func(T) object) object
 }
 
 // searchView is newView with the limits of Cloud's bulk reads.
-func (c *call) searchView(names []string, fallback string, expand, properties []string) (view, error) {
+func (s *session) searchView(names []string, fallback string, expand, properties []string) (view, error) {
 	if len(properties) > 5 {
 		return view{}, fail(400, "A maximum of 5 issue property keys can be specified.")
 	}
-	v := c.newView(splitList(names), fallback, splitList(expand), properties)
+	v := s.newView(splitList(names), fallback, splitList(expand), properties)
 	v.maxComments, v.maxChanges = 20, 40
 	return v, nil
 }
 
-func (c *call) boundedQuery(jql string) (jqlQuery, error) {
-	q, err := c.parseJQL(jql, true)
+func (s *session) boundedQuery(jql string) (jqlQuery, error) {
+	q, err := s.parseJQL(jql, true)
 	if err == nil && q.where == nil {
 		err = fail(400, "Unbounded JQL queries are not allowed here. Please add a search restriction to your query.")
 	}
 	return q, err
 }
 
-func (c *call) searchCloud() (any, error) {
+func searchCloud(c *call) (any, error) {
 	req := struct {
 		JQL           string   `json:"jql"`
 		NextPageToken string   `json:"nextPageToken"`
@@ -161,7 +161,7 @@ func (c *call) searchCloud() (any, error) {
 		if idsOnly && !slices.Contains(splitList(req.Fields), "key") {
 			return object{"id": strconv.Itoa(is.id)}
 		}
-		return c.issueJSON(is, v)
+		return c.render().issueJSON(is, v)
 	})})
 	if o["isLast"] == false {
 		o["nextPageToken"] = c.pageToken(req.JQL, offset+len(page))
@@ -169,12 +169,12 @@ func (c *call) searchCloud() (any, error) {
 	return o, nil
 }
 
-func (c *call) searchRemoved() (any, error) {
+func searchRemoved(c *call) (any, error) {
 	return nil, fail(410, "The requested API has been removed. Please migrate to the /rest/api/3/search/jql API. "+
 		"A full migration guideline is available at https://developer.atlassian.com/changelog/#CHANGE-2046")
 }
 
-func (c *call) searchDataCenter() (any, error) {
+func searchDataCenter(c *call) (any, error) {
 	req := struct {
 		JQL           string   `json:"jql"`
 		StartAt       int      `json:"startAt"`
@@ -195,11 +195,11 @@ func (c *call) searchDataCenter() (any, error) {
 	}
 	v := c.newView(splitList(req.Fields), "*navigable", splitList(req.Expand), nil)
 	found, start, size := c.search(q, nil), max(req.StartAt, 0), c.pageSize(max(req.MaxResults, 0), 1000)
-	issues := each(window(found, start, size), func(is *issue) object { return c.issueJSON(is, v) })
+	issues := each(window(found, start, size), func(is *issue) object { return c.render().issueJSON(is, v) })
 	return v.describe(object{"expand": "schema,names", "startAt": start, "maxResults": size, "total": len(found), "issues": issues}), nil
 }
 
-func (c *call) countIssues() (any, error) {
+func countIssues(c *call) (any, error) {
 	var req struct {
 		JQL string `json:"jql"`
 	}
@@ -215,16 +215,16 @@ func (c *call) countIssues() (any, error) {
 
 // visibleIssues resolves between 1 and limit IDs or keys, in the order of their
 // IDs. It leaves out issues that are missing or hidden.
-func (c *call) visibleIssues(refs []string, limit int) ([]*issue, error) {
+func (s *session) visibleIssues(refs []string, limit int) ([]*issue, error) {
 	if len(refs) == 0 || len(refs) > limit {
 		return nil, fail(400, "The request must contain between 1 and %d issue IDs or keys.", limit)
 	}
-	list := filter(each(refs, c.visibleIssue), func(is *issue) bool { return is != nil })
+	list := filter(each(refs, s.visibleIssue), func(is *issue) bool { return is != nil })
 	slices.SortFunc(list, func(a, b *issue) int { return cmp.Compare(a.id, b.id) })
 	return slices.Compact(list), nil
 }
 
-func (c *call) bulkFetchIssues() (any, error) {
+func bulkFetchIssues(c *call) (any, error) {
 	var req struct {
 		Refs         []string `json:"issueIdsOrKeys"`
 		Fields       []string `json:"fields"`
@@ -243,14 +243,14 @@ func (c *call) bulkFetchIssues() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return object{"issueErrors": []object{}, "issues": each(list, func(is *issue) object { return v.describe(c.issueJSON(is, v)) })}, nil
+	return object{"issueErrors": []object{}, "issues": each(list, func(is *issue) object { return v.describe(c.render().issueJSON(is, v)) })}, nil
 }
 
-func (c *call) listChangelog(is *issue) (any, error) {
-	return pageBean(c, is.history, 100, c.changeJSON), nil
+func listChangelog(c *call, is *issue) (any, error) {
+	return pageBean(c, is.history, 100, c.render().changeJSON), nil
 }
 
-func (c *call) bulkFetchChangelogs() (any, error) {
+func bulkFetchChangelogs(c *call) (any, error) {
 	req := struct {
 		Refs          []string `json:"issueIdsOrKeys"`
 		FieldIDs      []string `json:"fieldIds"`
@@ -276,7 +276,7 @@ func (c *call) bulkFetchChangelogs() (any, error) {
 	page := window(entries, offset, c.pageSize(req.MaxResults, 10000))
 	histories := map[*issue][]object{}
 	for _, entry := range page {
-		o := c.changeJSON(entry)
+		o := c.render().changeJSON(entry)
 		// Only this resource has numeric times.
 		o["created"] = entry.at.UnixMilli()
 		histories[entry.issue] = append(histories[entry.issue], o)

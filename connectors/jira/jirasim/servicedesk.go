@@ -116,8 +116,8 @@ func (s *Site) requestTypeRef(p *project, it *item) string {
 	return strings.ToLower(p.key + "/" + strings.ReplaceAll(it.name, " ", ""))
 }
 
-func (c *call) parseRequestType(p *project, text string) (any, error) {
-	it := find(p.requestTypes, func(it *item) bool { return text == c.requestTypeRef(p, it) })
+func (s *session) parseRequestType(p *project, text string) (any, error) {
+	it := find(p.requestTypes, func(it *item) bool { return text == s.requestTypeRef(p, it) })
 	if it == nil {
 		return nil, invalid("Invalid customer request value")
 	}
@@ -141,41 +141,41 @@ func checkRequestType(values map[string]any, problems map[string]string) {
 }
 
 // deskLinks returns the "_links" member of a resource of the service desk API.
-func (c *call) deskLinks(segments ...string) object {
-	return object{"self": c.base + deskPath + strings.Join(segments, "/")}
+func (r renderer) deskLinks(segments ...string) object {
+	return object{"self": r.base + deskPath + strings.Join(segments, "/")}
 }
 
 // deskItemJSON renders a request type or an organization.
-func (c *call) deskItemJSON(it *item) object {
-	o := c.itemJSON(it)
+func (r renderer) deskItemJSON(it *item) object {
+	o := r.itemJSON(it)
 	delete(o, "self")
-	if o["_links"] = c.deskLinks(it.resource, it.id); it.resource == requestTypeResource {
-		o["_links"] = c.deskLinks("servicedesk", identifier(it.extra, "serviceDeskId"), it.resource, it.id)
+	if o["_links"] = r.deskLinks(it.resource, it.id); it.resource == requestTypeResource {
+		o["_links"] = r.deskLinks("servicedesk", identifier(it.extra, "serviceDeskId"), it.resource, it.id)
 	}
 	return o
 }
 
 // serviceFieldJSON renders the fields whose form is not that of the platform.
-func (c *call) serviceFieldJSON(is *issue, f *field) (v any, ok bool) {
+func (r renderer) serviceFieldJSON(is *issue, f *field) (v any, ok bool) {
 	switch f {
 	case requestTypeField:
 		if it, set := is.values[f.id].(*item); set {
 			v = object{
-				"_links": c.deskLinks("request", strconv.Itoa(is.id)), "requestType": c.deskItemJSON(it),
+				"_links": r.deskLinks("request", strconv.Itoa(is.id)), "requestType": r.deskItemJSON(it),
 				"currentStatus": object{"status": display(is.values["status"])},
 			}
 		}
 	case organizationsField:
-		v = each(elements(is.values[f.id]), func(it any) object { return c.deskItemJSON(it.(*item)) })
+		v = each(elements(is.values[f.id]), func(it any) object { return r.deskItemJSON(it.(*item)) })
 	case participantsField:
-		v = each(elements(is.values[f.id]), c.valueJSON)
+		v = each(elements(is.values[f.id]), r.valueJSON)
 	case approvalsField:
 		if len(is.approvals) > 0 {
-			v = each(is.approvals, c.approvalJSON)
+			v = each(is.approvals, r.approvalJSON)
 		}
 	case resolutionSLA, responseSLA:
 		if is.project.deskID != "" {
-			v = c.slaJSON(is, f)
+			v = r.slaJSON(is, f)
 		}
 	default:
 		return nil, false
@@ -194,7 +194,7 @@ func durationJSON(d time.Duration) object {
 
 // slaJSON renders an SLA with one cycle that runs around the clock and never pauses.
 // As in Jira, its values change with time while the issue's update time does not.
-func (c *call) slaJSON(is *issue, f *field) object {
+func (r renderer) slaJSON(is *issue, f *field) object {
 	start, goal := is.values["created"].(time.Time), 24*time.Hour
 	stop, stopped := is.values["resolutiondate"].(time.Time)
 	if f == responseSLA {
@@ -204,7 +204,7 @@ func (c *call) slaJSON(is *issue, f *field) object {
 		}
 	}
 	if !stopped {
-		stop = c.now
+		stop = r.now
 	}
 	elapsed := stop.Sub(start)
 	cycle := object{
@@ -212,7 +212,7 @@ func (c *call) slaJSON(is *issue, f *field) object {
 		"goalDuration": durationJSON(goal), "elapsedTime": durationJSON(elapsed), "remainingTime": durationJSON(goal - elapsed),
 	}
 	id := strconv.Itoa(f.customID() - resolutionSLA.customID() + 1)
-	o := object{"id": id, "name": f.name, "_links": c.deskLinks("request", strconv.Itoa(is.id), "sla", id), "completedCycles": []object{}}
+	o := object{"id": id, "name": f.name, "_links": r.deskLinks("request", strconv.Itoa(is.id), "sla", id), "completedCycles": []object{}}
 	if stopped {
 		cycle["stopTime"], o["completedCycles"] = dateJSON(stop), []object{cycle}
 	} else {
@@ -227,17 +227,17 @@ type approval struct {
 	created            time.Time
 }
 
-func (c *call) approvalJSON(a approval) object {
+func (r renderer) approvalJSON(a approval) object {
 	return object{
-		"id": a.id, "name": a.name, "finalDecision": a.decision, "canAnswerApproval": a.decision == "pending" && c.user == person,
-		"approvers": []object{{"approver": c.deskUserJSON(person), "approverDecision": a.decision}}, "createdDate": dateJSON(a.created),
+		"id": a.id, "name": a.name, "finalDecision": a.decision, "canAnswerApproval": a.decision == "pending" && r.user == person,
+		"approvers": []object{{"approver": r.deskUserJSON(person), "approverDecision": a.decision}}, "createdDate": dateJSON(a.created),
 	}
 }
 
 // SetApproval starts the approval step with a name, or records its decision: "pending",
 // "approved" or "declined". It needs a Jira Service Management simulator.
 func (s *Site) SetApproval(key connectors.Key, name, decision string) error {
-	c := s.newCall(person, "")
+	c := s.newSession(person, "")
 	is := c.visibleIssue(string(key))
 	if is == nil {
 		return c.issueNotFound()

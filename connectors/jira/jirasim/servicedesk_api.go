@@ -19,16 +19,16 @@ func (s *Site) routeServiceDesk() {
 	route := func(method, path string, kind simkit.Kind, h handler) {
 		s.server.Handle(method+" "+deskPath+path, kind, s.serve(withDeskErrors(authenticated(h))))
 	}
-	route("GET", "servicedesk", read, (*call).listDesks)
-	route("GET", "servicedesk/{desk}/requesttype", read, onDesk((*call).listRequestTypes))
-	route("GET", "servicedesk/{desk}/organization", read, onDesk((*call).listOrganizations))
-	route("POST", "servicedesk/{desk}/attachTemporaryFile", write, onDesk((*call).attachTemporaryFiles))
-	route("POST", "request/{issue}/attachment", write, onRequest((*call).attachToRequest))
-	route("GET", "request/{issue}/comment", read, onRequest((*call).listRequestComments))
-	route("GET", "request/{issue}/sla", read, onRequest((*call).listSLAs))
-	route("GET", "request/{issue}/approval", read, onRequest((*call).listApprovals))
+	route("GET", "servicedesk", read, listDesks)
+	route("GET", "servicedesk/{desk}/requesttype", read, onDesk(listRequestTypes))
+	route("GET", "servicedesk/{desk}/organization", read, onDesk(listOrganizations))
+	route("POST", "servicedesk/{desk}/attachTemporaryFile", write, onDesk(attachTemporaryFiles))
+	route("POST", "request/{issue}/attachment", write, onRequest(attachToRequest))
+	route("GET", "request/{issue}/comment", read, onRequest(listRequestComments))
+	route("GET", "request/{issue}/sla", read, onRequest(listSLAs))
+	route("GET", "request/{issue}/approval", read, onRequest(listApprovals))
 	if s.cloud {
-		route("GET", "request/{issue}/comment/{id}/attachment", read, onRequest((*call).listCommentFiles))
+		route("GET", "request/{issue}/comment/{id}/attachment", read, onRequest(listCommentFiles))
 	}
 }
 
@@ -78,35 +78,35 @@ func deskWindow[T any](c *call, all []T, start, limit int, render func(T) object
 	return object{"size": len(page), "start": start, "limit": limit, "isLastPage": start+len(page) >= len(all), "values": each(page, render)}
 }
 
-func (c *call) listDesks() (any, error) {
+func listDesks(c *call) (any, error) {
 	return deskPage(c, filter(c.projects, func(p *project) bool { return p.deskID != "" }), func(p *project) object {
-		return object{"id": p.deskID, "projectId": p.id, "projectName": p.name, "projectKey": p.key, "_links": c.deskLinks("servicedesk", p.deskID)}
+		return object{"id": p.deskID, "projectId": p.id, "projectName": p.name, "projectKey": p.key, "_links": c.render().deskLinks("servicedesk", p.deskID)}
 	}), nil
 }
 
-func (c *call) listRequestTypes(p *project) (any, error) {
-	return deskPage(c, p.requestTypes, c.deskItemJSON), nil
+func listRequestTypes(c *call, p *project) (any, error) {
+	return deskPage(c, p.requestTypes, c.render().deskItemJSON), nil
 }
 
-func (c *call) listOrganizations(p *project) (any, error) {
+func listOrganizations(c *call, p *project) (any, error) {
 	if !c.isAgent() {
 		return nil, fail(403, "You do not have permission to view the organizations of this service desk.")
 	}
-	return deskPage(c, p.organizations, c.deskItemJSON), nil
+	return deskPage(c, p.organizations, c.render().deskItemJSON), nil
 }
 
-func (c *call) isAgent() bool { return c.user != syncUser || !c.DenyAgent }
+func (s *session) isAgent() bool { return s.user != syncUser || !s.DenyAgent }
 
-func (c *call) listSLAs(is *issue) (any, error) {
-	return deskPage(c, []*field{resolutionSLA, responseSLA}, func(f *field) object { return c.slaJSON(is, f) }), nil
+func listSLAs(c *call, is *issue) (any, error) {
+	return deskPage(c, []*field{resolutionSLA, responseSLA}, func(f *field) object { return c.render().slaJSON(is, f) }), nil
 }
 
-func (c *call) listApprovals(is *issue) (any, error) {
-	return deskPage(c, is.approvals, c.approvalJSON), nil
+func listApprovals(c *call, is *issue) (any, error) {
+	return deskPage(c, is.approvals, c.render().approvalJSON), nil
 }
 
-func (c *call) deskUserJSON(u *user) object {
-	o := c.userJSON(u)
+func (r renderer) deskUserJSON(u *user) object {
+	o := r.userJSON(u)
 	o["_links"] = object{"jiraRest": o["self"]}
 	delete(o, "self")
 	delete(o, "accountType")
@@ -114,16 +114,16 @@ func (c *call) deskUserJSON(u *user) object {
 }
 
 // deskFileJSON renders an attachment. Its ID appears only in links.
-func (c *call) deskFileJSON(a *attachment) object {
+func (r renderer) deskFileJSON(a *attachment) object {
 	return object{
-		"filename": a.name, "author": c.deskUserJSON(a.author), "created": dateJSON(a.created), "size": len(a.content), "mimeType": a.media,
-		"_links": object{"jiraRest": c.base + "/rest/api/2/attachment/" + a.id, "content": c.attachmentJSON(a)["content"]},
+		"filename": a.name, "author": r.deskUserJSON(a.author), "created": dateJSON(a.created), "size": len(a.content), "mimeType": a.media,
+		"_links": object{"jiraRest": r.base + "/rest/api/2/attachment/" + a.id, "content": r.attachmentJSON(a)["content"]},
 	}
 }
 
 // commentFiles returns the attachments that were added with a comment and still exist.
-func (c *call) commentFiles(n *note) []*attachment {
-	return filter(n.files, func(a *attachment) bool { return c.attachments[a.id] != nil })
+func (s *session) commentFiles(n *note) []*attachment {
+	return filter(n.files, func(a *attachment) bool { return s.attachments[a.id] != nil })
 }
 
 // deskCommentJSON renders a comment. This API has wiki markup on Cloud too.
@@ -136,16 +136,16 @@ func (c *call) deskCommentJSON(n *note) object {
 		}
 	}
 	o := object{
-		"id": id, "body": body, "public": !n.internal(), "author": c.deskUserJSON(n.author), "created": dateJSON(n.created),
-		"_links": c.deskLinks("request", strconv.Itoa(n.issue.id), "comment", id),
+		"id": id, "body": body, "public": !n.internal(), "author": c.render().deskUserJSON(n.author), "created": dateJSON(n.created),
+		"_links": c.render().deskLinks("request", strconv.Itoa(n.issue.id), "comment", id),
 	}
 	if c.cloud && slices.Contains(c.list("expand"), "attachment") {
-		o["attachments"] = deskWindow(c, c.commentFiles(n), 0, 50, c.deskFileJSON)
+		o["attachments"] = deskWindow(c, c.commentFiles(n), 0, 50, c.render().deskFileJSON)
 	}
 	return o
 }
 
-func (c *call) listRequestComments(is *issue) (any, error) {
+func listRequestComments(c *call, is *issue) (any, error) {
 	list := filter(c.visibleNotes(is.comments), func(n *note) bool {
 		if n.internal() {
 			return c.query.Get("internal") != "false"
@@ -155,15 +155,15 @@ func (c *call) listRequestComments(is *issue) (any, error) {
 	return deskPage(c, list, c.deskCommentJSON), nil
 }
 
-func (c *call) listCommentFiles(is *issue) (any, error) {
+func listCommentFiles(c *call, is *issue) (any, error) {
 	n, err := comments.note(c, is)
 	if err != nil {
 		return nil, err
 	}
-	return deskPage(c, c.commentFiles(n), c.deskFileJSON), nil
+	return deskPage(c, c.commentFiles(n), c.render().deskFileJSON), nil
 }
 
-func (c *call) attachTemporaryFiles(*project) (any, error) {
+func attachTemporaryFiles(c *call, _ *project) (any, error) {
 	if c.r.Header.Get("X-Atlassian-Token") != "no-check" {
 		return nil, fail(403, "XSRF check failed")
 	}
@@ -180,7 +180,7 @@ func (c *call) attachTemporaryFiles(*project) (any, error) {
 
 // attachToRequest attaches temporary files. It always adds a comment that refers to
 // them, and customers see the files if they see that comment.
-func (c *call) attachToRequest(is *issue) (any, error) {
+func attachToRequest(c *call, is *issue) (any, error) {
 	var req struct {
 		IDs               []string `json:"temporaryAttachmentIds"`
 		Public            *bool    `json:"public"`
@@ -208,13 +208,13 @@ func (c *call) attachToRequest(is *issue) (any, error) {
 	}
 	n := &note{body: body, files: files, properties: object{publicCommentProperty: object{"internal": !*req.Public}}}
 	c.saveNote(comments, is, n)
-	return created(object{"comment": c.deskCommentJSON(n), "attachments": deskWindow(c, files, 0, 50, c.deskFileJSON)}), nil
+	return created(object{"comment": c.deskCommentJSON(n), "attachments": deskWindow(c, files, 0, 50, c.render().deskFileJSON)}), nil
 }
 
 // fileCommentBody returns a text followed by references to files. On Cloud they are
 // media nodes, whose IDs are not those of the attachments.
-func (c *call) fileCommentBody(text string, files []*attachment) (richText, error) {
-	if !c.cloud {
+func (s *session) fileCommentBody(text string, files []*attachment) (richText, error) {
+	if !s.cloud {
 		for _, a := range files {
 			if strings.HasPrefix(a.media, "image/") {
 				text += "\n\n!" + a.name + "|thumbnail!"
@@ -222,7 +222,7 @@ func (c *call) fileCommentBody(text string, files []*attachment) (richText, erro
 				text += fmt.Sprintf("\n\n[^%s] _(%.1f kB)_", a.name, float64(len(a.content))/1000)
 			}
 		}
-		return c.parseRich(strings.TrimSpace(text))
+		return s.parseRich(strings.TrimSpace(text))
 	}
 	var content []any
 	if text != "" {

@@ -55,7 +55,7 @@ func (s *Site) Create(values map[string]string) (connectors.Key, error) {
 	if s.home.deskID != "" {
 		req.Fields[requestTypeField.id] = s.requestTypeRef(s.home, s.home.requestTypes[0])
 	}
-	c := s.newCall(person, "")
+	c := s.newSession(person, "")
 	is, err := c.create(req)
 	if err != nil {
 		return "", err
@@ -74,7 +74,7 @@ func (s *Site) Edit(key connectors.Key, values map[string]string) error {
 	if err != nil {
 		return err
 	}
-	c := s.newCall(person, "")
+	c := s.newSession(person, "")
 	is := c.visibleIssue(string(key))
 	if is == nil {
 		return c.issueNotFound()
@@ -109,7 +109,7 @@ func (s *Site) addComment(key connectors.Key, text string, comment object) error
 		return err
 	}
 	comment["body"] = body
-	c := s.newCall(person, "")
+	c := s.newSession(person, "")
 	is := c.visibleIssue(string(key))
 	if is == nil {
 		return c.issueNotFound()
@@ -153,7 +153,7 @@ func (s *Site) ticketRequest(values map[string]string) (editRequest, error) {
 }
 
 // moveTo takes the transition to a status, unless the issue already has it.
-func (c *call) moveTo(is *issue, status string) error {
+func (s *session) moveTo(is *issue, status string) error {
 	if status == "" || status == display(is.values["status"]) {
 		return nil
 	}
@@ -163,7 +163,7 @@ func (c *call) moveTo(is *issue, status string) error {
 			if t.needsResolution {
 				req.Fields = object{"resolution": object{"id": resolutions[0].id}}
 			}
-			return c.transition(is, req)
+			return s.transition(is, req)
 		}
 	}
 	return fmt.Errorf("%s has no transition to %q", is.key, status)

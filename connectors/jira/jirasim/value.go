@@ -37,9 +37,9 @@ type richText struct {
 }
 
 // parseRich validates a formatted text. An empty text is the zero value.
-func (c *call) parseRich(v any) (richText, error) {
+func (s *session) parseRich(v any) (richText, error) {
 	var text richText
-	if c.cloud {
+	if s.cloud {
 		var plain strings.Builder
 		doc, _ := v.(object)
 		if doc["type"] != "doc" || doc["version"] != 1.0 || doc["content"] == nil || !validADF(doc, &plain) {
@@ -54,12 +54,12 @@ func (c *call) parseRich(v any) (richText, error) {
 		}
 		text = richText{string(source), strings.TrimSpace(plain.String())}
 	} else {
-		s, ok := v.(string)
+		str, ok := v.(string)
 		if !ok {
 			return text, invalid("Operation value must be a string")
 		}
-		if strings.TrimSpace(s) != "" {
-			text = richText{s, s}
+		if strings.TrimSpace(str) != "" {
+			text = richText{str, str}
 		}
 	}
 	if length(text.plain) > maxText {
@@ -74,12 +74,12 @@ var errTooLong = invalid("The entered text is too long. It exceeds the allowed l
 func invalid(format string, args ...any) error { return fmt.Errorf(format, args...) }
 
 // parseValue converts the JSON for a whole field to its stored value.
-func (c *call) parseValue(f *field, p *project, v any) (any, error) {
+func (s *session) parseValue(f *field, p *project, v any) (any, error) {
 	if v == nil {
 		return nil, nil
 	}
 	if !f.array {
-		return c.parseElement(f, p, v)
+		return s.parseElement(f, p, v)
 	}
 	list, ok := v.([]any)
 	if !ok {
@@ -87,7 +87,7 @@ func (c *call) parseValue(f *field, p *project, v any) (any, error) {
 	}
 	var set []any
 	for _, raw := range list {
-		element, err := c.parseElement(f, p, raw)
+		element, err := s.parseElement(f, p, raw)
 		if err != nil {
 			return nil, err
 		}
@@ -104,15 +104,15 @@ func sortedSet(list []any) any {
 	return slices.Compact(slices.SortedFunc(slices.Values(list), func(a, b any) int { return cmp.Compare(display(a), display(b)) }))
 }
 
-func (c *call) parseElement(f *field, p *project, v any) (any, error) {
-	s, isString := v.(string)
+func (s *session) parseElement(f *field, p *project, v any) (any, error) {
+	str, isString := v.(string)
 	ref, _ := v.(object)
 	switch f.kind {
 	case "string":
 		if !f.rich {
 			return parseLine(f, v)
 		}
-		text, err := c.parseRich(v)
+		text, err := s.parseRich(v)
 		if text == (richText{}) {
 			return nil, err
 		}
@@ -123,25 +123,25 @@ func (c *call) parseElement(f *field, p *project, v any) (any, error) {
 		}
 		return v, nil
 	case "date":
-		if _, err := time.Parse(time.DateOnly, s); !isString || err != nil {
+		if _, err := time.Parse(time.DateOnly, str); !isString || err != nil {
 			return nil, invalid("Error parsing date string: %v", v)
 		}
-		return s, nil
+		return str, nil
 	case "datetime":
 		for _, layout := range []string{timeLayout, time.RFC3339} {
-			if t, err := time.Parse(layout, s); err == nil {
+			if t, err := time.Parse(layout, str); err == nil {
 				return t.UTC().Truncate(time.Millisecond), nil
 			}
 		}
 		return nil, invalid("Error parsing time: %v", v)
 	case "user":
-		return c.parseUser(f, ref)
+		return s.parseUser(f, ref)
 	case requestTypeField.kind:
-		return c.parseRequestType(p, s)
+		return s.parseRequestType(p, str)
 	case organizationsField.kind:
 		return parseOrganization(p, v)
 	case "project":
-		if other := c.project(identifier(ref, "id", "key")); other != p {
+		if other := s.project(identifier(ref, "id", "key")); other != p {
 			return nil, invalid("Specify a valid project ID or key")
 		}
 		return p, nil
@@ -149,7 +149,7 @@ func (c *call) parseElement(f *field, p *project, v any) (any, error) {
 		if ref["none"] == true {
 			return nil, nil
 		}
-		parent := c.visibleIssue(identifier(ref, "id", "key"))
+		parent := s.visibleIssue(identifier(ref, "id", "key"))
 		if parent == nil {
 			return nil, invalid("Could not find issue by id or key.")
 		}
@@ -160,14 +160,14 @@ func (c *call) parseElement(f *field, p *project, v any) (any, error) {
 		nameKey = "value"
 	}
 	it := findItem(f.choices(p), ref, nameKey)
-	if it == nil || !c.canChoose(it) {
+	if it == nil || !s.canChoose(it) {
 		return nil, invalid("Specify a valid 'id' or '%s' for %s", nameKey, f.name)
 	}
 	return it, nil
 }
 
 // canChoose reports whether the user may set a field to the item.
-func (c *call) canChoose(it *item) bool { return it != confidential || c.user != syncUser }
+func (s *session) canChoose(it *item) bool { return it != confidential || s.user != syncUser }
 
 // parseLine validates a label or a single-line text.
 func parseLine(f *field, v any) (any, error) {
@@ -190,16 +190,16 @@ func parseLine(f *field, v any) (any, error) {
 	return s, nil
 }
 
-func (c *call) parseUser(f *field, ref object) (any, error) {
+func (s *session) parseUser(f *field, ref object) (any, error) {
 	keys := []string{"name"}
-	if c.cloud {
+	if s.cloud {
 		keys = []string{"accountId", "id"}
 	}
 	id := identifier(ref, keys...)
 	if _, present := ref[keys[0]]; present && id == "" {
 		return nil, nil
 	}
-	u := find(users, func(u *user) bool { return c.userID(u) == id })
+	u := find(users, func(u *user) bool { return s.userID(u) == id })
 	switch {
 	case u == nil:
 		return nil, invalid("Specify a valid value for %s", f.id)

@@ -36,38 +36,38 @@ func (s *Site) webhookPath() string {
 // emit delivers an event to the webhooks that want it. is is nil for a link
 // event, to which JQL filters do not apply. members renders the event's own part
 // of the body, and may be nil.
-func (c *call) emit(event string, is *issue, members func(*call) object) {
-	for _, hook := range c.webhooks {
+func (s *session) emit(event string, is *issue, members func(*session) object) {
+	for _, hook := range s.webhooks {
 		if !hook.enabled || !slices.Contains(hook.events, event) || is != nil && hook.where != nil && !hook.where(is) {
 			continue
 		}
 		var body []byte
 		if !hook.excludeBody {
 			// An admin webhook is not limited by the permissions of any user.
-			body, _ = json.Marshal(c.newCall(person, hook.base).eventJSON(event, c.user, is, members)) // all values came from JSON
+			body, _ = json.Marshal(s.newSession(person, hook.base).render().eventJSON(event, s.user, is, members)) // all values came from JSON
 		}
 		header := http.Header{}
-		if c.cloud {
-			header.Set("X-Atlassian-Webhook-Identifier", strconv.Itoa(c.nextID("delivery")))
+		if s.cloud {
+			header.Set("X-Atlassian-Webhook-Identifier", strconv.Itoa(s.nextID("delivery")))
 			header.Set("X-Atlassian-Webhook-Flow", "Primary")
 		}
 		if hook.secret != "" {
 			header.Set("X-Hub-Signature", signature.SHA256(hook.secret, body))
 		}
-		c.server.Deliver(hook.url, header, body)
+		s.server.Deliver(hook.url, header, body)
 	}
 }
 
-func (c *call) eventJSON(event string, actor *user, is *issue, members func(*call) object) object {
-	o := object{"timestamp": c.now.UnixMilli(), "webhookEvent": event}
+func (r renderer) eventJSON(event string, actor *user, is *issue, members func(*session) object) object {
+	o := object{"timestamp": r.now.UnixMilli(), "webhookEvent": event}
 	// Worklog, attachment and link events do not contain the issue.
 	if strings.HasPrefix(event, "jira:issue_") {
-		o["user"], o["issue"] = c.userJSON(actor), c.issueJSON(is, c.newView([]string{"-comment", "-worklog"}, "*all", nil, nil))
-	} else if strings.HasPrefix(event, "comment_") && c.cloud {
-		o["issue"] = c.issueJSON(is, c.newView([]string{"summary", "issuetype", "project", "assignee", "priority", "status"}, "", nil, nil))
+		o["user"], o["issue"] = r.userJSON(actor), r.issueJSON(is, r.newView([]string{"-comment", "-worklog"}, "*all", nil, nil))
+	} else if strings.HasPrefix(event, "comment_") && r.cloud {
+		o["issue"] = r.issueJSON(is, r.newView([]string{"summary", "issuetype", "project", "assignee", "priority", "status"}, "", nil, nil))
 	}
 	if members != nil {
-		maps.Copy(o, members(c))
+		maps.Copy(o, members(r.session))
 	}
 	return o
 }
@@ -104,11 +104,11 @@ func (c *call) parseWebhook(old webhook) (webhook, error) {
 	return hook, err
 }
 
-func (c *call) webhookJSON(hook *webhook) object {
+func (r renderer) webhookJSON(hook *webhook) object {
 	o := object{"name": hook.name, "url": hook.url, "events": hook.events}
-	if c.cloud {
+	if r.cloud {
 		maps.Copy(o, object{
-			"self": c.base + c.webhookPath() + "/" + strconv.Itoa(hook.id), "enabled": hook.enabled,
+			"self": r.base + r.webhookPath() + "/" + strconv.Itoa(hook.id), "enabled": hook.enabled,
 			"filters": object{jqlFilter: hook.jql}, "excludeBody": hook.excludeBody, "isSigned": hook.secret != "",
 		})
 	} else {
@@ -118,15 +118,15 @@ func (c *call) webhookJSON(hook *webhook) object {
 	return o
 }
 
-func (c *call) listWebhooks() (any, error) { return each(c.webhooks, c.webhookJSON), nil }
+func listWebhooks(c *call) (any, error) { return each(c.webhooks, c.render().webhookJSON), nil }
 
-func (c *call) createWebhook() (any, error) {
+func createWebhook(c *call) (any, error) {
 	hook, err := c.parseWebhook(webhook{id: c.nextID("webhook")})
 	if err != nil {
 		return nil, err
 	}
 	c.webhooks = append(c.webhooks, &hook)
-	return created(c.webhookJSON(&hook)), nil
+	return created(c.render().webhookJSON(&hook)), nil
 }
 
 // onWebhook adapts a handler for the webhook that the path names.
@@ -140,18 +140,18 @@ func onWebhook(h func(*call, *webhook) (any, error)) handler {
 	})
 }
 
-func (c *call) getWebhook(hook *webhook) (any, error) { return c.webhookJSON(hook), nil }
+func getWebhook(c *call, hook *webhook) (any, error) { return c.render().webhookJSON(hook), nil }
 
-func (c *call) updateWebhook(hook *webhook) (any, error) {
+func updateWebhook(c *call, hook *webhook) (any, error) {
 	updated, err := c.parseWebhook(*hook)
 	if err != nil {
 		return nil, err
 	}
 	*hook = updated
-	return c.webhookJSON(hook), nil
+	return c.render().webhookJSON(hook), nil
 }
 
-func (c *call) deleteWebhook(hook *webhook) (any, error) {
+func deleteWebhook(c *call, hook *webhook) (any, error) {
 	c.webhooks = filter(c.webhooks, func(other *webhook) bool { return other != hook })
 	return nil, nil
 }

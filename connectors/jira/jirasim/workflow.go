@@ -16,7 +16,7 @@ func (t transition) onScreen(f *field) bool {
 	return t.needsResolution && (f.id == "resolution" || f.id == "fixVersions" || f.id == "assignee")
 }
 
-func (c *call) transition(is *issue, req editRequest) error {
+func (s *session) transition(is *issue, req editRequest) error {
 	id := identifier(req.Transition, "id")
 	if id == "" {
 		return fail(400, "Missing 'transition' identifier")
@@ -27,7 +27,7 @@ func (c *call) transition(is *issue, req editRequest) error {
 		return fail(400, "Transition id '%s' is not valid for this issue.", id)
 	}
 	t := available[i]
-	e, err := c.validate(is, req, func(f *field) bool { return f.id == "comment" || t.onScreen(f) })
+	e, err := s.validate(is, req, func(f *field) bool { return f.id == "comment" || t.onScreen(f) })
 	if err != nil {
 		return err
 	}
@@ -35,8 +35,8 @@ func (c *call) transition(is *issue, req editRequest) error {
 		return failField("resolution", "Resolution is required.")
 	}
 	e.values["status"] = t.to
-	e.setResolution(c.nextTime(is))
-	c.apply(is, e)
+	e.setResolution(s.nextTime(is))
+	s.apply(is, e)
 	return nil
 }
 
@@ -55,14 +55,14 @@ func (e edit) setResolution(now time.Time) {
 	}
 }
 
-func (c *call) listTransitions(is *issue) (any, error) {
+func listTransitions(c *call, is *issue) (any, error) {
 	list := filter(is.transitions(), func(t transition) bool {
 		return !c.query.Has("transitionId") || c.query.Get("transitionId") == t.id
 	})
-	return object{"expand": "transitions", "transitions": c.transitionsJSON(is, list, c.list("expand"))}, nil
+	return object{"expand": "transitions", "transitions": c.render().transitionsJSON(is, list, c.list("expand"))}, nil
 }
 
-func (c *call) transitionIssue(is *issue) (any, error) {
+func transitionIssue(c *call, is *issue) (any, error) {
 	var req editRequest
 	if err := c.decode(&req); err != nil {
 		return nil, err

@@ -17,7 +17,6 @@ import (
 // Write writes wiki markup for two parsers: that of Jira Data Center, and Atlassian's converter
 // to ADF. It escapes with backslashes, and with joiners where they do not work. The converter does
 // not support character references.
-
 func Write(blocks []tree.Node, previous *tree.SourceInfo) string {
 	return linemarkup.Write(&writer{previous: previous}, tree.LocalizeAttachments(tree.ImageByRawName, blocks), tree.KindText)
 }
