@@ -9,13 +9,13 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/revision"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // schemaInterval is how often the agent reloads the fields of a system.

@@ -13,12 +13,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/monitor"
 	"github.com/entente-sync/entente/agent/store"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 const (

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/crdt/value"
@@ -55,28 +54,6 @@ func ElementValue(key Key, v value.Value) (element string, present bool, err err
 		return "", false, fmt.Errorf("set element %s: %w: the value does not match the register's name", key.Field, ErrMalformed)
 	}
 	return v.AsText(), true, nil
-}
-
-// SetDiff returns the elements to add to and remove from the set from to obtain to. Both results
-// are sorted and have no duplicates.
-func SetDiff(from, to []string) (added, removed []string) {
-	return without(to, from), without(from, to)
-}
-
-// without returns the distinct elements of a that are not in b, sorted.
-func without(a, b []string) []string {
-	skip := make(map[string]bool, len(b))
-	for _, e := range b {
-		skip[e] = true
-	}
-	var out []string
-	for _, e := range a {
-		if !skip[e] {
-			out = append(out, e)
-		}
-	}
-	slices.Sort(out)
-	return slices.Compact(out)
 }
 
 func isLowerHex(s string, digits int) bool {

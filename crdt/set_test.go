@@ -2,10 +2,7 @@ package crdt_test
 
 import (
 	"errors"
-	"slices"
 	"testing"
-
-	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
@@ -50,38 +47,4 @@ func TestElementValue(t *testing.T) {
 	if _, _, err := crdt.ElementValue(crdttest.Key(), crdt.Absent()); !errors.Is(err, crdt.ErrMalformed) {
 		t.Errorf("plain field: %v", err)
 	}
-}
-
-func TestSetDiffTransformsOneSetIntoTheOther(t *testing.T) {
-	some := rapid.SliceOf(rapid.SampledFrom([]string{"", "a", "b", "c", "d"}))
-	rapid.Check(t, func(t *rapid.T) {
-		from, to := some.Draw(t, "from"), some.Draw(t, "to")
-		added, removed := crdt.SetDiff(from, to)
-		got := map[string]bool{}
-		for _, e := range from {
-			got[e] = true
-		}
-		for _, e := range removed {
-			if !got[e] {
-				t.Fatalf("%q was never there", e)
-			}
-			delete(got, e)
-		}
-		for _, e := range added {
-			if got[e] {
-				t.Fatalf("%q was there already", e)
-			}
-			got[e] = true
-		}
-		for e := range got {
-			if !slices.Contains(to, e) {
-				t.Fatalf("%q remains", e)
-			}
-		}
-		for _, e := range to {
-			if !got[e] {
-				t.Fatalf("%q is missing", e)
-			}
-		}
-	})
 }

@@ -118,7 +118,6 @@ func (l Limits) hasNegative() bool {
 type Timing struct {
 	HeartbeatTimeout    time.Duration // without leader contact, before an election starts
 	RPCTimeout          time.Duration // for one Raft message, before its connection is closed
-	CommitTimeout       time.Duration // until followers are notified of a commit
 	AuditInterval       time.Duration // between comparisons of the nodes' digests
 	ScrubInterval       time.Duration // between full checks of the data on disk
 	CheckpointInterval  time.Duration // maximum between checkpoints
@@ -153,7 +152,6 @@ func (c Config) WithDefaults() Config {
 	}
 	setDefault(&c.Timing.HeartbeatTimeout, 3*time.Second)
 	setDefault(&c.Timing.RPCTimeout, 10*time.Second)
-	setDefault(&c.Timing.CommitTimeout, 3*time.Millisecond)
 	setDefault(&c.Timing.AuditInterval, time.Minute)
 	setDefault(&c.Timing.ScrubInterval, time.Hour)
 	setDefault(&c.Timing.CheckpointInterval, 30*time.Second)

@@ -4,6 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/proto/identity"
 )
 
 // SetFeatureVersion overrides the feature version that a node announces.
@@ -14,3 +15,9 @@ func ClusterFeatureVersion(h *Hub) command.FeatureVersion { return h.replica.Fea
 
 // Collector returns the metrics that a node registers.
 func Collector(h *Hub) prometheus.Collector { return h.metrics }
+
+// Node returns the node's identity.
+func (h *Hub) Node() identity.Node { return h.self }
+
+// Checkpoint writes the current state to disk and truncates the log.
+func (h *Hub) Checkpoint() error { return h.replica.Checkpoint() }

@@ -177,7 +177,7 @@ func (h *Hub) replicaConfig() replica.Config {
 		},
 		Now: cfg.Now, MaxDrift: cfg.MaxClockDrift, Log: cfg.Log,
 		Exit: cfg.OnFatal, OnCommit: h.metrics.ObserveCommit, OnSync: h.metrics.ObserveSync,
-		HeartbeatTimeout: t.HeartbeatTimeout, RPCTimeout: t.RPCTimeout, CommitTimeout: t.CommitTimeout, DiskStall: t.DiskStallTimeout,
+		HeartbeatTimeout: t.HeartbeatTimeout, RPCTimeout: t.RPCTimeout, DiskStall: t.DiskStallTimeout,
 		AuditInterval: t.AuditInterval, ScrubInterval: t.ScrubInterval, CheckpointInterval: t.CheckpointInterval,
 		QueueBytes: cfg.Limits.QueueBytes, PactQueueBytes: cfg.Limits.PactQueueBytes,
 		CheckpointBytes: s.Checkpoint, TrailingBytes: s.TrailingLog, SegmentBytes: s.Segment, MemTableBytes: s.MemTable,
@@ -229,9 +229,6 @@ func (h *Hub) start(ctx context.Context) {
 	}()
 }
 
-// Node returns the node's identity.
-func (h *Hub) Node() identity.Node { return h.self }
-
 // State returns the merged state. The caller must not change it.
 func (h *Hub) State() *state.Machine { return h.replica.State() }
 
@@ -243,9 +240,6 @@ func (h *Hub) Cluster() *cluster.Manager { return h.cluster }
 
 // Backup writes the node's current state to w as an unencrypted backup.
 func (h *Hub) Backup(ctx context.Context, w io.Writer) error { return h.backups.Stream(ctx, w) }
-
-// Checkpoint writes the current state to disk and truncates the log.
-func (h *Hub) Checkpoint() error { return h.replica.Checkpoint() }
 
 // TransferLeadership makes another node the leader, if this one is the leader.
 func (h *Hub) TransferLeadership() error { return h.replica.TransferLeadership() }

@@ -16,7 +16,6 @@ type testCase struct {
 	doc        *yamlfile.Document
 	path       string // in doc
 	line       int
-	column     int
 	local      map[string]value.Value
 	receive    map[crdt.Field]value.Value
 	sent       map[crdt.Field]value.Value // nil if not checked
@@ -69,7 +68,7 @@ func (l *loader) tests(n yamlfile.Node) []testCase {
 		}
 		at := item.Position()
 		c := testCase{
-			name: in.Name, doc: l.doc, path: item.Path, line: at.Line, column: at.Column, local: l.values(in.Local), matches: in.Expect.Enters,
+			name: in.Name, doc: l.doc, path: item.Path, line: at.Line, local: l.values(in.Local), matches: in.Expect.Enters,
 			receive: l.pactValues(in.Receive), sent: l.pactValues(in.Expect.Sent), steps: l.statuses(in.Expect.Steps),
 		}
 		if in.Expect.Writes.Shape() != yamlfile.Absent {

@@ -53,7 +53,7 @@ func handleFound(t *txn.Txn, e event.Found) error {
 		return queue.EnqueueSoon(t, system, it) // the clock went back
 	}
 	if wait := intents.AmbiguityDeadline(t, system, in) - in.CalledMillis; wait > 0 {
-		return queue.EnqueueAt(t, system, it, t.Now+min(wait, max(t.Config.MinRetryDelay().Milliseconds(), wait/4)))
+		return queue.EnqueueAt(t, system, it, t.Now+min(wait, max(model.MinRetryDelay.Milliseconds(), wait/4)))
 	}
 	return creates.Retry(t, system, in)
 }

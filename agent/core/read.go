@@ -164,7 +164,7 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 	if e.Fault.Class == connectors.ClassThrottled && e.Priority != connectors.PriorityLive {
 		// The quota is reserved for live edits. This does not count as an attempt, so
 		// that a live edit of the same record can bring the read forward.
-		return queue.EnqueueItem(t, e.System, it, t.Now+max(e.Fault.RetryAfter, t.Config.MinRetryDelay()).Milliseconds(), false, before.Cause)
+		return queue.EnqueueItem(t, e.System, it, t.Now+max(e.Fault.RetryAfter, model.MinRetryDelay).Milliseconds(), false, before.Cause)
 	}
 	if e.Fault.Class != connectors.ClassNotFound && e.Fault.Class != connectors.ClassDenied {
 		return queue.RetryRead(t, e.System, it, before, e.Fault.RetryAfter)

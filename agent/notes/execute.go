@@ -13,11 +13,11 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/poller"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/notemark"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // maxAttempts bounds the duplicates in a system that hides a note from its author.

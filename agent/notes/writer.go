@@ -11,13 +11,13 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/driver/authgate"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 const (

@@ -19,10 +19,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // DefaultInterval is the default of Config.Interval.

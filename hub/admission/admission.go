@@ -12,6 +12,8 @@ import (
 	"errors"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
@@ -82,7 +84,7 @@ type Admission struct {
 func New(cfg Config) *Admission {
 	return &Admission{
 		cfg: cfg, quotas: newQuotas(), accepted: newAcceptances(),
-		floods: newFloodDetector(), pacer: newPacer(cfg.Log, cfg.FloodPercent), rejections: rejections{byAgent: map[identity.Agent]bucket{}},
+		floods: newFloodDetector(), pacer: newPacer(cfg.Log, cfg.FloodPercent), rejections: rejections{byAgent: map[identity.Agent]*rate.Limiter{}},
 	}
 }
 

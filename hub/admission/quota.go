@@ -1,8 +1,11 @@
 package admission
 
 import (
+	"maps"
 	"sync"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
@@ -16,7 +19,8 @@ type Rate struct{ Ops, Bytes int }
 type quotas struct {
 	mu      sync.Mutex
 	entries map[quotaKey]*quota
-	sweepAt int // number of entries that triggers the next sweep
+	sweepAt int       // number of entries that triggers the next sweep
+	latest  time.Time // of any call; a limiter would count an interval twice if its clock went back
 }
 
 // quotaKey identifies a member of a pact, or the whole pact if site is empty.
@@ -25,7 +29,7 @@ type quotaKey struct {
 	site crdt.Site
 }
 
-type quota struct{ ops, bytes bucket }
+type quota struct{ ops, bytes *rate.Limiter }
 
 const minSweepEntries = 64
 
@@ -43,87 +47,68 @@ const (
 func (q *quotas) take(now time.Time, key quotaKey, site, pact Rate, ops, bytes int) (wire.Reason, time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	behind := max(0, q.latest.Sub(now)) // if the clock went back, it must catch up first
+	now = now.Add(behind)
+	q.latest = now
 	if len(q.entries) >= q.sweepAt {
 		q.sweep(now) // must come first, since it would drop a new entry
 	}
-	one, all := q.entry(key), q.entry(quotaKey{pact: key.pact})
-	opsWait := max(
-		one.ops.wait(now, site.Ops, wire.MaxBatchOps, ops),
-		all.ops.wait(now, pact.Ops, pactBatches*wire.MaxBatchOps, ops),
-	)
-	bytesWait := max(
-		one.bytes.wait(now, site.Bytes, wire.MaxBatchBytes, bytes),
-		all.bytes.wait(now, pact.Bytes, pactBatches*wire.MaxBatchBytes, bytes),
-	)
+	one, all := q.entry(now, key, site, 1), q.entry(now, quotaKey{pact: key.pact}, pact, pactBatches)
+	ops, bytes = min(ops, one.ops.Burst(), all.ops.Burst()), min(bytes, one.bytes.Burst(), all.bytes.Burst())
+	opsWait := max(timeUntil(one.ops, now, ops), timeUntil(all.ops, now, ops))
+	bytesWait := max(timeUntil(one.bytes, now, bytes), timeUntil(all.bytes, now, bytes))
 	switch {
 	case opsWait > 0 && opsWait >= bytesWait:
-		return wire.ReasonQuotaOps, opsWait
+		return wire.ReasonQuotaOps, behind + opsWait
 	case bytesWait > 0:
-		return wire.ReasonQuotaBytes, bytesWait
+		return wire.ReasonQuotaBytes, behind + bytesWait
 	}
 	for _, taken := range []*quota{one, all} {
-		taken.ops.proposed += float64(ops)
-		taken.bytes.proposed += float64(bytes)
+		taken.ops.ReserveN(now, ops)
+		taken.bytes.ReserveN(now, bytes)
 	}
 	return "", 0
 }
 
-func (q *quotas) entry(key quotaKey) *quota {
-	if e := q.entries[key]; e != nil {
-		return e
+// entry returns the quota of key, set to rate r and a burst of at least the given number of batches.
+func (q *quotas) entry(now time.Time, key quotaKey, r Rate, batches int) *quota {
+	e := q.entries[key]
+	if e == nil {
+		e = &quota{}
+		q.entries[key] = e
 	}
-	e := &quota{}
-	q.entries[key] = e
+	e.ops = withRate(e.ops, now, r.Ops, batches*wire.MaxBatchOps)
+	e.bytes = withRate(e.bytes, now, r.Bytes, batches*wire.MaxBatchBytes)
 	return e
 }
 
 // sweep drops idle entries. It runs again when their number has doubled, so its amortized cost is
 // constant.
 func (q *quotas) sweep(now time.Time) {
-	for key, e := range q.entries {
-		if e.ops.idle(now) && e.bytes.idle(now) {
-			delete(q.entries, key)
-		}
-	}
+	maps.DeleteFunc(q.entries, func(_ quotaKey, e *quota) bool { return isFull(e.ops, now) && isFull(e.bytes, now) })
 	q.sweepAt = max(minSweepEntries, 2*len(q.entries))
 }
 
-// bucket is a token bucket, represented by the number of tokens missing from it. The zero value is
-// full.
-type bucket struct {
-	proposed  float64
-	perSecond int
-	at        time.Time
+// withRate updates l, whose rate may change with the pact's version, or creates it if it is nil.
+func withRate(l *rate.Limiter, now time.Time, perSecond, minBurst int) *rate.Limiter {
+	limit, burst := rate.Limit(max(1, perSecond)), max(minBurst, burstSeconds*perSecond)
+	if l == nil {
+		return rate.NewLimiter(limit, burst)
+	}
+	if l.Limit() != limit {
+		l.SetLimitAt(now, limit)
+		l.SetBurstAt(now, burst)
+	}
+	return l
 }
 
-// wait refills the bucket and returns the time until n tokens are available. The burst size is at
-// least minBurst.
-func (b *bucket) wait(now time.Time, perSecond, minBurst, n int) time.Duration {
-	b.refill(now)
-	b.perSecond = perSecond
-	burst := float64(max(minBurst, n, burstSeconds*perSecond))
-	excess := b.proposed + float64(n) - burst
-	if excess <= 0 {
+// timeUntil returns the time until l has n tokens, without taking any.
+func timeUntil(l *rate.Limiter, now time.Time, n int) time.Duration {
+	missing := float64(n) - l.TokensAt(now)
+	if missing <= 0 {
 		return 0
 	}
-	back := max(0, b.at.Sub(now)) // if the clock went back, it must catch up first
-	return max(time.Millisecond, back+time.Duration(excess/float64(max(1, perSecond))*float64(time.Second)))
+	return max(time.Millisecond, time.Duration(missing/float64(l.Limit())*float64(time.Second)))
 }
 
-// refill adds the tokens accrued until now. If the clock goes back, no interval is counted twice.
-func (b *bucket) refill(now time.Time) {
-	passed := now.Sub(b.at)
-	if passed <= 0 {
-		return
-	}
-	if !b.at.IsZero() {
-		b.proposed = max(0, b.proposed-passed.Seconds()*float64(b.perSecond))
-	}
-	b.at = now
-}
-
-// idle refills the bucket and reports whether it is full.
-func (b *bucket) idle(now time.Time) bool {
-	b.refill(now)
-	return b.proposed == 0
-}
+func isFull(l *rate.Limiter, now time.Time) bool { return l.TokensAt(now) >= float64(l.Burst()) }

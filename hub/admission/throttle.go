@@ -5,7 +5,10 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -20,28 +23,28 @@ const (
 // rejections tracks the rejected bytes of each authenticated agent. It is safe for concurrent use.
 type rejections struct {
 	mu      sync.Mutex
-	byAgent map[identity.Agent]bucket
+	byAgent map[identity.Agent]*rate.Limiter
 }
 
 func (r *rejections) add(now time.Time, agent identity.Agent, bytes int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	b := r.byAgent[agent]
-	b.refill(now)
-	b.perSecond = rejectedBytesPerSecond
-	b.proposed += float64(bytes + rejectedBatchOverhead)
-	r.byAgent[agent] = b
+	if r.byAgent[agent] == nil {
+		r.byAgent[agent] = rate.NewLimiter(rejectedBytesPerSecond, rejectedBurstBytes)
+	}
+	r.byAgent[agent].ReserveN(now, min(bytes+rejectedBatchOverhead, rejectedBurstBytes)) // may go into debt
 }
 
 // wait returns how long to pause before reading from an agent.
 func (r *rejections) wait(now time.Time, agent identity.Agent) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	b := r.byAgent[agent]
-	if b.idle(now) {
+	l := r.byAgent[agent]
+	if l == nil || isFull(l, now) {
 		delete(r.byAgent, agent)
+		return 0
 	}
-	return b.wait(now, rejectedBytesPerSecond, rejectedBurstBytes, 0)
+	return timeUntil(l, now, 0)
 }
 
 // Throttle blocks until the next message of an agent may be read, or ctx ends. It returns
@@ -49,9 +52,6 @@ func (r *rejections) wait(now time.Time, agent identity.Agent) time.Duration {
 // control stops the agent at no cost to this node.
 func (a *Admission) Throttle(ctx context.Context, agent identity.Agent) {
 	if wait := a.rejections.wait(time.Now(), agent); wait > 0 {
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, wait)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // minRunTimeout is the time that a scheduled backup may take, however short its interval.
@@ -79,6 +80,7 @@ func (r *Runner) Run(ctx context.Context) {
 	}
 	scheduler := &Scheduler{Schedule: *r.Schedule, Source: r.export}
 	wait := r.CheckInterval
+	backoff := retry.Backoff{Min: 2 * r.CheckInterval, Max: max(scheduler.Interval/4, r.CheckInterval)}
 	for {
 		if scheduler.Hub, _ = r.Replica.State().Hub(); !scheduler.Hub.IsZero() && r.Replica.Leading() {
 			newest, err := r.runOnce(ctx, scheduler)
@@ -87,15 +89,17 @@ func (r *Runner) Run(ctx context.Context) {
 			}
 			changed := r.record(newest, err)
 			if err != nil {
-				wait = min(2*wait, max(scheduler.Interval/4, r.CheckInterval))
+				wait = backoff.Next()
 				r.Log.Error("scheduled backup failed", "error", err, "retry_in", wait)
-			} else if wait = r.CheckInterval; changed {
+			} else {
+				wait = r.CheckInterval
+				backoff.Reset()
+			}
+			if err == nil && changed {
 				r.Log.Info("newest backup", "name", newest.Name, "bytes", newest.Bytes, "verified", newest.Verified)
 			}
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, wait) {
 			return
 		}
 	}
@@ -112,9 +116,7 @@ func (r *Runner) runOnce(ctx context.Context, scheduler *Scheduler) (*Info, erro
 	defer cancel(nil)
 	watcher.Go(func() {
 		for r.Replica.Leading() {
-			select {
-			case <-time.After(r.LeaderCheckInterval):
-			case <-ctx.Done():
+			if !retry.Sleep(ctx, r.LeaderCheckInterval) {
 				return
 			}
 		}

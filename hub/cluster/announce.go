@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	clusterv1 "github.com/entente-sync/entente/proto/entente/cluster/v1"
+	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -42,13 +43,14 @@ func (m *Manager) updateFeatureVersion() error {
 // announces the node when it joins, and when its addresses, certificate or version
 // change. It stops the replica if the node has been removed.
 func (m *Manager) announceLoop(ctx context.Context) {
-	const maxWait = 5 * time.Second
-	wait := m.cfg.ReconcileInterval
+	backoff := retry.Backoff{Min: 2 * m.cfg.ReconcileInterval, Max: 5 * time.Second}
 	var lastLogged string
 	for ctx.Err() == nil {
+		wait := m.cfg.ReconcileInterval
 		switch err := m.announce(ctx); {
 		case err == nil:
-			wait, lastLogged = m.cfg.ReconcileInterval, ""
+			lastLogged = ""
+			backoff.Reset()
 		case adminrpc.CodeOf(err) == string(state.ReasonNodeRemoved):
 			m.cfg.Log.Error("this node was removed from the hub; stopping", "node", m.cfg.Self.Name)
 			m.replica.Stop(ErrRemoved)
@@ -58,12 +60,9 @@ func (m *Manager) announceLoop(ctx context.Context) {
 				lastLogged = text
 				m.cfg.Log.Info("waiting to announce this node to the leader", "reason", err)
 			}
-			wait = min(2*wait, maxWait)
+			wait = backoff.Next()
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, wait)
 	}
 }
 

@@ -239,7 +239,7 @@ func TestBuilderFillsAnEntry(t *testing.T) {
 	}
 	raw := b.Bytes()
 	e, err := command.Decode(raw)
-	if err != nil || len(e.Commands) != n || n != b.Count() || n < 200 {
+	if err != nil || len(e.Commands) != n || n < 200 {
 		t.Fatalf("%d commands in %d bytes: %v", n, len(raw), err)
 	}
 	if len(raw) > command.MaxEntryBytes || len(raw) < command.MaxEntryBytes-1200 {

@@ -41,21 +41,12 @@ func EncodeCommand(c Command) Encoded {
 // publishHeadBytes is an upper bound on the size of a Publish without its ops.
 const publishHeadBytes = 512
 
-// Kind returns the command's kind.
-func (e Encoded) Kind() Kind {
-	if len(e) == 0 {
-		return 0
-	}
-	return Kind(e[0])
-}
-
 // AddEncoded is like Add for an encoded command.
 func (b *Builder) AddEncoded(e Encoded) bool {
 	if len(b.buf)+len(e)+trailerBytes > MaxEntryBytes {
 		return false
 	}
 	b.buf = append(b.buf, e...)
-	b.count++
 	return true
 }
 

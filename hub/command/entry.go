@@ -113,8 +113,7 @@ func (d *Decoder) Decode(b []byte) (Entry, error) {
 // Builder encodes commands into one entry of at most MaxEntryBytes. It is not safe for concurrent
 // use.
 type Builder struct {
-	buf   []byte
-	count int
+	buf []byte
 }
 
 // NewBuilder starts an entry.
@@ -136,12 +135,8 @@ func (b *Builder) Add(c Command) bool {
 		b.buf = b.buf[:size]
 		return false
 	}
-	b.count++
 	return true
 }
-
-// Count returns how many commands were added.
-func (b *Builder) Count() int { return b.count }
 
 // Bytes finishes the entry. The Builder must not be used afterwards.
 func (b *Builder) Bytes() []byte { return appendTrailer(b.buf) }

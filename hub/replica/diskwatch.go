@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 const (
@@ -93,12 +94,13 @@ func (r *Replica) probeDisk() {
 // report their free space, so it tries the peers in turn; a peer that is also low passes leadership
 // on. After each unsuccessful round it backs off.
 func (r *Replica) watchFreeSpace() {
-	const minPause, maxPause = 10 * time.Second, 10 * time.Minute
-	pause, next, attempts := minPause, time.Time{}, 0
+	backoff := retry.Backoff{Min: 20 * time.Second, Max: 10 * time.Minute}
+	next, attempts := time.Time{}, 0
 	r.every(r.cfg.spaceInterval, func() {
 		r.volume.Refresh()
 		if r.volume.Level() == disk.LevelOK {
-			pause, next, attempts = minPause, time.Time{}, 0
+			backoff.Reset()
+			next, attempts = time.Time{}, 0
 			return
 		}
 		peers := r.otherVoters()
@@ -107,7 +109,7 @@ func (r *Replica) watchFreeSpace() {
 		}
 		peer := peers[attempts%len(peers)]
 		if attempts++; attempts%len(peers) == 0 {
-			next, pause = time.Now().Add(pause), min(2*pause, maxPause)
+			next = time.Now().Add(backoff.Next())
 		}
 		if err := r.await(r.raft.LeadershipTransferToServer(peer.ID, peer.Address)); err != nil {
 			r.cfg.Log.Warn("the disk is almost full, but the leadership transfer failed", "node", string(peer.ID), "error", err)

@@ -123,13 +123,13 @@ func (h *history) add(row table.RowID, v historyEntry) int {
 }
 
 // unsaved returns the versions that are not yet persisted. h may be nil.
-func (h *history) unsaved(pact crdt.Pact) (out []HistoryBatch) {
+func (h *history) unsaved() (out []HistoryBatch) {
 	if h == nil {
 		return nil
 	}
 	for _, s := range append(slices.Clip(h.taken), h.current) {
 		if len(s.versions) > 0 {
-			out = append(out, HistoryBatch{pact, slices.Clip(s.versions)})
+			out = append(out, HistoryBatch{slices.Clip(s.versions)})
 		}
 	}
 	return out
@@ -156,7 +156,7 @@ func (m *Machine) takeHistory(c *Changes) {
 		if len(h.current.versions) == 0 {
 			continue
 		}
-		c.History = append(c.History, HistoryBatch{name, h.current.versions})
+		c.History = append(c.History, HistoryBatch{h.current.versions})
 		if m.source != nil { // without a source, MarkPersisted never releases the segment
 			h.current.index = m.index
 			h.taken = append(h.taken, h.current)
@@ -176,7 +176,6 @@ func (c *Changes) PruneBound(pact crdt.Pact) (cut PruneBound, ok bool) {
 
 // HistoryBatch holds new versions for the history of one pact.
 type HistoryBatch struct {
-	Pact     crdt.Pact
 	versions []historyEntry
 }
 

@@ -125,7 +125,7 @@ func (m *Machine) Snapshot() *Snapshot {
 		s.feeds = append(s.feeds, snapshotFeed{
 			reader: m.reader(name), views: p.table.Views(0, math.MaxInt),
 		})
-		s.history = append(s.history, p.history.unsaved(name)...)
+		s.history = append(s.history, p.history.unsaved()...)
 		for _, a := range p.authors {
 			s.Authors = append(s.Authors, a.row(name))
 		}

@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
+	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -111,7 +113,12 @@ func TestPagesMatchProtobufSchema(t *testing.T) {
 	found := 0
 	for _, p := range c.Pages {
 		var again []byte
-		for _, r := range must(wire.ReadPage(p.Data)) {
+		var page storagev1.RegisterPage
+		if err := proto.Unmarshal(p.Data, &page); err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range page.Registers {
+			r := must(wire.ReadRegister(must(proto.Marshal(m))))
 			message := wire.AppendRegister(nil, &r)
 			again = append(protowire.AppendTag(again, 1, protowire.BytesType), protowire.AppendBytes(nil, message)...)
 			if w, ok := want[r.Offset]; ok {

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -94,10 +95,7 @@ func (r *Relay) Listen(ctx context.Context, agent identity.Agent, secrets []wire
 		if err := out.Posted(posted); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(minInterval):
-		}
+		retry.Sleep(ctx, minInterval)
 	}
 }
 

@@ -125,16 +125,6 @@ func (p *Pact) CheckFeedOp(op *crdt.Op) string {
 	return p.CheckOp(conflict.Loser.Author.Site, &conflict.Loser)
 }
 
-// MayWrite returns the Reason why site may not write the given register, or "". It does not check
-// the right to delete, which depends on the value.
-func (p *Pact) MayWrite(site crdt.Site, typ crdt.Type, field crdt.Field) string {
-	if !p.IsMember(site) {
-		return ReasonNotMember
-	}
-	_, reason := p.checkRegister(site, typ, field)
-	return reason
-}
-
 // checkRegister returns the shared field of a register, or nil for the record's reserved registers,
 // and the Reason why site may not write it.
 func (p *Pact) checkRegister(site crdt.Site, typ crdt.Type, name crdt.Field) (*Field, string) {

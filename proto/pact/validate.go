@@ -245,7 +245,7 @@ func isText(t FieldType) bool {
 
 // isIdentifier reports whether s consists of 1 to 63 bytes from [a-z0-9_-].
 func isIdentifier(s string) bool {
-	if s == "" || len(s) > crdt.NameBytesMax {
+	if s == "" || len(s) > crdt.PlainFieldBytesMax {
 		return false
 	}
 	for i := 0; i < len(s); i++ {

@@ -81,7 +81,7 @@ func (p *PublishClient) Recv() (BatchResult, error) {
 // CloseSend signals that no more batches follow.
 func (p *PublishClient) CloseSend() error { return fromStatus(p.stream.CloseSend()) }
 
-// Reseed opens a stream of reseed batches. It is ended like a Publish stream.
+// Reseed opens a stream of reseed batches. To end it, cancel ctx.
 func (c *Client) Reseed(ctx context.Context) (*ReseedClient, error) {
 	stream, err := c.rpc.Reseed(ctx)
 	if err != nil {
@@ -104,7 +104,7 @@ func (o *ReseedClient) Send(b ReseedBatch) error {
 	return fromStatus(o.stream.Send(m))
 }
 
-// Recv returns the next result, or io.EOF after CloseSend and the last result.
+// Recv returns the next result.
 func (o *ReseedClient) Recv() (BatchResult, error) {
 	m, err := o.stream.Recv()
 	if err != nil {
@@ -112,9 +112,6 @@ func (o *ReseedClient) Recv() (BatchResult, error) {
 	}
 	return decodeReseedResult(m)
 }
-
-// CloseSend signals that no more batches follow.
-func (o *ReseedClient) CloseSend() error { return fromStatus(o.stream.CloseSend()) }
 
 // AcceptPact reports that the caller's site has accepted a pact document.
 func (c *Client) AcceptPact(ctx context.Context, document []byte) (Acceptance, error) {

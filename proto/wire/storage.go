@@ -115,10 +115,6 @@ func ReadRegister(b []byte) (StoredRegister, error) {
 	if err := unmarshal(b, &m); err != nil {
 		return StoredRegister{}, err
 	}
-	return storedRegister(&m)
-}
-
-func storedRegister(m *storagev1.StoredRegister) (StoredRegister, error) {
 	op, err := crdt.DecodeOp(m.GetOp())
 	if err != nil {
 		return StoredRegister{}, fmt.Errorf("stored register: %w", err)
@@ -130,23 +126,6 @@ func storedRegister(m *storagev1.StoredRegister) (StoredRegister, error) {
 		},
 		Offset: crdt.Offset(m.GetOffset()),
 	}, nil
-}
-
-// ReadPage decodes a RegisterPage message with the generated code. Tests use it to check the
-// handwritten codec of package table.
-func ReadPage(b []byte) ([]StoredRegister, error) {
-	var m storagev1.RegisterPage
-	if err := unmarshal(b, &m); err != nil {
-		return nil, err
-	}
-	out := make([]StoredRegister, len(m.GetRegisters()))
-	for i, r := range m.GetRegisters() {
-		var err error
-		if out[i], err = storedRegister(r); err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
 }
 
 // AppendAuthor appends the encoding of a to b.

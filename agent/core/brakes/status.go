@@ -12,9 +12,8 @@ import (
 
 // Brake is the status of one brake of a system.
 type Brake struct {
-	System  string
-	Kind    model.BrakeKind
-	Engaged bool // new changes are held too
+	System string
+	Kind   model.BrakeKind
 	// SinceMillis is when the brake engaged. Waiting counts its holds, acknowledged or not, except
 	// those in Discarded, which stay open after an operator discarded the change.
 	SinceMillis        int64
@@ -36,7 +35,7 @@ func List(tx store.Tx, systems []string) ([]Brake, error) {
 			if err != nil {
 				return nil, err
 			}
-			b := Brake{System: system, Kind: kind, Engaged: st.Engaged, SinceMillis: st.SinceMillis}
+			b := Brake{System: system, Kind: kind, SinceMillis: st.SinceMillis}
 			for i := range groups {
 				c := &groups[i]
 				if c.System != system || c.Code != kind.Code() {

@@ -260,7 +260,7 @@ func captureMissingEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, link 
 	if rc.ReadStartMillis > 0 {
 		readStart = min(readStart, rc.ReadStartMillis)
 	}
-	stale := max(rc.Sys.Capabilities.MaxStaleness, t.Config.MinAmbiguousWaitOrDefault()).Milliseconds()
+	stale := max(rc.Sys.Capabilities.MaxStaleness, model.MinAmbiguousWait).Milliseconds()
 	if confirmAt := link.MissingMillis + stale; readStart < confirmAt {
 		return queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), confirmAt)
 	}

@@ -236,7 +236,7 @@ func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*inten
 	}
 	switch {
 	case key == "" && wait > 0:
-		at := t.Now + min(wait, max(t.Config.MinRetryDelay().Milliseconds(), wait/4))
+		at := t.Now + min(wait, max(model.MinRetryDelay.Milliseconds(), wait/4))
 		return in, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), at)
 	case key == "" && in.State == intents.StateInDoubt:
 		rc.Unconfirmed = append(rc.Unconfirmed, in)

@@ -203,7 +203,7 @@ func resolveAmbiguousCreate(t *txn.Txn, system string, in *intents.Intent, attem
 		return err
 	}
 	if !absent {
-		wait := max(intents.AmbiguityDeadline(t, system, in)-t.Now, t.Config.MinRetryDelay().Milliseconds())
+		wait := max(intents.AmbiguityDeadline(t, system, in)-t.Now, model.MinRetryDelay.Milliseconds())
 		return queue.EnqueueAt(t, system, queue.RecordItem(in.Record), t.Now+wait)
 	}
 	return Retry(t, system, in)

@@ -24,7 +24,7 @@ type Publish struct {
 	Rewind bool
 }
 
-// Read requests Connector.Read. The driver answers with Observed or event.ReadFailed. Config.InFlightMax
+// Read requests Connector.Read. The driver answers with Observed or event.ReadFailed. System.Concurrency
 // limits a system's reads and writes together.
 type Read struct {
 	System string

@@ -182,7 +182,7 @@ func isEchoOfOwnWrite(t *txn.Txn, rc *record.Context, f crdt.Field, sh shadow.Fi
 		Delay:      last.At.Truncate(time.Millisecond).Sub(time.UnixMilli(sh.WroteMillis)),
 		Normalized: last.Actor.Automation && normalized(rc, f, observed, sh.Observed),
 	}
-	return echo.Decide(t.Config.EchoWindowOrDefault())
+	return echo.Decide(model.EchoWindow)
 }
 
 // changedByUser reports whether the history shows that a user changed locals after both the last

@@ -166,7 +166,7 @@ func historySince(t *txn.Txn, rc *record.Context, locals []string, mark string) 
 		case c.Actor.Self:
 			h = fieldHistory{wrote: true, wroteAt: c.At}
 		default:
-			reaction := h.wrote && c.Actor.Automation && c.At.Sub(h.wroteAt) <= t.Config.EchoWindowOrDefault() &&
+			reaction := h.wrote && c.Actor.Automation && c.At.Sub(h.wroteAt) <= model.EchoWindow &&
 				(model.NormalizeText(c.Old).Equal(model.NormalizeText(c.New)) || history.FollowsOwnWrite(rc.Rec, start+i))
 			h.later, h.edited = append(h.later, c), h.edited || !reaction
 		}

@@ -24,8 +24,7 @@ const UnconfirmedRetention = 24 * time.Hour
 // WaitingWrite is an ambiguous write that is retried unless its effect appears first.
 type WaitingWrite struct {
 	Record     crdt.RecordID
-	Key        connectors.Key // "" for a create
-	Kind       connectors.WriteKind
+	Key        connectors.Key        // "" for a create
 	Collection connectors.Collection // "" for a create
 	// RetryMillis is the earliest time of the retry, on the agent's clock.
 	RetryMillis int64
@@ -42,7 +41,7 @@ func WaitingWrites(tx store.Tx, cfg *model.Config, system string) ([]WaitingWrit
 	var out []WaitingWrite
 	for _, in := range open {
 		if in.waitsBeforeRetry(&caps) {
-			out = append(out, WaitingWrite{Record: in.Record, Key: in.Key, Kind: in.Kind, Collection: in.Collection, RetryMillis: retryAt(cfg, system, in)})
+			out = append(out, WaitingWrite{Record: in.Record, Key: in.Key, Collection: in.Collection, RetryMillis: retryAt(cfg, system, in)})
 		}
 	}
 	return out, nil
@@ -100,7 +99,7 @@ func AmbiguityDeadline(t *txn.Txn, system string, in *Intent) int64 {
 // VisibleBy returns the time by which a write is visible if it took effect at once.
 func VisibleBy(c *model.Config, system string, in *Intent) int64 {
 	caps := c.Systems[system].Capabilities
-	stale := max(caps.MaxStaleness, c.MinAmbiguousWaitOrDefault())
+	stale := max(caps.MaxStaleness, model.MinAmbiguousWait)
 	if in.Kind == connectors.WriteCreate && !caps.Correlation {
 		stale *= keylessStalenessFactor
 	}

@@ -217,7 +217,7 @@ func isJobWaiting(t *txn.Txn, j *Job) bool {
 // backOffJob makes a job wait after a failed call.
 func backOffJob(t *txn.Txn, j *Job, f *model.Fault) {
 	j.WaitReason = "system." + string(f.Class)
-	j.WaitUntilMillis = t.Now + min(max(t.Config.MinRetryDelay(), f.RetryAfter), maxJobWait).Milliseconds()
+	j.WaitUntilMillis = t.Now + min(max(model.MinRetryDelay, f.RetryAfter), maxJobWait).Milliseconds()
 	if f.Class != connectors.ClassThrottled {
 		j.RunMillis = j.WaitUntilMillis
 	}

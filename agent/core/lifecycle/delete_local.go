@@ -172,7 +172,7 @@ func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
 	if err != nil || h.Code == model.BrakeDeleteOut.Code() { // the wait is already over
 		return false, err
 	}
-	stale := max(rc.Sys.Capabilities.MaxStaleness, t.Config.MinAmbiguousWaitOrDefault())
+	stale := max(rc.Sys.Capabilities.MaxStaleness, model.MinAmbiguousWait)
 	if h.Code != holds.CodeMaybeMoved || h.SinceMillis > t.Now { // or the clock stepped back
 		if err := closeRecordHold(t, rc, holds.CodeMaybeMoved); err != nil { // restarts the wait
 			return false, err
@@ -205,7 +205,7 @@ func pollListingProcessed(t *txn.Txn, system string, sinceMillis int64) (bool, e
 		return false, err
 	case since(sinceMillis, st.ProcessedMillis) || t.Now-sinceMillis > maxUnreadWait.Milliseconds():
 		return true, nil
-	case since(t.Now-t.Config.MinRetryDelay().Milliseconds(), st.CheckedMillis):
+	case since(t.Now-model.MinRetryDelay.Milliseconds(), st.CheckedMillis):
 		return false, nil
 	}
 	unread, err := queue.HasUnreadUnlinked(t, system)

@@ -81,7 +81,7 @@ func applyRestoreBrake(t *txn.Txn, rc *record.Context, held bool) (RestoreResult
 	case err != nil || stopped && held:
 		return RestorePending, err
 	case stopped: // read again, in case this read was only stale
-		stale := max(rc.Sys.Capabilities.MaxStaleness, t.Config.MinRetryDelay())
+		stale := max(rc.Sys.Capabilities.MaxStaleness, model.MinRetryDelay)
 		return RestorePending, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Now+stale.Milliseconds())
 	}
 	more, err := children.RelinkEntries(t, rc, false)

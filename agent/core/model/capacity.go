@@ -18,7 +18,7 @@ const (
 // With batches, that is one batch in progress and one being collected.
 func (c *Config) Window(system string, kind CallKind) int {
 	sys := c.Systems[system]
-	concurrency := positiveOr(sys.Concurrency, positiveOr(c.InFlightMax, 8))
+	concurrency := positiveOr(sys.Concurrency, 8)
 	batch := [...]int{CallRead: sys.Capabilities.ReadBatch, CallWrite: sys.Capabilities.WriteBatch, CallFind: 0}[kind]
 	if batch <= 1 {
 		return concurrency

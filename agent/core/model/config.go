@@ -13,6 +13,17 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
+const (
+	// MinRetryDelay is the first delay of the exponential backoff after a failed call.
+	MinRetryDelay = time.Second
+	// MinAmbiguousWait is the least time after an ambiguous write before its absence counts as
+	// failure, for systems with a shorter MaxStaleness.
+	MinAmbiguousWait = 5 * time.Second
+	// EchoWindow is how long after the agent's write an automation's change counts as an echo and
+	// is not sent.
+	EchoWindow = 10 * time.Minute
+)
+
 // Config is the input of Step besides the store and the event. It must not change during a call. A
 // driver may pass a different Config with the next event, for a new pact version or binding. A zero
 // limit means its default.
@@ -24,17 +35,8 @@ type Config struct {
 	// Pacts are the pacts that this site accepted, by name.
 	Pacts map[crdt.Pact]*pact.Pact
 
-	// InFlightMax limits the concurrent reads, writes and lookups per system. The default is 8.
-	InFlightMax int
-	// BackoffMin and BackoffMax bound the exponential backoff after a failed call. The defaults are
-	// 1 second and 5 minutes.
-	BackoffMin, BackoffMax time.Duration
-	// MinAmbiguousWait is the least time after an ambiguous write before its absence counts as
-	// failure, for systems with a shorter MaxStaleness. The default is 5 seconds.
-	MinAmbiguousWait time.Duration
-	// EchoWindow is how long after the agent's write an automation's change counts as an echo and
-	// is not sent. The default is 10 minutes.
-	EchoWindow time.Duration
+	// BackoffMax bounds the backoff after a failed call. The default is 5 minutes.
+	BackoffMax time.Duration
 	// JournalRetention is how long journal lines are kept. The default is 30 days.
 	JournalRetention time.Duration
 }
@@ -46,10 +48,10 @@ type System struct {
 	// SchemaPending means that Binding lacks the system's text formats. No record of the
 	// system is read or created until it has them.
 	SchemaPending bool
-	// Concurrency overrides Config.InFlightMax for this system if it is above 0.
+	// Concurrency limits the concurrent reads, writes and lookups. The default is 8.
 	Concurrency int
 	// AmbiguousWait is how long a create or a new entry with an ambiguous result has to take effect
-	// before it is retried. The wait is at least Config.MinAmbiguousWait.
+	// before it is retried. The wait is at least MinAmbiguousWait.
 	AmbiguousWait time.Duration
 	// OnInitialSync decides the fields of a record that exists on both sides and has no shadow.
 	// Empty means InitialSyncNewest.
@@ -105,19 +107,8 @@ func (p *DeletePolicy) NeedsOperator() bool {
 // DefaultSweepInterval is the default of System.SweepInterval.
 const DefaultSweepInterval = 24 * time.Hour
 
-// MinRetryDelay returns BackoffMin or its default.
-func (c *Config) MinRetryDelay() time.Duration { return positiveOr(c.BackoffMin, time.Second) }
-
 // MaxRetryDelay returns BackoffMax or its default.
 func (c *Config) MaxRetryDelay() time.Duration { return positiveOr(c.BackoffMax, 5*time.Minute) }
-
-// MinAmbiguousWaitOrDefault returns MinAmbiguousWait or its default.
-func (c *Config) MinAmbiguousWaitOrDefault() time.Duration {
-	return positiveOr(c.MinAmbiguousWait, 5*time.Second)
-}
-
-// EchoWindowOrDefault returns EchoWindow or its default.
-func (c *Config) EchoWindowOrDefault() time.Duration { return positiveOr(c.EchoWindow, 10*time.Minute) }
 
 // JournalRetentionOrDefault returns JournalRetention or its default.
 func (c *Config) JournalRetentionOrDefault() time.Duration {

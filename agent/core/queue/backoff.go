@@ -3,6 +3,7 @@ package queue
 import (
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -22,7 +23,7 @@ func RetryLater(t *txn.Txn, system string, it Item, attempts uint64, wait time.D
 	if ok {
 		old = &state
 	}
-	backoff := min(t.Config.MinRetryDelay()<<min(attempts, 20), t.Config.MaxRetryDelay())
+	backoff := min(model.MinRetryDelay<<min(attempts, 20), t.Config.MaxRetryDelay())
 	due := min(t.Now+max(max(backoff, wait).Milliseconds(), 1), latestDueTime(t))
 	return put(t, system, it, old, &State{DueMillis: due, Attempts: attempts + 1})
 }

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -11,7 +12,7 @@ func EnqueueNow(t *txn.Txn, system string, it Item) error { return EnqueueAt(t, 
 
 // EnqueueSoon queues an item for after the minimum retry delay. It does not count as an attempt.
 func EnqueueSoon(t *txn.Txn, system string, it Item) error {
-	return EnqueueAt(t, system, it, t.Now+t.Config.MinRetryDelay().Milliseconds())
+	return EnqueueAt(t, system, it, t.Now+model.MinRetryDelay.Milliseconds())
 }
 
 // EnqueueAt queues an item for dueMillis, unless it is backing off or due earlier.

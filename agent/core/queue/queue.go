@@ -151,7 +151,7 @@ func Remove(t *txn.Txn, system string, it Item, old State) error {
 // Postpone moves a queued item, whose current state is old, to after the minimum retry delay.
 func Postpone(t *txn.Txn, system string, it Item, old State) error {
 	state := old
-	state.DueMillis = t.Now + t.Config.MinRetryDelay().Milliseconds()
+	state.DueMillis = t.Now + model.MinRetryDelay.Milliseconds()
 	return put(t, system, it, &old, &state)
 }
 

@@ -16,8 +16,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/authgate"
 	"github.com/entente-sync/entente/agent/driver/batcher"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // Engine is the part of the agent's engine that the loop uses. Step blocks until

@@ -19,12 +19,12 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/driver/transfer/spool"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

@@ -13,7 +13,7 @@ func (l *Loop) History(ctx context.Context, span wire.HistoryQuery) (wire.Histor
 	if client == nil {
 		return wire.HistoryPage{}, wire.Errorf(wire.ReasonHubUnreachable, "no session: %s", l.Status().Problem)
 	}
-	ctx, cancel := context.WithTimeout(ctx, l.config.IdleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
 	defer cancel()
 	return client.History(ctx, span)
 }
@@ -24,7 +24,7 @@ func (l *Loop) AsOf(ctx context.Context, at wire.AsOfQuery) (wire.AsOfPage, erro
 	if client == nil {
 		return wire.AsOfPage{}, wire.Errorf(wire.ReasonHubUnreachable, "no session: %s", l.Status().Problem)
 	}
-	ctx, cancel := context.WithTimeout(ctx, l.config.IdleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
 	defer cancel()
 	return client.AsOf(ctx, at)
 }

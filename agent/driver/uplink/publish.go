@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -67,7 +67,7 @@ func (l *Loop) publish(ctx context.Context, client *wire.Client, epoch crdt.Epoc
 	p := &publisher{
 		loop: l, epoch: epoch, pacts: pacts, stream: stream,
 		inFlight: make(chan sentBatch, wire.MaxInFlight),
-		timeout:  time.AfterFunc(l.config.IdleTimeout, func() { cancel(errResultTimeout) }),
+		timeout:  time.AfterFunc(idleTimeout, func() { cancel(errResultTimeout) }),
 		senders:  make(map[crdt.Pact]*pactSender, len(pacts)),
 	}
 	p.timeout.Stop()
@@ -185,7 +185,7 @@ func (p *publisher) addOutstanding(n int) {
 	p.loop.mu.Lock()
 	defer p.loop.mu.Unlock()
 	if p.outstanding += n; p.outstanding > 0 {
-		p.timeout.Reset(p.loop.config.IdleTimeout)
+		p.timeout.Reset(idleTimeout)
 	} else {
 		p.timeout.Stop()
 	}

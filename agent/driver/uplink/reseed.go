@@ -10,8 +10,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/hubsync"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -31,13 +31,13 @@ func (l *Loop) reseed(ctx context.Context, client *wire.Client, epoch crdt.Epoch
 	if err != nil {
 		return fmt.Errorf("reseed %s: %w", pact, err)
 	}
-	timeout := time.AfterFunc(l.config.IdleTimeout, func() { cancel(errResultTimeout) })
+	timeout := time.AfterFunc(idleTimeout, func() { cancel(errResultTimeout) })
 	defer timeout.Stop()
 	l.updatePact(pact, func(at *PactStatus) { at.Reseeding = true })
 	l.config.Log.Warn("the hub has a new epoch; reseeding it with this agent's data", "pact", pact)
 	backoff := retry.Backoff{Min: deferDelayMin, Max: deferDelayMax}
 	for id := uint64(1); active; id++ {
-		timeout.Reset(l.config.IdleTimeout)
+		timeout.Reset(idleTimeout)
 		result, err := sendReseedBatch(stream, newReseedBatch(id, pact, epoch, &part))
 		timeout.Stop()
 		if err != nil {

@@ -24,10 +24,10 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 	if err != nil {
 		return fmt.Errorf("subscribe to %s: %w", pact, wrapRestart(err))
 	}
-	timeout := time.AfterFunc(l.config.IdleTimeout, func() { cancel(errFeedTimeout) })
+	timeout := time.AfterFunc(idleTimeout, func() { cancel(errFeedTimeout) })
 	defer timeout.Stop()
 	for {
-		timeout.Reset(l.config.IdleTimeout)
+		timeout.Reset(idleTimeout)
 		batch, err := stream.Recv()
 		timeout.Stop() // local processing does not count toward the timeout
 		if err != nil {

@@ -19,8 +19,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/hubsync"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -48,6 +48,10 @@ type Store interface {
 // Dialer connects to one node of the hub. The loop closes the connection.
 type Dialer func(address string) (*grpc.ClientConn, error)
 
+// idleTimeout is how long the feed may be silent, or a batch unanswered, before the connection is
+// considered dead. The hub sends a heartbeat every 10 s.
+const idleTimeout = 30 * time.Second
+
 // Config configures a Loop.
 type Config struct {
 	Addresses []string // of the hub's nodes; any one suffices
@@ -61,11 +65,8 @@ type Config struct {
 	CheckDocument func(wire.PactState) error
 	// Document returns the pact document that the site accepted. It is sent to a hub that lacks it.
 	Document func(crdt.Pact) (document []byte, version uint32)
-	// IdleTimeout is how long the feed may be silent, or a batch unanswered, before the connection
-	// is considered dead. The hub sends a heartbeat every 10 s. 0 means 30 s.
-	IdleTimeout time.Duration
-	Now         func() time.Time
-	Log         *slog.Logger
+	Now      func() time.Time
+	Log      *slog.Logger
 }
 
 // Loop is the uplink of one agent. Its methods are safe for concurrent use.
@@ -112,9 +113,6 @@ type PactStatus struct {
 
 // New returns a loop that is not running yet.
 func New(c Config) *Loop {
-	if c.IdleTimeout <= 0 {
-		c.IdleTimeout = 30 * time.Second
-	}
 	l := &Loop{config: c, rewind: map[crdt.Pact]bool{}, wake: make(chan struct{}, 1), tasks: make(chan *task)}
 	l.status.Store(&Status{Pacts: map[crdt.Pact]PactStatus{}, Problem: "not connected yet"})
 	return l

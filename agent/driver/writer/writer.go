@@ -19,9 +19,9 @@ import (
 	"github.com/entente-sync/entente/agent/driver/authgate"
 	"github.com/entente-sync/entente/agent/driver/batcher"
 	"github.com/entente-sync/entente/agent/driver/poller"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/driver/transfer/spool"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // Engine is the part of the agent's engine that the loop uses. Step blocks until
@@ -29,6 +29,10 @@ import (
 type Engine interface {
 	Step(build func(nowMillis int64) event.Event) error
 }
+
+// stopGrace is how long a write in progress may continue after the agent was asked to stop. A write
+// that is cut off then is ambiguous.
+const stopGrace = 10 * time.Second
 
 // Config configures the loop of one system.
 type Config struct {
@@ -40,9 +44,6 @@ type Config struct {
 	Engine     Engine
 	// Spool holds the content of attachments. It is nil if no pact has any.
 	Spool *spool.Spool
-	// Grace is how long a write in progress may continue after the agent was asked
-	// to stop; 0 means 10 s. A write that is cut off then is ambiguous.
-	Grace time.Duration
 
 	// The following are as in poller.Config, and may be nil.
 	Select   func() connectors.Selection
@@ -60,9 +61,6 @@ type Loop struct {
 
 // New returns a loop.
 func New(c Config) *Loop {
-	if c.Grace <= 0 {
-		c.Grace = 10 * time.Second
-	}
 	if c.Select == nil {
 		c.Select = func() connectors.Selection { return connectors.Selection{} }
 	}
@@ -89,7 +87,7 @@ func (l *Loop) Write(ctx context.Context, w effect.Write) error {
 
 func (l *Loop) writeBatch(ctx context.Context, batch []effect.Write) error {
 	waited := l.config.Gate.Wait(ctx)
-	call, cancel := graceful(ctx, l.config.Grace)
+	call, cancel := graceful(ctx, stopGrace)
 	defer cancel()
 	sel := l.config.Select()
 	results := make([]connectors.WriteResult, len(batch))

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/driver/poller"
-	"github.com/entente-sync/entente/agent/driver/retry"
+	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -64,7 +64,7 @@ func ScanKeys(ctx context.Context, source connectors.Source, visit func(*connect
 	var cursor connectors.Cursor
 	for more := true; more; {
 		var page connectors.Page
-		err := retry.Call(ctx, func() (err error) {
+		err := service.Retry(ctx, func() (err error) {
 			page, err = source.Scan(ctx, connectors.Query{Cursor: cursor, KeysOnly: true})
 			return err
 		})

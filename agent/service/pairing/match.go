@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/lookup"
 	"github.com/entente-sync/entente/connectors"
@@ -101,7 +100,7 @@ func listKeys(ctx context.Context, source connectors.Source) ([]connectors.Key, 
 func (p *planner) read(ctx context.Context, keys []connectors.Key, visit func(*connectors.Record) (done bool, err error)) error {
 	for batch := range slices.Chunk(keys, readBatch) {
 		var results []connectors.ReadResult
-		err := retry.Call(ctx, func() error {
+		err := service.Retry(ctx, func() error {
 			results = p.Source.Read(ctx, batch, connectors.Selection{})
 			for i := range results {
 				if err := results[i].Err; err != nil && connectors.ClassOf(err) != connectors.ClassNotFound {

@@ -16,7 +16,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/driver/poller"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/lookup"
 	"github.com/entente-sync/entente/agent/store"
@@ -27,6 +26,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -133,7 +133,7 @@ func (r *Request) listKeys(ctx context.Context) ([]connectors.Key, error) {
 
 func (r *Request) planRecord(ctx context.Context, t *tally, key connectors.Key) error {
 	var rec connectors.Record
-	err := retry.Call(ctx, func() (err error) {
+	err := service.Retry(ctx, func() (err error) {
 		rec, err = connectors.ReadOne(ctx, r.Source, key, connectors.Selection{})
 		return err
 	})
@@ -219,7 +219,7 @@ func (r *Request) validateWrites(ctx context.Context, t *tally, preview *dryrun.
 			continue
 		}
 		retry.Sleep(ctx, r.Interval)
-		err := retry.Call(ctx, func() error { return runner.DryRun(ctx, w) })
+		err := service.Retry(ctx, func() error { return runner.DryRun(ctx, w) })
 		t.outcome.ValidatedWrites++
 		switch connectors.ClassOf(err) {
 		case "":

@@ -14,7 +14,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/refs"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/notes"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/holds"
@@ -25,6 +24,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // syncCheckInterval is how often SyncRecord checks the store for the outcome.

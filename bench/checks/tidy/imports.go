@@ -37,7 +37,7 @@ func Layers() [][]string {
 		},
 		{
 			"agent/store", "agent/store/table", "agent/threeway", "agent/notemark", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/core", "agent/binding",
-			"agent/driver/retry", "agent/driver/engine", "agent/driver/batcher", "agent/driver/authgate", "agent/driver/mirror", "agent/driver/poller", "agent/driver/writer", "agent/driver/uplink", "agent/admin",
+			"agent/driver/engine", "agent/driver/batcher", "agent/driver/authgate", "agent/driver/mirror", "agent/driver/poller", "agent/driver/writer", "agent/driver/uplink", "agent/admin",
 			"agent/notes", "agent/driver/webhook", "agent/service", "agent/service/lookup", "agent/service/pairing", "agent/service/plan",
 			"agent/service/holds", "agent/service/conflicts", "agent/service/history", "agent/service/undo", "agent/service/jobs",
 			"agent/service/bindings", "agent/service/records", "agent/service/status", "agent/monitor", "agent",

@@ -38,8 +38,8 @@ type reader struct {
 	findings []yamlfile.Finding
 }
 
-// open decodes a configuration file into out, with overrides from the environment.
-func open(path, kind string, out any) (*reader, error) {
+// parse parses a configuration file for the struct type t, with overrides from the environment.
+func parse(path string, t reflect.Type) (*reader, error) {
 	src, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
@@ -48,11 +48,20 @@ func open(path, kind string, out any) (*reader, error) {
 	if doc == nil {
 		return nil, invalid(findings)
 	}
-	applyEnv(doc, reflect.TypeOf(out).Elem())
-	if findings = doc.Decode(kind, out); len(findings) > 0 {
+	applyEnv(doc, t)
+	return &reader{doc: doc, dir: filepath.Dir(path)}, nil
+}
+
+// open decodes a configuration file into out, with overrides from the environment.
+func open(path, kind string, out any) (*reader, error) {
+	r, err := parse(path, reflect.TypeOf(out).Elem())
+	if err != nil {
+		return nil, err
+	}
+	if findings := r.doc.Decode(kind, out); len(findings) > 0 {
 		return nil, invalid(findings)
 	}
-	return &reader{doc: doc, dir: filepath.Dir(path)}, nil
+	return r, nil
 }
 
 // err returns all findings as one error.

@@ -128,18 +128,12 @@ func (r *reader) openPart(out *System, c *connection, part Part) {
 
 // parseAgent parses an agent's file without decoding it.
 func parseAgent(path string) (*reader, error) {
-	src, err := os.ReadFile(path)
+	r, err := parse(path, reflect.TypeFor[agentFile]())
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+		return nil, err
 	}
-	doc, findings := yamlfile.Parse(path, src)
-	if doc == nil {
-		return nil, invalid(findings)
-	}
-	applyEnv(doc, reflect.TypeFor[agentFile]())
-	r := &reader{doc: doc, dir: filepath.Dir(path)}
-	if doc.Kind() != KindAgent {
-		doc.Fail("yaml.header", "/kind", "use an agent's configuration file", "kind is %q", doc.Kind())
+	if kind := r.doc.Kind(); kind != KindAgent {
+		r.doc.Fail("yaml.header", "/kind", "use an agent's configuration file", "kind is %q", kind)
 		return nil, r.err()
 	}
 	return r, nil

@@ -5,17 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all/simulators"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // OneWay is a ticket simulator at Acme whose tickets are posted to a write-only
@@ -44,37 +41,18 @@ func OpenOneWay(ctx context.Context, cfg Config, names [2]string) (*OneWay, erro
 	if IsSink(names[0]) {
 		return nil, fmt.Errorf("%w: %s is write-only, so name a ticket system first, as in jira,%[2]s", ErrSystem, names[0])
 	}
-	p := &Pair{}
-	for i, name := range names {
-		d, spec, err := lookupSimulator(name)
-		if err != nil {
-			return nil, err
-		}
-		p.sides[i] = &pairSide{site: sites[i], spec: spec, server: simkit.New(d, simkit.Config{Quota: -1}), terms: d.Terms}
-	}
-	text, ticketPact, err := builtin.Pact(builtin.Ticket, builtin.Ticket, sites[:]...)
+	p, err := openSides(ctx, cfg, names)
 	if err != nil {
 		return nil, err
 	}
-	if p.host, err = openHost(ctx, cfg, ticketPact); err != nil {
-		return nil, err
-	}
 	o := &OneWay{host: p.host, source: p.sides[0], sink: p.sides[1]}
-	if err := o.open(p, text); err != nil {
+	if err := o.seed(); err != nil {
 		return nil, errors.Join(err, o.Close())
 	}
 	return o, nil
 }
 
-func (o *OneWay) open(p *Pair, pactText []byte) error {
-	if err := os.WriteFile(filepath.Join(o.Dir, pactFile), pactText, 0o600); err != nil {
-		return err
-	}
-	for i, s := range p.sides {
-		if err := p.openSide(s, o.cfg.Ports.system(i)); err != nil {
-			return fmt.Errorf("%s: %w", s, err)
-		}
-	}
+func (o *OneWay) seed() error {
 	for _, title := range []string{"Export times out for large accounts", "Add a dark theme"} {
 		if err := o.create(title); err != nil {
 			return err
@@ -178,10 +156,8 @@ func (o *OneWay) checkComments(ctx context.Context) (string, error) {
 func (o *OneWay) checkQuiet(ctx context.Context) (string, error) {
 	o.source.server.ResetCounts()
 	o.sink.server.ResetCounts()
-	select {
-	case <-ctx.Done():
+	if !retry.Sleep(ctx, quietPeriod) {
 		return "", ctx.Err()
-	case <-time.After(quietPeriod):
 	}
 	if writes, calls := o.source.server.Counts().ByKind[simkit.KindWrite], o.sink.server.Counts().ByPattern; writes > 0 || len(calls) > 0 {
 		return "", fmt.Errorf("while idle, %s got %d writes and %s the calls %v", o.source, writes, o.sink, calls)

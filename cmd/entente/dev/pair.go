@@ -46,6 +46,18 @@ type pairSide struct {
 // OpenPair starts a hub and the named simulators, the first for Acme and the second
 // for Globex, each with a few tickets. An unknown name is an [ErrSystem].
 func OpenPair(ctx context.Context, cfg Config, names [2]string) (*Pair, error) {
+	p, err := openSides(ctx, cfg, names)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.seed(); err != nil {
+		return nil, errors.Join(err, p.Close())
+	}
+	return p, nil
+}
+
+// openSides starts a hub and the named simulators, without tickets.
+func openSides(ctx context.Context, cfg Config, names [2]string) (*Pair, error) {
 	p := &Pair{}
 	for i, name := range names {
 		d, spec, err := lookupSimulator(name)
@@ -76,7 +88,7 @@ func (p *Pair) open(pactText []byte) error {
 			return fmt.Errorf("%s: %w", s, err)
 		}
 	}
-	return p.seed()
+	return nil
 }
 
 func (p *Pair) openSide(s *pairSide, port int) (err error) {

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // pairCheck is one check of a Pair in progress.
@@ -260,10 +260,8 @@ func (c *pairCheck) awaitDeliveries(ctx context.Context) (string, error) {
 // checkQuiet checks that the agents keep polling but write nothing while nobody edits.
 func (c *pairCheck) checkQuiet(ctx context.Context) (string, error) {
 	before := c.calls(simkit.KindWrite)
-	select {
-	case <-ctx.Done():
+	if !retry.Sleep(ctx, quietPeriod) {
 		return "", ctx.Err()
-	case <-time.After(quietPeriod):
 	}
 	if err := c.converge(ctx); err != nil {
 		return "", err

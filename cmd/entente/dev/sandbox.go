@@ -26,9 +26,6 @@ type Side struct {
 	Socket  string // of the agent's admin API
 }
 
-// Site returns the company's name in the pact.
-func (s *Side) Site() string { return string(s.site) }
-
 // Admin returns a client for the agent's socket.
 func (s *Side) Admin() *admin.API { return admin.NewClient(s.Socket) }
 

@@ -14,7 +14,7 @@ import (
 // user is a client of a sandbox's HTTP API. It shares no code with the connector, so that the check
 // is independent of it.
 type user struct {
-	name, token, url string
+	token, url string
 
 	cursor  string            // position in the change listing
 	tickets map[string]ticket // by key, as of the last refresh
@@ -50,7 +50,7 @@ func (t *text) UnmarshalJSON(b []byte) error {
 }
 
 func newUser(s *Side) *user {
-	return &user{name: s.users[0], token: s.Token, url: s.URL, tickets: map[string]ticket{}}
+	return &user{token: s.Token, url: s.URL, tickets: map[string]ticket{}}
 }
 
 const maxBodyBytes = 4 << 20

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // minInterval is the shortest time between samples, each of which scans the agent's store.

@@ -1,19 +1,20 @@
-package retry
+package service
 
 import (
 	"context"
 	"errors"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
-// attemptsMax bounds the attempts of one Call.
+// attemptsMax bounds the attempts of one Retry.
 const attemptsMax = 8
 
-// Call repeats a connector call without side effects while it fails temporarily, at
+// Retry repeats a connector call without side effects while it fails temporarily, at
 // most eight times and with backoff. It returns the last error.
-func Call(ctx context.Context, call func() error) error {
-	var backoff Backoff
+func Retry(ctx context.Context, call func() error) error {
+	var backoff retry.Backoff
 	for attempt := 1; ; attempt++ {
 		err := call()
 		if err == nil || ctx.Err() != nil || attempt == attemptsMax {
@@ -27,6 +28,6 @@ func Call(ctx context.Context, call func() error) error {
 		if e, ok := errors.AsType[*connectors.Error](err); ok {
 			wait = max(wait, e.RetryAfter)
 		}
-		Sleep(ctx, wait)
+		retry.Sleep(ctx, wait)
 	}
 }

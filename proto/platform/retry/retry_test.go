@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/entente-sync/entente/agent/driver/retry"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 func maxRandom() float64 { return 0.999999999 }
