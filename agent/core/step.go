@@ -26,7 +26,7 @@ import (
 
 // Errors of Step. They report misuse or a takeover, never bad data from a system or a hub.
 var (
-	ErrUnknownEvent = errors.New("agent core: unknown event")
+	errUnknownEvent = errors.New("agent core: unknown event")
 	// ErrSuperseded is returned for every event after another copy of this agent has taken over,
 	// until an Opened event sets TakeOver.
 	ErrSuperseded = errors.New("another copy of this agent has taken over")
@@ -149,7 +149,7 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.Woken:
 		return handleWoken(t)
 	}
-	return fmt.Errorf("%w: %T", ErrUnknownEvent, ev)
+	return fmt.Errorf("%w: %T", errUnknownEvent, ev)
 }
 
 // refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and

@@ -46,7 +46,7 @@ func TestRoundTrip(t *testing.T) {
 		if err != nil || report.Bytes != int64(len(b)) || report.Registers != 40 || report.Pacts != 2 || report.Index != m.Index() {
 			t.Errorf("%s: check: %+v, %v", name, report, err)
 		}
-		_, restored, err := Load(bytes.NewReader(b), c.identities)
+		_, restored, err := load(bytes.NewReader(b), c.identities)
 		if err != nil || !reflect.DeepEqual(restored.Image(), m.Image()) {
 			t.Errorf("%s: load: %v", name, err)
 		}
@@ -67,7 +67,7 @@ func TestEncryptedBackupNeedsIdentity(t *testing.T) {
 	if _, err := Check(bytes.NewReader(b), nil); !hasCode(err, CodeEncrypted) {
 		t.Errorf("check: %v", err)
 	}
-	if _, _, err := Load(bytes.NewReader(b), []age.Identity{newIdentity(t)}); !hasCode(err, CodeWrongIdentity) {
+	if _, _, err := load(bytes.NewReader(b), []age.Identity{newIdentity(t)}); !hasCode(err, CodeWrongIdentity) {
 		t.Errorf("wrong identity: %v", err)
 	}
 }
@@ -104,7 +104,7 @@ func readers(identities []age.Identity) map[string]func(io.Reader) error {
 	return map[string]func(io.Reader) error{
 		"inspect": func(r io.Reader) error { _, _, err := Inspect(r, identities); return err },
 		"check":   func(r io.Reader) error { _, err := Check(r, identities); return err },
-		"load":    func(r io.Reader) error { _, _, err := Load(r, identities); return err },
+		"load":    func(r io.Reader) error { _, _, err := load(r, identities); return err },
 	}
 }
 
@@ -216,7 +216,7 @@ func TestGoldenBackups(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		h, restored, err := Load(bytes.NewReader(old), []age.Identity{id})
+		h, restored, err := load(bytes.NewReader(old), []age.Identity{id})
 		want := headerOf(m)
 		want.Encrypted = len(recipients) > 0
 		if err != nil || !reflect.DeepEqual(h, want) || !reflect.DeepEqual(restored.Image(), m.Image()) {
@@ -253,7 +253,7 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		report, err := Check(bytes.NewReader(b), nil)
-		h, restored, loaded := Load(bytes.NewReader(b), nil)
+		h, restored, loaded := load(bytes.NewReader(b), nil)
 		if err == nil && loaded == nil && (report.Index != h.Index || restored.Index() != h.Index) {
 			t.Fatal("Check and Load disagree")
 		}

@@ -10,7 +10,7 @@ import (
 	"filippo.io/age"
 )
 
-// BenchmarkBackup measures Create, VerifyFile and Restore in registers per second.
+// BenchmarkBackup measures createFile, VerifyFile and Restore in registers per second.
 func BenchmarkBackup(b *testing.B) {
 	const registers = 100_000
 	m := newState(b, registers)
@@ -24,14 +24,14 @@ func BenchmarkBackup(b *testing.B) {
 		next := func() string { saved++; return filepath.Join(dir, strconv.Itoa(saved)) }
 		b.Run("save/"+name, func(b *testing.B) {
 			for b.Loop() {
-				if _, err := Create(next(), headerOf(m), to, bodyOf(m)); err != nil {
+				if _, err := createFile(next(), headerOf(m), to, bodyOf(m)); err != nil {
 					b.Fatal(err)
 				}
 			}
 			rate(b)
 		})
 		file := next()
-		if _, err := Create(file, headerOf(m), to, bodyOf(m)); err != nil {
+		if _, err := createFile(file, headerOf(m), to, bodyOf(m)); err != nil {
 			b.Fatal(err)
 		}
 		b.Run("verify/"+name, func(b *testing.B) {

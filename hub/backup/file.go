@@ -13,10 +13,10 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// Create durably writes a backup to a new file. It verifies the file before giving it its name, so
+// createFile durably writes a backup to a new file. It verifies the file before giving it its name, so
 // a file at path is always complete. If path exists, it returns CodeExists. body must write a
 // snapshot.
-func Create(path string, h Header, recipients []age.Recipient, body func(io.Writer) error) (Report, error) {
+func createFile(path string, h Header, recipients []age.Recipient, body func(io.Writer) error) (Report, error) {
 	if _, err := os.Lstat(path); err == nil {
 		return Report{}, newError(CodeExists, fmt.Errorf("%s already exists", path))
 	}
@@ -28,7 +28,7 @@ func Create(path string, h Header, recipients []age.Recipient, body func(io.Writ
 	if err != nil {
 		return Report{}, err
 	}
-	report, err := CheckFile(partial, keys.identities)
+	report, err := checkFile(partial, keys.identities)
 	if err == nil {
 		err = report.Header.checkSame(&h)
 	}
@@ -38,14 +38,14 @@ func Create(path string, h Header, recipients []age.Recipient, body func(io.Writ
 	return report, linkNoReplace(partial, path)
 }
 
-// Copy is Create with the contents of the backup in r, which it decrypts with identities and
+// Copy is createFile with the contents of the backup in r, which it decrypts with identities and
 // encrypts to recipients.
 func Copy(path string, r io.Reader, identities []age.Identity, recipients []age.Recipient) (Report, error) {
 	from, err := newReader(r, identities)
 	if err != nil {
 		return Report{}, err
 	}
-	return Create(path, from.header, recipients, func(w io.Writer) error {
+	return createFile(path, from.header, recipients, func(w io.Writer) error {
 		_, err := io.Copy(w, from.body)
 		if from.source.err != nil {
 			return from.classify(err)
@@ -54,8 +54,8 @@ func Copy(path string, r io.Reader, identities []age.Identity, recipients []age.
 	})
 }
 
-// CheckFile runs Check on a file.
-func CheckFile(path string, identities []age.Identity) (Report, error) {
+// checkFile runs Check on a file.
+func checkFile(path string, identities []age.Identity) (Report, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return Report{}, err

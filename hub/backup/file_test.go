@@ -18,15 +18,15 @@ func TestCreate(t *testing.T) {
 	for _, recipients := range [][]age.Recipient{nil, {id.Recipient()}} {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "one.backup")
-		report, err := Create(path, headerOf(m), recipients, bodyOf(m))
+		report, err := createFile(path, headerOf(m), recipients, bodyOf(m))
 		if err != nil || report.Registers != 10 {
 			t.Fatalf("%+v, %v", report, err)
 		}
-		again, err := CheckFile(path, []age.Identity{id})
+		again, err := checkFile(path, []age.Identity{id})
 		if err != nil || again.SHA256 != report.SHA256 || again.Bytes != report.Bytes {
 			t.Fatalf("%+v, %v, want %+v", again, err, report)
 		}
-		if _, err := Create(path, headerOf(m), recipients, bodyOf(m)); !hasCode(err, CodeExists) {
+		if _, err := createFile(path, headerOf(m), recipients, bodyOf(m)); !hasCode(err, CodeExists) {
 			t.Errorf("written twice: %v", err)
 		}
 		if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
@@ -35,7 +35,7 @@ func TestCreate(t *testing.T) {
 	}
 }
 
-// A failed Create leaves no file behind.
+// A failed createFile leaves no file behind.
 func TestCreateFails(t *testing.T) {
 	m := newState(t, 10)
 	id := newIdentity(t)
@@ -67,7 +67,7 @@ func TestCreateFails(t *testing.T) {
 		for _, recipients := range [][]age.Recipient{nil, {id.Recipient()}} {
 			dir := t.TempDir()
 			path := filepath.Join(dir, "one.backup")
-			_, err := Create(path, c.header, recipients, c.body(path))
+			_, err := createFile(path, c.header, recipients, c.body(path))
 			if c.code != "" && !hasCode(err, c.code) || c.want != nil && !errors.Is(err, c.want) || err == nil {
 				t.Errorf("%s: %v", name, err)
 			}
@@ -77,7 +77,7 @@ func TestCreateFails(t *testing.T) {
 			}
 		}
 	}
-	if _, err := Create(filepath.Join(t.TempDir(), "nowhere", "x"), headerOf(m), nil, full); !errors.Is(err, os.ErrNotExist) {
+	if _, err := createFile(filepath.Join(t.TempDir(), "nowhere", "x"), headerOf(m), nil, full); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("no such directory: %v", err)
 	}
 }

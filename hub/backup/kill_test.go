@@ -67,7 +67,7 @@ func TestRestoreIsKilled(t *testing.T) {
 			if _, err := os.Lstat(filepath.Join(to.Dir, "restoring")); !errors.Is(err, fs.ErrNotExist) {
 				t.Fatalf("the restore marker remains: %v", err)
 			}
-			_, was, err := Load(bytes.NewReader(b), nil)
+			_, was, err := load(bytes.NewReader(b), nil)
 			if err != nil {
 				t.Fatal(err)
 			}

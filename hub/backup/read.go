@@ -46,7 +46,7 @@ func Inspect(r io.Reader, identities []age.Identity) (h Header, meta *state.Meta
 }
 
 // Check verifies a backup without loading it: the header, every checksum, the authenticated
-// encryption and each pact's digest. See store.CheckSnapshot for the one defect that only Load
+// encryption and each pact's digest. See store.CheckSnapshot for the one defect that only load
 // detects.
 func Check(r io.Reader, identities []age.Identity) (Report, error) {
 	counted := &hashingReader{r: r, sum: sha256.New()}
@@ -64,8 +64,8 @@ func Check(r io.Reader, identities []age.Identity) (Report, error) {
 	return Report{Header: f.header, Summary: checked, Bytes: counted.n, SHA256: [sha256.Size]byte(counted.sum.Sum(nil))}, nil
 }
 
-// Load reads a backup into memory and verifies all of it.
-func Load(r io.Reader, identities []age.Identity) (Header, *state.Machine, error) {
+// load reads a backup into memory and verifies all of it.
+func load(r io.Reader, identities []age.Identity) (Header, *state.Machine, error) {
 	f, err := newReader(r, identities)
 	if err != nil {
 		return Header{}, nil, err
@@ -84,9 +84,9 @@ func Load(r io.Reader, identities []age.Identity) (Header, *state.Machine, error
 	return f.header, m, nil
 }
 
-// VerifyFile runs both Check and Load on a file. It needs enough memory for the state.
+// VerifyFile runs both Check and load on a file. It needs enough memory for the state.
 func VerifyFile(path string, identities []age.Identity) (Report, error) {
-	report, err := CheckFile(path, identities)
+	report, err := checkFile(path, identities)
 	if err != nil {
 		return Report{}, err
 	}
@@ -95,7 +95,7 @@ func VerifyFile(path string, identities []age.Identity) (Report, error) {
 		return Report{}, err
 	}
 	defer f.Close()
-	_, _, err = Load(f, identities)
+	_, _, err = load(f, identities)
 	return report, err
 }
 

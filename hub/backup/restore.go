@@ -53,7 +53,7 @@ type RestoreResult struct {
 // epoch, and the fork happens exactly once, whichever node leads later. After a crash no node
 // starts on the directory, and Restore can be run again.
 func Restore(r io.Reader, o RestoreOptions) (RestoreResult, error) {
-	h, m, err := Load(r, o.Identities)
+	h, m, err := load(r, o.Identities)
 	if err != nil {
 		return RestoreResult{}, err
 	}

@@ -25,7 +25,7 @@ import (
 // The default and the maximum lifetime of a join token.
 const (
 	DefaultTokenTTL = 15 * time.Minute
-	MaxTokenTTL     = 24 * time.Hour
+	maxTokenTTL     = 24 * time.Hour
 )
 
 const maxConcurrentEnrollments = 4
@@ -45,8 +45,8 @@ func (m *Manager) CreateJoinToken(ctx context.Context, req *adminv1.CreateJoinTo
 func (m *Manager) createToken(ctx context.Context, req *adminv1.CreateJoinTokenRequest) (*adminv1.CreateJoinTokenResponse, error) {
 	ttl := cmp.Or(req.Ttl.AsDuration(), DefaultTokenTTL)
 	switch {
-	case ttl < 0 || ttl > MaxTokenTTL:
-		return nil, adminrpc.Invalidf("ttl is %s, want 0 to %s", ttl, MaxTokenTTL)
+	case ttl < 0 || ttl > maxTokenTTL:
+		return nil, adminrpc.Invalidf("ttl is %s, want 0 to %s", ttl, maxTokenTTL)
 	case !m.replica.Leading():
 		return forward(ctx, m, peerClient.CreateJoinToken, req)
 	case req.Replaces != "" && !m.isMember(req.Replaces):

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// MaxAddressBytes is the longest address: a DNS name, a colon and a port.
-const MaxAddressBytes = 253 + 1 + 5
+// maxAddressBytes is the longest address: a DNS name, a colon and a port.
+const maxAddressBytes = 253 + 1 + 5
 
 // ErrAddress is wrapped by every error of CheckAddress.
 var ErrAddress = errors.New("malformed address")
@@ -19,7 +19,7 @@ var ErrAddress = errors.New("malformed address")
 // addresses are allowed, for hubs that run on one machine.
 func CheckAddress(address string) error {
 	colon := strings.LastIndexByte(address, ':')
-	if len(address) > MaxAddressBytes || colon < 0 {
+	if len(address) > maxAddressBytes || colon < 0 {
 		return fmt.Errorf("%w: %.60q, want NAME:PORT", ErrAddress, address)
 	}
 	host, port := address[:colon], address[colon+1:]

@@ -132,7 +132,7 @@ func readTally(r *codec.Reader) (*Tally, error) {
 	}
 	c := &Tally{Index: r.Uvarint(maxUint64)}
 	for r.Ok() && r.Len() > 0 {
-		v := Vote{Node: r.String(MaxNodeNameBytes)}
+		v := Vote{Node: r.String(maxNodeNameBytes)}
 		flags := r.Byte()
 		if flags > voteVoter|voteAnswered {
 			r.Fail()
@@ -146,5 +146,5 @@ func readTally(r *codec.Reader) (*Tally, error) {
 	return c, nil
 }
 
-// MaxNodeNameBytes limits the length of a node name in a Tally.
-const MaxNodeNameBytes = 255
+// maxNodeNameBytes limits the length of a node name in a Tally.
+const maxNodeNameBytes = 255

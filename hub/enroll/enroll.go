@@ -74,7 +74,7 @@ func Enroll(ctx context.Context, address string, r Request) (*clusterv1.EnrollRe
 	defer cancel()
 	t, roots := r.Token, x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(t.CA)) {
-		return nil, fmt.Errorf("%w: no CA certificate", ErrToken)
+		return nil, fmt.Errorf("%w: no CA certificate", errToken)
 	}
 	key, err := parseKey(r.Key)
 	if err != nil {

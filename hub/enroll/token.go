@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
-// ErrToken is wrapped by errors about a token that cannot be parsed.
-var ErrToken = errors.New("malformed join token")
+// errToken is wrapped by errors about a token that cannot be parsed.
+var errToken = errors.New("malformed join token")
 
 const (
 	tokenPrefix   = "entente-join-1."
@@ -50,18 +50,18 @@ func (t Token) Encode() (string, error) {
 func ParseToken(line string) (Token, error) {
 	rest, ok := strings.CutPrefix(strings.TrimSpace(line), tokenPrefix)
 	if !ok || len(rest) > maxTokenBytes {
-		return Token{}, fmt.Errorf("%w: want one line that starts with %s", ErrToken, tokenPrefix)
+		return Token{}, fmt.Errorf("%w: want one line that starts with %s", errToken, tokenPrefix)
 	}
 	b, err := base64.RawURLEncoding.DecodeString(rest)
 	if err != nil {
-		return Token{}, fmt.Errorf("%w: %w", ErrToken, err)
+		return Token{}, fmt.Errorf("%w: %w", errToken, err)
 	}
 	var t Token
 	if err := json.Unmarshal(b, &t); err != nil {
-		return Token{}, fmt.Errorf("%w: %w", ErrToken, err)
+		return Token{}, fmt.Errorf("%w: %w", errToken, err)
 	}
 	if t.Hub == "" || t.Node == "" || t.CA == "" || len(t.ID) == 0 || len(t.Secret) == 0 {
-		return Token{}, fmt.Errorf("%w: a field is missing", ErrToken)
+		return Token{}, fmt.Errorf("%w: a field is missing", errToken)
 	}
 	return t, nil
 }

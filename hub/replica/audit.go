@@ -19,8 +19,8 @@ var ErrDisputed = errors.New("the hub's nodes hold different states and no major
 	"start the stopped nodes; if they are permanently lost, remove them, " +
 	"and replace the node whose state is wrong with a new node under a new name")
 
-// ErrDiverged reports that this replica's digest differs from the majority's at the same log index.
-var ErrDiverged = errors.New("this node's state differs from that of the other nodes")
+// errDiverged reports that this replica's digest differs from the majority's at the same log index.
+var errDiverged = errors.New("this node's state differs from that of the other nodes")
 
 // MaxMissedAudits is the number of consecutive audits that a replica may miss before it
 // is unhealthy.
@@ -144,7 +144,7 @@ func (r *Replica) recordTally(index uint64, c *command.Tally, result state.Comma
 		}
 	}
 	if diverged {
-		go r.stopDiverged(fmt.Errorf("%w: audit at entry %d, tallied at entry %d", ErrDiverged, c.Index, index))
+		go r.stopDiverged(fmt.Errorf("%w: audit at entry %d, tallied at entry %d", errDiverged, c.Index, index))
 	}
 }
 

@@ -42,13 +42,13 @@ func corruptState(t *testing.T, r *Replica) {
 
 func withFastAudits(cfg *Config) { cfg.AuditInterval = 50 * time.Millisecond }
 
-// waitOnlyDiverged waits until the named node has stopped with ErrDiverged, and checks that no other node
+// waitOnlyDiverged waits until the named node has stopped with errDiverged, and checks that no other node
 // has stopped.
 func (c *cluster) waitOnlyDiverged(name string) {
 	c.t.Helper()
 	eventually(c.t, "exit of "+name, func() bool { return c.exited(name) != nil })
 	for _, n := range c.names {
-		if err := c.exited(n); (err != nil) != (n == name) || err != nil && !errors.Is(err, ErrDiverged) {
+		if err := c.exited(n); (err != nil) != (n == name) || err != nil && !errors.Is(err, errDiverged) {
 			c.t.Fatalf("%s: %v", n, err)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // unrecoverableErrors are the errors after which a node's directory must not be used again.
-var unrecoverableErrors = []error{store.ErrDamaged, raftlog.ErrCorrupt, fsm.ErrSnapshotCorrupt, fsm.ErrStateLost, ErrDiverged}
+var unrecoverableErrors = []error{store.ErrDamaged, raftlog.ErrCorrupt, fsm.ErrSnapshotCorrupt, fsm.ErrStateLost, errDiverged}
 
 // withRemedy appends the operator's next step to err. A damaged directory must not be emptied and
 // reused: a voter that restarts empty under its old name has lost its vote and its acknowledged

@@ -25,7 +25,7 @@ func TestDamageErrorsSuggestReplace(t *testing.T) {
 	if got := withRemedy("n2", fs.ErrPermission); !errors.Is(got, fs.ErrPermission) || strings.Contains(got.Error(), "replace") {
 		t.Errorf("error that is not damage: %v", got)
 	}
-	scrubbed := withRemedy("n2", fmt.Errorf("%w: %w", ErrScrubFailed, raftlog.ErrCorrupt)).Error()
+	scrubbed := withRemedy("n2", fmt.Errorf("%w: %w", errScrubFailed, raftlog.ErrCorrupt)).Error()
 	if !strings.Contains(scrubbed, next) || strings.Count(scrubbed, "empty") != strings.Count(scrubbed, "do not empty") {
 		t.Errorf("after a scrub: %s", scrubbed)
 	}
@@ -37,7 +37,7 @@ func TestDamageErrorsSuggestReplace(t *testing.T) {
 	if err := victim.Checkpoint(); err != nil {
 		t.Fatal(err)
 	}
-	victim.Stop(fmt.Errorf("%w: for the test", ErrDiverged))
+	victim.Stop(fmt.Errorf("%w: for the test", errDiverged))
 	if err := c.exited("n2"); err == nil || !strings.Contains(err.Error(), next) {
 		t.Errorf("error of a stopped node: %v", err)
 	}

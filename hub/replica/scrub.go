@@ -13,8 +13,8 @@ import (
 	"github.com/entente-sync/entente/hub/store"
 )
 
-// ErrScrubFailed is wrapped by the error with which a scrub stops the replica.
-var ErrScrubFailed = errors.New("the scrub found damaged data on this node's disk")
+// errScrubFailed is wrapped by the error with which a scrub stops the replica.
+var errScrubFailed = errors.New("the scrub found damaged data on this node's disk")
 
 var errClosing = errors.New("the replica is closing")
 
@@ -47,7 +47,7 @@ func (s *scrubber) run() {
 		s.update(func() { s.last = s.cfg.Now() })
 	case errors.Is(err, store.ErrDamaged), errors.Is(err, raftlog.ErrCorrupt):
 		s.update(func() { s.damaged++ })
-		s.latch.Trip(fmt.Errorf("%w: %w", ErrScrubFailed, err))
+		s.latch.Trip(fmt.Errorf("%w: %w", errScrubFailed, err))
 	default:
 		s.cfg.Log.Debug("scrub interrupted; will retry", "error", err)
 	}

@@ -63,7 +63,7 @@ func TestScrubStopsDamagedNode(t *testing.T) {
 		}
 		return c.exited("n1") != nil
 	})
-	if err := c.exited("n1"); !errors.Is(err, store.ErrDamaged) || !errors.Is(err, ErrScrubFailed) {
+	if err := c.exited("n1"); !errors.Is(err, store.ErrDamaged) || !errors.Is(err, errScrubFailed) {
 		t.Fatal(err)
 	}
 	if s := r.Status(); s.ScrubDamage != 1 {
@@ -106,7 +106,7 @@ func TestScrubReadsTheLog(t *testing.T) {
 		t.Fatal("no segment holds the entry")
 	}
 	eventually(t, "exit of the node", func() bool { return c.exited("n1") != nil })
-	if err := c.exited("n1"); !errors.Is(err, raftlog.ErrCorrupt) || !errors.Is(err, ErrScrubFailed) {
+	if err := c.exited("n1"); !errors.Is(err, raftlog.ErrCorrupt) || !errors.Is(err, errScrubFailed) {
 		t.Fatal(err)
 	}
 }

@@ -53,7 +53,7 @@ func (r *reader) readRegister(ref table.EntryRef) (*StoredRegister, error) {
 		return nil, err
 	}
 	v := encodedRegister(&e)
-	return v.Decode(nil)
+	return v.decode(nil)
 }
 
 // maxRetries limits how often a read restarts because a checkpoint rewrote a page meanwhile. One or
@@ -87,19 +87,19 @@ type StoredRegister struct {
 	Offset   crdt.Offset
 }
 
-// Decode decodes and hashes the op. The value aliases v.Op, names may be nil, and an error wraps
+// decode decodes and hashes the op. The value aliases v.Op, names may be nil, and an error wraps
 // ErrDamaged.
-func (v *EncodedRegister) Decode(names *crdt.Interner) (*StoredRegister, error) {
+func (v *EncodedRegister) decode(names *crdt.Interner) (*StoredRegister, error) {
 	s := &StoredRegister{Offset: v.Offset}
-	if err := v.DecodeOp(names, &s.Register.Op); err != nil {
+	if err := v.decodeOp(names, &s.Register.Op); err != nil {
 		return nil, err
 	}
 	s.Register.Digest, s.Register.Origin = sha256.Sum256(v.Op), v.Origin
 	return s, nil
 }
 
-// DecodeOp is like Decode, but only decodes the op.
-func (v *EncodedRegister) DecodeOp(names *crdt.Interner, op *crdt.Op) error {
+// decodeOp is like decode, but only decodes the op.
+func (v *EncodedRegister) decodeOp(names *crdt.Interner, op *crdt.Op) error {
 	if err := names.DecodeOp(op, v.Op); err != nil {
 		return fmt.Errorf("%w: offset %d: %w", ErrDamaged, v.Offset, err)
 	}
@@ -121,7 +121,7 @@ func (b *FeedBatch) Decode() ([]*StoredRegister, error) {
 	out := make([]*StoredRegister, len(b.Versions))
 	for i := range b.Versions {
 		var err error
-		if out[i], err = b.Versions[i].Decode(&names); err != nil {
+		if out[i], err = b.Versions[i].decode(&names); err != nil {
 			return nil, err
 		}
 	}

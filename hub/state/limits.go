@@ -7,8 +7,8 @@ import (
 
 // These limits affect the result of Apply, so they must be the same on every replica.
 const (
-	// DefaultMaxRegisters limits the registers of a pact that sets no limit itself.
-	DefaultMaxRegisters = 1 << 24
+	// defaultMaxRegisters limits the registers of a pact that sets no limit itself.
+	defaultMaxRegisters = 1 << 24
 
 	// reseedHeadroom is the number of registers that reseeding may add beyond the pact's limit. A
 	// full pact is reseeded in any order while members keep writing, which can create new conflict
@@ -45,7 +45,7 @@ func (p *pactState) maxRegisters() uint64 {
 	if n := p.pact.Limits.Registers; n > 0 {
 		return uint64(n)
 	}
-	return DefaultMaxRegisters
+	return defaultMaxRegisters
 }
 
 // checkQuota refuses an op that would create a record or register beyond the limits.

@@ -65,7 +65,7 @@ func NewLoader(meta Meta) *Loader {
 // NewImageLoader returns a Loader with the membership, pacts and authors of img already added.
 func NewImageLoader(img *Image) (*Loader, error) {
 	l := NewLoader(img.Meta)
-	l.SetMembership(img.Membership)
+	l.setMembership(img.Membership)
 	for i := range img.Pacts {
 		if err := l.AddPact(&img.Pacts[i]); err != nil {
 			return nil, err
@@ -79,8 +79,8 @@ func NewImageLoader(img *Image) (*Loader, error) {
 	return l, nil
 }
 
-// SetMembership sets the membership. nil means empty.
-func (l *Loader) SetMembership(r *Membership) { l.membership = cmp.Or(r, l.membership) }
+// setMembership sets the membership. nil means empty.
+func (l *Loader) setMembership(r *Membership) { l.membership = cmp.Or(r, l.membership) }
 
 // AddPact adds a pact.
 func (l *Loader) AddPact(row *PactRow) error {

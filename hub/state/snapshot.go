@@ -177,7 +177,7 @@ func (s *Snapshot) Image() (*Image, error) {
 		_, err := c.view.Each(c.reader, 0, func(e *table.Entry) bool {
 			v := encodedRegister(e)
 			var r *StoredRegister
-			r, decodeErr = v.Decode(&names)
+			r, decodeErr = v.decode(&names)
 			img.Registers = append(img.Registers, r)
 			return decodeErr == nil
 		})

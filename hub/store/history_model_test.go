@@ -215,7 +215,7 @@ func (h *historyNode) restoreFromSnapshot() {
 	h.t.Helper()
 	var b bytes.Buffer
 	f := h.Snapshot()
-	err := StreamSnapshot(&b, f)
+	err := streamSnapshot(&b, f)
 	f.Close()
 	if err != nil {
 		h.t.Fatal(err)

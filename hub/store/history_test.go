@@ -340,7 +340,7 @@ func TestHistorySnapshotDamage(t *testing.T) {
 	var b bytes.Buffer
 	f := h.Snapshot()
 	defer f.Close()
-	if err := StreamSnapshot(&b, f); err != nil {
+	if err := streamSnapshot(&b, f); err != nil {
 		t.Fatal(err)
 	}
 	for i := range b.Len() {

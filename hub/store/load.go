@@ -162,7 +162,7 @@ func (s *Store) Stream(w io.Writer) error {
 		return err
 	}
 	defer snap.Close()
-	return StreamSnapshot(w, snap)
+	return streamSnapshot(w, snap)
 }
 
 // openSnapshot loads the newest checkpoint, and pins its pages until the result is closed.

@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// ErrReplaced reports that a restore replaced the database during a scrub.
-var ErrReplaced = errors.New("the store was replaced during the scrub")
+// errReplaced reports that a restore replaced the database during a scrub.
+var errReplaced = errors.New("the store was replaced during the scrub")
 
 // Scrub verifies all of one checkpoint, in small steps and bounded memory, while new checkpoints
 // are written. It pins its checkpoint until End. It is not safe for concurrent use.
@@ -60,7 +60,7 @@ func (c *Scrub) End() {
 }
 
 // Step verifies about maxBytes of data and returns how much it read. done is true once the whole
-// checkpoint has been found intact. An error wraps ErrDamaged, ErrNewer, ErrReplaced or ErrClosed.
+// checkpoint has been found intact. An error wraps ErrDamaged, ErrNewer, errReplaced or ErrClosed.
 // Writes to the store block during a step.
 func (c *Scrub) Step(maxBytes int) (rows, bytes int, done bool, err error) {
 	defer recoverDamage(&err)
@@ -70,7 +70,7 @@ func (c *Scrub) Step(maxBytes int) (rows, bytes int, done bool, err error) {
 	case c.store.db == nil:
 		return 0, 0, false, ErrClosed
 	case c.store.generation != c.generation:
-		return 0, 0, false, ErrReplaced
+		return 0, 0, false, errReplaced
 	case c.meta.Index == 0:
 		return 0, 0, true, nil
 	}

@@ -62,7 +62,7 @@ func TestScrub(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	if !errors.Is(err, ErrReplaced) {
+	if !errors.Is(err, errReplaced) {
 		t.Fatalf("scrub during a restore: %v", err)
 	}
 }

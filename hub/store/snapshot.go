@@ -40,8 +40,8 @@ func WriteSnapshot(w io.Writer, img *state.Image) error {
 	})
 }
 
-// StreamSnapshot is WriteSnapshot for a state that may not fit in memory.
-func StreamSnapshot(w io.Writer, snap *state.Snapshot) error {
+// streamSnapshot is WriteSnapshot for a state that may not fit in memory.
+func streamSnapshot(w io.Writer, snap *state.Snapshot) error {
 	head := &state.Image{Meta: snap.Meta, Membership: snap.Membership, Pacts: snap.Pacts, Authors: snap.Authors}
 	return writeSnapshot(w, head, func(out *recordWriter) error {
 		if err := writeChunks(out, snap); err != nil {

@@ -17,8 +17,8 @@ const (
 	ProtocolEnroll = "entente-enroll/1" // from a joining node that has no certificate yet
 )
 
-// ErrProtocol reports that the peer did not accept the requested ALPN protocol.
-var ErrProtocol = errors.New("the node does not support this protocol; it may run an older version")
+// errProtocol reports that the peer did not accept the requested ALPN protocol.
+var errProtocol = errors.New("the node does not support this protocol; it may run an older version")
 
 // Security configures mutual TLS 1.3 between nodes. Only certificates with the node
 // role are accepted, because the Raft library does no authentication of its own.
@@ -98,7 +98,7 @@ func dialProtocol(ctx context.Context, hostPort, protocol string, config *tls.Co
 	}
 	if secure, ok := conn.(*tls.Conn); !ok || secure.ConnectionState().NegotiatedProtocol != protocol {
 		conn.Close()
-		return nil, fmt.Errorf("node at %s: %w", hostPort, ErrProtocol)
+		return nil, fmt.Errorf("node at %s: %w", hostPort, errProtocol)
 	}
 	return conn, nil
 }
