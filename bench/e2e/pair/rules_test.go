@@ -147,7 +147,7 @@ func (p fixture) testPrivateIssues(t *testing.T) {
 	must(t, err)
 	requireNoCanary(t, tickets)
 	if status, err := p.Agent(pair.Acme).Status(p.ctx); err != nil || status.Holds != 1 {
-		t.Errorf("acme's status has %d holds, want 1 (%v)", status.Holds, err)
+		t.Errorf("acme's status has %d holds, want 1 (%v)", status.GetHolds(), err)
 	}
 
 	for _, key := range []string{private, issue} {

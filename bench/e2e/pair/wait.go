@@ -51,7 +51,7 @@ func (p *Pair) WaitIdleFor(ctx context.Context, idle time.Duration) error {
 
 // listedSince reports whether every system has completed a listing since t, truncated to seconds.
 func listedSince(s *adminv1.AgentStatus, t time.Time) bool {
-	for _, system := range s.Systems {
+	for _, system := range s.GetSystems() {
 		if system.LastPoll == nil || system.LastPoll.Seconds < t.Unix() {
 			return false
 		}
