@@ -77,7 +77,7 @@ func TestEncodedOrder(t *testing.T) {
 }
 
 func TestTable(t *testing.T) {
-	s := &settings{Rounds: 1, Registers: 100, Window: time.Second}
+	s := &settings{Flags: report.Flags{Rounds: 1}, Registers: 100, Window: time.Second}
 	all := []system{{name: hubName, nodes: 3, durability: majority}, {name: "other", nodes: 1, durability: "none"}}
 	r := &report.Run{}
 	r.Add(hubName, "ops/s", 300)
