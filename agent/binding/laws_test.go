@@ -251,7 +251,7 @@ func TestConcurrentUse(t *testing.T) {
 				for _, f := range b.Fields() {
 					if v, p := b.Get(f, sampleRecord()); p == nil && b.Receives(f) {
 						if _, p := b.Put(f, v, nil); p != nil {
-							t.Errorf("%s: %s", f, p)
+							t.Errorf("%s: %+v", f, p)
 						}
 					}
 				}

@@ -47,7 +47,7 @@ func SameRegister(a, b *crdt.Register) bool {
 func NaiveJoin(versions []crdt.Register) crdt.Register {
 	type row struct {
 		order, origin string
-		register     crdt.Register
+		register      crdt.Register
 	}
 	var rows []row
 	for _, r := range versions {

@@ -206,7 +206,7 @@ func awaitInitialScan(t *txn.Txn, system string, id crdt.RecordID) error {
 	if err != nil {
 		return err
 	}
-	wait := max(min(int64(st.Items), t.Config.MaxRetryDelay().Milliseconds()/10), model.MinRetryDelay.Milliseconds())
+	wait := max(min(st.Items, t.Config.MaxRetryDelay().Milliseconds()/10), model.MinRetryDelay.Milliseconds())
 	return queue.EnqueueAt(t, system, queue.RecordItem(id), t.Now+wait)
 }
 

@@ -56,9 +56,9 @@ func (l *Ledger) checkRealTime() {
 		isAck  bool
 	}
 	byPact := map[crdt.Pact][]moment{}
-	for _, t := range l.attempts {
-		for _, e := range t.outbox.ops[t.from-1 : t.to] {
-			if offset := max(e.origin, e.effect); offset > 0 && e.sent == t.called {
+	for _, a := range l.attempts {
+		for _, e := range a.outbox.ops[a.from-1 : a.to] {
+			if offset := max(e.origin, e.effect); offset > 0 && e.sent == a.called {
 				pact := e.op.Key.Pact
 				byPact[pact] = append(byPact[pact], moment{e.sent, offset, e, false}, moment{e.acked, offset, e, true})
 			}

@@ -78,9 +78,9 @@ func (f *fixture) deliver(head crdt.Offset, entries ...*wire.Entry) {
 	}
 }
 
-func (f *fixture) respond(t *Attempt, outcome wire.Outcome, reason wire.Reason, offset crdt.Offset) {
+func (f *fixture) respond(a *Attempt, outcome wire.Outcome, reason wire.Reason, offset crdt.Offset) {
 	f.t.Helper()
-	if err := t.Finish([]wire.OpResult{{Outcome: outcome, Reason: reason, Offset: offset}}); err != nil {
+	if err := a.Finish([]wire.OpResult{{Outcome: outcome, Reason: reason, Offset: offset}}); err != nil {
 		f.t.Fatal(err)
 	}
 }

@@ -120,9 +120,9 @@ func (l *Ledger) admissions(attempts []*Attempt) []history {
 }
 
 // ackedBefore returns the last position that was acknowledged before the given time.
-func (a *Outbox) ackedBefore(moment int64) int {
-	for i := len(a.ops); i > 0; i-- {
-		if e := a.ops[i-1]; e.acked != 0 && e.acked < moment {
+func (o *Outbox) ackedBefore(moment int64) int {
+	for i := len(o.ops); i > 0; i-- {
+		if e := o.ops[i-1]; e.acked != 0 && e.acked < moment {
 			return i
 		}
 	}
@@ -163,9 +163,9 @@ type write struct {
 // registers returns the history of each register that was written. The caller holds mu.
 func (l *Ledger) registers(attempts []*Attempt, before, after State) []history {
 	byKey := map[crdt.Key][]*entry{}
-	for _, t := range attempts {
-		for _, e := range t.outbox.ops[t.from-1 : t.to] {
-			if e.sent == t.called && e.outcome == wire.OutcomeApplied {
+	for _, a := range attempts {
+		for _, e := range a.outbox.ops[a.from-1 : a.to] {
+			if e.sent == a.called && e.outcome == wire.OutcomeApplied {
 				byKey[e.op.Key] = append(byKey[e.op.Key], e)
 			}
 		}

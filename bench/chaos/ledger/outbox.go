@@ -54,56 +54,56 @@ func (o *Outbox) Send(from, to int) *Attempt {
 	l := o.ledger
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	t := &Attempt{outbox: o, from: from, to: to, called: l.now()}
+	a := &Attempt{outbox: o, from: from, to: to, called: l.now()}
 	for _, e := range o.ops[from-1 : to] {
 		if e.attempts++; e.attempts == 1 {
-			e.sent = t.called
+			e.sent = a.called
 		}
 	}
-	l.attempts = append(l.attempts, t)
-	return t
+	l.attempts = append(l.attempts, a)
+	return a
 }
 
 // Abandon records that no response will arrive.
-func (t *Attempt) Abandon() {
-	l := t.outbox.ledger
+func (a *Attempt) Abandon() {
+	l := a.outbox.ledger
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	t.returned, t.unknown = l.now(), true
+	a.returned, a.unknown = l.now(), true
 }
 
 // Finish records the hub's response. It returns an error if the number of results is wrong.
-func (t *Attempt) Finish(results []wire.OpResult) error {
-	l := t.outbox.ledger
+func (a *Attempt) Finish(results []wire.OpResult) error {
+	l := a.outbox.ledger
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	t.returned = l.now()
-	if len(results) != t.to-t.from+1 {
-		l.violate(WrongResult, "%s: %d results for positions %d to %d", t.outbox.name, len(results), t.from, t.to)
+	a.returned = l.now()
+	if len(results) != a.to-a.from+1 {
+		l.violate(WrongResult, "%s: %d results for positions %d to %d", a.outbox.name, len(results), a.from, a.to)
 		return fmt.Errorf("%d results", len(results))
 	}
 	for i, r := range results {
-		position := t.from + i
+		position := a.from + i
 		switch r.Outcome {
 		case wire.OutcomeApplied, wire.OutcomeRefused:
-			if t.acked[0] == 0 {
-				t.acked[0] = position
+			if a.acked[0] == 0 {
+				a.acked[0] = position
 			}
-			t.acked[1] = position
-			l.recordResult(t, t.outbox.ops[position-1], r)
+			a.acked[1] = position
+			l.recordResult(a, a.outbox.ops[position-1], r)
 		case wire.OutcomeGap:
-			if t.gap == 0 {
-				t.gap = position
+			if a.gap == 0 {
+				a.gap = position
 			}
 		default:
-			t.unknown = t.unknown || r.Reason == wire.ReasonLeaderLost
+			a.unknown = a.unknown || r.Reason == wire.ReasonLeaderLost
 		}
 	}
 	return nil
 }
 
 // recordResult records a final result.
-func (l *Ledger) recordResult(t *Attempt, e *entry, r wire.OpResult) {
+func (l *Ledger) recordResult(a *Attempt, e *entry, r wire.OpResult) {
 	id := e.op.ID()
 	if e.acked != 0 {
 		if r.Outcome != e.outcome || r.Reason != e.reason {
@@ -111,7 +111,7 @@ func (l *Ledger) recordResult(t *Attempt, e *entry, r wire.OpResult) {
 		}
 		return
 	}
-	e.acked, e.outcome, e.reason = t.returned, r.Outcome, r.Reason
+	e.acked, e.outcome, e.reason = a.returned, r.Outcome, r.Reason
 	l.acked++
 	switch {
 	case e.refused != (r.Outcome == wire.OutcomeRefused):

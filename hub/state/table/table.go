@@ -22,12 +22,16 @@ import (
 // ErrDamaged means that stored data is malformed or inconsistent.
 var ErrDamaged = errors.New("hub state is damaged")
 
-// Ids are valid within one table and for its whole lifetime. Zero means none.
+// IDs are valid within one table and for its whole lifetime. Zero means none.
 type (
-	RecordID uint32 // a record
-	FieldID  uint32 // a field name, shared by all records
-	RowID    uint32 // a register
-	AuthorID uint32 // an author
+	// RecordID identifies a record.
+	RecordID uint32
+	// FieldID identifies a field name, which all records share.
+	FieldID uint32
+	// RowID identifies a register.
+	RowID uint32
+	// AuthorID identifies an author.
+	AuthorID uint32
 
 	typeID uint32 // a record type name
 	pageID uint32 // a page; reused after the page is removed
