@@ -155,6 +155,7 @@ func TestCaseFoldedLabelRepresentsTwoElements(t *testing.T) {
 		acme.setLabels(a, "Bug")
 		w.runUntilIdle()
 		globex.wantLabels(b, "bug")
+		writes := w.writes()
 		acme.setLabels(a, "Bug", "bug")
 		w.runUntilIdle()
 		globex.wantLabels(b, "bug")
@@ -167,6 +168,9 @@ func TestCaseFoldedLabelRepresentsTwoElements(t *testing.T) {
 		acme.setLabels(a, "bug")
 		w.runUntilIdle()
 		globex.wantLabels(b, "bug")
+		if n := w.writes() - writes; n != 0 {
+			t.Errorf("undeclared %t: %d writes although the label stayed, want none", undeclared, n)
+		}
 		acme.setLabels(a, "Bug", "bug")
 		w.runUntilIdle()
 		globex.setLabels(b)

@@ -142,6 +142,27 @@ func TestAdvancedListsChangedPacts(t *testing.T) {
 	}
 }
 
+// A fork iterates over a map of pacts, but its result must be the same on every replica.
+func TestForkResultIsSorted(t *testing.T) {
+	l := newLog(t)
+	for name := 'a'; name <= 'z'; name++ {
+		p := testPact(1)
+		p.Name = crdt.Pact("pact-" + string(name))
+		l.apply(&command.PutPact{Document: p.Encode()})
+	}
+	if got := l.apply(&command.Fork{Parent: epochOne, Child: 7}).Advanced; len(got) != 27 || !slices.IsSorted(got) {
+		t.Errorf("got %v, want 27 sorted pacts", got)
+	}
+}
+
+func TestOpOfAnotherAgentIsRefused(t *testing.T) {
+	op := edit(author("acme", 1), 1, key(1, "title"), 0, "x")
+	res := newLog(t).apply(&command.Publish{Site: "acme", Agent: "other", Pact: tickets, Epoch: epochOne, Ops: []crdt.Op{op}})
+	if got := res.Commands[0].Ops[0]; got.Outcome != state.OutcomeRefused || got.Reason != state.ReasonForged {
+		t.Errorf("got %+v, want a refusal as forged", got)
+	}
+}
+
 // Only the newest forks are kept, since agents reject a longer lineage.
 func TestLineageIsBounded(t *testing.T) {
 	l := newLog(t)

@@ -42,6 +42,9 @@ func TestLogRoundTrip(t *testing.T) {
 	if err := l.StoreLogs(stored); err != nil {
 		t.Fatal(err)
 	}
+	if err := l.GetLog(100, &raft.Log{}); err != nil {
+		t.Errorf("last entry of the batch: %v", err)
+	}
 	if stored[3].Extensions != nil {
 		t.Error("storing changed raft's own entry")
 	}
