@@ -105,6 +105,9 @@ func NewMetrics(source Source) *Metrics {
 // Count counts a notice of the core.
 func (m *Metrics) Count(n effect.Notice) { m.events.WithLabelValues(n.System, string(n.Kind)).Inc() }
 
+// Events returns the event counters alone. Collecting them does not read the store.
+func (m *Metrics) Events() prometheus.Collector { return m.events }
+
 // Describe implements prometheus.Collector.
 func (m *Metrics) Describe(out chan<- *prometheus.Desc) {
 	m.events.Describe(out)

@@ -19,6 +19,8 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/monitor"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -122,13 +124,14 @@ func (s *worker) serve() error {
 	return nil
 }
 
-// Register implements prometheus.Registerer. It accepts only counters, because the other collectors
-// read the store and would distort the measurement.
+// Register implements prometheus.Registerer. It keeps only the event counters, because the other
+// metrics read the store and would distort the measurement.
 func (s *worker) Register(c prometheus.Collector) error {
-	if _, ok := c.(*prometheus.CounterVec); !ok {
-		return nil
+	m, ok := c.(*monitor.Metrics)
+	if !ok {
+		return fmt.Errorf("unexpected collector %T", c)
 	}
-	return s.counters.Register(c)
+	return s.counters.Register(m.Events())
 }
 
 // MustRegister implements prometheus.Registerer.
@@ -138,12 +141,12 @@ func (s *worker) MustRegister(...prometheus.Collector) {}
 func (s *worker) Unregister(prometheus.Collector) bool { return true }
 
 // noticeCount returns the number of notices of the given kind so far.
-func (s *worker) noticeCount(kind string) (n int) {
+func (s *worker) noticeCount(kind effect.NoticeKind) (n int) {
 	families, _ := s.counters.Gather() // gathering counters cannot fail
 	for _, family := range families {
 		for _, m := range family.GetMetric() {
 			for _, label := range m.GetLabel() {
-				if label.GetName() == "kind" && label.GetValue() == kind {
+				if label.GetName() == "kind" && label.GetValue() == string(kind) {
 					n += int(m.GetCounter().GetValue())
 				}
 			}

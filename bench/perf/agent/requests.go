@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
 )
 
 // requestTimeout limits each wait within a request.
@@ -42,9 +44,9 @@ func (s *worker) handleProfiled(req request) (response, error) {
 func (s *worker) handle(req request) (response, error) {
 	switch req.Action {
 	case "fill":
-		return s.capture(req.N, "shared", func() { s.stub.add(req.N) })
+		return s.capture(req.N, effect.NoticeShared, func() { s.stub.add(req.N) })
 	case "edit":
-		return s.capture(req.N, "edited", func() { s.stub.edit(req.N) })
+		return s.capture(req.N, effect.NoticeEdit, func() { s.stub.edit(req.N) })
 	case "scan":
 		return s.scan()
 	case "apply":
@@ -69,7 +71,7 @@ func waitFor(what string, ok func() bool) error {
 
 // capture calls change, which creates or edits n records. It measures the time until their ops are
 // in the agent's store, and until the hub has acked them.
-func (s *worker) capture(n int, kind string, change func()) (response, error) {
+func (s *worker) capture(n int, kind effect.NoticeKind, change func()) (response, error) {
 	captured, acked := s.noticeCount(kind)+n, s.acked.Load()+int64(n)
 	change()
 	began := time.Now()
