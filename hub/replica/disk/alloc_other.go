@@ -7,6 +7,6 @@ import (
 	"os"
 )
 
-func allocated(string) int64 { return 0 }
+func allocatedBytes(string) int64 { return 0 }
 
-func allocate(*os.File, int64) error { return errors.ErrUnsupported }
+func preallocate(*os.File, int64) error { return errors.ErrUnsupported }
