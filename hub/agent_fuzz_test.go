@@ -156,7 +156,8 @@ func FuzzAgentPort(f *testing.F) {
 	checkServing(f)
 	for i, m := range validRequests(f, epoch) {
 		responses, err := call(f.Context(), conn, methods[i], m)
-		if answered := []int{0, 1, 3, 4}; slices.Contains(answered, i) && responses == 0 {
+		mustRespond := []string{"SyncService/Publish", "SyncService/Reseed", "SyncService/Handshake", "SyncService/Subscribe"}
+		if slices.Contains(mustRespond, methods[i]) && responses == 0 {
 			f.Fatalf("%s did not respond to a valid request: %v", methods[i], err)
 		}
 		f.Add(byte(i), m, []byte{})

@@ -39,9 +39,9 @@ type rawConn struct {
 
 func dialRaw(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, agent identity.Agent) *rawConn {
 	t.Helper()
-	secure := c.TLS(agent).Clone()
-	secure.NextProtos, secure.ServerName = []string{"h2"}, "127.0.0.1"
-	conn, err := tls.Dial("tcp", n.Address(), secure)
+	tlsConfig := c.TLS(agent).Clone()
+	tlsConfig.NextProtos, tlsConfig.ServerName = []string{"h2"}, "127.0.0.1"
+	conn, err := tls.Dial("tcp", n.Address(), tlsConfig)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +204,7 @@ func TestMoreStreamsThanAllowed(t *testing.T) {
 			}
 		}
 		r.readUntil("refusal of the 65th", func(f http2.Frame) bool {
-			return isReset(http2.ErrCodeRefusedStream)(f) && f.Header().StreamID == 2*64+1
+			return isReset(http2.ErrCodeRefusedStream)(f) && f.Header().StreamID == 2*64+1 // clients use odd stream IDs
 		})
 		p.checkServing()
 	})
@@ -220,8 +220,8 @@ func TestPingFlood(t *testing.T) {
 			}
 		}
 		r.readUntil("GOAWAY", func(f http2.Frame) bool {
-			away, ok := f.(*http2.GoAwayFrame)
-			return ok && away.ErrCode == http2.ErrCodeEnhanceYourCalm
+			goAway, ok := f.(*http2.GoAwayFrame)
+			return ok && goAway.ErrCode == http2.ErrCodeEnhanceYourCalm
 		})
 		p.checkServing()
 	})
@@ -331,12 +331,12 @@ func TestConnectionLimitPerAgent(t *testing.T) {
 		}
 		p.checkServing()
 		if _, err := p.c.Client(p.leader, acme).Handshake(t.Context(), wire.HandshakeRequest{}); err != nil {
-			t.Errorf("the agent itself: %v", err)
+			t.Errorf("a new connection of the same agent: %v", err)
 		}
 	})
 }
 
-// An unread feed buffers at most one flow control window and one slice, and does not delay other
+// An unread feed buffers at most one flow control window and one batch, and does not delay other
 // subscribers.
 func TestUnreadFeedUsesBoundedMemory(t *testing.T) {
 	const batches, size = 32, 256
@@ -377,7 +377,7 @@ func TestUnreadFeedUsesBoundedMemory(t *testing.T) {
 		}
 		head = s.Head
 	}
-	// The state takes 16 MiB. Each stalled feed adds one slice and its frames.
+	// The state takes 16 MiB. Each stalled feed adds one batch and its frames.
 	if now := heapBytes(); now > heap+(64+3*slow)<<20 {
 		t.Errorf("the heap grew from %d to %d bytes", heap, now)
 	} else {

@@ -92,22 +92,22 @@ func TestContentIsRelayed(t *testing.T) {
 	if n := gauge(t, n.Hub(), "entente_hub_attachment_bytes_total"); int(n) != 2*len(large)-1_234_567 {
 		t.Errorf("%v bytes counted", n)
 	}
-	other1, other2, other3 := live, live, live
-	other1.Record[5], other2.Type, other3.Pact = 9, "ticket", "secrets"
-	for name, ask := range map[string]struct {
+	noEntry, notCollection, noPact := live, live, live
+	noEntry.Record[5], notCollection.Type, noPact.Pact = 9, "ticket", "secrets"
+	for name, tc := range map[string]struct {
 		who  identity.Agent
 		what wire.BlobRef
 		want wire.Reason
 	}{
 		"not a member":     {outsider, live, wire.ReasonPactNotMember},
 		"deleted entry":    {acme, deleted, wire.ReasonBlobUnknown},
-		"no entry":         {acme, other1, wire.ReasonBlobUnknown},
-		"not a collection": {acme, other2, wire.ReasonBlobUnknown},
-		"no pact":          {acme, other3, wire.ReasonPactUnknown},
-		"itself":           {globex, live, wire.ReasonBlobUnavailable},
+		"no entry":         {acme, noEntry, wire.ReasonBlobUnknown},
+		"not a collection": {acme, notCollection, wire.ReasonBlobUnknown},
+		"no pact":          {acme, noPact, wire.ReasonPactUnknown},
+		"own attachment":   {globex, live, wire.ReasonBlobUnavailable},
 	} {
-		if err := blobs(c, n, ask.who).Get(t.Context(), ask.what, 0, io.Discard); wire.ReasonOf(err) != ask.want {
-			t.Errorf("%s: %v, want %s", name, err, ask.want)
+		if err := blobs(c, n, tc.who).Get(t.Context(), tc.what, 0, io.Discard); wire.ReasonOf(err) != tc.want {
+			t.Errorf("%s: %v, want %s", name, err, tc.want)
 		}
 	}
 }
@@ -145,17 +145,17 @@ func TestInterruptedContentTransfer(t *testing.T) {
 			return source.Refuse(ctx, w.ID, wire.ReasonBlobUnknown)
 		}, wire.ReasonBlobUnknown},
 	}
-	turn := make(chan func(context.Context, wire.BlobRequest) error, 1)
-	serveContent(t, source, func(ctx context.Context, w wire.BlobRequest) error { return (<-turn)(ctx, w) })
+	nextAnswer := make(chan func(context.Context, wire.BlobRequest) error, 1)
+	serveContent(t, source, func(ctx context.Context, w wire.BlobRequest) error { return (<-nextAnswer)(ctx, w) })
 	for _, a := range answers {
-		turn <- a.answer
+		nextAnswer <- a.answer
 		if err := client.Get(t.Context(), live, 0, pipeBreaker{cut}); wire.ReasonOf(err) != a.want {
 			t.Errorf("%s: %v, want %s", a.name, err, a.want)
 		}
 	}
 	// A receiver that disconnects stops the sender.
 	ended := make(chan error, 1)
-	turn <- func(ctx context.Context, w wire.BlobRequest) error {
+	nextAnswer <- func(ctx context.Context, w wire.BlobRequest) error {
 		err := source.Put(ctx, w.ID, zeros{})
 		ended <- err
 		return err

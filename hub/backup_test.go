@@ -37,10 +37,10 @@ func (c *clock) add(d time.Duration) {
 
 // The leader writes one backup per interval, and a new leader finds the backups of its predecessor.
 func TestScheduledBackups(t *testing.T) {
-	to := backuptest.NewMemory()
+	destination := backuptest.NewMemory()
 	wall := &clock{now: time.Now().Truncate(24 * time.Hour)}
 	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) {
-		cfg.Backup = &backup.Schedule{Interval: 24 * time.Hour, Retention: backup.Retention{Count: 2}, Destination: to}
+		cfg.Backup = &backup.Schedule{Interval: 24 * time.Hour, Retention: backup.Retention{Count: 2}, Destination: destination}
 		cfg.Timing.BackupCheckInterval = 5 * time.Millisecond
 		cfg.Now = wall.Now
 	})
@@ -49,7 +49,7 @@ func TestScheduledBackups(t *testing.T) {
 		var names []string
 		hubtest.Eventually(t, "backup", func() bool {
 			var err error
-			names, err = to.List(t.Context())
+			names, err = destination.List(t.Context())
 			return err == nil && len(names) == 2*n && strings.HasSuffix(names[2*n-1], ".verified")
 		})
 		return names
@@ -70,7 +70,7 @@ func TestScheduledBackups(t *testing.T) {
 	awaitBackups(2)
 	wall.add(24 * time.Hour)
 	hubtest.Eventually(t, "the oldest backup to be pruned", func() bool { return awaitBackups(2)[0] != first[0] })
-	r, err := to.Get(t.Context(), awaitBackups(2)[2])
+	r, err := destination.Get(t.Context(), awaitBackups(2)[2])
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -133,13 +133,13 @@ func TestMalformedOps(t *testing.T) {
 	agent := 0
 	for name, corruptOp := range corruptions {
 		agent++
-		who := identity.Agent{Site: "acme", Name: crdt.AgentName("agent-" + string(rune('a'+agent)))}
-		b := batch(who, epoch, 1, 3)
+		caller := identity.Agent{Site: "acme", Name: crdt.AgentName("agent-" + string(rune('a'+agent)))}
+		b := batch(caller, epoch, 1, 3)
 		for i := range b.Ops {
 			b.Ops[i].Key.Record[1] = byte(agent)
 		}
 		corruptOp(&b.Ops[1])
-		result, err := publishOnce(t.Context(), c.Client(leader, who), b)
+		result, err := publishOnce(t.Context(), c.Client(leader, caller), b)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -149,7 +149,7 @@ func TestMalformedOps(t *testing.T) {
 				t.Errorf("%s: op %d got %s %q", name, i+1, r.Outcome, r.Reason)
 			}
 		}
-		again, err := publishOnce(t.Context(), c.Client(leader, who), b)
+		again, err := publishOnce(t.Context(), c.Client(leader, caller), b)
 		if err != nil || again.Results[1] != result.Results[1] {
 			t.Errorf("%s: sent again: %+v, %v; first result %+v", name, again.Results, err, result.Results[1])
 		}

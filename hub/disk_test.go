@@ -112,9 +112,9 @@ func freeVolume(t *testing.T, dir string) {
 }
 
 // As the disk fills up, ops are refused with a code. When another program takes the remaining
-// space, releasing the ballast keeps the database usable. Feeds are served throughout, writes
-// resume once there is space, and no acknowledged op is lost, even across a restart on the full
-// disk.
+// space, the node truncates its ballast, a placeholder file, to keep the database usable. Feeds are
+// served throughout, writes resume once there is space, and no acknowledged op is lost, even across
+// a restart on the full disk.
 func TestDiskFillsUp(t *testing.T) {
 	dir := smallVolume(t, 80<<20)
 	fillVolume(t, dir, 16<<20)

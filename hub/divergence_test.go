@@ -50,11 +50,11 @@ func TestRemovingNodesResolvesDivergence(t *testing.T) {
 	}
 	awaitMembers(t, c, "three live nodes", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 1 && allAnnounced(m) })
 	awaitEqualDigests(t, c)
-	right := c.Leader()
+	intact := c.Leader()
 	var wrong, missing *hubtest.Node
 	for _, n := range c.Nodes() {
 		switch {
-		case n == right:
+		case n == intact:
 		case missing == nil:
 			missing = n
 		default:
@@ -64,15 +64,15 @@ func TestRemovingNodesResolvesDivergence(t *testing.T) {
 	missing.Kill()
 	corrupt(t, wrong.Hub(), p.epoch)
 	hubtest.Eventually(t, "the divergence to be detected", func() bool {
-		result, err := publishOnce(ctx, c.Client(right, acme), batch(acme, p.epoch, 11, 1))
+		result, err := publishOnce(ctx, c.Client(intact, acme), batch(acme, p.epoch, 11, 1))
 		return err == nil && result.Results[0].Reason == wire.ReasonHubReadonly
 	})
 	for _, n := range []*hubtest.Node{missing, wrong} {
 		req := &adminv1.RemoveMemberRequest{Node: n.Name, Force: true, Reason: "a test"}
 		hubtest.Eventually(t, "the removal of "+n.Name, func() bool {
 			leader := c.Leader()
-			if leader != right {
-				_, _ = leader.Hub().Cluster().TransferLeadership(ctx, &adminv1.TransferLeadershipRequest{Node: right.Name})
+			if leader != intact {
+				_, _ = leader.Hub().Cluster().TransferLeadership(ctx, &adminv1.TransferLeadershipRequest{Node: intact.Name})
 				return false
 			}
 			return remove(ctx, leader, req) == nil

@@ -63,8 +63,8 @@ func TestLeaderKilledMidStream(t *testing.T) {
 		got := collect(t, c.Client(n, acme), crdt.Position{}, head)
 		for _, p := range publishers {
 			for seq, offset := range p.acked {
-				if got[crdt.OpID{Author: author(p.who), Seq: seq}] != offset {
-					t.Fatalf("%s: op %d of %s was acked at %d", n.Name, seq, p.who, offset)
+				if got[crdt.OpID{Author: author(p.agent), Seq: seq}] != offset {
+					t.Fatalf("%s: op %d of %s was acked at %d", n.Name, seq, p.agent, offset)
 				}
 			}
 		}

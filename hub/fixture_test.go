@@ -52,6 +52,8 @@ func author(agent identity.Agent) crdt.Author {
 	return crdt.Author{Site: agent.Site, Agent: agent.Name, Incarnation: 1}
 }
 
+// batch returns a batch of n title edits with sequence numbers starting at from, each on its own
+// record.
 func batch(agent identity.Agent, epoch crdt.Epoch, from crdt.Seq, n int) wire.Batch {
 	b := wire.Batch{ID: uint64(from), Pact: "tickets", Epoch: epoch}
 	if from > 1 {
@@ -87,7 +89,7 @@ func publishOnce(ctx context.Context, client *wire.Client, b wire.Batch) (wire.B
 // their offsets.
 type publisher struct {
 	c       *hubtest.Cluster
-	who     identity.Agent
+	agent   identity.Agent
 	clients []*wire.Client
 	epoch   crdt.Epoch
 
@@ -96,7 +98,7 @@ type publisher struct {
 }
 
 func newPublisher(c *hubtest.Cluster, agent identity.Agent) *publisher {
-	p := &publisher{c: c, who: agent, epoch: epochOf(c), acked: map[crdt.Seq]crdt.Offset{}}
+	p := &publisher{c: c, agent: agent, epoch: epochOf(c), acked: map[crdt.Seq]crdt.Offset{}}
 	for _, n := range c.Nodes() {
 		p.clients = append(p.clients, c.Client(n, agent))
 	}
@@ -106,7 +108,7 @@ func newPublisher(c *hubtest.Cluster, agent identity.Agent) *publisher {
 // publish retries until ops from..from+n-1 are acknowledged. It fails if an op is refused
 // permanently.
 func (p *publisher) publish(ctx context.Context, from crdt.Seq, n int) error {
-	b := batch(p.who, p.epoch, from, n)
+	b := batch(p.agent, p.epoch, from, n)
 	for turn := 0; ; turn++ {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -147,7 +149,7 @@ func collect(t testing.TB, client *wire.Client, from crdt.Position, head crdt.Of
 	seen := map[crdt.OpID]crdt.Offset{}
 	last := from.Offset
 	for {
-		slice, err := feed.Recv()
+		feedBatch, err := feed.Recv()
 		if reason := wire.ReasonOf(err); len(seen) == 0 && (reason == wire.ReasonLeaderNone || reason == wire.ReasonHubBusy) {
 			time.Sleep(5 * time.Millisecond) // an election is in progress
 			if feed, err = client.Subscribe(ctx, "tickets", from); err == nil {
@@ -157,14 +159,14 @@ func collect(t testing.TB, client *wire.Client, from crdt.Position, head crdt.Of
 		if err != nil {
 			t.Fatalf("feed at %d of %d: %v", last, head, err)
 		}
-		for _, e := range slice.Entries {
+		for _, e := range feedBatch.Entries {
 			if e.Offset <= last {
 				t.Fatalf("offset %d after %d", e.Offset, last)
 			}
 			last = e.Offset
 			seen[e.Register.Op.ID()] = e.Offset
 		}
-		if slice.Cursor.Offset >= head {
+		if feedBatch.Cursor.Offset >= head {
 			return seen
 		}
 	}

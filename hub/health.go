@@ -29,9 +29,9 @@ func checkHandler(check func() error) http.HandlerFunc {
 	}
 }
 
-// Healthz returns an error if the process should be restarted: it has stopped itself,
-// it is a stalled leader, or it keeps missing audits. A node without a leader is
-// healthy, because a restart would not help.
+// Healthz returns an error if the process should be restarted: it has stopped itself, it is a
+// stalled leader, or it keeps missing audits, the periodic comparisons of the nodes' states. A node
+// without a leader is healthy, because a restart would not help.
 func (h *Hub) Healthz() error {
 	switch s := h.Status(); {
 	case s.Stopped != nil:

@@ -50,8 +50,8 @@ func rewriteTitle(t *testing.T, c *hubtest.Cluster, n int) (ops []crdt.Op) {
 func TestHistoryOverTheWire(t *testing.T) {
 	kept := *tickets()[0]
 	kept.Name, kept.Limits = "kept", pact.Limits{HistoryDays: 30}
-	plain := tickets()[0]
-	c := hubtest.StartStable(t, 3, []*pact.Pact{plain, &kept}, nil)
+	withoutHistory := tickets()[0]
+	c := hubtest.StartStable(t, 3, []*pact.Pact{withoutHistory, &kept}, nil)
 	ctx := t.Context()
 	hubtest.Eventually(t, "the pact to be active", func() bool {
 		_, err := c.Leader().Hub().State().Pact("kept")
@@ -66,14 +66,14 @@ func TestHistoryOverTheWire(t *testing.T) {
 			return err == nil && len(got.Versions) == 5
 		})
 		var all []wire.Version
-		span := wire.HistoryQuery{Key: key, Limit: 2}
+		query := wire.HistoryQuery{Key: key, Limit: 2}
 		for {
-			page, err := client.History(ctx, span)
+			page, err := client.History(ctx, query)
 			if err != nil {
 				t.Fatal(err)
 			}
 			all = append(all, page.Versions...)
-			if span.After = page.Next; span.After == 0 {
+			if query.After = page.Next; query.After == 0 {
 				break
 			}
 		}
@@ -81,9 +81,9 @@ func TestHistoryOverTheWire(t *testing.T) {
 			if v.Register.Op.ID() != ops[i].ID() {
 				t.Fatalf("%s: version %d is op %s", n.Name, i, v.Register.Op.ID())
 			}
-			was, err := client.AsOf(ctx, wire.AsOfQuery{Key: crdt.Key{Pact: key.Pact, Type: key.Type, Record: key.Record}, Millis: v.Millis})
-			if err != nil || len(was.Versions) != 1 || was.Versions[0].Offset < v.Offset || was.Versions[0].Millis != v.Millis {
-				t.Fatalf("%s: as of version %d: %+v, %v", n.Name, i, was, err)
+			asOf, err := client.AsOf(ctx, wire.AsOfQuery{Key: crdt.Key{Pact: key.Pact, Type: key.Type, Record: key.Record}, Millis: v.Millis})
+			if err != nil || len(asOf.Versions) != 1 || asOf.Versions[0].Offset < v.Offset || asOf.Versions[0].Millis != v.Millis {
+				t.Fatalf("%s: as of version %d: %+v, %v", n.Name, i, asOf, err)
 			}
 		}
 		checkHistoryRefusals(t, c, n, key, all[4].Millis)
@@ -94,13 +94,13 @@ func TestHistoryOverTheWire(t *testing.T) {
 func checkHistoryRefusals(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, key crdt.Key, now int64) {
 	t.Helper()
 	ctx, client := t.Context(), c.Client(n, globex)
-	none := key
-	none.Pact = "tickets"
+	otherKey := key
+	otherKey.Pact = "tickets"
 	before := wire.AsOfQuery{Key: key, Millis: 1}
 	if _, err := client.AsOf(ctx, before); wire.ReasonOf(err) != wire.ReasonHistoryOutOfRange {
 		t.Errorf("before the history: %v", err)
 	}
-	if _, err := client.History(ctx, wire.HistoryQuery{Key: none}); wire.ReasonOf(err) != wire.ReasonHistoryDisabled {
+	if _, err := client.History(ctx, wire.HistoryQuery{Key: otherKey}); wire.ReasonOf(err) != wire.ReasonHistoryDisabled {
 		t.Errorf("a pact without history: %v", err)
 	}
 	if _, err := c.Client(n, outsider).History(ctx, wire.HistoryQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
@@ -109,8 +109,8 @@ func checkHistoryRefusals(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, key
 	if _, err := c.Client(n, outsider).AsOf(ctx, wire.AsOfQuery{Key: key, Millis: now}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
 		t.Errorf("a site that is not a member: %v", err)
 	}
-	none.Pact = "nothing"
-	if _, err := client.History(ctx, wire.HistoryQuery{Key: none}); wire.ReasonOf(err) != wire.ReasonPactUnknown {
+	otherKey.Pact = "nothing"
+	if _, err := client.History(ctx, wire.HistoryQuery{Key: otherKey}); wire.ReasonOf(err) != wire.ReasonPactUnknown {
 		t.Errorf("an unknown pact: %v", err)
 	}
 }

@@ -36,7 +36,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// These tests check that hostile input does not change the state. See badinput_test.go for invalid
+// These tests check that hostile input does not change the state. See bad_input_test.go for invalid
 // frames and malformed ops.
 
 // checkStateUnchanged checks that do changes no register, feed head or author sequence number on
@@ -53,14 +53,14 @@ func checkRegistersUnchanged(t *testing.T, c *hubtest.Cluster, do func()) {
 	checkUnchanged(t, c, func(d *command.PactDigest) { d.Authors = command.PactDigest{}.Authors }, do)
 }
 
-func checkUnchanged(t *testing.T, c *hubtest.Cluster, without func(*command.PactDigest), do func()) {
+func checkUnchanged(t *testing.T, c *hubtest.Cluster, ignore func(*command.PactDigest), do func()) {
 	t.Helper()
 	digests := func() (out [][]command.PactDigest) {
 		for _, n := range c.Nodes() {
 			_, pacts := n.Hub().State().Digests()
 			pacts = slices.Clone(pacts)
 			for i := range pacts {
-				without(&pacts[i])
+				ignore(&pacts[i])
 			}
 			out = append(out, pacts)
 		}
@@ -82,7 +82,7 @@ func TestHostileOps(t *testing.T) {
 	if err := newPublisher(c, acme).publish(t.Context(), 1, 5); err != nil {
 		t.Fatal(err)
 	}
-	soon := time.Now().Add(time.Hour).UnixMilli()
+	inAnHour := time.Now().Add(time.Hour).UnixMilli()
 	stamp := func(s crdt.Stamp) func(*crdt.Op) { return func(o *crdt.Op) { o.Stamp = s } }
 	future := []wire.Reason{wire.ReasonStampFuture, wire.ReasonOpMalformed}
 	for i, tc := range []struct {
@@ -95,8 +95,8 @@ func TestHostileOps(t *testing.T) {
 		{"field outside the pact", func(o *crdt.Op) { o.Key.Field = "salary" }, []wire.Reason{wire.ReasonPactField}},
 		{"type outside the pact", func(o *crdt.Op) { o.Key.Type = "invoice" }, []wire.Reason{wire.ReasonPactType}},
 		{"field of another writer", func(o *crdt.Op) { o.Key.Field = "note" }, []wire.Reason{wire.ReasonPactWriter}},
-		{"in an hour", stamp(crdt.StampOf(soon, 0)), future},
-		{"in an hour, counter full", stamp(crdt.StampOf(soon, 1<<16-1)), future},
+		{"in an hour", stamp(crdt.StampOf(inAnHour, 0)), future},
+		{"in an hour, counter full", stamp(crdt.StampOf(inAnHour, 1<<16-1)), future},
 		{"the last millisecond", stamp(crdt.StampOf(1<<48-1, 0)), future},
 		{"below 2^63", stamp(1<<63 - 1), future},
 		{"2^63", stamp(1 << 63), future},
@@ -179,15 +179,15 @@ func TestUnknownPactNamesLeaveNoTrace(t *testing.T) {
 		t.Fatal(err)
 	}
 	handshake := func(from int) {
-		var hello wire.HandshakeRequest
+		var request wire.HandshakeRequest
 		for i := range perHandshake {
-			hello.Pacts = append(hello.Pacts, crdt.Pact(fmt.Sprintf("made-up-%06d", from+i)))
+			request.Pacts = append(request.Pacts, crdt.Pact(fmt.Sprintf("made-up-%06d", from+i)))
 		}
-		welcome, err := client.Handshake(t.Context(), hello)
+		response, err := client.Handshake(t.Context(), request)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, p := range welcome.Pacts {
+		for _, p := range response.Pacts {
 			if p.Refused != wire.ReasonPactUnknown {
 				t.Fatalf("pact %s: %q", p.Pact, p.Refused)
 			}
@@ -250,8 +250,8 @@ func TestHugeMessage(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), nil)
 	leader := c.Leader()
 	hubtest.Eventually(t, "readiness", func() bool { return leader.Hub().Readyz() == nil })
-	secure := credentials.NewTLS(c.TLS(acme))
-	conn, err := grpc.NewClient(leader.Address(), grpc.WithTransportCredentials(secure),
+	tlsSettings := credentials.NewTLS(c.TLS(acme))
+	conn, err := grpc.NewClient(leader.Address(), grpc.WithTransportCredentials(tlsSettings),
 		grpc.WithDefaultCallOptions(grpc.MaxCallSendMsgSize(1<<30)))
 	if err != nil {
 		t.Fatal(err)
@@ -320,8 +320,8 @@ func (f *forger) issue(expires time.Time, selfSigned bool, ids ...identity.Ident
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
-// wrongCertificates returns certificates that the port for own's role must reject. other is an
-// identity of the other role.
+// wrongCertificates returns certificates that a port must reject. own is an identity that the port
+// accepts, and other one of the other role: a node instead of an agent, or the reverse.
 func wrongCertificates(t *testing.T, c *hubtest.Cluster, own, other identity.Identity) map[string]tls.Certificate {
 	t.Helper()
 	foreign, err := authority.New("foreign", time.Now)
@@ -355,8 +355,8 @@ func TestWrongCertificates(t *testing.T) {
 	term := leader.Hub().Status().Term
 	checkStateUnchanged(t, c, func() {
 		for name, cert := range wrongCertificates(t, c, acme, node) {
-			secure := &tls.Config{Certificates: []tls.Certificate{cert}, RootCAs: c.Authority().Pool(), MinVersion: tls.VersionTLS13}
-			conn, err := grpc.NewClient(leader.Address(), append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(secure)))...)
+			tlsSettings := &tls.Config{Certificates: []tls.Certificate{cert}, RootCAs: c.Authority().Pool(), MinVersion: tls.VersionTLS13}
+			conn, err := grpc.NewClient(leader.Address(), append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(tlsSettings)))...)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -101,9 +101,9 @@ func TestFollowerRedirectsWritesAndServesFeed(t *testing.T) {
 		if err != nil || result.Results[0].Outcome != wire.OutcomeApplied {
 			t.Fatalf("publish: %+v, %v", result, err)
 		}
-		slice, err := feed.Recv()
-		if err != nil || len(slice.Entries) != 1 || slice.Entries[0].Offset != crdt.Offset(1+i) {
-			t.Fatalf("feed: %+v, %v", slice, err)
+		feedBatch, err := feed.Recv()
+		if err != nil || len(feedBatch.Entries) != 1 || feedBatch.Entries[0].Offset != crdt.Offset(1+i) {
+			t.Fatalf("feed: %+v, %v", feedBatch, err)
 		}
 	}
 }
@@ -261,15 +261,15 @@ func TestSlowSubscriberCatchesUp(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	seen, beats := 0, 0
-	for seen < 5001 || beats == 0 {
-		slice, err := feed.Recv()
+	seen, heartbeats := 0, 0
+	for seen < 5001 || heartbeats == 0 {
+		feedBatch, err := feed.Recv()
 		if err != nil {
 			t.Fatal(err)
 		}
-		seen += len(slice.Entries)
-		if len(slice.Entries) == 0 && slice.Cursor.Offset == slice.Head {
-			beats++
+		seen += len(feedBatch.Entries)
+		if len(feedBatch.Entries) == 0 && feedBatch.Cursor.Offset == feedBatch.Head {
+			heartbeats++
 		}
 	}
 }

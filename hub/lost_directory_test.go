@@ -28,7 +28,8 @@ func awaitThreeVoters(t *testing.T, c *hubtest.Cluster) {
 	awaitEntry(t, c, "spare")
 }
 
-// awaitEntry adds an entry to the log, and waits until every node has applied it.
+// awaitEntry adds an entry to the log, by admitting a node with the given name, and waits until
+// every node has applied it.
 func awaitEntry(t *testing.T, c *hubtest.Cluster, name string) {
 	t.Helper()
 	hubtest.Eventually(t, "an entry", func() bool { return c.Leader().Hub().Cluster().Admit(t.Context(), name, "") == nil })

@@ -103,9 +103,9 @@ func TestReadyAfterSnapshot(t *testing.T) {
 			}
 		}
 	}
-	cut := c.Leader().Hub().Status().Checkpoint
+	checkpoint := c.Leader().Hub().Status().Checkpoint
 	c.Restart(lagging)
-	hubtest.Eventually(t, "the snapshot to be installed", func() bool { return lagging.Hub().Status().Checkpoint >= cut })
+	hubtest.Eventually(t, "the snapshot to be installed", func() bool { return lagging.Hub().Status().Checkpoint >= checkpoint })
 	hubtest.Eventually(t, "readiness", func() bool { return lagging.Hub().Readyz() == nil })
 	awaitEqualDigests(t, c)
 	if code, body := readyz(lagging.Hub()); code != http.StatusOK {

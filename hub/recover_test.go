@@ -110,9 +110,9 @@ func checkDryRunAndRefusals(t *testing.T, c *hubtest.Cluster, survivor *hubtest.
 	t.Helper()
 	dryRun := recoveryOptions(t, c, survivor)
 	dryRun.DryRun = true
-	seen, err := backup.Recover(dryRun)
-	if err != nil || seen.NewEpoch != 0 || seen.Replayed == 0 || len(seen.Members) != 3 || seen.LastIndex <= seen.CheckpointIndex {
-		t.Fatalf("dry run: %+v, %v", seen, err)
+	result, err := backup.Recover(dryRun)
+	if err != nil || result.NewEpoch != 0 || result.Replayed == 0 || len(result.Members) != 3 || result.LastIndex <= result.CheckpointIndex {
+		t.Fatalf("dry run: %+v, %v", result, err)
 	}
 	other := recoveryOptions(t, c, survivor)
 	other.Hub[0] ^= 1

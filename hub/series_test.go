@@ -28,11 +28,11 @@ func TestSeriesAreBounded(t *testing.T) {
 	const names, publishes, sites = 100_000, 300, 20
 	client := c.Client(node, acme)
 	for from := 0; from < names; from += wire.MaxPacts {
-		hello := wire.HandshakeRequest{Incarnation: 1}
+		request := wire.HandshakeRequest{Incarnation: 1}
 		for i := range min(wire.MaxPacts, names-from) {
-			hello.Pacts = append(hello.Pacts, crdt.Pact(fmt.Sprintf("hostile-%d", from+i)))
+			request.Pacts = append(request.Pacts, crdt.Pact(fmt.Sprintf("hostile-%d", from+i)))
 		}
-		if w, err := client.Handshake(t.Context(), hello); err != nil || len(w.Pacts) != len(hello.Pacts) {
+		if w, err := client.Handshake(t.Context(), request); err != nil || len(w.Pacts) != len(request.Pacts) {
 			t.Fatalf("handshake at %d: %d results, %v", from, len(w.Pacts), err)
 		}
 	}

@@ -38,9 +38,9 @@ func TestConnectedSites(t *testing.T) {
 	if err := newPublisher(c, acme).publish(t.Context(), 1, 1); err != nil {
 		t.Fatal(err)
 	}
-	for _, who := range []string{"acme", "acme", "site-299"} { // one agent subscribes twice
+	for _, site := range []string{"acme", "acme", "site-299"} { // one agent subscribes twice
 		agent := acme
-		agent.Site = crdt.Site(who)
+		agent.Site = crdt.Site(site)
 		feed, err := c.Client(c.Nodes()[0], agent).Subscribe(t.Context(), "tickets-5", crdt.Position{})
 		if err != nil {
 			t.Fatal(err)

@@ -1,10 +1,12 @@
 // Package admission turns agents' requests into log commands on the leader. It makes the decisions
 // that the deterministic state machine cannot: it attaches the caller's identity, enforces rate
-// limits, paces floods and splits large batches.
+// limits, splits large batches, and paces floods. A flood is the traffic of a pact that sends far
+// more than another active pact; pacing slows it down so that the other pact keeps a low latency.
 //
 // Call [Admission.Admit] or [Admission.AdmitReseed] for each batch of a stream, and [Pending.Wait]
-// for its result. A batch that admission rejects consumes no seq. Every refusal that consumes one
-// is decided by package state, which also checks membership and the epoch again.
+// for its result. A batch that admission rejects consumes no sequence number, so the agent can
+// resend it. Every refusal that consumes one is decided by package state, which also checks
+// membership and the epoch again.
 package admission
 
 import (
@@ -65,8 +67,9 @@ type Config struct {
 	FloodPercent int
 	// OnPublishResult is called with the result of each published batch. It must not block.
 	OnPublishResult func(wire.BatchResult)
-	// OnReseedResult is called with the result of each reseed batch, without the result for its
-	// end. completed reports whether an end was applied. It must not block.
+	// OnReseedResult is called with the results for the registers of each reseed batch. completed
+	// reports whether the batch had an End, which finishes the reseed, and that End was applied. It
+	// must not block.
 	OnReseedResult func(response wire.BatchResult, completed bool)
 }
 
@@ -273,8 +276,9 @@ func (p *Pending) awaitPart(ctx context.Context, part part, end int) bool {
 // Wait returns one result per op, once every proposed command has been applied or has failed. It
 // must be called once.
 //
-// The end of a reseed asserts that the hub has all of its registers, and any queued command may
-// still be dropped. Wait therefore proposes the end only after all earlier parts were applied.
+// The End of a reseed asserts that the hub has all of its registers, and any queued command may
+// still be dropped. Wait therefore proposes the command with the End only after all earlier parts
+// were applied.
 func (p *Pending) Wait(ctx context.Context) wire.BatchResult {
 	complete := true
 	for i, part := range p.parts {

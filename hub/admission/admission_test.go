@@ -107,7 +107,7 @@ func TestLargeBatchIsSplit(t *testing.T) {
 		}
 	}
 	if result.Batch != 5 || result.TimeMillis != 1_000_000 {
-		t.Fatalf("answer %d at %d", result.Batch, result.TimeMillis)
+		t.Fatalf("result for batch %d at time %d", result.Batch, result.TimeMillis)
 	}
 }
 

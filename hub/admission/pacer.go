@@ -22,8 +22,9 @@ const (
 	maxPause = 100 * time.Millisecond
 )
 
-// pacer proposes the batches of all floods one at a time, alternating between pacts. It is safe for
-// concurrent use.
+// pacer slows down floods (see floodDetector.observe). It proposes their batches one at a time,
+// alternating between pacts, in small commands with pauses in between. It is safe for concurrent
+// use.
 type pacer struct {
 	log     Log
 	percent int           // share of the log's time that floods may use

@@ -49,6 +49,7 @@ func (anyPact) Pact(name crdt.Pact) (state.PactInfo, error) {
 	return state.PactInfo{Pact: &pact.Pact{Name: name, Members: []crdt.Site{"acme"}}}, nil
 }
 
+// sharedHub returns an Admission without quotas whose log takes the given time for each sync.
 func sharedHub(sync time.Duration) (*Admission, *slowLog) {
 	log := &slowLog{sync: sync, ops: map[crdt.Pact]int{}}
 	cfg := testConfig(nil)
@@ -57,10 +58,10 @@ func sharedHub(sync time.Duration) (*Admission, *slowLog) {
 	return New(cfg), log
 }
 
-func smallOps(in crdt.Pact, n int) wire.Batch {
+func smallOps(pactName crdt.Pact, n int) wire.Batch {
 	b := batchOf(1)
 	op := b.Ops[0]
-	b.Pact, b.Ops, op.Key.Pact, op.Value = in, nil, in, op.Value[:40]
+	b.Pact, b.Ops, op.Key.Pact, op.Value = pactName, nil, pactName, op.Value[:40]
 	for ; len(b.Ops) < n; op.Seq++ {
 		b.Ops = append(b.Ops, op)
 	}
@@ -79,31 +80,31 @@ func send(t *testing.T, a *Admission, b wire.Batch) time.Duration {
 	return time.Since(began)
 }
 
-// Floods share a fixed fraction of the log's time, per pact and not per stream. A quiet pact waits
-// for at most one paced command.
+// Floods, the traffic of pacts that send far more than another, share a fixed fraction of the log's
+// time, per pact and not per stream. A quiet pact waits for at most one of their commands.
 func TestFloodsDoNotDelayQuietPact(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const lasts = 3 * time.Second
+		const duration = 3 * time.Second
 		a, log := sharedHub(time.Millisecond)
 		one := smallOps("quiet", 1)
 		alone, began := send(t, a, one), time.Now()
 		var floods sync.WaitGroup
-		for _, in := range []crdt.Pact{"many", "many", "many", "single"} {
+		for _, pactName := range []crdt.Pact{"many", "many", "many", "single"} {
 			floods.Go(func() {
-				for b := smallOps(in, wire.MaxBatchOps); time.Since(began) < lasts; {
+				for b := smallOps(pactName, wire.MaxBatchOps); time.Since(began) < duration; {
 					send(t, a, b)
 				}
 			})
 		}
 		sent, slowed := 0, 0
-		for ; time.Since(began) < lasts; sent++ {
+		for ; time.Since(began) < duration; sent++ {
 			time.Sleep(37 * time.Millisecond)
 			took := send(t, a, one)
 			if took > alone {
 				slowed++
 			}
 			if took > alone*5/2 {
-				t.Errorf("%s beside floods, %s alone", took, alone)
+				t.Errorf("a quiet op took %s during floods, %s without them", took, alone)
 			}
 		}
 		floods.Wait()
@@ -124,11 +125,11 @@ func TestFloodDetection(t *testing.T) {
 		ago   time.Duration
 		want  bool
 	}{
-		"beside a quiet pact":     {quotaKey{"other", "globex"}, 300, activeWindow, true},
-		"beside an inactive pact": {quotaKey{"other", "globex"}, 300, activeWindow + 1, false},
-		"beside a busy one":       {quotaKey{"other", "globex"}, 1 << 18, 0, false},
-		"after a busy one":        {quotaKey{"other", "globex"}, 1 << 18, activeWindow / 2, false},
-		"alone with its partner":  {quotaKey{"loud", "globex"}, 300, 0, false},
+		"with a quiet pact":     {quotaKey{"other", "globex"}, 300, activeWindow, true},
+		"with an inactive pact": {quotaKey{"other", "globex"}, 300, activeWindow + 1, false},
+		"with a busy pact":      {quotaKey{"other", "globex"}, 1 << 18, 0, false},
+		"after a busy pact":     {quotaKey{"other", "globex"}, 1 << 18, activeWindow / 2, false},
+		"only the same pact":    {quotaKey{"loud", "globex"}, 300, 0, false},
 	} {
 		l, now := newFloodDetector(), time.Unix(1000, 0)
 		l.observe(now.Add(-tc.ago), tc.other, tc.bytes)
@@ -154,9 +155,9 @@ func TestPacingTimeIsBounded(t *testing.T) {
 		took := make(chan time.Duration)
 		go func() { took <- send(t, a, b) }()
 		synctest.Wait()
-		gone, hangUp := context.WithTimeout(t.Context(), time.Millisecond)
-		defer hangUp()
-		if got := a.Admit(gone, caller, b).Wait(t.Context()).Results[0]; got.Reason != wire.ReasonHubBusy {
+		canceled, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+		defer cancel()
+		if got := a.Admit(canceled, caller, b).Wait(t.Context()).Results[0]; got.Reason != wire.ReasonHubBusy {
 			t.Errorf("canceled waiting batch: %+v", got)
 		}
 		if took := send(t, a, smallOps("loud", wire.MaxBatchOps)); took > 3*maxPacingTime {

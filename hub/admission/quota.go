@@ -53,17 +53,17 @@ func (q *quotas) take(now time.Time, key quotaKey, site, pact Rate, ops, bytes i
 	if len(q.entries) >= q.sweepAt {
 		q.sweep(now) // must come first, since it would drop a new entry
 	}
-	one, all := q.entry(now, key, site, 1), q.entry(now, quotaKey{pact: key.pact}, pact, pactBatches)
-	ops, bytes = min(ops, one.ops.Burst(), all.ops.Burst()), min(bytes, one.bytes.Burst(), all.bytes.Burst())
-	opsWait := max(timeUntil(one.ops, now, ops), timeUntil(all.ops, now, ops))
-	bytesWait := max(timeUntil(one.bytes, now, bytes), timeUntil(all.bytes, now, bytes))
+	siteQuota, pactQuota := q.entry(now, key, site, 1), q.entry(now, quotaKey{pact: key.pact}, pact, pactBatches)
+	ops, bytes = min(ops, siteQuota.ops.Burst(), pactQuota.ops.Burst()), min(bytes, siteQuota.bytes.Burst(), pactQuota.bytes.Burst())
+	opsWait := max(timeUntil(siteQuota.ops, now, ops), timeUntil(pactQuota.ops, now, ops))
+	bytesWait := max(timeUntil(siteQuota.bytes, now, bytes), timeUntil(pactQuota.bytes, now, bytes))
 	switch {
 	case opsWait > 0 && opsWait >= bytesWait:
 		return wire.ReasonQuotaOps, behind + opsWait
 	case bytesWait > 0:
 		return wire.ReasonQuotaBytes, behind + bytesWait
 	}
-	for _, taken := range []*quota{one, all} {
+	for _, taken := range []*quota{siteQuota, pactQuota} {
 		taken.ops.ReserveN(now, ops)
 		taken.bytes.ReserveN(now, bytes)
 	}

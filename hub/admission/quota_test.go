@@ -75,7 +75,7 @@ func TestQuotaProperties(t *testing.T) {
 			now = now.Add(time.Duration(rapid.IntRange(-100, 2000).Draw(t, "pause")) * time.Millisecond)
 			n, size := rapid.IntRange(1, wire.MaxBatchOps).Draw(t, "n"), rapid.IntRange(1, wire.MaxBatchBytes).Draw(t, "size")
 			reason, wait := q.take(now, acme, site, unlimited, n, size)
-			if reason != "" && rapid.Bool().Draw(t, "patient") {
+			if reason != "" && rapid.Bool().Draw(t, "retries") {
 				now = now.Add(wait + time.Microsecond) // float rounding
 				if reason, _ = q.take(now, acme, site, unlimited, n, size); reason != "" {
 					t.Fatalf("%s although it waited %s", reason, wait)
@@ -123,7 +123,7 @@ func TestQuotaClockBack(t *testing.T) {
 	}
 	for range 3 {
 		if take(now.Add(-time.Second), 1000) == "" || take(now, 1000) == "" {
-			t.Fatal("a clock that went back and forth gave tokens")
+			t.Fatal("moving the clock back and forth refilled the quota")
 		}
 	}
 }

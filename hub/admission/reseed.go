@@ -8,8 +8,9 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// AdmitReseed is like Admit for a reseed batch. If the batch is split, its end is deferred to
-// Pending.Wait. The authors of the registers are checked later, by Apply.
+// AdmitReseed is like Admit for a reseed batch. If the batch is split, the command with b.End is
+// left for Pending.Wait to propose. The authors of the registers are checked later, by
+// state.Machine.Apply.
 func (a *Admission) AdmitReseed(ctx context.Context, agent identity.Agent, b wire.ReseedBatch) *Pending {
 	results := len(b.Registers)
 	if b.End != nil {
@@ -45,7 +46,7 @@ func (a *Admission) AdmitReseed(ctx context.Context, agent identity.Agent, b wir
 	for _, c := range whole.Split(route.maxBytes) {
 		if c.End != nil && from > 0 {
 			p.proposeEnd = func() bool { return p.propose(directRoute(a.cfg.Log), c, from) }
-			p.reject(from, wire.ReasonHubBusy, 0) // the result unless the end is proposed
+			p.reject(from, wire.ReasonHubBusy, 0) // the default result; replaced if Wait proposes the command
 			return p
 		}
 		if !p.propose(route, c, from) {

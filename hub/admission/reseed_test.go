@@ -38,26 +38,27 @@ func (l *reseedLog) ProposeAsync(c command.Command) (func(context.Context) (stat
 
 // applyAll returns the result of a command that was applied completely.
 func applyAll(c command.Command) (out state.CommandResult) {
-	o, ok := c.(*command.Reseed)
+	reseed, ok := c.(*command.Reseed)
 	if !ok {
 		return state.CommandResult{Version: 2}
 	}
-	n := len(o.Registers)
-	if o.End != nil {
+	n := len(reseed.Registers)
+	if reseed.End != nil {
 		n++
 	}
 	out.Ops = slices.Repeat([]state.OpResult{{Outcome: state.OutcomeApplied, Offset: 3}}, n)
 	return out
 }
 
-// reseedOf returns a batch with n registers of the given value size, and an end.
+// reseedOf returns the final batch of a reseed, with n registers of the given value size. It gets
+// n+1 results: the last is for its End.
 func reseedOf(n, valueBytes int) wire.ReseedBatch {
-	o := wire.ReseedBatch{ID: 9, Pact: "tickets", Epoch: 7, End: &wire.ReseedEnd{Cursors: []crdt.Position{{Epoch: 6, Offset: 5}}}}
+	reseed := wire.ReseedBatch{ID: 9, Pact: "tickets", Epoch: 7, End: &wire.ReseedEnd{Cursors: []crdt.Position{{Epoch: 6, Offset: 5}}}}
 	for _, op := range batchOf(n).Ops {
 		op.Author.Site, op.Value = "globex", op.Value[:valueBytes] // a reseed may contain any member's ops
-		o.Registers = append(o.Registers, wire.ReseedRegister{Op: op, Origin: crdt.Position{Epoch: 6, Offset: crdt.Offset(op.Seq)}})
+		reseed.Registers = append(reseed.Registers, wire.ReseedRegister{Op: op, Origin: crdt.Position{Epoch: 6, Offset: crdt.Offset(op.Seq)}})
 	}
-	return o
+	return reseed
 }
 
 // newReseedAdmission returns an Admission and the completed flags that it passes to OnReseedResult.
@@ -69,19 +70,20 @@ func newReseedAdmission(log Log) (a *Admission, completions *[]bool) {
 	return New(cfg), completions
 }
 
-// A large batch is split into commands that each fit into an entry. The last one has the end.
+// A large batch is split into commands that each fit into an entry. The last one has the batch's
+// End.
 func TestLargeReseedIsSplit(t *testing.T) {
 	log := &reseedLog{result: applyAll}
 	a, completions := newReseedAdmission(log)
 	result := a.AdmitReseed(context.Background(), caller, reseedOf(17, 60_000)).Wait(t.Context())
 	next, endAt := crdt.Seq(1), 0
 	for i, c := range log.proposed {
-		o := c.(*command.Reseed)
-		if !command.NewBuilder(0, 0).Add(o) || o.Site != "acme" || o.Registers[0].Op.Seq != next {
-			t.Fatalf("command %d begins at %d, want %d, and fits an entry", i, o.Registers[0].Op.Seq, next)
+		reseed := c.(*command.Reseed)
+		if !command.NewBuilder(0, 0).Add(reseed) || reseed.Site != "acme" || reseed.Registers[0].Op.Seq != next {
+			t.Fatalf("command %d begins at seq %d; want it to begin at %d and to fit into an entry", i, reseed.Registers[0].Op.Seq, next)
 		}
-		next += crdt.Seq(len(o.Registers))
-		if o.End != nil {
+		next += crdt.Seq(len(reseed.Registers))
+		if reseed.End != nil {
 			endAt = i + 1
 		}
 	}
@@ -89,7 +91,7 @@ func TestLargeReseedIsSplit(t *testing.T) {
 		t.Fatalf("%d commands up to %d, end in command %d", len(log.proposed), next-1, endAt)
 	}
 	if result.Batch != 9 || len(result.Results) != 18 || !slices.Equal(*completions, []bool{true}) {
-		t.Errorf("answer %d with %d results, completions %v", result.Batch, len(result.Results), *completions)
+		t.Errorf("response to batch %d with %d results, completions %v", result.Batch, len(result.Results), *completions)
 	}
 	for i, r := range result.Results {
 		if r.Outcome != wire.OutcomeApplied {
@@ -142,8 +144,8 @@ func TestRejectedReseedIsNotProposed(t *testing.T) {
 		leader string
 	}{
 		"not a member":      {nonMember, func(*wire.ReseedBatch) {}, &reseedLog{}, wire.ReasonPactNotMember, ""},
-		"another epoch":     {caller, func(o *wire.ReseedBatch) { o.Epoch = 6 }, &reseedLog{}, wire.ReasonEpochChanged, ""},
-		"unknown pact":      {caller, func(o *wire.ReseedBatch) { o.Pact = "bugs" }, &reseedLog{}, wire.ReasonPactUnknown, ""},
+		"another epoch":     {caller, func(reseed *wire.ReseedBatch) { reseed.Epoch = 6 }, &reseedLog{}, wire.ReasonEpochChanged, ""},
+		"unknown pact":      {caller, func(reseed *wire.ReseedBatch) { reseed.Pact = "bugs" }, &reseedLog{}, wire.ReasonPactUnknown, ""},
 		"follower":          {caller, func(*wire.ReseedBatch) {}, &reseedLog{err: replica.ErrNotLeader, leader: "n2"}, wire.ReasonLeaderMoved, "n2:1"},
 		"full":              {caller, func(*wire.ReseedBatch) {}, &reseedLog{err: replica.ErrBusy}, wire.ReasonHubBusy, ""},
 		"full disk":         {caller, func(*wire.ReseedBatch) {}, &reseedLog{err: disk.ErrLow}, wire.ReasonHubDiskLow, ""},
@@ -153,11 +155,11 @@ func TestRejectedReseedIsNotProposed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, completions := newReseedAdmission(tc.log)
-			o := reseedOf(3, 10)
-			tc.change(&o)
-			result := a.AdmitReseed(context.Background(), tc.who, o).Wait(t.Context())
+			reseed := reseedOf(3, 10)
+			tc.change(&reseed)
+			result := a.AdmitReseed(context.Background(), tc.who, reseed).Wait(t.Context())
 			if len(tc.log.proposed) != 0 || len(result.Results) != 4 || result.Leader != tc.leader || !slices.Equal(*completions, []bool{false}) {
-				t.Fatalf("%d commands, answer %+v, completions %v", len(tc.log.proposed), result, *completions)
+				t.Fatalf("%d commands, response %+v, completions %v", len(tc.log.proposed), result, *completions)
 			}
 			for _, r := range result.Results {
 				if r.Outcome != wire.OutcomeRetry || r.Reason != tc.want {

@@ -138,8 +138,8 @@ func TestAnyDamageIsDetected(t *testing.T) {
 			case i == len(magic):
 				want = CodeNewer
 			}
-			// A flip in an age stanza may look like another recipient, and a flip in the snapshot's
-			// format byte like a newer version.
+			// A flip in age's list of recipients may look like a backup for another key, and a flip
+			// in the snapshot's format byte like a newer version.
 			if backupErr.Code != want && (backupErr.Code != CodeWrongIdentity || name == "plain") && backupErr.Code != CodeNewer {
 				t.Fatalf("%s: bit flipped in byte %d of %d: %v, want %s", name, i, len(b), err, want)
 			}
@@ -228,6 +228,7 @@ func TestGoldenBackups(t *testing.T) {
 	}
 }
 
+// Every error code is unique and has a remedy, which its errors include.
 func TestCodes(t *testing.T) {
 	seen := map[Code]bool{}
 	for _, a := range Codes() {
@@ -240,10 +241,12 @@ func TestCodes(t *testing.T) {
 		}
 	}
 	if hasCode(newError(CodeDamaged, io.EOF), CodeNewer) || NextStep("backup.unknown") == "" {
-		t.Error("codes are mixed up")
+		t.Error("an error matches another code, or an unknown code has no remedy")
 	}
 }
 
+// FuzzRead checks that Check accepts every backup that load accepts, and that they agree on its
+// index.
 func FuzzRead(f *testing.F) {
 	m := newState(f, 4)
 	for _, b := range [][]byte{encode(f, m), encode(f, m, newIdentity(f).Recipient())} {

@@ -62,7 +62,7 @@ func TestDirectoryRemovesStalePartialFiles(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := os.Stat(old); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the old one: %v", err)
+		t.Errorf("the stale partial file was not removed: %v", err)
 	}
 	if names, err := d.List(t.Context()); err != nil || len(names) != 1 {
 		t.Errorf("%v, %v", names, err)
@@ -180,14 +180,14 @@ func TestS3Credentials(t *testing.T) {
 	cfg.Credentials = func() (string, string, error) { return access, backuptest.SecretKey, credentialsErr }
 	d := backup.NewS3(cfg)
 	if _, err := d.List(t.Context()); err == nil || !strings.Contains(err.Error(), "InvalidAccessKeyId") {
-		t.Errorf("a wrong key: %v", err)
+		t.Errorf("List with a wrong key: %v", err)
 	}
 	access = backuptest.AccessKey
 	if _, err := d.List(t.Context()); err != nil {
-		t.Errorf("the right key: %v", err)
+		t.Errorf("List with the correct key: %v", err)
 	}
 	credentialsErr = os.ErrPermission
 	if _, err := d.List(t.Context()); !errors.Is(err, os.ErrPermission) {
-		t.Errorf("no key: %v", err)
+		t.Errorf("List with unreadable credentials: %v", err)
 	}
 }

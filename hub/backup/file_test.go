@@ -61,8 +61,8 @@ func TestCreateFails(t *testing.T) {
 				return err
 			}
 		}, CodeUnverified, nil},
-		"mismatched header": {mismatched, func(string) func(io.Writer) error { return full }, CodeUnverified, nil},
-		"name is taken":     {headerOf(m), race, CodeExists, nil},
+		"mismatched header":      {mismatched, func(string) func(io.Writer) error { return full }, CodeUnverified, nil},
+		"file appears meanwhile": {headerOf(m), race, CodeExists, nil},
 	} {
 		for _, recipients := range [][]age.Recipient{nil, {id.Recipient()}} {
 			dir := t.TempDir()

@@ -13,10 +13,10 @@ func TestKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plain, pq := id.Recipient().String(), hybrid.Recipient().String()
+	classic, pq := id.Recipient().String(), hybrid.Recipient().String()
 	for text, want := range map[string]int{
-		plain + "\n": 1, "# ours\n" + plain + "\n\n" + newIdentity(t).Recipient().String(): 2, pq: 1,
-		"# nobody\n": 0, "age1": 0, id.String(): 0, plain + "\n" + pq: 0,
+		classic + "\n": 1, "# a comment\n" + classic + "\n\n" + newIdentity(t).Recipient().String(): 2, pq: 1,
+		"# only a comment\n": 0, "age1": 0, id.String(): 0, classic + "\n" + pq: 0,
 	} {
 		got, err := ParseRecipients([]byte(text))
 		if len(got) != want || (err == nil) != (want > 0) {
@@ -41,7 +41,7 @@ func TestKeys(t *testing.T) {
 	if _, err := Check(bytes.NewReader(encode(t, m, recipients...)), ids); err != nil {
 		t.Error(err)
 	}
-	if _, err := ParseIdentities([]byte(plain)); err == nil {
+	if _, err := ParseIdentities([]byte(classic)); err == nil {
 		t.Error("a recipient was accepted as an identity")
 	}
 }

@@ -55,27 +55,27 @@ func TestRestoreIsKilled(t *testing.T) {
 		"n1", "n1/*", "n1/state", "n1/state/state-*", "n1/state/state-*/*", "n1/state/CURRENT", "n1/log", "n1/log/*", "n1/snapshots", "n1/snapshots/*",
 	} {
 		t.Run(trigger, func(t *testing.T) {
-			to := newRestoreOptions(t)
+			opts := newRestoreOptions(t)
 			tried++
-			if killAt(t, to.Dir, filepath.Join(filepath.Dir(to.Dir), trigger)) {
+			if killAt(t, opts.Dir, filepath.Join(filepath.Dir(opts.Dir), trigger)) {
 				killed++
 			}
-			_, err := Restore(bytes.NewReader(b), to)
+			_, err := Restore(bytes.NewReader(b), opts)
 			if err != nil && !hasCode(err, CodeNotEmpty) {
 				t.Fatal(err)
 			}
-			if _, err := os.Lstat(filepath.Join(to.Dir, "restoring")); !errors.Is(err, fs.ErrNotExist) {
+			if _, err := os.Lstat(filepath.Join(opts.Dir, "restoring")); !errors.Is(err, fs.ErrNotExist) {
 				t.Fatalf("the restore marker remains: %v", err)
 			}
-			_, was, err := load(bytes.NewReader(b), nil)
+			_, original, err := load(bytes.NewReader(b), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			restored := loadRestored(t, to)
-			if hub, now := restored.Hub(); hub != hubID || now == epoch || restored.Index() != was.Index()+1 {
-				t.Errorf("hub %s, epoch %s at entry %d", hub, now, restored.Index())
+			restored := loadRestored(t, opts)
+			if hub, newEpoch := restored.Hub(); hub != hubID || newEpoch == epoch || restored.Index() != original.Index()+1 {
+				t.Errorf("hub %s, epoch %s at entry %d", hub, newEpoch, restored.Index())
 			}
-			if _, err := Restore(bytes.NewReader(b), to); !hasCode(err, CodeNotEmpty) {
+			if _, err := Restore(bytes.NewReader(b), opts); !hasCode(err, CodeNotEmpty) {
 				t.Errorf("restore over a complete node: %v", err)
 			}
 		})

@@ -49,8 +49,8 @@ func Inspect(r io.Reader, identities []age.Identity) (h Header, meta *state.Meta
 // encryption and each pact's digest. See store.CheckSnapshot for the one defect that only load
 // detects.
 func Check(r io.Reader, identities []age.Identity) (Report, error) {
-	counted := &hashingReader{r: r, sum: sha256.New()}
-	f, err := newReader(counted, identities)
+	hashed := &hashingReader{r: r, sum: sha256.New()}
+	f, err := newReader(hashed, identities)
 	if err != nil {
 		return Report{}, err
 	}
@@ -61,7 +61,7 @@ func Check(r io.Reader, identities []age.Identity) (Report, error) {
 	if err != nil {
 		return Report{}, f.classify(err)
 	}
-	return Report{Header: f.header, Summary: checked, Bytes: counted.n, SHA256: [sha256.Size]byte(counted.sum.Sum(nil))}, nil
+	return Report{Header: f.header, Summary: checked, Bytes: hashed.n, SHA256: [sha256.Size]byte(hashed.sum.Sum(nil))}, nil
 }
 
 // load reads a backup into memory and verifies all of it.

@@ -164,8 +164,8 @@ func (o *RecoverOptions) validate(s *recovery.Survivor, out *RecoverResult) erro
 	return nil
 }
 
-// replay forks the state and applies the later log entries, each shifted by one index to make room
-// for the fork.
+// replay starts the new epoch with a Fork command and applies the later log entries, each shifted
+// by one index to make room for that command.
 func (o *RecoverOptions) replay(s *recovery.Survivor, m *state.Machine, bootstrapIndex uint64, out *RecoverResult) error {
 	fork := command.Entry{Commands: []command.Command{&command.Fork{Parent: out.Epoch, Child: out.NewEpoch}}}
 	if result := m.Apply(bootstrapIndex+1, fork); result.Skipped || result.Commands[0].Reason != "" {
@@ -209,8 +209,8 @@ func (o *RecoverOptions) checkPeers(membership *state.Membership, members []reco
 		return nil
 	}
 	for _, m := range members {
-		n, backupErr := membership.Node(m.Node)
-		if m.Node == o.Node || !backupErr || !n.Announced() {
+		n, known := membership.Node(m.Node)
+		if m.Node == o.Node || !known || !n.Announced() {
 			continue
 		}
 		if err := o.CheckPeerStopped(m.Node, n.NodeAddress); err != nil {

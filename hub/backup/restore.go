@@ -106,11 +106,11 @@ func (o *RestoreOptions) validate(h *Header) error {
 
 // checkPeers calls CheckPeerStopped for the other nodes in the backup. A copy of another hub skips
 // this, because the original keeps running.
-func (o *RestoreOptions) checkPeers(backupErr *state.Membership) error {
+func (o *RestoreOptions) checkPeers(membership *state.Membership) error {
 	if o.CheckPeerStopped == nil || o.NewCluster {
 		return nil
 	}
-	for _, n := range backupErr.Nodes {
+	for _, n := range membership.Nodes {
 		if n.Name == o.Node || !n.Announced() {
 			continue
 		}

@@ -25,9 +25,9 @@ func newRestoreOptions(t testing.TB) RestoreOptions {
 }
 
 // loadRestored returns the state in a restored directory.
-func loadRestored(t testing.TB, to RestoreOptions) *state.Machine {
+func loadRestored(t testing.TB, opts RestoreOptions) *state.Machine {
 	t.Helper()
-	s, err := store.Open(filepath.Join(to.Dir, "state"), store.Options{MemTableBytes: 1 << 20})
+	s, err := store.Open(filepath.Join(opts.Dir, "state"), store.Options{MemTableBytes: 1 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,16 +48,16 @@ func TestRestore(t *testing.T) {
 	m := newState(t, 20)
 	id := newIdentity(t)
 	for _, recipients := range [][]age.Recipient{nil, {id.Recipient()}} {
-		to := newRestoreOptions(t)
-		to.Identities = []age.Identity{id}
-		got, err := Restore(bytes.NewReader(encode(t, m, recipients...)), to)
+		opts := newRestoreOptions(t)
+		opts.Identities = []age.Identity{id}
+		got, err := Restore(bytes.NewReader(encode(t, m, recipients...)), opts)
 		if err != nil {
 			t.Fatal(err)
 		}
-		restored := loadRestored(t, to)
-		hub, now := restored.Hub()
-		if hub != hubID || now != got.NewEpoch || now == epoch || now == 0 || restored.Index() != m.Index()+1 || got.NewIndex != restored.Index() {
-			t.Fatalf("hub %s, epoch %s at entry %d: %+v", hub, now, restored.Index(), got)
+		restored := loadRestored(t, opts)
+		hub, newEpoch := restored.Hub()
+		if hub != hubID || newEpoch != got.NewEpoch || newEpoch == epoch || newEpoch == 0 || restored.Index() != m.Index()+1 || got.NewIndex != restored.Index() {
+			t.Fatalf("hub %s, epoch %s at entry %d: %+v", hub, newEpoch, restored.Index(), got)
 		}
 		for _, name := range m.Pacts() {
 			before, err1 := m.Pact(name)
@@ -65,7 +65,7 @@ func TestRestore(t *testing.T) {
 			if err := errors.Join(err1, err2); err != nil || before.Digest != got.Digest {
 				t.Errorf("pact %s: %+v, want %+v (%v)", name, got.Digest, before.Digest, err)
 			}
-			if want := (crdt.Fork{Child: now, Parent: epoch, At: before.Head}); len(got.Lineage) != 1 || got.Lineage[0] != want {
+			if want := (crdt.Fork{Child: newEpoch, Parent: epoch, At: before.Head}); len(got.Lineage) != 1 || got.Lineage[0] != want {
 				t.Errorf("pact %s: lineage %+v, want %+v", name, got.Lineage, want)
 			}
 		}
@@ -83,10 +83,10 @@ func TestRestoreRefusesUnsuitableBackups(t *testing.T) {
 	uninitialized.Apply(1, command.Entry{})
 	newer := bytes.Clone(b)
 	newer[len(magic)]++
-	late := headerOf(m)
-	late.Term = 1<<64 - 1
-	var beyond bytes.Buffer
-	if err := Write(&beyond, late, nil, bodyOf(m)); err != nil {
+	header := headerOf(m)
+	header.Term = 1<<64 - 1
+	var highTerm bytes.Buffer
+	if err := Write(&highTerm, header, nil, bodyOf(m)); err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
@@ -94,22 +94,22 @@ func TestRestoreRefusesUnsuitableBackups(t *testing.T) {
 		change func(*RestoreOptions)
 		want   Code
 	}{
-		"another hub":        {b, func(to *RestoreOptions) { to.Hub[0]++ }, CodeOtherHub},
-		"own hub as another": {b, func(to *RestoreOptions) { to.NewCluster = true }, CodeSameHub},
-		"in use":             {b, func(to *RestoreOptions) { to.Dir = full }, CodeNotEmpty},
-		"truncated":          {b[:len(b)-1], func(*RestoreOptions) {}, CodeDamaged},
-		"no backup":          {[]byte("nothing of the kind, though long enough"), func(*RestoreOptions) {}, CodeNotBackup},
-		"newer":              {newer, func(*RestoreOptions) {}, CodeNewer},
-		"encrypted":          {encode(t, m, newIdentity(t).Recipient()), func(*RestoreOptions) {}, CodeEncrypted},
-		"uninitialized":      {encode(t, uninitialized), func(*RestoreOptions) {}, CodeUninitialized},
-		"no terms left":      {beyond.Bytes(), func(*RestoreOptions) {}, CodeDamaged},
+		"another hub":             {b, func(opts *RestoreOptions) { opts.Hub[0]++ }, CodeOtherHub},
+		"own hub with NewCluster": {b, func(opts *RestoreOptions) { opts.NewCluster = true }, CodeSameHub},
+		"in use":                  {b, func(opts *RestoreOptions) { opts.Dir = full }, CodeNotEmpty},
+		"truncated":               {b[:len(b)-1], func(*RestoreOptions) {}, CodeDamaged},
+		"not a backup":            {[]byte("not a backup, but longer than the magic"), func(*RestoreOptions) {}, CodeNotBackup},
+		"newer":                   {newer, func(*RestoreOptions) {}, CodeNewer},
+		"encrypted":               {encode(t, m, newIdentity(t).Recipient()), func(*RestoreOptions) {}, CodeEncrypted},
+		"uninitialized":           {encode(t, uninitialized), func(*RestoreOptions) {}, CodeUninitialized},
+		"term too high":           {highTerm.Bytes(), func(*RestoreOptions) {}, CodeDamaged},
 	} {
-		to := newRestoreOptions(t)
-		c.change(&to)
-		if _, err := Restore(bytes.NewReader(c.b), to); !hasCode(err, c.want) {
+		opts := newRestoreOptions(t)
+		c.change(&opts)
+		if _, err := Restore(bytes.NewReader(c.b), opts); !hasCode(err, c.want) {
 			t.Errorf("%s: %v, want %s", name, err, c.want)
 		}
-		if _, err := os.Stat(to.Dir); to.Dir != full && !errors.Is(err, os.ErrNotExist) {
+		if _, err := os.Stat(opts.Dir); opts.Dir != full && !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("%s: the directory was touched: %v", name, err)
 		}
 	}
@@ -118,16 +118,17 @@ func TestRestoreRefusesUnsuitableBackups(t *testing.T) {
 // With NewCluster, another hub can start as a copy.
 func TestRestoreAsNewCluster(t *testing.T) {
 	m := newState(t, 4)
-	to := newRestoreOptions(t)
-	to.Hub, to.NewCluster = command.HubID{9}, true
-	if _, err := Restore(bytes.NewReader(encode(t, m)), to); err != nil {
+	opts := newRestoreOptions(t)
+	opts.Hub, opts.NewCluster = command.HubID{9}, true
+	if _, err := Restore(bytes.NewReader(encode(t, m)), opts); err != nil {
 		t.Fatal(err)
 	}
-	if hub, now := loadRestored(t, to).Hub(); hub != to.Hub || now == epoch {
-		t.Errorf("hub %s, epoch %s", hub, now)
+	if hub, newEpoch := loadRestored(t, opts).Hub(); hub != opts.Hub || newEpoch == epoch {
+		t.Errorf("hub %s, epoch %s", hub, newEpoch)
 	}
 }
 
+// newEpoch skips random values that are zero or equal to the old epoch.
 func TestNewEpoch(t *testing.T) {
 	zeroThenOld := append(make([]byte, 8), 0xe1, 0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0)
 	if e, err := newEpoch(bytes.NewReader(zeroThenOld), epoch); err != nil || e != 7 {
@@ -159,11 +160,11 @@ func TestRestoreHistory(t *testing.T) {
 	if err != nil || report.History != 2 {
 		t.Fatalf("%d versions of history, want 2: %v", report.History, err)
 	}
-	to := newRestoreOptions(t)
-	if _, err := Restore(bytes.NewReader(b), to); err != nil {
+	opts := newRestoreOptions(t)
+	if _, err := Restore(bytes.NewReader(b), opts); err != nil {
 		t.Fatal(err)
 	}
-	s, err := store.Open(filepath.Join(to.Dir, "state"), store.Options{})
+	s, err := store.Open(filepath.Join(opts.Dir, "state"), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

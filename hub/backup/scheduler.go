@@ -235,9 +235,9 @@ func (s *Scheduler) parseListing(names []string) []listEntry {
 	for _, full := range names {
 		name, verified := strings.CutSuffix(full, receiptSuffix)
 		stem, ok := strings.CutSuffix(name, nameSuffix)
-		when, ours := strings.CutPrefix(stem, s.Hub.String()+"-")
+		when, sameHub := strings.CutPrefix(stem, s.Hub.String()+"-")
 		period, err := time.Parse(nameTime, when)
-		if !ok || !ours || err != nil {
+		if !ok || !sameHub || err != nil {
 			continue
 		}
 		e := byName[name]

@@ -144,7 +144,7 @@ func TestPrune(t *testing.T) {
 		t.Errorf("no source: %v", err)
 	}
 	if got := names(t, d); !slices.Equal(got, before) {
-		t.Errorf("a failure removed something: %q", got)
+		t.Errorf("a failed run deleted files; left: %q", got)
 	}
 }
 
@@ -212,10 +212,10 @@ func TestUnverifiedBackupIsRetried(t *testing.T) {
 	}
 	b.Fail(nil)
 	if stored := names(t, s.Destination); len(stored) != 3 {
-		t.Errorf("the old one is gone: %q", stored)
+		t.Errorf("want the old backup, its receipt and the unverified backup, got %q", stored)
 	}
 	if newest, err := s.RunOnce(t.Context(), midnight.Add(day)); err != nil || *newest == *first {
-		t.Errorf("made again: %+v, %v", newest, err)
+		t.Errorf("retry after the failures: %+v, %v", newest, err)
 	}
 	if stored := names(t, s.Destination); len(stored) != 2 {
 		t.Errorf("left: %q", stored)
@@ -283,9 +283,9 @@ func TestRunOnceIsCanceled(t *testing.T) {
 	s := newScheduler(t, backup.Schedule{Destination: backup.NewS3(b.Config())})
 	for calls := 0; ; calls++ {
 		ctx, cancel := context.WithCancel(t.Context())
-		seen := 0
+		requests := 0
 		b.Fail(func(http.ResponseWriter, *http.Request) bool {
-			if seen++; seen > calls {
+			if requests++; requests > calls {
 				cancel()
 			}
 			return false
@@ -309,6 +309,6 @@ func TestRunOnceBeforeBootstrap(t *testing.T) {
 	s := newScheduler(t, backup.Schedule{Destination: backuptest.NewMemory()})
 	clear(s.Hub[:])
 	if _, err := s.RunOnce(t.Context(), midnight); !hasCode(err, backup.CodeUninitialized) || len(names(t, s.Destination)) > 0 {
-		t.Errorf("%v, and it left %q", err, names(t, s.Destination))
+		t.Errorf("RunOnce = %v with files %q, want CodeUninitialized and none", err, names(t, s.Destination))
 	}
 }

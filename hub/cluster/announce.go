@@ -86,7 +86,8 @@ func (m *Manager) announce(ctx context.Context) error {
 		_, err := m.client(leader, "", callTimeout).Announce(ctx, req)
 		return err
 	}
-	// A node without a leader may have been moved or removed, so it asks all others.
+	// A node without a leader may have been moved or removed, so it announces itself to every other
+	// known address.
 	lastErr := errors.New("no leader yet")
 	for _, address := range m.otherAddresses() {
 		_, err := m.client("", address, callTimeout).Announce(ctx, req)

@@ -77,9 +77,9 @@ func (l pactLoader) load(ctx context.Context) error {
 	return nil
 }
 
-// usesClusterFile reports whether the configuration names no other node. On an empty
-// directory such a node would bootstrap the hub again unless a running peer stops it.
-// The cluster file covers the case that no peer is running.
+// usesClusterFile reports whether this node needs Config.ClusterFile, a marker outside the data
+// directory which records that the hub has other nodes. It does if its configuration names no other
+// node: on an empty directory it would then found the hub again, unless a running peer stops it.
 func (m *Manager) usesClusterFile() bool {
 	return m.cfg.ClusterFile != "" && len(m.cfg.Peers) <= 1 && len(m.cfg.Join) == 0
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
+// CheckAddress accepts DNS names and loopback addresses with a port, and nothing else.
 func TestAddresses(t *testing.T) {
 	label := strings.Repeat("a", 63)
 	for address, loopback := range map[string]bool{

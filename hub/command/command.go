@@ -105,7 +105,8 @@ type Publish struct {
 	encoded []byte
 }
 
-// Audit makes every replica record its pact digests at this entry. A later Tally compares them.
+// Audit makes every replica record its pact digests at this entry. The leader later collects them
+// in a Tally, to detect a replica whose state has diverged.
 type Audit struct{}
 
 // PactDigest summarizes one pact at one log index.

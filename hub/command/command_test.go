@@ -167,14 +167,15 @@ func TestDecodeRejectsInvalidEntries(t *testing.T) {
 	}
 }
 
+// checkRejections damages the encoding of e in several ways, and checks which error Decode returns.
 func checkRejections(t *testing.T, e command.Entry) {
 	good := e.Encode()
 	body := good[:len(good)-4]
-	first := len(body) // start of the first command
+	firstCommand := len(body) // start of the first command
 	for _, c := range e.Commands {
 		single := command.Entry{Commands: []command.Command{c}}
 		empty := command.Entry{}
-		first -= len(single.Encode()) - len(empty.Encode())
+		firstCommand -= len(single.Encode()) - len(empty.Encode())
 	}
 	edited := func(f func(b []byte) []byte) []byte { return withChecksum(f(bytes.Clone(body))) }
 	for _, c := range []struct {
@@ -186,9 +187,9 @@ func checkRejections(t *testing.T, e command.Entry) {
 		{"oversize", make([]byte, command.MaxEntryBytes+1), command.ErrMalformed},
 		{"newer format", edited(func(b []byte) []byte { b[0] = command.Format + 1; return b }), command.ErrNewer},
 		{"format zero", edited(func(b []byte) []byte { b[0] = 0; return b }), command.ErrMalformed},
-		{"unknown command", edited(func(b []byte) []byte { b[first] = 99; return b }), command.ErrKind},
+		{"unknown command", edited(func(b []byte) []byte { b[firstCommand] = 99; return b }), command.ErrKind},
 		{"command cut off", edited(func(b []byte) []byte { return b[:len(b)-1] }), command.ErrMalformed},
-		{"command too long", edited(func(b []byte) []byte { b[first+4]++; return b }), command.ErrMalformed},
+		{"command too long", edited(func(b []byte) []byte { b[firstCommand+4]++; return b }), command.ErrMalformed},
 		{"newer body", entryWithBody(command.KindNode, 2, 1), command.ErrNewer},
 		{"body of format zero", entryWithBody(command.KindToken, 0, 1), command.ErrMalformed},
 		{"node cut off", entryWithBody(command.KindNode, 1, 4, 2, 'n'), command.ErrMalformed},
@@ -251,8 +252,8 @@ func TestBuilderFillsAnEntry(t *testing.T) {
 func TestSplit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := &command.Publish{Site: "acme", Agent: "main", Pact: "tickets", Epoch: 1}
-		first := op(1, 1)
-		p.After = first.ID()
+		previous := op(1, 1)
+		p.After = previous.ID()
 		for i := range rapid.IntRange(0, 40).Draw(t, "ops") {
 			p.Ops = append(p.Ops, op(crdt.Seq(i+2), rapid.IntRange(1, 3000).Draw(t, "bytes")))
 		}
@@ -282,7 +283,7 @@ func TestSplit(t *testing.T) {
 	})
 }
 
-// Only the first part of a reseed has the lineage, and only the last has the end.
+// Only the first part of a split reseed has the Lineage field, and only the last has End.
 func TestSplitReseed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := &command.Reseed{

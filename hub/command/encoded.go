@@ -2,8 +2,9 @@ package command
 
 import "github.com/entente-sync/entente/crdt"
 
-// Flow identifies the site and pact on whose behalf a command is proposed, for fair queuing. The
-// zero Flow is for the hub's own commands.
+// Flow identifies the site and pact on whose behalf a command is proposed. The leader queues each
+// flow separately, so that a busy one cannot starve the others. The zero Flow is for the hub's own
+// commands.
 type Flow struct {
 	Pact crdt.Pact
 	Site crdt.Site

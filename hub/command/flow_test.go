@@ -9,7 +9,7 @@ import (
 // Every command kind is either the hub's own or counts against the sending site in the proposal
 // queue.
 func TestFlows(t *testing.T) {
-	hubs := map[command.Kind]string{
+	hubKinds := map[command.Kind]string{
 		command.KindBootstrap:  "once",
 		command.KindFork:       "after a restore",
 		command.KindPutPact:    "from an operator",
@@ -19,18 +19,18 @@ func TestFlows(t *testing.T) {
 		command.KindToken:      "from an operator",
 		command.KindTally:      "from the leader",
 	}
-	of := command.Flow{Pact: "tickets", Site: "acme"}
-	members := map[command.Kind]command.Command{
-		command.KindPublish: &command.Publish{Pact: of.Pact, Site: of.Site},
-		command.KindReseed:  &command.Reseed{Pact: of.Pact, Site: of.Site},
+	flow := command.Flow{Pact: "tickets", Site: "acme"}
+	siteCommands := map[command.Kind]command.Command{
+		command.KindPublish: &command.Publish{Pact: flow.Pact, Site: flow.Site},
+		command.KindReseed:  &command.Reseed{Pact: flow.Pact, Site: flow.Site},
 	}
 	for kind := command.KindBootstrap; kind <= command.KindTally; kind++ {
-		c := members[kind]
-		if (c == nil) == (hubs[kind] == "") {
+		c := siteCommands[kind]
+		if (c == nil) == (hubKinds[kind] == "") {
 			t.Errorf("%s must be listed either as the hub's own or as a member's", kind)
 		}
-		if c != nil && (c.Kind() != kind || command.FlowOf(c) != of) {
-			t.Errorf("flow of %s = %+v, want %+v", kind, command.FlowOf(c), of)
+		if c != nil && (c.Kind() != kind || command.FlowOf(c) != flow) {
+			t.Errorf("flow of %s = %+v, want %+v", kind, command.FlowOf(c), flow)
 		}
 	}
 }

@@ -37,24 +37,24 @@ func readReseed(r *codec.Reader) (*Reseed, error) {
 	}
 	c.Registers = make([]ReseedRegister, 0, r.Len()/minRegisterBytes)
 	for r.Ok() && r.Len() > 0 {
-		o := ReseedRegister{Origin: readPosition(r), ReadAt: readOptionalPosition(r)}
+		reg := ReseedRegister{Origin: readPosition(r), ReadAt: readOptionalPosition(r)}
 		var err error
-		if o.Op, err = readOp(r); err != nil {
+		if reg.Op, err = readOp(r); err != nil {
 			return nil, fmt.Errorf("%w: reseed command: %w", ErrMalformed, err)
 		}
-		c.Registers = append(c.Registers, o) // if r has failed, the caller rejects the command
+		c.Registers = append(c.Registers, reg) // if r has failed, the caller rejects the command
 	}
 	return c, nil
 }
 
-func (o *ReseedRegister) append(b []byte) []byte {
-	b = appendPosition(b, o.Origin)
-	if o.ReadAt.IsZero() {
+func (reg *ReseedRegister) append(b []byte) []byte {
+	b = appendPosition(b, reg.Origin)
+	if reg.ReadAt.IsZero() {
 		b = append(b, 0)
 	} else {
-		b = appendPosition(append(b, 1), o.ReadAt)
+		b = appendPosition(append(b, 1), reg.ReadAt)
 	}
-	return appendOp(b, &o.Op)
+	return appendOp(b, &reg.Op)
 }
 
 func readOptionalPosition(r *codec.Reader) (p crdt.Position) {
@@ -121,7 +121,7 @@ func readReseedEnd(r *codec.Reader) *ReseedEnd {
 }
 
 // Split divides c into consecutive commands of at most maxBytes, each with at least one register.
-// The first one has the lineage and the last one has the end.
+// Only the first one has c.Lineage, and only the last one has c.End.
 func (c *Reseed) Split(maxBytes int) []*Reseed {
 	var out []*Reseed
 	part := *c

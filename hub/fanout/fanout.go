@@ -101,7 +101,7 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 	defer unregister()
 	heartbeat := time.NewTimer(f.cfg.Heartbeat)
 	defer heartbeat.Stop()
-	due := true // send the first batch even if it is empty, to report the head
+	sendEmpty := true // send the first batch even if it is empty, to report the head
 	var sentLineage crdt.Lineage
 	for {
 		if err := authorize(); err != nil {
@@ -113,7 +113,7 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 			return err
 		}
 		sub.setMark(&batch, readAt)
-		if len(batch.Versions) > 0 || due {
+		if len(batch.Versions) > 0 || sendEmpty {
 			var lineage crdt.Lineage
 			if !slices.Equal(sentLineage, batch.Lineage) {
 				sentLineage, lineage = batch.Lineage, batch.Lineage
@@ -123,7 +123,7 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 			}
 			sub.progressMillis.Store(time.Now().UnixMilli())
 			heartbeat.Reset(f.cfg.Heartbeat)
-			due, cursor = false, batch.Cursor
+			sendEmpty, cursor = false, batch.Cursor
 		}
 		sub.setSent(batch.Cursor.Offset)
 		if batch.Cursor.Offset < batch.Head {
@@ -139,7 +139,7 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 		select {
 		case <-changed:
 		case <-heartbeat.C:
-			due = true
+			sendEmpty = true
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

@@ -21,34 +21,34 @@ type fakeFeed struct {
 	reads int
 }
 
-func (g *fakeFeed) grow(f *Fanout, n int) {
-	g.mu.Lock()
-	g.head += crdt.Offset(n)
-	g.mu.Unlock()
+func (feed *fakeFeed) grow(f *Fanout, n int) {
+	feed.mu.Lock()
+	feed.head += crdt.Offset(n)
+	feed.mu.Unlock()
 	f.Notify([]crdt.Pact{"p"})
 }
 
-func (g *fakeFeed) Feed(_ crdt.Pact, after crdt.Position, maxEntries, _ int) (state.FeedBatch, error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.reads++
+func (feed *fakeFeed) Feed(_ crdt.Pact, after crdt.Position, maxEntries, _ int) (state.FeedBatch, error) {
+	feed.mu.Lock()
+	defer feed.mu.Unlock()
+	feed.reads++
 	switch {
 	case after.Offset > 0 && after.Epoch != 1:
 		return state.FeedBatch{}, state.ErrEpoch
-	case after.Offset > g.head:
+	case after.Offset > feed.head:
 		return state.FeedBatch{}, state.ErrCursor
 	}
-	s := state.FeedBatch{Cursor: after, Head: g.head}
+	s := state.FeedBatch{Cursor: after, Head: feed.head}
 	s.Cursor.Epoch = 1
-	for s.Cursor.Offset < g.head && len(s.Versions) < maxEntries {
+	for s.Cursor.Offset < feed.head && len(s.Versions) < maxEntries {
 		s.Cursor.Offset++
 		s.Versions = append(s.Versions, state.EncodedRegister{Op: new(crdt.Op).AppendCanonical(nil), Offset: s.Cursor.Offset})
 	}
 	return s, nil
 }
 
-func newFanout(g *fakeFeed, upToDate bool) *Fanout {
-	return New(Config{State: g, Heartbeat: 10 * time.Second, CatchUpTimeout: 5 * time.Second, UpToDate: func() bool { return upToDate }})
+func newFanout(feed *fakeFeed, upToDate bool) *Fanout {
+	return New(Config{State: feed, Heartbeat: 10 * time.Second, CatchUpTimeout: 5 * time.Second, UpToDate: func() bool { return upToDate }})
 }
 
 func allow() error { return nil }
@@ -56,8 +56,8 @@ func allow() error { return nil }
 // A slow subscriber gets larger batches, not more of them.
 func TestCoalescing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &fakeFeed{}
-		f := newFanout(g, true)
+		feed := &fakeFeed{}
+		f := newFanout(feed, true)
 		ctx, cancel := context.WithCancel(t.Context())
 		var sizes []int
 		last := crdt.Offset(0)
@@ -78,7 +78,7 @@ func TestCoalescing(t *testing.T) {
 		go func() { ended <- serve() }()
 		for range 100 {
 			time.Sleep(9 * time.Millisecond)
-			g.grow(f, 1)
+			feed.grow(f, 1)
 		}
 		time.Sleep(time.Second)
 		cancel()
@@ -96,20 +96,20 @@ func TestCoalescing(t *testing.T) {
 
 func TestHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &fakeFeed{head: 3}
-		f := newFanout(g, true)
+		feed := &fakeFeed{head: 3}
+		f := newFanout(feed, true)
 		ctx, cancel := context.WithTimeout(t.Context(), 65*time.Second)
 		defer cancel()
-		beats := 0
+		heartbeats := 0
 		err := f.Serve(ctx, "p", "acme", crdt.Position{Epoch: 1, Offset: 3}, allow, func(s wire.FeedBatch) error {
 			if s.Packed.Len() != 0 || s.Head != 3 || s.Cursor.Offset != 3 {
 				t.Errorf("heartbeat %+v", s)
 			}
-			beats++
+			heartbeats++
 			return nil
 		})
-		if !errors.Is(err, context.DeadlineExceeded) || beats != 7 || g.reads > 8 {
-			t.Errorf("%d heartbeats in 65 s with %d reads, %v", beats, g.reads, err)
+		if !errors.Is(err, context.DeadlineExceeded) || heartbeats != 7 || feed.reads > 8 {
+			t.Errorf("%d heartbeats in 65 s with %d reads, %v", heartbeats, feed.reads, err)
 		}
 	})
 }
@@ -119,9 +119,9 @@ func TestHeartbeat(t *testing.T) {
 func TestCursorAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cursor := crdt.Position{Epoch: 1, Offset: 5}
-		nothing := func(wire.FeedBatch) error { return nil }
+		discard := func(wire.FeedBatch) error { return nil }
 		serve := func(upToDate bool) error {
-			return newFanout(&fakeFeed{head: 3}, upToDate).Serve(t.Context(), "p", "acme", cursor, allow, nothing)
+			return newFanout(&fakeFeed{head: 3}, upToDate).Serve(t.Context(), "p", "acme", cursor, allow, discard)
 		}
 		if err := serve(true); wire.ReasonOf(err) != wire.ReasonCursorOutOfRange {
 			t.Errorf("the leader: %v", err)
@@ -130,8 +130,8 @@ func TestCursorAhead(t *testing.T) {
 		if err := serve(false); wire.ReasonOf(err) != wire.ReasonHubBusy || time.Since(began) != 5*time.Second {
 			t.Errorf("a follower after %s: %v", time.Since(began), err)
 		}
-		g := &fakeFeed{head: 3}
-		f := newFanout(g, false)
+		feed := &fakeFeed{head: 3}
+		f := newFanout(feed, false)
 		got := make(chan crdt.Offset, 1)
 		stop := errors.New("enough")
 		ended := make(chan error, 1)
@@ -143,7 +143,7 @@ func TestCursorAhead(t *testing.T) {
 			})
 		}()
 		time.Sleep(time.Second)
-		g.grow(f, 4)
+		feed.grow(f, 4)
 		if first := <-got; first != 6 {
 			t.Errorf("after catching up: from offset %d", first)
 		}
@@ -156,14 +156,14 @@ func TestCursorAhead(t *testing.T) {
 // A subscriber that loses authorization is disconnected before the next batch.
 func TestAuthorizationIsCheckedForEachBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &fakeFeed{}
-		f := newFanout(g, true)
-		gone := wire.Errorf(wire.ReasonPactNotMember, "no")
+		feed := &fakeFeed{}
+		f := newFanout(feed, true)
+		notMember := wire.Errorf(wire.ReasonPactNotMember, "no")
 		var mu sync.Mutex
-		var verdict error
+		var authErr error
 		ended := make(chan error, 1)
 		go func() {
-			ended <- f.Serve(t.Context(), "p", "acme", crdt.Position{}, func() error { mu.Lock(); defer mu.Unlock(); return verdict },
+			ended <- f.Serve(t.Context(), "p", "acme", crdt.Position{}, func() error { mu.Lock(); defer mu.Unlock(); return authErr },
 				func(s wire.FeedBatch) error {
 					if s.Packed.Len() > 0 {
 						t.Error("an entry was sent")
@@ -173,10 +173,10 @@ func TestAuthorizationIsCheckedForEachBatch(t *testing.T) {
 		}()
 		synctest.Wait()
 		mu.Lock()
-		verdict = gone
+		authErr = notMember
 		mu.Unlock()
-		g.grow(f, 1)
-		if err := <-ended; err != gone {
+		feed.grow(f, 1)
+		if err := <-ended; err != notMember {
 			t.Errorf("ended with %v", err)
 		}
 	})
@@ -194,15 +194,15 @@ func TestRejectedSubscriptionsUseNoMemory(t *testing.T) {
 		}
 	}
 	if n := len(f.wake); n != 0 {
-		t.Errorf("%d names are kept", n)
+		t.Errorf("%d pact names are still in memory", n)
 	}
 }
 
 // The feed is read again after the node is found to be up to date, before the cursor is rejected.
 func TestCursorIsRecheckedOnceUpToDate(t *testing.T) {
-	g := &fakeFeed{head: 3}
-	f := newFanout(g, true)
-	f.cfg.UpToDate = func() bool { g.grow(f, 2); return true }
+	feed := &fakeFeed{head: 3}
+	f := newFanout(feed, true)
+	f.cfg.UpToDate = func() bool { feed.grow(f, 2); return true }
 	if s, err := f.read(t.Context(), "p", crdt.Position{Epoch: 1, Offset: 5}); err != nil || s.Head != 5 {
 		t.Errorf("head %d, %v", s.Head, err)
 	}

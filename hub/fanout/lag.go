@@ -46,8 +46,8 @@ func (f *Fanout) Lags() map[Member]Lag {
 	now := time.Now()
 	out := make(map[Member]Lag, len(f.members))
 	for member, ms := range f.members {
-		for r := range ms.open {
-			l := r.lag(now)
+		for sub := range ms.open {
+			l := sub.lag(now)
 			if other, ok := out[member]; ok {
 				l = Lag{min(other.Sent, l.Sent), max(other.Behind, l.Behind)}
 			}
@@ -63,69 +63,70 @@ type subscriber struct {
 
 	mu    sync.Mutex
 	sent  crdt.Offset
-	since time.Time // it has everything that existed at this time; zero while it waits at the head
+	since time.Time // the subscriber has every version that existed at this time; zero while it waits at the head
 
-	// The head and the time at which it was read. When sent reaches markHead, markAt becomes since.
+	// The mark is a head that the subscriber has yet to reach, and the time at which that head was
+	// read. When sent reaches markHead, since is set to markAt.
 	markHead crdt.Offset
 	markAt   time.Time // zero if there is no mark
 }
 
 // register adds a subscriber until unregister is called.
-func (f *Fanout) register(member Member, cursor crdt.Position) (r *subscriber, unregister func()) {
+func (f *Fanout) register(member Member, cursor crdt.Position) (sub *subscriber, unregister func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	all := f.members[member]
-	if all == nil {
-		all = &memberState{open: map[*subscriber]struct{}{}}
-		f.members[member] = all
+	ms := f.members[member]
+	if ms == nil {
+		ms = &memberState{open: map[*subscriber]struct{}{}}
+		f.members[member] = ms
 	}
-	r = &subscriber{progressMillis: &all.progressMillis, sent: cursor.Offset, since: time.Now()}
-	all.open[r] = struct{}{}
-	return r, func() {
+	sub = &subscriber{progressMillis: &ms.progressMillis, sent: cursor.Offset, since: time.Now()}
+	ms.open[sub] = struct{}{}
+	return sub, func() {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		delete(all.open, r)
+		delete(ms.open, sub)
 	}
 }
 
 // setMark records the head of a batch read at the given time, unless an earlier mark is pending.
-func (r *subscriber) setMark(s *state.FeedBatch, at time.Time) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.markAt.IsZero() {
-		r.markHead, r.markAt = s.Head, at
+func (sub *subscriber) setMark(s *state.FeedBatch, at time.Time) {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if sub.markAt.IsZero() {
+		sub.markHead, sub.markAt = s.Head, at
 	}
 }
 
 // setSent records that the feed was sent up to cursor.
-func (r *subscriber) setSent(cursor crdt.Offset) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.sent = cursor
-	if cursor >= r.markHead && !r.markAt.IsZero() {
-		r.since, r.markAt = r.markAt, time.Time{}
+func (sub *subscriber) setSent(cursor crdt.Offset) {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	sub.sent = cursor
+	if cursor >= sub.markHead && !sub.markAt.IsZero() {
+		sub.since, sub.markAt = sub.markAt, time.Time{}
 	}
 }
 
 // startWaiting records that the subscriber is waiting at the head.
-func (r *subscriber) startWaiting() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.since = time.Time{}
+func (sub *subscriber) startWaiting() {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	sub.since = time.Time{}
 }
 
 // stopWaiting records that the subscriber was up to date until now.
-func (r *subscriber) stopWaiting() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.since = time.Now()
+func (sub *subscriber) stopWaiting() {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	sub.since = time.Now()
 }
 
-func (r *subscriber) lag(now time.Time) Lag {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.since.IsZero() {
-		return Lag{Sent: r.sent}
+func (sub *subscriber) lag(now time.Time) Lag {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if sub.since.IsZero() {
+		return Lag{Sent: sub.sent}
 	}
-	return Lag{r.sent, now.Sub(r.since)}
+	return Lag{sub.sent, now.Sub(sub.since)}
 }

@@ -15,8 +15,8 @@ import (
 // subscriber is blocked, and ends when that subscriber disconnects.
 func TestLag(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &fakeFeed{head: 3}
-		f, member := newFanout(g, true), Member{"p", "acme"}
+		feed := &fakeFeed{head: 3}
+		f, member := newFanout(feed, true), Member{"p", "acme"}
 		ctx, cancel := context.WithCancel(t.Context())
 		ended, gate := make(chan error, 2), make(chan struct{}, 1000)
 		serve := func(ctx context.Context, send func(wire.FeedBatch) error) {
@@ -33,7 +33,7 @@ func TestLag(t *testing.T) {
 		go serve(ctx, func(wire.FeedBatch) error { return nil })
 		want("at the head", Lag{Sent: 3})
 		time.Sleep(time.Hour + time.Second) // between two heartbeats
-		g.grow(f, 2)
+		feed.grow(f, 2)
 		want("after an idle hour", Lag{Sent: 5})
 
 		go serve(slow, func(wire.FeedBatch) error {
@@ -47,7 +47,7 @@ func TestLag(t *testing.T) {
 		synctest.Wait()
 		time.Sleep(2 * time.Second)
 		want("new subscriber is blocked", Lag{Sent: 0, Behind: 2 * time.Second})
-		g.grow(f, 600) // more than one batch
+		feed.grow(f, 600) // more than one batch
 		time.Sleep(time.Second)
 		want("feed grows while it is blocked", Lag{Sent: 0, Behind: 3 * time.Second})
 		gate <- struct{}{} // the first batch was read three seconds ago
@@ -56,11 +56,11 @@ func TestLag(t *testing.T) {
 		gate <- struct{}{}
 		want("second batch delivered", Lag{Sent: 517, Behind: 4 * time.Second})
 		gate <- struct{}{}
-		want("it is at the head", Lag{Sent: 605})
-		g.grow(f, 1)
+		want("slow subscriber caught up", Lag{Sent: 605})
+		feed.grow(f, 1)
 		synctest.Wait()
 		time.Sleep(time.Second)
-		want("it is behind by one", Lag{Sent: 605, Behind: time.Second})
+		want("slow subscriber is one version behind", Lag{Sent: 605, Behind: time.Second})
 		end := func(cancel context.CancelFunc) {
 			t.Helper()
 			cancel()
@@ -70,7 +70,7 @@ func TestLag(t *testing.T) {
 		}
 		end(leave)
 		want("slow subscriber disconnected", Lag{Sent: 606})
-		g.grow(f, 1)
+		feed.grow(f, 1)
 		want("other subscriber continues", Lag{Sent: 607})
 		last := time.Now().UnixMilli()
 		end(cancel)

@@ -138,15 +138,15 @@ func countResults(counter *prometheus.CounterVec, results []wire.OpResult) {
 		}
 		reason := r.Reason
 		if reason != "" && !reason.Known() {
-			reason = other
+			reason = otherLabel
 		}
 		counter.WithLabelValues(r.Outcome.String(), string(reason)).Add(float64(to - from))
 		from = to
 	}
 }
 
-// other is the label value for everything beyond a label's limit.
-const other = "other"
+// otherLabel is the label value for everything beyond a label's limit.
+const otherLabel = "other"
 
 func newDesc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("entente_"+name, help, labels, nil)

@@ -66,14 +66,14 @@ func (c pactCollector) measure() map[pactSeries]float64 {
 		}
 		name := d.Pact
 		if i >= maxPacts {
-			name = other
+			name = otherLabel
 		}
 		values[pactSeries{c.head, name, ""}] += float64(d.Head)
 		values[pactSeries{c.registers, name, ""}] += float64(d.Registers.Count())
 		for _, site := range info.Pact.Members {
 			member := fanout.Member{Pact: d.Pact, Site: site}
 			if i >= maxPacts {
-				site = other
+				site = otherLabel
 			}
 			raise(pactSeries{c.progress, name, site}, float64(progress[member])/1000)
 			if lag, subscribed := lags[member]; subscribed {

@@ -44,7 +44,7 @@ func (c siteCollector) Collect(out chan<- prometheus.Metric) {
 	for i, site := range c.src.Replica.State().Sites() {
 		label := string(site)
 		if i >= maxSites {
-			label = other
+			label = otherLabel
 		}
 		connected[label] += agents[site]
 		if t, ok := expiries[site]; ok && (earliest[label].IsZero() || t.Before(earliest[label])) {

@@ -81,8 +81,8 @@ type transfer struct {
 }
 
 // New returns a relay without connections.
-func New(c Config) *Relay {
-	return &Relay{cfg: c, sources: map[identity.Agent]*source{}, transfers: map[uint64]*transfer{}, limiters: map[crdt.Site]*rate.Limiter{}}
+func New(cfg Config) *Relay {
+	return &Relay{cfg: cfg, sources: map[identity.Agent]*source{}, transfers: map[uint64]*transfer{}, limiters: map[crdt.Site]*rate.Limiter{}}
 }
 
 // WatchRequests sends an agent the requests for its attachments. A newer call by the same agent
@@ -126,8 +126,8 @@ func (r *Relay) addSource(agent identity.Agent, s *source) {
 	defer r.mu.Unlock()
 	if older := r.sources[agent]; older != nil {
 		close(older.requests) // safe: the only sender, request, also holds r.mu
-		for w := range older.requests {
-			s.requests <- w // cannot block: the capacities are equal
+		for req := range older.requests {
+			s.requests <- req // cannot block: the capacities are equal
 		}
 	}
 	r.sources[agent] = s
@@ -142,15 +142,15 @@ func (r *Relay) removeSource(agent identity.Agent, s *source) {
 }
 
 // Get streams a blob from its source to the calling agent, starting at byte offset from.
-func (r *Relay) Get(ctx context.Context, agent identity.Agent, c wire.BlobRef, from int64, send func([]byte) error) error {
+func (r *Relay) Get(ctx context.Context, agent identity.Agent, blob wire.BlobRef, from int64, send func([]byte) error) error {
 	if err := r.cfg.CheckLeader(); err != nil {
 		return err
 	}
-	author, err := r.authorize(agent, c)
+	author, err := r.authorize(agent, blob)
 	if err != nil {
 		return err
 	}
-	id, t, err := r.request(agent, author, wire.BlobRequest{Blob: c, From: from, Site: agent.Site})
+	id, t, err := r.request(agent, author, wire.BlobRequest{Blob: blob, From: from, Site: agent.Site})
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (r *Relay) Get(ctx context.Context, agent identity.Agent, c wire.BlobRef, f
 			return err
 		case chunk := <-t.chunks:
 			if time.Since(authorizedAt) > reauthorizeInterval {
-				if _, err := r.authorize(agent, c); err != nil {
+				if _, err := r.authorize(agent, blob); err != nil {
 					return err
 				}
 				authorizedAt = time.Now()
@@ -187,20 +187,20 @@ func (r *Relay) Get(ctx context.Context, agent identity.Agent, c wire.BlobRef, f
 
 // authorize checks that the caller may read an attachment entry, and returns its author. The hub
 // does not decode values, so the source must check that the entry refers to the requested hash.
-func (r *Relay) authorize(agent identity.Agent, c wire.BlobRef) (crdt.Author, error) {
+func (r *Relay) authorize(agent identity.Agent, blob wire.BlobRef) (crdt.Author, error) {
 	unknown := func(detail string) (crdt.Author, error) {
-		return crdt.Author{}, wire.Errorf(wire.ReasonBlobUnknown, "record %s of pact %s: %s", c.Record, c.Pact, detail)
+		return crdt.Author{}, wire.Errorf(wire.ReasonBlobUnknown, "record %s of pact %s: %s", blob.Record, blob.Pact, detail)
 	}
-	info, err := r.cfg.State.Pact(c.Pact)
+	info, err := r.cfg.State.Pact(blob.Pact)
 	switch {
 	case err != nil:
-		return crdt.Author{}, wire.Errorf(wire.ReasonPactUnknown, "pact %s", c.Pact)
+		return crdt.Author{}, wire.Errorf(wire.ReasonPactUnknown, "pact %s", blob.Pact)
 	case !info.Pact.IsMember(agent.Site):
-		return crdt.Author{}, wire.Errorf(wire.ReasonPactNotMember, "site %s is not a member of pact %s", agent.Site, c.Pact)
-	case !info.Pact.HasAttachments(c.Type):
+		return crdt.Author{}, wire.Errorf(wire.ReasonPactNotMember, "site %s is not a member of pact %s", agent.Site, blob.Pact)
+	case !info.Pact.HasAttachments(blob.Type):
 		return unknown("its type is not an attachment collection")
 	}
-	key := crdt.Key{Pact: c.Pact, Type: c.Type, Record: c.Record, Field: pact.FieldEntry}
+	key := crdt.Key{Pact: blob.Pact, Type: blob.Type, Record: blob.Record, Field: pact.FieldEntry}
 	entry, err := r.cfg.State.Get(key)
 	if err != nil {
 		return crdt.Author{}, err
@@ -220,7 +220,7 @@ func (r *Relay) authorize(agent identity.Agent, c wire.BlobRef) (crdt.Author, er
 
 // request queues a request for the agent that wrote the entry, or else for another agent of its
 // site.
-func (r *Relay) request(agent identity.Agent, author crdt.Author, w wire.BlobRequest) (uint64, *transfer, error) {
+func (r *Relay) request(agent identity.Agent, author crdt.Author, req wire.BlobRequest) (uint64, *transfer, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	writer := identity.Agent{Site: author.Site, Name: author.Agent}
@@ -236,15 +236,15 @@ func (r *Relay) request(agent identity.Agent, author crdt.Author, w wire.BlobReq
 		return 0, nil, wire.Errorf(wire.ReasonBlobUnavailable, "no agent of site %s is connected for attachments", author.Site)
 	}
 	r.lastID++
-	w.ID = r.lastID
+	req.ID = r.lastID
 	select {
-	case s.requests <- w:
+	case s.requests <- req:
 	default:
 		return 0, nil, wire.Errorf(wire.ReasonHubBusy, "%d attachment requests are already queued for agent %s", maxQueuedRequests, from)
 	}
 	t := &transfer{from: from, fromAuthor: from == writer, chunks: make(chan []byte), ended: make(chan error, 1), receiverDone: make(chan struct{})}
-	r.transfers[w.ID] = t
-	return w.ID, t, nil
+	r.transfers[req.ID] = t
+	return req.ID, t, nil
 }
 
 func (r *Relay) removeTransfer(id uint64, t *transfer) {

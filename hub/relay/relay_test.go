@@ -157,8 +157,8 @@ func TestSenderErrorsAreFiltered(t *testing.T) {
 		{"gone", globex, wire.ReasonBlobGone, wire.ReasonBlobGone},
 		{"unknown", globex, wire.ReasonBlobUnknown, wire.ReasonBlobUnknown},
 		{"unknown to another agent", globex2, wire.ReasonBlobUnknown, wire.ReasonBlobUnavailable},
-		{"gone, of another agent", globex2, wire.ReasonBlobGone, wire.ReasonBlobGone},
-		{"a reason of the hub", globex, wire.ReasonLeaderMoved, wire.ReasonBlobInterrupted},
+		{"gone, reported by another agent", globex2, wire.ReasonBlobGone, wire.ReasonBlobGone},
+		{"a reason that only the hub may send", globex, wire.ReasonLeaderMoved, wire.ReasonBlobInterrupted},
 		{"an unknown reason", globex, "blob.newer", wire.ReasonBlobInterrupted},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -54,12 +54,12 @@ func (a *auditor) err() error {
 }
 
 // withholdsResult reports whether a command's result must not be returned. A diverged
-// replica returns none. A disputed one returns only those of membership commands, which
-// do not depend on the disputed data.
-func (a *auditor) withholdsResult(membership bool) bool {
+// replica returns none. A disputed one returns only those of exempt commands, such as
+// membership changes, which do not depend on the disputed data.
+func (a *auditor) withholdsResult(exempt bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.diverged || a.dispute.isOpen() && !membership
+	return a.diverged || a.dispute.isOpen() && !exempt
 }
 
 // audit, on the leader, proposes the tally of the previous audit and starts the next one.

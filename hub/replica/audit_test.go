@@ -86,8 +86,9 @@ func TestDivergedLeaderStops(t *testing.T) {
 	c.waitConverged(20)
 }
 
-// When the only two running nodes differ, neither stops and neither accepts ops, even after a
-// restart. Starting the third node resolves the dispute.
+// When the only two running nodes differ, the hub is in dispute: neither node stops and neither
+// accepts ops, even after a restart. Starting the third node provides a majority, which resolves
+// the dispute.
 func TestDisputeStopsAcks(t *testing.T) {
 	c := newCluster(t, 3, withFastAudits)
 	c.bootstrap()
@@ -136,8 +137,8 @@ func TestDisputeStopsAcks(t *testing.T) {
 	c.waitConverged(20)
 }
 
-// A restarted node replays the tallies after its checkpoint. They must neither end a later dispute
-// nor reopen a resolved one.
+// A restarted node replays the tallies (audit results) after its checkpoint. They must neither end
+// a later dispute nor reopen a resolved one.
 func TestReplayedTalliesDoNotChangeDispute(t *testing.T) {
 	c := prepareCluster(t, 3, nil) // n1 has no quorum, so Raft applies nothing
 	const agreed, disputed = command.VerdictAgreed, command.VerdictDisputed

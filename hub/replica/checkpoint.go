@@ -34,8 +34,8 @@ func (r *Replica) Checkpoint() error {
 	if err := r.volume.CheckFits(r.volume.CheckpointBytes(r.fsm.DirtyBytes(), r.fsm.State.CompactionBytes())); err != nil {
 		return err
 	}
-	// Decide now whether to truncate. Only a verified checkpoint may truncate the log, however much
-	// the log grows while the checkpoint is written.
+	// Decide now whether to truncate. Only a checkpoint that was read back and verified may
+	// truncate the log, however much the log grows while the checkpoint is written.
 	truncate := r.log.Bytes() > r.cfg.TrailingBytes
 	r.fsm.SetVerify(truncate)
 	config := r.raft.ReloadableConfig()
@@ -50,5 +50,5 @@ func (r *Replica) Checkpoint() error {
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
 		err = nil
 	}
-	return errors.Join(err, r.log.SaveTailHint()) // keeps the hint at or above the checkpoint
+	return errors.Join(err, r.log.SaveTailHint()) // so that a restart detects a log that lost entries up to here
 }

@@ -79,8 +79,8 @@ type Config struct {
 	DiskStall time.Duration
 	// ReserveBytes is the free space that the volume must keep; see disk.Options.
 	ReserveBytes int64
-	// BallastBytes is the size of a file that is released when the volume fills up. Negative means
-	// none.
+	// BallastBytes is the size of a placeholder file that is truncated to free space when the
+	// volume fills up. Negative means none.
 	BallastBytes int64
 
 	space         func(dir string) (free, total int64, err error)

@@ -78,7 +78,7 @@ func newStallingCluster(t *testing.T) (*cluster, map[string]*stallingWAL) {
 // disk recovers. If the disk does not recover, the node stops.
 func TestLeaderWithStalledDisk(t *testing.T) {
 	c, disks := newStallingCluster(t)
-	hangs := func(r *Replica, ticks int) {
+	tickWhileBlocked := func(r *Replica, ticks int) {
 		eventually(t, "write that hangs", disks[r.cfg.Node].blocked.Load)
 		for range ticks {
 			r.checkStall()
@@ -92,8 +92,8 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	hangs(old, stallTicks)
-	fresh := c.leaderOtherThan(old)
+	tickWhileBlocked(old, stallTicks)
+	newLeader := c.leaderOtherThan(old)
 	if old.Leading() || !old.Status().DiskStalled {
 		t.Errorf("stalled node: leading %v, stalled %v", old.Leading(), old.Status().DiskStalled)
 	}
@@ -105,20 +105,20 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 	c.waitConverged(20)
 	eventually(t, "recovery of the disk", func() bool { old.checkStall(); return !old.Status().DiskStalled })
 
-	disks[fresh.cfg.Node].stall()
-	if _, err := fresh.ProposeAsync(publishBatch(21, 10)); err != nil {
+	disks[newLeader.cfg.Node].stall()
+	if _, err := newLeader.ProposeAsync(publishBatch(21, 10)); err != nil {
 		t.Fatal(err)
 	}
-	hangs(fresh, stallTicks)
-	c.leaderOtherThan(fresh)
+	tickWhileBlocked(newLeader, stallTicks)
+	c.leaderOtherThan(newLeader)
 	c.publish(21, 10)
-	hangs(fresh, (stallExitFactor-1)*stallTicks)
-	if err := c.exited(fresh.cfg.Node); !errors.Is(err, disk.ErrStalled) || !errors.Is(err, failstop.ErrStopped) {
+	tickWhileBlocked(newLeader, (stallExitFactor-1)*stallTicks)
+	if err := c.exited(newLeader.cfg.Node); !errors.Is(err, disk.ErrStalled) || !errors.Is(err, failstop.ErrStopped) {
 		t.Errorf("exit error: %v, want ErrStalled", err)
 	}
-	disks[fresh.cfg.Node].resume()
-	c.stop(fresh.cfg.Node)
-	if err := c.start(fresh.cfg.Node); err != nil {
+	disks[newLeader.cfg.Node].resume()
+	c.stop(newLeader.cfg.Node)
+	if err := c.start(newLeader.cfg.Node); err != nil {
 		t.Fatal(err)
 	}
 	c.waitConverged(30)

@@ -44,9 +44,9 @@ func (r *Replica) checkStall() {
 	}
 }
 
-// requestElection asks a peer to start an election now. Raft's own leadership transfer
-// needs the main loop, which the stalled write blocks. If no peer responds, they
-// elect a leader after their timeout, because this node's transport is muted.
+// requestElection asks a peer to start an election now. Raft's own leadership transfer needs the
+// main loop, which the stalled write blocks. If no peer responds, they elect a leader after their
+// timeout, because this node sends no heartbeats during a stall.
 func (r *Replica) requestElection() {
 	if r.raft.State() != raft.Leader {
 		return

@@ -5,9 +5,10 @@ import (
 	"github.com/entente-sync/entente/hub/replica/raftlog"
 )
 
-// dispute holds the log indexes of the tallies that began and ended the latest dispute (see
-// ErrDisputed). It is saved immediately, so it can be ahead of the checkpoint from which a
-// restarted node replays older tallies.
+// dispute is a period in which the nodes' states differ and none has a majority (see ErrDisputed).
+// It holds the log indexes of the Tally commands that began and ended the latest one. It is saved
+// immediately, so it can be ahead of the checkpoint from which a restarted node replays older
+// tallies.
 type dispute struct{ began, ended uint64 }
 
 var (
@@ -20,7 +21,7 @@ func (d dispute) isOpen() bool { return d.began > d.ended }
 // withVerdict returns d updated by the verdict of the tally at index.
 func (d dispute) withVerdict(index uint64, verdict command.Verdict) dispute {
 	switch {
-	case index <= max(d.began, d.ended): // replayed
+	case index <= max(d.began, d.ended): // an old tally, replayed after a restart
 	case verdict == command.VerdictDisputed && !d.isOpen():
 		d.began = index
 	case verdict == command.VerdictAgreed && d.isOpen():

@@ -24,11 +24,11 @@ const exclusiveAfterBytes = 64 << 20
 
 // proposal is a queued or in-flight command.
 type proposal struct {
-	flow       command.Flow
-	encoded    command.Encoded
-	membership bool           // receives its result even during a dispute
-	size       int            // cost, recorded when it leaves the queue
-	done       chan<- outcome // buffered, so that sending never blocks
+	flow    command.Flow
+	encoded command.Encoded
+	exempt  bool           // receives its result even during a dispute (see ErrDisputed)
+	size    int            // cost, recorded when it leaves the queue
+	done    chan<- outcome // buffered, so that sending never blocks
 }
 
 func (p *proposal) cost() int { return len(p.encoded) + proposalOverhead }

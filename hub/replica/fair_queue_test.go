@@ -105,9 +105,9 @@ func (l *pipeline) inFlightBytes() (bytes int) {
 // limit plus one turn. This holds from the quiet pact's second command on, provided that it sends
 // once per exclusiveAfterBytes. Its first command may find the pipeline full.
 func TestQueueBoundsBytesAheadOfQuietPact(t *testing.T) {
-	const large, flight, slots = 20_000, 128 << 10, 8
+	const large, maxInFlight, slots = 20_000, 128 << 10, 8
 	for _, busyPacts := range []int{1, 3} {
-		l := &pipeline{q: newQueue(64<<20, 16<<20, flight), slots: slots}
+		l := &pipeline{q: newQueue(64<<20, 16<<20, maxInFlight), slots: slots}
 		for quiet := range 50 {
 			for i := range busyPacts {
 				for range 100 { // more than fits in flight
@@ -137,7 +137,7 @@ func TestQueueBoundsBytesAheadOfQuietPact(t *testing.T) {
 				}
 				l.completeOldest()
 			}
-			limit := busyPacts * (flight + large + proposalOverhead + quantumBytes + large + proposalOverhead)
+			limit := busyPacts * (maxInFlight + large + proposalOverhead + quantumBytes + large + proposalOverhead)
 			if quiet == 0 {
 				limit = slots*(command.MaxEntryBytes+command.MaxEntryBytes/300*proposalOverhead) + limit
 			}
@@ -151,8 +151,8 @@ func TestQueueBoundsBytesAheadOfQuietPact(t *testing.T) {
 // A single active pact fills the pipeline, and does so again once the others have been idle for
 // exclusiveAfterBytes.
 func TestQueueSinglePactFillsPipeline(t *testing.T) {
-	const large, flight = 20_000, 128 << 10
-	l := &pipeline{q: newQueue(64<<20, 16<<20, flight), slots: 8}
+	const large, maxInFlight = 20_000, 128 << 10
+	l := &pipeline{q: newQueue(64<<20, 16<<20, maxInFlight), slots: 8}
 	taken := 0
 	fill := func() int {
 		for range 200 {
@@ -178,7 +178,7 @@ func TestQueueSinglePactFillsPipeline(t *testing.T) {
 		l.completeOldest()
 		fill()
 	}
-	if got := fill(); got > flight+large+proposalOverhead {
+	if got := fill(); got > maxInFlight+large+proposalOverhead {
 		t.Fatalf("%d bytes are in flight while another pact is active", got)
 	}
 	for taken = 0; taken < exclusiveAfterBytes+full; {
@@ -248,9 +248,9 @@ func TestQueueRefusesOnlyTheLargestSite(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	theirs := last
+	newestOfAcme := last
 	if err := put("spam", "acme"); !errors.Is(err, ErrBusy) {
-		t.Fatalf("the eleventh: %v", err)
+		t.Fatalf("command beyond the pact's limit: %v, want ErrBusy", err)
 	}
 	if err := put("quiet", "globex"); err != nil {
 		t.Fatalf("another pact: %v", err)
@@ -259,7 +259,7 @@ func TestQueueRefusesOnlyTheLargestSite(t *testing.T) {
 		t.Fatalf("another site of that pact: %v", err)
 	}
 	select {
-	case a := <-theirs:
+	case a := <-newestOfAcme:
 		if !errors.Is(a.err, ErrBusy) {
 			t.Fatalf("evicted command: %v", a.err)
 		}
@@ -334,7 +334,7 @@ type model struct {
 	t        *rapid.T
 	q        *fairQueue
 	flows    map[command.Flow][]queuedCommand
-	inFlight []proposal // in flight
+	inFlight []proposal // popped but not completed
 }
 
 // complete completes the n oldest in-flight commands.

@@ -21,7 +21,7 @@ func BenchmarkNoisyNeighbor(b *testing.B) {
 	for _, tc := range []struct {
 		name  string
 		pause time.Duration // between the busy pact's batches
-		many  int           // limit of its batches in flight
+		limit int           // limit of its batches in flight
 	}{{"alone", 0, 0}, {"neighbor-1000x", 2560 * time.Microsecond, 64}, {"neighbor-flood", 0, 64}} {
 		b.Run(tc.name, func(b *testing.B) {
 			c := newCluster(b, 3, func(cfg *Config) {
@@ -36,8 +36,8 @@ func BenchmarkNoisyNeighbor(b *testing.B) {
 			leader := c.leader()
 			stop := make(chan struct{})
 			var flooder sync.WaitGroup
-			if tc.many > 0 {
-				flooder.Go(func() { flood(leader, tc.pause, tc.many, stop) })
+			if tc.limit > 0 {
+				flooder.Go(func() { flood(leader, tc.pause, tc.limit, stop) })
 			}
 			var took []time.Duration
 			for seq := crdt.Seq(1); b.Loop(); seq++ {

@@ -67,16 +67,16 @@ func deposeOldLeader(t *testing.T, wrap func(*transport.Transport) peerTransport
 		return min(time.Since(c.nodes[1].raft.LastContact()), time.Since(c.nodes[2].raft.LastContact())) > 100*time.Millisecond
 	})
 	c.startElection(c.nodes[1])
-	fresh := c.otherLeader(old)
+	newLeader := c.otherLeader(old)
 	c.setFilter(func(from, to string, heartbeat bool) bool {
-		return from != old.name && to != old.name || from == fresh.name && heartbeat
+		return from != old.name && to != old.name || from == newLeader.name && heartbeat
 	})
 	eventually(t, "heartbeat at the old leader", func() bool {
-		return old.raft.State() != raft.Leader && old.raft.CurrentTerm() == fresh.raft.CurrentTerm()
+		return old.raft.State() != raft.Leader && old.raft.CurrentTerm() == newLeader.raft.CurrentTerm()
 	})
 	late := old.raft.Apply([]byte("too late"), 0)
 	for i := range 5 {
-		if err := fresh.raft.Apply(fmt.Appendf(nil, "after %d", i), 0).Error(); err != nil {
+		if err := newLeader.raft.Apply(fmt.Appendf(nil, "after %d", i), 0).Error(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -84,7 +84,7 @@ func deposeOldLeader(t *testing.T, wrap func(*transport.Transport) peerTransport
 		t.Fatalf("late command on the old leader: %v, want a leadership error", err)
 	}
 	c.setFilter(func(string, string, bool) bool { return true })
-	c.converge(fresh.raft.LastIndex())
+	c.converge(newLeader.raft.LastIndex())
 	return c.differences()
 }
 

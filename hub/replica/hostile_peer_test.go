@@ -151,8 +151,8 @@ func TestRemovedNodesAreDisconnected(t *testing.T) {
 	c.bootstrap()
 	leader := c.leader()
 	preVote := func(conn net.Conn) error {
-		ask := raft.RequestPreVoteRequest{RPCHeader: headerOf(hostile), Term: 1}
-		if _, err := conn.Write(encodeMessage(rpcRequestPreVote, ask)); err != nil {
+		request := raft.RequestPreVoteRequest{RPCHeader: headerOf(hostile), Term: 1}
+		if _, err := conn.Write(encodeMessage(rpcRequestPreVote, request)); err != nil {
 			return err
 		}
 		dec := codec.NewDecoder(conn, &codec.MsgpackHandle{})

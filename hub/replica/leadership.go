@@ -49,7 +49,7 @@ func (r *Replica) StartElection() error {
 	return r.raft.ReloadConfig(config)
 }
 
-// leadershipLoop tracks leadership changes, and shuts Raft down when the latch trips.
+// leadershipLoop tracks leadership changes, and shuts Raft down after a fatal error.
 func (r *Replica) leadershipLoop() {
 	tick := time.NewTicker(r.cfg.HeartbeatTimeout) // retries a barrier that failed while the node stayed leader
 	defer tick.Stop()

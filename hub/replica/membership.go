@@ -151,13 +151,13 @@ func (r *Replica) promoteLoop() {
 func (r *Replica) otherVoters() []raft.Server {
 	configuration := r.raft.GetConfiguration() // a copy; does not wait for Raft's main loop
 	var before, after []raft.Server
-	self := false
+	pastSelf := false
 	for _, server := range configuration.Configuration().Servers {
 		switch {
 		case server.ID == raft.ServerID(r.cfg.Node):
-			self = true
+			pastSelf = true
 		case server.Suffrage != raft.Voter:
-		case self:
+		case pastSelf:
 			after = append(after, server)
 		default:
 			before = append(before, server)

@@ -53,21 +53,22 @@ type nodeMark struct {
 	Index uint64
 }
 
-// checkAgainst returns the reason why a node whose state is now must have lost data since m was
-// recorded, or "" if it is consistent with m. now.Index is the node's last log index.
-func (m nodeMark) checkAgainst(now nodeMark) string {
+// checkAgainst returns the reason why a node in state current must have lost data since m was
+// recorded, or "" if it is consistent with m. current.Index is the node's last log index.
+func (m nodeMark) checkAgainst(current nodeMark) string {
 	switch {
-	case m == nodeMark{}, m.predatesRestore(now.Term):
+	case m == nodeMark{}, m.predatesRestore(current.Term):
 		return ""
-	case now.Directory != m.Directory:
+	case current.Directory != m.Directory:
 		return "saw it running on a different directory"
-	case now.Term < m.Term || now.Index < m.Index:
-		return fmt.Sprintf("saw it at term %d with entry %d, but it is at term %d with entry %d", m.Term, m.Index, now.Term, now.Index)
+	case current.Term < m.Term || current.Index < m.Index:
+		return fmt.Sprintf("saw it at term %d with entry %d, but it is at term %d with entry %d", m.Term, m.Index, current.Term, current.Index)
 	}
 	return ""
 }
 
-// predatesRestore reports whether a hub at the given term was restored after m was recorded.
+// predatesRestore reports whether a hub at the given term was restored after m was recorded. A
+// restore raises the term by RestoreTermStep, far more than elections do.
 func (m nodeMark) predatesRestore(term uint64) bool { return term >= m.Term+recovery.RestoreTermStep/2 }
 
 // peerMarks holds this node's marks of the other members and implements transport.Handshaker. It is
@@ -171,30 +172,31 @@ func (m *peerMarks) recordReplicated(node string, index uint64) {
 	}
 }
 
-// save stores the marks if they have changed. Changes of Index count only if indexes is true.
-func (m *peerMarks) save(indexes bool) error {
+// save stores the marks if they have changed. Index changes with every commit, so it counts as a
+// change only if includeIndex is true.
+func (m *peerMarks) save(includeIndex bool) error {
 	m.saveMu.Lock()
 	defer m.saveMu.Unlock()
 	m.mu.Lock()
-	now := maps.Clone(m.byNode)
+	current := maps.Clone(m.byNode)
 	m.mu.Unlock()
 	same := func(a, b nodeMark) bool {
-		return a.Directory == b.Directory && a.Term == b.Term && (!indexes || a.Index == b.Index)
+		return a.Directory == b.Directory && a.Term == b.Term && (!includeIndex || a.Index == b.Index)
 	}
-	if maps.EqualFunc(now, m.stored, same) {
+	if maps.EqualFunc(current, m.stored, same) {
 		return nil
 	}
-	encoded, err := json.Marshal(now)
+	encoded, err := json.Marshal(current)
 	if err != nil {
 		return err
 	}
-	m.stored = now
+	m.stored = current
 	return m.stable.Set(keyMarks, encoded)
 }
 
 // verify compares this node with a peer's mark of it. It returns this node's current mark, or trips
 // the latch if the node has lost data.
-func (m *peerMarks) verify(peer string, seen nodeMark) (nodeMark, error) {
+func (m *peerMarks) verify(peer string, recorded nodeMark) (nodeMark, error) {
 	r := m.raft.Load()
 	if r == nil {
 		return nodeMark{}, errors.New("this node is starting")
@@ -202,15 +204,15 @@ func (m *peerMarks) verify(peer string, seen nodeMark) (nodeMark, error) {
 	if err := m.latch.Err(); errors.Is(err, ErrDirectoryLost) {
 		return nodeMark{}, err
 	}
-	now := nodeMark{Directory: m.directory, Term: r.CurrentTerm(), Index: r.LastIndex()}
-	if reason := seen.checkAgainst(now); reason != "" {
+	current := nodeMark{Directory: m.directory, Term: r.CurrentTerm(), Index: r.LastIndex()}
+	if reason := recorded.checkAgainst(current); reason != "" {
 		reason = "node " + peer + " " + reason
 		// Stored, so that the next start is refused even if no peer is up.
 		err := m.stable.Set(keyLost, []byte(reason))
 		return nodeMark{}, m.latch.Trip(errors.Join(fmt.Errorf("%w: %s", ErrDirectoryLost, reason), err))
 	}
-	now.Index = min(now.Index, r.CommitIndex())
-	return now, nil
+	current.Index = min(current.Index, r.CommitIndex())
+	return current, nil
 }
 
 // DialHandshake implements transport.Handshaker. Each side sends its own mark only after it has
@@ -256,11 +258,11 @@ func (m *peerMarks) AcceptHandshake(conn net.Conn, certified string) error {
 	if certified != "" && peer != certified {
 		return fmt.Errorf("node %s claims to be %q", certified, peer)
 	}
-	var seen, reported nodeMark
-	if err := binary.Read(conn, binary.BigEndian, &seen); err != nil {
+	var recorded, reported nodeMark
+	if err := binary.Read(conn, binary.BigEndian, &recorded); err != nil {
 		return err
 	}
-	own, err := m.verify(peer, seen)
+	own, err := m.verify(peer, recorded)
 	if err != nil {
 		return err
 	}

@@ -69,8 +69,8 @@ func (r *Replica) ProposeAsync(c command.Command) (wait func(context.Context) (s
 	return r.enqueue(c, false)
 }
 
-// ProposeMembership is Propose for membership commands. They are accepted during a dispute and at
-// disk.LevelLow, because changing the membership is how an operator resolves both.
+// ProposeMembership is Propose for membership commands. They are accepted despite ErrDisputed and
+// at disk.LevelLow, because changing the membership is how an operator resolves both.
 func (r *Replica) ProposeMembership(ctx context.Context, c command.Command) (state.CommandResult, error) {
 	if err := r.latch.Err(); err != nil {
 		return state.CommandResult{}, err
@@ -82,9 +82,9 @@ func (r *Replica) ProposeMembership(ctx context.Context, c command.Command) (sta
 	return wait(ctx)
 }
 
-// enqueue is ProposeAsync without the checks for a dispute and for disk.LevelLow. During a dispute,
-// only membership commands receive their results.
-func (r *Replica) enqueue(c command.Command, membership bool) (wait func(context.Context) (state.CommandResult, error), err error) {
+// enqueue is ProposeAsync without the checks for a dispute and for disk.LevelLow. If exempt is
+// true, as for membership and audit commands, the result is returned even during a dispute.
+func (r *Replica) enqueue(c command.Command, exempt bool) (wait func(context.Context) (state.CommandResult, error), err error) {
 	if !r.leading.Load() {
 		return nil, ErrNotLeader
 	}
@@ -99,7 +99,7 @@ func (r *Replica) enqueue(c command.Command, membership bool) (wait func(context
 		return nil, fmt.Errorf("%s command has %d bytes, the limit is %d", c.Kind(), len(encoded), command.MaxEncodedBytes)
 	}
 	done := make(chan outcome, 1)
-	if err := r.queue.push(proposal{flow: command.FlowOf(c), encoded: encoded, membership: membership, done: done}); err != nil {
+	if err := r.queue.push(proposal{flow: command.FlowOf(c), encoded: encoded, exempt: exempt, done: done}); err != nil {
 		return nil, err
 	}
 	return func(ctx context.Context) (state.CommandResult, error) {
@@ -189,7 +189,7 @@ func (r *Replica) resultLoop() {
 		}
 		for i, p := range f.proposals {
 			err := err
-			if err == nil && r.auditor.withholdsResult(p.membership) {
+			if err == nil && r.auditor.withholdsResult(p.exempt) {
 				err = errStateDisputed
 			}
 			p.done <- outcomeOf(i, result, err)

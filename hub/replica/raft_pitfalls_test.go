@@ -32,9 +32,9 @@ func TestMembershipChangeInABatch(t *testing.T) {
 		Index: from + 2, Term: 9, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(transport.Voters("n1", "n2")),
 	}
 	m := r.fsm // Raft is idle, so the test may call it
-	answers := m.ApplyBatch([]*raft.Log{entry(1, publishBatch(1, 5)), change, entry(3, publishBatch(6, 5)), {Index: from + 4, Term: 9, Type: raft.LogBarrier}})
-	if len(answers) != 4 || m.Index() != from+4 {
-		t.Fatalf("%d answers, index %d", len(answers), m.Index())
+	responses := m.ApplyBatch([]*raft.Log{entry(1, publishBatch(1, 5)), change, entry(3, publishBatch(6, 5)), {Index: from + 4, Term: 9, Type: raft.LogBarrier}})
+	if len(responses) != 4 || m.Index() != from+4 {
+		t.Fatalf("%d responses, index %d", len(responses), m.Index())
 	}
 	if authors := r.State().Authors("tickets", "acme", "main"); len(authors) != 1 || authors[0].Applied != 10 {
 		t.Fatalf("authors: %+v", authors)

@@ -161,7 +161,8 @@ func (r *Replica) startRaft() error {
 		HandleProtocol: cfg.HandleProtocol, IsRemoved: cfg.IsRemoved, IsMember: r.marks.isMember,
 		Handshaker: r.marks, AuditDigest: r.auditDigest, OnReplicated: r.marks.recordReplicated, Muted: r.diskStalled.Load,
 	})
-	// Each follower's replicator and the FSM read recent entries back. 64 take at most 16 MiB.
+	// The cache serves recent entries to the FSM and to replication. 64 entries take at most 16
+	// MiB.
 	cache, err := raft.NewLogCache(64, r.log)
 	if err != nil {
 		return err

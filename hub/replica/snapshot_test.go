@@ -80,15 +80,15 @@ func TestStaleSnapshotIsDiscarded(t *testing.T) {
 	c.bootstrap()
 	c.publish(1, 10)
 	old := c.leader()
-	side := t.TempDir()
-	writeReceivedSnapshot(t, old, side)
+	staleDir := t.TempDir()
+	writeReceivedSnapshot(t, old, staleDir)
 	c.publish(11, 10)
 	if err := old.Checkpoint(); err != nil {
 		t.Fatal(err)
 	}
 	c.stop("n1")
 	for _, name := range []string{fileReceived, fileData} {
-		copyFile(t, filepath.Join(side, "snapshots", name), filepath.Join(c.dirs["n1"], "snapshots", name))
+		copyFile(t, filepath.Join(staleDir, "snapshots", name), filepath.Join(c.dirs["n1"], "snapshots", name))
 	}
 	if err := c.start("n1"); err != nil {
 		t.Fatal(err)
@@ -97,8 +97,8 @@ func TestStaleSnapshotIsDiscarded(t *testing.T) {
 	c.waitConverged(21)
 }
 
-// A checkpoint that was not meant to truncate the log is not verified, so it must not truncate the
-// log even if the log has grown meanwhile.
+// A checkpoint is read back and verified only if it is meant to truncate the log. Any other
+// checkpoint must not truncate it, even if the log has grown meanwhile.
 func TestOnlyVerifiedCheckpointsTruncateLog(t *testing.T) {
 	c := newCluster(t, 1, nil)
 	c.bootstrap()

@@ -17,8 +17,8 @@ import (
 // Connection limits of the agent port. A half-open connection looks like a live one,
 // so a new connection evicts an old one instead of being rejected.
 const (
-	// maxConnsPerAgent is generous; an agent needs one. All certificates that are not
-	// an agent's count as a single agent.
+	// maxConnsPerAgent is generous; an agent needs one. All callers whose certificates name no
+	// agent share one such limit.
 	maxConnsPerAgent = 32
 	// These limit the connections that have not completed the TLS handshake.
 	maxHandshaking, maxHandshakingPerAddress = 512, 64

@@ -39,7 +39,7 @@ type Feeds interface {
 // Blobs relays attachments.
 type Blobs interface {
 	WatchRequests(ctx context.Context, agent identity.Agent, send func(wire.BlobRequest) error) error
-	Put(ctx context.Context, agent identity.Agent, want uint64, recv func() ([]byte, error)) error
+	Put(ctx context.Context, agent identity.Agent, request uint64, recv func() ([]byte, error)) error
 	Get(ctx context.Context, agent identity.Agent, c wire.BlobRef, from int64, send func([]byte) error) error
 }
 

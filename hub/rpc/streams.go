@@ -57,11 +57,11 @@ func (s *streams) sites() map[crdt.Site]int {
 }
 
 // setExpiry records the certificate expiry of an agent that has an open stream.
-func (s *streams) setExpiry(agent identity.Agent, end time.Time) {
+func (s *streams) setExpiry(agent identity.Agent, notAfter time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.open[agent] > 0 {
-		s.expiry[agent] = end
+		s.expiry[agent] = notAfter
 	}
 }
 
@@ -70,9 +70,9 @@ func (s *streams) earliestExpiry() map[crdt.Site]time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := map[crdt.Site]time.Time{}
-	for agent, end := range s.expiry {
-		if old, ok := out[agent.Site]; !ok || end.Before(old) {
-			out[agent.Site] = end
+	for agent, notAfter := range s.expiry {
+		if old, ok := out[agent.Site]; !ok || notAfter.Before(old) {
+			out[agent.Site] = notAfter
 		}
 	}
 	return out

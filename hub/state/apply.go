@@ -101,7 +101,7 @@ func (m *Machine) fork(c *command.Fork, res *Result) Reason {
 		return ReasonMalformed
 	}
 	for name, p := range m.pacts {
-		recent := p.lineage[max(0, len(p.lineage)-maxLineage+1):] // a dropped fork counts as not seen
+		recent := p.lineage[max(0, len(p.lineage)-maxLineage+1):] // drop the oldest forks; edits based on their parent epochs may then cause extra conflicts
 		p.lineage = append(slices.Clip(recent), crdt.Fork{Child: c.Child, Parent: c.Parent, At: p.table.Head()})
 		m.advance(name, res)
 	}

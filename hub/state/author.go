@@ -10,7 +10,9 @@ import (
 // maxRefusedRanges limits the memory that one author can use on every replica.
 const maxRefusedRanges = 4096
 
-// author holds enough state to repeat the result of every processed seq, in bounded space.
+// author is the hub's progress on the ops of one incarnation of an agent; see AuthorState for seen
+// and applied. It holds enough to repeat the result of every processed sequence number (seq), in
+// bounded space.
 type author struct {
 	name     crdt.Author
 	id       table.AuthorID
@@ -52,18 +54,18 @@ func (a *author) refuse(reason Reason) uint64 {
 		a.refused[n-1].To = a.seen
 		return 1
 	}
-	historyBytes := uint64(1)
+	added := uint64(1)
 	if n == maxRefusedRanges {
-		historyBytes += uint64(a.refused[1].From - a.refused[0].To - 1)
+		added += uint64(a.refused[1].From - a.refused[0].To - 1)
 		a.refused[1].From = a.refused[0].From
 		a.refused = slices.Delete(a.refused, 0, 1)
 	}
 	a.refused = append(a.refused, RefusedRange{From: a.seen, To: a.seen, Reason: reason})
-	return historyBytes
+	return added
 }
 
-// refusals returns the number of seqs in the refused ranges.
-func (a *author) refusals() (n uint64) {
+// numRefused returns the number of seqs in the refused ranges.
+func (a *author) numRefused() (n uint64) {
 	for _, r := range a.refused {
 		n += uint64(r.To-r.From) + 1
 	}

@@ -46,7 +46,7 @@ type Changes struct {
 	PruneBounds []PruneBound   // sorted; the history of pacts not listed may be deleted
 	Archive     Archive        // history of a restored image, or nil
 
-	generation uint64 // of the Machine
+	generation uint64 // Machine.generation at TakeChanges
 }
 
 // TakeChanges returns the changes since the last TakeChanges, Load or New. Each change is returned

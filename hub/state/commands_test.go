@@ -13,6 +13,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
+// Commands are refused until the hub is bootstrapped. A second Bootstrap is refused, and so is a
+// Fork that does not lead from the current epoch to a different one.
 func TestBootstrap(t *testing.T) {
 	l := &log{m: state.New()}
 	a := author("acme", 1)
@@ -43,6 +45,7 @@ func TestBootstrap(t *testing.T) {
 	}
 }
 
+// PutPact accepts only the active document or the next version. Reads of an unknown pact fail.
 func TestPutPact(t *testing.T) {
 	l := newLog(t)
 	put := func(doc []byte) state.CommandResult { return l.apply(&command.PutPact{Document: doc}).Commands[0] }
@@ -87,13 +90,15 @@ func TestPactsAreBounded(t *testing.T) {
 		p := testPact(1)
 		p.Name = crdt.Pact("p" + string(rune('a'+i%26)) + string(rune('a'+i/26%26)) + string(rune('a'+i/676)))
 		reason = l.apply(&command.PutPact{Document: p.Encode()}).Commands[0].Reason
-		if want := i == state.MaxPacts-1; want != (reason == state.ReasonQuotaPacts) {
-			t.Fatalf("pact %d: %q", i+1, reason)
+		total := i + 2 // includes the pact of newLog
+		if overLimit := total > state.MaxPacts; overLimit != (reason == state.ReasonQuotaPacts) {
+			t.Fatalf("pact %d: %q", total, reason)
 		}
 	}
 }
 
-// A tally compares the digests that each replica recorded at the same audit.
+// An Audit makes each replica record the digest of its state, and a Tally lists the digests that
+// the nodes reported. Applying the tally shows a replica whether it differs from the majority.
 func TestTallyDetectsDivergedReplica(t *testing.T) {
 	healthy, diverged := newLog(t), newLog(t)
 	for l, title := range map[*log]string{healthy: "original", diverged: "corrupted"} {
@@ -124,6 +129,8 @@ func TestSkipsAppliedEntries(t *testing.T) {
 	}
 }
 
+// Result.Advanced lists the pacts whose subscribers must be woken: each once, and only if it
+// changed.
 func TestAdvancedListsChangedPacts(t *testing.T) {
 	l := newLog(t)
 	a := author("acme", 1)
@@ -150,8 +157,9 @@ func TestForkResultIsSorted(t *testing.T) {
 		p.Name = crdt.Pact("pact-" + string(name))
 		l.apply(&command.PutPact{Document: p.Encode()})
 	}
-	if got := l.apply(&command.Fork{Parent: epochOne, Child: 7}).Advanced; len(got) != 27 || !slices.IsSorted(got) {
-		t.Errorf("got %v, want 27 sorted pacts", got)
+	const pacts = 26 + 1 // includes the pact of newLog
+	if got := l.apply(&command.Fork{Parent: epochOne, Child: 7}).Advanced; len(got) != pacts || !slices.IsSorted(got) {
+		t.Errorf("got %v, want %d sorted pacts", got, pacts)
 	}
 }
 
@@ -177,7 +185,8 @@ func TestLineageIsBounded(t *testing.T) {
 	}
 }
 
-// A damaged image is rejected and leaves the machine unchanged.
+// An image (a complete copy of the state) that does not match its digests is rejected and leaves
+// the machine unchanged.
 func TestRestoreRejectsDamagedImage(t *testing.T) {
 	l := newLog(t)
 	for i := range 5 {
@@ -238,7 +247,7 @@ func FuzzApply(f *testing.F) {
 	start := l.m.Image()
 	for _, e := range l.entries {
 		raw := e.Encode()
-		f.Add(raw[:len(raw)-4])
+		f.Add(raw[:len(raw)-4]) // without the checksum
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
 		e, err := command.Decode(withChecksum(body))
@@ -263,7 +272,8 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// Every reason for an op is in the protocol's table, with a disposition that fits the outcome.
+// Package wire knows every reason for rejecting an op, and assigns it the expected disposition: the
+// agent's reaction, such as resending the op or opening a hold.
 func TestReasonsMatchProtocol(t *testing.T) {
 	for reason, dispositions := range map[state.Reason][]wire.Disposition{
 		state.ReasonMalformed:       {wire.DispositionHold},
@@ -297,7 +307,8 @@ func TestLargestConflict(t *testing.T) {
 	l := newLog(t)
 	a, b := author("acme", 1), author("globex", 1)
 	k := key(1, "labels/"+crdt.Field(strings.Repeat("a", 32)))
-	large := edit(a, 1, k, 1, strings.Repeat("x", crdt.ValueBytesMax-6))
+	const encodingOverhead = 6 // bytes that encoding adds to a text
+	large := edit(a, 1, k, 1, strings.Repeat("x", crdt.ValueBytesMax-encodingOverhead))
 	if len(large.Value) != crdt.ValueBytesMax {
 		t.Fatalf("the largest value has %d bytes, limit %d", len(large.Value), crdt.ValueBytesMax)
 	}
@@ -317,7 +328,7 @@ func TestLargestConflict(t *testing.T) {
 		t.Fatalf("record %s: %v", d.State, err)
 	}
 	long := edit(a, 3, k, 4, "x")
-	long.Key.Field = "labels/" + crdt.Field(strings.Repeat("a", 230))
+	long.Key.Field = "labels/" + crdt.Field(strings.Repeat("a", 230)) // no room for the affixes of crdt.ConflictField
 	if r := l.publish(epochOne, crdt.OpID{}, long)[0]; r.Reason != state.ReasonMalformed {
 		t.Fatalf("field name too long for a conflict record: %+v", r)
 	}

@@ -97,7 +97,8 @@ func get(m *state.Machine, k crdt.Key) *state.StoredRegister {
 	return s
 }
 
-// publish sends ops of one agent in one batch.
+// publish sends ops of one agent in one batch. after is the op that precedes them in the agent's
+// outbox, or zero.
 func (l *log) publish(epoch crdt.Epoch, after crdt.OpID, ops ...crdt.Op) []state.OpResult {
 	c := &command.Publish{
 		Site: ops[0].Author.Site, Agent: ops[0].Author.Agent, Pact: tickets, Epoch: epoch, After: after, Ops: ops,
@@ -105,6 +106,7 @@ func (l *log) publish(epoch crdt.Epoch, after crdt.OpID, ops ...crdt.Op) []state
 	return l.apply(c).Commands[0].Ops
 }
 
+// key returns the key of a field of the ticket with the given number.
 func key(record byte, field crdt.Field) crdt.Key {
 	return crdt.Key{Pact: tickets, Type: "ticket", Record: crdt.RecordID{15: record}, Field: field}
 }
@@ -113,7 +115,8 @@ func author(site crdt.Site, incarnation uint64) crdt.Author {
 	return crdt.Author{Site: site, Agent: "main", Incarnation: incarnation}
 }
 
-// edit returns an op without a base.
+// edit returns an op without a base that sets register k to text. millis orders the stamps: a
+// higher value is a later edit.
 func edit(a crdt.Author, seq crdt.Seq, k crdt.Key, millis int64, text string) crdt.Op {
 	return crdt.Op{
 		Key: k, Stamp: crdt.StampOf(now-10_000+millis, 0), Author: a, Seq: seq, PactVersion: 1, Binding: 1,
@@ -121,7 +124,8 @@ func edit(a crdt.Author, seq crdt.Seq, k crdt.Key, millis int64, text string) cr
 	}
 }
 
-// withBase sets the base of op.
+// withBase makes op overwrite the op pred. origin is the offset of that version in epochOne, or 0
+// if the author does not know it.
 func withBase(op crdt.Op, pred crdt.OpID, origin crdt.Offset) crdt.Op {
 	op.Base.Pred = pred
 	if origin != 0 {

@@ -39,8 +39,8 @@ func (m memoryArchive) Each(visit func(message []byte) error) error {
 }
 
 // PruneBound describes the versions that may be deleted from a pact's history: those replaced
-// before Millis, and those at or below Head. The horizon never moves back, so replicas that prune
-// at different times still give the same answers.
+// before Millis, and those at or below Head. Millis is the earliest time that can be queried and
+// never moves back, so replicas that prune at different times still give the same answers.
 type PruneBound struct {
 	Pact   crdt.Pact
 	Millis int64
@@ -166,7 +166,7 @@ func (m *Machine) takeHistory(c *Changes) {
 }
 
 // PruneBound returns the prune bound of a pact. If ok is false, all of its history may be deleted.
-func (c *Changes) PruneBound(pact crdt.Pact) (cut PruneBound, ok bool) {
+func (c *Changes) PruneBound(pact crdt.Pact) (bound PruneBound, ok bool) {
 	i, ok := slices.BinarySearchFunc(c.PruneBounds, pact, func(c PruneBound, pact crdt.Pact) int { return cmp.Compare(c.Pact, pact) })
 	if !ok {
 		return PruneBound{}, false

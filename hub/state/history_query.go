@@ -69,7 +69,7 @@ func (m *Machine) history(q *HistoryQuery) (HistoryPage, error) {
 		return out, nil
 	}
 	tl := &all.registers[0]
-	first, ok, err := tl.last(&all.reader, max(q.From, all.Horizon))
+	first, ok, err := tl.currentAt(&all.reader, max(q.From, all.Horizon))
 	if err != nil {
 		return HistoryPage{}, err
 	}
@@ -154,7 +154,7 @@ func (m *Machine) asOf(q *AsOfQuery) (AsOfPage, error) {
 		tl := &all.registers[i]
 		v, found, err := tl.asOf(&all.reader, q.Millis)
 		switch {
-		case errors.Is(err, errUnknown):
+		case errors.Is(err, errPredatesHistory):
 			out.Unknown = append(out.Unknown, tl.key.Field)
 		case err != nil:
 			return AsOfPage{}, err
@@ -283,8 +283,8 @@ func (tl *timeline) each(r *reader, from crdt.Offset, visit func(hv *HistoryVers
 	return nil
 }
 
-// first returns the first version at or after an offset.
-func (tl *timeline) first(r *reader, offset crdt.Offset) (found HistoryVersion, ok bool, err error) {
+// firstFrom returns the first version at or after an offset.
+func (tl *timeline) firstFrom(r *reader, offset crdt.Offset) (found HistoryVersion, ok bool, err error) {
 	err = tl.each(r, offset, func(hv *HistoryVersion) (bool, error) {
 		found, ok = *hv, true
 		found.op = slices.Clone(hv.op)
@@ -293,9 +293,9 @@ func (tl *timeline) first(r *reader, offset crdt.Offset) (found HistoryVersion, 
 	return found, ok, err
 }
 
-// last returns the newest version that became current no later than millis. Time increases with
+// currentAt returns the newest version that became current no later than millis. Time increases with
 // offset, so it uses binary search.
-func (tl *timeline) last(r *reader, millis int64) (best HistoryVersion, ok bool, err error) {
+func (tl *timeline) currentAt(r *reader, millis int64) (best HistoryVersion, ok bool, err error) {
 	if n := len(tl.pending); n > 0 && tl.pending[n-1].millis <= millis {
 		best, err := DecodeHistoryVersion(tl.pending[n-1].append(nil))
 		return best, true, err
@@ -303,7 +303,7 @@ func (tl *timeline) last(r *reader, millis int64) (best HistoryVersion, ok bool,
 	lo, hi := tl.start, tl.current.Offset+1
 	for lo < hi {
 		mid := lo + (hi-lo)/2
-		hv, found, err := tl.first(r, mid)
+		hv, found, err := tl.firstFrom(r, mid)
 		switch {
 		case err != nil:
 			return best, false, err
@@ -316,12 +316,12 @@ func (tl *timeline) last(r *reader, millis int64) (best HistoryVersion, ok bool,
 	return best, ok, nil
 }
 
-// errUnknown means that the requested version predates the history and has since been replaced.
-var errUnknown = errors.New("version predates the history")
+// errPredatesHistory means that the requested version predates the history and has since been replaced.
+var errPredatesHistory = errors.New("version predates the history")
 
 // asOf returns the version that was current at a time, which must not be before the horizon.
 func (tl *timeline) asOf(r *reader, millis int64) (v TimedVersion, found bool, err error) {
-	hv, ok, err := tl.last(r, millis)
+	hv, ok, err := tl.currentAt(r, millis)
 	if err != nil {
 		return v, false, err
 	}
@@ -329,7 +329,7 @@ func (tl *timeline) asOf(r *reader, millis int64) (v TimedVersion, found bool, e
 		v, err = tl.decode(&hv)
 		return v, true, err
 	}
-	first, ok, err := tl.first(r, 1)
+	first, ok, err := tl.firstFrom(r, 1)
 	switch {
 	case err != nil:
 		return v, false, err
@@ -337,14 +337,14 @@ func (tl *timeline) asOf(r *reader, millis int64) (v TimedVersion, found bool, e
 		v, err = tl.readCurrent(r)
 		return v, true, err
 	case first.Replaced != 0:
-		return v, false, errUnknown
+		return v, false, errPredatesHistory
 	}
 	return v, false, nil
 }
 
 // unchanged reports whether the register has not been written since the history started.
 func (tl *timeline) unchanged(r *reader) (bool, error) {
-	_, ok, err := tl.first(r, 1)
+	_, ok, err := tl.firstFrom(r, 1)
 	return !ok, err
 }
 

@@ -20,8 +20,8 @@ func historyMessages(t *testing.T, m *state.Machine) (out []string) {
 	return out
 }
 
-// Each version in the history of an image appears exactly once after a restore, and after the image
-// is stored and loaded again.
+// Each history version in an image (a complete copy of the state) appears exactly once after a
+// restore, and after the image is stored and loaded again.
 func TestRestoredHistoryAppearsOnce(t *testing.T) {
 	l := newLog(t)
 	p := testPact(2)

@@ -25,6 +25,8 @@ func TestFeedBatchByteLimit(t *testing.T) {
 	}
 }
 
+// However many ops of an author are refused, the ranges stay bounded, ordered and correctly
+// counted.
 func TestRefusedRangesAreBounded(t *testing.T) {
 	a := &author{}
 	var sum uint64
@@ -38,8 +40,8 @@ func TestRefusedRangesAreBounded(t *testing.T) {
 			a.seen++ // an applied op
 		}
 	}
-	if len(a.refused) != maxRefusedRanges || a.refusals() != sum {
-		t.Fatalf("%d ranges with %d seqs, want %d with %d", len(a.refused), a.refusals(), maxRefusedRanges, sum)
+	if len(a.refused) != maxRefusedRanges || a.numRefused() != sum {
+		t.Fatalf("%d ranges with %d seqs, want %d with %d", len(a.refused), a.numRefused(), maxRefusedRanges, sum)
 	}
 	for i, r := range a.refused {
 		if r.From > r.To || i > 0 && r.From <= a.refused[i-1].To {

@@ -121,7 +121,7 @@ func TestFullPactCanBeReseeded(t *testing.T) {
 	globex.send(t, withBase(lifecycle(true, 2), live, 0), "") // has seen neither edit
 	want, _ := old.m.Pact(tickets)
 	if n := want.Digest.Registers.Count(); n != 5 {
-		t.Fatalf("%d registers: test setup: the last op did not exceed the limit", n)
+		t.Fatalf("test setup: %d registers, so the last op did not exceed the limit", n)
 	}
 	registers := old.m.Image().Registers
 	for _, backward := range []bool{false, true} {
@@ -143,7 +143,8 @@ func TestFullPactCanBeReseeded(t *testing.T) {
 	}
 }
 
-// Reseeding may open conflict records beyond the limit, up to the headroom.
+// Reseeding may open conflict records beyond the pact's register limit, but at most reseedHeadroom
+// of them.
 func TestReseedHeadroomIsBounded(t *testing.T) {
 	const limit, headroom, opsPerCommand = 1 << 10, 1 << 16, 1 << 10
 	l := newLimitedLog(t, pact.Limits{Registers: limit})

@@ -125,7 +125,7 @@ func (l *Loader) AddAuthor(row *AuthorRow) error {
 	a.seen, a.applied, a.reseeded = row.State.Seen, row.State.Applied, row.State.Reseeded
 	a.refused = slices.Clone(row.Refused)
 	p.sumSeen += uint64(a.seen) + uint64(a.reseeded)
-	p.sumRefused += a.refusals()
+	p.sumRefused += a.numRefused()
 	return nil
 }
 

@@ -54,7 +54,7 @@ type Machine struct {
 	dirty      dirty
 	takenIndex uint64 // index at the last TakeChanges
 
-	generation uint64 // incremented by Load and Restore
+	generation uint64 // incremented by Load and Restore, so that MarkPersisted can ignore changes of a replaced state
 	source     Source // reads evicted pages; if nil, no page is evicted
 	savedIndex uint64 // index of the checkpoint from which evicted pages are read
 	cache      table.Cache
@@ -166,8 +166,8 @@ func (m *Machine) Digests() (index uint64, pacts []command.PactDigest) {
 	return m.index, m.digests()
 }
 
-// LastAudit returns the index and digests that the latest Audit recorded. The index is 0 before the
-// first one.
+// LastAudit returns the log index of the latest command.Audit and the digests recorded there. The
+// index is 0 before the first one.
 func (m *Machine) LastAudit() (index uint64, pacts []command.PactDigest) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

@@ -44,8 +44,8 @@ func (ms *Membership) admit(name, replaces string, nowMillis int64) Reason {
 	return ""
 }
 
-// announce records a node's addresses and versions. Bootstrap nodes are never admitted, so the node
-// may be new here. The leader has verified that it may announce itself.
+// announce records a node's addresses and versions. The nodes that founded the hub never go through
+// admit, so the node may be new here. The leader has verified that it may announce itself.
 func (ms *Membership) announce(c *command.Node) Reason {
 	if command.CheckAddress(c.NodeAddress) != nil || command.CheckAddress(c.AgentAddress) != nil || c.FeatureVersion < command.MinFeatureVersion {
 		return ReasonNodeMalformed

@@ -149,6 +149,7 @@ func TestMembershipIsBounded(t *testing.T) {
 		}
 	}
 	r := l.m.Membership()
+	// Only the newest 1024 of the 1200 removals are remembered.
 	if len(r.Nodes) != 1024 || r.IsRemoved("gone175") || !r.IsRemoved("gone176") || !r.IsRemoved("gone1199") {
 		t.Errorf("%d nodes", len(r.Nodes))
 	}

@@ -54,7 +54,7 @@ func (mg *merger) merge(p *pactState, op *crdt.Op, canonical []byte, loc table.L
 	loc = p.table.Ensure(&op.Key, loc) // an earlier op of this entry may have created the register
 	var cur crdt.Register
 	if loc.Row != 0 && p.table.PredPending(loc.Row) {
-		cur = mg.fullRegister(p, loc.Row) // Classify needs its base
+		cur = mg.fullRegister(p, loc.Row) // Classify needs cur's base to recognize op as its late predecessor
 	} else {
 		cur = p.table.Header(loc.Row, op.Key.Field)
 	}

@@ -118,8 +118,8 @@ func (s preloadSet) addForOp(p *pactState, op *crdt.Op, loc table.Location, rese
 		return
 	}
 	if loc.Row != 0 {
-		follows := !p.table.PredPending(loc.Row) && p.table.OpID(loc.Row) == op.Base.Pred && reseeded == crdt.Digest{}
-		if !follows && p.table.OpDigest(loc.Row) != reseeded {
+		overwritesCurrent := !p.table.PredPending(loc.Row) && p.table.OpID(loc.Row) == op.Base.Pred && reseeded == crdt.Digest{}
+		if !overwritesCurrent && p.table.OpDigest(loc.Row) != reseeded {
 			s.add(p, loc.Row)
 		}
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// evictedConflict returns a log with an evicted title, and an entry that conflicts with that title.
+// evictedConflict returns a log whose title register is in a page that was evicted from memory, and
+// an entry that conflicts with that title.
 func evictedConflict(t *testing.T) (*log, command.Entry) {
 	t.Helper()
 	l := newDiskLog(t)
@@ -103,7 +104,7 @@ func TestPrepareReadsOnlyUnseenEdits(t *testing.T) {
 			if r.Outcome != state.OutcomeApplied || l.disk.reads-before != c.reads {
 				t.Errorf("%s %s, %d pages read, want %d", r.Outcome, r.Reason, l.disk.reads-before, c.reads)
 			}
-			if n := l.disk.reads - before; int(r.Offset) != 4+n+1 {
+			if n := l.disk.reads - before; int(r.Offset) != 4+n+1 { // four edits, n conflict records, this op
 				t.Errorf("offset %d: want a conflict record for each page", r.Offset)
 			}
 		})

@@ -150,6 +150,7 @@ func (p *pactState) hasOtherOpWithID(op *crdt.Op) bool {
 	return row != 0 && p.table.OpID(row) == op.ID() && p.table.OpDigest(row) != op.Digest()
 }
 
+// wellFormed reports whether op is valid and its predecessor, if any, is a valid id of another op.
 func wellFormed(op *crdt.Op) bool {
 	pred := op.Base.Pred
 	switch {

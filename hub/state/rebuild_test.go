@@ -97,7 +97,8 @@ func TestReseedRestoresSameState(t *testing.T) {
 	})
 }
 
-// Reseeding versions from several epochs, in any order, leaves their CRDT join.
+// Reseeding versions from several epochs, in any order and repeatedly, leaves the greatest version
+// of each register (see crdt.Join).
 func TestReseedYieldsJoin(t *testing.T) {
 	defer table.SetPageSizeForTest(1)()
 	rapid.Check(t, func(t *rapid.T) {
@@ -141,7 +142,8 @@ func indexes(n int) (out []int) {
 	return out
 }
 
-// reseed applies one reseed batch from the agent of a site.
+// reseed applies one reseed batch from the agent of a site. older is nil except in the first batch,
+// and end except in the last.
 func (l *log) reseed(site crdt.Site, older crdt.Lineage, end *command.ReseedEnd, registers ...command.ReseedRegister) state.CommandResult {
 	_, epoch := l.m.Hub()
 	return l.apply(&command.Reseed{

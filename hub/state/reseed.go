@@ -97,8 +97,8 @@ func (r *reseeded) decode() error {
 	return nil
 }
 
-// couldOriginateHere reports whether r can have its origin in the current epoch. Nothing of this
-// epoch has been lost, so r must be the current version or a lesser one.
+// couldOriginateHere reports whether r can have its origin in the current epoch. The hub has lost
+// no op of this epoch, so r must be the current version or a lesser one.
 func (p *pactState) couldOriginateHere(r *reseeded) bool {
 	row := p.table.Locate(&r.Op.Key).Row
 	if r.Origin.Offset > p.table.Head() || row == 0 {
@@ -247,8 +247,8 @@ func (mg *merger) finishReseed(p *pactState, c *command.Reseed) OpResult {
 func (mg *merger) addAncestry(p *pactState, reported crdt.Lineage) {
 	var older crdt.Lineage
 	for _, f := range reported {
-		ancestor := f.Child != 0 && f.Parent != 0 && f.Child != f.Parent && f.Child != mg.epoch && f.Parent != mg.epoch
-		if ancestor && !slices.Contains(p.lineage, f) && !slices.Contains(older, f) &&
+		betweenOlderEpochs := f.Child != 0 && f.Parent != 0 && f.Child != f.Parent && f.Child != mg.epoch && f.Parent != mg.epoch
+		if betweenOlderEpochs && !slices.Contains(p.lineage, f) && !slices.Contains(older, f) &&
 			len(p.lineage)+len(older) < maxReseededForks {
 			older = append(older, f)
 		}

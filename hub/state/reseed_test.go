@@ -11,6 +11,7 @@ import (
 
 const epochOld crdt.Epoch = 0xd0
 
+// reseededAt returns op as a register that originated at the given offset of epochOld.
 func reseededAt(op crdt.Op, offset crdt.Offset) command.ReseedRegister {
 	return command.ReseedRegister{Op: op, Origin: crdt.Position{Epoch: epochOld, Offset: offset}}
 }
@@ -45,9 +46,9 @@ func TestReseedRefusesInvalidRegisters(t *testing.T) {
 		"a delete that is not granted": {with(func(o *crdt.Op) {
 			o.Author.Site, o.Key.Field, o.Value = "initech", crdt.FieldLifecycle, crdt.Lifecycle{Deleted: true}.Envelope()
 		}), "pact.delete"},
-		"no lifecycle":                 {with(func(o *crdt.Op) { o.Key.Field = crdt.FieldLifecycle }), state.ReasonMalformed},
+		"bad lifecycle":                {with(func(o *crdt.Op) { o.Key.Field = crdt.FieldLifecycle }), state.ReasonMalformed},
 		"no seq":                       {with(func(o *crdt.Op) { o.Seq = 0 }), state.ReasonMalformed},
-		"no name":                      {with(func(o *crdt.Op) { o.Author.Agent = "No Name" }), state.ReasonMalformed},
+		"bad agent name":               {with(func(o *crdt.Op) { o.Author.Agent = "No Name" }), state.ReasonMalformed},
 		"no value":                     {with(func(o *crdt.Op) { o.Value = nil }), state.ReasonMalformed},
 		"no origin":                    {command.ReseedRegister{Op: good}, state.ReasonMalformed},
 		"an origin beyond the head":    {command.ReseedRegister{Op: good, Origin: crdt.Position{Epoch: epochOne, Offset: 99}}, state.ReasonStampBase},
@@ -102,7 +103,7 @@ func TestReseedChecksEpochPactAndMembership(t *testing.T) {
 	}
 }
 
-// The end of a reseed lets the calling agent, and no other, resume its outbox.
+// Reseed.End lets the calling agent, and no other, resume publishing in the middle of its outbox.
 func TestReseedEndResumesOutbox(t *testing.T) {
 	l := newLog(t)
 	a := author("acme", 1)
@@ -156,7 +157,7 @@ func TestReseededSeqCannotBeReused(t *testing.T) {
 	l.reseed("globex", nil, nil, reseededAt(op, 7))
 	for range 2 {
 		if r := l.publish(epochOne, crdt.OpID{}, op)[0]; r.Outcome != state.OutcomeApplied || r.Offset != 1 {
-			t.Fatalf("the op itself: %+v", r)
+			t.Fatalf("publishing the reseeded op unchanged: %+v", r)
 		}
 	}
 }
@@ -200,8 +201,8 @@ func TestAcceptPact(t *testing.T) {
 	}
 }
 
-// A conflict that an earlier hub has recorded has no conflict record again when the winner is reseeded
-// before the conflict record, even if the winner's base has no origin.
+// A conflict that the hub had recorded before its restore is not recorded a second time when the
+// winner is reseeded before the conflict record, even if the winner's base has no origin.
 func TestReseedDoesNotDuplicateConflicts(t *testing.T) {
 	k := key(1, "title")
 	first := edit(author("globex", 1), 1, k, 1, "first")

@@ -81,8 +81,8 @@ type CommandResult struct {
 	Version uint32
 	// Verdict is set only for a Tally.
 	Verdict command.Verdict
-	// Minority means that this replica's digest differs from the majority in a Tally. The replica
-	// must stop.
+	// Minority means that a Tally, which lists every node's digest at an earlier Audit, shows this
+	// replica to differ from the majority. The replica must stop.
 	Minority bool
 	// Compared reports whether a Tally refers to the audit that this replica recorded.
 	Compared bool

@@ -2,9 +2,10 @@ package state
 
 import "github.com/entente-sync/entente/hub/command"
 
-// tally compares this replica's audit digest with the majority's. It ignores the vote cast under
-// this node's name, since the node may have been rebuilt since. It changes no state, so diverged
-// replicas do not diverge further.
+// tally checks whether this replica has diverged: it compares the digest that it recorded at the
+// last Audit with that of the majority in c. It does not rely on the vote under this node's name,
+// since the node may have been rebuilt after voting. It changes no state, so diverged replicas do
+// not diverge further.
 func (m *Machine) tally(c *command.Tally) CommandResult {
 	verdict, majority := c.Verdict()
 	res := CommandResult{Verdict: verdict, Compared: c.Index != 0 && c.Index == m.auditIndex}

@@ -92,12 +92,12 @@ func BenchmarkFeed(b *testing.B) {
 	n := 0
 	for b.Loop() {
 		for after := (crdt.Position{}); ; {
-			slice, err := m.Feed("tickets", after, 512, 512<<10)
+			batch, err := m.Feed("tickets", after, 512, 512<<10)
 			if err != nil {
 				b.Fatal(err)
 			}
-			n += len(slice.Versions)
-			if after = slice.Cursor; after.Offset == slice.Head {
+			n += len(batch.Versions)
+			if after = batch.Cursor; after.Offset == batch.Head {
 				break
 			}
 		}

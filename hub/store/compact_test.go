@@ -39,7 +39,7 @@ func TestPageFilesStayInBounds(t *testing.T) {
 			if err := s.LoadInto(h.Machine, s); err == nil {
 				h = bootstrap(t, h.Machine)
 			}
-			n, most := 0, 0.0
+			n, maxAmplification := 0, 0.0
 			for range 120 {
 				switch k := r.IntN(20); {
 				case k == 0:
@@ -63,7 +63,7 @@ func TestPageFilesStayInBounds(t *testing.T) {
 				}
 				mustEqual(t, s, h.Image())
 				if n > 10 {
-					most = max(most, spaceAmplification(s))
+					maxAmplification = max(maxAmplification, spaceAmplification(s))
 				}
 			}
 			if err := s.Verify(); err != nil {
@@ -72,8 +72,8 @@ func TestPageFilesStayInBounds(t *testing.T) {
 			if onDisk, full := len(pageFilePaths(s)), len(s.files.FullFiles()); onDisk > full+1 {
 				t.Errorf("%d files exist, but the store tracks %d and the active one", onDisk, full)
 			}
-			if most > 2.5 { // above 2, because pages move one checkpoint after their file becomes sparse
-				t.Errorf("files had %.1f times their live bytes", most)
+			if maxAmplification > 2.5 { // above 2, because pages move one checkpoint after their file becomes sparse
+				t.Errorf("files had %.1f times their live bytes", maxAmplification)
 			}
 		})
 	}
@@ -168,14 +168,14 @@ func TestLostPageFile(t *testing.T) {
 			}
 			s = mustOpen(t, dir)
 			if _, err := loadState(s); !errors.Is(err, ErrDamaged) {
-				t.Errorf("a start: %v", err)
+				t.Errorf("Load = %v, want ErrDamaged", err)
 			}
 			last := c.Pages[len(c.Pages)-1].PageKey
 			if _, err := s.Page(last, c.Meta.Index); !errors.Is(err, ErrDamaged) {
-				t.Errorf("a read: %v", err)
+				t.Errorf("Page = %v, want ErrDamaged", err)
 			}
 			if _, err := scrubAll(s, func() {}); !errors.Is(err, ErrDamaged) {
-				t.Errorf("a scrub: %v", err)
+				t.Errorf("scrub = %v, want ErrDamaged", err)
 			}
 		})
 	}

@@ -77,7 +77,7 @@ func (w *checkpointWriter) writeHistory(c *state.Changes) error {
 		if err := c.Archive.Each(write); err != nil {
 			return err
 		}
-		added = 0
+		added = 0 // restored rows do not raise the pruning budget
 	}
 	for i := range c.History {
 		if err := c.History[i].Each(write); err != nil {
@@ -95,7 +95,8 @@ func (w *checkpointWriter) writeHistory(c *state.Changes) error {
 // before the retention bound. Every register thus keeps the version that was current at the bound,
 // and all later ones.
 //
-// A deleted row must not serve as prev, or it would be subtracted from the sum twice.
+// A deleted row must not serve as prev, or it would be subtracted from the checksum w.history
+// twice.
 func (w *checkpointWriter) prune(c *state.Changes, maxRows int) error {
 	txn := w.db.NewTransactionAt(w.prevTS, false)
 	defer txn.Discard()

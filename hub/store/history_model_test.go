@@ -36,6 +36,7 @@ type modelVersion struct {
 	digest crdt.Digest
 }
 
+// newHistoryNode returns a node whose pact keeps history for the given number of days.
 func newHistoryNode(t testing.TB, days int) *historyNode {
 	t.Helper()
 	h := &historyNode{
@@ -90,11 +91,11 @@ func (h *historyNode) applyEntry(millis int64, cs ...command.Command) state.Resu
 	if len(h.Pacts()) == 0 {
 		return res
 	}
-	slice, err := h.Feed("tickets", crdt.Position{Epoch: epoch, Offset: h.head}, 1000, 1<<20)
+	batch, err := h.Feed("tickets", crdt.Position{Epoch: epoch, Offset: h.head}, 1000, 1<<20)
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	entries, err := slice.Decode()
+	entries, err := batch.Decode()
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -102,7 +103,7 @@ func (h *historyNode) applyEntry(millis int64, cs ...command.Command) state.Resu
 		key := s.Register.Op.Key
 		h.model[key] = append(h.model[key], modelVersion{s.Offset, h.clock, s.Register.Digest})
 	}
-	h.head = slice.Head
+	h.head = batch.Head
 	if h.disabled {
 		h.resetModel()
 	}
@@ -235,9 +236,9 @@ func (h *historyNode) restoreFromSnapshot() {
 
 // want returns the version that was current at the given time, according to the model.
 func (h *historyNode) want(key crdt.Key, millis int64) (v modelVersion, ok bool) {
-	for _, l := range h.model[key] {
-		if l.millis <= millis {
-			v, ok = l, true
+	for _, version := range h.model[key] {
+		if version.millis <= millis {
+			v, ok = version, true
 		}
 	}
 	return v, ok
@@ -255,9 +256,9 @@ func (h *historyNode) checkAsOf(millis int64) {
 		}
 		want, ok := h.want(key, millis)
 		all := h.model[key]
-		gone := ok && want.millis == 0 && want != all[len(all)-1]
-		ok = ok && !gone
-		if ok != (len(got.Versions) == 1) || gone != (len(got.Unknown) == 1) {
+		unknown := ok && want.millis == 0 && want != all[len(all)-1]
+		ok = ok && !unknown
+		if ok != (len(got.Versions) == 1) || unknown != (len(got.Unknown) == 1) {
 			h.t.Fatalf("%s as of %d: %d versions, %d unknown, want %v", key, millis-now, len(got.Versions), len(got.Unknown), want)
 		}
 		if !ok {
@@ -292,22 +293,22 @@ func (h *historyNode) checkHistory(from int64) {
 	h.t.Helper()
 	for key, all := range h.model {
 		var want []modelVersion
-		for i, l := range all {
-			if i == len(all)-1 || all[i+1].millis > from && l.millis > 0 {
-				want = append(want, l)
+		for i, version := range all {
+			if i == len(all)-1 || all[i+1].millis > from && version.millis > 0 {
+				want = append(want, version)
 			}
 		}
 		var got []modelVersion
-		span := state.HistoryQuery{Key: key, From: from, Limit: 3, MaxBytes: 1 << 20}
+		query := state.HistoryQuery{Key: key, From: from, Limit: 3, MaxBytes: 1 << 20}
 		for {
-			page, err := h.History(span)
+			page, err := h.History(query)
 			if err != nil {
 				h.t.Fatal(err)
 			}
 			for _, v := range page.Versions {
 				got = append(got, modelVersion{v.Offset, v.Millis, v.Register.Digest})
 			}
-			if span.After = page.Next; span.After == 0 {
+			if query.After = page.Next; query.After == 0 {
 				break
 			}
 		}

@@ -15,6 +15,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
+// limitPruning makes each checkpoint prune only a few rows, so that pruning spans several
+// checkpoints.
 func limitPruning(t testing.TB) {
 	before := minPruneRows
 	minPruneRows = 7
@@ -38,8 +40,8 @@ func TestHistoryMatchesModel(t *testing.T) {
 				switch n := r.IntN(42); {
 				case n < 30:
 					clock += r.Int64N(state.DayMillis / 4)
-					back := r.Int64N(3) * state.DayMillis / 5 // another leader's clock may be behind
-					h.edit(max(clock-back, h.since), []crdt.Site{"acme", "globex"}[r.IntN(2)], r.IntN(5), r.IntN(3) == 0)
+					skew := r.Int64N(3) * state.DayMillis / 5 // another leader's clock may be behind
+					h.edit(max(clock-skew, h.since), []crdt.Site{"acme", "globex"}[r.IntN(2)], r.IntN(5), r.IntN(3) == 0)
 				case n < 36:
 					h.checkpoint()
 				case n < 38:
@@ -212,7 +214,7 @@ func TestHistoryEnableAndDisable(t *testing.T) {
 		h.checkpoint()
 	}
 	if n := h.historyRows(); n != 0 {
-		t.Fatalf("%d rows of an ended history", n)
+		t.Fatalf("%d rows remain after history was disabled", n)
 	}
 }
 
@@ -249,9 +251,9 @@ func TestHistoryIsIndependentOfPruning(t *testing.T) {
 		t.Fatalf("nothing was pruned: %d rows", h.historyRows())
 	}
 	for key := range h.model {
-		span := state.HistoryQuery{Key: key, Limit: 100, MaxBytes: 1 << 20}
-		x, errA := h.History(span)
-		y, errB := b.History(span)
+		query := state.HistoryQuery{Key: key, Limit: 100, MaxBytes: 1 << 20}
+		x, errA := h.History(query)
+		y, errB := b.History(query)
 		if errA != nil || errB != nil || fmt.Sprint(x) != fmt.Sprint(y) {
 			t.Fatalf("%s: %v, %v\n%v\n%v", key, errA, errB, x, y)
 		}

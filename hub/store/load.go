@@ -140,8 +140,8 @@ func (p *pageJob) addTo(l *state.Loader, found *pageIndex) error {
 	return l.AddPage(name, &p.contents)
 }
 
-// Load returns the newest checkpoint as an image, with the checks of LoadInto. Without a checkpoint
-// it returns the zero image.
+// Load returns the newest checkpoint as a complete state in memory, with the checks of LoadInto.
+// Without a checkpoint it returns the zero image.
 func (s *Store) Load() (*state.Image, error) {
 	snap, err := s.openSnapshot()
 	if err != nil {

@@ -15,8 +15,8 @@ func (s *Store) Pin(index uint64) (release func()) {
 }
 
 // recordCheckpoint records the newest checkpoint's timestamp, and returns the oldest timestamp that
-// must stay readable. Besides pinned checkpoints that includes the previous one, which
-// state.Machine uses until it learns of the newest.
+// must stay readable. Besides pinned checkpoints that includes the previous one, from which
+// state.Machine reads until MarkPersisted is called.
 func (s *Store) recordCheckpoint(index, ts, prevIndex uint64) uint64 {
 	s.pinMu.Lock()
 	defer s.pinMu.Unlock()

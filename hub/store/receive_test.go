@@ -92,14 +92,14 @@ func TestRestoreFromDamage(t *testing.T) {
 	to, own := mustOpen(t, dir), newHub(t)
 	own.fill(t, 0, 50)
 	checkpoint(t, to, own)
-	want, generation := own.Image(), own.Index()
+	want, index := own.Image(), own.Index()
 	try := func(what string, b []byte) {
 		t.Helper()
 		if err := to.RestoreFrom(bytes.NewReader(b), own.Machine, to); !errors.Is(err, ErrBadSnapshot) {
 			t.Fatalf("%s: %v", what, err)
 		}
 		mustEqual(t, to, want)
-		if own.Index() != generation {
+		if own.Index() != index {
 			t.Fatalf("%s: the state in memory changed", what)
 		}
 		if dirs := must(filepath.Glob(filepath.Join(dir, "state-*"))); len(dirs) != 1 {

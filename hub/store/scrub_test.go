@@ -77,7 +77,7 @@ func TestScrubFindsMissingRows(t *testing.T) {
 	}
 	deleteRow(t, s, pageKey(c.Pages[0].PageKey))
 	if _, err := scrubAll(s, func() {}); !errors.Is(err, ErrDamaged) {
-		t.Fatalf("a register is gone: %v", err)
+		t.Fatalf("scrub with a missing page = %v, want ErrDamaged", err)
 	}
 }
 
@@ -117,12 +117,12 @@ func TestScrubFindsAFlippedBit(t *testing.T) {
 // flipBits flips one bit in every page file, at offset size/part.
 func flipBits(t *testing.T, dir string, part int64) {
 	t.Helper()
-	tables, err := filepath.Glob(filepath.Join(dir, "pages-*"))
+	paths, err := filepath.Glob(filepath.Join(dir, "pages-*"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, table := range tables {
-		file, err := os.OpenFile(table, os.O_RDWR, 0)
+	for _, path := range paths {
+		file, err := os.OpenFile(path, os.O_RDWR, 0)
 		if errors.Is(err, os.ErrNotExist) {
 			continue
 		}

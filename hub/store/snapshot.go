@@ -252,7 +252,7 @@ func readSnapshot(r io.Reader, visit func(kind byte, value []byte) error) error 
 			return err
 		case kind == kindTrailer && in.count > 0:
 			return in.checkTrailer(value)
-		case (in.count == 1) != (kind == kindMeta):
+		case (in.count == 1) != (kind == kindMeta): // the first record, and no other, is the meta record
 			return fmt.Errorf("%w: record %d of kind %q", ErrDamaged, in.count, kind)
 		}
 		if err := visit(kind, value); errors.Is(err, errStop) {

@@ -70,8 +70,8 @@ func TestSnapshotDamage(t *testing.T) {
 		flipped := bytes.Clone(b)
 		flipped[i] ^= 0x04
 		_, err := ReadSnapshot(bytes.NewReader(flipped))
-		version := i == len(snapshotMagic)
-		if version != errors.Is(err, ErrNewer) || version == errors.Is(err, ErrDamaged) {
+		isFormatByte := i == len(snapshotMagic)
+		if isFormatByte != errors.Is(err, ErrNewer) || isFormatByte == errors.Is(err, ErrDamaged) {
 			t.Fatalf("bit flipped in byte %d of %d: %v", i, len(b), err)
 		}
 	}
@@ -91,7 +91,7 @@ func TestSnapshotMustMatchItsDigests(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := restoreState(b.Bytes()); !errors.Is(err, ErrDamaged) {
-		t.Fatalf("a register is missing: %v", err)
+		t.Fatalf("restore with a missing register = %v, want ErrDamaged", err)
 	}
 }
 

@@ -80,7 +80,7 @@ func TestCheckpointRoundTrip(t *testing.T) {
 	}
 	mustEqual(t, again, h.Image())
 	if _, err := s.Load(); !errors.Is(err, ErrClosed) {
-		t.Fatalf("a closed store loads: %v", err)
+		t.Fatalf("Load on a closed store = %v, want ErrClosed", err)
 	}
 }
 
@@ -89,7 +89,7 @@ func TestCheckpointRoundTrip(t *testing.T) {
 func TestCrashBetweenBatches(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	h, ahead := newHub(t), newHub(t) // the node after and before the crash
+	h, ahead := newHub(t), newHub(t) // h is the node after the crash; ahead is the node before it, which had applied more
 	for i := range 60 {
 		h.step(t, i)
 		ahead.step(t, i)
@@ -357,7 +357,7 @@ func TestCurrentFile(t *testing.T) {
 	}{
 		{"newer", fmt.Sprintf("%d anything\n", Format+1), ErrNewer},
 		{"empty", "", ErrDamaged},
-		{"words", "1 state-1\n", ErrDamaged},
+		{"too few fields", "1 state-1\n", ErrDamaged},
 		{"directory is gone", "1 state-00000000000000ff 1\n", ErrDamaged},
 		{"checkpoint is gone", "1 state-0000000000000001 999\n", ErrDamaged},
 	} {
@@ -409,7 +409,7 @@ func TestRestoreThatFailsChangesNothing(t *testing.T) {
 	img := other.Image()
 	img.History = brokenArchive{}
 	if err := s.Restore(img); !errors.Is(err, errArchive) {
-		t.Fatalf("a state that cannot be written was restored: %v", err)
+		t.Fatalf("Restore with an unreadable archive = %v, want errArchive", err)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -418,7 +418,8 @@ func TestRestoreThatFailsChangesNothing(t *testing.T) {
 	mustEqual(t, s, want)
 }
 
-// `entente hub recover` opens the store to find out whether a node is running.
+// `entente hub recover` opens the store to find out whether a node is running. That must not delete
+// the database that the node is writing for a restore.
 func TestSecondOpenKeepsStagedDatabase(t *testing.T) {
 	dir := t.TempDir()
 	staged, err := mustOpen(t, dir).stage(1)

@@ -35,8 +35,8 @@ const (
 
 // Relay is the http.Handler of the relay URLs. It is safe for concurrent use.
 type Relay struct {
-	baseURL string
-	count   func(result string)
+	baseURL   string
+	onRequest func(result string)
 
 	mu sync.Mutex
 	// routes has several entries for a token while an agent's broken stream has not
@@ -50,10 +50,10 @@ type route struct {
 	wake   chan<- struct{}
 }
 
-// New returns a Relay whose URLs start with publicURL. It calls count for every
+// New returns a Relay whose URLs start with publicURL. It calls onRequest for every
 // request, with "relayed" or "unknown".
-func New(publicURL string, count func(result string)) *Relay {
-	return &Relay{baseURL: strings.TrimRight(publicURL, "/") + pathPrefix, count: count, routes: map[string][]*route{}}
+func New(publicURL string, onRequest func(result string)) *Relay {
+	return &Relay{baseURL: strings.TrimRight(publicURL, "/") + pathPrefix, onRequest: onRequest, routes: map[string][]*route{}}
 }
 
 // tokenFor returns the last element of a relay URL. The secret makes it unguessable.
@@ -133,11 +133,11 @@ func (r *Relay) notify(token string) bool {
 func (r *Relay) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	token, ok := strings.CutPrefix(request.URL.Path, pathPrefix)
 	if !ok || request.Method != http.MethodPost || !r.notify(token) {
-		r.count("unknown")
+		r.onRequest("unknown")
 		http.NotFound(w, request)
 		return
 	}
-	r.count("relayed")
+	r.onRequest("relayed")
 	_, _ = io.CopyN(io.Discard, request.Body, maxDiscardBytes) // the agent is notified whatever the body is
 	w.WriteHeader(http.StatusAccepted)
 }

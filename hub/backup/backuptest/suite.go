@@ -36,7 +36,7 @@ func testSizes(t *testing.T, d backup.Destination) {
 		// Include readers that return short reads, or data together with io.EOF.
 		for name, r := range map[string]io.Reader{
 			"whole.backup": bytes.NewReader(content), "half.backup": iotest.HalfReader(bytes.NewReader(content)),
-			"late.backup": iotest.DataErrReader(bytes.NewReader(content)),
+			"with-eof.backup": iotest.DataErrReader(bytes.NewReader(content)),
 		} {
 			if err := d.Put(t.Context(), name, r); err != nil {
 				t.Fatalf("%d bytes: %v", n, err)
@@ -46,7 +46,7 @@ func testSizes(t *testing.T, d backup.Destination) {
 			}
 		}
 	}
-	wantNames(t, d, "half.backup", "late.backup", "whole.backup")
+	wantNames(t, d, "half.backup", "whole.backup", "with-eof.backup")
 }
 
 func testReplace(t *testing.T, d backup.Destination) {

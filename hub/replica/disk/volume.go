@@ -112,7 +112,7 @@ func (v *Volume) Open() error {
 func (v *Volume) Refresh() { v.measure(true) }
 
 // measure updates the level, and releases ballast if the volume is nearly full.
-func (v *Volume) measure(mayFill bool) {
+func (v *Volume) measure(restoreBallast bool) {
 	if v.reserve < 0 {
 		return
 	}
@@ -130,7 +130,7 @@ func (v *Volume) measure(mayFill bool) {
 			return
 		}
 	}
-	if missing := v.ballast - v.ballastSize.Load(); mayFill && missing > 0 && free >= missing+reserve {
+	if missing := v.ballast - v.ballastSize.Load(); restoreBallast && missing > 0 && free >= missing+reserve {
 		if err := v.fillBallast(); err != nil {
 			v.log.Warn("cannot create the ballast file", "error", err)
 		} else {
@@ -150,9 +150,9 @@ func (v *Volume) setLevel(level Level) {
 }
 
 // levelFor classifies the free space, with hysteresis relative to the current level.
-func levelFor(now Level, free, reserve int64) Level {
+func levelFor(current Level, free, reserve int64) Level {
 	slack := func(above Level) int64 {
-		if now > above {
+		if current > above {
 			return reserve / hysteresisDivisor
 		}
 		return 0

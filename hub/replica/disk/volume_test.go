@@ -61,8 +61,8 @@ func TestDefaultReserve(t *testing.T) {
 	}
 }
 
-// The ballast has allocated blocks. Most of it is released when the volume is full, and the rest
-// before the store closes. Released ballast counts as used space.
+// The ballast, a placeholder file, has allocated blocks. Most of it is released when the volume is
+// full, and the rest before the store closes. Released ballast counts as used space.
 func TestBallast(t *testing.T) {
 	var free int64
 	free = 500 << 20
@@ -74,7 +74,7 @@ func TestBallast(t *testing.T) {
 		}
 		stat, ok := info.Sys().(*syscall.Stat_t)
 		if !ok {
-			t.Fatal("no blocks to count")
+			t.Fatal("the file system does not report allocated blocks")
 		}
 		return info.Size(), 512 * stat.Blocks
 	}

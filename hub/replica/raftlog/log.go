@@ -1,13 +1,13 @@
 // Package raftlog stores Raft's log, term and vote on top of hashicorp/raft-wal.
 //
-// Open returns a Log, which is Raft's LogStore; its Stable field is Raft's
-// StableStore. They add what raft-wal lacks:
+// Open returns a Log, which is Raft's LogStore; its Stable field is Raft's StableStore. They add
+// what raft-wal lacks:
 //
-//   - A checksum on every entry, verified on every read. raft-wal returns an entry
-//     with a flipped bit as if it were intact.
+//   - A checksum on every entry, verified on every read. raft-wal returns an entry with a flipped
+//     bit as if it were intact.
 //   - Fail-stop after a failed write, because a later fsync may falsely succeed.
-//   - A durable hint of the last index. Without it, a log whose newest file was lost
-//     looks like a shorter, valid log.
+//   - The tail hint, a separately stored lower bound of the last index. Without it, a log whose
+//     newest file was lost looks like a shorter, valid log.
 //   - Atomic votes, and repair of a segment that was being sealed during a crash.
 package raftlog
 
@@ -287,7 +287,8 @@ func (l *Log) DropIfBefore(index uint64) error {
 	return l.DeleteRange(first, last)
 }
 
-// lowerHint prepares the removal of entries first..last and reports whether they include the tail.
+// lowerHint lowers the tail hint if the entries first..last, which are about to be removed, include
+// the newest entry. It reports whether they do.
 func (l *Log) lowerHint(first, last uint64) (truncatesTail bool, err error) {
 	begin, end, err := l.Bounds()
 	switch {

@@ -46,7 +46,7 @@ func TestLogRoundTrip(t *testing.T) {
 		t.Errorf("last entry of the batch: %v", err)
 	}
 	if stored[3].Extensions != nil {
-		t.Error("storing changed raft's own entry")
+		t.Error("StoreLogs modified the caller's entry")
 	}
 	if got := l.Bytes(); got != 2400 {
 		t.Errorf("log of %d bytes, want 2400", got)
@@ -110,7 +110,7 @@ func TestFlippedBitInEntry(t *testing.T) {
 	}
 }
 
-// Reading a damaged entry trips the latch.
+// Reading a damaged entry is a fatal error that stops the node.
 func TestCorruptEntryTripsLatch(t *testing.T) {
 	l, err := openLog(t.TempDir())
 	if err != nil {
@@ -174,7 +174,8 @@ func TestLostTailIsDetected(t *testing.T) {
 	}
 }
 
-// Deliberately truncating the tail, or the whole log, is not mistaken for data loss.
+// Deliberately truncating the tail, or the whole log, lowers the index that SaveTailHint stored, so
+// it is not mistaken for data loss.
 func TestTruncationLowersHint(t *testing.T) {
 	for _, from := range []uint64{1, 30} {
 		dir := t.TempDir()
@@ -237,7 +238,7 @@ func TestNoWritesAfterFailedWrite(t *testing.T) {
 	}
 }
 
-// A hint saved concurrently with a truncation never exceeds the log.
+// The index that SaveTailHint stores during a truncation never exceeds the end of the log.
 func TestHintDuringTruncation(t *testing.T) {
 	l, err := openLog(t.TempDir())
 	if err != nil {
@@ -310,16 +311,16 @@ func TestTruncatedTailIsReplacedOnFullDisk(t *testing.T) {
 	})
 	l.volume.Refresh()
 	if err := l.StoreLogs(entries(11, 12)); !errors.Is(err, disk.ErrLow) {
-		t.Fatalf("stored: %v", err)
+		t.Fatalf("StoreLogs on a full disk = %v, want ErrLow", err)
 	}
 	if err := l.StoreLogs([]*raft.Log{{Index: 11, Term: 7, Type: raft.LogNoop}}); err != nil {
 		t.Fatalf("Raft's internal entry was refused: %v", err)
 	}
-	if err := l.DeleteRange(1, 3); err != nil { // truncating the head allows nothing
+	if err := l.DeleteRange(1, 3); err != nil { // removing the oldest entries does not permit a write
 		t.Fatal(err)
 	}
 	if err := l.StoreLogs(entries(12, 12)); !errors.Is(err, disk.ErrLow) {
-		t.Fatalf("stored: %v", err)
+		t.Fatalf("StoreLogs on a full disk = %v, want ErrLow", err)
 	}
 	if err := l.DeleteRange(9, 11); err != nil {
 		t.Fatal(err)
@@ -328,7 +329,7 @@ func TestTruncatedTailIsReplacedOnFullDisk(t *testing.T) {
 		t.Fatalf("replacement for the truncated tail: %v", err)
 	}
 	if err := l.StoreLogs(entries(10, 10)); !errors.Is(err, disk.ErrLow) {
-		t.Fatalf("stored: %v", err)
+		t.Fatalf("StoreLogs on a full disk = %v, want ErrLow", err)
 	}
 	if err := l.latch.Err(); err != nil {
 		t.Fatal(err)

@@ -44,7 +44,7 @@ type SeedOptions struct {
 	Dir string
 	// Node becomes the only voter.
 	Node string
-	// State is a full image. The log continues from its index.
+	// State is the complete state. The log continues from its index.
 	State *state.Image
 	// Term must exceed any term that the old cluster can have reached; see RestoreTermStep.
 	Term uint64

@@ -12,7 +12,8 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
-// An audit query is auditByte, auditVersion and a log index. The response is
+// An audit query asks a node for the digest of its state at a log index, so that the leader can
+// compare the replicas. The query is auditByte, auditVersion and the index. The response is
 // auditVersion, 1 if the node has a digest for that index, and the digest.
 const (
 	auditByte          = 0xAD // not a Raft message kind

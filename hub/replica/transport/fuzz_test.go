@@ -71,11 +71,11 @@ func decodeAsRaft(t *testing.T, stream []byte) {
 		if errors.Is(err, io.EOF) {
 			return
 		}
-		var append raft.AppendEntriesRequest
+		var appendReq raft.AppendEntriesRequest
 		var install raft.InstallSnapshotRequest
 		switch kind {
 		case rpcAppendEntries:
-			err = decoder.Decode(&append)
+			err = decoder.Decode(&appendReq)
 		case rpcInstallSnapshot:
 			err = decoder.Decode(&install)
 		case rpcRequestVote:
@@ -88,7 +88,7 @@ func decodeAsRaft(t *testing.T, stream []byte) {
 		if err != nil {
 			t.Fatalf("kind %d: %v", kind, err)
 		}
-		for _, e := range append.Entries {
+		for _, e := range appendReq.Entries {
 			if e.Type == raft.LogConfiguration {
 				raft.DecodeConfiguration(e.Data)
 			}

@@ -52,7 +52,7 @@ func installSnapshot(change func(*raft.InstallSnapshotRequest)) []byte {
 	return encodeMessage(rpcInstallSnapshot, req)
 }
 
-// hostileFrame is one message that must not reach raft.
+// hostileFrame is one message that must not reach Raft, and the code of its refusal.
 type hostileFrame struct {
 	name  string
 	code  string
@@ -98,7 +98,7 @@ func hostileFrames() []hostileFrame {
 		{"map of 4 G fields", refusedShape, []byte{rpcRequestVote, 0xdf, 0xff, 0xff, 0xff, 0xff}},
 		{"deeply nested arrays", refusedShape, append([]byte{rpcAppendEntries}, bytes.Repeat([]byte{0x91}, 1000)...)},
 		{"invalid tag", refusedShape, []byte{rpcTimeoutNow, 0xc1}},
-		{"string as term", refusedDecode, append([]byte{rpcAppendEntries, 0x81, 0xa4, 'T', 'e', 'r', 'm', 0xa4}, "much"...)},
+		{"string as term", refusedDecode, append([]byte{rpcAppendEntries, 0x81, 0xa4, 'T', 'e', 'r', 'm', 0xa4}, "text"...)},
 		{"negative snapshot size", refusedSnapshot, installSnapshot(func(r *raft.InstallSnapshotRequest) { r.Size = -1 })},
 		{"oversized snapshot", refusedSnapshot, installSnapshot(func(r *raft.InstallSnapshotRequest) { r.Size = 1 << 62 })},
 		{"unknown snapshot version", refusedSnapshot, installSnapshot(func(r *raft.InstallSnapshotRequest) { r.SnapshotVersion = 9 })},

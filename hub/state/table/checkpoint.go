@@ -15,7 +15,7 @@ type PageKey struct {
 // PageChanges lists the page writes of one checkpoint. No page appears in more than one list.
 type PageChanges struct {
 	Pages        []Page        // new or grown pages
-	Compactions  []*Compaction // stored pages to rewrite without their dead entries
+	Compactions  []*Compaction // stored pages to rewrite without their dead (overwritten) entries
 	RemovedPages []PageKey     // pages to delete, if they were stored
 }
 

@@ -36,7 +36,7 @@ const sweepMin = 64
 // its encoded bytes, which are immutable.
 func (f *feed) push(e *Entry) (pageID, []byte) {
 	pg := f.appendable(e.Offset)
-	pg.admit(e)
+	pg.countEntry(e)
 	n := f.tail
 	if !pg.grown {
 		pg.grown = true
@@ -102,7 +102,7 @@ func (f *feed) seal() {
 	f.reclaim(n, pg)
 }
 
-// drop marks the entry at offset in page n as dead.
+// drop marks the entry at offset in page n as dead, because a newer version has replaced it.
 func (f *feed) drop(n pageID, offset crdt.Offset) {
 	pg := f.pages[n]
 	pg.kill(offset)

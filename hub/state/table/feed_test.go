@@ -13,7 +13,8 @@ func smallEntry(offset crdt.Offset) *Entry {
 	return &Entry{Op: op.AppendCanonical(nil), Offset: offset, Origin: crdt.Position{Epoch: 1, Offset: offset}}
 }
 
-// Dead entries never take more space than live ones, and reclaiming them does not affect reads.
+// Dead (overwritten) entries never take more space than live ones, and reclaiming them does not
+// affect reads.
 func TestFeedReclaimsDeadEntries(t *testing.T) {
 	const live, rounds = 500, 300
 	var f feed

@@ -30,7 +30,7 @@ func newSegment(bits uint8) segment {
 // bucket is one cache line of slots. Linear probing continues in the next bucket.
 type bucket struct {
 	ids  [bucketSlots]uint32
-	tags [bucketSlots]uint8 // 0 marks a free slot
+	tags [bucketSlots]uint8 // part of each id's hash; 0 marks a free slot
 	_    [4]uint8
 }
 

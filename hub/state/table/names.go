@@ -2,14 +2,15 @@ package table
 
 import "hash/maphash"
 
-// seed is random so that callers cannot choose colliding names. It affects no result.
+// seed is random so that agents cannot choose names whose hashes collide. It affects no result, so
+// replicas stay identical.
 var seed = maphash.MakeSeed()
 
 // names interns field names or record type names. Ids are never reused. A name costs its length
 // plus about 20 bytes.
 type names[ID ~uint32] struct {
 	refs  slab[ID, nameRef]
-	bytes [][]byte // chunks
+	bytes [][]byte // the names, concatenated in chunks of up to nameChunk bytes
 	index index
 }
 

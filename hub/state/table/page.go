@@ -143,9 +143,9 @@ type page struct {
 // live returns the number of entries that are not dead.
 func (pg *page) live() int { return pg.count - len(pg.dead) }
 
-// admit counts e as the page's last entry. It returns false if e's offset is too far from the
+// countEntry counts e as the page's last entry. It returns false if e's offset is too far from the
 // first.
-func (pg *page) admit(e *Entry) bool {
+func (pg *page) countEntry(e *Entry) bool {
 	if e.Offset-pg.first > math.MaxUint32 {
 		return false
 	}
@@ -211,7 +211,7 @@ type compacted struct {
 
 // compact removes the dead entries from data, a page that starts at first. It sorts dead in place.
 func compact(data []byte, first crdt.Offset, dead []uint32) (compacted, error) {
-	t := compacted{dropped: len(dead)}
+	out := compacted{dropped: len(dead)}
 	set := newDeadSet(dead)
 	var runs [][]byte // parts of data to keep
 	size, begin := 0, 0
@@ -225,7 +225,7 @@ func compact(data []byte, first crdt.Offset, dead []uint32) (compacted, error) {
 		at := len(data) - len(rest)
 		e, next, err := ParseEntry(rest)
 		if err != nil {
-			return t, err
+			return out, err
 		}
 		if set.skipTo(uint32(e.Offset - first)) {
 			cut(at)
@@ -235,19 +235,19 @@ func compact(data []byte, first crdt.Offset, dead []uint32) (compacted, error) {
 	}
 	cut(len(data))
 	if size > 0 {
-		t.data = make([]byte, 0, size)
+		out.data = make([]byte, 0, size)
 	}
 	for _, run := range runs {
-		t.data = append(t.data, run...)
+		out.data = append(out.data, run...)
 	}
-	return t, nil
+	return out, nil
 }
 
-// adopt replaces the page's content by t. Entries that died after t was computed stay dead.
-func (pg *page) adopt(t *compacted) {
-	pg.count -= t.dropped
-	pg.dead = slices.Clone(pg.dead[t.dropped:])
+// adopt replaces the page's content by c. Entries that died after c was computed stay dead.
+func (pg *page) adopt(c *compacted) {
+	pg.count -= c.dropped
+	pg.dead = slices.Clone(pg.dead[c.dropped:])
 	if pg.data != nil {
-		pg.data = t.data
+		pg.data = c.data
 	}
 }

@@ -36,7 +36,7 @@ func (r *record) len() int { return int(r.count & recordCount) }
 type records struct {
 	slab    slab[RecordID, record]
 	index   index
-	classes [2 * 28]class
+	classes [2 * 28]class // two per power of two; see classLen
 }
 
 // class allocates and recycles blocks of refs of one size.

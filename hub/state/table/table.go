@@ -130,7 +130,7 @@ func (t *Table) LoadPage(first crdt.Offset) {
 func (t *Table) LoadEntry(loc Location, v Version) RowID {
 	last := t.feed.order[len(t.feed.order)-1]
 	if v.Offset <= t.head || v.Offset < last.first ||
-		!t.feed.pages[last.id].admit(&Entry{Offset: v.Offset, Origin: v.Register.Origin}) {
+		!t.feed.pages[last.id].countEntry(&Entry{Offset: v.Offset, Origin: v.Register.Origin}) {
 		return 0
 	}
 	id, _ := t.setRow(loc, v, last.id)
