@@ -226,7 +226,7 @@ func (a *Agent) dispatch(eff effect.Effect) {
 	case effect.Notice:
 		a.metrics.Count(e)
 		if s := a.systems[e.System]; s != nil {
-			s.count(e.Kind)
+			s.countNotice(e.Kind)
 			s.Notes.HandleNotice(e)
 		}
 		logNotice(a.config.Log, e)
@@ -239,9 +239,10 @@ func (a *Agent) dispatch(eff effect.Effect) {
 			a.group.Go(func() error { return s.Poller.List(a.ctx, e) })
 		}
 	case effect.Write:
-		// While stopping, the writer reports the write as not sent. Otherwise it would be
-		// ambiguous at the next start, which holds a counter that changed meanwhile.
-		// A create can be looked up, and reporting it would release the next one.
+		// While the agent stops, the writer still gets the write and reports it as not sent.
+		// Otherwise it would be in doubt at the next start, and a counter that changed meanwhile
+		// would be held. Creates are left alone: the next start can look them up, and reporting one
+		// would make the core request the next.
 		if s := a.systems[e.System]; s != nil && (!stopping || e.Write.Kind != connectors.WriteCreate) {
 			a.group.Go(func() error {
 				s.Notes.Wait(e.Write.Key)

@@ -21,8 +21,9 @@ import (
 // schemaInterval is how often the agent reloads the fields of a system.
 const schemaInterval = time.Hour
 
-// loadBinding sets the active binding of a system: the one applied last, unless the file
-// has changed since then. A new or changed file is stored as the next version.
+// loadBinding sets the active binding of a system: the one that an operator applied last through
+// the admin API, unless the binding file has changed since then. A new or changed file is stored as
+// the next version.
 func (a *Agent) loadBinding(tx store.Tx, s *system) error {
 	fromFile := s.config.Binding
 	s.binding.Store(fromFile)

@@ -70,7 +70,7 @@ func checkSystem(ctx context.Context, c *Config, s *System) CheckResult {
 	if err := checkWrites(ctx, c, s); err != nil {
 		return out.withError(err)
 	}
-	out.Notes = append(out.Notes, checkNotes(s)...)
+	out.Notes = append(out.Notes, notesLimitations(s)...)
 	facts := []string{"reachable"}
 	if source, ok := s.Object.(connectors.Source); ok {
 		page, err := source.Scan(ctx, connectors.Query{Limit: 1, KeysOnly: true})
@@ -111,7 +111,8 @@ func checkSystem(ctx context.Context, c *Config, s *System) CheckResult {
 	return out
 }
 
-// checkWrites verifies the permissions for the writes that a system's binding makes.
+// checkWrites verifies that the account may make the writes that a system's binding needs. It
+// writes nothing.
 func checkWrites(ctx context.Context, c *Config, s *System) error {
 	checker, ok := s.Object.(connectors.WriteChecker)
 	if !ok {
@@ -199,7 +200,7 @@ func checkNode(ctx context.Context, c *Config, address string) CheckResult {
 	}
 	response, err := wire.NewClient(conn).Handshake(ctx, request)
 	if err != nil {
-		out.Message, out.Next = err.Error(), handshakeHint(err)
+		out.Message, out.Next = err.Error(), handshakeAdvice(err)
 		return out
 	}
 	out.OK, out.Message = true, fmt.Sprintf("reachable, protocol %d", cmp.Or(response.Protocol, wire.Protocol))
@@ -208,19 +209,19 @@ func checkNode(ctx context.Context, c *Config, address string) CheckResult {
 	if ahead.Abs() > MaxClockSkew {
 		out.Notes = append(out.Notes, fmt.Sprintf("its clock differs from this machine's by %s; enable NTP", ahead.Round(time.Second)))
 	}
-	var problems, hints []string
+	var problems, advice []string
 	for _, p := range response.Pacts {
 		if p.Refused != "" {
 			problems = append(problems, fmt.Sprintf("pact %s: %s (%s)", p.Pact, wire.Describe(p.Refused).Text, p.Refused))
-			hints = append(hints, pactHint(c.Site, p.Refused))
+			advice = append(advice, pactAdvice(c.Site, p.Refused))
 		} else if err := c.checkDocument(p); err != nil {
 			problems = append(problems, err.Error())
-			hints = append(hints, pactHint(c.Site, wire.ReasonPactVersion))
+			advice = append(advice, pactAdvice(c.Site, wire.ReasonPactVersion))
 		}
 	}
 	if len(problems) > 0 {
 		out.OK, out.Message = false, "reachable, but "+strings.Join(problems, "; ")
-		out.Next = strings.Join(slices.Compact(hints), "; ")
+		out.Next = strings.Join(slices.Compact(advice), "; ")
 	}
 	if slices.ContainsFunc(c.Connections, func(conn Connection) bool { return conn.Webhook != nil && conn.Webhook.Relay }) {
 		if err := wire.ProbeWebhookRelay(ctx, conn); err != nil {
@@ -230,16 +231,16 @@ func checkNode(ctx context.Context, c *Config, address string) CheckResult {
 	return out
 }
 
-// handshakeHint returns the next step after a failed handshake with a hub node.
-func handshakeHint(err error) string {
+// handshakeAdvice returns the next step after a failed handshake with a hub node.
+func handshakeAdvice(err error) string {
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Reason != wire.ReasonHubUnreachable {
 		return "try again; if the problem persists, ask the hub's operator to run entente hub members, and see entente explain " + string(e.Reason)
 	}
 	return "check that the node is running and reachable, and that this hub issued the agent's certificate; entente doctor tests each step"
 }
 
-// pactHint returns the next step when the hub does not serve a pact as this site has it.
-func pactHint(site crdt.Site, reason wire.Reason) string {
+// pactAdvice returns the next step when the hub does not serve a pact as this site has it.
+func pactAdvice(site crdt.Site, reason wire.Reason) string {
 	const activation = " once it is in the hub's configuration, or the agents of all members have been started with it"
 	switch reason {
 	case wire.ReasonPactNotMember:

@@ -83,8 +83,8 @@ type Config struct {
 	Random  io.Reader             // nil means crypto/rand; read once
 
 	// Tests replace these.
-	space      badgerdir.SpaceFunc // nil means atomicfile.Space
-	spaceCheck time.Duration       // interval between checks of the free space
+	space              badgerdir.SpaceFunc // nil means atomicfile.Space
+	spaceCheckInterval time.Duration       // interval between checks of the free space
 }
 
 // Connection is one account on a business system. Several systems may share it.
@@ -117,11 +117,13 @@ type System struct {
 	AmbiguousWait time.Duration
 	// Sweep is the interval between sweeps over all records; 0 means a day.
 	Sweep time.Duration
-	// BackfillBefore leaves records that were last changed earlier to a backfill.
+	// BackfillBefore excludes old records: one that was last changed before this time is shared
+	// only by a backfill.
 	BackfillBefore time.Time
 }
 
-// capabilities returns the capabilities that the core plans with.
+// capabilities returns the capabilities that the core plans with. For a write-only system, they are
+// those of its mirror.
 func (s *System) capabilities() connectors.Capabilities {
 	if _, ok := s.Object.(connectors.Source); !ok {
 		return mirror.Capabilities(s.Object.Capabilities())
@@ -215,7 +217,7 @@ func (c *Config) setDefaults() {
 	if c.space == nil {
 		c.space = atomicfile.Space
 	}
-	c.spaceCheck = cmp.Or(c.spaceCheck, spaceCheckInterval)
+	c.spaceCheckInterval = cmp.Or(c.spaceCheckInterval, spaceCheckInterval)
 	c.SpoolBytes, c.JournalRetention = cmp.Or(c.SpoolBytes, DefaultSpoolBytes), cmp.Or(c.JournalRetention, DefaultJournalRetention)
 }
 

@@ -313,6 +313,7 @@ func wantCode(t *testing.T, code string) func(any, error) {
 	}
 }
 
+// newDesk returns an empty in-memory ticket system.
 func newDesk() *sandbox.System { return sandbox.New(sandbox.Config{Name: "desk"}) }
 
 func titled(title string) map[string]value.Value {

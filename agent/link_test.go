@@ -38,7 +38,8 @@ func (a *runningAgent) applyLink(req *adminv1.ChangeLinkRequest) {
 	}
 }
 
-// The names still work although the change has unlinked one of the records.
+// A merge or an unlink can be reversed by the same record names, although it has unlinked one of
+// the records.
 func TestLinkChangeIsReversedWithTheSameNames(t *testing.T) {
 	for _, prefix := range []string{"", "T-"} { // keys and numbers
 		a, one, two := startWithDuplicates(t, newDesk()), prefix+"1", prefix+"2"

@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// The hub must report as many incarnations in a handshake as the core expects.
+// This compiles only if the hub reports as many incarnations in a handshake as the core expects.
 var _ = [1]struct{}{}[event.MaxHandshakeAuthors-wire.MaxReportedAuthors]
 
 // storeReader implements the drivers' queries of the store.

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// spaceCheckInterval is the default of Config.spaceCheck.
+	// spaceCheckInterval is the default of Config.spaceCheckInterval.
 	spaceCheckInterval = time.Second
 	// resumeMargin is the free space beyond the store's need that ends a pause, so that
 	// the agent does not pause again at once. The spool leaves twice as much.
@@ -52,7 +52,7 @@ func (c *Config) watchSpace(ctx context.Context) error {
 		if err := c.checkSpace(0); err != nil {
 			return err
 		}
-		retry.Sleep(ctx, c.spaceCheck)
+		retry.Sleep(ctx, c.spaceCheckInterval)
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (s *Supervisor) runOnce(ctx context.Context, c Config) (started bool, err e
 	if a == nil {
 		return false, errors.Join(err, c.closeConnections())
 	}
-	closeErr := a.Close() // after the pause, because closing writes a table
+	closeErr := a.Close() // after the pause, because closing needs disk space
 	for errors.Is(closeErr, store.ErrDiskFull) && err == nil && ctx.Err() == nil {
 		s.pause(ctx, &c, closeErr)
 		closeErr = a.store.Close()
@@ -167,7 +167,7 @@ func (s *Supervisor) pause(ctx context.Context, c *Config, cause error) {
 			c.Log.Warn("the admin socket is not available during the pause", "error", err)
 		}
 	}()
-	for retry.Sleep(ctx, c.spaceCheck); ctx.Err() == nil; retry.Sleep(ctx, c.spaceCheck) {
+	for retry.Sleep(ctx, c.spaceCheckInterval); ctx.Err() == nil; retry.Sleep(ctx, c.spaceCheckInterval) {
 		if c.checkSpace(resumeMargin) == nil {
 			c.Log.Info("the disk has free space again; the agent resumes", "dir", c.Dir)
 			return

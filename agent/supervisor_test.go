@@ -18,7 +18,7 @@ import (
 // setFull fills or frees the disk.
 func checkPausesWhileFull(t *testing.T, c Config, desk *sandbox.System, setFull func(bool)) {
 	t.Helper()
-	c.spaceCheck = 5 * time.Millisecond
+	c.spaceCheckInterval = 5 * time.Millisecond
 	supervisor := NewSupervisor(c, func() (Config, error) {
 		next := c
 		next.Metrics = prometheus.NewRegistry()

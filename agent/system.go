@@ -34,7 +34,7 @@ type system struct {
 	fileChanged bool
 }
 
-func (s *system) count(kind effect.NoticeKind) {
+func (s *system) countNotice(kind effect.NoticeKind) {
 	switch kind {
 	case effect.NoticeEdit, effect.NoticeShared:
 		s.Sent.Add(1)
@@ -43,7 +43,8 @@ func (s *system) count(kind effect.NoticeKind) {
 	}
 }
 
-// loadSystems creates the gates and the systems, and loads their active bindings.
+// loadSystems creates the systems and the authentication gates of their connections, and loads the
+// active bindings.
 func (a *Agent) loadSystems() error {
 	a.systems, a.gates = map[string]*system{}, map[string]*authgate.Gate{}
 	for _, conn := range a.config.Connections {
@@ -108,8 +109,8 @@ func (a *Agent) buildDrivers(s *system, files *spool.Spool) {
 	}
 }
 
-// readSelection returns the parts of a record that the core needs. The filter of a job
-// may use any field.
+// readSelection returns the parts of a record that the core needs. While a job has a filter, that
+// includes all fields, because the filter may use any.
 func (a *Agent) readSelection(s *system) connectors.Selection {
 	var job corejobs.Job
 	err := a.store.View(func(tx store.Tx) (err error) {
@@ -137,13 +138,13 @@ func (a *Agent) Hint(connection string, hints []connectors.Hint) error {
 		revisions := map[connectors.Key]string{}
 		for _, h := range hints {
 			switch {
-			case h.Partition != "" && partition != "" && !strings.EqualFold(h.Partition, partition):
+			case h.Partition != "" && partition != "" && !strings.EqualFold(h.Partition, partition): // for another system
 			case h.Key == "":
 				s.Poller.PollNow()
 			case !slices.Contains(keys, h.Key):
 				keys, revisions[h.Key] = append(keys, h.Key), h.Revision
 			case revisions[h.Key] != h.Revision:
-				revisions[h.Key] = "" // which one is newer is unknown
+				revisions[h.Key] = "" // the hints disagree, and revisions cannot be ordered
 			}
 		}
 		if len(keys) == 0 {
@@ -158,8 +159,8 @@ func (a *Agent) Hint(connection string, hints []connectors.Hint) error {
 	return nil
 }
 
-// checkNotes returns a remark if the binding asks for notes that the system cannot show.
-func checkNotes(s *System) []string {
+// notesLimitations returns a remark if the binding asks for notes that the system cannot show.
+func notesLimitations(s *System) []string {
 	settings := s.Binding.Notes()
 	_, writable := s.Object.(notes.Object)
 	if !writable || notes.CanComment(s.capabilities(), settings) || !s.Object.Capabilities().Collections[connectors.Comments].Add {

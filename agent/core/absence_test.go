@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
+// absentAtAcme is the register in which acme reports that its system no longer returns a record.
 const absentAtAcme = "~absent/acme/desk"
 
 // wantHeldKeys fails unless the site has exactly these holds, each given as "key code".
@@ -43,7 +44,7 @@ func TestPartnerSeesAMoveUntilTheRecordIsBack(t *testing.T) {
 	acme.wantHeldKeys()
 	globex.wantHeldKeys()
 	if globex.countJournalLines(b, journal.Held) != 1 || globex.countJournalLines(b, journal.HoldClosed) != 1 {
-		t.Errorf("globex's trace: %+v", globex.journalLines(b))
+		t.Errorf("globex's journal: %+v", globex.journalLines(b))
 	}
 }
 
@@ -80,13 +81,14 @@ func addTicket(w *world, title string) connectors.Key {
 	return key
 }
 
-// mergedTickets merges acme's ticket 2, which has entries from both sites, into ticket 1.
+// mergedTickets merges ticket 2, which has entries from both sites, into ticket 1 within acme's
+// system. Ticket 1 is then the survivor.
 func mergedTickets(t *testing.T) (w *world, acme, globex *site) {
 	t.Helper()
 	w, acme, globex, _, _ = newSharedTicket(t, nil)
 	addTicket(w, "duplicate")
-	acme.comment("2", "from acme", false)
-	globex.comment("2", "from globex", false)
+	acme.comment("2", "from acme")
+	globex.comment("2", "from globex")
 	acme.addComment("2", "just before the merge")
 	w.must(acme.sys.Merge("2", "1"))
 	w.runUntilIdle()
@@ -109,7 +111,7 @@ func TestMergeIsVisibleAndExportsNothingTwice(t *testing.T) {
 func TestEntriesOfAMergedRecordGoToTheSurvivor(t *testing.T) {
 	w, acme, globex := mergedTickets(t)
 	globex.edit("2", "title", "not the survivor's title")
-	globex.comment("2", "after the merge", false)
+	globex.comment("2", "after the merge")
 	all := []string{"from acme", "from globex", "just before the merge", "after the merge"}
 	check := func() {
 		t.Helper()
@@ -127,12 +129,12 @@ func TestEntriesOfAMergedRecordGoToTheSurvivor(t *testing.T) {
 func TestFilesOfAMergedRecord(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	addTicket(w, "duplicate")
-	acme.attach("2", "acme.txt", "a", false)
-	globex.attach("2", "globex.txt", "g", false)
+	acme.attach("2", "acme.txt", "a")
+	globex.attach("2", "globex.txt", "g")
 	w.runUntilIdle()
 	w.must(acme.sys.Merge("2", "1"))
 	w.runUntilIdle()
-	globex.attach("2", "later.txt", "l", false)
+	globex.attach("2", "later.txt", "l")
 	w.runUntilIdle()
 	for s, want := range map[*site]int{acme: 3, globex: 0} {
 		if rec, _ := s.sys.Get("1"); len(rec.Attachments()) != want {
@@ -146,7 +148,7 @@ func TestEntriesFollowAChainOfMerges(t *testing.T) {
 	last := addTicket(w, "last")
 	w.must(acme.sys.Merge("1", last))
 	w.runUntilIdle()
-	globex.comment("2", "after both", false)
+	globex.comment("2", "after both")
 	acme.wantEntries(last, connectors.Comments, "from acme", "from globex", "just before the merge", "after both")
 	globex.wantEntries(last, connectors.Comments)
 	globex.wantHeldKeys("1 record.merged_elsewhere", "2 record.merged_elsewhere")
@@ -156,7 +158,7 @@ func TestEntriesWaitUntilTheSurvivorIsShared(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	outside := acme.sys.Create("jane", fields("title", "outside", "status", "new"), time.Time{})
 	w.must(acme.sys.SetProject(outside, "other"))
-	acme.comment(a, "early", false)
+	acme.comment(a, "early")
 	w.must(acme.sys.Merge(a, outside))
 	globex.addComment(b, "waits")
 	w.runSeconds(5)

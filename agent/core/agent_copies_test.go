@@ -53,7 +53,7 @@ type agentCopy struct {
 	handshakes int // handshakes in this session, one for each of bothPacts
 }
 
-// firstCopy returns a running agent that owns its leases.
+// firstCopy returns a running agent that holds the lease in both pacts.
 func firstCopy(t *testing.T, seed uint64) *agentCopy {
 	c := &agentCopy{site: *newWorld(t, seed, memory.All()).sites[0], hubs: map[crdt.Pact]*fencingHub{}}
 	sales := tickets()
@@ -92,7 +92,7 @@ func (c *agentCopy) share() {
 		return
 	}
 	key := c.createRecord("", "printer")
-	c.w.now -= 999 // so that a copy can still start in the same second
+	c.w.now -= 999 // createRecord advanced the clock by a second; a copy must still be able to start in the same one
 	c.observe(key)
 	for c.work() {
 	}
@@ -196,7 +196,8 @@ func TestExactlyOneOfTwoCopiesRuns(t *testing.T) {
 	}
 }
 
-// Copies with the same nonce cannot determine which is newer, but at least one stops.
+// A nonce is the random input of a start. Copies with the same nonce cannot determine which is
+// newer, but at least one stops.
 func TestCopiesWithEqualNoncesDoNotBothRun(t *testing.T) {
 	for seed := range uint64(copySeeds) {
 		a := firstCopy(t, seed)

@@ -44,8 +44,8 @@ func runUntilResult[E event.Event](t *testing.T, s *site) {
 	t.Fatal("the expected result event never came")
 }
 
-// A lookup that started within the staleness bound does not prove absence, even if its result
-// arrives after that.
+// A system's lookups may lag behind its writes by MaxStaleness. A lookup that started within that
+// time after a create does not prove that the create failed, even if its result arrives later.
 func TestDelayedLookupResultDoesNotProveAbsence(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 30 * time.Second })
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1},
@@ -57,8 +57,8 @@ func TestDelayedLookupResultDoesNotProveAbsence(t *testing.T) {
 	globex.wantWrites(connectors.WriteCreate, 1)
 }
 
-// Without correlation keys and history, an unknown record of the agent's account matches the create
-// in doubt, even if a user has edited it since.
+// Without correlation keys and history, an unlinked record that the agent's account created is
+// assumed to be the result of the create in doubt, even if a user has edited it since.
 func TestCreateWithoutCorrelationIsMatchedByAccount(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation, c.History = false, false })
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1})
@@ -82,8 +82,8 @@ func TestDeclaredNormalizationIsNotAnEdit(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.History, c.WriteRevision, c.Conditional, c.Revisions = false, false, false, false
 	})
-	fold := memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormLower}
-	globex.sys.SetFaults(fold)
+	lowercases := memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormLower}
+	globex.sys.SetFaults(lowercases)
 	globex.cfg.Systems = map[string]model.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
 	acme.edit(a, "description", "It **Smokes**")
 	w.runUntilIdle()
@@ -92,8 +92,8 @@ func TestDeclaredNormalizationIsNotAnEdit(t *testing.T) {
 	acme.wantWrites(connectors.WriteUpdate, 0)
 }
 
-// An automation that only normalizes the agent's write is not a side effect of a comment written in
-// the same second.
+// A system's automation only reformats a text that the agent wrote. That is not treated as a side
+// effect to revert, although the agent wrote a comment in the same second.
 func TestNormalizationAfterACommentIsNotASideEffect(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: 700 * time.Millisecond,
@@ -111,10 +111,10 @@ func TestNormalizationAfterACommentIsNotASideEffect(t *testing.T) {
 // order.
 func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	w.clockAhead, w.hub.drift = 60_000, 5000
+	w.clockAhead, w.hub.maxClockDrift = 60_000, 5000
 	acme.edit(a, "title", "one")
 	acme.observe(a)
-	w.now -= 1000 // in the same millisecond
+	w.now -= 1000 // edit adds a second, so both edits get the same time
 	acme.edit(a, "title", "two")
 	acme.observe(a)
 	all := acme.pending()
@@ -152,7 +152,7 @@ func TestUnchangedValueDoesNotConfirmAWrite(t *testing.T) {
 // wrong clock is not delayed for years.
 func TestSyncRecoversAfterClockCorrection(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	w.clockAhead, w.hub.drift = 10*365*24*3600*1000, 5000
+	w.clockAhead, w.hub.maxClockDrift = 10*365*24*3600*1000, 5000
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallRead}, Times: 1})
 	acme.edit(a, "title", "early")
 	acme.observe(a) // fails, and the retry is scheduled by the wrong clock

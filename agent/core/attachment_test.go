@@ -22,7 +22,8 @@ import (
 
 const files = connectors.Attachments
 
-// fakeTransfers stands in for the hub's relay and both spools.
+// fakeTransfers replaces the transfer of files through the hub, and the spools (file caches) of
+// both agents.
 type fakeTransfers struct {
 	bySum     map[[32]byte][]byte
 	spooled   map[[32]byte]bool // in the receiver's spool
@@ -63,15 +64,15 @@ func (c *fakeTransfers) fillContent(w *connectors.Write) *model.Fault {
 		delete(c.spooled, w.Entry.Sum)
 	}
 	if !c.spooled[w.Entry.Sum] {
-		return &model.Fault{Class: connectors.ClassUnavailable, Message: "it has left the spool"}
+		return &model.Fault{Class: connectors.ClassUnavailable, Message: "the file is no longer in the spool"}
 	}
 	w.Entry.Content = bytes.NewReader(c.bySum[w.Entry.Sum])
 	return nil
 }
 
-// attach adds a file as a user, and syncs it.
-func (s *site) attach(key connectors.Key, name, content string, internal bool) string {
-	file, err := s.sys.AddAttachment("jane", key, name, []byte(content), internal, time.Time{})
+// attach adds a public file as a user, and syncs it.
+func (s *site) attach(key connectors.Key, name, content string) string {
+	file, err := s.sys.AddAttachment("jane", key, name, []byte(content), false, time.Time{})
 	s.w.must(err)
 	s.w.runUntilIdle()
 	return file
@@ -105,7 +106,7 @@ func TestFileIDDoesNotCollideWithLocalKey(t *testing.T) {
 		}
 	}
 	rec, _ := acme.sys.Get(a)
-	for key := range w.hub.regs {
+	for key := range w.hub.registers {
 		if key.Field == "entry" {
 			rec.Key = connectors.Key(key.Record[:])
 			rec.SetEntries(connectors.Attachments, nil)
@@ -120,10 +121,10 @@ func TestFileIDDoesNotCollideWithLocalKey(t *testing.T) {
 
 func TestFileIsSyncedOnce(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.attach(a, "plan.txt", "the plan", false)
-	acme.attach(a, "plan.txt", "the plan", false) // a deliberate duplicate
-	acme.attach(a, "empty", "", false)
-	globex.attach(b, "../../etc/passwd", "an odd name", false)
+	acme.attach(a, "plan.txt", "the plan")
+	acme.attach(a, "plan.txt", "the plan") // a deliberate duplicate
+	acme.attach(a, "empty", "")
+	globex.attach(b, "../../etc/passwd", "an odd name")
 	globex.wantFiles(b, "plan.txt=the plan", "plan.txt=the plan", "empty=", "../../etc/passwd=an odd name")
 	acme.wantFiles(a, "plan.txt=the plan", "plan.txt=the plan", "empty=", ".._.._etc_passwd=an odd name")
 	acme.wantWrites(connectors.WriteAddEntry, 1)
@@ -133,10 +134,13 @@ func TestFileIsSyncedOnce(t *testing.T) {
 
 // Internal files and files above the binding's limit are not sent, and block nothing.
 func TestInternalAndOversizeFilesAreNotSent(t *testing.T) {
-	_, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.attach(a, "secret", "for us", true)
-	acme.attach(a, "large", strings.Repeat("x", fileBytesMax+1), false)
-	acme.attach(a, "small", "for all", false)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	const internal = true
+	_, err := acme.sys.AddAttachment("jane", a, "secret", []byte("for us"), internal, time.Time{})
+	w.must(err)
+	w.runUntilIdle()
+	acme.attach(a, "large", strings.Repeat("x", fileBytesMax+1))
+	acme.attach(a, "small", "for all")
 	globex.wantFiles(b, "small=for all")
 	if h := acme.holds()["uploads"]; h.Code != "attachment.size" || !h.Quiet {
 		t.Errorf("hold %+v", h)
@@ -147,11 +151,11 @@ func TestInternalAndOversizeFilesAreNotSent(t *testing.T) {
 func TestUnavailableFileBlocksNothing(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.transfers.offline = true
-	acme.attach(a, "plan.txt", "the plan", false)
-	acme.comment(a, "see the plan", false)
+	acme.attach(a, "plan.txt", "the plan")
+	acme.comment(a, "see the plan")
 	globex.wantEntries(b, comments, "see the plan")
 	globex.wantFiles(b)
-	if h := globex.holds()[""]; h.Code != "attachment.unavailable" || !h.Quiet || h.Message != "the sender is offline" {
+	if h := globex.holds()[wholeRecord]; h.Code != "attachment.unavailable" || !h.Quiet || h.Message != "the sender is offline" {
 		t.Errorf("hold %+v", h)
 	}
 	w.transfers.offline, w.transfers.evictions = false, 2
@@ -167,7 +171,7 @@ func TestUnavailableFileBlocksNothing(t *testing.T) {
 func TestAmbiguousUploadIsNotRepeated(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
-	acme.attach(a, "plan.txt", "the plan", false)
+	acme.attach(a, "plan.txt", "the plan")
 	globex.wantFiles(b, "plan.txt=the plan")
 	globex.wantWrites(connectors.WriteAddEntry, 1)
 }
@@ -208,7 +212,7 @@ func TestLargeUploadGetsLongerWait(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	late := &slowStoreClient{Connector: globex.sys.Connector(), w: w}
 	globex.conn = late
-	acme.attach(a, "plan.txt", strings.Repeat("x", 10<<20), false)
+	acme.attach(a, "plan.txt", strings.Repeat("x", 10<<20))
 	if late.finish != nil { // the agent did not wait for it
 		late.finish()
 	}
@@ -220,10 +224,10 @@ func TestLargeUploadGetsLongerWait(t *testing.T) {
 // A file is served only to a member of the pact, and only for a live entry with the requested sum.
 func TestLocateAttachment(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
-	file := acme.attach(a, "plan.txt", "the plan", false)
+	file := acme.attach(a, "plan.txt", "the plan")
 	sum := sha256.Sum256([]byte("the plan"))
 	var entry crdt.Key
-	for key := range w.hub.regs {
+	for key := range w.hub.registers {
 		if key.Type == "ticket.uploads" && key.Field == pact.FieldEntry {
 			entry = key
 		}

@@ -50,12 +50,12 @@ func TestLiveEditsOvertakeBulkLoad(t *testing.T) {
 	for rec, _ := globex.sys.Get(b); rec.Fields["title"].AsText() != "still live" && globex.work(); rec, _ = globex.sys.Get(b) {
 		w.now++
 	}
-	if made := len(globex.sys.Keys()); made > n/2 {
-		t.Errorf("the edit was written after %d creates", made)
+	if created := len(globex.sys.Keys()); created > n/2 {
+		t.Errorf("the edit was written after %d creates", created)
 	}
 	w.runUntilIdle()
-	if made := len(globex.sys.Keys()); made != n+1 {
-		t.Errorf("globex has %d records", made)
+	if created := len(globex.sys.Keys()); created != n+1 {
+		t.Errorf("globex has %d records", created)
 	}
 }
 
@@ -82,7 +82,7 @@ func TestNewRecordOvertakesBulkLoad(t *testing.T) {
 		for acme.list(); acme.recordOf(first).IsZero() && (acme.feed() || acme.work()); {
 		}
 		if st := acme.status(); st.Linked > n/2 {
-			t.Errorf("it was read after the bulk load: %+v", st)
+			t.Errorf("the new record was read after the bulk load: %+v", st)
 		}
 		for acme.work() || acme.publish() || globex.feed() {
 		}
@@ -90,14 +90,14 @@ func TestNewRecordOvertakesBulkLoad(t *testing.T) {
 		for acme.readAndPublish(second); globex.feed(); {
 		}
 		id := acme.recordOf(second)
-		made := func() bool {
+		created := func() bool {
 			return slices.ContainsFunc(globex.notices, func(n effect.Notice) bool { return n.Kind == effect.NoticeCreated && n.Record == id })
 		}
-		for !made() && globex.work() {
+		for !created() && globex.work() {
 			w.now++
 		}
-		if before := len(globex.sys.Keys()); !made() || before > n/2 {
-			t.Errorf("correlation %v: created %v, after %d creates", correlation, made(), before)
+		if before := len(globex.sys.Keys()); !created() || before > n/2 {
+			t.Errorf("correlation %v: created %v, after %d creates", correlation, created(), before)
 		}
 		w.runUntilIdle()
 		w.wantAgentCreates(t, n+2)
@@ -108,16 +108,16 @@ func TestConstantEditsDoNotStarveBulkLoad(t *testing.T) {
 	w, acme, _, _, _ := newSharedTicket(t, nil)
 	acme.createAndList(40)
 	w.runUntilIdle()
-	busy := event.Hinted{NowMillis: w.now, System: "desk", Keys: acme.sys.Keys()}
-	acme.step(busy)
+	hintAll := event.Hinted{NowMillis: w.now, System: "desk", Keys: acme.sys.Keys()}
+	acme.step(hintAll)
 	acme.createAndList(5)
 	for range 200 {
 		w.now++
-		busy.NowMillis = w.now
-		acme.step(busy)
+		hintAll.NowMillis = w.now
+		acme.step(hintAll)
 		acme.work()
 	}
-	if st := acme.status(); st.Linked != len(busy.Keys)+5 {
+	if st := acme.status(); st.Linked != len(hintAll.Keys)+5 {
 		t.Errorf("%+v", st)
 	}
 }

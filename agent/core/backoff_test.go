@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
@@ -29,7 +30,7 @@ func newMovedOutWorld(t *testing.T) (w *world, acme, globex *site, a, b connecto
 	w.must(acme.sys.SetProject(a, "other"))
 	globex.edit(b, "title", "edited meanwhile")
 	w.runSeconds(5)
-	if code := acme.holds()[""].Code; code != "record.not_found" {
+	if code := acme.holds()[wholeRecord].Code; code != "record.not_found" {
 		t.Fatalf("acme holds %q, want record.not_found", code)
 	}
 	return w, acme, globex, a, b
@@ -37,7 +38,7 @@ func newMovedOutWorld(t *testing.T) (w *world, acme, globex *site, a, b connecto
 
 func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
 	for name, notice := range map[string]func(*site, connectors.Key){
-		"retry": func(s *site, _ connectors.Key) { s.retryHold("") },
+		"retry": func(s *site, _ connectors.Key) { s.retryHold(wholeRecord) },
 		"poll":  func(s *site, _ connectors.Key) { s.list() },
 		"webhook": func(s *site, key connectors.Key) {
 			s.step(event.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
@@ -47,7 +48,7 @@ func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
 			w, acme, _, a, _ := newMovedOutWorld(t)
 			w.must(acme.sys.SetProject(a, ""))
 			notice(acme, a)
-			acme.runWithoutPolling(2)
+			acme.runWithoutPolling(2 * time.Second)
 			acme.wantField(a, "title", "edited meanwhile")
 			if holds := acme.holds(); len(holds) > 0 {
 				t.Errorf("holds: %+v", holds)
@@ -58,9 +59,9 @@ func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
 
 func TestRetryOfARecordThatIsStillMissingReopensItsHold(t *testing.T) {
 	_, acme, _, _, _ := newMovedOutWorld(t)
-	acme.retryHold("")
-	acme.runWithoutPolling(1)
-	if code := acme.holds()[""].Code; code != "record.not_found" {
+	acme.retryHold(wholeRecord)
+	acme.runWithoutPolling(time.Second)
+	if code := acme.holds()[wholeRecord].Code; code != "record.not_found" {
 		t.Errorf("acme holds %q, want record.not_found", code)
 	}
 }
@@ -78,7 +79,7 @@ func TestRetryOfAFieldHoldResetsTheBackoff(t *testing.T) {
 	w.runSeconds(70)
 	acme.sys.SetFaults()
 	acme.retryHold("title")
-	acme.runWithoutPolling(2)
+	acme.runWithoutPolling(2 * time.Second)
 	acme.wantField(a, "title", "refused at first")
 }
 

@@ -27,68 +27,68 @@ type soloSite struct {
 func newSoloSite(t *testing.T) *soloSite {
 	t.Helper()
 	w, acme, _ := newKeyedWorld(t, 1, nil)
-	l := &soloSite{acme, acme.createRecord("k1", "old")}
+	solo := &soloSite{acme, acme.createRecord("k1", "old")}
 	w.runUntilIdle()
-	return l
+	return solo
 }
 
 // readUntilDone reads the record until the agent requests no further read. Attachment transfers
 // never complete.
-func (l *soloSite) readUntilDone() {
+func (solo *soloSite) readUntilDone() {
 	for range 2 {
-		l.w.now += time.Minute.Milliseconds()
+		solo.w.now += time.Minute.Milliseconds()
 		for calls, again := 0, true; again; calls++ {
-			if calls > manyEntries/20 {
-				l.w.fatalf("the record is read endlessly")
+			if calls > manyEntries/20 { // a step handles more than 20 entries
+				solo.w.fatalf("the record is read endlessly")
 			}
-			_, ev := l.site.read(l.key)()
-			again = slices.Contains(l.stepEffects(l.withCurrentTime(ev)), effect.Effect(effect.Read{System: "desk", Key: l.key}))
+			_, ev := solo.site.read(solo.key)()
+			again = slices.Contains(solo.stepEffects(solo.withCurrentTime(ev)), effect.Effect(effect.Read{System: "desk", Key: solo.key}))
 		}
 	}
 }
 
 // deleteComments deletes all comments except the first kept.
-func (l *soloSite) deleteComments(kept int) {
-	rec, _ := l.sys.Get(l.key)
+func (solo *soloSite) deleteComments(kept int) {
+	rec, _ := solo.sys.Get(solo.key)
 	for _, c := range rec.Comments()[kept:] {
-		l.w.must(l.sys.DeleteEntry(l.key, comments, c.Key))
+		solo.w.must(solo.sys.DeleteEntry(solo.key, comments, c.Key))
 	}
 }
 
-func (l *soloSite) addManyFiles() (keys []string) {
+func (solo *soloSite) addManyFiles() (keys []string) {
 	for i := range manyEntries {
-		key, err := l.sys.AddAttachment("jane", l.key, strconv.Itoa(i), []byte("x"), false, time.Time{})
-		l.w.must(err)
+		key, err := solo.sys.AddAttachment("jane", solo.key, strconv.Itoa(i), []byte("x"), false, time.Time{})
+		solo.w.must(err)
 		keys = append(keys, key)
 	}
 	return keys
 }
 
-func (l *soloSite) move() {
-	moved, err := l.sys.Move(l.key)
-	l.w.must(err)
-	l.readUntilDone()
-	l.key = moved
+func (solo *soloSite) move() {
+	moved, err := solo.sys.Move(solo.key)
+	solo.w.must(err)
+	solo.readUntilDone()
+	solo.key = moved
 }
 
-// wantSmallTxRead reads the record with a smallTxStore, and checks the number of new ops and of all
-// holds.
-func (l *soloSite) wantSmallTxRead(ops, wantHolds int) {
-	l.w.t.Helper()
-	wide, before, held := l.store, l.unsent(), 0
-	l.store = smallTxStore{wide}
-	l.readUntilDone()
-	l.store = wide
-	l.view(func(tx store.Tx) error {
+// wantSmallTxRead reads the record with a smallTxStore, which fails unless the agent splits its
+// work into batches. It checks the number of new ops and of all holds.
+func (solo *soloSite) wantSmallTxRead(ops, wantHolds int) {
+	solo.w.t.Helper()
+	unlimited, before, held := solo.store, solo.unsent(), 0
+	solo.store = smallTxStore{unlimited}
+	solo.readUntilDone()
+	solo.store = unlimited
+	solo.view(func(tx store.Tx) error {
 		return holds.Each(tx, "desk", nil, func(holds.Hold) error { held++; return nil })
 	})
-	if emitted := l.unsent() - before; emitted != ops || held != wantHolds {
-		l.w.t.Errorf("%d ops and %d holds, want %d and %d", emitted, held, ops, wantHolds)
+	if emitted := solo.unsent() - before; emitted != ops || held != wantHolds {
+		solo.w.t.Errorf("%d ops and %d holds, want %d and %d", emitted, held, ops, wantHolds)
 	}
 }
 
-func (l *soloSite) unsent() (n int) {
-	l.view(func(tx store.Tx) error {
+func (solo *soloSite) unsent() (n int) {
+	solo.view(func(tx store.Tx) error {
 		all, err := outbox.Unacked(tx, "ops", 0, 10*manyEntries)
 		n = len(slices.DeleteFunc(all, isCheckpoint))
 		return err
@@ -97,69 +97,72 @@ func (l *soloSite) unsent() (n int) {
 }
 
 func TestDeletedEntriesAreBatched(t *testing.T) {
+	// Deleting all comments looks like a restored system, and holds every delete. If one is kept,
+	// the delete brake applies instead, and lets one delete pass.
 	for kept, kind := range []model.BrakeKind{model.BrakeRestored, model.BrakeDeleteOut} {
-		l := newSoloSite(t)
-		l.setBrakeLimit(model.BrakeDeleteOut, 1)
-		l.addManyComments("jane", l.key, "#")
-		l.readUntilDone()
-		l.deleteComments(kept)
-		l.wantSmallTxRead(kept, manyEntries-2*kept)
-		l.resolveBrake(kind, false)
-		l.wantSmallTxRead(manyEntries-2*kept, 0)
+		solo := newSoloSite(t)
+		solo.setBrakeLimit(model.BrakeDeleteOut, 1)
+		solo.addManyComments("jane", solo.key, "#")
+		solo.readUntilDone()
+		solo.deleteComments(kept)
+		solo.wantSmallTxRead(kept, manyEntries-2*kept)
+		solo.releaseBrake(kind)
+		solo.wantSmallTxRead(manyEntries-2*kept, 0)
 	}
 }
 
+// testCollection fails on the comment "?", so each such comment is held.
 func TestHeldEntriesAreBatched(t *testing.T) {
-	l := newSoloSite(t)
-	l.addManyComments("jane", l.key, "?")
-	l.addManyComments("jane", l.key, "?")
-	l.wantSmallTxRead(0, 2*manyEntries)
-	l.move()
-	l.wantSmallTxRead(2, 2*manyEntries) // the new link and the end of the absence
+	solo := newSoloSite(t)
+	solo.addManyComments("jane", solo.key, "?")
+	solo.addManyComments("jane", solo.key, "?")
+	solo.wantSmallTxRead(0, 2*manyEntries)
+	solo.move()
+	solo.wantSmallTxRead(2, 2*manyEntries) // the ops link the new key and withdraw the report that the record is missing
 }
 
 func TestNewFilesAreBatched(t *testing.T) {
-	l := newSoloSite(t)
-	l.addManyFiles()
-	l.wantSmallTxRead(0, 0)
+	solo := newSoloSite(t)
+	solo.addManyFiles()
+	solo.wantSmallTxRead(0, 0)
 }
 
 func TestMovedFilesAreBatched(t *testing.T) {
-	l := newSoloSite(t)
-	for _, file := range append(l.addManyFiles(), l.addManyFiles()...) {
-		l.step(event.AttachmentRead{NowMillis: l.clock(), System: "desk", Key: l.key, Attachment: file, Sum: sha256.Sum256([]byte("x")), Bytes: 1})
+	solo := newSoloSite(t)
+	for _, file := range append(solo.addManyFiles(), solo.addManyFiles()...) {
+		solo.step(event.AttachmentRead{NowMillis: solo.clock(), System: "desk", Key: solo.key, Attachment: file, Sum: sha256.Sum256([]byte("x")), Bytes: 1})
 	}
-	l.readUntilDone()
-	l.move()
-	l.wantSmallTxRead(2, 0) // the new link and the end of the absence
+	solo.readUntilDone()
+	solo.move()
+	solo.wantSmallTxRead(2, 0) // the ops link the new key and withdraw the report that the record is missing
 }
 
-// Entry links must not survive a link to another local record, which would seem to have lost those
-// entries.
+// When a record is linked to another local record, the old entry links must be dropped. Otherwise
+// the new record would seem to have lost those entries.
 func TestEntryLinksAreDroppedInBatches(t *testing.T) {
-	l := newSoloSite(t)
-	l.addManyComments("jane", l.key, "#")
-	l.addManyComments("jane", l.key, "#")
-	l.readUntilDone()
-	id := l.recordOf(l.key)
-	l.store = smallTxStore{l.store}
-	l.unlink(id, l.key)
-	l.key = l.createRecord("k1", "old")
-	l.link(id, l.key)
-	l.wantSmallTxRead(0, 0)
+	solo := newSoloSite(t)
+	solo.addManyComments("jane", solo.key, "#")
+	solo.addManyComments("jane", solo.key, "#")
+	solo.readUntilDone()
+	id := solo.recordOf(solo.key)
+	solo.store = smallTxStore{solo.store}
+	solo.unlink(id, solo.key)
+	solo.key = solo.createRecord("k1", "old")
+	solo.link(id, solo.key)
+	solo.wantSmallTxRead(0, 0)
 }
 
 func TestUnwritableEntriesAreBatched(t *testing.T) {
-	l := newSoloSite(t)
-	globex := l.w.sites[1]
+	solo := newSoloSite(t)
+	globex := solo.w.sites[1]
 	globex.addManyComments("jane", globex.sys.Keys()[0], "#")
-	l.w.sites = []*site{globex}
-	l.w.runUntilIdle()
-	for l.feed() {
+	solo.w.sites = []*site{globex}
+	solo.w.runUntilIdle()
+	for solo.feed() {
 		continue
 	}
-	field, _ := l.cfg.Pacts["ops"].Field("comments")
+	field, _ := solo.cfg.Pacts["ops"].Field("comments")
 	field.Visibility = pact.VisibilityInternal
-	l.configure(func(sys *model.System) { setInternal(&sys.Capabilities, false) })
-	l.wantSmallTxRead(0, manyEntries)
+	solo.configure(func(sys *model.System) { setInternal(&sys.Capabilities, false) })
+	solo.wantSmallTxRead(0, manyEntries)
 }

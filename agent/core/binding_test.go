@@ -28,8 +28,13 @@ func tickets() *pact.Pact {
 	}
 }
 
-// testBinding maps fields one to one, except that two local statuses map to "open". An unknown
-// local status is a Problem.
+// pactField returns a field of p, for a test to change.
+func pactField(p *pact.Pact, name crdt.Field) *pact.Field {
+	return &p.Fields[slices.IndexFunc(p.Fields, func(f pact.Field) bool { return f.Name == name })]
+}
+
+// testBinding maps fields one to one, except that two local statuses map to "open" and the
+// local "effort" is the pact's "stock". An unknown local status is a Problem.
 type testBinding struct {
 	sendOnly, receiveOnly []crdt.Field
 	inScope               func(map[string]value.Value) bool

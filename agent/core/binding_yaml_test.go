@@ -65,7 +65,7 @@ func (w *world) share(pairs ...string) (a, b connectors.Key) {
 
 // losers returns the texts that lost a conflict.
 func (w *world) losers() (texts []string) {
-	for key, r := range w.hub.regs {
+	for key, r := range w.hub.registers {
 		if key.Field.IsConflict() {
 			lost, err := crdt.DecodeConflict(&r.Op)
 			w.must(err)
@@ -90,7 +90,7 @@ func TestTicketNumbersAreExchanged(t *testing.T) {
 		acme.wantField(a, "description", "T-2")
 		globex.wantField("2", "description", "T-1")
 		shared := acme.register(a, "title").Op.Key.Record
-		for key := range w.hub.regs {
+		for key := range w.hub.registers {
 			if key.Field == "theirs" && key.Record != shared {
 				t.Error("globex's own ticket was shared")
 			}
@@ -103,9 +103,9 @@ func TestCommentMarkupIsConverted(t *testing.T) {
 		`title: title, comments: {field: comments, format: wiki, byline: '""'}`,
 		`title: title, comments: {field: comments, format: html, byline: '"**" + it.site + "**"'}`)
 	a, b := w.share()
-	first := acme.comment(a, "it _smokes_", false)
+	first := acme.comment(a, "it _smokes_")
 	w.runUntilIdle()
-	globex.comment(b, "<p>turn it <b>off</b><script>alert(1)</script></p>", false)
+	globex.comment(b, "<p>turn it <b>off</b><script>alert(1)</script></p>")
 	acme.editEntry(a, connectors.Comments, connectors.EntryInput{Key: first, Body: "it _burns_"})
 	w.runUntilIdle()
 	here, _ := acme.sys.Get(a)
@@ -135,7 +135,7 @@ func TestRespelledCommentIsWrittenOnce(t *testing.T) {
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
 	a, _ := w.share()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalize, Field: "comments", Form: memory.FormMarkup}, memory.Fault{Kind: memory.FailAfter, Times: 1})
-	acme.comment(a, "it **smokes**", false)
+	acme.comment(a, "it **smokes**")
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteAddEntry, 1)
 	acme.wantWrites(connectors.WriteAddEntry, 0)
@@ -157,8 +157,8 @@ func TestVisibilityClasses(t *testing.T) {
 		setInternal(&caps, c.supportsInternal)
 		w, acme, globex := newYAMLWorld(t, 1, caps, "comments: {type: collection<comment>"+c.class+"}", rules, rules)
 		a, b := w.share()
-		acme.comment(a, "hello", false)
-		acme.comment(a, "ask legal", c.supportsInternal)
+		acme.comment(a, "hello")
+		acme.commentAndSync(a, "ask legal", c.supportsInternal)
 		w.runUntilIdle()
 		rec, _ := globex.sys.Get(b)
 		got := map[bool]int{}

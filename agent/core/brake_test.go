@@ -62,6 +62,9 @@ func (s *site) brakeStatus(kind model.BrakeKind) (found brakes.Brake) {
 	return found
 }
 
+func (s *site) releaseBrake(kind model.BrakeKind) int { return s.resolveBrake(kind, false) }
+func (s *site) discardBrake(kind model.BrakeKind) int { return s.resolveBrake(kind, true) }
+
 // resolveBrake releases or discards all holds of a brake, and returns their number.
 func (s *site) resolveBrake(kind model.BrakeKind, discard bool) (done int) {
 	s.w.t.Helper()
@@ -120,7 +123,7 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 			w.now += 3 * 3_600_000 // the brake does not reset by itself
 			w.must(acme.sys.Delete(keys[30]))
 			w.runUntilIdle()
-			if n := acme.countDeleted(keys); n != 10 {
+			if n := acme.countDeleted(keys); n != 10 { // the default limit
 				t.Fatalf("%d deletes were synced", n)
 			}
 			if b := acme.brakeStatus(model.BrakeDeleteOut); b.Waiting != 20 || b.SinceMillis == 0 {
@@ -143,7 +146,7 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 			if b := acme.brakeStatus(model.BrakeDeleteOut); b != (brakes.Brake{}) {
 				t.Errorf("brake %+v after resolving the brake", b)
 			}
-			globex.edit(globex.sys.Keys()[30], "title", "goes on") // a detached record is not created again
+			globex.edit(globex.sys.Keys()[30], "title", "goes on") // acme must not create its deleted ticket again
 			w.runUntilIdle()
 			if n := len(acme.sys.Keys()); n != 1 {
 				t.Errorf("acme has %d tickets", n)
@@ -157,31 +160,31 @@ func TestBrakeStopsMassCreation(t *testing.T) {
 		for _, discard := range []bool{false, true} {
 			t.Run(fmt.Sprint(kind, " discard ", discard), func(t *testing.T) {
 				w, acme, globex, a, b := newSharedTicket(t, nil)
-				at := globex
+				braked := globex
 				if kind == model.BrakeCreateOut {
-					at = acme
+					braked = acme
 				}
-				at.setBrakeLimit(kind, 4) // including the existing ticket
+				braked.setBrakeLimit(kind, 4) // including the existing ticket
 				for i := range 9 {
 					acme.sys.Create("jane", fields("title", fmt.Sprint("new ", i)), time.Time{})
 				}
 				w.runUntilIdle()
 				acme.edit(a, "title", "alive")
-				at.restart()
+				braked.restart()
 				w.runUntilIdle()
 				globex.wantField(b, "title", "alive")
-				if n := len(globex.sys.Keys()); n != 4 || at.brakeStatus(kind).Waiting != 6 {
-					t.Fatalf("globex has %d tickets, brake %+v", n, at.brakeStatus(kind))
+				if n := len(globex.sys.Keys()); n != 4 || braked.brakeStatus(kind).Waiting != 6 {
+					t.Fatalf("globex has %d tickets, brake %+v", n, braked.brakeStatus(kind))
 				}
-				at.resolveBrake(kind, discard)
+				braked.resolveBrake(kind, discard)
 				w.now += 3 * 3_600_000
 				w.runUntilIdle()
 				want := 10
 				if discard {
 					want = 4
 				}
-				if n := len(globex.sys.Keys()); n != want || at.brakeStatus(kind).Waiting != 0 {
-					t.Errorf("globex has %d tickets after resolving the brake, brake %+v", n, at.brakeStatus(kind))
+				if n := len(globex.sys.Keys()); n != want || braked.brakeStatus(kind).Waiting != 0 {
+					t.Errorf("globex has %d tickets after resolving the brake, brake %+v", n, braked.brakeStatus(kind))
 				}
 			})
 		}
@@ -193,11 +196,11 @@ func TestBrakeStopsMassChange(t *testing.T) {
 		for _, discard := range []bool{false, true} {
 			t.Run(fmt.Sprint(kind, " discard ", discard), func(t *testing.T) {
 				w, acme, globex, keys := newManyTickets(t, 8, nil)
-				at := globex
+				braked := globex
 				if kind == model.BrakeChangeOut {
-					at = acme
+					braked = acme
 				}
-				at.setBrakeLimit(kind, 3)
+				braked.setBrakeLimit(kind, 3)
 				theirs := globex.counterparts(acme, keys)
 				for i, key := range keys {
 					acme.edit(key, "status", "done")
@@ -206,7 +209,7 @@ func TestBrakeStopsMassChange(t *testing.T) {
 					}
 				}
 				w.runUntilIdle()
-				at.restart()
+				braked.restart()
 				globex.edit(theirs[8], "description", "the other way")
 				acme.sys.Create("jane", fields("title", "alive"), time.Time{})
 				w.runUntilIdle()
@@ -218,20 +221,20 @@ func TestBrakeStopsMassChange(t *testing.T) {
 					}
 					return n
 				}
-				if n := arrived(); n != 3 || at.brakeStatus(kind).Waiting != 6 || len(globex.sys.Keys()) != 10 {
-					t.Fatalf("%d changes arrived, brake %+v", n, at.brakeStatus(kind))
+				if n := arrived(); n != 3 || braked.brakeStatus(kind).Waiting != 6 || len(globex.sys.Keys()) != 10 {
+					t.Fatalf("%d changes arrived, brake %+v", n, braked.brakeStatus(kind))
 				}
 				if kind == model.BrakeChangeOut { // incoming changes have their own brake
 					acme.wantField(keys[8], "description", "the other way")
 				}
-				at.resolveBrake(kind, discard)
+				braked.resolveBrake(kind, discard)
 				w.runUntilIdle()
 				want := 9
 				if discard {
 					want = 3
 				}
-				if n := arrived(); n != want || at.brakeStatus(kind).Waiting != 0 {
-					t.Errorf("%d changes arrived after resolving the brake, brake %+v", n, at.brakeStatus(kind))
+				if n := arrived(); n != want || braked.brakeStatus(kind).Waiting != 0 {
+					t.Errorf("%d changes arrived after resolving the brake, brake %+v", n, braked.brakeStatus(kind))
 				}
 				for i, key := range keys { // both sites agree, after a discard or a release
 					counterpart, _ := globex.sys.Get(theirs[i])
@@ -264,7 +267,7 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 				for _, key := range append(keys, lost) {
 					acme.observe(key)
 				}
-				if h := acme.holds()[""]; h.Code != "record.not_found" && h.Code != "brake.restored" {
+				if h := acme.holds()[wholeRecord]; h.Code != "record.not_found" && h.Code != "brake.restored" {
 					t.Errorf("holds %+v", acme.holds())
 				}
 				globex.edit(theirs[0], "title", "newest")
@@ -333,7 +336,7 @@ func TestAckDoesNotResolveBrake(t *testing.T) {
 		}
 		w.runUntilIdle()
 		acme.ackAll()
-		acme.resolveBrake(model.BrakeCreateOut, false)
+		acme.releaseBrake(model.BrakeCreateOut)
 		w.runUntilIdle()
 		if got, want := len(globex.sys.Keys()), map[bool]int{false: 7, true: 2}[discard]; got != want {
 			t.Errorf("discard %v: globex has %d tickets, want %d", discard, got, want)
@@ -345,20 +348,20 @@ func TestAckDoesNotResolveBrake(t *testing.T) {
 func TestBrakeReleaseExcludesNewerHolds(t *testing.T) {
 	w, acme, globex, _ := newManyTickets(t, 1, nil)
 	acme.setBrakeLimit(model.BrakeCreateOut, 1)
-	script := func(n int) {
+	createMany := func(n int) {
 		for range n {
 			acme.sys.Create("jane", fields("title", "script", "status", "new"), time.Time{})
 		}
 		w.runUntilIdle()
 	}
-	script(3)
+	createMany(3)
 	var plan brakes.Contents
 	acme.view(func(tx store.Tx) (err error) {
 		plan, err = brakes.ContentsOf(tx, "desk", model.BrakeCreateOut, 0)
 		return err
 	})
 	w.now += 1000
-	script(4)
+	createMany(4)
 	acme.step(event.ResolveBrakeCommand{NowMillis: acme.clock(), System: "desk", Kind: model.BrakeCreateOut, BeforeMillis: plan.NewestMillis + 1})
 	w.runUntilIdle()
 	if b, got := acme.brakeStatus(model.BrakeCreateOut), len(globex.sys.Keys()); plan.Count != 3 || b.Waiting != 4 || got != 2+3 {

@@ -25,7 +25,7 @@ func (s *site) addRobotComments(key connectors.Key, n int) (first string) {
 
 // eachChangeBrake runs a test with a limit of 2 on acme's outgoing changes, and then on globex's
 // incoming changes.
-func eachChangeBrake(t *testing.T, test func(t *testing.T, w *world, at *site, kind model.BrakeKind)) {
+func eachChangeBrake(t *testing.T, test func(t *testing.T, w *world, braked *site, kind model.BrakeKind)) {
 	for i, kind := range []model.BrakeKind{model.BrakeChangeOut, model.BrakeChangeIn} {
 		t.Run(string(kind), func(t *testing.T) {
 			w, _, _, _, _ := newSharedTicket(t, nil)
@@ -36,34 +36,35 @@ func eachChangeBrake(t *testing.T, test func(t *testing.T, w *world, at *site, k
 }
 
 func TestFloodOfCommentsIsBraked(t *testing.T) {
-	eachChangeBrake(t, func(t *testing.T, w *world, at *site, kind model.BrakeKind) {
+	eachChangeBrake(t, func(t *testing.T, w *world, braked *site, kind model.BrakeKind) {
 		acme, globex := w.sites[0], w.sites[1]
 		first := acme.addRobotComments("1", 5)
 		acme.editEntry("1", comments, connectors.EntryInput{Key: first, Body: "changed"})
 		globex.wantEntries("1", comments, "0", "1")
-		if n := at.resolveBrake(kind, false); n != 4 {
+		if n := braked.releaseBrake(kind); n != 4 {
 			t.Errorf("%d were held", n)
 		}
 		w.runUntilIdle()
 		globex.wantEntries("1", comments, "changed", "1", "2", "3", "4")
-		if b := at.brakeStatus(kind); b != (brakes.Brake{}) {
+		if b := braked.brakeStatus(kind); b != (brakes.Brake{}) {
 			t.Errorf("brake %+v after the release", b)
 		}
 	})
 }
 
 func TestDiscardedCommentsAreNotSynced(t *testing.T) {
-	eachChangeBrake(t, func(t *testing.T, w *world, at *site, kind model.BrakeKind) {
+	eachChangeBrake(t, func(t *testing.T, w *world, braked *site, kind model.BrakeKind) {
 		const many = 300 // more than fit in one step
 		w.sites[0].addRobotComments("1", many)
-		if n := at.resolveBrake(kind, true); n != many-2 {
+		if n := braked.discardBrake(kind); n != many-2 {
 			t.Errorf("%d were held", n)
 		}
-		w.sites[0].comment("1", "sorry", false)
+		w.sites[0].comment("1", "sorry")
 		w.sites[1].wantEntries("1", comments, "0", "1", "sorry")
 	})
 }
 
+// The comments that a record has when it is first shared do not count as changes.
 func TestCommentsOfAFirstLoadAreNotBraked(t *testing.T) {
 	eachChangeBrake(t, func(_ *testing.T, w *world, _ *site, _ model.BrakeKind) {
 		acme := w.sites[0]
@@ -75,11 +76,11 @@ func TestCommentsOfAFirstLoadAreNotBraked(t *testing.T) {
 func TestDiscardedCommentDeleteIsNotSent(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.setBrakeLimit(model.BrakeDeleteOut, 1)
-	one, two := acme.comment(a, "one", false), acme.comment(a, "two", false)
+	one, two := acme.comment(a, "one"), acme.comment(a, "two")
 	acme.deleteEntry(a, comments, one)
 	acme.deleteEntry(a, comments, two)
-	acme.resolveBrake(model.BrakeDeleteOut, true)
-	acme.comment(a, "three", false)
+	acme.discardBrake(model.BrakeDeleteOut)
+	acme.comment(a, "three")
 	globex.wantEntries(b, comments, "two", "three")
 }
 
@@ -89,20 +90,20 @@ func TestBrakedCommentsStayHeldInAMove(t *testing.T) {
 			w, acme, globex := newKeyedWorld(t, 1, nil)
 			keys := []connectors.Key{acme.createRecord("k1", "old"), "1"}
 			w.runUntilIdle()
-			at := w.sites[i]
-			at.setBrakeLimit(kind, 1)
+			braked := w.sites[i]
+			braked.setBrakeLimit(kind, 1)
 			acme.addRobotComments(keys[0], 2)
-			at.resolveBrake(kind, true)
+			braked.discardBrake(kind)
 			acme.addRobotComments(keys[0], 3)
 			var err error
-			keys[i], err = at.sys.Move(keys[i])
+			keys[i], err = braked.sys.Move(keys[i])
 			w.must(err)
 			w.runUntilIdle()
 			globex.wantEntries(keys[1], comments, "0", "0")
-			if b := at.brakeStatus(kind); b.Waiting != 2 || b.Discarded != 1 {
+			if b := braked.brakeStatus(kind); b.Waiting != 2 || b.Discarded != 1 {
 				t.Errorf("%d are held and %d are discarded, want 2 and 1", b.Waiting, b.Discarded)
 			}
-			at.resolveBrake(kind, false)
+			braked.releaseBrake(kind)
 			w.runUntilIdle()
 			globex.wantEntries(keys[1], comments, "0", "0", "1", "2")
 		})

@@ -15,8 +15,17 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// comment adds a comment as a user, and syncs it.
-func (s *site) comment(key connectors.Key, body string, internal bool) string {
+// comment adds a public comment as a user, runs until idle, and returns the comment's key.
+func (s *site) comment(key connectors.Key, body string) string {
+	return s.commentAndSync(key, body, false)
+}
+
+// internalComment is like comment, but the comment is internal.
+func (s *site) internalComment(key connectors.Key, body string) string {
+	return s.commentAndSync(key, body, true)
+}
+
+func (s *site) commentAndSync(key connectors.Key, body string, internal bool) string {
 	entry, err := s.sys.AddComment("jane", key, body, internal, time.Time{})
 	s.w.must(err)
 	s.w.runUntilIdle()
@@ -55,8 +64,8 @@ const comments, worklogs = connectors.Comments, connectors.Worklogs
 
 func TestCommentEditAndDeleteAreSynced(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	one := acme.comment(a, "smokes", false)
-	acme.comment(a, "burns", false)
+	one := acme.comment(a, "smokes")
+	acme.comment(a, "burns")
 	globex.wantEntries(b, comments, "smokes", "burns")
 	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "smokes a lot"})
 	globex.wantEntries(b, comments, "smokes a lot", "burns")
@@ -73,11 +82,11 @@ func TestCommentEditAndDeleteAreSynced(t *testing.T) {
 }
 
 // A comment that is missing from one read may only be delayed. It counts as deleted if it is still
-// missing one staleness bound later.
+// missing after the system's MaxStaleness.
 func TestCommentMissingFromOneReadIsNotDeleted(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	one := acme.comment(a, "smokes", false)
-	acme.comment(a, "burns", false)
+	one := acme.comment(a, "smokes")
+	acme.comment(a, "burns")
 	w.must(acme.sys.DeleteEntry(a, comments, one))
 	acme.observe(a)
 	if len(acme.pending()) > 0 {
@@ -94,8 +103,8 @@ func TestCommentMissingFromOneReadIsNotDeleted(t *testing.T) {
 // Comments that the account may no longer read do not count as deleted.
 func TestPartialCollectionDeletesNothing(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.comment(a, "smokes", false)
-	acme.comment(a, "burns", false)
+	acme.comment(a, "smokes")
+	acme.comment(a, "burns")
 	globex.wantEntries(b, comments, "smokes", "burns")
 	rec, _ := acme.sys.Get(a)
 	rec.SetEntries(connectors.Comments, rec.Comments()[:1])
@@ -115,16 +124,17 @@ func TestPartialCollectionDeletesNothing(t *testing.T) {
 	}
 }
 
+// Unless the pact sets Withdraw, other sites keep a comment that was deleted or made internal.
 func TestCommentDeleteWithoutGrantIsNotSynced(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		keep := *tickets()
 		keep.Fields = slices.Clone(keep.Fields)
-		keep.Fields[0].Withdraw = false
+		pactField(&keep, "comments").Withdraw = false
 		s.cfg.Pacts = map[crdt.Pact]*pact.Pact{"ops": &keep}
 	}
-	one, two := acme.comment(a, "smokes", false), acme.comment(a, "burns", false)
-	acme.comment(a, "rings", false)
+	one, two := acme.comment(a, "smokes"), acme.comment(a, "burns")
+	acme.comment(a, "rings")
 	acme.deleteEntry(a, comments, one)
 	if h := acme.holds()["comments"]; h.Code != "entry.delete_denied" || !h.Quiet {
 		t.Errorf("hold %+v", h)
@@ -140,8 +150,8 @@ func TestCommentDeleteWithoutGrantIsNotSynced(t *testing.T) {
 // public.
 func TestCommentMadeInternalIsDeletedElsewhere(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
-	one := acme.comment(a, "smokes", false)
-	acme.comment(a, "burns", false)
+	one := acme.comment(a, "smokes")
+	acme.comment(a, "burns")
 	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "smokes, says the boss", Internal: true})
 	globex.wantEntries(b, comments, "burns")
 	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "the boss is wrong", Internal: true})
@@ -157,15 +167,15 @@ func TestUnsupportedCommentEditAndDeleteAreHeld(t *testing.T) {
 			return true
 		})
 	})
-	one := acme.comment(a, "smokes", false)
-	acme.comment(a, "burns", false)
+	one := acme.comment(a, "smokes")
+	acme.comment(a, "burns")
 	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "smokes a lot"})
-	if h := globex.holds()[""]; h.Code != "entry.update_unsupported" || !h.Quiet {
+	if h := globex.holds()[wholeRecord]; h.Code != "entry.update_unsupported" || !h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 	acme.deleteEntry(a, comments, one)
 	globex.wantEntries(b, comments, "smokes", "burns")
-	if h := globex.holds()[""]; h.Code != "entry.delete_unsupported" || h.Quiet {
+	if h := globex.holds()[wholeRecord]; h.Code != "entry.delete_unsupported" || h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 	rec, _ := globex.sys.Get(b)
@@ -180,7 +190,7 @@ func TestUnsupportedCommentEditAndDeleteAreHeld(t *testing.T) {
 // Only edits of the original entry are synced.
 func TestEditOfCommentCopyIsNotSent(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
-	one := acme.comment(a, "the password is x", false)
+	one := acme.comment(a, "the password is x")
 	rec, _ := globex.sys.Get(b)
 	globex.editEntry(b, comments, connectors.EntryInput{Key: rec.Comments()[0].Key, Body: "(removed)"})
 	acme.wantEntries(a, comments, "the password is x")
@@ -194,21 +204,22 @@ func TestEditOfCommentCopyIsNotSent(t *testing.T) {
 	acme.wantEntries(a, comments, "the password is y")
 }
 
-// An account that lost the permission to read comments gets an empty collection.
+// A collection that becomes empty at once is held: an account that lost the permission to read
+// comments sees the same.
 func TestSuddenlyEmptyCollectionIsBraked(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	one, two := acme.comment(a, "smokes", false), acme.comment(a, "burns", false)
+	one, two := acme.comment(a, "smokes"), acme.comment(a, "burns")
 	w.must(acme.sys.DeleteEntry(a, comments, one))
 	acme.deleteEntry(a, comments, two)
 	globex.wantEntries(b, comments, "smokes", "burns")
 	if b := acme.brakeStatus(model.BrakeRestored); b.Waiting != 2 {
 		t.Fatalf("brake %+v", b)
 	}
-	acme.comment(a, "new", false) // does not release the brake
+	acme.comment(a, "new") // does not release the brake
 	acme.observe(a)
 	w.runUntilIdle()
 	globex.wantEntries(b, comments, "smokes", "burns", "new")
-	acme.resolveBrake(model.BrakeRestored, false)
+	acme.releaseBrake(model.BrakeRestored)
 	w.runUntilIdle()
 	globex.wantEntries(b, comments, "new")
 }

@@ -22,6 +22,8 @@ func (m interceptingClient) WriteOne(ctx context.Context, w connectors.Write) (c
 	return m.Client.WriteOne(ctx, w)
 }
 
+// If the system rejects a write without naming a field, the fields are written one by one, and only
+// the rejected one is held.
 func TestRejectionWithoutFieldSplitsTheWrite(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	refusals := 0
@@ -42,13 +44,14 @@ func TestRejectionWithoutFieldSplitsTheWrite(t *testing.T) {
 	}
 }
 
+// globex always stores "scan" instead of the written title, and has no history that shows why.
 func TestRepeatedReadBackMismatchIsAnEcho(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History, c.WriteRevision = false, false })
 	globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
 		write.Fields = map[string]value.Value{"title": value.Text("scan")}
 		return nil
 	}}
-	for _, want := range []string{"scan", "scanner"} { // the first mismatch may be a user's edit
+	for _, want := range []string{"scan", "scanner"} { // the first mismatch may be a user's edit and is sent; the second shows that the system causes it
 		acme.edit(a, "title", "scanner")
 		w.runUntilIdle()
 		acme.wantField(a, "title", want)

@@ -25,7 +25,7 @@ func newPolicyWorld(t *testing.T, policy pact.Policy) (w *world, acme, globex *s
 func (w *world) setConflictPolicy(policy pact.Policy) {
 	for _, s := range w.sites {
 		p := tickets()
-		p.Fields[1].Conflict, p.Fields[5].Conflict = policy, policy
+		pactField(p, "description").Conflict, pactField(p, "title").Conflict = policy, policy
 		s.cfg.Pacts["ops"] = p
 	}
 }
@@ -67,6 +67,8 @@ func TestPreferredSiteThatWinsEmitsNothing(t *testing.T) {
 	}
 }
 
+// Under the policy "ask", the losing site keeps its value and holds the field until someone chooses
+// a value.
 func TestAskHoldsTheLosingSide(t *testing.T) {
 	for name, tc := range map[string]struct {
 		decide func(w *world, acme, globex *site, a, b connectors.Key)
@@ -75,10 +77,10 @@ func TestAskHoldsTheLosingSide(t *testing.T) {
 		"theirs, by skipping the hold": {func(_ *world, acme, _ *site, _, _ connectors.Key) { acme.skipHold("title") }, "theirs"},
 		"theirs, by typing it":         {func(_ *world, acme, _ *site, a, _ connectors.Key) { acme.edit(a, "title", "theirs") }, "theirs"},
 		"mine, by restoring it here": {func(_ *world, acme, _ *site, _, _ connectors.Key) {
-			acme.restore(&acme.conflicts(false)[0])
+			acme.restore(&acme.openConflicts()[0])
 		}, "mine"},
 		"mine, by restoring it there": {func(_ *world, _, globex *site, _, _ connectors.Key) {
-			globex.restore(&globex.conflicts(false)[0])
+			globex.restore(&globex.openConflicts()[0])
 		}, "mine"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -114,7 +116,7 @@ func TestAskHoldsTheLosingSide(t *testing.T) {
 }
 
 func (s *site) openConflictValues() (out []string) {
-	for _, c := range s.conflicts(false) {
+	for _, c := range s.openConflicts() {
 		v, err := crdt.OpenPlain(c.Loser.Value)
 		s.w.must(err)
 		out = append(out, v.AsText())
@@ -273,7 +275,7 @@ func (w *world) addLine(s *site, key connectors.Key, text string) {
 // checkLines checks that every added line is in a current text or in an open conflict.
 func (w *world) checkLines() {
 	var texts []string
-	for key, r := range w.hub.regs {
+	for key, r := range w.hub.registers {
 		op := &r.Op
 		if l, err := crdt.DecodeConflict(op); err == nil {
 			if l.State != crdt.ConflictOpen {
@@ -292,8 +294,8 @@ func (w *world) checkLines() {
 	}
 }
 
-// A newer remote edit does not overwrite a local one before the hub has decided, because a policy
-// may defend the local edit.
+// A newer remote edit does not overwrite a local one before the hub has acknowledged the local one,
+// because the conflict policy may keep it.
 func TestPolicyFieldWaitsForHubDecision(t *testing.T) {
 	for _, policy := range []pact.Policy{pact.PolicyAsk, pact.PolicyMerge, pact.Prefer("acme")} {
 		w, acme, globex, a, b := newPolicyWorld(t, policy)
@@ -314,8 +316,8 @@ func TestPolicyFieldWaitsForHubDecision(t *testing.T) {
 	}
 }
 
-// Later versions do not contain a text that lost unseen. Using it as the merge base would treat its
-// lines as deleted.
+// "Urgent" loses to a concurrent edit, so globex's later versions never contained it. Using it as
+// the base of a three-way merge would treat its line as deleted.
 func TestLosingTextIsNoMergeBase(t *testing.T) {
 	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
 	editAndPublish := func(s *site, key connectors.Key, text string) {

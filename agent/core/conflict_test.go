@@ -16,7 +16,12 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-func (s *site) conflicts(all bool) (out []conflicts.Conflict) {
+func (s *site) openConflicts() []conflicts.Conflict { return s.listConflicts(false) }
+
+// allConflicts includes the resolved ones.
+func (s *site) allConflicts() []conflicts.Conflict { return s.listConflicts(true) }
+
+func (s *site) listConflicts(all bool) (out []conflicts.Conflict) {
 	s.view(func(tx store.Tx) error {
 		add := func(r crdt.Register) error {
 			c, ok, err := conflicts.Decode(tx, &r)
@@ -58,7 +63,7 @@ func (s *site) runRestoreCommand(e event.RestoreCommand) (result effect.CommandR
 // restoreAtRandom restores the losing value of a random conflict at a random site.
 func (w *world) restoreAtRandom() {
 	s := w.sites[w.rng.IntN(len(w.sites))]
-	open := s.conflicts(false)
+	open := s.openConflicts()
 	if len(open) == 0 {
 		return
 	}
@@ -90,7 +95,7 @@ func newConflict(t *testing.T) (w *world, acme, globex *site, a, b connectors.Ke
 func TestConflictIsListedOnBothSides(t *testing.T) {
 	w, acme, globex, _, _ := newConflict(t)
 	for _, s := range w.sites {
-		all := s.conflicts(false)
+		all := s.openConflicts()
 		if len(all) != 1 {
 			t.Fatalf("%s lists %d conflicts", s.name, len(all))
 		}
@@ -111,12 +116,12 @@ func TestRestoreOnEitherSide(t *testing.T) {
 	for i := range 2 {
 		w, acme, globex, a, b := newConflict(t)
 		s := w.sites[i]
-		c := s.conflicts(false)[0]
+		c := s.openConflicts()[0]
 		first := s.restore(&c)
 		if first.Refusal.Code != "" || first.AlreadyDone || first.Op.Author.Site != s.name {
 			t.Fatalf("%s: %+v", s.name, first)
 		}
-		if now := s.conflicts(false); len(now) != 1 || !now[0].Restoring {
+		if now := s.openConflicts(); len(now) != 1 || !now[0].Restoring {
 			t.Errorf("%s: pending: %+v", s.name, now)
 		}
 		if again := s.restore(&c); again != (effect.CommandResult{AlreadyDone: true, Op: first.Op}) {
@@ -126,10 +131,10 @@ func TestRestoreOnEitherSide(t *testing.T) {
 		acme.wantField(a, "title", "mine")
 		globex.wantField(b, "title", "mine")
 		for _, other := range w.sites {
-			if open := other.conflicts(false); len(open) != 0 {
+			if open := other.openConflicts(); len(open) != 0 {
 				t.Errorf("%s: %d conflicts are open", other.name, len(open))
 			}
-			if all := other.conflicts(true); len(all) != 1 || all[0].State != crdt.ConflictResolved || all[0].Resolver.ID != first.Op {
+			if all := other.allConflicts(); len(all) != 1 || all[0].State != crdt.ConflictResolved || all[0].Resolver.ID != first.Op {
 				t.Errorf("%s: %+v", other.name, all)
 			}
 			if again := other.restore(&c); again != (effect.CommandResult{AlreadyDone: true, Op: first.Op}) {
@@ -151,14 +156,14 @@ func TestRestoreOnEitherSide(t *testing.T) {
 // An edit that is concurrent with a restore causes an ordinary conflict.
 func TestRestoreAgainstAnUnseenEdit(t *testing.T) {
 	w, acme, globex, a, b := newConflict(t)
-	c := acme.conflicts(false)[0]
+	c := acme.openConflicts()[0]
 	if result := acme.restore(&c); result.Refusal.Code != "" {
 		t.Fatal(result)
 	}
 	globex.edit(b, "title", "at once")
 	w.runUntilIdle()
 	acme.wantField(a, "title", "at once")
-	open := globex.conflicts(false)
+	open := globex.openConflicts()
 	if len(open) != 1 || open[0].Loser.ID().Author.Site != acme.name {
 		t.Fatalf("%+v", open)
 	}
@@ -174,12 +179,12 @@ func TestRestoreIsRefused(t *testing.T) {
 		"conflict.unknown": func(_ *site, _ connectors.Key, e *event.RestoreCommand) { e.Op.Seq += 1000 },
 		pact.ReasonWriter: func(s *site, _ connectors.Key, _ *event.RestoreCommand) {
 			p := tickets()
-			p.Fields[5].Writers = []crdt.Site{"globex"}
+			pactField(p, "title").Writers = []crdt.Site{"globex"}
 			s.cfg.Pacts["ops"] = p
 		},
 		pact.ReasonValue: func(s *site, _ connectors.Key, _ *event.RestoreCommand) {
 			p := tickets()
-			p.Fields[5].MaxLength = 2
+			pactField(p, "title").MaxLength = 2
 			s.cfg.Pacts["ops"] = p
 		},
 		"conflict.busy": func(s *site, a connectors.Key, _ *event.RestoreCommand) {
@@ -189,7 +194,7 @@ func TestRestoreIsRefused(t *testing.T) {
 	} {
 		t.Run(code, func(t *testing.T) {
 			w, acme, _, a, _ := newConflict(t)
-			c := acme.conflicts(false)[0]
+			c := acme.openConflicts()[0]
 			e := event.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}
 			invalidate(acme, a, &e)
 			before := len(acme.pending())
@@ -209,7 +214,7 @@ func TestRestoreIsRefused(t *testing.T) {
 // A restore in a pact that the agent does not serve is refused like one of an unknown op.
 func TestRestoreInUnknownPactIsRefused(t *testing.T) {
 	_, acme, _, _, _ := newConflict(t)
-	c := acme.conflicts(false)[0]
+	c := acme.openConflicts()[0]
 	if a := acme.runRestoreCommand(event.RestoreCommand{Pact: "other", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}); a.Refusal.Code != "conflict.unknown" {
 		t.Errorf("%+v", a)
 	}
@@ -222,13 +227,13 @@ func TestConflictClosesWhenTheLostValueIsEnteredAgain(t *testing.T) {
 	globex.edit(b, "title", "theirs")
 	w.runUntilIdle()
 	acme.wantField(a, "title", "theirs")
-	if open := acme.conflicts(false); len(open) != 1 {
+	if open := acme.openConflicts(); len(open) != 1 {
 		t.Fatalf("conflicts %+v", open)
 	}
 	acme.edit(a, "title", "mine")
 	w.runUntilIdle()
 	globex.wantField(b, "title", "mine")
-	if open := acme.conflicts(false); len(open) != 0 {
+	if open := acme.openConflicts(); len(open) != 0 {
 		t.Errorf("conflicts %+v", open)
 	}
 }

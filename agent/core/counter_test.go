@@ -72,7 +72,8 @@ func (s *site) wantStock(key connectors.Key, want int64) {
 }
 
 // counterCapabilities are the kinds of systems in which a counter can be written without losing a
-// delta.
+// user's concurrent change. The tests' counter is the pact field "stock", which maps to the local
+// field "effort".
 var counterCapabilities = map[string]func(*connectors.Capabilities){
 	"history":         func(c *connectors.Capabilities) { c.Conditional, c.WriteRevision = false, false },
 	"compare-and-set": func(c *connectors.Capabilities) { c.History = false },
@@ -125,7 +126,7 @@ func TestAmbiguousCounterWriteIsProvenOrHeld(t *testing.T) {
 				}
 				globex.runUntilWrite(b)
 				if happened {
-					globex.doTask()
+					globex.runCallDroppingResult()
 				}
 				w.now += 1000
 				globex.restart()
@@ -152,7 +153,8 @@ func TestAmbiguousCounterWriteIsProvenOrHeld(t *testing.T) {
 	}
 }
 
-// After a lost store, a number that equals the sum is accepted, and any other number is held.
+// After a lost store, a local number that equals the pact's total is accepted, and any other number
+// is held.
 func TestLostStoreHoldsCounterThatDiffers(t *testing.T) {
 	for _, n := range []int64{10, 8} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)

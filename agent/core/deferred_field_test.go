@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// globex's workflow accepts only "new" in a create, so the status follows in an update.
 func TestClosedRecordIsCreatedOpenAndThenClosed(t *testing.T) {
 	for _, shared := range []string{ticketPact, strings.Replace(ticketPact, "type: enum,", "type: enum, required: true,", 1)} {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {

@@ -9,15 +9,17 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// deliverAck gives the agent the hub's result for one op.
+// deliverAck passes the hub's result for one op to the agent.
 func (s *site) deliverAck(r event.OpResult) {
 	s.step(event.Acked{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: s.w.hub.epoch, Results: []event.OpResult{r}})
 }
 
+// The hub refuses two consecutive edits because of a fast clock. The reissued second edit must not
+// name the refused first one as its base.
 func TestOpOnRefusedOpIsRebased(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	base := acme.register(a, "title").Op.ID()
-	w.clockAhead, w.hub.drift = 60_000, 5000
+	w.clockAhead, w.hub.maxClockDrift = 60_000, 5000
 	for _, title := range []string{"one", "two"} {
 		acme.edit(a, "title", title)
 		acme.observe(a)
@@ -29,6 +31,8 @@ func TestOpOnRefusedOpIsRebased(t *testing.T) {
 	}
 }
 
+// Without a history, it is unknown whether the user saw the value of a write in doubt, so the edit
+// names no predecessor.
 func TestEditDuringAmbiguousWriteHasNoPred(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 	acme.edit(a, "title", "theirs")
@@ -42,12 +46,13 @@ func TestEditDuringAmbiguousWriteHasNoPred(t *testing.T) {
 	}
 }
 
+// The hub reports a gap if it lacks an earlier op. The agent then sends its outbox again.
 func TestGapRewindsOutbox(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "scanner", "description", "burns")
 	acme.observe(a)
 	second := acme.pending()[1] // the first op is lost in transit
-	acme.sent = second.Position + 1
+	acme.nextToPublish = second.Position + 1
 	acme.deliverAck(w.hub.publish(second, w.now))
 	w.runUntilIdle()
 	globex.wantField(b, "description", "burns")

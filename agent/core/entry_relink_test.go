@@ -85,9 +85,11 @@ func TestLargeCollectionIsRelinkedInBatches(t *testing.T) {
 	}
 }
 
+// acme's system already has copies of globex's comments that the store has no links for. They are
+// matched instead of added again.
 func TestManyOwnCopiesAreMatchedInBatches(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	globex.comment(b, "#", false)
+	globex.comment(b, "#")
 	rec, _ := acme.sys.Get(a)
 	globex.addManyComments("jane", b, "#")
 	w.sites = []*site{globex}
@@ -107,7 +109,7 @@ func (s *site) wantCommentsStillSync(key connectors.Key, entries int) {
 	s.w.t.Helper()
 	rec, _ := s.sys.Get(key)
 	before := s.w.hub.head
-	s.comment(key, "next", false)
+	s.comment(key, "next")
 	if emitted := s.w.hub.head - before; len(rec.Comments()) != entries || emitted < 2 || emitted > 3 || len(s.holds()) > 0 {
 		s.w.t.Errorf("%s: %d comments, want %d; %d ops for the next, want 2 and at most one checkpoint; holds %v", s.name, len(rec.Comments()), entries, emitted, s.holds())
 	}

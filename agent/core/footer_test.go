@@ -27,10 +27,10 @@ func TestAmbiguousCommentWithFooterIsAddedOnce(t *testing.T) {
 		t.Run(fmt.Sprint(fault.Kind), func(t *testing.T) {
 			_, acme, globex, a, b := newSharedTicket(t, nil)
 			globex.conn = footerClient{globex.conn}
-			acme.comment(a, "yes", false)
+			acme.comment(a, "yes")
 			fault.Calls, fault.Times = []memory.Call{memory.CallAddEntry}, 1
 			globex.sys.SetFaults(fault)
-			acme.comment(a, "yes", false)
+			acme.comment(a, "yes")
 			acme.wantEntries(a, comments, "yes", "yes")
 			globex.wantEntries(b, comments, "yes"+footer, "yes"+footer)
 		})
@@ -41,7 +41,7 @@ func TestCommentsWithFooterSurviveStoreLoss(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.conn = footerClient{globex.conn}
 	for _, body := range []string{"no", "no way", "no"} {
-		acme.comment(a, body, false)
+		acme.comment(a, body)
 	}
 	globex.loseStore()
 	w.runUntilIdle()
@@ -51,7 +51,7 @@ func TestCommentsWithFooterSurviveStoreLoss(t *testing.T) {
 
 func TestLaterCommentIsNotMatchedToDeletedOne(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.deleteEntry(a, comments, acme.comment(a, "ok", false))
+	acme.deleteEntry(a, comments, acme.comment(a, "ok"))
 	w.now += time.Hour.Milliseconds()
 	acme.edit(a, "title", "x")
 	w.runUntilIdle()

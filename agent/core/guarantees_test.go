@@ -35,8 +35,8 @@ func TestUnmappedValueHoldsOneField(t *testing.T) {
 	}
 }
 
-// The cases are a text that exceeds the pact's limit, and one that exceeds the op limit only with
-// its envelope.
+// The cases are a text that exceeds the pact's limit, and one that exceeds the op limit only once
+// it is encoded.
 func TestOversizeValueHoldsOneField(t *testing.T) {
 	for code, size := range map[string]int{"pact.value": crdt.ValueBytesMax + 1, "op.oversize": crdt.ValueBytesMax} {
 		t.Run(code, func(t *testing.T) {
@@ -92,7 +92,7 @@ func TestFieldsAreTriedOneByOneWhenNoneIsNamed(t *testing.T) {
 	acme.observe(a)
 	for acme.publish() {
 	}
-	refuse := func() { // remove the field name from rejections
+	dropFieldNames := func() { // remove the field name from rejections
 		for i, ev := range globex.results {
 			if e, ok := ev.(event.Written); ok && e.Fault != nil && e.Fault.Class == connectors.ClassInvalid {
 				e.Fault.Field = ""
@@ -103,11 +103,11 @@ func TestFieldsAreTriedOneByOneWhenNoneIsNamed(t *testing.T) {
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	for range 40 {
 		globex.feed()
-		refuse()
+		dropFieldNames()
 		globex.work()
 		w.now += 100
 	}
-	refuse()
+	dropFieldNames()
 	w.runUntilIdle()
 	globex.wantField(b, "description", "burns")
 	globex.wantField(b, "status", "open")
@@ -183,17 +183,17 @@ func TestTruncatedAuthorListReissuesNothing(t *testing.T) {
 		acme.edit(a, "title", strconv.Itoa(i))
 		w.runUntilIdle()
 	}
-	described := acme.register(a, "description").Op.ID()
+	descriptionOp := acme.register(a, "description").Op.ID()
 	if n := len(w.hub.authors); n <= event.MaxHandshakeAuthors {
-		t.Fatalf("the hub knows %d authors", n)
+		t.Fatalf("the hub has only %d authors", n)
 	}
 	w.restoreHub(w.hub.clone())
 	w.runUntilIdle()
 	acme.edit(a, "title", "last")
 	w.runUntilIdle()
 	globex.wantField(b, "title", "last")
-	if now := acme.register(a, "description").Op.ID(); now != described {
-		t.Errorf("description was reissued: %s instead of %s", now, described)
+	if now := acme.register(a, "description").Op.ID(); now != descriptionOp {
+		t.Errorf("description was reissued: %s instead of %s", now, descriptionOp)
 	}
 }
 
@@ -201,7 +201,7 @@ func TestAbsenceIsNotDeletion(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Key: a})
 	acme.observe(a)
-	if h := acme.holds()[""]; h.Code != "record.not_found" {
+	if h := acme.holds()[wholeRecord]; h.Code != "record.not_found" {
 		t.Fatalf("holds %+v", acme.holds())
 	}
 	acme.sys.SetFaults()
@@ -217,7 +217,7 @@ func TestAbsenceIsNotDeletion(t *testing.T) {
 func TestEqualSeedsGiveEqualTraces(t *testing.T) {
 	run := func() []string {
 		w := newWorld(t, 5, memory.All(), flakyFaults...)
-		w.runRandomSteps(300, true)
+		w.runRandomSteps(300, withCrashes)
 		return w.trace
 	}
 	if a, b := run(), run(); !slices.Equal(a, b) {
@@ -261,7 +261,7 @@ func (tx meteredTx) Set(key, value []byte) error {
 	return tx.Tx.Set(key, value)
 }
 
-// A transaction of a small store holds about a megabyte.
+// Many long comments are split over several transactions, because a real store limits their size.
 func TestManyCommentsAreEmittedInSmallTransactions(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	metered := &meteredStore{Store: acme.store}

@@ -9,8 +9,12 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
+// A hint reports that a record may have changed, and usually comes from a webhook. Its key may be
+// wrong, so a hint causes only one read. A key that the system listed, or that an operator asked to
+// sync, should exist, so its read is retried.
 func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
-	const key, withRetries = connectors.Key("999"), 11
+	const key = connectors.Key("999") // not in the system
+	const withRetries = 11            // the first read and queue.MaxUnlinkedReads retries
 	hint := func(s *site) {
 		s.step(event.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 	}
@@ -21,7 +25,7 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 	throttle := func(s *site) {
 		s.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead}, Times: 1})
 	}
-	wait := func(s *site) { s.runWithoutPolling(1) }
+	wait := func(s *site) { s.runWithoutPolling(time.Second) }
 	for _, test := range []struct {
 		name  string
 		steps []func(*site)
@@ -35,7 +39,7 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 		{"listing during the read of a hint", []func(*site){hint, list}, withRetries},
 		{"listing after a throttled hint", []func(*site){throttle, hint, wait, list}, withRetries},
 		{"listing after the read of a hint", []func(*site){hint, wait, list}, 1 + withRetries},
-		{"request", []func(*site){request}, withRetries},
+		{"sync request", []func(*site){request}, withRetries},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			w, acme, _, _, _ := newSharedTicket(t, nil)
@@ -43,9 +47,9 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 			for _, step := range test.steps {
 				step(acme)
 			}
-			for range 2 * withRetries {
-				acme.runWithoutPolling(1)
-				w.now += (10 * time.Minute).Milliseconds()
+			for range 2 * withRetries { // enough rounds to notice too many reads
+				acme.runWithoutPolling(time.Second)
+				w.now += (10 * time.Minute).Milliseconds() // skips the backoff
 			}
 			if reads := acme.sys.Counts().Calls[memory.CallRead]; reads != test.reads {
 				t.Errorf("%d reads, want %d", reads, test.reads)
@@ -54,12 +58,13 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 	}
 }
 
+// A webhook may arrive before its record is readable. The next poll must still find the record.
 func TestPollFindsARecordThatItsHintMissed(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Calls: []memory.Call{memory.CallRead}, Times: 1})
 	key := acme.sys.Create("jane", fields("title", "scanner", "status", "new"), time.Time{})
 	acme.step(event.Hinted{NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{key}})
-	acme.runWithoutPolling(1)
+	acme.runWithoutPolling(time.Second)
 	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 2 {
 		t.Errorf("globex has %d tickets, want 2", n)

@@ -34,7 +34,8 @@ func TestLosingEditSurvivesStoreLoss(t *testing.T) {
 	}
 }
 
-// The acknowledgment alone triggers the write, even if the feed delivered the outcome before it.
+// The winning value is written as soon as the hub acknowledges the losing op, even if the feed
+// delivered the conflict earlier and sends nothing more.
 func TestLosingEditIsOverwrittenAfterAck(t *testing.T) {
 	w, acme, a := newLosingEdit(t)
 	result := w.hub.publish(acme.pending()[0], w.now)

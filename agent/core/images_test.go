@@ -52,11 +52,11 @@ func TestDescriptionIsRewrittenOnceWhenItsImageArrives(t *testing.T) {
 	eachImageFormat(t, func(w *world, acme, globex *site, format markup.Format) {
 		a, b := w.share("description", imageText)
 		before := globex.writes
-		acme.attach(a, "shot.png", "pixels", false)
+		acme.attach(a, "shot.png", "pixels")
 		rec, _ := globex.sys.Get(b)
 		wantImage(w, format, &rec, rec.Fields["description"].AsText())
 
-		acme.attach(a, "shot.png", "other pixels", false)
+		acme.attach(a, "shot.png", "other pixels")
 		if got := globex.writes - before; got != 3 || acme.writes != 0 {
 			w.fatalf("globex wrote %d times and acme %d, want two files, one description and nothing at acme", got, acme.writes)
 		}
@@ -75,8 +75,8 @@ func TestDescriptionIsRewrittenOnceWhenItsImageArrives(t *testing.T) {
 func TestImageURLsSurviveALostStore(t *testing.T) {
 	eachImageFormat(t, func(w *world, acme, globex *site, _ markup.Format) {
 		a, _ := w.share("description", imageText)
-		acme.comment(a, imageText, false)
-		acme.attach(a, "shot.png", "pixels", false)
+		acme.comment(a, imageText)
+		acme.attach(a, "shot.png", "pixels")
 		before := globex.writes
 		w.now += 60_000
 		globex.store = newStore()
@@ -94,7 +94,7 @@ func TestRejectedImageURLIsNotRetriedForever(t *testing.T) {
 		eachImageFormat(t, func(w *world, acme, globex *site, _ markup.Format) {
 			a, _ := w.share("description", imageText)
 			globex.sys.SetFaults(memory.Fault{Kind: kind, Field: "description"})
-			acme.attach(a, "shot.png", "pixels", false)
+			acme.attach(a, "shot.png", "pixels")
 			acme.wantField(a, "description", imageText)
 			if globex.writes > 5 {
 				w.fatalf("%s: globex wrote %d times, want a create, a file and at most three updates", kind, globex.writes)
@@ -109,7 +109,7 @@ func TestKnownFileIsWrittenBeforeTheCommentThatShowsIt(t *testing.T) {
 		_, err := acme.sys.AddComment("jane", a, imageText, false, time.Time{})
 		w.must(err)
 		w.sites = w.sites[:1] // globex is offline until acme has published both
-		acme.attach(a, "shot.png", "pixels", false)
+		acme.attach(a, "shot.png", "pixels")
 		w.sites = append(w.sites, globex)
 		w.runUntilIdle()
 		rec, _ := globex.sys.Get(globex.sys.Keys()[0])
@@ -125,7 +125,7 @@ func TestCommentDoesNotWaitForAMissingFile(t *testing.T) {
 		_, err := acme.sys.AddComment("jane", a, imageText, false, time.Time{})
 		w.must(err)
 		w.sites = w.sites[:1]
-		acme.attach(a, "shot.png", "pixels", false)
+		acme.attach(a, "shot.png", "pixels")
 		w.sites = append(w.sites, globex)
 		w.runUntilIdle()
 		if rec, _ := globex.sys.Get(b); len(rec.Comments()) != 1 || len(rec.Attachments()) != 0 {
@@ -147,11 +147,11 @@ func TestCommentDoesNotWaitForAMissingFile(t *testing.T) {
 func TestLocalImageURLIsSentAsAName(t *testing.T) {
 	eachImageFormat(t, func(w *world, acme, globex *site, format markup.Format) {
 		a, b := w.share()
-		file := globex.attach(b, "shot.png", "pixels", false)
+		file := globex.attach(b, "shot.png", "pixels")
 		text, err := markup.Write(format, "See ![shot]("+filesURL+file+") here", "")
 		w.must(err)
 		globex.edit(b, "description", text)
-		globex.comment(b, text, false)
+		globex.comment(b, text)
 		w.runUntilIdle()
 		acme.wantField(a, "description", imageText)
 		if rec, _ := acme.sys.Get(a); !strings.HasSuffix(rec.Comments()[0].Body, imageText) {

@@ -21,7 +21,7 @@ func runInitialSync(t *testing.T, policy model.InitialSyncPolicy, older bool) (w
 	} else {
 		a, b = acme.createRecord("k", "acme"), globex.createRecord("k", "globex")
 	}
-	globex.pause(0)
+	globex.pause(untilResumed)
 	for acme.list(); acme.feed() || acme.work() || acme.publish() || globex.feed(); {
 	}
 	globex.resume()
@@ -90,7 +90,7 @@ func runConcurrentCreate(t *testing.T, seed uint64, policy model.InitialSyncPoli
 
 // conflictFields returns the fields that have an open conflict.
 func (s *site) conflictFields() (out []crdt.Field) {
-	for _, c := range s.conflicts(false) {
+	for _, c := range s.openConflicts() {
 		out = append(out, c.Loser.Key.Field)
 	}
 	return out
@@ -125,7 +125,7 @@ func TestInitialSyncPolicyHoldsConcurrentCreate(t *testing.T) {
 		case 2:
 			globex.edit(b, "title", "acme")
 		default:
-			globex.restore(&globex.conflicts(false)[0])
+			globex.restore(&globex.openConflicts()[0])
 		}
 		w.runUntilIdle()
 		want := []string{"globex", "acme"}[seed%4/2]
@@ -188,7 +188,7 @@ func TestFieldClearedDuringStoreLossIsSynced(t *testing.T) {
 
 func TestInitialSyncPolicyIgnoresLaterElements(t *testing.T) {
 	for _, policy := range []model.InitialSyncPolicy{model.InitialSyncLocal, model.InitialSyncPact, model.InitialSyncHold} {
-		for name, had := range map[string][]string{"beside another": {"one"}, "the first ones": nil} {
+		for name, had := range map[string][]string{"with an existing label": {"one"}, "without labels": nil} {
 			t.Run(string(policy)+", "+name, func(t *testing.T) {
 				w, acme, globex, a, b := newSharedTicket(t, nil)
 				globex.configure(func(s *model.System) { s.OnInitialSync = policy })

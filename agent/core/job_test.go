@@ -21,6 +21,7 @@ func (s *site) job() (j jobs.Job) {
 	return j
 }
 
+// runCommand passes an operator's command to the core and returns its result.
 func (s *site) runCommand(ev event.Event) effect.CommandResult {
 	s.w.t.Helper()
 	for _, eff := range s.stepEffects(ev) {
@@ -59,7 +60,7 @@ func newBackfillWorld(t *testing.T, n int) (w *world, acme, globex *site) {
 	w = newWorld(t, 3, caps)
 	acme, globex = w.sites[0], w.sites[1]
 	sys := acme.cfg.Systems["desk"]
-	open := sys.Binding
+	unrestricted := sys.Binding
 	sys.Binding = testBinding{inScope: func(local map[string]value.Value) bool { return local["title"].AsText() == "vip" }}
 	acme.cfg.Systems["desk"] = sys
 	acme.sys.Create("jane", fields("title", "vip", "description", "d", "status", "new"), time.Time{})
@@ -70,7 +71,7 @@ func newBackfillWorld(t *testing.T, n int) (w *world, acme, globex *site) {
 	if got := len(globex.sys.Keys()); got != 1 {
 		t.Fatalf("globex has %d records", got)
 	}
-	sys.Binding = open
+	sys.Binding = unrestricted
 	acme.cfg.Systems["desk"] = sys
 	return w, acme, globex
 }
@@ -133,21 +134,20 @@ func TestSinceAndFilterExcludeRecords(t *testing.T) {
 
 // A backfill continues after a crash at any point.
 func TestBackfillSurvivesCrashes(t *testing.T) {
-	for kill := 1; kill < 40; kill += 3 {
+	for steps := 1; steps < 40; steps += 3 {
 		for _, dry := range []bool{false, true} {
 			w, acme, globex := newBackfillWorld(t, 9)
 			acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = dry })
-			for range kill {
+			for range steps {
 				if !acme.work() {
 					break
 				}
 			}
-			acme.crashes++
 			acme.restart()
 			w.runUntilIdle()
 			acme.wantJobCounts(pipeline.Counts{Shared: 9, Unchanged: 1})
 			if got, want := len(globex.sys.Keys()), map[bool]int{false: 10, true: 1}[dry]; got != want {
-				t.Fatalf("crashed after %d, dry %v: globex has %d records", kill, dry, got)
+				t.Fatalf("crashed after %d, dry %v: globex has %d records", steps, dry, got)
 			}
 		}
 	}
@@ -254,6 +254,7 @@ func TestResyncEmitsOnlyDifferences(t *testing.T) {
 	w.runUntilIdle()
 }
 
+// configure changes the core's settings for the site's system.
 func (s *site) configure(change func(*model.System)) {
 	sys := s.cfg.Systems["desk"]
 	change(&sys)
@@ -267,22 +268,22 @@ func TestETAIgnoresInterruptions(t *testing.T) {
 	for name, stop := range map[string]func(*site){
 		"nothing": func(*site) {},
 		"a crash": func(s *site) { hour(s); s.restart() },
-		"a pause": func(s *site) { s.pause(0); hour(s); s.resume() },
+		"a pause": func(s *site) { s.pause(untilResumed); hour(s); s.resume() },
 		"an outage": func(s *site) {
 			s.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable})
 			hour(s)
-			s.runWithoutPolling(3)
+			s.runWithoutPolling(3 * time.Second)
 			s.sys.SetFaults()
 		},
 	} {
 		w, acme, _ := newBackfillWorld(t, 79)
 		acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
-		acme.runWithoutPolling(4)
+		acme.runWithoutPolling(4 * time.Second)
 		stop(acme)
-		acme.runWithoutPolling(4)
+		acme.runWithoutPolling(4 * time.Second)
 		j, start := acme.job(), w.now
 		eta, ok := j.ETAMillis(start)
-		acme.runWithoutPolling(80)
+		acme.runWithoutPolling(80 * time.Second)
 		if took := acme.job().EndedMillis - start; !ok || eta < took*3/4 || eta > took*5/4 {
 			t.Errorf("%s: estimated %d ms (%v) at %d records, took %d", name, eta, ok, j.Count.Done(), took)
 		}
@@ -296,7 +297,7 @@ func TestRateOfAJobBeginsWithItsFirstRead(t *testing.T) {
 	w.now += time.Hour.Milliseconds()
 	for acme.feed() || acme.work() {
 	}
-	acme.runWithoutPolling(1)
+	acme.runWithoutPolling(time.Second)
 	if j := acme.job(); j.PerSecond() != 1 {
 		t.Errorf("%v a second: %+v", j.PerSecond(), j)
 	}
@@ -308,12 +309,12 @@ func TestJobSkipsRecordThatAlwaysFails(t *testing.T) {
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: acme.sys.Keys()[1], Calls: []memory.Call{memory.CallRead},
 	})
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
-	acme.runWithoutPolling(400)
+	acme.runWithoutPolling(400 * time.Second)
 	if j := acme.job(); !j.Open() || j.Count != (pipeline.Counts{Shared: 4, Unchanged: 1}) {
 		t.Fatalf("while the whole system may be down: %+v", j)
 	}
 	acme.list()
-	acme.runWithoutPolling(2)
+	acme.runWithoutPolling(2 * time.Second)
 	acme.wantJobCounts(pipeline.Counts{Shared: 4, Unchanged: 1, Failed: 1})
 }
 
@@ -341,7 +342,7 @@ func TestRebindRunsAfterCurrentJob(t *testing.T) {
 func TestOldRecordsWaitForBackfill(t *testing.T) {
 	w := newWorld(t, 3, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
-	shared := func(after string, want int) {
+	wantShared := func(after string, want int) {
 		t.Helper()
 		w.runUntilIdle()
 		if n := len(globex.sys.Keys()); n != want {
@@ -352,22 +353,22 @@ func TestOldRecordsWaitForBackfill(t *testing.T) {
 	acme.createAndList(2)
 	since := w.now + 1
 	acme.createAndList(3)
-	shared("a listing", 0)
+	wantShared("a listing", 0)
 	w.now += dayMillis
-	acme.runWithoutPolling(20)
+	acme.runWithoutPolling(20 * time.Second)
 	acme.startJob(model.JobRebind, nil)
-	shared("a sweep and a rebind", 0)
+	wantShared("a sweep and a rebind", 0)
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = true })
-	shared("a dry run", 0)
+	wantShared("a dry run", 0)
 	acme.wantJobCounts(pipeline.Counts{Shared: 5})
 	acme.setBrakeLimit(model.BrakeCreateOut, 2)
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.SinceMillis = since })
-	shared("a backfill", 2)
+	wantShared("a backfill", 2)
 	acme.wantJobCounts(pipeline.Counts{Shared: 2, Held: 1, Skipped: 2})
-	acme.resolveBrake(model.BrakeCreateOut, false)
-	shared("a release", 3)
+	acme.releaseBrake(model.BrakeCreateOut)
+	wantShared("a release", 3)
 	acme.edit(acme.sys.Keys()[0], "title", "of today")
-	shared("an edit", 4)
+	wantShared("an edit", 4)
 }
 
 // runRandomJobCommand starts, pauses, resumes or cancels a job at a random site.
@@ -392,7 +393,7 @@ func TestCanceledJobInPausedSystemDoesNotBlockNext(t *testing.T) {
 	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()
 	acme.startJob(model.JobResync, func(e *event.StartJobCommand) { e.Rate = 1 })
-	acme.pause(0)
+	acme.pause(untilResumed)
 	acme.runCommand(event.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: model.JobCanceled})
 	acme.startJob(model.JobBackfill, nil)
 	acme.resume()

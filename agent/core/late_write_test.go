@@ -16,8 +16,9 @@ import (
 
 const ambiguousWait = 2 * time.Minute
 
-// newLateWriteWorld is newSharedTicket with an ambiguous wait. The next call of the given kind at
-// globex times out and takes effect after delay.
+// newLateWriteWorld is newSharedTicket for tests of late writes: the next call of the given kind at
+// globex times out, but takes effect after delay. The agent waits ambiguousWait before it retries a
+// create or a new entry.
 func newLateWriteWorld(t *testing.T, change func(*connectors.Capabilities), call memory.Call, delay time.Duration) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	w, acme, globex, a, b = newSharedTicket(t, change)
@@ -192,7 +193,7 @@ func TestDuplicateRecordThatCannotBeDeletedIsHeld(t *testing.T) {
 			globex.sys.SetFaults(c.faults...)
 			w.now += 2 * time.Minute.Milliseconds()
 			if globex.sys.LateWrites() > 0 {
-				t.Fatal("the create has not landed")
+				t.Fatal("the create has not taken effect")
 			}
 			duplicate := globex.sys.Keys()[2]
 			if c.edited {
@@ -268,7 +269,7 @@ func TestLateEntryIsNeverExported(t *testing.T) {
 
 func TestUnknownEntryOfTheAgentsAccountIsHeldAfterAnAmbiguousWrite(t *testing.T) {
 	w, acme, globex, a, b := newLateWriteWorld(t, nil, memory.CallAddEntry, 1000*time.Hour)
-	acme.comment(a, "smokes", false)
+	acme.comment(a, "smokes")
 	_, err := globex.conn.WriteOne(t.Context(), connectors.Write{
 		Kind: connectors.WriteAddEntry, Key: b, Collection: comments, Entry: connectors.EntryInput{Body: "rewritten"},
 	})
@@ -283,7 +284,7 @@ func TestUnknownEntryOfTheAgentsAccountIsHeldAfterAnAmbiguousWrite(t *testing.T)
 
 func TestLateUpdateOfAnEntryIsUndone(t *testing.T) {
 	w, acme, globex, a, b := newLateWriteWorld(t, nil, memory.CallUpdateEntry, 3*time.Minute)
-	entry := acme.comment(a, "smokes", false)
+	entry := acme.comment(a, "smokes")
 	acme.editEntry(a, comments, connectors.EntryInput{Key: entry, Body: "burns"})
 	acme.editEntry(a, comments, connectors.EntryInput{Key: entry, Body: "exploded"})
 	w.runFor(4 * time.Minute)
@@ -291,6 +292,7 @@ func TestLateUpdateOfAnEntryIsUndone(t *testing.T) {
 	globex.wantHoldCodes()
 }
 
+// unconditional removes conditional writes, with which the system would reject a late update.
 func unconditional(c *connectors.Capabilities) {
 	c.Conditional, c.Deltas = false, []string{"effort", "labels"}
 }

@@ -34,7 +34,7 @@ func (s *site) incarnation() (n uint64) {
 func TestNewerCopySupersedesRunningOne(t *testing.T) {
 	for name, newerCopyEvent := range map[string]func(w *world, acme *site, newer crdt.Author) event.Event{
 		"feed": func(w *world, acme *site, newer crdt.Author) event.Event {
-			lease := *w.hub.regs[crdt.Key{Pact: "ops", Type: "ticket", Record: crdt.LeaseRecord(), Field: crdt.LinkField("acme", "main")}]
+			lease := *w.hub.registers[crdt.Key{Pact: "ops", Type: "ticket", Record: crdt.LeaseRecord(), Field: crdt.LinkField("acme", "main")}]
 			lease.Op.Author, lease.Op.Stamp = newer, lease.Op.Stamp+1
 			w.hub.head++
 			return event.FeedBatch{

@@ -34,7 +34,7 @@ func TestEveryLifecycleTransitionIsDefined(t *testing.T) {
 			func() error { return acme.sys.Undelete(a) },
 			func() error { return globex.sys.Delete(b) },
 			func() error { return globex.sys.Undelete(b) },
-			func() error { acme.resolveHold("", true); return nil },
+			func() error { acme.trySkipHold(wholeRecord); return nil },
 			func() error {
 				acme.step(event.ReleaseHoldCommand{NowMillis: acme.clock(), System: "desk", Record: id})
 				return nil
@@ -45,7 +45,7 @@ func TestEveryLifecycleTransitionIsDefined(t *testing.T) {
 			w.runUntilIdle()
 			w.must(acme.sys.Delete(a))
 			w.runUntilIdle()
-			acme.resolveHold("", true)
+			acme.trySkipHold(wholeRecord)
 		}
 		rng := rand.New(rand.NewPCG(seed, 0))
 		for range 20 {

@@ -43,7 +43,6 @@ func TestUnlinkAndLinkAgain(t *testing.T) {
 	acme.edit(a, "title", "mine")
 	globex.edit(b, "title", "theirs")
 	w.runUntilIdle()
-	acme.crashes++
 	acme.store = newStore()
 	acme.restart()
 	w.runUntilIdle()
@@ -93,7 +92,8 @@ func TestInvalidLinkCommandsAreRefused(t *testing.T) {
 	}
 }
 
-// After a merge, the target has the source's newer values, and the source's local records are
+// A merge joins two shared records: the one with the lower ID is the target, and the other the
+// source. Afterward, the target has the source's newer values, and the source's local records are
 // unlinked and held. After the unmerge, both records sync separately again.
 func TestMergeAndItsUndo(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -240,7 +240,7 @@ func TestStaleStoreRecoversAnUnlink(t *testing.T) {
 // A merge or unmerge relinks a local record. If that record has left the scope, it must not sync
 // again.
 func TestMergeDoesNotShareOutOfScopeRecord(t *testing.T) {
-	for _, leaves := range []string{"before", "unread", "before the undo"} {
+	for _, leaves := range []string{"before the merge", "unnoticed", "before the undo"} {
 		t.Run(leaves, func(t *testing.T) {
 			w, acme, globex, a, _ := newScopedWorld(t)
 			w.allowMerges()
@@ -257,7 +257,7 @@ func TestMergeDoesNotShareOutOfScopeRecord(t *testing.T) {
 				w.runUntilIdle()
 				merge.Unmerge = true
 			}
-			if acme.setInScope(keys[1], false); leaves != "unread" {
+			if acme.setInScope(keys[1], false); leaves != "unnoticed" {
 				w.runUntilIdle()
 			}
 			merge.NowMillis = acme.clock()
@@ -278,8 +278,8 @@ func TestCommentDeletedWhileUnlinkedIsDeletedOnRelink(t *testing.T) {
 	for name, same := range map[string]bool{"linked again": true, "unless it is another record": false} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
-			entry := acme.comment(a, "ours", false)
-			globex.comment(b, "theirs", false)
+			entry := acme.comment(a, "ours")
+			globex.comment(b, "theirs")
 			id := acme.recordOf(a)
 			acme.unlink(id, a)
 			acme.deleteEntry(a, comments, entry)

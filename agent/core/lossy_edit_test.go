@@ -19,7 +19,7 @@ func (b plainTextBinding) Put(f crdt.Field, v value.Value, local map[string]valu
 	return map[string]value.Value{string(f): value.Text(strings.ReplaceAll(v.AsText(), "*", ""))}, nil
 }
 
-// Merge changes the first word that differs.
+// Merge applies a local edit to the shared text, by replacing the first word that the user changed.
 func (b plainTextBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
 	if f != "description" {
 		return b.Get(f, after)

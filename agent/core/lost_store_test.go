@@ -59,7 +59,7 @@ func TestLostStoreKeepsEditOfPartlySharedRecord(t *testing.T) {
 
 func TestLostStoreDeletesCopyOfInternalComment(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	entry := acme.comment(a, "for all", false)
+	entry := acme.comment(a, "for all")
 	w.must(acme.sys.UpdateEntry(a, comments, connectors.EntryInput{Key: entry, Body: "for us", Internal: true}))
 	acme.loseStore()
 	w.runUntilIdle()
@@ -104,10 +104,12 @@ func TestLostStoreIgnoresInitialSyncPolicy(t *testing.T) {
 	}
 }
 
+// A record that left the scope has a null link at the hub. That must not be mistaken for a link
+// that cannot be decrypted, which would hold new records.
 func TestLostStoreDoesNotTreatNullLinkAsUnreadable(t *testing.T) {
-	for _, keys := range []bool{true, false} {
+	for _, correlation := range []bool{true, false} {
 		w, acme, globex, a, b := newScopedWorld(t)
-		acme.configure(func(sys *model.System) { sys.Capabilities.Correlation = keys })
+		acme.configure(func(sys *model.System) { sys.Capabilities.Correlation = correlation })
 		acme.setInScope(a, false)
 		w.runUntilIdle()
 		acme.loseStore()
@@ -121,7 +123,8 @@ func TestLostStoreDoesNotTreatNullLinkAsUnreadable(t *testing.T) {
 	}
 }
 
-// Only its link identified a copy without a correlation key.
+// Without correlation keys, only the link shows that a local record is a copy. The copy must not be
+// shared as a new record if the store is lost while it is out of scope.
 func TestLostStoreDoesNotDuplicateOutOfScopeCopy(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = false })
 	globex.rebind(testBinding{inScope: notLowPriority})
@@ -192,9 +195,9 @@ func TestLostStoreDetectsRecordThatLeftScope(t *testing.T) {
 
 func TestLostStoreWithoutItsKeyDuplicatesNoComment(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.comment(a, "from acme", false)
-	globex.comment(b, "from globex", false)
-	globex.attach(b, "log.txt", "content", false)
+	acme.comment(a, "from acme")
+	globex.comment(b, "from globex")
+	globex.attach(b, "log.txt", "content")
 	w.runUntilIdle()
 	globex.loseStoreAndKey()
 	w.runUntilIdle()

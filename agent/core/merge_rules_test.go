@@ -23,7 +23,7 @@ import (
 func newSharedTicket(t *testing.T, change func(*connectors.Capabilities), faults ...memory.Fault) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	caps := memory.All()
-	caps.Deltas = nil // sets and counters are replaced by conditional writes
+	caps.Deltas = nil // without add and remove operations, sets and counters are replaced by conditional writes
 	if change != nil {
 		change(&caps)
 	}
@@ -43,6 +43,7 @@ func newSharedTicket(t *testing.T, change func(*connectors.Capabilities), faults
 	return w, acme, globex, a, keys[0]
 }
 
+// fields returns text values from pairs of name and text.
 func fields(pairs ...string) map[string]value.Value {
 	m := map[string]value.Value{}
 	for i := 0; i < len(pairs); i += 2 {
@@ -51,6 +52,7 @@ func fields(pairs ...string) map[string]value.Value {
 	return m
 }
 
+// edit advances the clock by a second and changes fields as a user. It does not sync.
 func (s *site) edit(key connectors.Key, pairs ...string) {
 	s.w.t.Helper()
 	s.w.now += 1000
@@ -72,6 +74,10 @@ func (s *site) wantWrites(kind connectors.WriteKind, want int) {
 	}
 }
 
+// wholeRecord is the field name of a hold on an entire record.
+const wholeRecord = ""
+
+// holds returns the site's holds by field name, which suffices for tests with one record.
 func (s *site) holds() map[string]holds.Hold {
 	out := map[string]holds.Hold{}
 	s.view(func(tx store.Tx) error {
@@ -98,11 +104,12 @@ func isCheckpoint(e outbox.Entry) bool {
 	return link && e.Op.Evidence.Class == crdt.EvidenceCommit
 }
 
+// register returns the hub's register for a field of a local record.
 func (s *site) register(key connectors.Key, f crdt.Field) *crdt.Register {
 	s.w.t.Helper()
 	var id crdt.RecordID
 	s.view(func(tx store.Tx) (err error) { id, _, err = shadow.ByKey(tx, "desk", key); return err })
-	r := s.w.hub.regs[crdt.Key{Pact: "ops", Type: "ticket", Record: id, Field: f}]
+	r := s.w.hub.registers[crdt.Key{Pact: "ops", Type: "ticket", Record: id, Field: f}]
 	if r == nil {
 		s.w.fatalf("no register %s", f)
 	}
@@ -112,13 +119,13 @@ func (s *site) register(key connectors.Key, f crdt.Field) *crdt.Register {
 // observe makes the agent read one record now. Resulting writes are not executed.
 func (s *site) observe(key connectors.Key) {
 	s.step(event.Hinted{NowMillis: s.w.now, System: "desk", Keys: []connectors.Key{key}})
-	for range 2 {
+	for range 2 { // the read, and the delivery of its result
 		s.work()
 	}
 }
 
-// doTask executes the only pending call and drops its result.
-func (s *site) doTask() {
+// runCallDroppingResult executes the only pending call and drops its result.
+func (s *site) runCallDroppingResult() {
 	s.w.t.Helper()
 	if len(s.tasks) != 1 {
 		s.w.fatalf("%s has %d pending calls, want 1", s.name, len(s.tasks))
@@ -189,7 +196,7 @@ func TestOwnOpInFeedWritesNothing(t *testing.T) {
 
 func TestOpWithRefusedStampIsReissued(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	w.hub.drift, w.clockAhead = 5000, 600_000
+	w.hub.maxClockDrift, w.clockAhead = 5000, 600_000
 	acme.edit(a, "title", "from the future")
 	acme.edit(a, "title", "from the future, twice")
 	w.runUntilIdle()
@@ -256,7 +263,7 @@ func TestCrashAroundAWrite(t *testing.T) {
 			}
 			globex.runUntilWrite(b)
 			if tc.happened {
-				globex.doTask()
+				globex.runCallDroppingResult()
 			}
 			if tc.userEdit {
 				globex.edit(b, "title", "mine")
@@ -339,11 +346,11 @@ func TestChangeByOwnAccountIsNotSent(t *testing.T) {
 }
 
 func TestUndeclaredNormalizationConverges(t *testing.T) {
-	bare := func(c *connectors.Capabilities) {
+	minimal := func(c *connectors.Capabilities) {
 		c.History, c.Conditional, c.WriteRevision, c.Revisions = false, false, false, false
 	}
-	fold := memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormMarkup}
-	w, acme, _, a, _ := newSharedTicket(t, bare, fold)
+	rewritesMarkup := memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormMarkup}
+	w, acme, _, a, _ := newSharedTicket(t, minimal, rewritesMarkup)
 	for _, s := range w.sites { // the system does not declare its normalization
 		sys := s.cfg.Systems["desk"]
 		sys.Capabilities.Normalizes = nil
@@ -360,7 +367,7 @@ func TestDeleteWithoutGrantIsHeld(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.must(acme.sys.Delete(a))
 	w.runUntilIdle()
-	if h := acme.holds()[""]; h.Code != "record.deleted_here" {
+	if h := acme.holds()[wholeRecord]; h.Code != "record.deleted_here" {
 		t.Errorf("holds %+v", acme.holds())
 	}
 	globex.edit(b, "title", "goes on")
@@ -384,7 +391,7 @@ func TestGrantedDeleteListsObservedVersions(t *testing.T) {
 	if err != nil || !life.Deleted || life.Seen["title"].Origin != title.Origin {
 		t.Errorf("lifecycle = %+v (%v), want a delete that saw the title with origin %s", life, err, title.Origin)
 	}
-	if len(globex.sys.Keys()) != 1 || globex.holds()[""].Code != "record.deleted_elsewhere" {
+	if len(globex.sys.Keys()) != 1 || globex.holds()[wholeRecord].Code != "record.deleted_elsewhere" {
 		t.Errorf("globex has %d tickets, holds %+v", len(globex.sys.Keys()), globex.holds())
 	}
 }

@@ -12,13 +12,13 @@ func TestMergeWinsOverDelayedOlderEdit(t *testing.T) {
 	acme.edit(keys[0], "title", "older")
 	globex.edit(remoteKeys[1], "title", "same")
 	globex.readAndPublish(remoteKeys[1])
-	merge(false)
+	merge(doMerge)
 	for globex.publish() || globex.feed() || globex.work() {
 		continue
 	}
 	w.runUntilIdle()
 	acme.wantField(keys[0], "title", "same")
-	if open := acme.conflicts(false); len(open) != 1 {
+	if open := acme.openConflicts(); len(open) != 1 {
 		t.Errorf("conflicts: %+v", open)
 	}
 }

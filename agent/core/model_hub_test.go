@@ -9,23 +9,24 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// modelHub is an in-memory hub with only the conflict rule, a feed, and idempotent results by seq.
+// modelHub is a minimal in-memory hub. It applies the conflict rule, serves a feed, and returns the
+// same result if an op is published twice.
 type modelHub struct {
-	epoch      crdt.Epoch
-	head       crdt.Offset
-	lineage    crdt.Lineage
-	regs       map[crdt.Key]*crdt.Register
-	offsets    map[crdt.Key]crdt.Offset
-	authors    map[crdt.Author]crdt.Seq
-	refused    map[crdt.OpID]string
-	losers     map[crdt.Key][]crdt.Op // losers of open conflicts
-	lostValues map[string]bool        // every value that ever lost a conflict
-	drift      int64                  // refuse stamps beyond now + drift, if > 0
+	epoch         crdt.Epoch
+	head          crdt.Offset
+	lineage       crdt.Lineage
+	registers     map[crdt.Key]*crdt.Register
+	offsets       map[crdt.Key]crdt.Offset
+	authors       map[crdt.Author]crdt.Seq
+	refused       map[crdt.OpID]string
+	losers        map[crdt.Key][]crdt.Op // losers of open conflicts
+	lostValues    map[string]bool        // every value that ever lost a conflict
+	maxClockDrift int64                  // refuse stamps beyond now + drift, if > 0
 }
 
 func newHub() *modelHub {
 	return &modelHub{
-		epoch: 77, regs: map[crdt.Key]*crdt.Register{}, offsets: map[crdt.Key]crdt.Offset{},
+		epoch: 77, registers: map[crdt.Key]*crdt.Register{}, offsets: map[crdt.Key]crdt.Offset{},
 		authors: map[crdt.Author]crdt.Seq{}, refused: map[crdt.OpID]string{},
 		losers: map[crdt.Key][]crdt.Op{}, lostValues: map[string]bool{},
 	}
@@ -34,9 +35,9 @@ func newHub() *modelHub {
 // clone copies the hub, as a backup does.
 func (h *modelHub) clone() *modelHub {
 	c := newHub()
-	c.epoch, c.head, c.lineage, c.drift = h.epoch, h.head, slices.Clone(h.lineage), h.drift
-	for k, v := range h.regs {
-		c.regs[k], c.offsets[k] = v, h.offsets[k]
+	c.epoch, c.head, c.lineage, c.maxClockDrift = h.epoch, h.head, slices.Clone(h.lineage), h.maxClockDrift
+	for k, v := range h.registers {
+		c.registers[k], c.offsets[k] = v, h.offsets[k]
 	}
 	for k, v := range h.authors {
 		c.authors[k] = v
@@ -58,7 +59,7 @@ func (h *modelHub) put(r crdt.Register) {
 	if r.Origin.IsZero() {
 		r.Origin = crdt.Position{Epoch: h.epoch, Offset: h.head}
 	}
-	h.regs[r.Op.Key], h.offsets[r.Op.Key] = &r, h.head
+	h.registers[r.Op.Key], h.offsets[r.Op.Key] = &r, h.head
 }
 
 func (h *modelHub) publish(e outbox.Entry, nowMillis int64) event.OpResult {
@@ -76,7 +77,7 @@ func (h *modelHub) publish(e outbox.Entry, nowMillis int64) event.OpResult {
 		return out
 	}
 	h.authors[op.Author] = op.Seq
-	if h.drift > 0 && op.Stamp.Millis() > nowMillis+h.drift {
+	if h.maxClockDrift > 0 && op.Stamp.Millis() > nowMillis+h.maxClockDrift {
 		return h.refuse(out, "stamp.future")
 	}
 	if !h.merge(op) {
@@ -94,7 +95,7 @@ func (h *modelHub) refuse(out event.OpResult, reason string) event.OpResult {
 
 func (h *modelHub) merge(op crdt.Op) bool {
 	r := crdt.NewRegister(op, crdt.Position{})
-	cur := h.regs[op.Key]
+	cur := h.registers[op.Key]
 	if cur == nil {
 		cur = &crdt.Register{}
 	}
@@ -123,9 +124,9 @@ func (h *modelHub) merge(op crdt.Op) bool {
 	return true
 }
 
-// resolve closes the conflict whose loser r was based on.
+// resolve closes the conflict of loser, because r was based on it.
 func (h *modelHub) resolve(loser *crdt.Op, r *crdt.Register) {
-	record := h.regs[loser.Key.Sibling(crdt.ConflictField(loser.Key.Field, loser.Digest()))]
+	record := h.registers[loser.Key.Sibling(crdt.ConflictField(loser.Key.Field, loser.Digest()))]
 	if record == nil {
 		return
 	}
@@ -144,11 +145,11 @@ func (h *modelHub) recordConflict(loser, winner *crdt.Register) {
 	h.put(crdt.NewRegister(l.Op(), crdt.Position{}))
 }
 
-// reseed joins the registers of a part, and records the seq from which the agent's outbox
-// continues.
+// reseed merges the uploaded registers into the hub's, and records the sequence number from which
+// the agent's outbox continues.
 func (h *modelHub) reseed(part *hubsync.ReseedPart) {
 	for _, r := range part.Registers {
-		if cur := h.regs[r.Op.Key]; cur == nil || r.Compare(cur) > 0 {
+		if cur := h.registers[r.Op.Key]; cur == nil || r.Compare(cur) > 0 {
 			h.put(r)
 		}
 	}
@@ -172,7 +173,7 @@ func (h *modelHub) feed(pact crdt.Pact, cursor crdt.Position, max int, now int64
 		f.Cursor.Offset = h.offsets[keys[max-1]]
 	}
 	for _, k := range keys {
-		f.Entries = append(f.Entries, *h.regs[k])
+		f.Entries = append(f.Entries, *h.registers[k])
 	}
 	return f
 }

@@ -32,6 +32,8 @@ func (s *site) failReads(key connectors.Key) {
 	s.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallRead}, Key: key})
 }
 
+// A move looks like a delete and a new record with the same natural key. The delete is therefore
+// sent only after the agent has listed and read the new records.
 func TestMoveIsNotADelete(t *testing.T) {
 	w, acme, globex, old := newDeleteSyncWorld(t)
 	b := globex.sys.Keys()[0]
@@ -76,7 +78,7 @@ func TestDeferredDeleteIsBraked(t *testing.T) {
 	w.must(acme.sys.Delete(other))
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteDelete, 1)
-	acme.resolveBrake(model.BrakeDeleteOut, false)
+	acme.releaseBrake(model.BrakeDeleteOut)
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteDelete, 2)
 }

@@ -121,14 +121,14 @@ func (w *world) wantAgentCreates(t *testing.T, want int) {
 // At initial sync, records with the same key are linked by the policy and without a conflict. Only
 // the missing records are created.
 func TestInitialSyncLinksByNaturalKey(t *testing.T) {
-	for _, first := range []bool{true, false} { // sequentially, and concurrently
+	for _, sequential := range []bool{true, false} {
 		w, acme, globex := newKeyedWorld(t, 1, nil)
 		for i := range 5 {
 			acme.createRecord(fmt.Sprint("k", i), "same")
 			globex.createRecord(fmt.Sprint("k", i+2), "same")
 		}
 		older, newer := acme.createRecord("k9", "old name"), globex.createRecord(" k9", "new name")
-		if first {
+		if sequential {
 			for range 5 {
 				acme.list()
 				for acme.feed() || acme.work() || acme.publish() {
@@ -144,7 +144,7 @@ func TestInitialSyncLinksByNaturalKey(t *testing.T) {
 			t.Error("records with the same key have different IDs")
 		}
 		acme.wantField(older, "title", "new name")
-		if first && len(w.hub.lostValues) > 0 {
+		if sequential && len(w.hub.lostValues) > 0 {
 			t.Errorf("conflicts %v", w.hub.lostValues)
 		}
 	}
@@ -215,7 +215,7 @@ func TestNaturalKeyOfOutOfScopeRecordIsHeld(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantField(a, "title", "private")
 	globex.wantField(b, "title", "theirs")
-	if h := acme.holds()[""]; h.Code != "key.out_of_scope" || len(acme.sys.Keys()) != 1 {
+	if h := acme.holds()[wholeRecord]; h.Code != "key.out_of_scope" || len(acme.sys.Keys()) != 1 {
 		t.Fatalf("%d records, holds %+v", len(acme.sys.Keys()), acme.holds())
 	}
 	acme.edit(a, "status", "open") // now in scope, so it is linked
@@ -279,7 +279,7 @@ func TestRecreatedRecordRevivesDeletedOne(t *testing.T) {
 	id, b := acme.recordOf(one), globex.sys.Keys()[0]
 	w.must(acme.sys.Delete(one))
 	w.runUntilIdle()
-	if globex.holds()[""].Code != "record.deleted_elsewhere" {
+	if globex.holds()[wholeRecord].Code != "record.deleted_elsewhere" {
 		t.Fatalf("holds %+v", globex.holds())
 	}
 	w.now += 5000
@@ -368,7 +368,7 @@ func TestNoResurrectionByNaturalKey(t *testing.T) {
 	}
 	globex.sys.SetFaults()
 	w.runUntilIdle()
-	life, err := crdt.DecodeLifecycle(w.hub.regs[crdt.Key{Pact: "ops", Type: "ticket", Record: globex.recordOf(b), Field: crdt.FieldLifecycle}].Op.Value)
+	life, err := crdt.DecodeLifecycle(w.hub.registers[crdt.Key{Pact: "ops", Type: "ticket", Record: globex.recordOf(b), Field: crdt.FieldLifecycle}].Op.Value)
 	if err != nil || !life.Deleted || len(acme.sys.Keys()) != 0 || globex.holdOn(b) != "record.deleted_elsewhere" {
 		t.Errorf("lifecycle %+v %v, acme has %d records, hold %q", life, err, len(acme.sys.Keys()), globex.holdOn(b))
 	}
@@ -405,7 +405,7 @@ func TestRandomNaturalKeys(t *testing.T) {
 		w.clearFaults()
 		w.runUntilIdle()
 		records := map[crdt.RecordID]bool{}
-		for key := range w.hub.regs {
+		for key := range w.hub.registers {
 			if key.Field == crdt.FieldLifecycle && key.Type == "ticket" {
 				records[key.Record] = true
 			}

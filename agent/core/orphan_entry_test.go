@@ -14,16 +14,16 @@ func TestLostStoreRecognizesEntriesFromBeforeMove(t *testing.T) {
 	b := globex.createRecord("k1", "old")
 	w.runUntilIdle()
 	a := acme.sys.Keys()[0]
-	globex.comment(b, "ok", true)
-	globex.comment(b, "ok", false)
-	again := globex.comment(b, "ok", false)
-	hidden := globex.comment(b, "oops", false)
-	acme.comment(a, "theirs", false)
-	globex.attach(b, "plan.txt", "the plan", false)
+	globex.internalComment(b, "ok")
+	globex.comment(b, "ok")
+	again := globex.comment(b, "ok")
+	hidden := globex.comment(b, "oops")
+	acme.comment(a, "theirs")
+	globex.attach(b, "plan.txt", "the plan")
 	b, err := globex.sys.Move(b)
 	w.must(err)
 	w.runUntilIdle()
-	globex.comment(b, "ok", false)
+	globex.comment(b, "ok")
 	w.must(globex.sys.UpdateEntry(b, comments, connectors.EntryInput{Key: hidden, Body: "oops", Internal: true}))
 	globex.loseStore()
 	w.runUntilIdle()
@@ -42,7 +42,7 @@ func TestFilesGetNewKeysInAMove(t *testing.T) {
 	a := acme.sys.Keys()[0]
 	names := []string{"a", "b", "c", "d"}
 	for _, name := range names {
-		globex.attach(b, name, "one", false)
+		globex.attach(b, name, "one")
 	}
 	w.must(globex.sys.Delete(b))
 	w.now += time.Hour.Milliseconds()
@@ -56,11 +56,12 @@ func TestFilesGetNewKeysInAMove(t *testing.T) {
 	globex.wantFiles(b, "a=one", "b=one", "c=one", "d=two", "d=one")
 }
 
-// Entries of a long collection that one step has not reached do not count as missing.
+// A long collection is processed in several steps. After a store loss, the entries that a step has
+// not reached yet must not count as missing and be written again.
 func TestLostStoreDoesNotCopyOwnEntries(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	for i := range 20 {
-		acme.comment(a, strconv.Itoa(i)+strings.Repeat("x", 16<<10), false)
+		acme.comment(a, strconv.Itoa(i)+strings.Repeat("x", 16<<10))
 	}
 	acme.loseStore()
 	w.runUntilIdle()
@@ -69,8 +70,8 @@ func TestLostStoreDoesNotCopyOwnEntries(t *testing.T) {
 	}
 }
 
-// A held entry does not count against a step's budget. Otherwise every step would stop at it and
-// request another read.
+// A step processes a limited number of bytes, and a held entry does not count toward them.
+// Otherwise every step would stop at it and request another read.
 func TestOversizeCommentDoesNotBlockLaterOnes(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, body := range []string{strings.Repeat("x", 2<<20), "next"} {

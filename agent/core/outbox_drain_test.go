@@ -18,7 +18,7 @@ func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	w.runUntilIdle()
 	acme := w.sites[0]
-	for w.hub.head < 1500 {
+	for w.hub.head < 1500 { // more ops than one step removes from the outbox
 		acme.sys.Create("jane", fields("title", "printer", "status", "new"), time.Time{})
 		w.now += time.Minute.Milliseconds()
 		acme.list()

@@ -16,8 +16,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// The fields of a record are not batched. If its changes exceed a transaction, only that record is
-// held.
+// The fields of one record are never split over transactions. If its changes exceed one, only that
+// record is held.
 func TestOversizeRecordIsHeld(t *testing.T) {
 	for _, how := range []string{"new", "linked", "read back"} {
 		t.Run(how, func(t *testing.T) {
@@ -29,7 +29,7 @@ func TestOversizeRecordIsHeld(t *testing.T) {
 				globex.edit(b, "description", "theirs")
 				globex.readAndPublish(b)
 				acme.runUntilWrite(a)
-				acme.doTask()
+				acme.runCallDroppingResult()
 			}
 			acme.makeOversize(a)
 			w.must(acme.sys.Edit("jane", a, map[string]value.Value{"labels": value.List(), "title": value.Text("less")}, time.Time{}))
@@ -73,12 +73,12 @@ func TestOversizeMergeIsRefused(t *testing.T) {
 // A rebuilt store reads a merge in the feed before the fields that it copied, which may not have
 // been published at all.
 func TestLostStoreResumesLargeMerge(t *testing.T) {
-	for name, lost := range map[string]int{"all ops published": 0, "only the merge published": 10} {
+	for name, unpublished := range map[string]int{"all ops published": 0, "only the merge published": 10} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, merge := newLargeMerge(t)
 			acme.runCommand(merge)
 			for _, e := range acme.outbox() {
-				if lost == 0 || e.Op.Key.Record != merge.First {
+				if unpublished == 0 || e.Op.Key.Record != merge.First {
 					w.hub.publish(e, w.now)
 				}
 			}
@@ -99,8 +99,8 @@ func TestLostStoreResumesLargeMerge(t *testing.T) {
 					copied++
 				}
 			}
-			if copied != lost {
-				t.Errorf("%d fields were copied, want %d", copied, lost)
+			if copied != unpublished {
+				t.Errorf("%d fields were copied, want %d", copied, unpublished)
 			}
 		})
 	}

@@ -20,7 +20,7 @@ func newSyncedByOtherTool(t *testing.T) (w *world, acme, globex *site, a, b conn
 	w = newWorld(t, 1, memory.All())
 	acme, globex = w.sites[0], w.sites[1]
 	acme.configure(func(s *model.System) { s.ShareNumber = true })
-	globex.pause(0)
+	globex.pause(untilResumed)
 	a = acme.sys.Create("jane", fields("title", "printer"), time.Time{})
 	b = globex.sys.Create("old tool", fields("title", "printer"), time.Time{})
 	acme.addComment(a, "old")
@@ -50,6 +50,7 @@ func (s *site) pair(b connectors.Key, sinceMillis int64) {
 	}
 }
 
+// addComment adds a public comment as a user. Unlike comment, it does not sync.
 func (s *site) addComment(key connectors.Key, body string) {
 	_, err := s.sys.AddComment("jane", key, body, false, time.Time{})
 	s.w.must(err)
@@ -72,7 +73,6 @@ func TestPairedRecordsCopyOnlyNewComments(t *testing.T) {
 	globex.wantCommentCount(b, 3)
 
 	globex.store = newStore()
-	globex.crashes++
 	globex.restart()
 	acme.addComment(a, "after the store was lost")
 	acme.edit(a, "title", "scanner")
@@ -101,7 +101,6 @@ func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
 	globex.resume()
 	w.runUntilIdle()
 	globex.store = newStore()
-	globex.crashes++
 	globex.restart()
 	w.runUntilIdle()
 	if keys := acme.sys.Keys(); len(keys) != 1 {

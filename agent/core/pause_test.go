@@ -16,8 +16,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-func (s *site) pause(until int64) effect.CommandResult {
-	return s.runCommand(event.PauseCommand{NowMillis: s.clock(), System: "desk", UntilMillis: until, By: "ana", Reason: "migration"})
+// untilResumed is the end time of a pause that does not expire.
+const untilResumed = 0
+
+func (s *site) pause(untilMillis int64) effect.CommandResult {
+	return s.runCommand(event.PauseCommand{NowMillis: s.clock(), System: "desk", UntilMillis: untilMillis, By: "ana", Reason: "migration"})
 }
 
 func (s *site) resume() effect.CommandResult {
@@ -34,7 +37,7 @@ func (w *world) pauseAtRandom() {
 	s := w.sites[w.rng.IntN(len(w.sites))]
 	switch w.rng.IntN(4) {
 	case 0:
-		s.pause(0)
+		s.pause(untilResumed)
 	case 1:
 		s.pause(s.clock() + int64(w.rng.IntN(3000)))
 	case 2:
@@ -53,7 +56,7 @@ func (w *world) resumeAll() {
 // opsAtHub returns the current ops of a site at the hub, except links and leases.
 func (w *world) opsAtHub(name crdt.Site) map[crdt.OpID]bool {
 	out := map[crdt.OpID]bool{}
-	for key, r := range w.hub.regs {
+	for key, r := range w.hub.registers {
 		if id := r.Op.ID(); id.Author.Site == name && !strings.HasPrefix(string(key.Field), "~link/") {
 			out[id] = true
 		}
@@ -69,16 +72,16 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 	for seed := range uint64(10) {
 		w := newWorld(t, seed, caps)
 		acme, globex := w.sites[0], w.sites[1]
-		w.runRandomSteps(150, false)
+		w.runRandomSteps(150, withoutCrashes)
 		w.runUntilIdle()
-		if a := acme.pause(0); a.AlreadyDone {
+		if a := acme.pause(untilResumed); a.AlreadyDone {
 			t.Fatal("first pause reports AlreadyDone")
 		}
 		since := w.now
 		writes, reads, opsBefore := acme.writes, acme.sys.Counts().Calls[memory.CallRead], w.opsAtHub("acme")
-		w.runRandomSteps(300, true)
+		w.runRandomSteps(300, withCrashes)
 		acme.restart()
-		w.runRandomSteps(100, true)
+		w.runRandomSteps(100, withCrashes)
 		if acme.writes != writes || acme.sys.Counts().Calls[memory.CallRead] != reads {
 			t.Errorf("seed %d: the paused system was read, or written %d times", seed, acme.writes-writes)
 		}
@@ -90,7 +93,7 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 		if globex.writes == 0 || len(w.opsAtHub("globex")) == 0 {
 			t.Errorf("seed %d: the other site stopped syncing", seed)
 		}
-		if a := acme.pause(0); !a.AlreadyDone {
+		if a := acme.pause(untilResumed); !a.AlreadyDone {
 			t.Error("second pause does not report AlreadyDone")
 		}
 		want := &pauses.Pause{SinceMillis: since, By: "ana", Reason: "migration"}
@@ -144,7 +147,7 @@ func TestPauseIsAnnouncedOnlyWithANotice(t *testing.T) {
 			t.Errorf("announcements at globex = %q, want %q", got, want)
 		}
 	}
-	acme.pause(0)
+	acme.pause(untilResumed)
 	wantAnnounced(0, "")
 	acme.runCommand(event.PauseCommand{NowMillis: acme.clock(), System: "desk", By: "ana", Reason: "ours", Notice: "soon"})
 	wantAnnounced(0, "soon")

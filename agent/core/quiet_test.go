@@ -17,7 +17,8 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// oldTicket creates a ticket with three public comments, an internal one and two files.
+// oldTicket creates a ticket with three public comments, an internal one and two files. Copying it
+// takes six writes.
 func (s *site) oldTicket(age time.Duration) connectors.Key {
 	at := time.UnixMilli(s.w.now).Add(-age)
 	key := s.sys.Create("jane", fields("title", "old", "status", "done"), at)
@@ -57,7 +58,7 @@ func TestFirstLoadIsQuietAndLiveEditsNotify(t *testing.T) {
 	globex.wantNotifications(6, 0)
 
 	acme.edit(key, "title", "live")
-	acme.comment(key, "live", false)
+	acme.comment(key, "live")
 	globex.wantNotifications(2, 2)
 	acme.oldTicket(0)
 	w.runUntilIdle()

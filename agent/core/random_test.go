@@ -112,12 +112,12 @@ func TestRandomWorlds(t *testing.T) {
 	if n, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64); err == nil {
 		first = n
 	}
-	for _, k := range worldConfigs() {
-		t.Run(k.name, func(t *testing.T) {
+	for _, cfg := range worldConfigs() {
+		t.Run(cfg.name, func(t *testing.T) {
 			t.Parallel()
 			for seed := first; seed < first+seeds(t); seed++ {
-				if !t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { runWorld(t, k, seed) }) {
-					t.Fatalf("world %q, SEED=%d", k.name, seed)
+				if !t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { runWorld(t, cfg, seed) }) {
+					t.Fatalf("world %q, SEED=%d", cfg.name, seed)
 				}
 				if os.Getenv("SEED") != "" {
 					return
@@ -127,58 +127,58 @@ func TestRandomWorlds(t *testing.T) {
 	}
 }
 
-func runWorld(t *testing.T, k worldConfig, seed uint64) {
+func runWorld(t *testing.T, cfg worldConfig, seed uint64) {
 	caps := memory.All()
 	caps.Deltas = nil
 	caps.MaxStaleness = 4 * time.Second
-	if k.caps != nil {
-		k.caps(&caps)
+	if cfg.caps != nil {
+		cfg.caps(&caps)
 	}
 	if !caps.Conditional || seed%2 == 0 {
 		caps.Deltas = []string{"labels", "effort"}
 	}
-	w := newWorld(t, seed, caps, k.faults...)
-	if k.undeclared {
+	w := newWorld(t, seed, caps, cfg.faults...)
+	if cfg.undeclared {
 		for _, s := range w.sites {
 			sys := s.cfg.Systems["desk"]
 			sys.Capabilities.Normalizes = nil
 			s.cfg.Systems["desk"] = sys
 		}
 	}
-	w.sites[1].skew = time.Duration(w.rng.IntN(120)-60) * time.Second
-	if k.drift {
-		w.hub.drift = 5000
+	w.sites[1].systemSkew = time.Duration(w.rng.IntN(120)-60) * time.Second
+	if cfg.drift {
+		w.hub.maxClockDrift = 5000
 		w.clockAhead = 60_000
 	}
-	if k.policy != "" {
-		w.setConflictPolicy(k.policy)
-		w.onlyAddLines = k.policy == pact.PolicyMerge
+	if cfg.policy != "" {
+		w.setConflictPolicy(cfg.policy)
+		w.onlyAddLines = cfg.policy == pact.PolicyMerge
 	}
-	w.runRandomSteps(200, k.crashes)
-	backup, disk := w.hub.clone(), w.sites[0].store.(*store.Memory).Clone()
-	w.runRandomSteps(100, k.crashes)
-	if k.restoreHub {
+	w.runRandomSteps(200, cfg.crashes)
+	backup, storeBackup := w.hub.clone(), w.sites[0].store.(*store.Memory).Clone()
+	w.runRandomSteps(100, cfg.crashes)
+	if cfg.restoreHub {
 		w.restoreHub(backup)
 	}
-	if k.staleStore {
+	if cfg.staleStore {
 		w.logf("acme is restored from a backup")
-		w.sites[0].store = disk
+		w.sites[0].store = storeBackup
 		w.now += 2000
 		w.sites[0].restart()
 	}
-	if k.lostStore {
+	if cfg.lostStore {
 		w.logf("acme loses its store")
 		w.sites[0].store = store.NewMemory()
 		w.sites[0].restart()
 	}
 	for range 20 {
-		w.runRandomSteps(5, k.crashes)
-		w.runOperatorCommands(k)
+		w.runRandomSteps(5, cfg.crashes)
+		w.runOperatorCommands(cfg)
 	}
 	w.clearFaults()
 	w.resumeAll()
 	w.runUntilIdle()
-	w.checkInvariants(k)
+	w.checkInvariants(cfg)
 	before := w.writes()
 	for _, s := range w.sites { // reading everything again must write nothing
 		for _, key := range s.sys.Keys() {
@@ -192,14 +192,14 @@ func runWorld(t *testing.T, k worldConfig, seed uint64) {
 }
 
 // runOperatorCommands issues the random operator commands that k enables.
-func (w *world) runOperatorCommands(k worldConfig) {
-	if k.pauses {
+func (w *world) runOperatorCommands(cfg worldConfig) {
+	if cfg.pauses {
 		w.pauseAtRandom()
 	}
-	if k.restoreValues {
+	if cfg.restoreValues {
 		w.restoreAtRandom()
 	}
-	if k.jobs {
+	if cfg.jobs {
 		w.runRandomJobCommand()
 	}
 }
@@ -218,13 +218,14 @@ func (w *world) restoreHub(backup *modelHub) {
 	}
 }
 
+// clearFaults ends all faults, except the normalizations that the systems declare.
 func (w *world) clearFaults() {
 	for _, s := range w.sites {
-		var stay []memory.Fault
+		var normalizations []memory.Fault
 		for _, f := range s.cfg.Systems["desk"].Capabilities.Normalizes {
-			stay = append(stay, memory.Fault{Kind: memory.Normalize, Field: f, Form: memory.FormTrim})
+			normalizations = append(normalizations, memory.Fault{Kind: memory.Normalize, Field: f, Form: memory.FormTrim})
 		}
-		s.sys.SetFaults(stay...)
+		s.sys.SetFaults(normalizations...)
 	}
 }
 
@@ -236,9 +237,9 @@ func (w *world) writes() int {
 	return n
 }
 
-func (w *world) checkInvariants(k worldConfig) {
+func (w *world) checkInvariants(cfg worldConfig) {
 	records := 0
-	for key := range w.hub.regs {
+	for key := range w.hub.registers {
 		if key.Type == "ticket" && key.Field == crdt.FieldLifecycle {
 			records++
 		}
@@ -254,7 +255,7 @@ func (w *world) checkInvariants(k worldConfig) {
 			}
 			holds, err := holds.List(tx, "")
 			for _, h := range holds {
-				if h.Code != "counter.ambiguous" && (k.policy == "" || h.Code != "conflict.ask" && h.Code != "conflict.merge") {
+				if h.Code != "counter.ambiguous" && (cfg.policy == "" || h.Code != "conflict.ask" && h.Code != "conflict.merge") {
 					w.fatalf("%s: hold when idle: %+v (%v)", s.name, h, err)
 				}
 			}
@@ -267,8 +268,8 @@ func (w *world) checkInvariants(k worldConfig) {
 	w.checkComments()
 	w.checkLines()
 	w.checkLabels()
-	w.checkStock(k)
-	if !k.lossy {
+	w.checkStock(cfg)
+	if !cfg.lossy {
 		w.checkEdits()
 	}
 }
@@ -285,7 +286,7 @@ func (w *world) checkRecord(tx store.Tx, s *site, key connectors.Key) {
 			continue
 		}
 		at := crdt.Key{Pact: "ops", Type: "ticket", Record: id, Field: f}
-		r := w.hub.regs[at]
+		r := w.hub.registers[at]
 		if r == nil {
 			w.fatalf("%s: %s has no register %s", s.name, key, f)
 		}
@@ -339,7 +340,7 @@ func (w *world) checkComments() {
 // record.
 func (w *world) checkEdits() {
 	accounted := map[string]bool{}
-	for _, r := range w.hub.regs {
+	for _, r := range w.hub.registers {
 		if v, err := crdt.OpenPlain(r.Op.Value); err == nil {
 			accounted[strings.TrimSpace(v.AsText())] = true
 		}

@@ -57,7 +57,7 @@ func TestReadBackLoopHoldsOneField(t *testing.T) {
 	if _, ok := heldAt.holds()["description"]; ok {
 		t.Error("the field is still held after the release")
 	}
-	w.runSeconds(120) // an immediate edit would count as one more reaction
+	w.runSeconds(120) // an immediate edit would count as another round of the loop
 	acme.edit(a, "description", "out")
 	w.runUntilIdle()
 	globex.wantField(b, "description", "out")

@@ -56,7 +56,7 @@ func TestRebindEmitsOnlyChangedValues(t *testing.T) {
 	if got := acme.register(a, "status"); got.Op.Binding != 3 {
 		t.Errorf("the op has binding revision %d, want 3", got.Op.Binding)
 	}
-	if open := acme.conflicts(true); len(open) != 0 {
+	if open := acme.allConflicts(); len(open) != 0 {
 		t.Errorf("a new mapping made conflicts: %+v", open)
 	}
 	acme.rebind(testBinding{revision: 2}) // the original mapping

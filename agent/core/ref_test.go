@@ -17,7 +17,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// counterpart returns the local key of the record that has the same title as key at site of.
+// counterpart returns this site's key for a record that has the given key at another site. It
+// matches by title.
 func (s *site) counterpart(of *site, key connectors.Key) connectors.Key {
 	s.w.t.Helper()
 	rec, _ := of.sys.Get(key)
@@ -339,7 +340,7 @@ func TestRefToDeletedRecordWaitsForUndelete(t *testing.T) {
 
 // All references that wait for a record are resolved when it is merged, however many there are.
 func TestAllPendingRefsFollowAMerge(t *testing.T) {
-	const children = 1010 // more than one step wakes
+	const children = 1010 // more than one step may enqueue
 	w, acme, globex, a, b := newRefWorld(t)
 	for _, s := range w.sites {
 		p := *s.cfg.Pacts["ops"]

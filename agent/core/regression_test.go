@@ -34,7 +34,7 @@ func TestCounterHoldSurvivesLeavingScope(t *testing.T) {
 	acme.setStock(a, 13)
 	acme.readAndPublish(a)
 	globex.runUntilWrite(b)
-	globex.doTask()
+	globex.runCallDroppingResult()
 	globex.restart()
 	for _, priority := range []string{"high", "low", "high"} {
 		globex.edit(b, "priority", priority)
@@ -54,7 +54,7 @@ func TestCoarseRevisionDoesNotRepeatADelta(t *testing.T) {
 	acme.setStock(a, 13)
 	acme.readAndPublish(a)
 	globex.runUntilWrite(b)
-	globex.doTask()
+	globex.runCallDroppingResult()
 	globex.restart()
 	w.runUntilIdle()
 	acme.wantStock(a, 13)
@@ -64,7 +64,7 @@ func TestCoarseRevisionDoesNotRepeatADelta(t *testing.T) {
 func TestReissuedStampStaysAboveItsBase(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	base := acme.register(a, "title").Op
-	w.hub.drift, w.clockAhead = 5000, 600_000
+	w.hub.maxClockDrift, w.clockAhead = 5000, 600_000
 	acme.edit(a, "title", "mine")
 	acme.observe(a)
 	globex.edit(b, "title", "theirs")
@@ -93,8 +93,8 @@ func TestDeleteIsHeldAfterLosingLocalEdit(t *testing.T) {
 		w.must(acme.sys.Delete(a))
 		acme.readAndPublish(a)
 		w.runUntilIdle()
-		if !globex.has(b) || globex.holds()[""].Code != "record.deleted_elsewhere" {
-			t.Errorf("acked %v: record exists %v, holds %+v", acked, globex.has(b), globex.holds())
+		if !globex.hasLiveRecord(b) || globex.holds()[wholeRecord].Code != "record.deleted_elsewhere" {
+			t.Errorf("acked %v: record exists %v, holds %+v", acked, globex.hasLiveRecord(b), globex.holds())
 		}
 	}
 }
@@ -106,8 +106,8 @@ func TestOwnDeleteOpensNoHold(t *testing.T) {
 	w.runUntilIdle()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1})
 	globex.observe(b)
-	if globex.has(b) || len(globex.holds()) > 0 {
-		t.Errorf("record exists %v, holds %+v", globex.has(b), globex.holds())
+	if globex.hasLiveRecord(b) || len(globex.holds()) > 0 {
+		t.Errorf("record exists %v, holds %+v", globex.hasLiveRecord(b), globex.holds())
 	}
 }
 
@@ -165,7 +165,7 @@ func TestRestoredBrakeResolutionSurvivesAFailedRead(t *testing.T) {
 	acme.observe(a)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1})
 	acme.step(event.ResolveBrakeCommand{NowMillis: w.now, System: "desk", Kind: model.BrakeRestored, Discard: true})
-	acme.runWithoutPolling(1)
+	acme.runWithoutPolling(time.Second)
 	acme.sys.SetFaults()
 	w.runUntilIdle()
 	acme.wantField(a, "title", "newer")
@@ -229,7 +229,7 @@ func TestValueIgnoredByCreateIsWrittenWithoutHistory(t *testing.T) {
 }
 
 func TestOverwrittenNormalizationIsNotAnEdit(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["journal"], memory.Fault{
+	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["history"], memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: time.Minute,
 	})
 	acme.edit(a, "description", "**out**")

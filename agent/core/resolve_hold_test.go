@@ -13,6 +13,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+func (s *site) ackHold(field string) effect.CommandResult     { return s.resolveHold(field, false) }
+func (s *site) trySkipHold(field string) effect.CommandResult { return s.resolveHold(field, true) }
+
 // resolveHold acknowledges or skips the hold of a field.
 func (s *site) resolveHold(field string, skip bool) effect.CommandResult {
 	s.w.t.Helper()
@@ -47,7 +50,7 @@ func TestAckedHoldStays(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
-	if got := acme.resolveHold("status", false); got != (effect.CommandResult{}) {
+	if got := acme.ackHold("status"); got != (effect.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	acme.edit(a, "title", "second")
@@ -81,7 +84,7 @@ func TestSkippedEditIsNotSent(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
-	if got := acme.resolveHold("status", true); got != (effect.CommandResult{}) {
+	if got := acme.trySkipHold("status"); got != (effect.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	w.runUntilIdle()
@@ -104,7 +107,7 @@ func TestSkipKeepsEditThatBecameValid(t *testing.T) {
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
 	acme.edit(a, "status", "done")
-	acme.resolveHold("status", true)
+	acme.trySkipHold("status")
 	w.runUntilIdle()
 	globex.wantField(b, "status", "done")
 	if len(acme.holds()) != 0 {
@@ -118,7 +121,7 @@ func TestSkippedVersionIsNotWritten(t *testing.T) {
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "second")
 	w.runUntilIdle()
-	if got := globex.resolveHold("title", true); got != (effect.CommandResult{}) {
+	if got := globex.trySkipHold("title"); got != (effect.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	globex.sys.SetFaults()
@@ -149,15 +152,15 @@ func TestSkippedVersionIsNotWritten(t *testing.T) {
 
 func TestInvalidResolutionIsRefused(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
-	if got := acme.resolveHold("title", false); got.Refusal.Code != "hold.unknown" {
+	if got := acme.ackHold("title"); got.Refusal.Code != "hold.unknown" {
 		t.Errorf("%+v", got)
 	}
 	w.must(acme.sys.Delete(a))
 	w.runUntilIdle()
-	if got := acme.resolveHold("", true); got.Refusal.Code != "hold.not_skippable" {
+	if got := acme.trySkipHold(wholeRecord); got.Refusal.Code != "hold.not_skippable" {
 		t.Errorf("%+v", got)
 	}
-	if got := acme.resolveHold("", false); got != (effect.CommandResult{}) {
+	if got := acme.ackHold(wholeRecord); got != (effect.CommandResult{}) {
 		t.Errorf("%+v", got)
 	}
 }

@@ -27,6 +27,8 @@ func (s *site) applyFeedOnly() {
 	}
 }
 
+// A store that was restored from a backup is not detected as stale if the agent published nothing
+// after that backup.
 func TestUndetectedStaleStoreCreatesNoDuplicate(t *testing.T) {
 	for name, lag := range map[string]time.Duration{"found at once": 0, "found late": time.Minute} {
 		t.Run(name, func(t *testing.T) {
@@ -50,8 +52,9 @@ func TestUndetectedStaleStoreCreatesNoDuplicate(t *testing.T) {
 	}
 }
 
-// Between two systems of one agent, a stale store forgets both sharing a record and creating its
-// copy.
+// If one agent syncs two of its own systems, a stale store has lost both that a record was shared
+// and that its copy was created. For a record from before the start, the agent therefore looks for
+// a copy before it creates one.
 func TestUndetectedStaleStoreLooksUpOwnRecords(t *testing.T) {
 	w, acme, _, _, _ := newSharedTicket(t, nil)
 	before := acme.createRecord("", "before the start")
@@ -92,10 +95,12 @@ func TestUndetectedStaleStoreAddsNoDuplicateComment(t *testing.T) {
 	globex.wantEntries(b, comments, "once")
 }
 
-// The lookup causes no delay, no second count for the brake, and no notice.
+// After a restart the store may be stale, so the agent looks for an existing copy before it creates
+// a record that was shared earlier. That lookup causes no delay, no second count for the brake, and
+// no notice.
 func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
-	for keys, want := range map[bool]int{true: 1, false: 0} {
-		_, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = keys })
+	for correlation, want := range map[bool]int{true: 1, false: 0} {
+		_, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = correlation })
 		acme.setBrakeLimit(model.BrakeCreateIn, 2)
 		globex.createAndPublish("before the start")
 		acme.restart()
@@ -106,11 +111,11 @@ func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
 		acme.applyFeedOnly()
 		acme.wantWrites(connectors.WriteCreate, 2)
 		if got := acme.sys.Counts().Calls[memory.CallFind]; got != want {
-			t.Errorf("with keys %v: %d lookups, want %d", keys, got, want)
+			t.Errorf("correlation %v: %d lookups, want %d", correlation, got, want)
 		}
 		for _, n := range acme.notices {
 			if n.Kind == effect.NoticeInDoubt {
-				t.Errorf("with keys %v: %+v", keys, n)
+				t.Errorf("correlation %v: %+v", correlation, n)
 			}
 		}
 	}

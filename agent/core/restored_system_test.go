@@ -14,11 +14,11 @@ func TestRestoredSystemGetsItsCommentsBack(t *testing.T) {
 	for _, discard := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
 		backup := acme.sys.Snapshot()
-		lost := acme.comment(a, "mine", false)
-		globex.comment(b, "theirs", false)
+		lost := acme.comment(a, "mine")
+		globex.comment(b, "theirs")
 		acme.sys.Restore(backup)
 		acme.observe(a)
-		if again := acme.comment(a, "since", false); again != lost {
+		if again := acme.comment(a, "since"); again != lost {
 			t.Fatalf("key %s, want %s again", again, lost)
 		}
 		acme.resolveBrake(model.BrakeRestored, discard)
@@ -37,19 +37,19 @@ func TestReleasedRestoredValueIsSentEvenIfAgentWroteIt(t *testing.T) {
 	w.runUntilIdle()
 	acme.sys.Restore(backup)
 	acme.observe(a)
-	acme.resolveBrake(model.BrakeRestored, false)
+	acme.releaseBrake(model.BrakeRestored)
 	w.runUntilIdle()
 	globex.wantField(b, "title", "old")
 }
 
 func TestDiscardedRestoredCommentIsNotSent(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	entry := acme.comment(a, "too much said", false)
+	entry := acme.comment(a, "too much said")
 	backup := acme.sys.Snapshot()
 	acme.editEntry(a, comments, connectors.EntryInput{Key: entry, Body: "enough"})
 	acme.sys.Restore(backup)
 	acme.observe(a)
-	acme.resolveBrake(model.BrakeRestored, true)
+	acme.discardBrake(model.BrakeRestored)
 	w.runUntilIdle()
 	globex.wantEntries(b, comments, "enough")
 }
@@ -65,7 +65,7 @@ func TestDiscardRemovesLabelsThatPactLacks(t *testing.T) {
 	w.runUntilIdle()
 	acme.sys.Restore(backup)
 	acme.observe(a)
-	acme.resolveBrake(model.BrakeRestored, true)
+	acme.discardBrake(model.BrakeRestored)
 	w.runUntilIdle()
 	acme.wantLabels(a)
 	globex.wantLabels(b)

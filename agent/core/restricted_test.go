@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-func (s *site) restrict(key connectors.Key, on bool) {
+func (s *site) setRestricted(key connectors.Key, on bool) {
 	s.w.t.Helper()
 	s.w.now += 1000
 	s.w.must(s.sys.SetRestricted(key, on))
@@ -37,7 +37,7 @@ func (s *site) wantHolds(want ...string) {
 // wantNoSecretAtHub fails if the word "secret" is in any value at the hub.
 func (w *world) wantNoSecretAtHub() {
 	w.t.Helper()
-	for key, r := range w.hub.regs {
+	for key, r := range w.hub.registers {
 		if v, err := crdt.OpenPlain(r.Op.Value); err == nil && strings.Contains(v.String(), "secret") {
 			w.fatalf("the hub has %s = %s", key, v)
 		}
@@ -48,19 +48,19 @@ func TestRestrictedRecordIsNotShared(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	a := acme.sys.Create("jane", fields("title", "secret"), time.Time{})
-	acme.restrict(a, true)
-	acme.comment(a, "secret note", false)
-	acme.attach(a, "secret.txt", "plan", false)
-	for key := range w.hub.regs {
+	acme.setRestricted(a, true)
+	acme.comment(a, "secret note")
+	acme.attach(a, "secret.txt", "plan")
+	for key := range w.hub.registers {
 		if !key.Field.Reserved() || key.Field == crdt.FieldLifecycle { // not the agents' leases
 			t.Errorf("the hub has %s", key)
 		}
 	}
-	if h := acme.holds()[""]; h.Code != "record.restricted" || !h.Quiet || h.Key != a {
+	if h := acme.holds()[wholeRecord]; h.Code != "record.restricted" || !h.Quiet || h.Key != a {
 		t.Errorf("hold %+v", h)
 	}
 
-	acme.restrict(a, false)
+	acme.setRestricted(a, false)
 	w.runUntilIdle()
 	b := globex.counterpart(acme, a)
 	globex.wantEntries(b, comments, "secret note")
@@ -84,17 +84,17 @@ func TestRestrictionPausesALinkedRecord(t *testing.T) {
 			acme.edit(a, "title", "secret")
 			_, err := acme.sys.AddComment("jane", a, "secret note", false, time.Time{})
 			w.must(err)
-			acme.restrict(a, true)
+			acme.setRestricted(a, true)
 			during(acme)
-			acme.attach(a, "secret.txt", "plan", false)
+			acme.attach(a, "secret.txt", "plan")
 			globex.edit(b, "description", "burns")
-			globex.comment(b, "any news?", false)
+			globex.comment(b, "any news?")
 			w.runUntilIdle()
 			w.wantNoSecretAtHub()
 			acme.wantHolds(":record.restricted")
 			acme.wantField(a, "description", "smokes")
 
-			acme.restrict(a, false)
+			acme.setRestricted(a, false)
 			w.runUntilIdle()
 			acme.wantField(a, "description", "burns")
 			acme.wantEntries(a, comments, "secret note", "any news?")
@@ -109,7 +109,8 @@ func TestRestrictionPausesALinkedRecord(t *testing.T) {
 	}
 }
 
-// The read-back of a write must not emit the edit that the write raced with.
+// A user edits and restricts a record while the agent writes to it. The read-back of that write
+// must not emit the edit.
 func TestRestrictionDuringAWrite(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional = false })
 	acme.edit(a, "title", "scanner")
@@ -119,11 +120,11 @@ func TestRestrictionDuringAWrite(t *testing.T) {
 	}
 	globex.runUntilWrite(b)
 	globex.edit(b, "title", "secret")
-	globex.restrict(b, true)
+	globex.setRestricted(b, true)
 	w.runUntilIdle()
 	w.wantNoSecretAtHub()
 
-	globex.restrict(b, false)
+	globex.setRestricted(b, false)
 	w.runUntilIdle()
 	acme.wantField(a, "title", "secret")
 	globex.wantField(b, "title", "secret")
@@ -132,11 +133,11 @@ func TestRestrictionDuringAWrite(t *testing.T) {
 func TestDeletionOfARestrictedRecordStaysLocal(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
-	acme.restrict(a, true)
+	acme.setRestricted(a, true)
 	w.runUntilIdle()
 	w.must(acme.sys.Delete(a))
 	w.runUntilIdle()
-	if !globex.has(b) {
+	if !globex.hasLiveRecord(b) {
 		t.Error("the deletion was sent")
 	}
 	acme.wantHolds()
@@ -144,15 +145,15 @@ func TestDeletionOfARestrictedRecordStaysLocal(t *testing.T) {
 
 func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
-	acme.attach(a, "plan.txt", "the plan", false)
+	acme.attach(a, "plan.txt", "the plan")
 	var entry crdt.Key
-	for key := range w.hub.regs {
+	for key := range w.hub.registers {
 		if key.Type == "ticket.uploads" && key.Field == pact.FieldEntry {
 			entry = key
 		}
 	}
 	for _, restricted := range []bool{true, false} {
-		acme.restrict(a, restricted)
+		acme.setRestricted(a, restricted)
 		w.runUntilIdle()
 		acme.view(func(tx store.Tx) error {
 			_, served, err := children.LocateAttachment(tx, acme.cfg, entry, sha256.Sum256([]byte("the plan")), "globex")
@@ -169,8 +170,8 @@ func TestRefsToRestrictedRecordsWait(t *testing.T) {
 	acme.setBlocks(keys[0], keys[1])
 	w.runUntilIdle()
 	hidden := acme.sys.Create("jane", fields("title", "secret"), time.Time{})
-	acme.restrict(hidden, true)
-	acme.restrict(keys[1], true)
+	acme.setRestricted(hidden, true)
+	acme.setRestricted(keys[1], true)
 	w.runUntilIdle()
 	acme.edit(keys[0], "parent", string(hidden))
 	acme.edit(keys[2], "parent", string(keys[1]))
@@ -185,8 +186,8 @@ func TestRefsToRestrictedRecordsWait(t *testing.T) {
 		t.Errorf("the link from before the restriction is now %v", got)
 	}
 
-	acme.restrict(hidden, false)
-	acme.restrict(keys[1], false)
+	acme.setRestricted(hidden, false)
+	acme.setRestricted(keys[1], false)
 	w.runUntilIdle()
 	globex.wantField(copies[0], "parent", string(globex.counterpart(acme, hidden)))
 	globex.wantField(copies[2], "parent", string(copies[1]))
@@ -197,16 +198,16 @@ func TestRefsToRestrictedRecordsWait(t *testing.T) {
 }
 
 func TestBindingOptsIntoRestrictedRecords(t *testing.T) {
-	for keys, want := range map[string][]string{
+	for settings, want := range map[string][]string{
 		"":                       {"public"},
 		`match: "true"`:          {"public"},
 		"share_restricted: true": {"for globex", "private", "public"},
 		"share_restricted: true\nmatch: \"!it['$restricted'] || it.title == 'for globex'\"": {"for globex", "public"},
 	} {
-		// The helper appends the last closing brace.
-		w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title}\n"+keys+"\non_create: {", "title: title")
+		// settings is injected after the fields; loadBinding appends the last closing brace.
+		w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title}\n"+settings+"\non_create: {", "title: title")
 		for _, title := range []string{"public", "private", "for globex"} {
-			acme.restrict(acme.sys.Create("jane", fields("title", title), time.Time{}), title != "public")
+			acme.setRestricted(acme.sys.Create("jane", fields("title", title), time.Time{}), title != "public")
 		}
 		w.runUntilIdle()
 		var got []string
@@ -215,7 +216,7 @@ func TestBindingOptsIntoRestrictedRecords(t *testing.T) {
 			got = append(got, rec.Fields["title"].AsText())
 		}
 		if slices.Sort(got); !slices.Equal(got, want) {
-			t.Errorf("with %q, globex has %q, want %q", keys, got, want)
+			t.Errorf("with %q, globex has %q, want %q", settings, got, want)
 		}
 	}
 }

@@ -89,7 +89,7 @@ func TestAnotherTenantIsLeftAlone(t *testing.T) {
 	acme.wantField(a, "title", "theirs")
 	globex.wantField(b, "title", "second")
 	globex.wantField(b, "description", "smokes")
-	if h := acme.holds()[""]; h.Code != "record.replaced" {
+	if h := acme.holds()[wholeRecord]; h.Code != "record.replaced" {
 		t.Errorf("holds %+v", acme.holds())
 	}
 }

@@ -171,7 +171,7 @@ func TestOnDelete(t *testing.T) {
 			w.runWithCrashes(300)
 			w.clearFaults()
 			w.runUntilIdle()
-			if n := len(globex.sys.Keys()); n < tc.keys || tc.keys == 0 && n > 0 && globex.has(b) {
+			if n := len(globex.sys.Keys()); n < tc.keys || tc.keys == 0 && n > 0 && globex.hasLiveRecord(b) {
 				t.Fatalf("globex has %d tickets", n)
 			}
 			if tc.keys > 0 {
@@ -213,7 +213,7 @@ func (w *world) runWithCrashes(n int) {
 	}
 }
 
-func (s *site) has(key connectors.Key) bool {
+func (s *site) hasLiveRecord(key connectors.Key) bool {
 	rec, ok := s.sys.Get(key)
 	return ok && !rec.Deleted
 }
@@ -243,13 +243,13 @@ func TestDeleteAgainstUnseenEditIsHeld(t *testing.T) {
 			w.must(acme.sys.Delete(a))
 			edit(w, globex, b)
 			w.runUntilIdle()
-			if h := globex.holds()[""]; !globex.has(b) || h.Code != "record.deleted_elsewhere" {
-				t.Fatalf("exists %v, holds %+v", globex.has(b), globex.holds())
+			if h := globex.holds()[wholeRecord]; !globex.hasLiveRecord(b) || h.Code != "record.deleted_elsewhere" {
+				t.Fatalf("exists %v, holds %+v", globex.hasLiveRecord(b), globex.holds())
 			}
-			globex.skipHold("") // keep the local record
+			globex.skipHold(wholeRecord) // keep the local record
 			w.runUntilIdle()
-			if !globex.has(b) || len(globex.holds()) > 0 {
-				t.Errorf("exists %v, holds %+v", globex.has(b), globex.holds())
+			if !globex.hasLiveRecord(b) || len(globex.holds()) > 0 {
+				t.Errorf("exists %v, holds %+v", globex.hasLiveRecord(b), globex.holds())
 			}
 		})
 	}

@@ -226,7 +226,7 @@ func TestOneElementIsHeldAlone(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		p := tickets()
-		p.Fields[2].MaxLength = 5
+		pactField(p, "labels").MaxLength = 5
 		s.cfg.Pacts["ops"] = p
 	}
 	acme.setLabels(a, "red", "much too long")

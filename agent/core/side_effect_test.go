@@ -16,12 +16,14 @@ const (
 	ticketRules = "title: title, status: status, assignee: {field: assignee, match_by: email}, comments: comments"
 )
 
-// trigger is a rule that sets a field after the agent's calls of one kind.
+// trigger returns an automation rule of the system that sets a field after the agent's calls of one
+// kind. Such a change is a side effect of the agent's write.
 func trigger(call memory.Call, field, to string) memory.Fault {
 	return memory.Fault{Kind: memory.Trigger, Calls: []memory.Call{call}, Target: field, Value: value.Text(to)}
 }
 
-// eachTrigger runs a test with rules that act at once or later, under their own name or the agent's.
+// eachTrigger runs a test with rules that act at once or later, under their own account or the
+// agent's ("sync").
 func eachTrigger(t *testing.T, rule memory.Fault, test func(*testing.T, memory.Fault)) {
 	for _, rule.User = range []string{"", "sync"} {
 		for _, rule.Duration = range []time.Duration{0, 5 * time.Second} {
@@ -53,7 +55,7 @@ func TestSideEffectOfACommentIsReverted(t *testing.T) {
 		"notes after the resolution": func(w *world) (a, b connectors.Key) {
 			a, b = w.share("status", "done")
 			for i := range 6 {
-				w.sites[0].comment(a, fmt.Sprint("note ", i), false)
+				w.sites[0].comment(a, fmt.Sprint("note ", i))
 			}
 			return a, b
 		},
@@ -89,9 +91,10 @@ func TestSideEffectOfAnyWriteIsReverted(t *testing.T) {
 					globex.sys.SetFaults(rule)
 					a, b := w.share("status", "open", "assignee", ana)
 					acme.edit(a, "title", "scanner")
-					acme.comment(a, "hello", false)
+					acme.comment(a, "hello")
 					if h, held := globex.holds()[field]; held && call == memory.CallCreate && rule.User != "" {
-						// The history makes it look as if the create had stored that value.
+						// The system's history makes it look as if the create had stored that
+						// value, so an operator must decide.
 						globex.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 						w.runUntilIdle()
 					}
@@ -106,7 +109,7 @@ func TestSideEffectOfAnyWriteIsReverted(t *testing.T) {
 
 func TestSideEffectOfAFileIsReverted(t *testing.T) {
 	w, acme, _, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "open"))
-	acme.attach(a, "plan.txt", "the plan", false)
+	acme.attach(a, "plan.txt", "the plan")
 	w.wantEverywhere(a, b, "status", "new")
 }
 
@@ -141,7 +144,7 @@ func TestSideEffectRevertKeepsTheLocalValue(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "new"))
 	globex.edit(b, "status", "waiting")
 	w.runUntilIdle()
-	acme.comment(a, "hello", false)
+	acme.comment(a, "hello")
 	acme.wantField(a, "status", "open")
 	globex.wantField(b, "status", "waiting")
 }
@@ -165,7 +168,7 @@ func TestSideEffectIsRevertedAfterALostStore(t *testing.T) {
 	rule := trigger(memory.CallAddEntry, "status", "open")
 	rule.Duration = time.Minute
 	w, acme, globex, a, b := newSharedTicket(t, nil, rule)
-	acme.comment(a, "hello", false)
+	acme.comment(a, "hello")
 	w.now += time.Minute.Milliseconds()
 	globex.wantField(b, "status", "open")
 	globex.store = newStore()
@@ -182,7 +185,7 @@ func TestSideEffectIsRevertedAlongAWorkflow(t *testing.T) {
 		globex.sys.SetFaults(rule)
 		a, b := w.share("status", "done")
 		for _, body := range []string{"first", "second"} {
-			acme.comment(a, body, false)
+			acme.comment(a, body)
 			w.wantEverywhere(a, b, "status", "done")
 		}
 		w.wantNoStatusFromGlobex(a)
@@ -228,7 +231,7 @@ func TestSideEffectOnAnUnsetFieldIsShared(t *testing.T) {
 			w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 			globex.sys.SetFaults(rule)
 			a, b := w.share()
-			acme.comment(a, "hello", false)
+			acme.comment(a, "hello")
 			w.wantEverywhere(a, b, "assignee", kim)
 		})
 	}
@@ -259,7 +262,7 @@ func TestAutomationWithAnotherCauseIsAnEdit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
 			acme.edit(a, "status", "done")
-			acme.comment(a, "Fixed.", false)
+			acme.comment(a, "Fixed.")
 			cause(globex, b)
 			w.must(globex.sys.Edit("automation", b, fields("status", "open"), time.Time{}))
 			w.runUntilIdle()

@@ -17,7 +17,7 @@ import (
 func TestStaleStoreCountsNothingTwice(t *testing.T) {
 	for name, order := range map[string][]string{
 		"in order":                      {"ops", "handshake", "feed", "system"},
-		"the system answers first":      {"ops", "system", "handshake"},
+		"the read comes first":          {"ops", "system", "handshake"},
 		"the ops are late":              {"handshake", "ops", "feed", "system"},
 		"the ops are later than a read": {"handshake", "system", "ops"},
 	} {
@@ -93,7 +93,8 @@ func TestNothingIsReadBeforeHandshake(t *testing.T) {
 	}
 }
 
-// An op of the new incarnation would keep the handshake from detecting a stale store.
+// The handshake detects a stale store by comparing incarnations with the hub. If a command had
+// already emitted an op of the new incarnation, it would miss that.
 func TestCommandsAreRefusedBeforeHandshake(t *testing.T) {
 	for _, verb := range []string{"unlink", "merge", "undo", "restore-value", "skip"} {
 		t.Run(verb, func(t *testing.T) {
@@ -104,7 +105,7 @@ func TestCommandsAreRefusedBeforeHandshake(t *testing.T) {
 			acme.edit(a, "title", "mine")
 			globex.edit(b, "title", "theirs")
 			w.runUntilIdle()
-			lost, current := acme.conflicts(false)[0].Loser, acme.register(a, "title").Op
+			lost, current := acme.openConflicts()[0].Loser, acme.register(a, "title").Op
 			backup := acme.store.(*store.Memory).Clone()
 			acme.setStock(a, 9)
 			w.runUntilIdle()

@@ -11,26 +11,26 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// recovery is a world in which the agent of site c is about to lose its store.
+// recovery is a world in which the agent of one site, victim, is about to lose its store.
 type recovery struct {
 	*world
-	a, c     *site
-	aKey     connectors.Key
-	cKey     connectors.Key
-	snapshot func() // copies the store of c
-	restart  func() // starts c on that copy, or on an empty store, and runs until idle
+	partner, victim *site
+	partnerKey      connectors.Key
+	victimKey       connectors.Key
+	snapshot        func() // copies the victim's store
+	restart         func() // starts the victim on that copy, or on an empty store, and runs until idle
 }
 
 func (r *recovery) wantEverywhere(field, want string) {
 	r.t.Helper()
-	r.a.wantField(r.aKey, field, want)
-	r.c.wantField(r.cKey, field, want)
+	r.partner.wantField(r.partnerKey, field, want)
+	r.victim.wantField(r.victimKey, field, want)
 }
 
 func (r *recovery) wantConflicts(want int) {
 	r.t.Helper()
-	if got := r.a.conflicts(false); len(got) != want || len(r.a.holds())+len(r.c.holds()) > 0 {
-		r.fatalf("%d conflicts, want %d; holds %v %v", len(got), want, r.a.holds(), r.c.holds())
+	if got := r.partner.openConflicts(); len(got) != want || len(r.partner.holds())+len(r.victim.holds()) > 0 {
+		r.fatalf("%d conflicts, want %d; holds %v %v", len(got), want, r.partner.holds(), r.victim.holds())
 	}
 }
 
@@ -43,19 +43,19 @@ func forEachRecovery(t *testing.T, test func(*recovery)) {
 			for _, role := range []string{"origin", "copy"} {
 				t.Run(loss+"/"+history+"/"+role, func(t *testing.T) {
 					r := &recovery{}
-					r.world, r.a, r.c, r.aKey, r.cKey = newSharedTicket(t, func(c *connectors.Capabilities) { c.History = history == "history" })
+					r.world, r.partner, r.victim, r.partnerKey, r.victimKey = newSharedTicket(t, func(c *connectors.Capabilities) { c.History = history == "history" })
 					if role == "origin" {
-						r.a, r.c, r.aKey, r.cKey = r.c, r.a, r.cKey, r.aKey
+						r.partner, r.victim, r.partnerKey, r.victimKey = r.victim, r.partner, r.victimKey, r.partnerKey
 					}
 					var backup *store.Memory
-					r.snapshot = func() { backup = r.c.store.(*store.Memory).Clone() }
+					r.snapshot = func() { backup = r.victim.store.(*store.Memory).Clone() }
 					r.restart = func() {
 						if loss == "stale" {
 							r.now += 1000
-							r.c.store = backup
-							r.c.restart()
+							r.victim.store = backup
+							r.victim.restart()
 						} else {
-							r.c.loseStore()
+							r.victim.loseStore()
 						}
 						r.runUntilIdle()
 					}
@@ -73,11 +73,11 @@ func TestRecoveryKeepsAnEditBackToAnOlderValue(t *testing.T) {
 			forEachRecovery(t, func(r *recovery) {
 				r.snapshot()
 				if published {
-					r.c.edit(r.cKey, "title", "any edit")
+					r.victim.edit(r.victimKey, "title", "any edit")
 				}
-				r.a.edit(r.aKey, "status", "done")
+				r.partner.edit(r.partnerKey, "status", "done")
 				r.runUntilIdle()
-				r.c.edit(r.cKey, "status", "new")
+				r.victim.edit(r.victimKey, "status", "new")
 				r.restart()
 				r.wantEverywhere("status", "new")
 				r.wantConflicts(0)
@@ -90,13 +90,13 @@ func TestRecoveryDoesNotRepublishAnOutdatedEdit(t *testing.T) {
 	for _, titles := range [][]string{{"v2"}, {"v2", "v3"}, {"printer"}} {
 		forEachRecovery(t, func(r *recovery) {
 			r.snapshot()
-			r.c.edit(r.cKey, "title", "v1")
+			r.victim.edit(r.victimKey, "title", "v1")
 			r.runUntilIdle()
 			for _, title := range titles {
-				r.a.edit(r.aKey, "title", title)
-				r.a.readAndPublish(r.aKey)
+				r.partner.edit(r.partnerKey, "title", title)
+				r.partner.readAndPublish(r.partnerKey)
 			}
-			r.c.edit(r.cKey, "description", "makes the record newer")
+			r.victim.edit(r.victimKey, "description", "makes the record newer")
 			r.restart()
 			r.wantEverywhere("title", titles[len(titles)-1])
 			r.wantEverywhere("description", "makes the record newer")
@@ -109,16 +109,16 @@ func TestRecoveryMakesNoConflictForASingleEditor(t *testing.T) {
 	for name, local := range map[string]bool{"local editor": true, "remote editor": false} {
 		t.Run(name, func(t *testing.T) {
 			forEachRecovery(t, func(r *recovery) {
-				editor, key := r.a, r.aKey
+				editor, key := r.partner, r.partnerKey
 				if local {
-					editor, key = r.c, r.cKey
+					editor, key = r.victim, r.victimKey
 				}
 				r.snapshot()
 				editor.edit(key, "title", "v1")
 				r.runUntilIdle()
 				editor.edit(key, "title", "v2", "description", "first change")
 				editor.edit(key, "title", "v3")
-				r.a.readAndPublish(r.aKey)
+				r.partner.readAndPublish(r.partnerKey)
 				r.restart()
 				r.wantEverywhere("title", "v3")
 				r.wantEverywhere("description", "first change")
@@ -132,15 +132,15 @@ func TestRecoveryRecordsARealConflict(t *testing.T) {
 	for _, winner := range []string{"local", "remote"} {
 		forEachRecovery(t, func(r *recovery) {
 			r.snapshot()
-			r.c.edit(r.cKey, "title", "v1")
+			r.victim.edit(r.victimKey, "title", "v1")
 			r.runUntilIdle()
 			if winner == "remote" {
-				r.c.edit(r.cKey, "title", "local")
+				r.victim.edit(r.victimKey, "title", "local")
 			}
-			r.a.edit(r.aKey, "title", "remote")
-			r.a.readAndPublish(r.aKey)
+			r.partner.edit(r.partnerKey, "title", "remote")
+			r.partner.readAndPublish(r.partnerKey)
 			if winner == "local" {
-				r.c.edit(r.cKey, "title", "local")
+				r.victim.edit(r.victimKey, "title", "local")
 			}
 			r.restart()
 			r.wantEverywhere("title", winner)
@@ -152,9 +152,9 @@ func TestRecoveryRecordsARealConflict(t *testing.T) {
 func TestRecoveryKeepsAClearedField(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
 		r.snapshot()
-		r.a.edit(r.aKey, "description", "filled")
+		r.partner.edit(r.partnerKey, "description", "filled")
 		r.runUntilIdle()
-		r.must(r.c.sys.Edit("jane", r.cKey, map[string]value.Value{"description": value.Null()}, time.Time{}))
+		r.must(r.victim.sys.Edit("jane", r.victimKey, map[string]value.Value{"description": value.Null()}, time.Time{}))
 		r.restart()
 		r.wantEverywhere("description", "")
 		r.wantConflicts(0)
@@ -163,41 +163,41 @@ func TestRecoveryKeepsAClearedField(t *testing.T) {
 
 func TestRecoveryKeepsSetEditsThatUndoOlderOnes(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
-		r.a.setLabels(r.aKey, "old")
+		r.partner.setLabels(r.partnerKey, "old")
 		r.runUntilIdle()
 		r.snapshot()
-		r.a.setLabels(r.aKey, "new")
+		r.partner.setLabels(r.partnerKey, "new")
 		r.runUntilIdle()
-		r.c.setLabels(r.cKey, "old")
+		r.victim.setLabels(r.victimKey, "old")
 		r.restart()
-		r.a.wantLabels(r.aKey, "old")
-		r.c.wantLabels(r.cKey, "old")
+		r.partner.wantLabels(r.partnerKey, "old")
+		r.victim.wantLabels(r.victimKey, "old")
 		r.wantConflicts(0)
 	})
 }
 
 func TestRecoveryDoesNotRecountAReceivedDelta(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
-		r.a.setStock(r.aKey, 10)
+		r.partner.setStock(r.partnerKey, 10)
 		r.runUntilIdle()
 		r.snapshot()
-		r.a.setStock(r.aKey, 7)
+		r.partner.setStock(r.partnerKey, 7)
 		r.runUntilIdle()
 		r.restart()
-		r.a.wantStock(r.aKey, 7)
-		r.c.wantStock(r.cKey, 7)
+		r.partner.wantStock(r.partnerKey, 7)
+		r.victim.wantStock(r.victimKey, 7)
 		r.wantConflicts(0)
 	})
 }
 
 func TestRecoveryKeepsACommentEditBackToItsOlderText(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
-		entry := r.c.comment(r.cKey, "first", false)
+		entry := r.victim.comment(r.victimKey, "first")
 		r.snapshot()
-		r.c.editEntry(r.cKey, comments, connectors.EntryInput{Key: entry, Body: "second"})
-		r.must(r.c.sys.UpdateEntry(r.cKey, comments, connectors.EntryInput{Key: entry, Body: "first"}))
+		r.victim.editEntry(r.victimKey, comments, connectors.EntryInput{Key: entry, Body: "second"})
+		r.must(r.victim.sys.UpdateEntry(r.victimKey, comments, connectors.EntryInput{Key: entry, Body: "first"}))
 		r.restart()
-		r.a.wantEntries(r.aKey, comments, "first")
+		r.partner.wantEntries(r.partnerKey, comments, "first")
 		r.wantConflicts(0)
 	})
 }
@@ -210,7 +210,7 @@ func TestRecoveryPublishesADeleteWithoutConflicts(t *testing.T) {
 	w.must(acme.sys.Delete(a))
 	acme.loseStore()
 	w.runUntilIdle()
-	if got := globex.conflicts(false); len(got) > 0 || len(globex.sys.Keys()) > 0 {
+	if got := globex.openConflicts(); len(got) > 0 || len(globex.sys.Keys()) > 0 {
 		t.Errorf("%d conflicts, records %v", len(got), globex.sys.Keys())
 	}
 }
@@ -218,12 +218,12 @@ func TestRecoveryPublishesADeleteWithoutConflicts(t *testing.T) {
 func TestRecoveryRecognizesTheCopyOfAnEditedComment(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
 		r.snapshot()
-		entry := r.a.comment(r.aKey, "first", false)
-		r.must(r.a.sys.UpdateEntry(r.aKey, comments, connectors.EntryInput{Key: entry, Body: "second"}))
-		r.a.readAndPublish(r.aKey)
+		entry := r.partner.comment(r.partnerKey, "first")
+		r.must(r.partner.sys.UpdateEntry(r.partnerKey, comments, connectors.EntryInput{Key: entry, Body: "second"}))
+		r.partner.readAndPublish(r.partnerKey)
 		r.restart()
-		r.a.wantEntries(r.aKey, comments, "second")
-		r.c.wantEntries(r.cKey, comments, "second")
+		r.partner.wantEntries(r.partnerKey, comments, "second")
+		r.victim.wantEntries(r.victimKey, comments, "second")
 		r.wantConflicts(0)
 	})
 }
@@ -232,16 +232,16 @@ func TestRecoveryAsksAgainAboutAnOpenConflict(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
 		r.setConflictPolicy(pact.PolicyAsk)
 		r.snapshot()
-		editConcurrently(r.c, r.a, r.cKey, r.aKey, "title", "mine", "theirs")
+		editConcurrently(r.victim, r.partner, r.victimKey, r.partnerKey, "title", "mine", "theirs")
 		r.runUntilIdle()
-		r.c.edit(r.cKey, "description", "a later checkpoint")
+		r.victim.edit(r.victimKey, "description", "a later checkpoint")
 		r.runUntilIdle()
 		r.restart()
-		r.c.wantField(r.cKey, "title", "mine")
-		if got, hold := r.a.conflicts(false), r.c.holds()["title"]; len(got) != 1 || hold.Code != "conflict.ask" {
+		r.victim.wantField(r.victimKey, "title", "mine")
+		if got, hold := r.partner.openConflicts(), r.victim.holds()["title"]; len(got) != 1 || hold.Code != "conflict.ask" {
 			r.fatalf("%d conflicts, hold %+v", len(got), hold)
 		}
-		r.c.skipHold("title")
+		r.victim.skipHold("title")
 		r.runUntilIdle()
 		r.wantEverywhere("title", "theirs")
 	})
@@ -250,10 +250,10 @@ func TestRecoveryAsksAgainAboutAnOpenConflict(t *testing.T) {
 func TestRecoveryDoesNotReopenAResolvedConflict(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
 		r.setConflictPolicy(pact.PolicyAsk)
-		editConcurrently(r.c, r.a, r.cKey, r.aKey, "title", "mine", "theirs")
+		editConcurrently(r.victim, r.partner, r.victimKey, r.partnerKey, "title", "mine", "theirs")
 		r.runUntilIdle()
 		r.snapshot()
-		r.c.skipHold("title")
+		r.victim.skipHold("title")
 		r.runUntilIdle()
 		r.restart()
 		r.wantEverywhere("title", "theirs")
@@ -263,14 +263,14 @@ func TestRecoveryDoesNotReopenAResolvedConflict(t *testing.T) {
 
 func TestRecoveryCopiesACommentThatIsPublicAgain(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
-		entry := r.a.comment(r.aKey, "text", false)
+		entry := r.partner.comment(r.partnerKey, "text")
 		r.snapshot()
-		r.a.editEntry(r.aKey, comments, connectors.EntryInput{Key: entry, Body: "text", Internal: true})
-		r.c.wantEntries(r.cKey, comments)
-		r.must(r.a.sys.UpdateEntry(r.aKey, comments, connectors.EntryInput{Key: entry, Body: "text"}))
-		r.a.readAndPublish(r.aKey)
+		r.partner.editEntry(r.partnerKey, comments, connectors.EntryInput{Key: entry, Body: "text", Internal: true})
+		r.victim.wantEntries(r.victimKey, comments)
+		r.must(r.partner.sys.UpdateEntry(r.partnerKey, comments, connectors.EntryInput{Key: entry, Body: "text"}))
+		r.partner.readAndPublish(r.partnerKey)
 		r.restart()
-		r.c.wantEntries(r.cKey, comments, "text")
+		r.victim.wantEntries(r.victimKey, comments, "text")
 		r.wantConflicts(0)
 	})
 }

@@ -19,9 +19,9 @@ func TestRecordKeepsSyncingUnderAnotherKey(t *testing.T) {
 		b := globex.createRecord("k1", "old")
 		w.runUntilIdle()
 		a := acme.sys.Keys()[0]
-		mine := globex.comment(b, "mine", false)
-		acme.comment(a, "theirs", false)
-		globex.attach(b, "plan.txt", "the plan", false)
+		mine := globex.comment(b, "mine")
+		acme.comment(a, "theirs")
+		globex.attach(b, "plan.txt", "the plan")
 		acme.edit(a, "title", "new")
 		want := "mine"
 		if recreated {
@@ -47,6 +47,9 @@ func TestRecordKeepsSyncingUnderAnotherKey(t *testing.T) {
 	}
 }
 
+// Arguments for the merge function of newMergeableRecords.
+const doMerge, undoMerge = false, true
+
 // newMergeableRecords returns two records that globex may merge. keys are acme's, the merge
 // target's first.
 func newMergeableRecords(t *testing.T) (w *world, acme, globex *site, keys []connectors.Key, merge func(undo bool)) {
@@ -71,14 +74,14 @@ func newMergeableRecords(t *testing.T) (w *world, acme, globex *site, keys []con
 func TestUnmergedRecordResumesSync(t *testing.T) {
 	w, acme, globex, keys, merge := newMergeableRecords(t)
 	a, b := keys[1], globex.counterparts(acme, keys)[1]
-	acme.comment(a, "before", false)
+	acme.comment(a, "before")
 	acme.setStock(a, 10)
 	w.runUntilIdle()
-	merge(false)
+	merge(doMerge)
 	w.runUntilIdle()
 	acme.setStock(a, 9)
 	globex.setStock(b, 8)
-	merge(true)
+	merge(undoMerge)
 	w.runUntilIdle()
 	acme.wantEntries(a, comments, "before")
 	acme.wantStock(a, 7)
@@ -88,7 +91,7 @@ func TestUnmergedRecordResumesSync(t *testing.T) {
 func TestLateEditOfMergeSourceRecordsConflict(t *testing.T) {
 	w, acme, globex, keys, merge := newMergeableRecords(t)
 	target := globex.counterparts(acme, keys)[0]
-	merge(false)
+	merge(doMerge)
 	globex.edit(target, "title", "unseen")
 	globex.observe(target)
 	w.now += 1000
@@ -115,7 +118,7 @@ func TestMergeWaitsForWriteToSource(t *testing.T) {
 		}
 		acme.view(func(tx store.Tx) (err error) { st, err = core.StatusOf(tx, "desk"); return err })
 	}
-	merge(false)
+	merge(doMerge)
 	for globex.publish() || acme.feed() {
 		continue
 	}
@@ -127,7 +130,7 @@ func TestMergeWaitsForWriteToSource(t *testing.T) {
 
 func TestCopiesAreRecognizedAfterRelink(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	globex.comment(b, "once", false)
+	globex.comment(b, "once")
 	id := acme.recordOf(a)
 	acme.unlink(id, a)
 	w.runUntilIdle()
@@ -137,18 +140,18 @@ func TestCopiesAreRecognizedAfterRelink(t *testing.T) {
 }
 
 func TestOwnUnmergeInFeedDoesNotUndoUnlink(t *testing.T) {
-	w, first, acme, keys, merge := newMergeableRecords(t)
-	keys = acme.counterparts(first, keys)
-	merge(false)
+	w, partner, merger, keys, merge := newMergeableRecords(t)
+	keys = merger.counterparts(partner, keys)
+	merge(doMerge)
 	w.runUntilIdle()
-	merge(true)
-	if got := acme.unlink(acme.recordOf(keys[1]), keys[1]); got != (effect.CommandResult{}) {
+	merge(undoMerge)
+	if got := merger.unlink(merger.recordOf(keys[1]), keys[1]); got != (effect.CommandResult{}) {
 		t.Fatalf("result = %+v, want success", got)
 	}
-	for acme.publish() {
+	for merger.publish() {
 		continue
 	}
-	if w.runUntilIdle(); !acme.recordOf(keys[1]).IsZero() {
+	if w.runUntilIdle(); !merger.recordOf(keys[1]).IsZero() {
 		t.Error("the unlinked record was linked again")
 	}
 }

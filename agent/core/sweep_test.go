@@ -15,9 +15,9 @@ import (
 
 const dayMillis = int64(24 * time.Hour / time.Millisecond)
 
-// runWithoutPolling runs an agent for some seconds without polling for changes.
-func (s *site) runWithoutPolling(seconds int) {
-	for range seconds {
+// runWithoutPolling runs an agent for d, in steps of a second, without polling for changes.
+func (s *site) runWithoutPolling(d time.Duration) {
+	for range d / time.Second {
 		s.w.now += 1000
 		s.step(event.Woken{NowMillis: s.clock()})
 		for s.work() {
@@ -30,10 +30,10 @@ func TestSweepFindsUnlistedEdits(t *testing.T) {
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1, Key: keys[0]}) // must not stall the sweep
 	for day, title := range []string{"monday", "tuesday"} {
 		acme.edit(keys[2], "title", title)
-		acme.runWithoutPolling(10)
+		acme.runWithoutPolling(10 * time.Second)
 		before := len(acme.pending())
 		w.now += dayMillis
-		acme.runWithoutPolling(10)
+		acme.runWithoutPolling(10 * time.Second)
 		if after := len(acme.pending()); before != 2*day || after != day+2 { // one op reports the hidden record
 			t.Errorf("%s: %d ops before the sweep, %d after it", title, before, after)
 		}
@@ -47,7 +47,7 @@ func TestSweepWaitsForASystemThatIsDown(t *testing.T) {
 	}
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallRead}})
 	w.now += dayMillis
-	acme.runWithoutPolling(10)
+	acme.runWithoutPolling(10 * time.Second)
 	acme.view(func(tx store.Tx) error {
 		st, err := core.StatusOf(tx, "desk")
 		if st.Reads != 1 {
@@ -64,7 +64,7 @@ func TestSweepSkipsARecordThatAlwaysFails(t *testing.T) {
 	acme.edit(keys[2], "title", "behind it")
 	for range 3 {
 		w.now += dayMillis
-		acme.runWithoutPolling(10)
+		acme.runWithoutPolling(10 * time.Second)
 	}
 	if n := len(acme.pending()); n != 1 {
 		t.Errorf("%d ops after three days", n)
@@ -80,20 +80,20 @@ func TestSweepFindsARecordThatWasNeverListed(t *testing.T) {
 	for _, title := range []string{"private", "a", "b", "c", "d", "e"} {
 		acme.sys.Create("jane", fields("title", title, "status", "new"), time.Time{})
 	}
-	acme.runWithoutPolling(1)
+	acme.runWithoutPolling(time.Second)
 	w.now += time.Hour.Milliseconds()
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallList}})
-	acme.runWithoutPolling(10)
-	if st := acme.status(); st.Linked != 1 || acme.lists != 1 {
-		t.Fatalf("%+v after %d pages that failed", st, acme.lists)
+	acme.runWithoutPolling(10 * time.Second)
+	if st := acme.status(); st.Linked != 1 || acme.listedPages != 1 {
+		t.Fatalf("%+v after %d pages that failed", st, acme.listedPages)
 	}
 	acme.sys.SetFaults()
 	acme.restart()
-	acme.runWithoutPolling(330)
-	lists := acme.lists
-	acme.runWithoutPolling(330)
-	if st := acme.status(); st.Linked != 6 || acme.lists != lists {
-		t.Errorf("%+v, %d pages listed between sweeps", st, acme.lists-lists)
+	acme.runWithoutPolling(330 * time.Second)
+	lists := acme.listedPages
+	acme.runWithoutPolling(330 * time.Second)
+	if st := acme.status(); st.Linked != 6 || acme.listedPages != lists {
+		t.Errorf("%+v, %d pages listed between sweeps", st, acme.listedPages-lists)
 	}
 	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 6 {
@@ -107,7 +107,7 @@ func TestSweepReadsOnlyRecordsThatTheScanDoesNotConfirm(t *testing.T) {
 	acme.sys.SetFaults(memory.Fault{Kind: memory.ListSkip, Share: 1, Key: keys[2]})
 	acme.sys.ResetCounts()
 	w.now += dayMillis
-	acme.runWithoutPolling(20)
+	acme.runWithoutPolling(20 * time.Second)
 	if reads, ops := acme.sys.Counts().Calls[memory.CallRead], len(acme.pending()); reads != 2 || ops != 1 {
 		t.Errorf("%d reads and %d ops; want reads of the changed and the missing record, and 1 op", reads, ops)
 	}

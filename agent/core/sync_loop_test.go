@@ -11,7 +11,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// loopRounds is the round in which a sync loop is held.
+// loopRounds is the round in which a sync loop is held. In a sync loop, the automations of two
+// systems keep reacting to each other's changes of a field.
 const loopRounds = 10
 
 var noDelay [2]time.Duration
@@ -19,18 +20,18 @@ var noDelay [2]time.Duration
 // runSyncLoop makes each system react to every write of a field with an edit, delay after the
 // read-back. It returns the number of rounds until the writes stopped.
 func runSyncLoop(w *world, field string, delay [2]time.Duration, rounds int, react func(side int, current string) string) int {
-	seen := map[*site]int{}
+	writesSeen := map[*site]int{}
 	for round := range rounds {
 		reacted := false
 		for _, side := range []int{1, 0} {
 			w.runUntilIdle()
 			s := w.sites[side]
-			if n := s.sys.Counts().Kinds[connectors.WriteUpdate]; n > seen[s] {
+			if n := s.sys.Counts().Kinds[connectors.WriteUpdate]; n > writesSeen[s] {
 				key := s.sys.Keys()[0]
 				rec, _ := s.sys.Get(key)
 				w.now += delay[side].Milliseconds()
 				s.edit(key, field, react(side, rec.Fields[field].AsText()))
-				seen[s], reacted = n, true
+				writesSeen[s], reacted = n, true
 			}
 		}
 		if !reacted {
@@ -41,9 +42,9 @@ func runSyncLoop(w *world, field string, delay [2]time.Duration, rounds int, rea
 }
 
 func TestSyncLoopsAreStopped(t *testing.T) {
-	const endless = 15
+	const endless = 15 // more than loopRounds: the exchange is never stopped
 	count := 0
-	newText := func(int, string) string { count++; return fmt.Sprint("thought ", count*count) }
+	newText := func(int, string) string { count++; return fmt.Sprint("text ", count*count) }
 	status := func(side int, _ string) string { return []string{"open", "done"}[side] }
 	for name, c := range map[string]struct {
 		field  string
@@ -79,7 +80,7 @@ func TestSyncLoopsAreStopped(t *testing.T) {
 	}
 }
 
-// A held reaction is neither released by time nor lost.
+// The edit at which a sync loop was stopped is neither released by time nor lost.
 func TestSyncLoopHoldWaitsForAnOperator(t *testing.T) {
 	for _, action := range []string{"release", "skip", "edit"} {
 		t.Run(action, func(t *testing.T) {
@@ -99,7 +100,7 @@ func TestSyncLoopHoldWaitsForAnOperator(t *testing.T) {
 				globex.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			case "skip":
 				want = synced
-				globex.resolveBrake(model.BrakeSyncLoop, true)
+				globex.discardBrake(model.BrakeSyncLoop)
 			case "edit":
 				want = "by hand"
 				globex.edit(b, "description", want)

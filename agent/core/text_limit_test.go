@@ -24,8 +24,8 @@ func TestTooComplexTextIsHeld(t *testing.T) {
 			holder := map[string]*site{"local": acme, "partner": globex}[name]
 			a, b := w.share()
 			acme.edit(a, "description", dense, "title", "still syncs")
-			acme.comment(a, dense, false)
-			acme.comment(a, "hello", false)
+			acme.comment(a, dense)
+			acme.comment(a, "hello")
 			w.runUntilIdle()
 			var codes []string
 			for _, hold := range holder.holds() {

@@ -141,7 +141,7 @@ func TestTruncatedCommentIsWrittenOnce(t *testing.T) {
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
 	a, _ := w.share()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Truncate, Field: "comments", Length: 100}, memory.Fault{Kind: memory.FailAfter, Times: 1})
-	acme.comment(a, numbered(40), false)
+	acme.comment(a, numbered(40))
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteAddEntry, 1)
 	acme.wantWrites(connectors.WriteAddEntry, 0)

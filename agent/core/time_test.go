@@ -36,14 +36,14 @@ func TestThrottledSystemGetsTheNewestValueOnly(t *testing.T) {
 	})
 	before := globex.writes
 	for i := range 10 {
-		acme.edit(a, "title", fmt.Sprint("take ", i))
+		acme.edit(a, "title", fmt.Sprint("version ", i))
 		acme.readAndPublish(a)
 		for globex.feed() || globex.work() {
 		}
 	}
 	globex.sys.SetFaults()
 	w.runUntilIdle()
-	globex.wantField(b, "title", "take 9")
+	globex.wantField(b, "title", "version 9")
 	if n := globex.writes - before; n != 2 {
 		t.Errorf("%d calls, want one that is refused and one that is not", n)
 	}
@@ -54,7 +54,7 @@ func TestThrottledSystemGetsTheNewestValueOnly(t *testing.T) {
 func TestOfflineEditLosesByItsOwnTime(t *testing.T) {
 	for history, class := range map[bool]crdt.EvidenceClass{true: crdt.EvidenceHistory, false: crdt.EvidenceCommit} {
 		w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = history })
-		acme.skew = time.Hour
+		acme.systemSkew = time.Hour
 		acme.edit(a, "title", "first")
 		made := w.now
 		globex.edit(b, "title", "second")
@@ -66,7 +66,7 @@ func TestOfflineEditLosesByItsOwnTime(t *testing.T) {
 		}
 		w.runUntilIdle()
 		acme.wantField(a, "title", "second")
-		if !w.hub.lostValues["first"] || len(acme.conflicts(false)) != 1 || len(globex.conflicts(false)) != 1 {
+		if !w.hub.lostValues["first"] || len(acme.openConflicts()) != 1 || len(globex.openConflicts()) != 1 {
 			t.Errorf("history %v: lost %v", history, w.hub.lostValues)
 		}
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// rejectedTitle returns a world in which globex rejects acme's edit and shares its holds,
-// and the key of globex's report.
+// rejectedTitle returns a world in which globex's system rejects acme's edit. report is the key of
+// the register in which globex publishes the resulting hold.
 func rejectedTitle(t *testing.T) (w *world, acme, globex *site, report crdt.Key) {
 	t.Helper()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
@@ -35,7 +35,7 @@ func (s *site) remoteHolds(key crdt.Key) (holds []published.RemoteHold) {
 func TestSharedHoldCostsNoOpsUntilTheValueArrives(t *testing.T) {
 	w, acme, globex, report := rejectedTitle(t)
 	want := value.Map(map[string]value.Value{"title": value.Text(globex.holds()["title"].Version.String())})
-	if got, err := crdt.OpenPlain(w.hub.regs[report].Op.Value); err != nil || !got.Equal(want) {
+	if got, err := crdt.OpenPlain(w.hub.registers[report].Op.Value); err != nil || !got.Equal(want) {
 		t.Errorf("the hub has %v, %v; want %v", got, err, want)
 	}
 	before := maps.Clone(w.hub.authors)
@@ -61,12 +61,12 @@ func TestSharedHoldCostsNoOpsUntilTheValueArrives(t *testing.T) {
 func TestInvalidReportsOfHoldsAreIgnored(t *testing.T) {
 	w, acme, globex, report := rejectedTitle(t)
 	version := value.Text(globex.holds()["title"].Version.String())
-	life := value.Text(w.hub.regs[report.Sibling(crdt.FieldLifecycle)].Op.ID().String())
+	life := value.Text(w.hub.registers[report.Sibling(crdt.FieldLifecycle)].Op.ID().String())
 	for _, bad := range []value.Value{
 		value.Null(), version, value.List(value.Text("title"), version),
 		value.Map(map[string]value.Value{"title": value.Int(1), "status": version, "other": version, string(crdt.FieldLifecycle): life}),
 	} {
-		op := w.hub.regs[report].Op
+		op := w.hub.registers[report].Op
 		op.Value = seal.Plain(bad)
 		w.must(acme.store.Update(func(tx store.Tx) error {
 			old, err := inbox.Register(tx, report)

@@ -42,16 +42,16 @@ func TestUndoIsAnEditOnTheCurrentVersion(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantField(a, "title", "printer")
 	globex.wantField(b, "title", "printer")
-	if got := acme.conflicts(true); len(got) != 0 {
+	if got := acme.allConflicts(); len(got) != 0 {
 		t.Errorf("an undo made conflicts: %+v", got)
 	}
 }
 
 func TestCounterDeltaIsUndoneOnce(t *testing.T) {
-	for again, want := range map[string]string{
+	for scenario, want := range map[string]string{
 		"after a crash": "undo.already_reverted", "by the partner": "undo.other_agent", "from a backup": "undo.ambiguous", "with a new store": "undo.ambiguous",
 	} {
-		t.Run(again, func(t *testing.T) {
+		t.Run(scenario, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
 			for _, n := range []int64{10, 7} {
 				acme.setStock(a, n)
@@ -67,7 +67,7 @@ func TestCounterDeltaIsUndoneOnce(t *testing.T) {
 			if code := undo(acme); code != "" {
 				t.Fatal(code)
 			}
-			switch again {
+			switch scenario {
 			case "by the partner":
 				who = globex
 			case "from a backup":

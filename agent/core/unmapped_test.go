@@ -10,16 +10,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-const group = "17" // a reference without an e-mail address
+const group = "17" // an assignee without an e-mail address, which therefore cannot be mapped
 
-func assigneeRule(more string) string {
-	return "title: title, assignee: {field: assignee, match_by: email" + more + "}"
+func assigneeRule(options string) string {
+	return "title: title, assignee: {field: assignee, match_by: email" + options + "}"
 }
 
 func TestUnmappedPersonClearsThePartnersAssignee(t *testing.T) {
-	for _, more := range []string{"", ", unmapped: keep", ", unmapped: clear"} {
+	for _, options := range []string{"", ", unmapped: keep", ", unmapped: clear"} {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-			w, acme, globex := newYAMLWorld(t, 1, caps, ticketPact, assigneeRule(more), assigneeRule(more))
+			w, acme, globex := newYAMLWorld(t, 1, caps, ticketPact, assigneeRule(options), assigneeRule(options))
 			a, b := w.share("assignee", ana)
 			acme.edit(a, "assignee", group)
 			w.runUntilIdle()
@@ -34,8 +34,8 @@ func TestUnmappedPersonClearsThePartnersAssignee(t *testing.T) {
 }
 
 func TestUnmappedPersonIsHeldIfItCannotBeCleared(t *testing.T) {
-	for shared, more := range map[string]string{ticketPact: ", unmapped: hold", "assignee: {type: person, share: [email], required: true}": ""} {
-		w, acme, _ := newYAMLWorld(t, 1, memory.All(), shared, assigneeRule(more), assigneeRule(more))
+	for shared, options := range map[string]string{ticketPact: ", unmapped: hold", "assignee: {type: person, share: [email], required: true}": ""} {
+		w, acme, _ := newYAMLWorld(t, 1, memory.All(), shared, assigneeRule(options), assigneeRule(options))
 		a, _ := w.share("assignee", ana)
 		acme.edit(a, "assignee", group)
 		w.runUntilIdle()
@@ -55,6 +55,8 @@ func TestUnmappedIncomingPersonClearsTheAssignee(t *testing.T) {
 	globex.wantField(b, "assignee", "")
 }
 
+// acme assigns a new record to a group. The default assignee that globex's system sets must not
+// replace it.
 func TestGroupOfANewRecordSurvivesADefaultAssignee(t *testing.T) {
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(""))
 	globex.sys.SetFaults(trigger(memory.CallCreate, "assignee", kim))
@@ -91,7 +93,7 @@ func TestUnsharedParentThatReplacesASharedOneAsksForAttention(t *testing.T) {
 	w, acme, _, keys, _ := newThreeRecords(t)
 	acme.edit(keys[0], "parent", string(keys[1]))
 	hidden := acme.sys.Create("jane", fields("title", "secret"), time.Time{})
-	acme.restrict(hidden, true)
+	acme.setRestricted(hidden, true)
 	w.runUntilIdle()
 	acme.edit(keys[0], "parent", string(hidden))
 	w.runUntilIdle()

@@ -24,8 +24,19 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// world is the test fixture: two sites, a model hub and a fake clock. A run is determined by its
-// seed.
+// startMillis is the time at which every world starts, 2026-01-01 UTC.
+const startMillis = 1_767_225_600_000
+
+// Values for the crashes argument of runRandomSteps.
+const withCrashes, withoutCrashes = true, false
+
+// world is the test fixture: the sites acme and globex, a model hub and a fake clock. Each site
+// syncs one in-memory ticket system, "desk", in the pact "ops". Nothing runs concurrently: a test
+// calls the steps of the drivers itself (list, work, publish and feed) or lets runUntilIdle call
+// them, so a run is determined by its seed.
+//
+// Most tests start with newSharedTicket. By convention, a and b are the local keys of one ticket at
+// acme and at globex.
 type world struct {
 	t          *testing.T
 	rng        *rand.Rand
@@ -56,27 +67,27 @@ type edit struct {
 // task is one pending driver call. It returns either a follow-up call or a result event.
 type task func() (task, event.Event)
 
-// site is an agent with its driver and one system.
+// site is an agent with simulated drivers and one system. Tests act as a user through sys; the
+// agent uses conn, which a test may wrap.
 type site struct {
-	w       *world
-	name    crdt.Site
-	store   store.Store
-	cfg     *model.Config
-	sys     *memory.System
-	conn    memory.Client
-	skew    time.Duration
-	tasks   []task
-	results []event.Event
-	sent    uint64
-	crashes int
-	notices []effect.Notice
-	writes  int
-	lists   int // pages that jobs and sweeps requested
+	w             *world
+	name          crdt.Site
+	store         store.Store
+	cfg           *model.Config
+	sys           *memory.System
+	conn          memory.Client
+	systemSkew    time.Duration // how far the system's clock is ahead of the world's
+	tasks         []task
+	results       []event.Event // of finished calls, not yet passed to the core
+	nextToPublish uint64        // outbox position
+	notices       []effect.Notice
+	writes        int // calls, including failed ones
+	listedPages   int // pages that jobs and sweeps requested
 }
 
 func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ...memory.Fault) *world {
 	w := &world{
-		t: t, rng: rand.New(rand.NewPCG(seed, 7)), now: 1_767_225_600_000,
+		t: t, rng: rand.New(rand.NewPCG(seed, 7)), now: startMillis,
 		hub: newHub(), edits: map[string]*edit{}, labels: map[string]*addedLabel{}, stockDeltas: map[crdt.RecordID]int64{}, stockEditors: map[crdt.RecordID]map[crdt.Site]bool{},
 		transfers: fakeTransfers{bySum: map[[32]byte][]byte{}, spooled: map[[32]byte]bool{}},
 	}
@@ -84,7 +95,7 @@ func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ..
 		s := &site{w: w, name: name, store: store.NewMemory()}
 		s.sys = memory.New(memory.Config{
 			Name: string(name), Capabilities: &caps, Seed: seed + uint64(i), Faults: faults,
-			Now: func() time.Time { return time.UnixMilli(w.now).Add(s.skew).UTC() },
+			Now: func() time.Time { return time.UnixMilli(w.now).Add(s.systemSkew).UTC() },
 		})
 		s.conn = s.sys.Connector()
 		s.cfg = &model.Config{
@@ -98,7 +109,7 @@ func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ..
 }
 
 func (w *world) logf(format string, args ...any) {
-	w.trace = append(w.trace, fmt.Sprintf("%6d ", w.now-1_767_225_600_000)+fmt.Sprintf(format, args...))
+	w.trace = append(w.trace, fmt.Sprintf("%6d ", w.now-startMillis)+fmt.Sprintf(format, args...))
 }
 
 func (w *world) fatalf(format string, args ...any) {
@@ -119,12 +130,12 @@ func (s *site) clock() int64 {
 
 // systemClockAhead returns how far the system's clock is ahead of the agent's.
 func (s *site) systemClockAhead() time.Duration {
-	return s.skew - time.Duration(s.clock()-s.w.now)*time.Millisecond
+	return s.systemSkew - time.Duration(s.clock()-s.w.now)*time.Millisecond
 }
 
 // restart starts the agent on its store, dropping all pending calls and results.
 func (s *site) restart() {
-	s.tasks, s.results, s.sent = nil, nil, 0
+	s.tasks, s.results, s.nextToPublish = nil, nil, 0
 	s.step(event.Opened{NowMillis: s.clock(), Entropy: [32]byte{byte(len(s.name))}})
 	s.handshake()
 }
@@ -138,7 +149,7 @@ func (s *site) handshake() {
 		}
 	}
 	e.Authors = e.Authors[max(0, len(e.Authors)-event.MaxHandshakeAuthors):]
-	s.sent = 0
+	s.nextToPublish = 0
 	s.step(e)
 	s.reseed()
 }
@@ -207,11 +218,12 @@ func describeEvent(ev event.Event) string {
 	return fmt.Sprintf("%T %+v", ev, ev)
 }
 
+// execute simulates the drivers. Calls to the system are only queued, for work to run.
 func (s *site) execute(e effect.Effect) {
 	switch e := e.(type) {
 	case effect.Publish:
 		if e.Rewind {
-			s.sent = 0
+			s.nextToPublish = 0
 		}
 	case effect.Read:
 		s.tasks = append(s.tasks, s.read(e.Key))
@@ -230,7 +242,7 @@ func (s *site) execute(e effect.Effect) {
 			if key == "" {
 				key = r.Key
 			}
-			if key == "" || s.w.rng.IntN(5) == 0 {
+			if key == "" || s.w.rng.IntN(5) == 0 { // one in five read-backs fails
 				return nil, w
 			}
 			return func() (task, event.Event) {
@@ -251,7 +263,7 @@ func (s *site) execute(e effect.Effect) {
 		})
 	case effect.List:
 		s.tasks = append(s.tasks, func() (task, event.Event) {
-			s.lists++
+			s.listedPages++
 			page, err := s.conn.List(context.Background(), e.Cursor, 1+s.w.rng.IntN(5))
 			return nil, event.JobListed{
 				System: e.System, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: model.FaultOf(err),
@@ -325,6 +337,7 @@ func (s *site) work() bool {
 	return true
 }
 
+// list polls the system for one page of changes.
 func (s *site) list() {
 	var cursor connectors.Cursor
 	s.view(func(tx store.Tx) (err error) { cursor, err = core.SourceCursor(tx, "desk"); return err })
@@ -340,6 +353,7 @@ func (s *site) view(fn func(store.Tx) error) {
 	}
 }
 
+// feed delivers one batch of the hub's feed. It reports false if the agent is up to date.
 func (s *site) feed() bool {
 	var f inbox.Feed
 	s.view(func(tx store.Tx) (err error) { f, err = inbox.GetFeed(tx, "ops"); return err })
@@ -354,10 +368,11 @@ func (s *site) feed() bool {
 	return true
 }
 
+// publish sends one batch of the outbox to the hub. It reports false if there is nothing to send.
 func (s *site) publish() bool {
 	var batch []outbox.Entry
 	s.view(func(tx store.Tx) (err error) {
-		batch, err = outbox.Unacked(tx, "ops", s.sent, 1+s.w.rng.IntN(4))
+		batch, err = outbox.Unacked(tx, "ops", s.nextToPublish, 1+s.w.rng.IntN(4))
 		return err
 	})
 	if len(batch) == 0 {
@@ -365,17 +380,18 @@ func (s *site) publish() bool {
 	}
 	ev := event.Acked{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: s.w.hub.epoch}
 	for _, e := range batch {
-		s.sent = e.Position + 1
+		s.nextToPublish = e.Position + 1
 		ev.Results = append(ev.Results, s.w.hub.publish(e, s.w.now))
 	}
 	if s.w.rng.IntN(8) == 0 { // the stream broke before the acknowledgment
-		s.sent = 0
+		s.nextToPublish = 0
 		return true
 	}
 	s.step(ev)
 	return true
 }
 
+// userEdit makes one random change as a user, and records it for checkInvariants.
 func (w *world) userEdit(s *site) {
 	keys := s.sys.Keys()
 	w.editCount++
@@ -443,22 +459,21 @@ func (w *world) must(err error) {
 func (w *world) runRandomSteps(n int, crashes bool) {
 	for range n {
 		s := w.sites[w.rng.IntN(len(w.sites))]
-		switch k := w.rng.IntN(100); {
-		case k < 6:
+		switch roll := w.rng.IntN(100); {
+		case roll < 6:
 			w.userEdit(s)
-		case k < 16:
+		case roll < 16:
 			s.list()
-		case k < 56:
+		case roll < 56:
 			s.work()
-		case k < 70:
+		case roll < 70:
 			s.publish()
-		case k < 84:
+		case roll < 84:
 			s.feed()
-		case k < 86 && crashes:
+		case roll < 86 && crashes:
 			w.logf("%s CRASH", s.name)
-			s.crashes++
 			s.restart()
-		case k < 87:
+		case roll < 87:
 			s.handshake() // reconnect
 		default:
 			w.now += int64(w.rng.IntN(1500))
@@ -469,8 +484,8 @@ func (w *world) runRandomSteps(n int, crashes bool) {
 
 // runUntilIdle runs all sites and advances the clock until no work is left.
 func (w *world) runUntilIdle() {
-	quiet := 0
-	for round := 0; quiet < 4; round++ {
+	idleRounds := 0
+	for round := 0; idleRounds < 4; round++ { // 12 s without work
 		if round > 400 {
 			w.fatalf("not idle after %d rounds", round)
 		}
@@ -486,8 +501,8 @@ func (w *world) runUntilIdle() {
 			s.step(event.Woken{NowMillis: s.clock()})
 			busy = busy || len(s.tasks) > 0 || s.hasPendingWork()
 		}
-		if quiet++; busy {
-			quiet = 0
+		if idleRounds++; busy {
+			idleRounds = 0
 		}
 	}
 	w.checkAlertCounts()

@@ -50,8 +50,8 @@ type Badger struct {
 	failed error // set when a directory sync fails, after which writes may not be durable
 }
 
-// Open opens or creates the store in dir. Only one process may have it open. Open verifies all
-// tables and returns ErrDamaged if they are corrupt. The caller must Close the store.
+// Open opens or creates the store in dir. Only one process may have it open. Open verifies Badger's
+// data files and returns ErrDamaged if they are corrupt. The caller must Close the store.
 func Open(dir string) (*Badger, error) { return OpenWithSpace(dir, atomicfile.Space) }
 
 // OpenWithSpace is like Open but measures free disk space with space. Open, Update and Close return
@@ -76,7 +76,7 @@ func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 		WithSyncWrites(true).
 		WithMemTableSize(memTableBytes).
 		WithNumMemtables(2).
-		WithBlockCacheSize(0). // tables are memory-mapped and uncompressed
+		WithBlockCacheSize(0). // the data files are memory-mapped and uncompressed
 		WithMetricsEnabled(false).
 		WithNumCompactors(2).
 		WithValueThreshold(valueBytesMax).
@@ -166,7 +166,7 @@ func (s *Badger) Close() error {
 	err := atomicfile.CloseWithin(closeTimeout, func() error {
 		s.update <- struct{}{}
 		defer func() { <-s.update }()
-		if !s.db.IsClosed() { // closing writes a table
+		if !s.db.IsClosed() { // closing writes a data file
 			if err := badgerdir.CheckSpace(s.guard.Space, s.guard.Dir, badgerdir.NeededBytes(s.guard.Dir)); err != nil {
 				return err
 			}

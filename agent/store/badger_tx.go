@@ -227,20 +227,20 @@ func (t *badgerTx) scanCommitted(prefix, from string, fromStart bool, size int) 
 			return nil, nil
 		}
 	}
-	start, known, deleted := prefixEnd(prefix), "", 0
+	start, key, deleted := prefixEnd(prefix), "", 0
 	for t.iter.Seek([]byte(from)); t.iter.ValidForPrefix([]byte(prefix)) && len(rows) < size; t.iter.Next() {
 		item := t.iter.Item()
-		if string(item.Key()) == known {
+		if string(item.Key()) == key {
 			continue // an older version
 		}
-		if known = string(item.Key()); item.IsDeletedOrExpired() {
+		if key = string(item.Key()); item.IsDeletedOrExpired() {
 			deleted++
 			continue
 		}
-		start = min(start, known)
-		if _, newer := t.writes[known]; newer {
+		start = min(start, key)
+		if _, newer := t.writes[key]; newer {
 			if fromStart && len(rows) == 0 {
-				t.skipTo[prefix] = known + "\x00"
+				t.skipTo[prefix] = key + "\x00"
 			}
 			continue
 		}
@@ -248,9 +248,9 @@ func (t *badgerTx) scanCommitted(prefix, from string, fromStart bool, size int) 
 		if err != nil {
 			return nil, err
 		}
-		rows = append(rows, row{known, value})
+		rows = append(rows, row{key, value})
 	}
-	if fromStart && !skipped { // the skipped rows reappear if the update fails
+	if fromStart && !skipped { // not after skipTo: the rows that it skips reappear if the update fails
 		t.starts.recordScan(prefix, min(start, t.firstWritten(prefix, start)), deleted)
 	}
 	return rows, nil

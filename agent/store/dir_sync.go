@@ -11,17 +11,18 @@ import (
 )
 
 // dirSyncer makes the directory entries of a database's files durable, which Badger does not do. If
-// the entry of a new log is lost, so are acknowledged updates. And Badger truncates a log after
-// flushing it to a table, so the table's entry must be durable by then.
+// the entry of a new write-ahead log is lost, so are acknowledged updates. And Badger truncates a
+// log after flushing it to a table (an .sst file), so the table's entry must be durable by then.
 type dirSyncer struct {
 	dir     string
 	durable map[string]bool // file names known to be durable
 	release func()          // unpins the logs that existed at the last sync
 }
 
-// sync is called after each commit, which may have started a new log. It uses an iterator to pin
-// the logs that are not flushed yet. The tables of the logs that it unpins were therefore written
-// before the directory was listed.
+// sync is called after each commit, which may have started a new log. An open iterator pins the
+// logs that are not flushed yet, which keeps Badger from truncating them. sync releases the
+// previous pin only after it has synced the directory, so the tables of those logs are durable by
+// then.
 func (f *dirSyncer) sync(db *badger.DB) error {
 	defer f.release()
 	txn := db.NewTransaction(false)
@@ -35,7 +36,7 @@ func (f *dirSyncer) sync(db *badger.DB) error {
 		return err
 	}
 	names, err := d.Readdirnames(-1)
-	if err = errors.Join(err, d.Close()); err != nil || !slices.ContainsFunc(names, f.isNew) {
+	if err = errors.Join(err, d.Close()); err != nil || !slices.ContainsFunc(names, f.isUnsynced) {
 		return err
 	}
 	f.durable = make(map[string]bool, len(names))
@@ -45,7 +46,7 @@ func (f *dirSyncer) sync(db *badger.DB) error {
 	return atomicfile.SyncDir(f.dir)
 }
 
-func (f *dirSyncer) isNew(name string) bool { return !f.durable[name] }
+func (f *dirSyncer) isUnsynced(name string) bool { return !f.durable[name] }
 
 // close closes the database, which flushes its last table and syncs the directory. A second call
 // does nothing.

@@ -62,5 +62,5 @@ func prefixEnd(prefix string) string {
 			return prefix[:i] + string([]byte{prefix[i] + 1})
 		}
 	}
-	return strings.Repeat("\xff", len(prefix)+1<<16)
+	return strings.Repeat("\xff", len(prefix)+1<<16) // longer than any key
 }

@@ -26,12 +26,12 @@ const (
 type Gate struct {
 	secret connectors.Secret
 
-	mu        sync.Mutex
-	failure   *Failure      // nil while the gate is open
-	opened    chan struct{} // closed when the gate opens
-	delay     time.Duration
-	nextProbe time.Time
-	probed    string // the secret when the gate closed or the last probe started
+	mu           sync.Mutex
+	failure      *Failure      // nil while the gate is open
+	opened       chan struct{} // closed when the gate opens
+	delay        time.Duration
+	nextProbe    time.Time
+	probedSecret string // the secret when the gate closed or the last probe started
 }
 
 // Failure describes why a gate is closed.
@@ -76,11 +76,11 @@ func (g *Gate) blocked() <-chan struct{} {
 		return nil
 	}
 	secret := g.secret.Reveal()
-	if secret == g.probed && time.Now().Before(g.nextProbe) {
+	if secret == g.probedSecret && time.Now().Before(g.nextProbe) {
 		return g.opened
 	}
 	g.delay = min(2*g.delay, maxProbeDelay)
-	g.probed, g.nextProbe = secret, time.Now().Add(g.delay)
+	g.probedSecret, g.nextProbe = secret, time.Now().Add(g.delay)
 	return nil
 }
 
@@ -110,7 +110,7 @@ func (g *Gate) close(err error) {
 	}
 	if g.failure == nil {
 		g.opened, g.delay = make(chan struct{}), minProbeDelay
-		g.probed, g.nextProbe = g.secret.Reveal(), time.Now().Add(g.delay)
+		g.probedSecret, g.nextProbe = g.secret.Reveal(), time.Now().Add(g.delay)
 	} else {
 		failure.Since = g.failure.Since
 	}

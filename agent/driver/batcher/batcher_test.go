@@ -10,9 +10,9 @@ import (
 	"github.com/entente-sync/entente/agent/driver/batcher"
 )
 
-// play adds one item at each of the given times, runs every batch for a second,
+// batchSizes adds one item at each of the given times, runs every batch for a second,
 // and returns the sizes of the batches in the order in which they started.
-func play(t *testing.T, size, slots int, maxWait time.Duration, arrivals ...time.Duration) (sizes []int) {
+func batchSizes(t *testing.T, size, slots int, maxWait time.Duration, arrivals ...time.Duration) (sizes []int) {
 	synctest.Test(t, func(*testing.T) {
 		b := &batcher.Batcher[int]{Size: size, MaxWait: maxWait, Slots: make(chan struct{}, slots)}
 		var mu sync.Mutex
@@ -37,11 +37,11 @@ func play(t *testing.T, size, slots int, maxWait time.Duration, arrivals ...time
 func TestBatchSizes(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct{ got, want []int }{
-		"size 1 never groups":                 {play(t, 1, 1, time.Minute, 0, 0, 0), []int{1, 1, 1}},
-		"a burst is cut at the size":          {play(t, 3, 8, time.Minute, 0, 0, 0, 0), []int{3, 1}},
-		"items wait for the running batch":    {play(t, 9, 8, time.Minute, 0, 100*ms, 500*ms, 900*ms), []int{1, 3}},
-		"a slow batch delays only to MaxWait": {play(t, 9, 8, 50*ms, 0, 100*ms, 500*ms), []int{1, 1, 1}},
-		"a batch grows until it has a slot":   {play(t, 9, 1, 50*ms, 0, 100*ms, 500*ms), []int{1, 2}},
+		"size 1 never groups":                 {batchSizes(t, 1, 1, time.Minute, 0, 0, 0), []int{1, 1, 1}},
+		"a burst is cut at the size":          {batchSizes(t, 3, 8, time.Minute, 0, 0, 0, 0), []int{3, 1}},
+		"items wait for the running batch":    {batchSizes(t, 9, 8, time.Minute, 0, 100*ms, 500*ms, 900*ms), []int{1, 3}},
+		"a slow batch delays only to MaxWait": {batchSizes(t, 9, 8, 50*ms, 0, 100*ms, 500*ms), []int{1, 1, 1}},
+		"a batch grows until it has a slot":   {batchSizes(t, 9, 1, 50*ms, 0, 100*ms, 500*ms), []int{1, 2}},
 	} {
 		if !slices.Equal(c.got, c.want) {
 			t.Errorf("%s: got batches of %v, want %v", name, c.got, c.want)

@@ -16,9 +16,10 @@ import (
 // single step may nearly fill a transaction by itself.
 const txBytesMax = 512 << 10
 
-// An open transaction accepts newly queued steps up to these limits. Its first step waits for all
-// of them. Also, acks and feed batches get only one step per transaction, and must keep up with the
-// ops that the reads of a fast system emit.
+// An open transaction accepts newly queued steps only up to these limits, for two reasons. The
+// caller of its first step waits for all of them. And the uplink submits acks and feed batches one
+// at a time, so they get one step per transaction, and would fall behind the ops that the reads of
+// a fast system emit.
 const (
 	openStepsMax = 64
 	openBytesMax = 128 << 10

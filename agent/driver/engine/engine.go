@@ -39,7 +39,7 @@ type Config struct {
 type Engine struct {
 	config Config // guarded by turn; Core is written under both turn and mu, so either suffices to read it
 
-	turn    chan struct{} // held by the goroutine that commits
+	turn    chan struct{} // a lock, held by the goroutine that commits; a channel so that Step can select on it
 	pending []*call       // dequeued but not finished; guarded by turn
 	mu      sync.Mutex    // guards queue, err and config.Core
 	queue   []*call       // in order of arrival

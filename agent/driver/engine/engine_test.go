@@ -22,8 +22,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// disk is a store whose commits can fail or hang.
-type disk struct {
+// faultyStore is a store whose commits can fail or hang.
+type faultyStore struct {
 	store.Store
 
 	mu        sync.Mutex
@@ -33,7 +33,7 @@ type disk struct {
 	hang      time.Duration
 }
 
-func (d *disk) Update(fn func(store.Tx) error) error {
+func (d *faultyStore) Update(fn func(store.Tx) error) error {
 	time.Sleep(d.hang)
 	err := d.Store.Update(func(tx store.Tx) error { return errors.Join(fn(tx), d.fail, d.failOnce) })
 	d.failOnce = nil
@@ -45,7 +45,7 @@ func (d *disk) Update(fn func(store.Tx) error) error {
 	return err
 }
 
-func (d *disk) commits() int {
+func (d *faultyStore) commits() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.committed
@@ -59,12 +59,12 @@ func handshake(now int64) event.Event {
 	return event.Handshake{NowMillis: now, Pact: "helpdesk", Epoch: 1}
 }
 
-func open(d *disk, sink engine.Sink) *engine.Engine {
+func open(d *faultyStore, sink engine.Sink) *engine.Engine {
 	return engine.New(engine.Config{Store: d, Core: &model.Config{Site: "acme", Agent: "main"}, Now: time.Now, Sink: sink})
 }
 
 func TestStepCommits(t *testing.T) {
-	d := &disk{Store: store.NewMemory()}
+	d := &faultyStore{Store: store.NewMemory()}
 	e := open(d, func(effect.Effect) {})
 	if err := e.Step(opened); err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestStepCommits(t *testing.T) {
 
 // Core may be called concurrently with Configure.
 func TestConfigureConcurrentlyWithCore(t *testing.T) {
-	e := open(&disk{Store: store.NewMemory()}, func(effect.Effect) {})
+	e := open(&faultyStore{Store: store.NewMemory()}, func(effect.Effect) {})
 	next := &model.Config{Site: "acme", Agent: "main"}
 	var readers sync.WaitGroup
 	readers.Go(func() {
@@ -96,7 +96,7 @@ func TestConfigureConcurrentlyWithCore(t *testing.T) {
 
 // Effects are released after the commit and before Step returns.
 func TestEffectsFollowTheCommit(t *testing.T) {
-	d := &disk{Store: store.NewMemory()}
+	d := &faultyStore{Store: store.NewMemory()}
 	effects, before := 0, 0
 	e := open(d, func(effect.Effect) {
 		if effects++; d.commits() == before {
@@ -117,7 +117,7 @@ func TestEffectsFollowTheCommit(t *testing.T) {
 
 func TestErrorStopsEnginePermanently(t *testing.T) {
 	full := errors.New("no space left")
-	d := &disk{Store: store.NewMemory()}
+	d := &faultyStore{Store: store.NewMemory()}
 	effects := 0
 	e := open(d, func(effect.Effect) { effects++ })
 	if err := e.Step(opened); err != nil {
@@ -142,14 +142,14 @@ func TestErrorStopsEnginePermanently(t *testing.T) {
 }
 
 func TestStepBeforeOpenFails(t *testing.T) {
-	e := open(&disk{Store: store.NewMemory()}, func(effect.Effect) {})
+	e := open(&faultyStore{Store: store.NewMemory()}, func(effect.Effect) {})
 	if err := e.Step(woken); !errors.Is(err, txn.ErrUnopened) {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestWait(t *testing.T) {
-	e := open(&disk{Store: store.NewMemory()}, func(effect.Effect) {})
+	e := open(&faultyStore{Store: store.NewMemory()}, func(effect.Effect) {})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := e.Wait(ctx); err != nil {
@@ -160,7 +160,7 @@ func TestWait(t *testing.T) {
 // Progress reports a stalled disk while the step is blocked.
 func TestProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &disk{Store: store.NewMemory(), hang: time.Minute}
+		d := &faultyStore{Store: store.NewMemory(), hang: time.Minute}
 		e := open(d, func(effect.Effect) {})
 		done := make(chan error, 1)
 		go func() { done <- e.Step(opened) }()
@@ -178,23 +178,23 @@ func TestProgress(t *testing.T) {
 }
 
 func TestConcurrentSteps(t *testing.T) {
-	inside := 0
-	e := open(&disk{Store: store.NewMemory()}, func(effect.Effect) {})
+	built := 0
+	e := open(&faultyStore{Store: store.NewMemory()}, func(effect.Effect) {})
 	if err := e.Step(opened); err != nil {
 		t.Fatal(err)
 	}
 	var group sync.WaitGroup
 	for range 8 {
 		group.Go(func() {
-			err := e.Step(func(now int64) event.Event { inside++; return woken(now) })
+			err := e.Step(func(now int64) event.Event { built++; return woken(now) })
 			if err != nil {
 				t.Error(err)
 			}
 		})
 	}
 	group.Wait()
-	if steps, _ := e.Progress(); inside != 8 || steps != 9 {
-		t.Errorf("%d built, %d steps", inside, steps)
+	if steps, _ := e.Progress(); built != 8 || steps != 9 {
+		t.Errorf("%d built, %d steps", built, steps)
 	}
 }
 
@@ -203,7 +203,7 @@ func TestConcurrentSteps(t *testing.T) {
 func TestQueuedStepsShareACommit(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			d := &disk{Store: store.NewMemory()}
+			d := &faultyStore{Store: store.NewMemory()}
 			e := open(d, func(effect.Effect) {})
 			if err := e.Step(opened); err != nil {
 				t.Fatal(err)

@@ -26,7 +26,7 @@ func (stubBinding) Pact() crdt.Pact                     { return "helpdesk" }
 func (stubBinding) Collections() []model.CollectionRule { return nil }
 
 // newReadingEngine returns an engine that responds to a hint with a read.
-func newReadingEngine(t *testing.T, d *disk, read func(connectors.Key)) *engine.Engine {
+func newReadingEngine(t *testing.T, d *faultyStore, read func(connectors.Key)) *engine.Engine {
 	t.Helper()
 	e := open(d, func(eff effect.Effect) {
 		if r, ok := eff.(effect.Read); ok {
@@ -58,7 +58,7 @@ func hint(t *testing.T, e *engine.Engine, key connectors.Key) {
 func TestReadsDoNotWaitForTheDisk(t *testing.T) {
 	for refusal, commits := range map[error]int{nil: 2, store.ErrTooBig: 3} {
 		synctest.Test(t, func(t *testing.T) {
-			d := &disk{Store: store.NewMemory()}
+			d := &faultyStore{Store: store.NewMemory()}
 			var e *engine.Engine
 			var read []connectors.Key
 			var group sync.WaitGroup

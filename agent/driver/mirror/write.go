@@ -48,7 +48,7 @@ func (o *Object) writeFields(ctx context.Context, w connectors.Write) connectors
 		return connectors.WriteResult{Err: o.fail(connectors.ClassUnavailable, err)}
 	}
 	if earlier == nil {
-		return o.begin(ctx, w, row)
+		return o.storeAndSend(ctx, w, row)
 	}
 	before, err := o.read(w.Key)
 	if err != nil {
@@ -56,14 +56,14 @@ func (o *Object) writeFields(ctx context.Context, w connectors.Write) connectors
 	}
 	result := o.send(ctx, *earlier, row)
 	if isRejection(result.Err) && !maps.EqualFunc(earlier.Fields, w.Fields, value.Value.Equal) {
-		return o.begin(ctx, w, row)
+		return o.storeAndSend(ctx, w, row)
 	}
 	if result.Err != nil {
 		return result
 	}
 	rest := map[string]value.Value{}
 	for name := range earlier.Fields {
-		rest[name] = before.Fields[name] // unless w has it, the edit was reverted
+		rest[name] = before.Fields[name] // restores the old value: if w lacks the field, its edit was reverted
 	}
 	maps.Copy(rest, w.Fields)
 	maps.DeleteFunc(rest, func(name string, v value.Value) bool { return v.Equal(result.Record.Fields[name]) })
@@ -71,15 +71,15 @@ func (o *Object) writeFields(ctx context.Context, w connectors.Write) connectors
 		return result
 	}
 	update := connectors.Write{Kind: connectors.WriteUpdate, Key: result.Key, Fields: rest, Quiet: w.Quiet}
-	next := o.begin(ctx, update, new(pendingWrites.At(o.system, string(result.Key))))
+	next := o.storeAndSend(ctx, update, new(pendingWrites.At(o.system, string(result.Key))))
 	if next.Err != nil { // part of w took effect; the core finds the rest missing in the copy
 		next.Err = o.fail(connectors.ClassAmbiguous, next.Err)
 	}
 	return next
 }
 
-// begin stores w in row and sends it.
-func (o *Object) begin(ctx context.Context, w connectors.Write, row *table.Row[connectors.Write]) connectors.WriteResult {
+// storeAndSend stores w in row and sends it.
+func (o *Object) storeAndSend(ctx context.Context, w connectors.Write, row *table.Row[connectors.Write]) connectors.WriteResult {
 	if w.Correlation == "" {
 		w.Correlation = digest(rand.Text())
 	}
@@ -140,7 +140,7 @@ func isRejection(err error) bool {
 	return class == connectors.ClassInvalid || class == connectors.ClassDenied || class == connectors.ClassNotFound
 }
 
-// digest returns a correlation key.
+// digest derives a correlation key from text.
 func digest(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:16])

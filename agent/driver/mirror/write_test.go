@@ -29,6 +29,8 @@ func (r *receiver) Write(_ context.Context, ws []connectors.Write) []connectors.
 	return make([]connectors.WriteResult, 1)
 }
 
+// After an ambiguous write, the system gets that write again unchanged, and then the newer values
+// as an update.
 func TestRetryWithOtherValues(t *testing.T) {
 	r, db := &receiver{}, store.NewMemory()
 	write := func(class connectors.Class, kind connectors.WriteKind, field string, n int64) {

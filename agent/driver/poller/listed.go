@@ -11,21 +11,21 @@ const (
 	// maxListedRecords is the number of cached records at which listing waits for
 	// the core to catch up.
 	maxListedRecords = 1000
-	// maxListedAge is how long an unused record stays cached. The core never asks
-	// for a record whose revision it knows.
+	// maxListedAge is how long an unused record stays cached. Some are never used, because the core
+	// does not ask for a record whose revision it already has.
 	maxListedAge = time.Minute
 )
 
-// ListedRecords holds the records that listings carried, until the core asks for
-// them. A record is never returned if its key was read or written after its
-// listing started, because the core may then have seen a newer state.
+// ListedRecords caches the full records that some connectors include in a listing, which saves a
+// read when the core asks for them. A record is never returned if its key was read or written after
+// its listing started, because the core may then have seen a newer state.
 //
-// The zero value is ready to use, and a nil pointer holds nothing. It is safe for
-// concurrent use with one listing at a time.
+// The zero value is ready to use, and a nil pointer holds nothing. It is safe for concurrent use
+// with one listing at a time.
 type ListedRecords struct {
 	mu      sync.Mutex
 	records map[connectors.Key]listedRecord
-	touched map[connectors.Key]bool // during a listing; otherwise nil
+	touched map[connectors.Key]bool // keys read or written during the current listing; nil between listings
 }
 
 type listedRecord struct {

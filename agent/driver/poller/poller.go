@@ -74,7 +74,7 @@ type Loop struct {
 	// listFailure is why the last listing failed; nil if it succeeded.
 	listFailure atomic.Pointer[connectors.Error]
 	missing     atomic.Pointer[[]string] // see MissingFields
-	hint        chan struct{}
+	pollNow     chan struct{}
 	reads       [connectors.PrioritySweep + 1]batcher.Batcher[effect.Read] // by priority
 }
 
@@ -90,7 +90,7 @@ func New(c Config) *Loop {
 	if c.Listed == nil {
 		c.Listed = &ListedRecords{}
 	}
-	l := &Loop{config: c, hint: make(chan struct{}, 1)}
+	l := &Loop{config: c, pollNow: make(chan struct{}, 1)}
 	for priority := range l.reads {
 		b := &l.reads[priority]
 		b.Size, b.Slots, b.MaxWait = c.ReadBatch, c.Slots, MaxBatchWait(connectors.Priority(priority))
@@ -109,10 +109,10 @@ func MaxBatchWait(p connectors.Priority) time.Duration {
 
 // progress is the state of Run between two pages.
 type progress struct {
-	rescan    bool      // the committed cursor expired
-	loading   bool      // a listing from an empty cursor has not reached the end yet
-	more      bool      // another page is available now
-	changedAt time.Time // when a listing last reported a change
+	rescan      bool      // the committed cursor expired
+	fullListing bool      // a listing from an empty cursor has not reached the end yet
+	more        bool      // another page is available now
+	changedAt   time.Time // when a listing last reported a change
 }
 
 // Run polls until ctx ends, and then returns nil. It returns an error only if a
@@ -135,7 +135,7 @@ func (l *Loop) Run(ctx context.Context) error {
 			}
 		case !errors.As(err, &failure):
 			return err
-		case failure.Class == connectors.ClassCursorExpired && !p.loading:
+		case failure.Class == connectors.ClassCursorExpired && !p.fullListing:
 			l.config.Failures.Record(model.FaultOf(err))
 			l.config.Log.Warn("the cursor expired; listing all records again", "system", l.config.System, "error", err)
 			p.rescan = true
@@ -158,7 +158,7 @@ func (l *Loop) backOff(ctx context.Context, failure *connectors.Error, wait time
 	}
 	l.config.Log.Warn("listing failed; trying again, nothing is lost", "system", l.config.System,
 		"class", failure.Class, "error", failure, "wait", max(wait, failure.RetryAfter))
-	retry.Sleep(ctx, failure.RetryAfter) // a hint must not shorten the wait that the system asked for
+	retry.Sleep(ctx, failure.RetryAfter) // PollNow must not shorten the wait that the system asked for
 	l.pause(ctx, wait-failure.RetryAfter)
 }
 
@@ -171,10 +171,10 @@ func (l *Loop) list(ctx context.Context, p *progress) error {
 	if p.rescan {
 		cursor = nil
 	}
-	p.loading = p.loading || len(cursor) == 0
+	p.fullListing = p.fullListing || len(cursor) == 0
 	l.waitForRoom(ctx)
 	l.config.Gate.Wait(ctx)
-	if p.loading {
+	if p.fullListing {
 		ctx = connectors.WithPriority(ctx, connectors.PriorityBackfill)
 	}
 	began := l.config.Now()
@@ -188,7 +188,7 @@ func (l *Loop) list(ctx context.Context, p *progress) error {
 	if len(page.Items) > 0 && !bytes.Equal(page.Next, cursor) {
 		p.changedAt = l.config.Now()
 	}
-	p.rescan, p.loading, p.more = false, p.loading && page.More, page.More
+	p.rescan, p.fullListing, p.more = false, p.fullListing && page.More, page.More
 	if acker, ok := l.config.Connector.(connectors.Acker); ok {
 		if err := acker.Ack(ctx, page.Next); err != nil {
 			return asConnectorError(l.config.System, err)
@@ -272,7 +272,7 @@ func (l *Loop) Watch(ctx context.Context) {
 // PollNow makes the loop poll immediately.
 func (l *Loop) PollNow() {
 	select {
-	case l.hint <- struct{}{}:
+	case l.pollNow <- struct{}{}:
 	default:
 	}
 }
@@ -289,7 +289,7 @@ func (l *Loop) pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-timer.C:
-	case <-l.hint:
+	case <-l.pollNow:
 	}
 }
 

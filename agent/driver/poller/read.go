@@ -21,7 +21,7 @@ import (
 func (l *Loop) Read(ctx context.Context, r effect.Read) error {
 	if record := l.config.Listed.take(r.Key); record != nil && r.Listed {
 		l.config.Listed.Invalidate(r.Key)
-		return l.answer(r, connectors.ReadResult{Record: *record})
+		return l.report(r, connectors.ReadResult{Record: *record})
 	}
 	return l.reads[r.Priority].Add(r, func(batch []effect.Read) error {
 		keys := make([]connectors.Key, len(batch))
@@ -38,7 +38,7 @@ func (l *Loop) Read(ctx context.Context, r effect.Read) error {
 		var steps errgroup.Group
 		for i, r := range batch {
 			l.config.Listed.Invalidate(r.Key)
-			steps.Go(func() error { return l.answer(r, results[i]) })
+			steps.Go(func() error { return l.report(r, results[i]) })
 		}
 		return steps.Wait()
 	})
@@ -69,10 +69,10 @@ func ReadAll(ctx context.Context, source connectors.Source, keys []connectors.Ke
 	return results
 }
 
-func (l *Loop) answer(r effect.Read, result connectors.ReadResult) error {
+func (l *Loop) report(r effect.Read, result connectors.ReadResult) error {
 	ahead := ClockOffset(l.config.Connector)
 	if fault := model.FaultOf(result.Err); fault != nil {
-		if fault.Class != connectors.ClassNotFound { // normal after a delete; otherwise the core opens a hold
+		if fault.Class != connectors.ClassNotFound { // not found is normal after a delete; in other cases the core opens a hold
 			l.config.Failures.Record(fault)
 		}
 		return l.config.Engine.Step(func(now int64) event.Event {
@@ -105,7 +105,7 @@ func (l *Loop) MissingFields() []string {
 // List scans one page for a job or a sweep and passes it to the core.
 func (l *Loop) List(ctx context.Context, e effect.List) error {
 	priority := connectors.PriorityBackfill
-	if e.Job == 0 {
+	if e.Job == 0 { // a sweep
 		priority = connectors.PrioritySweep
 	}
 	l.config.Gate.Wait(ctx)

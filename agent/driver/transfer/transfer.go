@@ -105,7 +105,7 @@ func (c *Service) listen(ctx context.Context, address string) (connected bool, e
 	client := wire.NewBlobClient(conn)
 	defer c.client.Store(nil)
 	return connected, client.WatchRequests(ctx, func(w wire.BlobRequest) {
-		if connected = true; w.ID == 0 {
+		if connected = true; w.ID == 0 { // a heartbeat
 			c.client.Store(client)
 			return
 		}

@@ -17,42 +17,42 @@ const handshakeTimeout = 10 * time.Second
 
 // handshake opens a session and passes the hub's state of each runnable pact to the core.
 func (l *Loop) handshake(ctx context.Context, client *wire.Client, address string) (wire.HandshakeResponse, error) {
-	w, why, err := l.negotiate(ctx, client)
+	response, refusals, err := l.negotiate(ctx, client)
 	if err != nil {
-		return w, fmt.Errorf("handshake with %s: %w", address, err)
+		return response, fmt.Errorf("handshake with %s: %w", address, err)
 	}
 	status := Status{
-		Connected: true, Address: address, Hub: w.Hub, Epoch: w.Epoch,
-		Pacts: make(map[crdt.Pact]PactStatus, len(w.Pacts)),
+		Connected: true, Address: address, Hub: response.Hub, Epoch: response.Epoch,
+		Pacts: make(map[crdt.Pact]PactStatus, len(response.Pacts)),
 	}
-	for i := range w.Pacts {
-		p := &w.Pacts[i]
-		at := PactStatus{Head: p.Head, Refused: why[p.Pact]}
+	for i := range response.Pacts {
+		p := &response.Pacts[i]
+		at := PactStatus{Head: p.Head, Refused: refusals[p.Pact]}
 		if p.Refused != "" {
 			l.config.Log.Error("pact cannot run; its edits stay queued and other pacts continue", "pact", p.Pact, "reason", at.Refused)
 		} else {
-			if err := l.config.Engine.Step(handshakeEvent(&w, p)); err != nil {
-				return w, local(err)
+			if err := l.config.Engine.Step(handshakeEvent(&response, p)); err != nil {
+				return response, asLocalError(err)
 			}
 			cursor, err := l.config.Store.FeedCursor(p.Pact)
 			if err != nil {
-				return w, local(err)
+				return response, asLocalError(err)
 			}
 			at.Cursor = cursor.Offset
 		}
 		status.Pacts[p.Pact] = at
 	}
 	l.status.Store(&status)
-	return w, nil
+	return response, nil
 }
 
 // negotiate performs the handshake without informing the core. It marks a pact as refused if the
-// hub's document differs from the one that this site accepted. why holds a message for each refused
-// pact.
-func (l *Loop) negotiate(ctx context.Context, client *wire.Client) (w wire.HandshakeResponse, why map[crdt.Pact]string, err error) {
+// hub's document differs from the one that this site accepted. refusals holds a message for each
+// refused pact.
+func (l *Loop) negotiate(ctx context.Context, client *wire.Client) (response wire.HandshakeResponse, refusals map[crdt.Pact]string, err error) {
 	incarnation, err := l.config.Store.Incarnation()
 	if err != nil {
-		return w, nil, local(err)
+		return response, nil, asLocalError(err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -60,45 +60,45 @@ func (l *Loop) negotiate(ctx context.Context, client *wire.Client) (w wire.Hands
 		Protocol: wire.Protocol, Software: l.config.Software,
 		Incarnation: incarnation, Pacts: l.config.Pacts,
 	}
-	if w, err = client.Handshake(ctx, request); err != nil {
-		return w, nil, err
+	if response, err = client.Handshake(ctx, request); err != nil {
+		return response, nil, err
 	}
 	l.recordContact()
-	pending, again := map[crdt.Pact]string{}, false
-	for i := range w.Pacts {
-		activated, missing, err := l.acceptPact(ctx, client, &w.Pacts[i])
+	pending, anyActivated := map[crdt.Pact]string{}, false
+	for i := range response.Pacts {
+		activated, missing, err := l.acceptPact(ctx, client, &response.Pacts[i])
 		if err != nil {
-			return w, nil, err
+			return response, nil, err
 		}
-		pending[w.Pacts[i].Pact], again = missing, again || activated
+		pending[response.Pacts[i].Pact], anyActivated = missing, anyActivated || activated
 	}
-	if again {
-		if w, err = client.Handshake(ctx, request); err != nil {
-			return w, nil, err
+	if anyActivated {
+		if response, err = client.Handshake(ctx, request); err != nil {
+			return response, nil, err
 		}
 	}
-	why = map[crdt.Pact]string{}
-	for i := range w.Pacts {
-		p := &w.Pacts[i]
+	refusals = map[crdt.Pact]string{}
+	for i := range response.Pacts {
+		p := &response.Pacts[i]
 		if missing := pending[p.Pact]; missing != "" && (p.Refused != "" || l.config.CheckDocument(*p) != nil) {
 			p.Refused = wire.ReasonPactUnaccepted
-			why[p.Pact] = string(p.Refused) + ": " + missing
+			refusals[p.Pact] = string(p.Refused) + ": " + missing
 		} else if p.Refused != "" {
-			why[p.Pact] = string(p.Refused) + ": " + wire.Describe(p.Refused).Text
+			refusals[p.Pact] = string(p.Refused) + ": " + wire.Describe(p.Refused).Text
 		} else if err := l.config.CheckDocument(*p); err != nil {
 			p.Refused = wire.ReasonPactVersion
-			why[p.Pact] = string(p.Refused) + ": " + err.Error()
+			refusals[p.Pact] = string(p.Refused) + ": " + err.Error()
 		}
 	}
-	return w, why, nil
+	return response, refusals, nil
 }
 
 // watchRefusedPacts repeats the handshake periodically, and ends the session when the number of
 // runnable pacts changes.
 func (l *Loop) watchRefusedPacts(ctx context.Context, client *wire.Client, running int) error {
 	for retry.Sleep(ctx, refusedPactInterval) {
-		w, _, err := l.negotiate(ctx, client)
-		if err == nil && len(runnablePacts(&w)) != running { // if the hub is failing, the streams will break anyway
+		response, _, err := l.negotiate(ctx, client)
+		if err == nil && len(runnablePacts(&response)) != running { // if the hub is failing, the streams will break anyway
 			return errRestart
 		}
 	}
@@ -106,10 +106,10 @@ func (l *Loop) watchRefusedPacts(ctx context.Context, client *wire.Client, runni
 }
 
 // runnablePacts returns the pacts that were not refused.
-func runnablePacts(w *wire.HandshakeResponse) (pacts []crdt.Pact) {
-	for i := range w.Pacts {
-		if w.Pacts[i].Refused == "" {
-			pacts = append(pacts, w.Pacts[i].Pact)
+func runnablePacts(response *wire.HandshakeResponse) (pacts []crdt.Pact) {
+	for i := range response.Pacts {
+		if response.Pacts[i].Refused == "" {
+			pacts = append(pacts, response.Pacts[i].Pact)
 		}
 	}
 	return pacts
@@ -125,15 +125,15 @@ func (l *Loop) refusals() string {
 	return strings.Join(all, "; ")
 }
 
-func handshakeEvent(w *wire.HandshakeResponse, p *wire.PactState) func(int64) event.Event {
+func handshakeEvent(response *wire.HandshakeResponse, p *wire.PactState) func(int64) event.Event {
 	authors := make([]event.AuthorState, len(p.Authors))
 	for i, a := range p.Authors {
 		authors[i] = event.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Reseeded: a.Reseeded}
 	}
 	return func(now int64) event.Event {
 		return event.Handshake{
-			NowMillis: now, HubMillis: w.TimeMillis, Pact: p.Pact,
-			Epoch: w.Epoch, Head: p.Head, Lineage: p.Lineage, Authors: authors,
+			NowMillis: now, HubMillis: response.TimeMillis, Pact: p.Pact,
+			Epoch: response.Epoch, Head: p.Head, Lineage: p.Lineage, Authors: authors,
 		}
 	}
 }

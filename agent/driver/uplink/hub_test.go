@@ -46,7 +46,7 @@ type hub struct {
 	mu         sync.Mutex
 	handshakes []time.Time
 	batches    []wire.Batch
-	at         []time.Time // arrival time of each batch
+	arrivals   []time.Time // arrival time of each batch
 }
 
 func (h *hub) Handshake(_ context.Context, request wire.HandshakeRequest) (wire.HandshakeResponse, error) {
@@ -88,7 +88,7 @@ func (h *hub) receive(s wire.PublishStream) (wire.Batch, error) {
 	if err == nil {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.batches, h.at = append(h.batches, b), append(h.at, time.Now())
+		h.batches, h.arrivals = append(h.batches, b), append(h.arrivals, time.Now())
 	}
 	return b, err
 }
@@ -136,7 +136,8 @@ func heartbeat(ctx context.Context, s wire.FeedStream, batch wire.FeedBatch) err
 	}
 }
 
-// sent describes each received batch as "pact after<first-last", using sequence numbers.
+// sent describes each received batch as "pact after<first-last", using sequence numbers: "bugs
+// 2<3-4" has the ops 3 and 4, and names op 2 as their predecessor.
 func (h *hub) sent() (out []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -195,7 +196,7 @@ type opKey struct {
 	id   crdt.OpID
 }
 
-// opsPerBatch is the number of ops that Pending returns at once.
+// opsPerBatch is the most ops that Pending returns at once.
 const opsPerBatch = 2
 
 // config is the configuration that a test may modify.

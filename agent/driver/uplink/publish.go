@@ -33,7 +33,7 @@ type sentBatch struct {
 // pactSender is the sending state of one pact's outbox.
 type pactSender struct {
 	next       uint64 // outbox position of the next op to send
-	generation uint64 // incremented by each rewind
+	generation uint64 // counts the rewinds, each of which restarts sending at the first unacknowledged op
 	// retryAt is when to resume after the hub deferred ops. Zero means now.
 	retryAt time.Time
 	backoff retry.Backoff
@@ -115,7 +115,7 @@ func (p *publisher) sendOne(ctx context.Context, pact crdt.Pact) (bool, error) {
 	}
 	after, ops, next, err := p.loop.config.Store.Pending(pact, from, wire.MaxBatchOps, wire.MaxBatchBytes)
 	if err != nil {
-		return false, local(err)
+		return false, asLocalError(err)
 	}
 	if len(ops) == 0 {
 		return false, nil
@@ -230,18 +230,18 @@ func (p *publisher) handleResult(s sentBatch, result *wire.BatchResult) error {
 	var delayed wire.Reason // reason for the first deferred op
 	progress := false
 	for i, r := range result.Results {
-		again := r.Outcome == wire.OutcomeRetry || r.Outcome == wire.OutcomeGap
-		if again && r.Reason == wire.ReasonLeaderMoved {
+		resend := r.Outcome == wire.OutcomeRetry || r.Outcome == wire.OutcomeGap
+		if resend && r.Reason == wire.ReasonLeaderMoved {
 			p.loop.leader = result.Leader
 			return errLeaderMoved
 		}
-		if again && r.Reason == wire.ReasonEpochChanged {
+		if resend && r.Reason == wire.ReasonEpochChanged {
 			return errRestart
 		}
-		if again && stale {
+		if resend && stale {
 			continue
 		}
-		if !again {
+		if !resend {
 			progress = true
 		} else if delayed == "" {
 			delayed = cmp.Or(r.Reason, wire.ReasonSeqGap)
@@ -255,7 +255,7 @@ func (p *publisher) handleResult(s sentBatch, result *wire.BatchResult) error {
 		return nil
 	}
 	p.updateBackoff(s.pact, progress, delayed, result.RetryAfter) // before the core requests a rewind
-	return local(p.loop.config.Engine.Step(func(now int64) event.Event {
+	return asLocalError(p.loop.config.Engine.Step(func(now int64) event.Event {
 		acked.NowMillis = now
 		return acked
 	}))

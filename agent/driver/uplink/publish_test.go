@@ -18,7 +18,7 @@ func wantSent(t *testing.T, w *fixture, want ...string) {
 		t.Errorf("sent %q, want %q; %+v", got, want, w.loop.Status())
 	}
 	if n := w.waiting(); n != 0 {
-		t.Errorf("%d ops have no answer", n)
+		t.Errorf("%d ops are unacknowledged", n)
 	}
 }
 
@@ -74,7 +74,7 @@ func TestBatchesInFlightAreLimited(t *testing.T) {
 		close(answer)
 		synctest.Wait()
 		if w.waiting() != 0 {
-			t.Errorf("%d ops have no answer", w.waiting())
+			t.Errorf("%d ops are unacknowledged", w.waiting())
 		}
 	})
 }
@@ -104,7 +104,7 @@ func TestResendAfterDisconnect(t *testing.T) {
 		synctest.Wait()
 		wantSent(t, w, "helpdesk 0<1-2", "helpdesk 2<3-4", "helpdesk 2<3-4")
 		if n := h.handshakeCount(); n != 2 {
-			t.Errorf("%d handshakes, want one a session", n)
+			t.Errorf("%d handshakes, want one per session", n)
 		}
 	})
 }
@@ -147,11 +147,11 @@ func TestGapRewindsOnce(t *testing.T) {
 
 // A pact whose ops are deferred waits as long as the hub requested. Other pacts continue.
 func TestRetryWaits(t *testing.T) {
-	h, off := &hub{}, true
+	h, first := &hub{}, true
 	h.publish = func(_ context.Context, s wire.PublishStream) error {
 		return eof(h.serve(s, func(b wire.Batch) wire.BatchResult {
-			if b.Pact == helpdesk && off {
-				off = false
+			if b.Pact == helpdesk && first {
+				first = false
 				return deferBatch(b, wire.ReasonQuotaOps, 20*time.Second)
 			}
 			return applied(b)
@@ -168,10 +168,10 @@ func TestRetryWaits(t *testing.T) {
 		time.Sleep(25 * time.Second)
 		synctest.Wait()
 		wantSent(t, w, "helpdesk 0<1-1", "bugs 0<1-1", "helpdesk 0<1-2")
-		if d := h.at[1].Sub(h.at[0]); d > time.Second {
+		if d := h.arrivals[1].Sub(h.arrivals[0]); d > time.Second {
 			t.Errorf("the other pact waited %s", d)
 		}
-		if d := h.at[2].Sub(h.at[0]); d < 20*time.Second || d > 21*time.Second {
+		if d := h.arrivals[2].Sub(h.arrivals[0]); d < 20*time.Second || d > 21*time.Second {
 			t.Errorf("sent again after %s, want the 20 s that the hub asked for", d)
 		}
 		if got := w.loop.Status().Pacts[helpdesk].Delayed; got != "" {

@@ -20,7 +20,7 @@ import (
 func (l *Loop) reseed(ctx context.Context, client *wire.Client, epoch crdt.Epoch, pact crdt.Pact) error {
 	part, active, err := l.config.Store.NextReseed(pact)
 	if err != nil {
-		return local(err)
+		return asLocalError(err)
 	}
 	if !active {
 		return nil
@@ -57,7 +57,7 @@ func (l *Loop) reseed(ctx context.Context, client *wire.Client, epoch crdt.Epoch
 		}
 		backoff.Reset()
 		if part, active, err = l.config.Store.NextReseed(pact); err != nil {
-			return local(err)
+			return asLocalError(err)
 		}
 	}
 	l.updatePact(pact, func(at *PactStatus) { at.Reseeding = false })
@@ -66,7 +66,7 @@ func (l *Loop) reseed(ctx context.Context, client *wire.Client, epoch crdt.Epoch
 
 // updatePact changes the status of one pact.
 func (l *Loop) updatePact(pact crdt.Pact, change func(*PactStatus)) {
-	l.update(func(s *Status) {
+	l.updateStatus(func(s *Status) {
 		at := s.Pacts[pact]
 		change(&at)
 		s.Pacts[pact] = at
@@ -131,7 +131,7 @@ func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *hubsyn
 		}
 	}
 	l.updatePact(pact, func(at *PactStatus) { at.Delayed = "" })
-	return true, 0, local(l.config.Engine.Step(func(now int64) event.Event {
+	return true, 0, asLocalError(l.config.Engine.Step(func(now int64) event.Event {
 		ev.NowMillis = now
 		return ev
 	}))
@@ -139,10 +139,12 @@ func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *hubsyn
 
 // acceptPact sends the pact document that this site accepted, if the hub lacks the pact or has an
 // older version. It reports whether that activated the pact; if not, why names the sites that have
-// yet to accept it. Only the leader handles acceptances, so the error reports a redirect.
+// yet to accept it. It returns an error only to redirect to the leader, which alone handles
+// acceptances.
 func (l *Loop) acceptPact(ctx context.Context, client *wire.Client, p *wire.PactState) (activated bool, why string, err error) {
 	document, version := l.config.Document(p.Pact)
-	if document == nil || p.Refused != wire.ReasonPactUnknown && (p.Refused != "" || p.Version >= version) {
+	hubIsBehind := p.Refused == wire.ReasonPactUnknown || p.Refused == "" && p.Version < version
+	if document == nil || !hubIsBehind {
 		return false, "", nil
 	}
 	got, err := client.AcceptPact(ctx, document)

@@ -18,7 +18,7 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 	defer cancel(nil)
 	cursor, err := l.config.Store.FeedCursor(pact)
 	if err != nil {
-		return local(err)
+		return asLocalError(err)
 	}
 	stream, err := client.Subscribe(ctx, pact, cursor)
 	if err != nil {
@@ -39,8 +39,8 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 			return fmt.Errorf("subscribe to %s: %w", pact, wrapRestart(err))
 		}
 		l.recordContact()
-		if err := l.feed(pact, &batch); err != nil {
-			return local(err)
+		if err := l.deliverFeedBatch(pact, &batch); err != nil {
+			return asLocalError(err)
 		}
 	}
 }
@@ -51,8 +51,8 @@ const (
 	chunkBytesMax   = 256 << 10
 )
 
-// feed passes a batch to the core in chunks. A heartbeat only advances the head.
-func (l *Loop) feed(pact crdt.Pact, batch *wire.FeedBatch) error {
+// deliverFeedBatch passes a batch to the core in chunks. A heartbeat only advances the head.
+func (l *Loop) deliverFeedBatch(pact crdt.Pact, batch *wire.FeedBatch) error {
 	rest := batch.Entries
 	for {
 		n, bytes := 0, 0

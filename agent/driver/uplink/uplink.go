@@ -1,6 +1,6 @@
-// Package uplink connects an agent to its hub. It dials a node, performs the handshake, publishes
-// the outbox in order, and passes the feed to the core. It makes no sync decisions and has no
-// durable state: each new session resumes from the agent's store.
+// Package uplink connects an agent to its hub. In each session, it dials a node, performs the
+// handshake, publishes the outbox in order, and passes the feed to the core. It makes no sync
+// decisions and has no durable state: each new session resumes from the agent's store.
 package uplink
 
 import (
@@ -72,9 +72,9 @@ type Config struct {
 // Loop is the uplink of one agent. Its methods are safe for concurrent use.
 type Loop struct {
 	config      Config
-	target      int // index into Addresses of the node to dial next
-	leader      string
-	established bool // the last session completed its handshake
+	target      int    // index into Addresses of the node to dial next
+	leader      string // if not "", dialed next instead
+	established bool   // the last session completed its handshake
 
 	mu     sync.Mutex
 	rewind map[crdt.Pact]bool
@@ -163,7 +163,7 @@ func (l *Loop) Run(ctx context.Context) error {
 			backoff.Reset()
 		}
 		wait := l.planReconnect(err, backoff.Next())
-		l.update(func(s *Status) { s.Connected, s.Problem = false, err.Error() })
+		l.updateStatus(func(s *Status) { s.Connected, s.Problem = false, err.Error() })
 		l.config.Log.Warn("session with the hub ended; reconnecting", "error", err, "wait", wait)
 		l.sleep(ctx, wait)
 		if err := l.runTask(); err != nil {
@@ -217,7 +217,7 @@ type localError struct{ err error }
 func (e *localError) Error() string { return e.err.Error() }
 func (e *localError) Unwrap() error { return e.err }
 
-func local(err error) error {
+func asLocalError(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -276,8 +276,8 @@ func (l *Loop) nextAddress() string {
 
 func (l *Loop) recordContact() { l.lastContactUnix.Store(l.config.Now().Unix()) }
 
-// update changes the status. The goroutines of a session call it concurrently.
-func (l *Loop) update(change func(*Status)) {
+// updateStatus changes the status. The goroutines of a session call it concurrently.
+func (l *Loop) updateStatus(change func(*Status)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s := l.Status()

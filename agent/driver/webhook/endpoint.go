@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// Signed deliveries per connection. Beyond this rate, polling is cheaper than
-	// reading records one by one.
+	// The rate limit for the correctly signed deliveries of one connection. Beyond it, polling is
+	// cheaper than reading records one by one.
 	deliveriesPerSecond = 50
 	deliveryBurst       = 500
 	// maxPendingHints bounds the hints that wait to be stored.
@@ -110,7 +110,8 @@ func (e *endpoint) forwardHints(ctx context.Context) error {
 	}
 }
 
-// forwardPolls makes all systems of the connection poll after a signal on e.polls.
+// forwardPolls makes all systems of the connection poll after a signal on e.polls. A hint without a
+// key requests that.
 func (e *endpoint) forwardPolls(ctx context.Context) error {
 	var repeat <-chan time.Time
 	for {

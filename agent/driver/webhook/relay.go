@@ -29,7 +29,9 @@ const (
 	relayLogInterval = 10 * time.Minute
 )
 
-// Relay configures the streams to the hub's webhook relay.
+// Relay configures the streams to the hub's webhook relay, which receives webhooks for an agent
+// that has no inbound connection. The relay reports only that a delivery arrived, and the agent
+// then polls.
 type Relay struct {
 	// Addresses are the hub's nodes. The agent keeps a stream to each, because a
 	// vendor's request may reach any of them.
@@ -137,8 +139,8 @@ func (r nodeReceiver) URLs(urls []string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.nodes[r.node] = nodeState{connected: true, urls: urls}
-	// If the nodes have different public URLs, the first node's apply, also while it
-	// is down. Otherwise every outage would register another webhook.
+	// If the nodes have different public URLs, those of the first node are used, even while it is
+	// down. Otherwise every outage would register another webhook.
 	first := slices.IndexFunc(r.nodes, func(n nodeState) bool { return n.urls != nil })
 	for i, e := range r.endpoints {
 		e.setURL(r.nodes[first].urls[i])

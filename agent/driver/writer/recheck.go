@@ -12,8 +12,10 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// MaxReadAge is how old a read may be when an update of unguarded fields is sent. It leaves
-// time to store the intent, so a write that did not wait costs no further call.
+// MaxReadAge is how old a read may be when an update of unguarded fields is sent. A field is
+// unguarded if the system has neither conditional writes nor a history for it, so that a user's
+// edit after the read would be overwritten without a trace. The limit leaves time to store the
+// intent, so a write that was not delayed needs no second read.
 const MaxReadAge = 100 * time.Millisecond
 
 var errEdited = errors.New("a field was edited while the write waited")
@@ -59,9 +61,10 @@ func (l *Loop) recheck(ctx context.Context, batch []effect.Write) error {
 	return nil
 }
 
-// ownError returns the error for one write of a batch. A write that was stopped only
-// because it shares a request with an edited record is simply repeated.
-func ownError(w *effect.Write, err error) error {
+// errorForWrite returns the error for one write of a batch. If a create or another write without
+// unguarded fields was stopped only because it shares a request with an edited record, it counts as
+// not sent, and the core repeats it.
+func errorForWrite(w *effect.Write, err error) error {
 	if w.Write.Kind != connectors.WriteUpdate && errors.Is(err, errEdited) {
 		return notSent("another record of the batch was edited")
 	}

@@ -55,6 +55,8 @@ func (d *httpFake) Write(ctx context.Context, _ []connectors.Write) []connectors
 	return []connectors.WriteResult{{Record: &connectors.Record{}, Err: err}}
 }
 
+// If a write was delayed by a queue or a rate limit, the record is read again just before it. want
+// lists the HTTP requests with their times.
 func TestUnguardedWriteFollowsAFreshRead(t *testing.T) {
 	for name, test := range map[string]struct {
 		queued    time.Duration

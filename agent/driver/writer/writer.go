@@ -87,7 +87,7 @@ func (l *Loop) Write(ctx context.Context, w effect.Write) error {
 
 func (l *Loop) writeBatch(ctx context.Context, batch []effect.Write) error {
 	waited := l.config.Gate.Wait(ctx)
-	call, cancel := graceful(ctx, stopGrace)
+	call, cancel := withGracePeriod(ctx, stopGrace)
 	defer cancel()
 	sel := l.config.Select()
 	results := make([]connectors.WriteResult, len(batch))
@@ -116,11 +116,11 @@ func (l *Loop) writeBatch(ctx context.Context, batch []effect.Write) error {
 	}
 	var calls connectors.CallLog
 	for i, result := range l.send(l.withRecheck(connectors.WithCallLog(call, &calls), batch), writes) {
-		result.Err = ownError(&batch[sent[i]], result.Err)
+		result.Err = errorForWrite(&batch[sent[i]], result.Err)
 		results[sent[i]] = result
 	}
 	l.readBack(call, batch, results, sel)
-	return l.answer(batch, results, calls.String())
+	return l.report(batch, results, calls.String())
 }
 
 func notSent(reason string) error {
@@ -181,13 +181,13 @@ func (l *Loop) readBack(ctx context.Context, batch []effect.Write, results []con
 	}
 }
 
-// answer passes the results to the core. Concurrent steps share one transaction.
-func (l *Loop) answer(batch []effect.Write, results []connectors.WriteResult, calls string) error {
+// report passes the results to the core. Concurrent steps share one transaction.
+func (l *Loop) report(batch []effect.Write, results []connectors.WriteResult, calls string) error {
 	ahead := poller.ClockOffset(l.config.Connector)
 	var steps errgroup.Group
 	for i, w := range batch {
 		result, fault := results[i], model.FaultOf(results[i].Err)
-		if fault != nil && (fault.Class != connectors.ClassNotFound || w.Write.Kind != connectors.WriteDelete) { // otherwise it is already deleted
+		if fault != nil && (fault.Class != connectors.ClassNotFound || w.Write.Kind != connectors.WriteDelete) { // not found is no failure for a delete
 			l.config.Failures.Record(fault)
 		}
 		l.config.Listed.Invalidate(cmp.Or(w.Write.Key, result.Key))
@@ -203,8 +203,8 @@ func (l *Loop) answer(batch []effect.Write, results []connectors.WriteResult, ca
 	return steps.Wait()
 }
 
-// describeCalls returns the requests of a write and the names of the fields that
-// they carried.
+// describeCalls returns the requests of a write and the names of the fields that they carried, for
+// the journal. The values are masked.
 func describeCalls(calls string, w *connectors.Write) string {
 	if calls == "" || len(w.Fields)+len(w.Deltas) == 0 {
 		return calls
@@ -235,8 +235,8 @@ func (l *Loop) Find(ctx context.Context, f effect.Find) error {
 	})
 }
 
-// graceful returns a context that ends grace after ctx does.
-func graceful(ctx context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
+// withGracePeriod returns a context that ends grace after ctx does.
+func withGracePeriod(ctx context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
 	call, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
 		retry.Sleep(call, grace)

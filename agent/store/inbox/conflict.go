@@ -28,9 +28,10 @@ func ConflictsOf(tx store.Tx, key crdt.Key) (out []crdt.Register, err error) {
 	return out, err
 }
 
-// closeDuplicateCreates removes conflicts between concurrent "live" ops on a live record's
-// lifecycle register from the index of open conflicts. They are not resolved by an op, because that
-// op could win against a delete.
+// closeDuplicateCreates hides the conflicts that arise when two sites create the same record
+// concurrently: both write "live" to its lifecycle register, and one op loses. It only removes them
+// from the index of open conflicts. Resolving them with an op is not safe, because that op could
+// win against a delete.
 func closeDuplicateCreates(tx store.Tx, lifecycle crdt.Key) error {
 	open, err := ConflictsOf(tx, lifecycle)
 	if err != nil || len(open) == 0 {

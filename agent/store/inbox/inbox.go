@@ -27,8 +27,8 @@ type Feed struct {
 	// system.
 	RestoreHead crdt.Offset
 	// CompleteThrough is the newest head in this epoch to which the feed was read. The inbox is
-	// complete only up to there: beyond it, the replacement of a version that the feed skipped may
-	// not have arrived yet.
+	// complete only up to there. The feed omits a version that was replaced, so until the head is
+	// reached, the inbox may have neither that version nor its replacement.
 	CompleteThrough crdt.Offset
 	// PastEpochs holds the final CompleteThrough of older epochs.
 	PastEpochs []crdt.Position
@@ -78,7 +78,7 @@ func Register(tx store.Tx, key crdt.Key) (crdt.Register, error) {
 	return registers.At(keyParts(key)...).Load(tx)
 }
 
-// Put joins r with the stored register and reports whether the version changed.
+// Put merges r into the stored register with crdt.Join and reports whether the version changed.
 func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 	old, err := Register(tx, r.Op.Key)
 	if err != nil {
@@ -95,7 +95,9 @@ func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 		}
 	}
 	err = registers.At(keyParts(r.Op.Key)...).Put(tx, *joined)
-	if of, _ := r.Op.Key.Field.ConflictOf(); err == nil && changed && (of == crdt.FieldLifecycle || r.Op.Key.Field == crdt.FieldLifecycle) {
+	conflictOf, _ := r.Op.Key.Field.ConflictOf()
+	concernsLifecycle := r.Op.Key.Field == crdt.FieldLifecycle || conflictOf == crdt.FieldLifecycle
+	if err == nil && changed && concernsLifecycle {
 		err = closeDuplicateCreates(tx, r.Op.Key.Sibling(crdt.FieldLifecycle))
 	}
 	return changed, err

@@ -1,5 +1,7 @@
 // Package outbox stores the ops that an agent has emitted and that the hub's feed does not cover
-// yet, in the order of emission. Its functions operate on a [store.Tx] and make no sync decisions.
+// yet, in the order of emission. The feed covers an op once the agent has read it up to the offset
+// at which the hub applied that op. The functions operate on a [store.Tx] and make no sync
+// decisions.
 //
 // An op is immutable once it has a sequence number, because the hub may already have it under that
 // ID. To change an op, the agent reissues it as a new op at the end.
@@ -17,7 +19,8 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// windowSize is the number of positions that one row of table.OutboxWindows covers.
+// windowSize is the number of positions that one row of table.OutboxWindows covers. That table
+// finds a record's entries: each row is a bitmap of their positions.
 const windowSize = 64
 
 // State is the bookkeeping of one pact's outbox.
@@ -72,7 +75,8 @@ func GetState(tx store.Tx, pact crdt.Pact) (State, error) {
 func putState(tx store.Tx, pact crdt.Pact, s State) error { return states.At(string(pact)).Put(tx, s) }
 
 // Append assigns op the next sequence number of its author and appends it to the outbox. If finish
-// is not nil, it is called after the number is assigned, to seal the value.
+// is not nil, it is called after the number is assigned, to set a value that depends on the op's
+// ID.
 func Append(tx store.Tx, op crdt.Op, nowMillis int64, finish func(*crdt.Op) error) (crdt.Op, error) {
 	s, err := GetState(tx, op.Key.Pact)
 	if err != nil {

@@ -17,7 +17,7 @@ type EntryLink struct {
 	Key        string // "" if the system never returned a key
 	Child      crdt.RecordID
 	// ObservedDigest is a digest of the entry as last read. If it is "", the entry was never
-	// compared, and the next read is taken to represent the current version. SharedDigest is a
+	// compared, and the next read is assumed to represent the current version. SharedDigest is a
 	// digest of the shared content that the entry represents.
 	ObservedDigest, SharedDigest string
 	// MissingMillis is when a complete read of the record first lacked the entry, or 0 if the last
@@ -29,7 +29,8 @@ type EntryLink struct {
 	// CreatedHere means that the child record originated from this entry, even if its ID is not
 	// derived from the entry's key.
 	CreatedHere bool
-	// Duplicate marks a second copy that a late write added. Its Child is not in any pact.
+	// Duplicate marks a second copy of an entry, added by a write that timed out and took effect
+	// after its retry. Its Child is not in any pact.
 	Duplicate bool
 }
 

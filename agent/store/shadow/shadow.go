@@ -35,7 +35,9 @@ type Field struct {
 	EchoWritten, EchoObserved string
 	Transition                *Transition // nil if no transition path is in progress
 	Debounce                  *Debounce   // nil if no edit is being debounced
-	// Reverts counts the side effects that were undone since the record's last other write.
+	// Reverts counts how often the agent undid a side effect in this field since it last wrote
+	// anything else to the record. A side effect is a change that the system's automation made in
+	// reaction to a write.
 	Reverts uint64
 }
 
@@ -61,11 +63,11 @@ type Debounce struct {
 type Record struct {
 	ID        crdt.RecordID
 	Key       connectors.Key
-	Number    string // Record.Number as last read; "" if unknown or the same as Key
+	Number    string // connectors.Record.Number as last read; "" if unknown or the same as Key
 	Revision  string // as last read
 	HistoryID string // ID of the newest history entry processed
-	Updated   int64  // Record.Updated as last read, in Unix milliseconds
-	Created   int64  // Record.Created as last read, in Unix milliseconds; 0 if unknown
+	Updated   int64  // connectors.Record.Updated as last read, in Unix milliseconds
+	Created   int64  // connectors.Record.Created as last read, in Unix milliseconds; 0 if unknown
 	// Generation is lower than the agent's generation if the store was restored from a backup; the
 	// shadow is then discarded at the next read. It is 0 while the shadow is being rebuilt.
 	Generation uint64
@@ -77,9 +79,11 @@ type Record struct {
 	SplitWrites bool
 	// Binding is the binding revision with which the fields were last compared, or 0 if unknown.
 	Binding uint32
-	// KeySpace is Record.KeySpace as last accepted; "" accepts any.
+	// KeySpace is connectors.Record.KeySpace as last accepted; "" accepts any. A change means that
+	// the system may have reused Key.
 	KeySpace string
-	// FieldSerial is the highest of Record.FieldSerials as last read; 0 is unknown.
+	// FieldSerial is the highest of connectors.Record.FieldSerials as last read, or 0 if unknown. A
+	// field with a higher serial was added to the system since.
 	FieldSerial int
 	Fields      map[crdt.Field]Field
 }

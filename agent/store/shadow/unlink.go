@@ -24,12 +24,12 @@ func Unlink(tx store.Tx, system string, r *Record) error {
 // left over; ReattachEntries can reclaim them.
 func UnlinkKeepingEntries(tx store.Tx, system string, r *Record) error {
 	row := table.LeftoverEntries.At(system, table.ID(r.ID))
-	older, err := row.Exists(tx)
+	hasOlder, err := row.Exists(tx)
 	if err != nil {
 		return err
 	}
 	owner := r.Key
-	if older { // they belong to an earlier link
+	if hasOlder { // they belong to an earlier link
 		owner = ""
 	}
 	if err := row.Put(tx, &agentv1.LeftoverEntries{Key: string(owner)}); err != nil {

@@ -15,7 +15,8 @@ type Unlinked struct {
 	OutOfScope bool // the record does not match the binding
 }
 
-// ListUnlinked returns the unlinked records with the given natural ID, ordered by local key.
+// ListUnlinked returns the unlinked records whose natural key has the given crdt.NaturalID, ordered
+// by local key.
 func ListUnlinked(tx store.Tx, system string, natural crdt.RecordID) (out []Unlinked, err error) {
 	err = table.UnlinkedRecords.Range(system, table.ID(natural)).Scan(tx, func(key table.Key, m *agentv1.UnlinkedRecord) error {
 		out = append(out, Unlinked{Key: connectors.Key(key.Text(2)), OutOfScope: m.OutOfScope})

@@ -158,7 +158,7 @@ func (r Range[R]) Scan(tx store.Tx, fn func(Key, R) error) error {
 	return r.Filter(tx, nil, fn)
 }
 
-// Filter is like Scan, but does not decode or visit the rows whose keys match rejects.
+// Filter is like Scan, but decodes and visits only the rows for whose keys match returns true.
 func (r Range[R]) Filter(tx store.Tx, match func(Key) bool, fn func(Key, R) error) error {
 	return tx.Scan(r.prefix, r.start, func(key, b []byte) error {
 		if err := r.table.checkKey(key); err != nil {

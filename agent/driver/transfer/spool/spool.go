@@ -98,19 +98,19 @@ func (s *Spool) reserve(name string, more int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.now()
-	var old []string
+	var evictable []string
 	free := s.bytesMax - s.bytes
 	for other, f := range s.files {
 		if other != name && !f.busy && (!f.pinned || now.Sub(f.used) > pinDuration) {
-			old = append(old, other)
+			evictable = append(evictable, other)
 			free += f.bytes
 		}
 	}
 	if more > free {
 		return fmt.Errorf("%w: %d of %d bytes are in use, %d more are needed", ErrFull, s.bytesMax-free, s.bytesMax, more)
 	}
-	slices.SortFunc(old, func(a, b string) int { return cmp.Or(s.files[a].used.Compare(s.files[b].used), strings.Compare(a, b)) })
-	for _, other := range old {
+	slices.SortFunc(evictable, func(a, b string) int { return cmp.Or(s.files[a].used.Compare(s.files[b].used), strings.Compare(a, b)) })
+	for _, other := range evictable {
 		if s.bytes+more <= s.bytesMax && s.checkSpace(name, more) == nil {
 			break
 		}
@@ -174,33 +174,39 @@ func (s *Spool) begin(name string) (*os.File, int64, error) {
 	return w, f.bytes, nil
 }
 
-// end closes a file. It deletes the file if discard is set, and otherwise renames it to its hash if
-// as is not nil.
-func (s *Spool) end(w *os.File, name string, as *Sum, discard, pin bool) error {
+// outcome is what becomes of a written file. By default it is kept as it is, to be resumed.
+type outcome struct {
+	sum     *Sum // if not nil, the file is complete and is renamed to this hash
+	pin     bool // protect the complete file from eviction
+	discard bool
+}
+
+// end closes a file that begin opened, and keeps, renames or deletes it as result specifies.
+func (s *Spool) end(w *os.File, name string, result outcome) error {
 	info, err := w.Stat()
-	if as != nil {
+	if result.sum != nil {
 		err = errors.Join(err, w.Sync()) // the final name implies complete content
 	}
 	err = errors.Join(err, w.Close())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.files[name]
-	if err != nil || discard {
+	if err != nil || result.discard {
 		return errors.Join(err, s.remove(name))
 	}
 	s.bytes += info.Size() - f.bytes // releases the unused reservation
 	f.bytes, f.used, f.busy = info.Size(), s.now(), false
-	if as == nil {
+	if result.sum == nil {
 		return nil
 	}
-	if old := s.files[as.String()]; old != nil {
+	if old := s.files[result.sum.String()]; old != nil {
 		s.bytes -= old.bytes
-		pin = pin || old.pinned
+		result.pin = result.pin || old.pinned
 	}
 	delete(s.files, name)
-	f.pinned = pin
-	s.files[as.String()] = f
-	if err := os.Rename(s.path(name), s.path(as.String())); err != nil {
+	f.pinned = result.pin
+	s.files[result.sum.String()] = f
+	if err := os.Rename(s.path(name), s.path(result.sum.String())); err != nil {
 		return fmt.Errorf("spool: %w", err)
 	}
 	return nil
@@ -264,10 +270,10 @@ func (s *Spool) Add(from io.Reader, limit int64) (sum Sum, bytes int64, err erro
 	h := sha256.New()
 	to := &reservingWriter{s: s, name: name, to: io.MultiWriter(w, h), left: min(limit, s.bytesMax)}
 	if bytes, err = io.Copy(to, from); err != nil {
-		return sum, bytes, errors.Join(err, s.end(w, name, nil, true, false))
+		return sum, bytes, errors.Join(err, s.end(w, name, outcome{discard: true}))
 	}
 	sum = Sum(h.Sum(nil))
-	return sum, bytes, s.end(w, name, &sum, false, false)
+	return sum, bytes, s.end(w, name, outcome{sum: &sum})
 }
 
 // Receive ensures that the spool has the content with the given hash and size, and protects it from
@@ -287,18 +293,18 @@ func (s *Spool) Receive(sum Sum, size int64, fetch func(from int64, to io.Writer
 		return err
 	}
 	if have > size { // an earlier request declared another size
-		return errors.Join(ErrChecksum, s.end(w, name, nil, true, false))
+		return errors.Join(ErrChecksum, s.end(w, name, outcome{discard: true}))
 	}
 	if err = s.reserve(name, size-have); err == nil && have < size {
 		err = fetch(have, &limitedWriter{w, size - have})
 	}
 	if err != nil {
-		return errors.Join(err, s.end(w, name, nil, errors.Is(err, ErrOversize), false))
+		return errors.Join(err, s.end(w, name, outcome{discard: errors.Is(err, ErrOversize)}))
 	}
 	if got, err := sumOf(w); err != nil || got != sum {
-		return errors.Join(ErrChecksum, err, s.end(w, name, nil, true, false))
+		return errors.Join(ErrChecksum, err, s.end(w, name, outcome{discard: true}))
 	}
-	return s.end(w, name, &sum, false, true)
+	return s.end(w, name, outcome{sum: &sum, pin: true})
 }
 
 // Open verifies the content with the given hash and opens it. The error wraps fs.ErrNotExist if the
