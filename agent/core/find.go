@@ -10,7 +10,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// handleFound handles the result of a lookup by correlation key.
+// handleFound handles the result of a lookup by correlation key, which shows whether a create took
+// effect. It links the record that was found, repeats the lookup, or retries the create.
 func handleFound(t *txn.Txn, e event.Found) error {
 	system, in, err := intents.LoadByID(t, e.Intent)
 	if err != nil || in == nil || in.State != intents.StateLookingUp || system != e.System {
@@ -24,14 +25,14 @@ func handleFound(t *txn.Txn, e event.Found) error {
 		return err
 	}
 	it := queue.RecordItem(in.Record)
-	if e.Fault != nil && in.IsPrecaution() && t.PactOf(system) != nil {
-		return failPrecautionLookup(t, e, in)
+	if e.Fault != nil && in.IsLookupBeforeCreate() && t.PactOf(system) != nil {
+		return failLookupBeforeCreate(t, e, in)
 	}
 	if e.Fault != nil {
 		return queue.RetryLater(t, system, it, in.Attempts, e.Fault.RetryAfter)
 	}
 	if t.PactOf(system) == nil {
-		return queue.EnqueueNow(t, system, it)
+		return queue.EnqueueNow(t, system, it) // the system was removed or its pact is inactive; look again later
 	}
 	for _, key := range e.Keys {
 		if _, taken, err := t.RecordByKey(system, key); err != nil {
@@ -48,20 +49,22 @@ func handleFound(t *txn.Txn, e event.Found) error {
 		}
 		return queue.EnqueueNow(t, system, queue.KeyItem(key))
 	}
-	// Use the start time of the lookup, because its result may be stale.
 	if in.CalledMillis > t.Now {
 		return queue.EnqueueSoon(t, system, it) // the clock went back
 	}
+	// Nothing was found. The result may be as old as the start of the lookup, so it proves that the
+	// create failed only if the lookup started after the deadline.
 	if wait := intents.AmbiguityDeadline(t, system, in) - in.CalledMillis; wait > 0 {
-		return queue.EnqueueAt(t, system, it, t.Now+min(wait, max(model.MinRetryDelay.Milliseconds(), wait/4)))
+		return queue.EnqueueAt(t, system, it, intents.NextCheckTime(t, wait))
 	}
 	return creates.Retry(t, system, in)
 }
 
-// failPrecautionLookup treats a failed precautionary lookup like a failed create. The record is
-// held or retried, and the intent is deleted, so that intents do not pile up while a system is
+// failLookupBeforeCreate handles a failed lookup that only checked whether a lost or restored store
+// had created the record already. No write is in doubt, so it counts as a failed create: the record
+// is held or retried, and the intent is deleted, so that intents do not pile up while a system is
 // down.
-func failPrecautionLookup(t *txn.Txn, e event.Found, in *intents.Intent) error {
+func failLookupBeforeCreate(t *txn.Txn, e event.Found, in *intents.Intent) error {
 	if err := intents.Delete(t, e.System, in); err != nil {
 		return err
 	}

@@ -19,10 +19,10 @@ import (
 func handleOpened(t *txn.Txn, e event.Opened) error {
 	restartMillis := t.Now
 	if t.Self.Incarnation == 0 {
-		restartMillis = 0
+		restartMillis = 0 // the first start
 		t.Self.Seed, t.Self.Generation = e.Entropy, 1
 		if e.Recovery != [32]byte{} {
-			t.Self.Seed, t.Self.Generation = e.Recovery, 2
+			t.Self.Seed, t.Self.Generation = e.Recovery, 2 // replaces a lost store
 		}
 	}
 	supersededBy := t.Self.Superseded
@@ -46,7 +46,7 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		}
 	}
 	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		if err := intents.InitBackfillTimes(t, system, restartMillis == 0 && t.Self.Generation > 1); err != nil {
+		if err := intents.InitBackfillTimes(t, system, restartMillis == 0 && t.Self.IsRecovered()); err != nil {
 			return err
 		}
 		if err := recoverCalls(t, system); err != nil {

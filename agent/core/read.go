@@ -25,7 +25,7 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	if _, ok := t.Config.Systems[e.System]; !ok {
 		return nil
 	}
-	fresh := false // the first listing is a bulk load
+	fresh := false // false during the first listing, whose records must not jump the backlog
 	if err := queue.UpdateSystemState(t, e.System, func(st *queue.SystemState) {
 		st.Cursor, fresh = e.Next, st.ListedMillis != 0
 		if !e.More {
@@ -34,8 +34,8 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	}); err != nil {
 		return err
 	}
-	for _, ref := range e.Items {
-		if err := enqueueListed(t, e.System, ref, fresh); err != nil {
+	for _, item := range e.Items {
+		if err := enqueueListed(t, e.System, item, fresh); err != nil {
 			return err
 		}
 	}
@@ -45,15 +45,16 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	return nil
 }
 
-// enqueueListed queues a read of a listed record, unless its revision is known.
-func enqueueListed(t *txn.Txn, system string, ref connectors.Item, fresh bool) error {
-	if err := queue.WakeMissing(t, system, ref.Key); err != nil {
+// enqueueListed queues a read of a listed record, unless its revision was already read. If fresh is
+// set, the record goes to the front of the backlog.
+func enqueueListed(t *txn.Txn, system string, item connectors.Item, fresh bool) error {
+	if err := queue.WakeMissing(t, system, item.Key); err != nil {
 		return err
 	}
-	if ref.Deleted != nil {
-		return queue.SaveTombstone(t, system, ref)
+	if item.Deleted != nil {
+		return queue.SaveTombstone(t, system, item)
 	}
-	known, err := t.IsKnownRevision(system, ref)
+	known, err := t.IsKnownRevision(system, item)
 	if err != nil {
 		return err
 	}
@@ -61,19 +62,19 @@ func enqueueListed(t *txn.Txn, system string, ref connectors.Item, fresh bool) e
 		return nil
 	}
 	cause := queue.CauseOther
-	if ref.Record != nil {
+	if item.Record != nil {
 		cause = queue.CauseListing
 	}
-	if ref.Provisional {
-		ref.Revision = ""
+	if item.Provisional {
+		item.Revision = ""
 	}
-	return queue.EnqueueRevision(t, system, ref.Key, ref.Revision, fresh, cause)
+	return queue.EnqueueRevision(t, system, item.Key, item.Revision, fresh, cause)
 }
 
-// handleHinted enqueues reads for the keys of a webhook. A webhook reaches every binding of a
-// partition, and most of them may not have the key in scope. So an unlinked key that is queued only
-// for queue.CauseHint is dropped at the first read that does not find it. Any other reason to read it
-// restores the retries.
+// handleHinted enqueues reads for the keys of a webhook. One webhook reaches all systems that share
+// a connectors.Capabilities.Partition, and most of them may not have the key in scope. So an
+// unlinked key that is queued only because of a hint is dropped at the first read that does not
+// find it. If it is queued for another reason too, the read is retried as usual.
 func handleHinted(t *txn.Txn, e event.Hinted) error {
 	if _, ok := t.Config.Systems[e.System]; !ok {
 		return nil
@@ -182,7 +183,7 @@ func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, befo
 	if err != nil {
 		return err
 	}
-	if sh == nil || sh.State() != shadow.Synced { // not synced, but it may have come back
+	if sh == nil || sh.State() != shadow.Synced { // not synced, but it may come back, so retry for a while
 		if before.Attempts >= queue.MaxUnlinkedReads {
 			return links.ForgetUnlinked(t, e.System, e.Key)
 		}

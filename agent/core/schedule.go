@@ -59,8 +59,9 @@ func scheduleWork(t *txn.Txn, system string) error {
 	return nil
 }
 
-// pickNextItem chooses between the live queue and the backlog, and counts the turn. It returns the
-// item to start now, or else the one that is due first, with its due time.
+// pickNextItem returns the item to start now, or else the one that is due first, with its due time.
+// If both lanes have a due item, the live one goes first, but only queue.MaxBacklogSkips times in a
+// row.
 func pickNextItem(t *txn.Txn, system string, st *queue.SystemState) (queue.Item, int64, bool, error) {
 	live, liveDue, hasLive, err := queue.NextItem(t, queue.Live, system)
 	if err != nil {
@@ -70,10 +71,12 @@ func pickNextItem(t *txn.Txn, system string, st *queue.SystemState) (queue.Item,
 	if err == nil && hasBacklog && backlog.Kind == queue.ItemRecord {
 		hasBacklog, err = intents.CanStartCreate(t, system)
 	}
+	liveReady := hasLive && !queue.IsNotYetDue(t, liveDue)
+	liveIsSooner := queue.IsNotYetDue(t, backlogDue) && (liveReady || hasLive && liveDue < backlogDue)
 	switch {
-	case err != nil || !hasBacklog || hasLive && queue.IsNotYetDue(t, backlogDue) && (liveDue < backlogDue || !queue.IsNotYetDue(t, liveDue)):
+	case err != nil || !hasBacklog || liveIsSooner:
 		return live, liveDue, hasLive, err
-	case !hasLive || queue.IsNotYetDue(t, liveDue):
+	case !liveReady:
 		return backlog, backlogDue, true, nil
 	case st.Overtaken < queue.MaxBacklogSkips:
 		return live, liveDue, true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.Overtaken++ })

@@ -35,9 +35,10 @@ var (
 // maxJournalPrune limits the journal rows that one Woken deletes.
 const maxJournalPrune = 2048
 
-// Step processes one event and returns the effects to execute after tx has committed. On an error,
-// such as a failing or corrupt store, the caller must roll tx back. Step is deterministic: the same
-// store, configuration and event give the same writes and effects.
+// Step processes one event and returns its effects. An [effect.Read] may start at once; the others
+// must wait until tx has committed. On an error, such as a failing or corrupt store, the caller
+// must roll tx back. Step is deterministic: the same store, configuration and event give the same
+// writes and effects.
 func Step(tx store.Tx, cfg *model.Config, ev event.Event) ([]effect.Effect, error) {
 	effects, err := runStep(txn.New(tx, cfg, ev.Now()), ev)
 	if err != nil {
@@ -153,8 +154,8 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 }
 
 // refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and
-// reports whether it did. After such an op, the handshake could not detect the ops of earlier
-// incarnations.
+// reports whether it did. The handshake detects a restored store by comparing the hub's ops with
+// the outbox's newest one, and a new op would hide the difference.
 func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error) {
 	var p *pact.Pact
 	switch e := ev.(type) {

@@ -51,7 +51,7 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 }
 
 // readBackWrite confirms a write with the record that was read after it, or enqueues that read.
-// attempts is the failure count for a retry that the record causes.
+// attempts is the number of earlier failures, which sets the backoff if the write must be retried.
 func readBackWrite(t *txn.Txn, e event.Written, in *intents.Intent, attempts uint64) error {
 	if err := queue.InvalidateRead(t, e.System, in.Key); err != nil {
 		return err
@@ -151,7 +151,7 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 		if len(elements) < len(names) {
 			return fields.DeferFields(t, e, in, elements...)
 		}
-		// Nothing is left to create the record with, so the holds must not be quiet.
+		// The set is all that the create had, so it cannot be deferred. Open alerting holds.
 		for _, f := range elements {
 			err := holds.Open(t, holds.Hold{
 				System: e.System, Record: in.Record, Field: f, Code: code, Message: e.Fault.Message, Version: in.Fields[f].Version.ID,

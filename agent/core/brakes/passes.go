@@ -57,7 +57,8 @@ func DropPass(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field)
 	return err
 }
 
-// PassKindLink is the kind of the pass for a record that an operator confirmed as new.
+// PassKindLink is the kind of the pass for a record or entry that an operator confirmed as new, by
+// releasing a hold that suspected it of being shared already. No brake has this kind.
 const PassKindLink model.BrakeKind = "link"
 
 // HoldUnrecognized opens h, a hold on a record or entry that may be a late write, if suspect

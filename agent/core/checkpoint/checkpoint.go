@@ -26,8 +26,8 @@ import (
 type Checkpoint struct {
 	HistoryID string           // newest history entry that was captured
 	Fields    map[string]Field // by ShortHash of the field's name
-	// Copies lists the comments that the agent wrote and that carry no correlation key: see
-	// CopyHash. Their text no longer identifies them once the original is edited.
+	// Copies has a CopyHash for each comment that the agent wrote and that carries no correlation
+	// key. Their text no longer identifies them once the original is edited.
 	Copies []string
 	// Respelled lists the set elements that the system spells differently from the pact.
 	Respelled []Respelling

@@ -92,7 +92,7 @@ func captureEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.
 	}
 	if c.Author.Self {
 		if in != nil && in.Kind == connectors.WriteAddEntry && in.Collection == l.rule.Collection() && mayBeAddedBy(rc, in, c) {
-			return nil // the open write may have added it; its result decides
+			return nil // the open write may have added it; ConfirmWrite decides
 		}
 		if late, err := captureLateEntry(t, rc, l, in, c); err != nil || late {
 			return err

@@ -37,8 +37,8 @@ func isLocalOriginal(t *txn.Txn, rc *record.Context, link *shadow.EntryLink) boo
 // compareEntry captures changes of an entry that is already linked.
 func compareEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.Intent, c *connectors.Entry, link *shadow.EntryLink) error {
 	observed := model.Digest(entryContent(link.Collection, c))
-	original, stale := isLocalOriginal(t, rc, link), rc.Shadow.Generation == 0
-	if link.ObservedDigest == observed && link.MissingMillis == 0 && !link.Gone && (!stale || !original) || in != nil && in.Child == link.Child {
+	original, rebuilding := isLocalOriginal(t, rc, link), rc.IsRebuilding()
+	if link.ObservedDigest == observed && link.MissingMillis == 0 && !link.Gone && (!rebuilding || !original) || in != nil && in.Child == link.Child {
 		return nil // unchanged, or left to the confirmation of its open write
 	}
 	if link.Gone && !original {
@@ -54,7 +54,7 @@ func compareEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.
 	}
 	input := entryInputOf(l.rule, &e)
 	if link.ObservedDigest != "" && !entryMatches(rc, link.Collection, c, &input) {
-		if stale { // it may be the agent's own update
+		if rebuilding { // it may be the agent's own update
 			return linkEntry(t, rc, l, c, link.Child, "")
 		}
 		if late, err := undoLateEntryUpdate(t, rc, l.rule.Field(), c, link); err != nil || late {
@@ -237,7 +237,7 @@ func captureMissingEntries(t *txn.Txn, rc *record.Context, l *collectionCtx, in 
 		brake = model.BrakeRestored // users rarely delete every entry; the account may have lost read access
 	}
 	for i := range missing {
-		if t.BudgetExhausted() && i < len(missing)-1 { // a single remaining entry would escape the check above
+		if t.BudgetExhausted() && i < len(missing)-1 { // never leave only one: the next step would not see that all entries are missing
 			return queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key))
 		}
 		if err := captureMissingEntry(t, rc, l, &missing[i], brake); err != nil {
@@ -248,7 +248,7 @@ func captureMissingEntries(t *txn.Txn, rc *record.Context, l *collectionCtx, in 
 }
 
 // captureMissingEntry treats an entry as deleted once it is missing from two complete reads that
-// started at least the system's staleness bound apart.
+// started at least Capabilities.MaxStaleness apart.
 func captureMissingEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, link *shadow.EntryLink, brake model.BrakeKind) error {
 	if link.MissingMillis == 0 || link.MissingMillis > t.Now {
 		link.MissingMillis = t.Now

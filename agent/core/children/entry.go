@@ -201,13 +201,13 @@ func EntryParent(p *pact.Pact, r *crdt.Register) (crdt.RecordID, bool) {
 	return crdt.RecordID(b.AsBytes()), true
 }
 
-// cutoffMargin covers coarse timestamps and clock skew. Entries this close to the moment
-// of linking are identified by id, so that a comment made just after it is never skipped.
+// cutoffMargin covers coarse timestamps and clock skew. Entries this close to the moment of pairing
+// are identified by ID, so that a comment made just after it is never skipped.
 const cutoffMargin = 10 * time.Minute
 
-// CutoffValue returns the value of a cutoff register: a time in milliseconds, followed by the IDs
-// of the later entries that exist already. The hub stores it, so it survives the loss of the
-// agent's store.
+// CutoffValue returns the value of a cutoff register, which lists the entries that another tool
+// synced before a record was paired: a time in milliseconds, followed by the IDs of the later
+// entries that exist already. The hub stores it, so it survives the loss of the agent's store.
 func CutoffValue(t *txn.Txn, rc *record.Context, e event.PairCommand) (value.Value, error) {
 	if e.SinceMillis != 0 {
 		return value.List(value.Int(e.SinceMillis)), nil
@@ -276,8 +276,8 @@ func mergedEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) ([
 	return out, nil
 }
 
-// skipCarriedEntry reports whether a merge carried c into rc's record after it was synced
-// as part of the merged record. An entry that was not synced yet is new to the survivor.
+// skipCarriedEntry reports whether the system moved c here from a record that a user merged into
+// rc's, after c was synced as part of that record. An entry that was not synced yet counts as new.
 func skipCarriedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.Entry) (bool, error) {
 	if c.MergedFrom == "" {
 		return false, nil

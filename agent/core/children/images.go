@@ -56,8 +56,8 @@ func writeImagesFirst(t *txn.Txn, rc *record.Context, comments model.CollectionR
 	return wait, nil
 }
 
-// markCommentsMissingImages schedules an update of the copied comments that were written before
-// the attachment that the write in has just added, and that display it.
+// markCommentsMissingImages runs after a write has added an attachment. It schedules an update of
+// the copied comments that display the attachment but were written before it.
 func markCommentsMissingImages(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 	if in.Collection != connectors.Attachments || !rc.Sys.Capabilities.Collections[connectors.Comments].Update {
 		return nil

@@ -32,8 +32,8 @@ func findLateAdd(rc *record.Context, collection connectors.Collection, c *connec
 	return match
 }
 
-// addedEarlier reports whether c has the content of an unconfirmed write and not that of the
-// open write in.
+// addedEarlier reports whether c has the content of an unconfirmed write and not that of the open
+// write.
 func addedEarlier(rc *record.Context, in *intents.Intent, c *connectors.Entry) bool {
 	late := findLateAdd(rc, in.Collection, c)
 	return late != nil && entryMatches(rc, in.Collection, c, &late.Entry) && !entryMatches(rc, in.Collection, c, &in.Entry)
@@ -103,8 +103,8 @@ func holdPossibleCopy(t *txn.Txn, rc *record.Context, l *collectionCtx, in *inte
 	}, mayHaveAdded(in) || slices.ContainsFunc(rc.Unconfirmed, mayHaveAdded) || slices.ContainsFunc(known, repeats))
 }
 
-// RemoveDuplicateEntry opens the delete of one duplicate entry, and reports whether it did.
-// It opens a hold for each one that the connector cannot delete.
+// RemoveDuplicateEntry starts the delete of one duplicate entry, and reports whether it did. It
+// opens a hold for each one that the connector cannot delete.
 func RemoveDuplicateEntry(t *txn.Txn, rc *record.Context) (opened bool, err error) {
 	for i := range rc.Duplicates {
 		link := &rc.Duplicates[i]

@@ -38,7 +38,7 @@ func enclosesEntry(collection connectors.Collection, c *connectors.Entry, input 
 // findEnclosedEntry returns the unlinked entry of another site with the longest text that c
 // contains, or nil. It finds the copies that were written before a store was lost.
 func findEnclosedEntry(t *txn.Txn, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
-	if t.Self.Generation == 1 || !IsKeylessOwnComment(l.rule.Collection(), c) {
+	if !t.Self.IsRecovered() || !IsKeylessOwnComment(l.rule.Collection(), c) {
 		return nil
 	}
 	body, longest := normalizedBody(c.Body), 0
@@ -78,11 +78,11 @@ func adoptOrphans(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.
 	if err != nil {
 		return err
 	}
-	// Without its recovery key, a new store derives other ids for the same entries.
+	// Without the recovery key, a new store derives other IDs for the same entries.
 	if len(rc.Pact.Key) == 0 && !st.LinksUnreadable {
 		return nil
 	}
-	storeLost := t.Self.Generation > 1 || st.LinksUnreadable
+	storeLost := t.Self.IsRecovered() || st.LinksUnreadable
 	unsent, shared, err := unsentEntries(t, rc, l)
 	if err != nil || len(unsent) == 0 {
 		return err

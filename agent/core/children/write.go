@@ -133,8 +133,8 @@ func LastEntryKey(observed []connectors.Entry) string {
 	return observed[len(observed)-1].Key
 }
 
-// mayBeAddedBy reports whether the write in may have added c. Either c has its correlation key, or
-// c is by the agent's account, follows the entries that existed before the write, and has equal,
+// mayBeAddedBy reports whether a write may have added c. Either c has its correlation key, or c is
+// by the agent's account, follows the entries that existed before the write, and has equal,
 // enclosing or truncated content.
 func mayBeAddedBy(rc *record.Context, in *intents.Intent, c *connectors.Entry) bool {
 	if c.Correlation != "" && c.Correlation == in.Child.String() {
@@ -236,11 +236,10 @@ func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*inten
 	}
 	switch {
 	case key == "" && wait > 0:
-		at := t.Now + min(wait, max(model.MinRetryDelay.Milliseconds(), wait/4))
-		return in, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), at)
+		return in, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), intents.NextCheckTime(t, wait))
 	case key == "" && in.State == intents.StateInDoubt:
 		rc.Unconfirmed = append(rc.Unconfirmed, in)
-		return nil, intents.Abandon(t, rc.System, in) // reconcile adds it again
+		return nil, intents.Abandon(t, rc.System, in) // Reconcile adds it again
 	}
 	// A successful write is not repeated, even if the system never returned the entry.
 	link := shadow.EntryLink{Collection: in.Collection, Key: key, Child: in.Child, SharedDigest: in.ContentDigest}
@@ -292,10 +291,10 @@ func NeedsSync(t *txn.Txn, system string, parent crdt.RecordID, content *crdt.Re
 	return link.Gone || link.SharedDigest != model.Digest(e.content), nil
 }
 
-// WriteEntriesFirst opens the write of a pending comment or file ahead of a pending enum,
-// and reports whether it did. The enum is often a status: an entry may reopen the ticket,
-// or a closed ticket may refuse it. After a failed write, fields go first again, so that
-// one bad entry does not block them.
+// WriteEntriesFirst starts the write of a pending comment or file ahead of a pending enum, and
+// reports whether it did. The enum is often a status: an entry may reopen the ticket, or a closed
+// ticket may refuse it. After a failed write, fields go first again, so that one bad entry does not
+// block them.
 func WriteEntriesFirst(t *txn.Txn, rc *record.Context) (opened bool, err error) {
 	if rc.Attempts > 0 || rc.EntryFailed || len(rc.Sys.Binding.Collections()) == 0 {
 		return false, nil

@@ -14,8 +14,9 @@ import (
 // Until the hub has a local edit, the system holds its only copy outside this store. So a
 // concurrent version must not overwrite the edit before the hub has acknowledged it.
 
-// UndecidedEdit returns the local edit for which a write of the version r must wait, or nil. If a
-// conflict policy may defend the edit, the wait lasts until the feed has delivered the outcome.
+// UndecidedEdit returns the local edit for which a write of the version r must wait, or nil. If the
+// field's conflict policy may still make that edit win (see defendedEdit), the wait lasts until the
+// feed has delivered the outcome.
 func UndecidedEdit(t *txn.Txn, rc *record.Context, f crdt.Field, r *crdt.Register) (*outbox.Entry, error) {
 	edit, defended, err := editAtRisk(t, rc, f, r)
 	if err != nil || edit.IsZero() {

@@ -15,9 +15,9 @@ import (
 
 var defendedEdits = table.Convert(table.DefendedEdits, encodeDefendedEdit, decodeDefendedEdit)
 
-// defendedEdit is the newest local edit of a field whose conflict policy is not "newest", or the op
-// that has since replaced it on the edit's behalf. Conflict policies act only for this edit; an
-// older edit that lost stays a conflict.
+// defendedEdit is the local edit to which a field's conflict policy applies if the edit loses: the
+// newest one, or the op that the policy has since emitted in its place. An older edit that lost
+// stays a conflict. Fields with the policy "newest" have none.
 type defendedEdit struct {
 	Op crdt.OpID
 	// Merges counts the consecutive text merges made for the edit.
@@ -201,8 +201,7 @@ func ReplaceDefendedOp(t *txn.Txn, system string, key crdt.Key, from, to crdt.Op
 	return putDefendedEdit(t, system, key.Record, key.Field, c)
 }
 
-// seenByWinner reports whether the op that won over a restatement was based on the restated
-// version.
+// seenByWinner reports whether the op that won the conflict was based on the version in c.Restates.
 func (c *defendedEdit) seenByWinner(conflict *Conflict) bool {
 	base := conflict.Current.Op.Base
 	return base.Pred == c.Restates.Pred ||

@@ -31,7 +31,8 @@ const (
 // field is held.
 const maxTextMerges = 3
 
-// Receive enqueues a record when a conflict that this agent's edit lost opens or closes.
+// Receive handles a conflict record from the feed. If the losing edit is this agent's, it enqueues
+// the affected record.
 func Receive(t *txn.Txn, r *crdt.Register) error {
 	c, err := crdt.DecodeConflict(&r.Op)
 	p := t.Config.Pacts[r.Op.Key.Pact]

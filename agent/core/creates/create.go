@@ -183,7 +183,7 @@ func Plan(t *txn.Txn, rc *record.Context, id crdt.RecordID) (*intents.Intent, er
 }
 
 // resolveAmbiguousCreate looks for a record that may have been created. It retries the create only
-// if the record is still absent after the system's staleness bound.
+// if the record is still absent after intents.AmbiguityDeadline.
 func resolveAmbiguousCreate(t *txn.Txn, system string, in *intents.Intent, attempts uint64) error {
 	if in.AwaitsDriver() {
 		return nil // wait for the result

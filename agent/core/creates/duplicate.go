@@ -18,8 +18,8 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// duplicate is a local record that a late create made although the retry had succeeded. It
-// is never linked or exported.
+// duplicate is a local record that a late create made although the retry had succeeded. It is never
+// linked or shared.
 type duplicate struct {
 	// Create is the write that made it.
 	Create *intents.Intent
@@ -136,8 +136,8 @@ func HandleDuplicateDeleted(t *txn.Txn, e event.Written, in *intents.Intent) err
 	return queue.RetryLater(t, e.System, queue.KeyItem(in.Key), in.Attempts, e.Fault.RetryAfter)
 }
 
-// HoldPossibleDuplicate keeps a new record of the agent's account from being exported if a
-// create of the agent may have made it. id is the record's ID for holds.
+// HoldPossibleDuplicate keeps a new record of the agent's account from being shared if a create of
+// the agent may have made it. id is the record's ID for holds.
 func HoldPossibleDuplicate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (held bool, err error) {
 	if !rc.Rec.CreatedBy.Self {
 		return false, nil

@@ -171,8 +171,8 @@ func matchesCreate(rc *record.Context, in *intents.Intent) bool {
 	return true
 }
 
-// SwapLateCreate handles a record that was linked to the open create in, but that an earlier
-// attempt with other values made. The two attempts exchange their fields.
+// SwapLateCreate handles a record that was linked to an open create although an earlier attempt
+// with other values made it. The two attempts exchange their fields.
 func SwapLateCreate(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 	late := closestCreate(rc, append([]*intents.Intent{in}, rc.Unconfirmed...))
 	if late == in || in.Receipt.Key != "" {

@@ -121,7 +121,7 @@ type PairCommand struct {
 	Key       connectors.Key
 	// Entries are the local record's. Only their Key and At are used.
 	Entries    map[connectors.Collection][]connectors.Entry
-	ClockAhead time.Duration // of the system's clock
+	ClockAhead time.Duration // as in Observed
 	// SinceMillis, unless zero, is when the other tool stopped. Later entries are synced.
 	SinceMillis int64
 }
@@ -187,7 +187,7 @@ type UndoCommand struct {
 	Record    crdt.RecordID
 	Field     crdt.Field
 	Op        crdt.OpID // the current version, which is undone
-	Value     []byte    // envelope of the earlier value
+	Value     []byte    // the earlier value, encoded like crdt.Op.Value
 	// Delta replaces Value if Field is a share of a counter. It is the amount that Op added. If the
 	// [operator.CounterLedger] allows it, Delta is subtracted from this agent's share, regardless of later
 	// deltas.

@@ -43,7 +43,7 @@ type FeedBatch struct {
 	// caught up when the offsets are equal.
 	Cursor crdt.Position
 	Head   crdt.Offset
-	// Lineage is the hub's knowledge of older epochs, or nil if it is unchanged.
+	// Lineage is the hub's lineage for the pact, or nil if it is unchanged.
 	Lineage crdt.Lineage
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/fields/rules"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/history"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/loops"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -21,8 +22,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Capture turns local edits into ops. It skips the fields of the open write in, which may be
-// nil.
+// Capture turns local edits into ops. in is the record's open write, or nil; its fields are
+// skipped.
 func Capture(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 	if err := sets.HoldOversize(t, rc); err != nil {
 		return err
@@ -56,7 +57,7 @@ func captureValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 		if sh.Debounce != nil { // the debounced edit was reverted
 			record.SetShadowField(t, rc, f, observed, sh.Version)
 		}
-		return closeCaptureHold(t, rc, f, false)
+		return closeHoldIfReverted(t, rc, f)
 	}
 	if sh.Debounce == nil && atIntermediateStatus(rc, f, observed) && !changedByUser(rc, b.Locals(f)) { // a transition by the agent that took effect late
 		recordIntermediateStatus(t, rc, f, observed, t.SystemNow(rc.ClockAhead))
@@ -76,8 +77,8 @@ func captureChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 	}
 	version := rc.Shadow.Fields[f].Version
 	switch c.Decide() {
-	case rules.CaptureEdit:
-		return captureNewEdit(t, rc, f, observed, c.val, &c.want)
+	case rules.CaptureEmit:
+		return checkAndEmitEdit(t, rc, f, observed, c.val, &c.want)
 	case rules.CaptureInitialSync:
 		return KindOf(rc.Pact, f).initialSync(t, rc, f, observed, c.val)
 	case rules.CaptureAdopt:
@@ -87,14 +88,14 @@ func captureChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 		if err := conflicts.CloseIfAgreed(t, rc, f); err != nil {
 			return err
 		}
-		return closeCaptureHold(t, rc, f, true)
+		return holds.Close(t, rc.System, rc.Shadow.ID, f)
 	case rules.CaptureEcho:
 		rc.JournalField(t, f, journal.Echo, version.ID, "echo.consequence")
 		record.SetShadowField(t, rc, f, observed, version)
-		return closeCaptureHold(t, rc, f, true)
+		return holds.Close(t, rc.System, rc.Shadow.ID, f)
 	case rules.CaptureNoChange:
 		record.SetShadowField(t, rc, f, observed, version)
-		return closeCaptureHold(t, rc, f, false)
+		return closeHoldIfReverted(t, rc, f)
 	case rules.CaptureLateWrite:
 		return confirmLateValue(t, rc, f, observed, c.late)
 	case rules.CaptureHoldLateWrite:
@@ -143,9 +144,9 @@ func inspectChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 	return c, nil
 }
 
-// captureNewEdit emits an edit of the shadow's version, unless it cannot be merged into want, is
-// part of a sync loop, or is stopped by the brake.
-func captureNewEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, want *crdt.Register) error {
+// checkAndEmitEdit calls emitEdit for an edit of the shadow's version. It holds the edit instead if
+// it cannot be merged into want, is part of a sync loop, or is stopped by the brake.
+func checkAndEmitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, want *crdt.Register) error {
 	sh, when := rc.Shadow.Fields[f], editTimeOf(rc, f, observed)
 	val, problem := mergeLossyEdit(rc, f, sh, observed, val, want)
 	if problem != nil {
@@ -157,7 +158,7 @@ func captureNewEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model
 	if stopped, err := applyOutgoingBrake(t, rc, f); err != nil || stopped {
 		return err
 	}
-	return captureEdit(t, rc, f, observed, val, editBase{version: sh.Version}, when)
+	return emitEdit(t, rc, f, observed, val, editBase{version: sh.Version}, when)
 }
 
 // isEchoOfOwnWrite reports whether the agent's account wrote the observed value, or an automation
@@ -180,7 +181,7 @@ func isEchoOfOwnWrite(t *txn.Txn, rc *record.Context, f crdt.Field, sh shadow.Fi
 	echo := rules.Echo{
 		ByAgent: last.Actor.Self, ByAutomation: last.Actor.Automation, Written: sh.WroteMillis > 0,
 		Delay:      last.At.Truncate(time.Millisecond).Sub(time.UnixMilli(sh.WroteMillis)),
-		Normalized: last.Actor.Automation && normalized(rc, f, observed, sh.Observed),
+		Normalized: last.Actor.Automation && differsOnlyInForm(rc, f, observed, sh.Observed),
 	}
 	return echo.Decide(model.EchoWindow)
 }
@@ -199,4 +200,26 @@ func changedByUser(rc *record.Context, locals []string) bool {
 		return !c.Actor.Self
 	}
 	return false
+}
+
+// outgoingValue returns the pact value to send for local values of f. It is null for a person whom
+// the binding cannot map, such as a group, so that no partner keeps the previous one.
+func outgoingValue(rc *record.Context, f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
+	val, problem := rc.Sys.Binding.Get(f, local)
+	if problem != nil && problem.Clear {
+		return value.Null(), nil
+	}
+	return val, problem
+}
+
+// editTimeOf returns when the observed values of f were set. Changes to other fields during the
+// debounce time do not make them newer.
+func editTimeOf(rc *record.Context, f crdt.Field, observed model.Tuple) history.EditTime {
+	rec, before := rc.Rec, rc.Shadow.Updated
+	if d := rc.Shadow.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == model.Digest(observed) {
+		then := *rec
+		then.Updated = time.UnixMilli(d.UpdatedMillis)
+		rec, before = &then, d.BeforeMillis
+	}
+	return history.EstimateEditTime(&rc.Sys.Capabilities, rec, rc.Sys.Binding.Locals(f), observed, before)
 }

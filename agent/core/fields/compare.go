@@ -41,8 +41,8 @@ func Equivalent(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
 	return model.EqualNormalized(a, b, slices.Collect(maps.Keys(a))) || sameRichText(rc, f, a, b)
 }
 
-// normalized reports whether two local values of f differ at most in case, spacing or markup.
-func normalized(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
+// differsOnlyInForm reports whether two local values of f differ at most in case, spacing or markup.
+func differsOnlyInForm(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
 	return model.EqualNormalized(a, b, rc.Sys.Binding.Locals(f)) || sameRichText(rc, f, a, b)
 }
 

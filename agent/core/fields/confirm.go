@@ -54,8 +54,8 @@ func (scalar) Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.
 	return nil
 }
 
-// inspectReadBack gathers the facts about a field that has the values observed after the write in
-// set it to want.
+// inspectReadBack gathers the facts about a field that a write set to want, and that has the values
+// observed now.
 func inspectReadBack(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent, trace *history.WriteTrace, observed, want model.Tuple) rules.ReadBack {
 	w, sh, create := in.Fields[f], rc.Shadow.Fields[f], in.Kind == connectors.WriteCreate
 	done := create || in.State == intents.StateDone
@@ -87,7 +87,7 @@ func writtenValues(w intents.Field, observed model.Tuple) model.Tuple {
 	return model.Overlay(w.Before, w.Writes)
 }
 
-// hasWrittenRevision reports whether the record has the revision that the write in returned.
+// hasWrittenRevision reports whether the record has the revision that a write returned.
 func hasWrittenRevision(rc *record.Context, in *intents.Intent) bool {
 	return in.Receipt.Revision != "" && in.Receipt.Revision == rc.Rec.Revision
 }
@@ -140,7 +140,7 @@ func captureOverwritten(t *txn.Txn, rc *record.Context, f crdt.Field, trace hist
 	if err != nil {
 		return err
 	}
-	_, _, err = emitEdit(t, rc, f, val, editBase{version: old.Version}, trace.OverwrittenAt)
+	_, _, err = emitFieldOp(t, rc, f, val, editBase{version: old.Version}, trace.OverwrittenAt)
 	return err
 }
 
@@ -164,7 +164,7 @@ func captureAmbiguousEdit(t *txn.Txn, rc *record.Context, f crdt.Field, w intent
 	}
 	old := rc.Shadow.Fields[f].Version
 	when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, b.Locals(f), observed, rc.Shadow.Updated)
-	return captureEdit(t, rc, f, observed, val, editBase{version: old, inDoubt: true, above: w.Version.Stamp}, when)
+	return emitEdit(t, rc, f, observed, val, editBase{version: old, inDoubt: true, above: w.Version.Stamp}, when)
 }
 
 // confirmUnexplained handles a read-back that differs from the written value, without evidence of
@@ -181,8 +181,8 @@ func confirmUnexplained(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.
 }
 
 // keepEchoPair returns next, the shadow of an edit. If the edit is the read-back that
-// confirmUnexplained recorded, the pair is kept. That applies only to free text, because a user may
-// well pick the same enum value twice.
+// confirmUnexplained recorded, next keeps that pair of written and observed values. That applies
+// only to free text, because a user may well pick the same enum value twice.
 func keepEchoPair(rc *record.Context, f crdt.Field, next shadow.Field) shadow.Field {
 	was := rc.Shadow.Fields[f]
 	if was.EchoObserved == "" || was.EchoObserved != model.Digest(next.Observed) {
@@ -229,7 +229,7 @@ func ConfirmUnsetFields(t *txn.Txn, rc *record.Context, in *intents.Intent) erro
 				// This may be a user's edit or the system's default. Send it, so that no edit is
 				// lost.
 				when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, locals, observed, 0)
-				if err := captureEdit(t, rc, f, observed, val, editBase{}, when); err != nil {
+				if err := emitEdit(t, rc, f, observed, val, editBase{}, when); err != nil {
 					return err
 				}
 				continue

@@ -52,7 +52,7 @@ func (c counter) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	if !model.EqualTuple(observed, sh.Observed) {
 		record.SetShadowField(t, rc, f, observed, sh.Version)
 	}
-	return closeCaptureHold(t, rc, f, false)
+	return closeHoldIfReverted(t, rc, f)
 }
 
 // isCounterStale reports whether the store was lost or restored since f was captured, and the
@@ -111,7 +111,7 @@ func emitCounterRegister(t *txn.Txn, rc *record.Context, f, register crdt.Field,
 		return err
 	}
 	when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, rc.Shadow.Updated)
-	emitted, ok, err := emitEdit(t, rc, register, val, editBase{version: version}, when)
+	emitted, ok, err := emitFieldOp(t, rc, register, val, editBase{version: version}, when)
 	if err != nil || !ok {
 		return err
 	}
@@ -146,7 +146,7 @@ func (counter) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observe
 		return err
 	}
 	record.SetShadowField(t, rc, f, observed, version)
-	return closeCaptureHold(t, rc, f, false)
+	return closeHoldIfReverted(t, rc, f)
 }
 
 func (counter) Plan(t *txn.Txn, rc *record.Context, f crdt.Field) (w intents.Field, ok bool, err error) {

@@ -1,8 +1,6 @@
 package fields
 
 import (
-	"time"
-
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/queue"
@@ -39,18 +37,6 @@ func debounceEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 	}
 	rc.Debounced = append(rc.Debounced, f)
 	return true, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), due)
-}
-
-// editTimeOf returns when the observed values of f were set. Changes to other fields during the
-// debounce time do not make them newer.
-func editTimeOf(rc *record.Context, f crdt.Field, observed model.Tuple) history.EditTime {
-	rec, before := rc.Rec, rc.Shadow.Updated
-	if d := rc.Shadow.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == model.Digest(observed) {
-		then := *rec
-		then.Updated = time.UnixMilli(d.UpdatedMillis)
-		rec, before = &then, d.BeforeMillis
-	}
-	return history.EstimateEditTime(&rc.Sys.Capabilities, rec, rc.Sys.Binding.Locals(f), observed, before)
 }
 
 // DebounceDeadline returns when the given fields of an unlinked record will have been unchanged for

@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/history"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
@@ -25,9 +26,9 @@ type editBase struct {
 	above   crdt.Stamp // the op gets a higher stamp
 }
 
-// captureEdit emits a local edit and records the new version in the shadow.
-func captureEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when history.EditTime) error {
-	op, ok, err := emitEdit(t, rc, f, val, base, when)
+// emitEdit emits a local edit with emitFieldOp, and stores the new version in the shadow.
+func emitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when history.EditTime) error {
+	op, ok, err := emitFieldOp(t, rc, f, val, base, when)
 	if err != nil || !ok {
 		return err
 	}
@@ -40,14 +41,15 @@ func captureEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tu
 // agent's other systems.
 func finishEdit(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	t.AddEffect(effect.Notice{Kind: effect.NoticeEdit, System: rc.System, Pact: rc.Pact.Name, Record: rc.Shadow.ID, Field: f})
-	if err := closeCaptureHold(t, rc, f, true); err != nil {
+	if err := holds.Close(t, rc.System, rc.Shadow.ID, f); err != nil {
 		return err
 	}
 	return queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID)
 }
 
-// emitEdit validates a local edit and emits its op. It returns false if it opened a hold instead.
-func emitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, base editBase, when history.EditTime) (shadow.Version, bool, error) {
+// emitFieldOp validates a value and emits its op, without updating the shadow. It returns false if
+// it opened a hold instead.
+func emitFieldOp(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, base editBase, when history.EditTime) (shadow.Version, bool, error) {
 	field, ok := rc.Pact.FieldForRegister(f)
 	if !ok || !field.MayWrite(t.Config.Site) {
 		return shadow.Version{}, false, holdNotWriter(t, rc, f)
@@ -59,7 +61,7 @@ func emitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, bas
 	if err != nil {
 		return shadow.Version{}, false, err
 	}
-	d := ops.Spec{
+	spec := ops.Spec{
 		Key: rc.Key(f), Value: val, System: rc.System, Ahead: rc.ClockAhead, When: when,
 		Base: version.Base(), Above: max(version.Stamp, base.above),
 	}
@@ -67,30 +69,30 @@ func emitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, bas
 	if err != nil {
 		return shadow.Version{}, false, err
 	}
-	saw, err := t.BaseCovers(d.Base, &want)
+	saw, err := t.BaseCovers(spec.Base, &want)
 	if err != nil {
 		return shadow.Version{}, false, err
 	}
 	if saw || base.inDoubt {
-		d.Above = max(d.Above, want.Op.Stamp)
+		spec.Above = max(spec.Above, want.Op.Stamp)
 	}
 	if base.inDoubt {
-		d.Base.Pred, version = crdt.OpID{}, shadow.Version{}
+		spec.Base.Pred, version = crdt.OpID{}, shadow.Version{}
 	}
-	op, ok, err := ops.Emit(t, d)
+	op, ok, err := ops.Emit(t, spec)
 	if err != nil || !ok {
 		return op, ok, err
 	}
 	return op, true, conflicts.RecordDefendedEdit(t, rc, field, op.ID, version)
 }
 
-// captureEditOn is captureEdit for an edit that replaces the version in r without a conflict.
-func captureEditOn(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, r *crdt.Register, when history.EditTime) error {
+// emitEditOver is emitEdit for an edit that replaces the version in r without a conflict.
+func emitEditOver(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, r *crdt.Register, when history.EditTime) error {
 	version, err := t.ShadowVersionOf(r)
 	if err != nil {
 		return err
 	}
-	return captureEdit(t, rc, f, observed, val, editBase{version: version}, when)
+	return emitEdit(t, rc, f, observed, val, editBase{version: version}, when)
 }
 
 // ReplaceVersion replaces a version in the shadows, defended edits and intents that refer to it.

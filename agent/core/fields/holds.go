@@ -39,14 +39,14 @@ func applyOutgoingBrake(t *txn.Txn, rc *record.Context, f crdt.Field) (stopped b
 	})
 }
 
-// closeCaptureHold closes the hold of a field whose local edit was emitted or reverted. The hold of
-// an op that the hub refused stays until the field is edited again.
-func closeCaptureHold(t *txn.Txn, rc *record.Context, f crdt.Field, edited bool) error {
+// closeHoldIfReverted closes the hold of a field that turned out to have no local edit. The hold of
+// an op that the hub refused, which has a Version, stays until the field is edited again.
+func closeHoldIfReverted(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	h, ok, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
 	if err != nil || !ok {
 		return err
 	}
-	if !edited && (!h.Outgoing || !h.Version.IsZero()) {
+	if !h.Outgoing || !h.Version.IsZero() {
 		return closeRevertHold(t, rc, &h)
 	}
 	return holds.Close(t, rc.System, rc.Shadow.ID, f)
@@ -124,7 +124,7 @@ func (element) DiscardLocal(t *txn.Txn, rc *record.Context, f crdt.Field, observ
 		if val, problem := rc.Sys.Binding.Get(f, observed); problem != nil || val.IsNull() || !rc.Sys.Binding.Sends(f) {
 			return nil
 		}
-		if _, _, err := emitEdit(t, rc, f, crdt.Absent(), editBase{}, history.EditTime{Class: crdt.EvidencePoll}); err != nil {
+		if _, _, err := emitFieldOp(t, rc, f, crdt.Absent(), editBase{}, history.EditTime{Class: crdt.EvidencePoll}); err != nil {
 			return err
 		}
 	}

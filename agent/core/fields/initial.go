@@ -27,19 +27,19 @@ func (scalar) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observed
 	}
 	facts := rules.InitialScalar{
 		Policy: rc.Sys.OnInitialSync, Pact: pactValueOf(rc, &want), Local: !val.IsNull(),
-		Newer: !when.At.IsZero() && isAfter(t, rc, when.At, &want), ByAgent: writtenByAgent(rc, f), OwnID: rc.Sys.Binding.UsesNumberOrURL(f),
-		Rebuilt: rc.Shadow.Generation == 0, Unpublished: mayBeUnpublishedEdit(t, rc, f, val, when),
+		Newer: !when.At.IsZero() && isAfter(t, rc, when.At, &want), ByAgent: writtenByAgent(rc, f), NumberOrURL: rc.Sys.Binding.UsesNumberOrURL(f),
+		Rebuilt: rc.IsRebuilding(), Unpublished: mayBeUnpublishedEdit(t, rc, f, val, when),
 	}
 	switch facts.Decide() {
 	case rules.InitialUseLocal:
-		return captureEditOn(t, rc, f, observed, val, &want, when)
+		return emitEditOver(t, rc, f, observed, val, &want, when)
 	case rules.InitialEmitUnbased:
-		return captureEdit(t, rc, f, observed, val, editBase{}, when)
+		return emitEdit(t, rc, f, observed, val, editBase{}, when)
 	case rules.InitialHold:
 		return record.HoldLocalEdit(t, rc, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip the hold to use the pact's value", false)
 	}
 	record.SetShadowField(t, rc, f, observed, shadow.Version{}) // Plan writes the pact's value, if any
-	return closeCaptureHold(t, rc, f, false)
+	return closeHoldIfReverted(t, rc, f)
 }
 
 func (element) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value) error {
@@ -57,17 +57,17 @@ func (element) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observe
 	facts := rules.InitialElement{
 		Policy: rc.Sys.OnInitialSync, Local: !val.IsNull(), Registered: !want.IsZero(),
 		Newer:      changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && isAfter(t, rc, last.At, &want),
-		BothFilled: set.BothFilled, SetSynced: set.Synced && !hasShadow, Rebuilt: rc.Shadow.Generation == 0,
+		BothFilled: set.BothFilled, SetSynced: set.Synced && !hasShadow, Rebuilt: rc.IsRebuilding(),
 	}
 	switch facts.Decide() {
 	case rules.InitialUseLocal:
-		return captureEditOn(t, rc, f, observed, val, &want, when)
+		return emitEditOver(t, rc, f, observed, val, &want, when)
 	case rules.InitialHold:
 		return record.HoldLocalEdit(t, rc, f, codeInitialMismatch, "only one side's set has this element at initial sync; make the sets equal, or skip the hold to use the pact's set", false)
 	case rules.InitialRemove:
-		_, _, err = emitEdit(t, rc, f, crdt.Absent(), editBase{}, when)
+		_, _, err = emitFieldOp(t, rc, f, crdt.Absent(), editBase{}, when)
 	case rules.InitialNothing:
-		err = closeCaptureHold(t, rc, f, false)
+		err = closeHoldIfReverted(t, rc, f)
 	}
 	record.SetShadowField(t, rc, f, observed, shadow.Version{}) // Plan writes the pact's value, if any
 	return err

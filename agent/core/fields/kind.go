@@ -18,14 +18,14 @@ type Kind interface {
 	// Plan returns the write that gives f the pact's value. ok is false if there is nothing to
 	// write, or f is held or must wait.
 	Plan(t *txn.Txn, rc *record.Context, f crdt.Field) (w intents.Field, ok bool, err error)
-	// Confirm updates the shadow of f from the first read after the write in. It leaves the shadow
+	// Confirm updates the shadow of f from the first read after a write. It leaves the shadow
 	// different from the record where Capture must emit an edit.
 	Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent) error
 
 	// Share emits f when its local record is first shared.
 	Share(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error
-	// PlanCreate adds f to the create in, or holds f if it cannot be written. wait reports that the
-	// record cannot be created without it. rc has no shadow yet.
+	// PlanCreate adds f to the intent of a create, or holds f if it cannot be written. wait reports
+	// that the record cannot be created without it. rc has no shadow yet.
 	PlanCreate(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent) (wait bool, err error)
 	// DiscardLocal gives up the local value of f, so that the pact's value is written over it.
 	DiscardLocal(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error
@@ -64,7 +64,7 @@ func KindOf(p *pact.Pact, f crdt.Field) Kind {
 func (scalar) Versioned() bool  { return true }
 func (counter) Versioned() bool { return false }
 
-// isWriting reports whether the open write in, which may be nil, sets f.
+// isWriting reports whether a write, which may be nil, sets f.
 func isWriting(in *intents.Intent, f crdt.Field) bool {
 	if in == nil {
 		return false

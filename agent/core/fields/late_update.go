@@ -14,9 +14,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// An update sets values, so it is retried at once. If the first attempt takes effect later, it
-// can overwrite a newer value. The shadow then gets the old version back, and Plan writes
-// the current one again.
+// An update is idempotent, so an ambiguous one is retried at once. If the first attempt takes
+// effect later, this late update can overwrite a newer value. The shadow then gets the old version
+// back, and Plan writes the current one again.
 
 // writerOf returns the update among writes that sets f to observed, or nil. An exact match is
 // preferred, and then the first one. Elements of writes may be nil.
@@ -76,8 +76,9 @@ func saveUnconfirmedUpdate(t *txn.Txn, rc *record.Context, in *intents.Intent, e
 	return intents.SaveUnconfirmed(t, rc.System, &late)
 }
 
-// DetectLateUpdates looks for the effects of unconfirmed updates. It runs before the open write in,
-// which may be nil, is confirmed, and removes the fields that it decides from in.
+// DetectLateUpdates looks for the effects of unconfirmed updates. in is the record's open write, or
+// nil. DetectLateUpdates runs before that write is confirmed, and removes from it the fields that a
+// late update has set.
 func DetectLateUpdates(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 	if in != nil && in.AwaitsDriver() {
 		return nil
@@ -176,7 +177,7 @@ func captureLateByHistory(t *txn.Txn, rc *record.Context, in *intents.Intent, f 
 			return false, err
 		}
 	}
-	return true, confirmLateField(t, rc, late, f)
+	return true, removeLateField(t, rc, late, f)
 }
 
 // captureLateByValue reports whether f has the value of an unconfirmed update instead of the one
@@ -210,12 +211,12 @@ func confirmLateValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed mod
 	if err := recordReadBack(t, rc, f, late.Fields[f], observed, t.SystemNow(rc.ClockAhead)); err != nil {
 		return err
 	}
-	return confirmLateField(t, rc, late, f)
+	return removeLateField(t, rc, late, f)
 }
 
 // holdLateValue holds a value that either a user or the unconfirmed update late has set.
 func holdLateValue(t *txn.Txn, rc *record.Context, f crdt.Field, late *intents.Intent) error {
-	// The next read must find the write again, or it would export the value.
+	// The next read must find the write again, or it would send the value as an edit.
 	late.Revision, late.SinceMillis = "", t.Now
 	if err := intents.SaveUnconfirmed(t, rc.System, late); err != nil {
 		return err
@@ -224,8 +225,8 @@ func holdLateValue(t *txn.Txn, rc *record.Context, f crdt.Field, late *intents.I
 		"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not sent", false)
 }
 
-// confirmLateField removes a field that took effect from an unconfirmed update.
-func confirmLateField(t *txn.Txn, rc *record.Context, late *intents.Intent, f crdt.Field) error {
+// removeLateField removes a field that took effect from an unconfirmed update.
+func removeLateField(t *txn.Txn, rc *record.Context, late *intents.Intent, f crdt.Field) error {
 	record.ReportLateWrite(t, rc, rc.Shadow.ID, f, "a write that had timed out took effect")
 	if delete(late.Fields, f); len(late.Fields) == 0 {
 		return record.DropUnconfirmed(t, rc, late)

@@ -16,7 +16,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// This file has the work on fields when a record is shared, created, revived or deleted.
+// This file handles the fields of a record that is shared, created, revived or deleted. A deleted
+// record is revived when a new local record has its natural key.
 
 func (scalar) Share(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
 	val, problem := outgoingValue(rc, f, observed)
@@ -88,7 +89,7 @@ func emitInitialValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed mod
 	}
 	val, _ := outgoingValue(rc, f, observed)
 	when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, 0)
-	version, ok, err := emitEdit(t, rc, f, val, base, when)
+	version, ok, err := emitFieldOp(t, rc, f, val, base, when)
 	if err != nil || !ok {
 		return err
 	}
@@ -211,8 +212,8 @@ func recoverSeen(t *txn.Txn, rc *record.Context, seen map[crdt.Field]crdt.Base) 
 		r := &registers[i]
 		f := r.Op.Key.Field
 		was, _ := saved.Field(f)
-		ownCount := model.VisibleField(f) != f && t.IsOwnAuthor(r.Op.Author) && len(t.SystemsOf(rc.Pact.Name)) == 1
-		if was.IsReadBackOf(&r.Op) || ownCount {
+		ownCounterPart := model.VisibleField(f) != f && t.IsOwnAuthor(r.Op.Author) && len(t.SystemsOf(rc.Pact.Name)) == 1
+		if was.IsReadBackOf(&r.Op) || ownCounterPart {
 			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
 		}
 	}

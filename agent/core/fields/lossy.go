@@ -28,8 +28,8 @@ func mergeLossyEdit(rc *record.Context, f crdt.Field, sh shadow.Field, observed 
 	return m.Merge(f, had, sh.Observed, observed)
 }
 
-// MinTruncatedBytes is the shortest text that is taken for the result of an undeclared
-// limit. A shorter one is more likely a user's edit.
+// MinTruncatedBytes is the length below which the start of a written text counts as a user's edit,
+// and not as the system's truncation at a limit that its connector does not declare.
 const MinTruncatedBytes = 32
 
 // truncaterOf returns the binding of rc, without the wrappers for sets and references, if it is a
@@ -93,7 +93,7 @@ func restoreTruncatedEnd(t *txn.Txn, rc *record.Context, f crdt.Field, observed 
 	}
 	local := rc.Sys.Binding.Locals(f)[0]
 	if truncater.Truncated(f, full, observed) && 2*len(observed[local].AsText()) >= len(short[local].AsText()) {
-		return full, nil
+		return full, nil // cut near the limit, so by the system and not by a user
 	}
 	if merged, problem := truncater.Merge(f, full, short, observed); problem == nil {
 		return merged, nil
@@ -112,7 +112,7 @@ func emitClipped(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tu
 	if !ok {
 		return nil
 	}
-	version, sent, err := emitEdit(t, rc, f, val, editBase{}, when)
+	version, sent, err := emitFieldOp(t, rc, f, val, editBase{}, when)
 	if sent {
 		rc.Shadow.Fields[f] = shadow.Field{Version: version} // the local text differs from this version
 		t.MarkShadowDirty(rc.System, rc.Shadow)

@@ -11,7 +11,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -39,16 +38,6 @@ func holdDroppedPerson(t *txn.Txn, rc *record.Context, in *intents.Intent, f crd
 		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: "system.invalid", Version: in.Fields[f].Version.ID,
 		Message: "the system accepted the write but did not store the person; check that the account exists",
 	})
-}
-
-// outgoingValue returns the pact value to send for local values of f. It is null for a person whom
-// the binding cannot map, such as a group, so that no partner keeps the previous one.
-func outgoingValue(rc *record.Context, f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
-	val, problem := rc.Sys.Binding.Get(f, local)
-	if problem != nil && problem.Clear {
-		return value.Null(), nil
-	}
-	return val, problem
 }
 
 // hasUnmappedPerson reports whether a person field is set, but is sent as empty.
@@ -83,6 +72,6 @@ func addressHidden(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 	if last, ok := history.LastChange(rc.Rec.History, locals); !marked || ok && !last.New.Equal(observed[last.Field]) {
 		return false, nil
 	}
-	_, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f) // a held edit is older than the mark
+	_, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f) // a held edit also differs without a new change
 	return !held, err
 }

@@ -100,7 +100,7 @@ func remapField(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // Plan writes it
 		return nil
 	}
-	return captureEdit(t, rc, f, observed, val, editBase{version: sh.Version}, history.EditTime{Class: crdt.EvidencePoll})
+	return emitEdit(t, rc, f, observed, val, editBase{version: sh.Version}, history.EditTime{Class: crdt.EvidencePoll})
 }
 
 // isSystemDefault reports whether the history proves that no user ever set a field of a record that

@@ -23,7 +23,7 @@ import (
 // edited, and captures the edit. It returns false if the shadow was not lost, or neither the
 // checkpoint nor the history has evidence.
 func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, want *crdt.Register, when history.EditTime) (decided bool, err error) {
-	if rc.Shadow.Generation != 0 {
+	if !rc.IsRebuilding() {
 		return false, nil
 	}
 	saved, err := record.SavedCheckpoint(t, rc)
@@ -45,7 +45,7 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 		if h.wrote {
 			known, edited = true, h.edited
 		} else if _, element := f.ElementOf(); element && !h.edited {
-			edited = false // only the system's normalized form of it was forgotten
+			edited = false // the system respelled the element; no user changed it
 		}
 		for i := range h.later {
 			// The state at the checkpoint is known by its version, not by its value.
@@ -64,9 +64,9 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 		return true, restoreShadowField(t, rc, f, observed, was, want)
 	}
 	if sawWant && !want.IsZero() {
-		return true, captureEditOn(t, rc, f, observed, val, want, when)
+		return true, emitEditOver(t, rc, f, observed, val, want, when)
 	}
-	return true, captureEdit(t, rc, f, observed, val, editBase{}, when)
+	return true, emitEdit(t, rc, f, observed, val, editBase{}, when)
 }
 
 // restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
@@ -75,13 +75,13 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 func restoreShadowField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, was checkpoint.Field, want *crdt.Register) error {
 	if was.Observed != checkpoint.ShortHash(model.Digest(observed)) {
 		record.SetShadowField(t, rc, f, observed, shadow.Version{})
-		return closeCaptureHold(t, rc, f, false)
+		return closeHoldIfReverted(t, rc, f)
 	}
 	if was.IsReadBackOf(&want.Op) {
 		if err := record.AdoptRegister(t, rc, f, observed, want); err != nil {
 			return err
 		}
-		return closeCaptureHold(t, rc, f, false)
+		return closeHoldIfReverted(t, rc, f)
 	}
 	open, err := conflicts.OfRegister(t.Tx, rc.Key(f))
 	if err != nil {
@@ -95,7 +95,7 @@ func restoreShadowField(t *txn.Txn, rc *record.Context, f crdt.Field, observed m
 			return conflicts.RecordDefendedEdit(t, rc, field, loser.ID(), shadow.Version{})
 		}
 	}
-	return closeCaptureHold(t, rc, f, false)
+	return closeHoldIfReverted(t, rc, f)
 }
 
 // ReplayForgottenWrites updates the shadow with own writes that the history shows and this store

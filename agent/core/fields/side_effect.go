@@ -40,7 +40,7 @@ func withoutSideEffects(rc *record.Context, f crdt.Field, observed, stop model.T
 		}
 		before[c.Field], undone = c.Old, append(undone, i)
 	}
-	if normalized(rc, f, before, observed) {
+	if differsOnlyInForm(rc, f, before, observed) {
 		return rc.Rec
 	}
 	rec := withFields(rc, before)
@@ -73,11 +73,11 @@ func beforeSideEffects(rc *record.Context, f crdt.Field, observed model.Tuple) *
 		return rc.Rec
 	}
 	rec := withoutSideEffects(rc, f, observed, stop)
-	// Some systems record a rule's change under the account that triggered it.
+	// Some systems record an automation's change under the account that triggered it.
 	before, _ := model.TupleOf(rec.Fields, locals)
 	last, changed := history.LastChange(rec.History, locals)
 	_, comparable := model.TupleOf(sh.Observed, locals)
-	if changed && last.Actor.Self && last.New.Equal(before[last.Field]) && comparable && sh.Debounce == nil && !normalized(rc, f, before, sh.Observed) {
+	if changed && last.Actor.Self && last.New.Equal(before[last.Field]) && comparable && sh.Debounce == nil && !differsOnlyInForm(rc, f, before, sh.Observed) {
 		return withFields(rc, sh.Observed)
 	}
 	return rec
@@ -136,11 +136,11 @@ func shareIfUnset(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 		return err
 	}
 	delete(rc.Reverts, f)
-	return captureEdit(t, rc, f, observed, val, editBase{}, history.EditTime{At: life.Op.Stamp.Time().Add(rc.ClockAhead), Class: crdt.EvidenceHistory})
+	return emitEdit(t, rc, f, observed, val, editBase{}, history.EditTime{At: life.Op.Stamp.Time().Add(rc.ClockAhead), Class: crdt.EvidenceHistory})
 }
 
-// setBySystem reports whether a field that a create left out was then set by a rule, or
-// has a default assignee. Other defaults count as the system's form of an empty field.
+// setBySystem reports whether a field that a create left out was then set by an automation, or has
+// a default assignee. Other defaults count as the system's form of an empty field.
 func setBySystem(rc *record.Context, f crdt.Field) bool {
 	field, ok := rc.Pact.Field(f)
 	_, changed := history.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
@@ -194,7 +194,8 @@ func countWrite(rc *record.Context, f crdt.Field, w intents.Field) {
 	rc.Shadow.Fields[f] = sh
 }
 
-// ResetReverts notes a write that may have side effects of its own.
+// ResetReverts restarts the count toward maxReverts, after a write that may have side effects of
+// its own.
 func ResetReverts(rc *record.Context) {
 	for f, sh := range rc.Shadow.Fields { // in any order
 		sh.Reverts = 0

@@ -16,7 +16,7 @@ import (
 
 // A status that requires workflow transitions is written one transition at a time, each an ordinary
 // write with its own intent. The shadow stores an intermediate status with the version from before
-// the path. So capture sees no edit, reconcile sees a newer register and writes the next
+// the first transition. So Capture sees no edit, Plan sees a newer register and writes the next
 // transition, and a user's edit meanwhile is based on the old version.
 
 // nextTransition returns the next write on the path to the version toward, whose final values are

@@ -1,11 +1,12 @@
 // Package history interprets the change history of a local record: when a field was edited, and
-// what happened around one of the agent's writes. Its functions are pure.
+// what happened around one of the agent's writes. A mark is the ID of the newest history entry at
+// some earlier read. The package's functions are pure.
 //
 // A side effect is a change that a system makes because of the agent's own write, such as reopening
-// a ticket that gets a comment. It is not an edit: capture sees the field as it was before, and
-// reconcile writes that value back. Only a field that never had a value in the pact takes the side
-// effect's value. [FollowsOwnWrite] recognizes side effects in the changes, so a lost store does
-// not matter.
+// a ticket that gets a comment. It is not an edit: package fields captures the field as it was
+// before, and writes that value back. Only a field that never had a value in the pact takes the
+// side effect's value. [FollowsOwnWrite] recognizes side effects from the history alone, so it
+// works after a lost store too.
 package history
 
 import (

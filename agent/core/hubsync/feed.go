@@ -70,7 +70,7 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, caughtUp bool) error {
 	if err != nil {
 		return err
 	}
-	var old crdt.Register // this agent's own merge was applied when it was emitted
+	var old crdt.Register // includes pending ops, because this agent's own merge was applied when it was emitted
 	if key.Field == crdt.FieldMergedInto {
 		if old, err = t.DesiredRegister(key); err != nil {
 			return err

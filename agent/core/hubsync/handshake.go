@@ -38,14 +38,14 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 		return markSuperseded(t, known)
 	}
 	first := !f.HeadKnown()
-	renewed, newEpoch := stale, f.Epoch != e.Epoch
+	newEpoch := f.Epoch != e.Epoch
+	hubRestored := newEpoch && f.Epoch != 0 // otherwise this is the first epoch that the store sees
 	switch {
 	case newEpoch:
-		if f.Epoch != 0 {
+		if hubRestored {
 			t.AddEffect(effect.Notice{Kind: effect.NoticeNewEpoch, Pact: e.Pact})
 		}
-		renewed = f.Epoch != 0
-		if f = feedForNewEpoch(&f, &e); !renewed && t.Self.Generation > 1 {
+		if f = feedForNewEpoch(&f, &e); !hubRestored && t.Self.IsRecovered() {
 			f.RestoreHead = max(e.Head, 1) // the lost store may have created records without publishing their links
 		}
 	case stale:
@@ -60,7 +60,7 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 			return err
 		}
 	}
-	if renewed || stale {
+	if hubRestored || stale {
 		if err := t.RenewIncarnation(known); err != nil {
 			return err
 		}
@@ -83,9 +83,9 @@ func HandleHandshake(t *txn.Txn, e event.Handshake) error {
 }
 
 // reopenOutbox prepares the outbox for a hub with a new epoch. Pending ops are published again
-// unchanged, continuing from the seqs at the end of the reseed. The exception is a gap left by a
-// refused op that this hub never saw. Nothing can fill it, so all ops after it are reissued under
-// the new incarnation.
+// unchanged, continuing from the sequence numbers at the end of the reseed. The exception is a gap
+// left by a refused op that this hub never saw. Nothing can fill it, so all ops after it are
+// reissued under the new incarnation.
 func reopenOutbox(t *txn.Txn, e event.Handshake) error {
 	all, err := outbox.List(t.Tx, e.Pact)
 	if err != nil {
@@ -163,8 +163,9 @@ func markStoreStale(t *txn.Txn, name crdt.Pact, f *inbox.Feed, head crdt.Offset)
 	return t.SaveIdentity()
 }
 
-// detectForgottenOps checks a batch, before it is applied, for forgotten ops that the handshake did
-// not reveal. This incarnation may have emitted their counter deltas a second time.
+// detectForgottenOps checks a batch, before it is applied, for ops of this agent that the store
+// lacks and the handshake did not reveal. This incarnation may have emitted their counter deltas a
+// second time.
 func detectForgottenOps(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
 	found := false
 	for i := range e.Entries {

@@ -57,8 +57,9 @@ type Intent struct {
 	// Attempts counts the earlier attempts that failed temporarily.
 	Attempts uint64
 	Receipt  connectors.Receipt
-	// MayExist marks a create that was not sent, because an earlier one that the store has lost may
-	// have happened. A record found for it goes through initial sync.
+	// MayExist marks a create that was not sent, because the store may have lost the intent of an
+	// earlier one that took effect. The record is looked up first, and goes through initial sync if
+	// it is found.
 	MayExist bool
 	Fields   map[crdt.Field]Field
 	// For a write of an entry: the collection, the input, a digest of the pact's content that the
@@ -90,9 +91,9 @@ func (in *Intent) waitsBeforeRetry(c *connectors.Capabilities) bool {
 	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteCreate && !c.IdempotentCreate
 }
 
-// IsPrecaution reports whether the create was never in doubt, so that the first lookup result is
-// conclusive.
-func (in *Intent) IsPrecaution() bool { return in.MayExist && in.SinceMillis == 0 }
+// IsLookupBeforeCreate reports whether the intent only stands for the lookup of a MayExist record.
+// No create is in doubt, so the first result of that lookup is conclusive.
+func (in *Intent) IsLookupBeforeCreate() bool { return in.MayExist && in.SinceMillis == 0 }
 
 // IsEntryWrite reports whether the intent writes a child entry.
 func (in *Intent) IsEntryWrite() bool {
@@ -151,7 +152,8 @@ func StartWrite(t *txn.Txn, system string, attempts uint64, in *Intent, w connec
 	return StartUnguardedWrite(t, system, attempts, in, w, nil)
 }
 
-// StartUnguardedWrite is StartWrite for a write that may have unguarded fields.
+// StartUnguardedWrite is StartWrite for a write that could overwrite a user's edit unnoticed; see
+// [effect.Unguarded]. u may be nil.
 func StartUnguardedWrite(t *txn.Txn, system string, attempts uint64, in *Intent, w connectors.Write, u *effect.Unguarded) error {
 	if err := Add(t, system, attempts, in); err != nil {
 		return err

@@ -82,9 +82,9 @@ func Abandon(t *txn.Txn, system string, in *Intent) error {
 	return Delete(t, system, in)
 }
 
-// keylessStalenessFactor multiplies the staleness bound for a create without a correlation key. A
-// listing has a record only at the position of its newest change, so each edit hides it for one
-// more bound.
+// keylessStalenessFactor multiplies Capabilities.MaxStaleness for a create without a correlation
+// key. Only a listing can find such a record, and a listing has a record only at the position of
+// its newest change, so each edit can hide it for another MaxStaleness.
 const keylessStalenessFactor = 3
 
 // minStoredBytesPerSecond is the slowest assumed rate at which a system stores a fully received
@@ -94,6 +94,12 @@ const minStoredBytesPerSecond = 1 << 20
 // AmbiguityDeadline returns the time from which a write that is not visible counts as failed.
 func AmbiguityDeadline(t *txn.Txn, system string, in *Intent) int64 {
 	return retryAt(t.Config, system, in)
+}
+
+// NextCheckTime returns when to look again for the effect of a write whose deadline is waitMillis
+// away. It is after a quarter of that time, so that an early effect is noticed soon with few calls.
+func NextCheckTime(t *txn.Txn, waitMillis int64) int64 {
+	return t.Now + min(waitMillis, max(model.MinRetryDelay.Milliseconds(), waitMillis/4))
 }
 
 // VisibleBy returns the time by which a write is visible if it took effect at once.

@@ -19,7 +19,7 @@ import (
 // sweepPaceMillis is the least time between two calls of a sweep.
 const sweepPaceMillis = 1000
 
-// maxSweepSkips limits how many verified records one step passes over.
+// maxSweepSkips limits how many linked records one step passes over because the scan listed them.
 const maxSweepSkips = 256
 
 // saveSweep stores the state of a sweep and requests a wakeup at its due time.
@@ -44,7 +44,7 @@ func AdvanceSweep(t *txn.Txn, system string) error {
 	if state.DueMillis > t.Now {
 		return nil
 	}
-	mayWait := t.Now-state.DueMillis < intervalMillis // one record may fail forever
+	mayWait := t.Now-state.DueMillis < intervalMillis // limit the wait, because one record may fail forever
 	if waits, err := readOutstanding(t, system, connectors.Key(state.After)); err != nil || waits && mayWait {
 		return err
 	}
@@ -154,13 +154,13 @@ func handleSweepPage(t *txn.Txn, e event.JobListed) error {
 		state.DueMillis = max(state.DueMillis, t.Now+f.RetryAfter.Milliseconds())
 		return saveSweep(t, e.System, state)
 	}
-	for _, ref := range e.Items {
-		known, err := markVerified(t, e.System, ref)
+	for _, item := range e.Items {
+		known, err := markVerified(t, e.System, item)
 		if err != nil {
 			return err
 		}
 		if !known {
-			state.Pending = append(state.Pending, string(ref.Key))
+			state.Pending = append(state.Pending, string(item.Key))
 		}
 	}
 	state.DueMillis, state.ScanMillis, state.Cursor, state.LastPage = t.Now+sweepPaceMillis, t.Now, e.Next, !e.More
@@ -169,18 +169,18 @@ func handleSweepPage(t *txn.Txn, e event.JobListed) error {
 
 // markVerified marks a scanned record if it is linked, so that the second phase
 // passes over it. It reports whether the record's revision is known.
-func markVerified(t *txn.Txn, system string, ref connectors.Item) (known bool, err error) {
-	_, linked, err := t.RecordByKey(system, ref.Key)
+func markVerified(t *txn.Txn, system string, item connectors.Item) (known bool, err error) {
+	_, linked, err := t.RecordByKey(system, item.Key)
 	if err != nil {
 		return false, err
 	}
 	if !linked {
 		return false, nil
 	}
-	if err := table.SweptRecords.At(system, string(ref.Key)).Put(t.Tx, nil); err != nil {
+	if err := table.SweptRecords.At(system, string(item.Key)).Put(t.Tx, nil); err != nil {
 		return false, err
 	}
-	return t.IsKnownRevision(system, ref)
+	return t.IsKnownRevision(system, item)
 }
 
 // readOutstanding reports whether a record has a pending read and no hold. The sweep waits for that
@@ -206,7 +206,7 @@ func enqueueSweepRead(t *txn.Txn, system string, key connectors.Key) error {
 	if sh, err := t.LoadShadow(system, id); err != nil || sh != nil && sh.State() != shadow.Synced {
 		return err
 	}
-	if k, queued, err := queue.Load(t, system, queue.KeyItem(key)); err != nil || queued && k.Revision == "" {
+	if state, queued, err := queue.Load(t, system, queue.KeyItem(key)); err != nil || queued && state.Revision == "" {
 		return err
 	}
 	return queue.EnqueueItem(t, system, queue.KeyItem(key), t.Now, false, queue.CauseSweep)

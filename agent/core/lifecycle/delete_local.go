@@ -78,7 +78,8 @@ func IsDeleted(life *crdt.Register) bool {
 	return err != nil || l.Deleted
 }
 
-// detach completes a local deletion, and closes the record's hold if it has one of the codes.
+// detach marks the local record as deleted in its shadow, and closes the record's hold if it has
+// one of the codes.
 func detach(t *txn.Txn, rc *record.Context, codes ...string) error {
 	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnLocalDelete); err != nil {
 		return err
@@ -141,8 +142,8 @@ func cleanUpAfterDelete(t *txn.Txn, rc *record.Context) error {
 	return closeRecordHold(t, rc, holds.CodeNotFound, holds.CodeDenied, holds.CodeRecordOversize)
 }
 
-// holdLateDelete keeps the deletion of a record that was restored at another site from being
-// exported if an unconfirmed delete may have caused it.
+// holdLateDelete holds a local deletion that an unconfirmed delete of the agent may have caused.
+// Another site may have restored the record since, and sending the deletion would undo that.
 func holdLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
 	writes, err := intents.UnconfirmedWrites(t, rc.System, rc.Shadow.ID)
 	if err != nil {
@@ -159,8 +160,8 @@ func holdLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
 
 // A record that moves within its system is deleted under one local key and appears under another.
 // Other sites may delete their copies when they receive a delete. So if the pact has a natural key,
-// a delete is emitted only after processing a listing that started at least the system's staleness
-// bound later.
+// a delete is emitted only after processing a listing that started at least
+// Capabilities.MaxStaleness later.
 
 // deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so,
 // it holds the delete and schedules another read.
@@ -173,7 +174,7 @@ func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
 		return false, err
 	}
 	stale := max(rc.Sys.Capabilities.MaxStaleness, model.MinAmbiguousWait)
-	if h.Code != holds.CodeMaybeMoved || h.SinceMillis > t.Now { // or the clock stepped back
+	if h.Code != holds.CodeMaybeMoved || h.SinceMillis > t.Now { // not waiting yet, or the clock stepped back
 		if err := closeRecordHold(t, rc, holds.CodeMaybeMoved); err != nil { // restarts the wait
 			return false, err
 		}

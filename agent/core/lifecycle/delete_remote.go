@@ -241,7 +241,7 @@ func keepDeletedRecord(t *txn.Txn, rc *record.Context, written model.Tuple) erro
 // hasDeleteComment reports whether a record has the comment for this delete although a rebuilt or
 // stale store has no entry link for it.
 func hasDeleteComment(t *txn.Txn, rc *record.Context, life *crdt.Register) bool {
-	return t.Self.Generation > 1 && slices.ContainsFunc(rc.Rec.Comments(), func(c connectors.Entry) bool {
+	return t.Self.IsRecovered() && slices.ContainsFunc(rc.Rec.Comments(), func(c connectors.Entry) bool {
 		at := c.At.Add(children.MaxOrphanTimeDiff-rc.ClockAhead).UnixMilli() - t.Self.AheadMillis
 		return children.IsDeleteComment(rc, connectors.Comments, &c) && at >= life.Op.Stamp.Millis()
 	})

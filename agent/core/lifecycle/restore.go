@@ -143,9 +143,9 @@ func discardRestoredState(t *txn.Txn, rc *record.Context) (more bool, err error)
 	return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
 }
 
-// HoldReusedKey holds a linked record that is in another key space than before, unless
-// its natural key or all its bound fields are unchanged. It reports whether the record
-// is held.
+// HoldReusedKey holds a linked record whose connectors.Record.KeySpace has changed, which means
+// that its key may name another record now. It does not if the natural key or all mapped fields are
+// unchanged. It reports whether the record is held.
 func HoldReusedKey(t *txn.Txn, rc *record.Context) (bool, error) {
 	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
 	if err != nil {

@@ -74,8 +74,9 @@ func pauseRestricted(t *txn.Txn, rc *record.Context) error {
 	if old.Code == model.BrakeRestored.Code() {
 		return nil // a later read could not detect the restore again
 	}
-	// Unlike the hold of a record that was never shared, this one alerts, because the
-	// partners' edits wait, and a default security level would stop every copy unnoticed.
+	// Unlike the hold of a record that was never shared, this one alerts, because the partners'
+	// edits wait. A system that restricts new records by default would otherwise stop every copy
+	// unnoticed.
 	return holds.Open(t, rc.OutgoingHold(holds.CodeRestricted, "the record is restricted in its system; nothing is sent or received "+
 		"until the restriction is lifted or the binding sets share_restricted"))
 }

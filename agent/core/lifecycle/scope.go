@@ -73,7 +73,7 @@ func UpdateScope(t *txn.Txn, rc *record.Context, in *intents.Intent) (ScopeResul
 // recoverWasInScope restores the Matched flag in the shadow of a rebuilt store. A record that a
 // user created here and that this agent shared must have been in scope once.
 func recoverWasInScope(t *txn.Txn, rc *record.Context) error {
-	if rc.Shadow.Generation != 0 || rc.Rec.CreatedBy.Self {
+	if !rc.IsRebuilding() || rc.Rec.CreatedBy.Self {
 		return nil
 	}
 	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))

@@ -19,7 +19,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// absence is the value of a crdt.AbsenceField. It contains no local keys, since other sites read it.
+// absence reports to other sites that a system no longer returns a record. It is the value of a
+// crdt.AbsenceField, and contains no local keys, since those sites read it.
 type absence struct {
 	merged bool // a user merged the local record into another
 	// survivor is the record that now receives the entries, or zero if there is none.

@@ -20,8 +20,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Link creates a shadow and closes the holds that the two records had while unlinked. The
-// shadow is stored at once, so that a lookup by key finds it within this step.
+// Link creates a shadow and closes the holds that the two records had while unlinked. The shadow is
+// stored at once, so that a lookup by key finds it within this step. generation is the agent's, or
+// 0 if the fields must be recovered as after a lost store.
 func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
 	r := &shadow.Record{
 		ID: id, Key: key, Generation: generation, Binding: t.Config.Systems[system].Binding.Revision(), Fields: map[crdt.Field]shadow.Field{},
@@ -66,6 +67,10 @@ func Emit(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error
 	return EmitLinkValue(t, system, id, value.Text(string(key)))
 }
 
+// emitNoKey publishes that a record has no local key. Unlike after EmitUnlink, it may be linked or
+// created again automatically.
+func emitNoKey(t *txn.Txn, system string, id crdt.RecordID) error { return Emit(t, system, id, "") }
+
 // EmitLinkValue sets the link register of a record, unless only the checkpoint would change. See
 // package checkpoint for the values.
 func EmitLinkValue(t *txn.Txn, system string, id crdt.RecordID, link value.Value) error {
@@ -108,8 +113,8 @@ func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
 	return unlinkRecord(t, system, sh)
 }
 
-// UnlinkReusedKey ends the link of the record that had key before a create of record
-// id received it. That happens in systems with key spaces, after a sequence restarted.
+// UnlinkReusedKey ends the link of the record that had key before a create of record id received
+// it. That happens when a system reuses keys, as after a table's sequence was restarted.
 func UnlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) error {
 	other, taken, err := t.RecordByKey(system, key)
 	if err != nil || !taken || other == id {
@@ -202,7 +207,7 @@ func ClearUnlink(t *txn.Txn, system string, key connectors.Key) error {
 	if _, kept, err := unlinkedKeyOf(t, system, id); err != nil || !kept {
 		return err
 	}
-	return EmitLinkValue(t, system, id, value.Text(""))
+	return emitNoKey(t, system, id)
 }
 
 // HasLiveLink reports whether a record is linked to a local record that is not known to be gone.

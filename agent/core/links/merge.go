@@ -15,15 +15,16 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// SyncMergeState updates the local links after a record's merge register changed. An unmerge is
-// applied only if isNew is set, because an operator may have unlinked the record since.
-func SyncMergeState(t *txn.Txn, p *pact.Pact, source crdt.RecordID, isNew bool) error {
+// SyncMergeState updates the local links from a record's crdt.FieldMergedInto register, which names
+// its merge target or is null after an unmerge. firstSeen means that the register's version was not
+// processed before. An unmerge is applied only then: the feed may deliver it again, and an operator
+// may have unlinked the record in between.
+func SyncMergeState(t *txn.Txn, p *pact.Pact, source crdt.RecordID, firstSeen bool) error {
 	target, everMerged, err := t.MergeTargetOf(p, source)
-	if err != nil || !everMerged || target.IsZero() && !isNew {
+	if err != nil || !everMerged || target.IsZero() && !firstSeen {
 		return err
 	}
 	if target.IsZero() {
@@ -37,7 +38,7 @@ func SyncMergeState(t *txn.Txn, p *pact.Pact, source crdt.RecordID, isNew bool) 
 			return err
 		}
 		more, err := refs.WakeByID(t, system, source)
-		if err == nil && more { // nothing else would wake the remaining references
+		if err == nil && more { // WakeByID reached its limit; a scan wakes the remaining references
 			err = startRefRewrite(t, p, source)
 		}
 		if err != nil {
@@ -47,15 +48,16 @@ func SyncMergeState(t *txn.Txn, p *pact.Pact, source crdt.RecordID, isNew bool) 
 	return nil
 }
 
-// CopyToMergeTarget copies a merge source's newer values to its target, if this agent merged them.
-// That includes later edits by sites that had not received the merge. seen is set for the
-// command itself, because the operator has seen the values being replaced. Later replacements
-// create conflict records.
-func CopyToMergeTarget(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, seen bool) error {
+// CopyToMergeTarget copies a merge source's newer field values to its target. Only the agent that
+// emitted the merge does so, also for later edits by sites that had not received the merge yet.
+//
+// byOperator is set while the operator's merge command runs. The operator has seen the target's
+// values, so replacing them is no conflict. A later copy keeps the replaced value as a conflict.
+func CopyToMergeTarget(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, byOperator bool) error {
 	if ours, err := mergedByThisAgent(t, p, source); err != nil || !ours {
 		return err
 	}
-	if err := copyMergedFields(t, p, source, target, seen); err != nil {
+	if _, err := copyMergedFields(t, p, source, target, byOperator); err != nil {
 		return err
 	}
 	return queue.EnqueueInOtherSystems(t, "", p.Name, target)
@@ -70,8 +72,7 @@ func ResumeMergeCopy(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
 	if ours, err := mergedByThisAgent(t, p, id); err != nil || !ours {
 		return err
 	}
-	before := t.Spent()
-	if err := copyMergedFields(t, p, id, target, false); err != nil || t.Spent() == before {
+	if copied, err := copyMergedFields(t, p, id, target, false); err != nil || !copied {
 		return err
 	}
 	return queue.EnqueueInOtherSystems(t, "", p.Name, target)
@@ -82,15 +83,16 @@ func mergedByThisAgent(t *txn.Txn, p *pact.Pact, source crdt.RecordID) (bool, er
 	return t.IsOwnAuthor(merge.Op.Author) && len(t.SystemsOf(p.Name)) > 0, err
 }
 
-// copyMergedFields emits the source's newer values for the target, all in this step if seen is set.
-// Otherwise it works in batches, and only after the feed has caught up, because values that were
-// already copied follow the merge in the feed.
-func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, seen bool) error {
+// copyMergedFields emits the source's newer values for the target, and reports whether there were
+// any. If byOperator is set, it emits them all in this step. Otherwise it works in batches, and
+// only after the feed has caught up: earlier copies come after the merge in the feed, and must not
+// be repeated.
+func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, byOperator bool) (copied bool, err error) {
 	feed, err := inbox.GetFeed(t.Tx, p.Name)
 	if err != nil {
-		return err
+		return false, err
 	}
-	system := t.SystemsOf(p.Name)[0]
+	system := t.SystemsOf(p.Name)[0] // an op needs a system, and any will do
 	for i := range p.Fields {
 		f := &p.Fields[i]
 		if f.Type.IsCollection() || !f.MayWrite(t.Config.Site) {
@@ -99,38 +101,39 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, se
 		at := record.Key(p, source, f.Name)
 		from, err := t.DesiredRegister(at)
 		if err != nil {
-			return err
+			return false, err
 		}
 		at.Record = target
 		to, err := t.DesiredRegister(at)
 		if err != nil {
-			return err
+			return false, err
 		}
 		val, ok := txn.ReadableValue(p, &from)
 		current, known := txn.ReadableValue(p, &to)
-		if !ok || from.Op.Stamp <= to.Op.Stamp { // an equal value is emitted too, since an older edit may be in flight
+		if !ok || from.Op.Stamp <= to.Op.Stamp { // copy even an equal value, to beat an older edit that may be in flight
 			continue
 		}
-		if !seen && (!feed.CaughtUp || t.BudgetExhausted()) {
-			return queue.EnqueueSoon(t, system, queue.RecordItem(source))
+		if !byOperator && (!feed.CaughtUp || t.BudgetExhausted()) {
+			return copied, queue.EnqueueSoon(t, system, queue.RecordItem(source))
 		}
 		t.SpendRow()
 		t.SpendBytes(len(from.Op.Value))
 		base, err := t.ShadowVersionOf(&to)
 		if err != nil {
-			return err
+			return false, err
 		}
-		if !seen && (!known || !current.Equal(val)) {
-			base = shadow.Version{}
+		if !byOperator && (!known || !current.Equal(val)) {
+			base = shadow.Version{} // without a base, the hub keeps the replaced value as a conflict
 		}
 		if _, _, err := ops.Emit(t, ops.Spec{
 			Key: at, Value: val, System: system, Base: base.Base(), Above: max(to.Op.Stamp, from.Op.Stamp),
 			When: history.EditTime{At: time.UnixMilli(from.Op.Stamp.Millis() + t.Self.AheadMillis), Class: from.Op.Evidence.Class},
 		}); err != nil {
-			return err
+			return false, err
 		}
+		copied = true
 	}
-	return nil
+	return copied, nil
 }
 
 // relinkToMergeTarget links the local record of a merge source to the target. If the target already
@@ -154,12 +157,14 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 	if err != nil {
 		return err
 	}
-	create, err := intents.Load(t, system, target) // can only be a create if the target is unlinked
+	targetIntent, err := intents.Load(t, system, target)
 	if err != nil {
 		return err
 	}
-	if in != nil && in.AwaitsDriver() || targetShadow == nil && create != nil {
-		return queue.EnqueueSoon(t, system, queue.RecordItem(source))
+	writingSource := in != nil && in.AwaitsDriver()
+	creatingTarget := targetShadow == nil && targetIntent != nil
+	if writingSource || creatingTarget {
+		return queue.EnqueueSoon(t, system, queue.RecordItem(source)) // RevisitLinked tries again
 	}
 	key := sh.Key
 	if targetShadow != nil {
@@ -189,13 +194,14 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 	if err != nil {
 		return err
 	}
-	current.Matched = matchedOnce(sh)
-	return emitAndRead(t, system, target, key)
+	current.Matched = wasEverInScope(sh)
+	return emitLinkAndEnqueueRead(t, system, target, key)
 }
 
-// matchedOnce reports whether a local record is shared only while it is in scope. The flag moves
-// with the local record when it is relinked, so that the next read detects that it left the scope.
-func matchedOnce(sh *shadow.Record) bool { return sh.Matched || sh.State().IsOutOfScope() }
+// wasEverInScope reports whether a local record is in scope or has left it. It becomes Matched in
+// the shadow of the record's next link, so that the next read detects that the record left the
+// scope.
+func wasEverInScope(sh *shadow.Record) bool { return sh.Matched || sh.State().IsOutOfScope() }
 
 // EnqueueIfMerged enqueues a newly linked record if it is a merge source. Its create may have been
 // open when the merge arrived.
@@ -252,11 +258,12 @@ func restoreUnmergedLink(t *txn.Txn, p *pact.Pact, system string, id crdt.Record
 	if err := refs.UnmarkUnlinked(t, system, key); err != nil {
 		return err
 	}
-	return emitAndRead(t, system, id, key)
+	return emitLinkAndEnqueueRead(t, system, id, key)
 }
 
-// reclaimFromMergeTarget unlinks a local record from the merge target that took it over, if any, and
-// enqueues the create of a new one. It returns matchedOnce of the removed link.
+// reclaimFromMergeTarget unlinks a local record from the merge target that took it over, if any,
+// and enqueues the create of a new one for the target. matched is wasEverInScope of the removed
+// link.
 func reclaimFromMergeTarget(t *txn.Txn, p *pact.Pact, system string, key connectors.Key) (matched bool, err error) {
 	target, taken, err := t.RecordByKey(system, key)
 	if err != nil || !taken {
@@ -269,17 +276,17 @@ func reclaimFromMergeTarget(t *txn.Txn, p *pact.Pact, system string, key connect
 	if err := unlinkRecord(t, system, sh); err != nil {
 		return false, err
 	}
-	if err := EmitLinkValue(t, system, target, value.Text("")); err != nil {
+	if err := emitNoKey(t, system, target); err != nil {
 		return false, err
 	}
 	if err := queue.EnqueueNow(t, system, queue.RecordItem(target)); err != nil {
 		return false, err
 	}
-	return matchedOnce(sh), startRefRewrite(t, p, target)
+	return wasEverInScope(sh), startRefRewrite(t, p, target)
 }
 
-// emitAndRead publishes a new link and enqueues a read of its local record.
-func emitAndRead(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
+// emitLinkAndEnqueueRead publishes a new link and enqueues a read of its local record.
+func emitLinkAndEnqueueRead(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
 	if err := Emit(t, system, id, key); err != nil {
 		return err
 	}

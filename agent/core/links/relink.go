@@ -80,8 +80,8 @@ func vacateKey(t *txn.Txn, system string, key connectors.Key, r *crdt.Register) 
 	return endStaleLink(t, system, sh)
 }
 
-// endStaleLink deletes a link whose removal this store has forgotten. It reports false, and does
-// nothing, while a write of the record is in flight.
+// endStaleLink deletes a link that was removed during the time that a restored store has lost. It
+// reports false, and does nothing, while a write of the record is in flight.
 func endStaleLink(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	in, err := intents.Load(t, system, sh.ID)
 	if err != nil || in != nil && in.AwaitsDriver() { // a stale store writes nothing before it has read the feed

@@ -67,7 +67,8 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 	return sh, intents.Resume(t, system, sh)
 }
 
-// unknownMark matches no history entry, so the history cannot confirm a write that has it.
+// unknownMark is an Intent.Mark that matches no history entry, so that the history cannot confirm
+// the write.
 const unknownMark = "\x00"
 
 // InheritLink gives a local record the link of a missing one with the same natural key. moved

@@ -27,7 +27,8 @@ type Binding interface {
 	Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem)
 	// InScope reports whether a local record satisfies the binding's match.
 	InScope(local map[string]value.Value) (bool, *Problem)
-	// IsRestricted reports whether rec is restricted and must therefore stay at this site.
+	// IsRestricted reports whether rec must stay at this site because its system limits who may see
+	// it, as with a private issue.
 	IsRestricted(rec *connectors.Record) bool
 	// OnCreate returns the local fields that every create sets besides the mapped ones.
 	OnCreate() map[string]value.Value
@@ -39,8 +40,8 @@ type Binding interface {
 	// statuses in passed.
 	UsesTransitions(f crdt.Field) bool
 	NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *Problem)
-	// Debounce returns how long a local value of f must stay unchanged before it is sent. It is at
-	// most an hour.
+	// Debounce returns how long a local value of f must stay unchanged before it is sent. The
+	// result is at most an hour.
 	Debounce(f crdt.Field) time.Duration
 	// UsesNumberOrURL reports whether f is derived from the record's number or URL.
 	// WithNumberAndURL returns a copy of rec that has these among its fields.
@@ -54,7 +55,8 @@ type Problem struct {
 	Message string // for operators; contains no secret, but may contain the local value
 	// Suggestion is advice for the author of the binding, or "".
 	Suggestion string
-	// Keep means that the field keeps its local value and no operator needs to act.
+	// Keep means that the field keeps its local value and no operator needs to act: its hold is
+	// quiet.
 	Keep bool
 	// Clear means that a local edit to this value is sent as an empty field.
 	Clear bool

@@ -1,7 +1,7 @@
 package model
 
-// MaxBatch limits the batches of calls that the core keeps supplied. Larger ones
-// save few calls, and every call in progress is a row in the store.
+// MaxBatch limits the batch size for which Window allows calls. Larger batches save few requests,
+// and every call in progress is a row in the store.
 const MaxBatch = 256
 
 // CallKind distinguishes calls by how much of a system's capacity they take.

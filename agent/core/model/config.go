@@ -16,8 +16,8 @@ import (
 const (
 	// MinRetryDelay is the first delay of the exponential backoff after a failed call.
 	MinRetryDelay = time.Second
-	// MinAmbiguousWait is the least time after an ambiguous write before its absence counts as
-	// failure, for systems with a shorter MaxStaleness.
+	// MinAmbiguousWait is the least time to wait for the effect of an ambiguous write before the
+	// write counts as failed. It applies if the system's MaxStaleness is shorter.
 	MinAmbiguousWait = 5 * time.Second
 	// EchoWindow is how long after the agent's write an automation's change counts as an echo and
 	// is not sent.

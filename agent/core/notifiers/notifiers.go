@@ -1,7 +1,7 @@
 // Package notifiers estimates how many notifications a backfill sends to users. A backfill is
 // planned at one site and written at the others. Each agent therefore lists, in its lease, the
-// systems that notify their users even of quiet writes. [List] returns those systems, and
-// [Notifier.Filter] the writes that each of them announces.
+// systems that notify their users even of writes that ask for no notification. [List] returns those
+// systems, and [Notifier.Filter] the writes that cause a notification in each.
 package notifiers
 
 import (

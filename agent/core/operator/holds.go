@@ -64,8 +64,8 @@ func resolveHold(t *txn.Txn, h *holds.Hold, e event.ResolveHoldCommand) error {
 		return lifecycle.KeepLocalRecord(t, h)
 	}
 	if !e.Skip || !h.Outgoing || h.Version.IsZero() || ofEntry {
-		w := holds.Resolution{Skip: e.Skip, AtMillis: t.Now, By: e.By, Reason: e.Reason, Code: h.Code, Version: h.Version}
-		if err := holds.Resolve(t, h.System, h.Record, h.Field, w); err != nil {
+		resolution := holds.Resolution{Skip: e.Skip, AtMillis: t.Now, By: e.By, Reason: e.Reason, Code: h.Code, Version: h.Version}
+		if err := holds.Resolve(t, h.System, h.Record, h.Field, resolution); err != nil {
 			return err
 		}
 	} else if err := holds.Close(t, h.System, h.Record, h.Field); err != nil { // the shadow already has the value that the hub refused

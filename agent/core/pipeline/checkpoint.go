@@ -76,7 +76,7 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 	if current.Copies, err = keylessCopies(t, rc); err != nil {
 		return err
 	}
-	// The stamp stays in the same millisecond, because it records when the record was linked.
+	// The stamp stays in the same millisecond, because other code reads it as the time of linking.
 	_, err = record.Overwrite(t, &link, ops.Spec{
 		Key: link.Op.Key, Value: current.LinkValue(rc.Shadow.Key), Sealed: true, System: rc.System,
 		When: history.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCommit},

@@ -82,7 +82,7 @@ func syncUnlinkedRecord(t *txn.Txn, rc *record.Context) error {
 	}
 	// The store may be stale. Wait for the feed, which shows whether the record was shared before:
 	// a counter that is shared twice would double without causing a conflict.
-	if rc.Rec.CreatedBy.Self || t.Self.Generation > 1 {
+	if rc.Rec.CreatedBy.Self || t.Self.IsRecovered() {
 		caughtUp, err := t.FeedCaughtUp(rc.Pact.Name)
 		if err != nil {
 			return err
@@ -162,7 +162,7 @@ func relinkIfShared(t *txn.Txn, rc *record.Context, id crdt.RecordID, eligible b
 	if err != nil {
 		return false, err
 	}
-	if taken { // the link register keeps only the operator's last command
+	if taken { // an operator linked id to another record; the register no longer shows the unlink of this one
 		t.AddJournalLine(rc.Pact.Name, id, journal.Line{Kind: journal.Unlinked, System: rc.System, Note: "unlinked from " + string(rc.Rec.Key)})
 		return true, refs.MarkUnlinked(t, rc.System, id, rc.Rec.Key)
 	}

@@ -54,7 +54,7 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if err != nil || scope == lifecycle.Excluded {
 		return err
 	}
-	if err := captureEdits(t, rc, open); err != nil {
+	if err := captureLocalChanges(t, rc, open); err != nil {
 		return err
 	}
 	if open == nil { // one write at a time
@@ -106,7 +106,7 @@ func screenRead(t *txn.Txn, rc *record.Context) (usable bool, err error) {
 // the same way: the record has a link but no shadow (generation 0), and each field that differs from
 // the pact is decided by the record's checkpoint and the system's history.
 func discardStaleShadow(t *txn.Txn, rc *record.Context) error {
-	if rc.Shadow.Generation == 0 || rc.Shadow.Generation >= t.Self.Generation {
+	if rc.IsRebuilding() || rc.Shadow.Generation >= t.Self.Generation {
 		return nil
 	}
 	fields.ForgetStale(rc)
@@ -185,9 +185,9 @@ func confirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.
 	return nil, intents.Delete(t, rc.System, in)
 }
 
-// captureEdits emits ops for the local edits of fields and entries, and advances the shadow to this
+// captureLocalChanges emits ops for the local edits of fields and entries, and advances the shadow to this
 // read. open is the open write, or nil.
-func captureEdits(t *txn.Txn, rc *record.Context, open *intents.Intent) error {
+func captureLocalChanges(t *txn.Txn, rc *record.Context, open *intents.Intent) error {
 	if err := fields.Rebind(t, rc, open); err != nil {
 		return err
 	}

@@ -15,8 +15,8 @@ const (
 	// MaxBacklogSkips is how many live items start before one backlog item does. The backlog must
 	// not starve, because linked records may refer to records in it.
 	MaxBacklogSkips = 3
-	// freshHeadStart backdates a fresh item so that it goes to the front of the backlog. It is
-	// longer than any load takes.
+	// freshHeadStart backdates a fresh item, whose record was created or changed recently, so that
+	// it goes to the front of the backlog. It is longer than any bulk load takes.
 	freshHeadStart = 365 * 24 * time.Hour
 	// MaxFreshAge is the age up to which a record from the feed counts as fresh.
 	MaxFreshAge = time.Hour

@@ -20,7 +20,9 @@ func EnqueueAt(t *txn.Txn, system string, it Item, dueMillis int64) error {
 	return EnqueueItem(t, system, it, dueMillis, false, CauseOther)
 }
 
-// EnqueueItem is EnqueueAt with the fresh flag and the cause of [State].
+// EnqueueItem is EnqueueAt with the fresh flag and the cause of [State]. An item that is queued
+// already loses its Revision, and also its Cause if that differs, because it now has several
+// reasons.
 func EnqueueItem(t *txn.Txn, system string, it Item, dueMillis int64, fresh bool, cause Cause) error {
 	dueMillis = min(dueMillis, latestDueTime(t))
 	state, ok, err := Load(t, system, it)
@@ -46,7 +48,7 @@ func EnqueueItem(t *txn.Txn, system string, it Item, dueMillis int64, fresh bool
 		if !state.InBacklog || it.Kind != itemKey && !fresh {
 			return nil
 		}
-		dueMillis = state.DueMillis // it may have been linked since, and then leaves the backlog
+		dueMillis = state.DueMillis // keep the time, but store it again: it may have been linked, and then leaves the backlog
 	}
 	old := state
 	state.DueMillis, state.fresh = dueMillis, fresh && state.Attempts == 0
@@ -85,7 +87,7 @@ func EnqueueNamed(t *txn.Txn, system string, key connectors.Key, revision string
 	return EnqueueRevision(t, system, key, revision, true, cause)
 }
 
-// EnqueueInOtherSystems enqueues a record in all systems of a pact except from.
+// EnqueueInOtherSystems enqueues a record in all systems of a pact except from, which may be "".
 func EnqueueInOtherSystems(t *txn.Txn, from string, name crdt.Pact, record crdt.RecordID) error {
 	for _, system := range t.SystemsOf(name) {
 		if system == from {

@@ -2,7 +2,6 @@ package queue
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -43,12 +42,16 @@ func FetchFileItem(parent, child crdt.RecordID) Item {
 func (i Item) String() string { return string(i.Kind) + i.Name }
 
 func parseWorkItem(s string) (Item, error) {
-	lengths := map[byte]int{ItemRecord: 17, itemFetchFile: 33}
-	known := s != "" && strings.IndexByte("KRTC", s[0]) >= 0
-	if !known || lengths[s[0]] != 0 && len(s) != lengths[s[0]] {
-		return Item{}, fmt.Errorf("%w: invalid work item", table.ErrCorrupt)
+	const idBytes = len(crdt.RecordID{})
+	if s != "" {
+		switch it := (Item{Kind: s[0], Name: s[1:]}); {
+		case it.Kind == itemKey, it.Kind == ItemReadFile,
+			it.Kind == ItemRecord && len(it.Name) == idBytes,
+			it.Kind == itemFetchFile && len(it.Name) == 2*idBytes:
+			return it, nil
+		}
 	}
-	return Item{Kind: s[0], Name: s[1:]}, nil
+	return Item{}, fmt.Errorf("%w: invalid work item", table.ErrCorrupt)
 }
 
 // TransferQueue returns the name of a system's queue of transfers. It is stored like the work queue

@@ -48,7 +48,7 @@ type State struct {
 	fresh bool
 }
 
-// Cause is the only reason that an item is queued for, if it has just one.
+// Cause is the reason why an item is queued, if there is only one.
 type Cause uint64
 
 // Values of Cause.
@@ -233,8 +233,8 @@ func firstItem(t *txn.Txn, rows table.Range[*agentv1.Marker]) (it Item, due int6
 	return it, due, ok, err
 }
 
-// Priority returns the priority of the call that starts state. A fresh item in the
-// backlog, which is recognized by its head start, is a user's new record.
+// Priority returns the priority of an item's call. A fresh item in the backlog, recognized by its
+// backdated due time, is a user's new record and has live priority.
 func (state *State) Priority(nowMillis int64) connectors.Priority {
 	switch {
 	case state.Cause == CauseSweep:
@@ -306,7 +306,7 @@ func HasUnreadUnlinked(t *txn.Txn, system string) (found bool, err error) {
 	return found, err
 }
 
-// next returns the cause of a read that repeats one with cause c.
+// next returns the cause of a read that repeats one with cause c. Only CauseHint is kept.
 func (c Cause) next() Cause {
 	if c == CauseHint {
 		return CauseHint

@@ -49,7 +49,7 @@ type Context struct {
 	// Findings of confirming and capturing, which the planning of the next write needs.
 
 	Debounced   []crdt.Field               // from package fields: the fields whose edits are being debounced
-	Reverts     map[crdt.Field]model.Tuple // from package fields: local values before side effects changed them
+	Reverts     map[crdt.Field]model.Tuple // from package fields: the local values to write back after side effects
 	EntryFailed bool                       // from package children: the last write was of an entry, and had no effect
 	Duplicates  []shadow.EntryLink         // from package children: entries that a late write added a second time
 
@@ -74,6 +74,9 @@ func (rc *Context) ChildKey(field crdt.Field, child crdt.RecordID, register crdt
 
 // IsRestricted reports whether the record must stay at this site.
 func (rc *Context) IsRestricted() bool { return rc.Sys.Binding.IsRestricted(rc.Rec) }
+
+// IsRebuilding reports whether the record's field shadows were lost and are not yet recovered.
+func (rc *Context) IsRebuilding() bool { return rc.Shadow.Generation == 0 }
 
 // JournalField adds a journal line about one field of the record.
 func (rc *Context) JournalField(t *txn.Txn, f crdt.Field, kind journal.Kind, op crdt.OpID, code string) {

@@ -55,7 +55,8 @@ func SaveNumber(t *txn.Txn, rc *Context) {
 	}
 }
 
-// SaveRevisionOnly records that a paused record was read, without capturing it.
+// SaveRevisionOnly stores the revision of a record that is read but not synced, such as one that is
+// out of scope, so that the next listing does not cause another read.
 func SaveRevisionOnly(t *txn.Txn, rc *Context) {
 	rc.Shadow.Revision = ReliableRevision(t, rc)
 	t.MarkShadowDirty(rc.System, rc.Shadow)

@@ -269,7 +269,8 @@ func IsLocalRecordGone(t *txn.Txn, system string, sh *shadow.Record) (bool, erro
 	return sh.State().IsDetached() || ok && (h.Code == holds.CodeNotFound || h.Code == holds.CodeMaybeMoved), err
 }
 
-// pausedAsRestricted reports whether a local record is linked and paused.
+// pausedAsRestricted reports whether a local record is linked, but not synced because it is
+// restricted.
 func pausedAsRestricted(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	id, linked, err := t.RecordByKey(system, key)
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 type Identity struct {
 	Seed        [32]byte
 	Incarnation uint64
-	// Generation increases whenever the store turns out to be stale or rebuilt.
+	// Generation is 1 in a new store, and increases whenever the store turns out to be stale or
+	// rebuilt.
 	Generation uint64
 	// AheadMillis is how far the agent's clock was ahead of the hub's when the hub refused a stamp.
 	// It is 0 if that never happened.
@@ -32,6 +33,9 @@ type Identity struct {
 	// LeaseRefused is the incarnation whose lease the hub refused. It does not try again.
 	LeaseRefused uint64
 }
+
+// IsRecovered reports whether the store was ever restored from a backup or rebuilt.
+func (id Identity) IsRecovered() bool { return id.Generation > 1 }
 
 // LoadIdentity reads Self from the store. known is false before the first Opened.
 func (t *Txn) LoadIdentity() (known bool, err error) {

@@ -43,8 +43,8 @@ func CheckRegister(p *pact.Pact, r *crdt.Register) (v value.Value, code, message
 	return v, "", ""
 }
 
-// PartRegisters returns the registers of a record's set elements and counter parts, including
-// pending ops, sorted by name.
+// PartRegisters returns the registers of a record's set elements, counter shares and counter
+// baselines, including pending ops, sorted by name.
 func (t *Txn) PartRegisters(key crdt.Key) ([]crdt.Register, error) {
 	names, err := inbox.PartsOf(t.Tx, key)
 	if err != nil {
@@ -70,7 +70,8 @@ func (t *Txn) PartRegisters(key crdt.Key) ([]crdt.Register, error) {
 	return out, nil
 }
 
-// FillVersionOrigin sets the origin of a version if the feed has delivered it since.
+// FillVersionOrigin returns v with its origin, if the feed has delivered that version since v was
+// stored.
 func (t *Txn) FillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version, error) {
 	if v.ID.IsZero() {
 		return v, nil
@@ -108,15 +109,16 @@ func Cursor(tx store.Tx, name crdt.Pact) (crdt.Position, error) {
 }
 
 // FeedCaughtUp reports whether the feed was read up to the last known head. Only then can an
-// unknown record of the agent's account be treated as new, because the store may be stale without
-// any sign of it.
+// unknown record that the agent's account created be treated as new: the store may be an old
+// backup, and the feed may still deliver the record's link.
 func (t *Txn) FeedCaughtUp(name crdt.Pact) (bool, error) {
 	f, err := inbox.GetFeed(t.Tx, name)
 	return f.Offset >= f.Head, err
 }
 
-// Desired returns the join of a register's version in the feed and this agent's pending ops. own
-// reports whether there are pending ops. r is zero if the register is unwritten.
+// Desired returns the version of a register that the systems should have: the newest of its version
+// in the feed and this agent's pending ops. own reports whether there are pending ops. r is zero if
+// the register is unwritten.
 func Desired(tx store.Tx, key crdt.Key) (r crdt.Register, own bool, err error) {
 	if r, err = inbox.Register(tx, key); err != nil {
 		return r, false, err

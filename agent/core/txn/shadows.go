@@ -73,17 +73,17 @@ func (t *Txn) RecordByKey(system string, key connectors.Key) (crdt.RecordID, boo
 }
 
 // IsKnownRevision reports whether the revision of a listed item has already been read.
-func (t *Txn) IsKnownRevision(system string, ref connectors.Item) (bool, error) {
-	if ref.Revision == "" || ref.Provisional {
+func (t *Txn) IsKnownRevision(system string, item connectors.Item) (bool, error) {
+	if item.Revision == "" || item.Provisional {
 		return false, nil
 	}
-	id, ok, err := t.RecordByKey(system, ref.Key)
+	id, ok, err := t.RecordByKey(system, item.Key)
 	if err != nil || !ok {
 		return false, err
 	}
 	if c := t.shadows[shadowKey{system, id}]; c != nil && c.dirty { // dirty shadows are stored at the end of the step
-		return c.record.Revision == ref.Revision, nil
+		return c.record.Revision == item.Revision, nil
 	}
 	read, err := shadow.Revision(t.Tx, system, id)
-	return read == ref.Revision, err
+	return read == item.Revision, err
 }

@@ -150,7 +150,9 @@ func (t *Txn) SystemsOf(name crdt.Pact) []string {
 	return out
 }
 
-// PactOf returns the pact of a system, or nil if this site has not accepted it.
+// PactOf returns the pact of a system. It returns nil if the system is not configured or this site
+// has not accepted its pact. The configuration may change between steps, so that can happen while
+// one of the system's calls is in flight.
 func (t *Txn) PactOf(system string) *pact.Pact {
 	sys, ok := t.Config.Systems[system]
 	if !ok {

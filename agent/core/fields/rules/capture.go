@@ -22,7 +22,7 @@ type CaptureAction string
 
 // Capture actions. All but the holds store the local value in the shadow.
 const (
-	CaptureEdit          CaptureAction = "edit"            // emit an op
+	CaptureEmit          CaptureAction = "emit"            // emit an op
 	CaptureInitialSync   CaptureAction = "initial sync"    // see [InitialScalar] and [InitialElement]
 	CaptureAdopt         CaptureAction = "adopt"           // the value represents the pact's version
 	CaptureEcho          CaptureAction = "echo"            // the agent's own write caused the change
@@ -60,7 +60,7 @@ func (c Change) Decide() CaptureAction {
 	case !c.HasValue && !c.HasVersion:
 		return CaptureInitialSync
 	}
-	return CaptureEdit
+	return CaptureEmit
 }
 
 // Echo describes the history entry that set a field to its current value.

@@ -26,9 +26,9 @@ func TestChange(t *testing.T) {
 	received := func(c Change) Change { c.HasValue, c.HasVersion = true, true; return c }
 	sent := func(c Change) Change { c.Sends = true; return received(c) }
 	table[Change, CaptureAction]{
-		{"a new value is an edit", sent(Change{}), CaptureEdit},
-		{"a system default was replaced", Change{Sends: true, HasValue: true}, CaptureEdit},
-		{"a held value was released", Change{Sends: true, HasVersion: true}, CaptureEdit},
+		{"a new value is an edit", sent(Change{}), CaptureEmit},
+		{"a system default was replaced", Change{Sends: true, HasValue: true}, CaptureEmit},
+		{"a held value was released", Change{Sends: true, HasVersion: true}, CaptureEmit},
 		{"the field was never synced", Change{Sends: true}, CaptureInitialSync},
 		{"equal values need no initial sync", Change{Sends: true, EqualsPact: true}, CaptureAdopt},
 
@@ -39,18 +39,18 @@ func TestChange(t *testing.T) {
 		{"a hidden address does not clear the person", sent(Change{Hidden: true, EqualsPact: true}), CaptureIgnore},
 
 		{"a value without a mapping", sent(Change{Unmappable: true}), CaptureHoldUnmapped},
-		{"the same at first sync", Change{Sends: true, Unmappable: true}, CaptureHoldUnmapped},
-		{"the same in a receive-only field", received(Change{Unmappable: true}), CaptureHoldUnmapped},
-		{"the same in a receive-only field at first sync", Change{Unmappable: true}, CaptureIgnore},
+		{"a value without a mapping at initial sync", Change{Sends: true, Unmappable: true}, CaptureHoldUnmapped},
+		{"a receive-only value without a mapping", received(Change{Unmappable: true}), CaptureHoldUnmapped},
+		{"a receive-only value without a mapping at initial sync", Change{Unmappable: true}, CaptureIgnore},
 
-		{"a text identifies a late write", sent(Change{LateWrite: true, FreeText: true}), CaptureLateWrite},
-		{"a user may have chosen the same enum value", sent(Change{LateWrite: true}), CaptureHoldLateWrite},
-		{"that does not matter in a receive-only field", received(Change{LateWrite: true}), CaptureLateWrite},
+		{"a text that equals a late write is that write", sent(Change{LateWrite: true, FreeText: true}), CaptureLateWrite},
+		{"an enum value that equals a late write may be an edit", sent(Change{LateWrite: true}), CaptureHoldLateWrite},
+		{"a receive-only value that equals a late write is that write", received(Change{LateWrite: true}), CaptureLateWrite},
 		{"a late write of the current value", sent(Change{LateWrite: true, EqualsPact: true}), CaptureAdopt},
 
 		{"an edit of a receive-only field is reported", received(Change{}), CaptureUnsent},
-		{"an echo there is not", received(Change{Echo: true}), CaptureIgnore},
-		{"nor is its first value", Change{}, CaptureIgnore},
+		{"an echo in a receive-only field is not reported", received(Change{Echo: true}), CaptureIgnore},
+		{"the first value of a receive-only field is not reported", Change{}, CaptureIgnore},
 	}.run(t)
 }
 
@@ -61,11 +61,11 @@ func TestEcho(t *testing.T) {
 		facts Echo
 		want  bool
 	}{
-		{"the agent's account, at any time", Echo{ByAgent: true, Delay: time.Hour}, true},
+		{"the agent's account changed it, however late", Echo{ByAgent: true, Delay: time.Hour}, true},
 		{"an automation normalizes the write", Echo{ByAutomation: true, Written: true, Normalized: true, Delay: window}, true},
-		{"it does so too late", Echo{ByAutomation: true, Written: true, Normalized: true, Delay: window + 1}, false},
-		{"it changes the content", Echo{ByAutomation: true, Written: true}, false},
-		{"it normalizes a user's edit", Echo{ByAutomation: true, Normalized: true}, false},
+		{"an automation normalizes the write after the window", Echo{ByAutomation: true, Written: true, Normalized: true, Delay: window + 1}, false},
+		{"an automation changes the content", Echo{ByAutomation: true, Written: true}, false},
+		{"an automation normalizes a user's edit", Echo{ByAutomation: true, Normalized: true}, false},
 		{"a user corrects the case", Echo{Written: true, Normalized: true}, false},
 	} {
 		if got := row.facts.Decide(window); got != row.want {

@@ -8,5 +8,5 @@
 //	capture     Change, Echo                     CounterChange
 //	plan        Pending, then Write              Pending, then Write
 //	confirm     ReadBack                         CounterReadBack
-//	first sync  InitialScalar, InitialElement    InitialCounter
+//	initial     InitialScalar, InitialElement    InitialCounter
 package rules

@@ -29,12 +29,12 @@ const (
 
 // InitialScalar describes a scalar without a shadow whose local value differs from the pact's.
 type InitialScalar struct {
-	Policy  model.InitialSyncPolicy
-	Pact    PactValue
-	Local   bool // the local value is not null
-	Newer   bool // it was set after the pact's version
-	ByAgent bool // the agent's account set it
-	OwnID   bool // it is the record's number or URL, which only this system has
+	Policy      model.InitialSyncPolicy
+	Pact        PactValue
+	Local       bool // the local value is not null
+	Newer       bool // it was set after the pact's version
+	ByAgent     bool // the agent's account set it
+	NumberOrURL bool // it is the record's number or URL, which only this system has
 
 	Rebuilt     bool // the shadow was lost with the store
 	Unpublished bool // the value may be an edit that the lost store did not publish
@@ -47,7 +47,7 @@ func (s InitialScalar) Decide() InitialAction {
 		return InitialEmitUnbased
 	case s.Pact == PactUnwritten:
 		return InitialNothing
-	case s.OwnID:
+	case s.NumberOrURL:
 		return localIf(s.Local)
 	case s.Rebuilt && s.ByAgent, s.Policy == model.InitialSyncPact:
 		return InitialUsePact

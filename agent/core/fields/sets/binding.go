@@ -316,7 +316,7 @@ func (b *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.R
 func (e *setElement) valueIn(list value.Value) value.Value {
 	var items []string
 	for _, item := range model.TextsOf(list) {
-		bare := strings.TrimSpace(item) // a rebuilt store has no oldItems
+		bare := strings.TrimSpace(item) // match by text too, because a rebuilt store has no oldItems
 		named := item == e.text || bare != "" && (bare == e.text || bare == e.localForm)
 		if named || slices.Contains(e.oldItems, item) || slices.Contains(e.items, item) || e.written && sameIgnoringCaseAndSpace(item, e.localForm) {
 			items = append(items, item)

@@ -185,7 +185,7 @@ func HoldOversize(t *txn.Txn, rc *record.Context) error {
 // recoverRespellings restores, for a rebuilt record, which local set items are normalized forms of
 // shared elements. Otherwise an element that was removed elsewhere would look like a new one.
 func recoverRespellings(t *txn.Txn, b *expandedBinding, rc *record.Context) error {
-	if rc.Shadow == nil || rc.Shadow.Generation != 0 {
+	if rc.Shadow == nil || !rc.IsRebuilding() {
 		return nil
 	}
 	saved, err := record.SavedCheckpoint(t, rc)
