@@ -14,8 +14,8 @@ const (
 	VerdictReplace
 	// VerdictSuperseded means that a version which is kept was based on this op. Nothing changes.
 	VerdictSuperseded
-	// VerdictWon means that the op is concurrent and greater. It becomes current, and the previous
-	// version becomes a conflict record.
+	// VerdictWon means that the op is concurrent and greater by Register.Compare. It becomes
+	// current, and the previous version becomes a conflict record.
 	VerdictWon
 	// VerdictLost means that the op is concurrent and lesser. It becomes a conflict record.
 	VerdictLost
@@ -39,11 +39,11 @@ func (v Verdict) String() string {
 
 // Classify applies the conflict rule to op and the current version cur.
 //
-// op has seen cur only if op.Base.Pred is cur or op.Base.Origin covers cur's origin. Having the
-// same author is not enough, because one agent may serve two systems whose users have not seen each
-// other's edits. A greater stamp is not enough either.
+// op has seen cur only if op.Base.Pred is cur or op.Base.Origin covers cur's origin (see
+// Lineage.Covers). Having the same author is not enough, because one agent may serve two systems
+// whose users have not seen each other's edits. A greater stamp is not enough either.
 //
-// loserPreds holds the predecessors of the losers in the register's open conflict records. An op
+// loserPreds holds the Base.Pred of each losing op in the register's open conflict records. An op
 // among them is superseded, because a later edit based on it is kept.
 func Classify(cur, op *Register, lineage Lineage, loserPreds []OpID) Verdict {
 	if cur.IsZero() {

@@ -7,8 +7,8 @@ import (
 	"github.com/entente-sync/entente/crdt/crdttest"
 )
 
-// editOf returns op with the base that an agent gives an edit of shown: shown's ID, and its origin or,
-// if that is unknown, the origin of its base.
+// editOf returns op as an edit of the version that a system has shown to its user. As in an agent,
+// the base has that version's ID, and its origin or, if that is unknown, the origin of its base.
 func editOf(shown crdt.Register, op crdt.Op) crdt.Op {
 	op.Base = crdt.Base{Pred: shown.Op.ID(), Origin: shown.Origin}
 	if op.Base.Origin.IsZero() {
@@ -77,7 +77,9 @@ func TestGreaterBaseStampDoesNotImplySeen(t *testing.T) {
 	})
 }
 
-// Using the offset of a losing op as a base would hide edits.
+// A losing op never became current, so it has no origin. If the offset at which the hub recorded it
+// were used as one, an edit of that op would seem to have seen the winner and would silently
+// replace it.
 func TestOffsetOfLosingOpIsNotAnOrigin(t *testing.T) {
 	l := crdttest.NewLog()
 	apply(t, l, crdttest.Op(5, "acme", 1, "old"), crdt.VerdictFirst)
@@ -117,10 +119,10 @@ func TestSameAuthorDoesNotImplySeen(t *testing.T) {
 func TestPredDoesNotCoverEarlierOpsOfItsAuthor(t *testing.T) {
 	cur := crdt.NewRegister(crdttest.Op(10, "acme", 3, "current"), crdt.Position{Epoch: 1, Offset: 9})
 	fifth := crdttest.Op(11, "acme", 5, "shown")
-	op := crdttest.Op(12, "globex", 1, "made on that")
+	op := crdttest.Op(12, "globex", 1, "edit of the fifth")
 	op.Base = crdt.Base{Pred: fifth.ID()}
 	if crdt.HasSeen(&op, &cur, nil) {
-		t.Error("an op counts as seen by one that names a later op of its author")
+		t.Error("a base on an author's fifth op counts as having seen the third")
 	}
 }
 
@@ -141,7 +143,7 @@ func TestEditOnOwnPendingOpInheritsItsBase(t *testing.T) {
 	l := crdttest.NewLog()
 	shown := apply(t, l, crdttest.Op(10, "globex", 1, "shown"), crdt.VerdictFirst)
 	refused := editOf(shown, crdttest.Op(20, "acme", 1, "refused by the pact"))
-	next := editOf(pending(refused), crdttest.Op(21, "acme", 2, "made on it"))
+	next := editOf(pending(refused), crdttest.Op(21, "acme", 2, "edit of the refused op"))
 	if next.Base.Origin != shown.Origin {
 		t.Fatalf("base %+v", next.Base)
 	}
@@ -209,7 +211,7 @@ func TestLineageCovers(t *testing.T) {
 		}
 	}
 	if got := append(reseeded, crdt.Fork{Child: 3, Parent: 2, At: 60}).Canonical(at(3, 40)); got != at(1, 40) {
-		t.Errorf("a copy of a copy: %s", got)
+		t.Errorf("Canonical across two copied epochs = %s", got)
 	}
 	loop := crdt.Lineage{{Child: 1, Parent: 2, At: 5}, {Child: 2, Parent: 1, At: 5}}
 	loop.Canonical(at(1, 1)) // must terminate

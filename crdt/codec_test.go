@@ -113,9 +113,9 @@ func TestInternerDoesNotChangeResults(t *testing.T) {
 			}
 			var got crdt.Op
 			err := names.DecodeOp(&got, b)
-			want, alone := crdt.DecodeOp(b)
-			if (err == nil) != (alone == nil) || !reflect.DeepEqual(got, want) {
-				t.Fatalf("with an Interner %+v, %v; alone %+v, %v", got, err, want, alone)
+			want, wantErr := crdt.DecodeOp(b)
+			if (err == nil) != (wantErr == nil) || !reflect.DeepEqual(got, want) {
+				t.Fatalf("with an Interner %+v, %v; alone %+v, %v", got, err, want, wantErr)
 			}
 		}
 	})

@@ -20,8 +20,8 @@ func TestConflictRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		loser, winner, resolver := version(t, "loser"), version(t, "winner"), version(t, "resolver")
 		open := crdt.NewConflict(&loser, &winner)
-		for _, l := range []crdt.Conflict{open, open.Resolved(&resolver)} {
-			op := l.Op()
+		for _, conflict := range []crdt.Conflict{open, open.Resolved(&resolver)} {
+			op := conflict.Op()
 			if _, err := crdt.ParseField(string(op.Key.Field)); err != nil {
 				t.Fatal(err)
 			}
@@ -33,8 +33,8 @@ func TestConflictRoundTrip(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if back.State != l.State || back.Winner != l.Winner || back.Resolver != l.Resolver || back.Loser.Digest() != loser.Digest {
-				t.Fatalf("%+v decoded as %+v", l, back)
+			if back.State != conflict.State || back.Winner != conflict.Winner || back.Resolver != conflict.Resolver || back.Loser.Digest() != loser.Digest {
+				t.Fatalf("%+v decoded as %+v", conflict, back)
 			}
 			if op.Base.Pred != loser.Op.Base.Pred || op.Seq != 0 || op.Author != loser.Op.Author {
 				t.Fatalf("%+v does not derive from its loser", op)
@@ -64,8 +64,8 @@ func TestResolvedWinsEveryJoin(t *testing.T) {
 func TestDecodeConflictRejectsAlteredOps(t *testing.T) {
 	loser := crdt.NewRegister(crdttest.Op(5, "acme", 1, "lost"), crdt.Position{})
 	winner := crdt.NewRegister(crdttest.Op(6, "globex", 1, "won"), crdt.Position{})
-	l := crdt.NewConflict(&loser, &winner)
-	good := l.Op()
+	conflict := crdt.NewConflict(&loser, &winner)
+	good := conflict.Op()
 	if _, err := crdt.DecodeConflict(&good); err != nil {
 		t.Fatal(err)
 	}
@@ -104,8 +104,8 @@ func TestLargestOpFitsInConflictRecord(t *testing.T) {
 			t.Fatalf("%s: %d bytes, %v", v.Name, len(v.Op.Value), err)
 		}
 		r := crdt.NewRegister(v.Op, crdt.Position{})
-		l := crdt.NewConflict(&r, &r).Resolved(&r)
-		made := l.Op()
+		conflict := crdt.NewConflict(&r, &r).Resolved(&r)
+		made := conflict.Op()
 		stored, err := crdt.DecodeOp(made.AppendCanonical(nil))
 		if err != nil {
 			t.Fatalf("%s: a value of %d bytes: %v", v.Name, len(made.Value), err)
@@ -127,11 +127,11 @@ func FuzzDecodeConflict(f *testing.F) {
 		if err != nil {
 			return
 		}
-		l, err := crdt.DecodeConflict(&op)
+		conflict, err := crdt.DecodeConflict(&op)
 		if err != nil {
 			return
 		}
-		if made := l.Op(); !bytes.Equal(made.AppendCanonical(nil), b) {
+		if made := conflict.Op(); !bytes.Equal(made.AppendCanonical(nil), b) {
 			t.Fatalf("%x has two encodings", b)
 		}
 	})

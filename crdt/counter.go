@@ -72,14 +72,14 @@ func (c *Counter) Total() (int64, error) {
 // NewBaseline returns the Baseline that sets the counter to total, given the shares known here.
 // Deltas that are not known yet will be added to it.
 func (c *Counter) NewBaseline(total int64) Baseline {
-	s := Baseline{Total: total}
+	b := Baseline{Total: total}
 	for a, seen := range c.Baseline.Seen { // includes shares that have not arrived here
-		s.setSeen(a, seen)
+		b.setSeen(a, seen)
 	}
 	for a, share := range c.Shares {
-		s.setSeen(a, share)
+		b.setSeen(a, share)
 	}
-	return s
+	return b
 }
 
 // ShareAfter returns author's share after adding delta, or ErrOverflow. It does not modify c.
@@ -90,15 +90,15 @@ func (c *Counter) ShareAfter(author Author, delta int64) (int64, error) {
 	return sum.toInt64()
 }
 
-func (s *Baseline) setSeen(a Author, cumulative int64) {
-	if cumulative == 0 { // omitted, so that s has one encoding
-		delete(s.Seen, a)
+func (b *Baseline) setSeen(a Author, cumulative int64) {
+	if cumulative == 0 { // omitted, so that a baseline has one encoding
+		delete(b.Seen, a)
 		return
 	}
-	if s.Seen == nil {
-		s.Seen = make(map[Author]int64)
+	if b.Seen == nil {
+		b.Seen = make(map[Author]int64)
 	}
-	s.Seen[a] = cumulative
+	b.Seen[a] = cumulative
 }
 
 // ShareValue decodes the value of a share register.
@@ -109,15 +109,15 @@ func ShareValue(v value.Value) (int64, error) {
 	return v.AsInt(), nil
 }
 
-// Value encodes s as {found: int, seen: {author: int}}.
-func (s Baseline) Value() value.Value {
-	seen := make(map[string]value.Value, len(s.Seen))
-	for a, n := range s.Seen {
+// Value encodes b as {found: Total, seen: {author: share}}.
+func (b Baseline) Value() value.Value {
+	seen := make(map[string]value.Value, len(b.Seen))
+	for a, n := range b.Seen {
 		if n != 0 {
 			seen[a.String()] = value.Int(n)
 		}
 	}
-	return value.Map(map[string]value.Value{"found": value.Int(s.Total), "seen": value.Map(seen)})
+	return value.Map(map[string]value.Value{"found": value.Int(b.Total), "seen": value.Map(seen)})
 }
 
 // DecodeBaseline decodes the result of Baseline.Value. Any other value gives ErrMalformed.
@@ -127,16 +127,16 @@ func DecodeBaseline(v value.Value) (Baseline, error) {
 	if v.Len() != 2 || total.Kind() != value.KindInt || seen.Kind() != value.KindMap {
 		return Baseline{}, fmt.Errorf("counter baseline: %w: want keys found and seen", ErrMalformed)
 	}
-	s := Baseline{Total: total.AsInt()}
+	b := Baseline{Total: total.AsInt()}
 	for _, name := range seen.Keys() {
 		a, err := ParseAuthor(name)
 		n, _ := seen.Get(name)
 		if err != nil || a.String() != name || n.Kind() != value.KindInt || n.AsInt() == 0 {
 			return Baseline{}, fmt.Errorf("counter baseline: %w: invalid share", ErrMalformed)
 		}
-		s.setSeen(a, n.AsInt())
+		b.setSeen(a, n.AsInt())
 	}
-	return s, nil
+	return b, nil
 }
 
 // int128 is a signed 128-bit sum, so that intermediate results cannot overflow.

@@ -17,11 +17,11 @@ import (
 func TestCounterEqualsPlainNumber(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := crdt.Counter{Shares: map[crdt.Author]int64{}}
-		var plain int64
+		var want int64
 		for range rapid.IntRange(0, 40).Draw(t, "steps") {
 			n := rapid.Int64Range(-1000, 1000).Draw(t, "n")
 			if rapid.IntRange(0, 5).Draw(t, "baseline") == 0 {
-				c.Baseline, plain = c.NewBaseline(n), n
+				c.Baseline, want = c.NewBaseline(n), n
 				continue
 			}
 			a := crdttest.Authors().Draw(t, "author")
@@ -30,10 +30,10 @@ func TestCounterEqualsPlainNumber(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.Shares[a] = share
-			plain += n
+			want += n
 		}
-		if got, err := c.Total(); err != nil || got != plain {
-			t.Fatalf("%d, %v; want %d", got, err, plain)
+		if got, err := c.Total(); err != nil || got != want {
+			t.Fatalf("%d, %v; want %d", got, err, want)
 		}
 	})
 }

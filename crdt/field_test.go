@@ -12,16 +12,16 @@ import (
 
 // Every register derived from the longest names has a valid name, and so has its conflict record.
 func TestLongestNamesFit(t *testing.T) {
-	plain := crdt.Field(strings.Repeat("f", crdt.PlainFieldBytesMax))
+	declared := crdt.Field(strings.Repeat("f", crdt.PlainFieldBytesMax))
 	name := strings.Repeat("n", crdt.NameBytesMax)
 	author := crdt.Author{Site: crdt.Site(name), Agent: crdt.AgentName(name), Incarnation: 1<<64 - 1}
 	longest := 0
 	for _, f := range []crdt.Field{
-		plain,
+		declared,
 		crdt.FieldLifecycle,
-		crdt.ElementField("helpdesk", plain, "urgent"),
-		crdt.ShareField(plain, author),
-		crdt.BaselineField(plain),
+		crdt.ElementField("helpdesk", declared, "urgent"),
+		crdt.ShareField(declared, author),
+		crdt.BaselineField(declared),
 		crdt.LinkField(author.Site, name),
 		crdt.Field(strings.Repeat("x", crdt.OpFieldBytesMax)),
 	} {
@@ -36,7 +36,7 @@ func TestLongestNamesFit(t *testing.T) {
 			t.Errorf("conflict record of %d bytes: %v", len(conflict), err)
 		}
 		if of, ok := conflict.ConflictOf(); !ok || of != f {
-			t.Errorf("the record of %s is read as one of %s", f, of)
+			t.Errorf("the conflict record of %s parses as one of %s", f, of)
 		}
 	}
 	if longest != crdt.OpFieldBytesMax || len(crdt.ConflictField(crdt.Field(strings.Repeat("x", longest)), crdt.Digest{})) != crdt.FieldBytesMax {
@@ -45,7 +45,7 @@ func TestLongestNamesFit(t *testing.T) {
 	op := crdttest.Op(1, "acme", 1, "")
 	op.Key.Field = crdt.Field(strings.Repeat("x", crdt.OpFieldBytesMax+1))
 	if op.Validate() == nil {
-		t.Error("an op is valid whose conflict record has no name")
+		t.Error("an op is valid although the name of its conflict record would be too long")
 	}
 }
 

@@ -104,9 +104,9 @@ func (id RecordID) String() string { return hex.EncodeToString(id[:]) }
 // IsZero reports whether id is unset. No record has the zero ID.
 func (id RecordID) IsZero() bool { return id == RecordID{} }
 
-func checkName(kind, s string, bytesMax int, tilde bool) error {
+func checkName(kind, s string, bytesMax int, allowTilde bool) error {
 	body := s
-	if tilde && len(body) > 0 && body[0] == '~' {
+	if allowTilde && len(body) > 0 && body[0] == '~' {
 		body = body[1:]
 	}
 	if !wellFormed(body, bytesMax, "-") || body[0] == '-' || body[len(body)-1] == '-' {

@@ -15,8 +15,8 @@ const FieldLifecycle Field = "~life"
 // Lifecycle is the value of a lifecycle register. The zero Lifecycle is live.
 type Lifecycle struct {
 	Deleted bool
-	// Seen holds, for a delete, the version of each field that the deleting system had. It had no
-	// version of a missing field. Seen is empty for a live record.
+	// Seen holds, for a delete, the version of each field that the deleting system had. A field is
+	// missing if that system had no version of it. Seen is empty for a live record.
 	Seen map[Field]Base
 }
 

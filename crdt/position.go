@@ -30,8 +30,8 @@ func (p Position) IsZero() bool { return p == Position{} }
 func (p Position) String() string { return fmt.Sprintf("%s:%d", p.Epoch, p.Offset) }
 
 // Fork records that epoch Child includes a pact's feed of epoch Parent through offset At. If From
-// is 0, Child began as a copy of Parent. Otherwise Child caught up through a reseed, and only its
-// versions with origins at or after From were compared with all of that feed.
+// is 0, Child began as a copy of Parent. Otherwise Child got that feed through a reseed, so only
+// its versions at offset From or later can have seen all of it.
 type Fork struct {
 	Child  Epoch
 	Parent Epoch

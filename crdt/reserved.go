@@ -36,8 +36,8 @@ func NumberField(site Site, system string) Field {
 // NumberOf returns the site and system whose number f holds.
 func (f Field) NumberOf() (site Site, system string, ok bool) { return f.systemAfter(numberPrefix) }
 
-// CutoffField returns the register that describes the comments, attachments and worklogs that
-// another tool had synced before a system's record was linked.
+// CutoffField returns the register that identifies the comments, attachments and worklogs that
+// another tool had synced before a system's record was linked, so that they are not copied again.
 func CutoffField(site Site, system string) Field {
 	return cutoffPrefix + Field(site) + "/" + Field(system)
 }
@@ -62,7 +62,7 @@ func HeldField(site Site, system string) Field {
 func (f Field) HeldOf() (site Site, system string, ok bool) { return f.systemAfter(heldPrefix) }
 
 // BackfillField returns the register that marks a record as shared by an agent's backfill. Its
-// stamp separates the record's past from its live edits.
+// stamp separates the values that the record already had from later edits.
 func BackfillField(site Site, agent AgentName) Field {
 	return backfillPrefix + Field(site) + "/" + Field(agent)
 }

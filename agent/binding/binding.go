@@ -50,7 +50,7 @@ type Binding struct {
 	fields            map[crdt.Field]*mapping.Rule
 	names             []crdt.Field             // sorted keys of fields
 	collections       []mapping.CollectionRule // in file order
-	modelCollections  []model.CollectionRule   // the same rules
+	modelCollections  []model.CollectionRule   // the same rules, as the interface that the core uses
 	tests             []testCase
 	selection         connectors.Selection
 	shareNumber       bool
@@ -60,7 +60,7 @@ type Binding struct {
 	notes             Notes
 	usesNumberOrURL   bool // a rule reads the record's number or URL
 	shareRestricted   bool
-	matchesRestricted bool // match reads localRestricted
+	matchesRestricted bool // match reads the pseudo-field $restricted
 }
 
 var (
@@ -126,7 +126,7 @@ func (b *Binding) OnInitialSync(site crdt.Site) string {
 func (b *Binding) Fields() []crdt.Field { return b.names }
 
 // Locals returns the local fields that make up f, in the order of its table's columns. It omits the
-// extra fields of the with key. The caller must not modify the result.
+// extra fields that the rule lists under "with". The caller must not modify the result.
 func (b *Binding) Locals(f crdt.Field) []string {
 	if r := b.fields[f]; r != nil {
 		return r.Locals
@@ -180,7 +180,7 @@ func (b *Binding) CollectionRules() []mapping.CollectionRule { return b.collecti
 // Collections is like CollectionRules, and implements model.Binding.
 func (b *Binding) Collections() []model.CollectionRule { return b.modelCollections }
 
-// withRules returns a copy of b with each rule replaced by the result of a function.
+// withRules returns a copy of b with each rule replaced by the result of field or collection.
 func withRules(b *Binding, field func(*mapping.Rule) *mapping.Rule, collection func(mapping.CollectionRule) mapping.CollectionRule) *Binding {
 	out := *b
 	out.fields, out.collections, out.modelCollections = maps.Clone(b.fields), nil, nil
@@ -218,7 +218,7 @@ func (b *Binding) SharesHolds() bool { return b.shareHolds }
 // SharesNumber reports whether the other members may see each record's number and URL.
 func (b *Binding) SharesNumber() bool { return b.shareNumber }
 
-// Manual reports whether local records are shared only on request.
+// Manual reports whether a local record is shared only when an operator names it.
 func (b *Binding) Manual() bool { return b.manual }
 
 // WriteOnly reports whether the binding is for a system that cannot be read.

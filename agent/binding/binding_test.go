@@ -78,10 +78,10 @@ func TestAccessors(t *testing.T) {
 		t.Errorf("%v", b.Fields())
 	}
 	if b.Sends("impact_note") || !b.Receives("impact_note") || !b.Sends("title") || b.Sends("none") || len(b.Locals("priority")) != 2 {
-		t.Error("directions or locals")
+		t.Error("Sends, Receives or Locals disagrees with the file")
 	}
 	if b.OnInitialSync("acme") != "local" || b.OnInitialSync("globex") != "pact" || load(t, "fields: {title: a}").OnInitialSync("acme") != "newest" {
-		t.Error("on_initial_sync")
+		t.Error("OnInitialSync disagrees with the file")
 	}
 	if got := b.OnCreate()["tracker"]; !got.Equal(value.Text("Incident")) {
 		t.Errorf("on_create: %s", got)
@@ -197,8 +197,8 @@ func TestComments(t *testing.T) {
 	if sends(ignoresInternal, connectors.Entry{Internal: true}) || !sends(ignoresInternal, connectors.Entry{}) {
 		t.Error("an expression that ignores it.internal sent an internal comment")
 	}
-	isSet := load(t, "fields: {comments: {field: c, send: 'it.internal || true'}}").CollectionRules()[0]
-	if !sends(isSet, connectors.Entry{Internal: true}) {
+	mentionsInternal := load(t, "fields: {comments: {field: c, send: 'it.internal || true'}}").CollectionRules()[0]
+	if !sends(mentionsInternal, connectors.Entry{Internal: true}) {
 		t.Error("an internal comment is not sent although the expression accepts it")
 	}
 	if got := ignoresInternal.Body("Ann", "acme", time.Time{}, "hi"); got != "Ann (acme):\n\nhi" {

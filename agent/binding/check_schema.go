@@ -28,12 +28,12 @@ func (b *Binding) CheckSchema(schema connectors.Schema) []Finding {
 		}
 	}
 	c.checkExpression("/match", "match", b.match)
-	c.linkField()
+	c.checkLinkField()
 	for _, name := range b.names {
-		c.rule(b.fields[name])
+		c.checkRule(b.fields[name])
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.onCreate)) {
-		c.write("/on_create", name, b.onCreate[name])
+		c.checkFixedValue("/on_create", name, b.onCreate[name])
 	}
 	receives := slices.ContainsFunc(b.names, b.Receives)
 	for _, f := range schema.Fields {
@@ -43,9 +43,9 @@ func (b *Binding) CheckSchema(schema connectors.Schema) []Finding {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.onDelete.Set)) {
-		c.write("/on_delete/set", name, b.onDelete.Set[name])
+		c.checkFixedValue("/on_delete/set", name, b.onDelete.Set[name])
 	}
-	return yamlfile.Sort(c.out)
+	return yamlfile.Sort(c.findings)
 }
 
 // CheckWrites reports the sets and counters that the system cannot update without overwriting
@@ -54,11 +54,11 @@ func (b *Binding) CheckWrites(c connectors.Capabilities) []Finding {
 	var out []Finding
 	for _, name := range b.names {
 		r := b.fields[name]
-		guarded := c.Conditional || slices.Contains(c.Deltas, r.Locals[0])
+		safe := c.Conditional || slices.Contains(c.Deltas, r.Locals[0])
 		if r.Field.Type == pact.TypeCounter && c.History && (c.HistoryFields == nil || slices.Contains(c.HistoryFields, r.Locals[0])) {
-			guarded = true
+			safe = true
 		}
-		if usesDeltas := r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter; usesDeltas && r.Direction != mapping.Send && !guarded {
+		if usesDeltas := r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter; usesDeltas && r.Direction != mapping.Send && !safe {
 			out = append(out, b.doc.Finding("binding.unsafe_write", r.Path, "set direction: send, and make this site the field's writer in the pact",
 				"the system cannot update %q without overwriting concurrent edits", r.Locals[0]))
 		}
@@ -67,15 +67,15 @@ func (b *Binding) CheckWrites(c connectors.Capabilities) []Finding {
 }
 
 type schemaCheck struct {
-	b       *Binding
-	fields  map[string]connectors.FieldSchema
-	names   []string
-	written map[string]bool // local fields that a create sets
-	out     []Finding
+	b        *Binding
+	fields   map[string]connectors.FieldSchema
+	names    []string
+	written  map[string]bool // local fields that a create sets
+	findings []Finding
 }
 
 func (c *schemaCheck) fail(code, path, suggestion, format string, args ...any) {
-	c.out = append(c.out, c.b.doc.Finding(code, path, suggestion, format, args...))
+	c.findings = append(c.findings, c.b.doc.Finding(code, path, suggestion, format, args...))
 }
 
 func (c *schemaCheck) lookUp(path, name string) (connectors.FieldSchema, bool) {
@@ -86,7 +86,7 @@ func (c *schemaCheck) lookUp(path, name string) (connectors.FieldSchema, bool) {
 	return f, ok
 }
 
-func (c *schemaCheck) rule(r *mapping.Rule) {
+func (c *schemaCheck) checkRule(r *mapping.Rule) {
 	path := r.Path + "/field"
 	if len(r.Locals) > 1 {
 		path = r.Path + "/fields"
@@ -97,15 +97,15 @@ func (c *schemaCheck) rule(r *mapping.Rule) {
 			continue
 		}
 		if r.Direction != mapping.Send {
-			c.written[name] = !r.ViaTransition // a create leaves that out
-			c.workflow(r, f)
+			c.written[name] = !r.ViaTransition // a create omits a status that needs transitions
+			c.checkWorkflow(r, f)
 			if f.ReadOnly {
 				c.fail("binding.read_only", path, "set direction: send", "local field %q is read-only", name)
 			}
 		}
 		switch {
 		case r.Table != nil && !r.Field.Type.IsSet():
-			c.labels(r, i, f)
+			c.checkTableOptions(r, i, f)
 		case r.Read == nil && !Compatible(r.Field.Type, f.Kind) && !convertible(r.Field.Type, f.Kind):
 			c.fail("binding.kind", path, "add map, or read and write", "pact type %s is not compatible with local field %q, which is %s", r.Field.Type, name, f.Kind)
 		case r.Read != nil && len(r.Locals) == 1:
@@ -122,7 +122,7 @@ func (c *schemaCheck) rule(r *mapping.Rule) {
 			if f, ok := c.lookUp(at, name); ok && f.ReadOnly {
 				c.fail("binding.read_only", at, "", "local field %q is read-only", name)
 			}
-			c.label(at, c.fields[name], extras[name])
+			c.checkOption(at, c.fields[name], extras[name])
 		}
 	}
 }
@@ -159,18 +159,19 @@ func (c *schemaCheck) checkExpression(path, key string, p *expr.Program) {
 	}
 }
 
-func (c *schemaCheck) write(path, name string, v value.Value) {
+// checkFixedValue checks one local field and its value under on_create or on_delete.
+func (c *schemaCheck) checkFixedValue(path, name string, v value.Value) {
 	at := yamlfile.Join(path, name)
 	f, ok := c.lookUp(at, name)
 	if !ok {
 		return
 	}
 	c.written[name] = true
-	c.label(at, f, v)
+	c.checkOption(at, f, v)
 }
 
-// labels checks column i of a table against the options of a local enum.
-func (c *schemaCheck) labels(r *mapping.Rule, i int, f connectors.FieldSchema) {
+// checkTableOptions checks column i of a table against the options of a local enum.
+func (c *schemaCheck) checkTableOptions(r *mapping.Rule, i int, f connectors.FieldSchema) {
 	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 {
 		return
 	}
@@ -180,7 +181,7 @@ func (c *schemaCheck) labels(r *mapping.Rule, i int, f connectors.FieldSchema) {
 			if itemPath := at + "/" + strconv.Itoa(j); len(row.Tuples) > 1 {
 				at = itemPath
 			}
-			c.label(at, f, tuple[i])
+			c.checkOption(at, f, tuple[i])
 		}
 	}
 	if _, isSet := c.b.doc.Get(r.Path + "/unmapped"); isSet || r.Direction == mapping.Receive {
@@ -194,7 +195,7 @@ func (c *schemaCheck) labels(r *mapping.Rule, i int, f connectors.FieldSchema) {
 	}
 }
 
-func (c *schemaCheck) label(path string, f connectors.FieldSchema, v value.Value) {
+func (c *schemaCheck) checkOption(path string, f connectors.FieldSchema, v value.Value) {
 	text := mapping.LabelText(v)
 	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 || v.IsNull() || slices.Contains(f.Values, text) {
 		return
@@ -237,18 +238,18 @@ func Compatible(t pact.FieldType, k connectors.FieldKind) bool {
 	return false
 }
 
-// workflow checks the statuses of the workflow key against the options of a local enum.
-func (c *schemaCheck) workflow(r *mapping.Rule, f connectors.FieldSchema) {
+// checkWorkflow checks the statuses of the workflow key against the options of a local enum.
+func (c *schemaCheck) checkWorkflow(r *mapping.Rule, f connectors.FieldSchema) {
 	for _, from := range slices.Sorted(maps.Keys(r.Workflow)) {
 		at := yamlfile.Join(r.Path+"/workflow", from)
-		c.label(at, f, mapping.Canonical(value.Text(from)))
+		c.checkOption(at, f, mapping.Canonical(value.Text(from)))
 		for i, to := range r.Workflow[from] {
-			c.label(at+"/"+strconv.Itoa(i), f, value.Text(to))
+			c.checkOption(at+"/"+strconv.Itoa(i), f, value.Text(to))
 		}
 	}
 }
 
-func (c *schemaCheck) linkField() {
+func (c *schemaCheck) checkLinkField() {
 	name := c.b.notes.LinkField
 	if name == "" {
 		return

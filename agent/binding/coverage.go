@@ -22,10 +22,10 @@ type Coverage struct {
 	Untested []TableRow `json:"untested,omitempty"` // by field, then in table order
 }
 
-// Coverage runs the test cases and counts the table rows that they read or write. Implicit tables
-// are not counted.
+// Coverage runs the test cases and counts the table rows that they read or write. The implicit
+// table of an enum without a map key is not counted.
 func (b *Binding) Coverage() Coverage {
-	_, seen := runTests(b)
+	_, covered := runTests(b)
 	var out Coverage
 	for _, name := range b.names {
 		r := b.fields[name]
@@ -34,7 +34,7 @@ func (b *Binding) Coverage() Coverage {
 		}
 		for _, row := range r.Table.Rows {
 			out.Rows++
-			if !seen[row.Path] {
+			if !covered[row.Path] {
 				out.Untested = append(out.Untested, TableRow{
 					Field: string(name), Value: mapping.Labels([]value.Value{row.Value}), File: b.doc.File, Line: b.doc.At(row.Path).Line,
 				})
@@ -63,9 +63,9 @@ func (b *Binding) RoundTrips() []TestResult {
 		for _, v := range values {
 			t.checkValue(v)
 		}
-		if t.count > 0 {
+		if t.valuesChecked > 0 {
 			out = append(out, TestResult{
-				Name: fmt.Sprintf("round trip of %s (%d values)", name, t.count), Automatic: true,
+				Name: fmt.Sprintf("round trip of %s (%d values)", name, t.valuesChecked), Automatic: true,
 				File: b.doc.File, Line: b.doc.At(r.Path).Line, Failures: t.failures,
 			})
 		}
@@ -74,10 +74,10 @@ func (b *Binding) RoundTrips() []TestResult {
 }
 
 type roundTripTest struct {
-	b        *Binding
-	r        *mapping.Rule
-	count    int
-	failures []TestFailure
+	b             *Binding
+	r             *mapping.Rule
+	valuesChecked int
+	failures      []TestFailure
 }
 
 func (t *roundTripTest) fail(path, want, got, format string, args ...any) {
@@ -96,7 +96,7 @@ func (t *roundTripTest) checkRow(row mapping.Row) {
 		for i, name := range t.r.Locals {
 			local[name] = tuple[i]
 		}
-		t.count++
+		t.valuesChecked++
 		v, p := t.r.Get(local)
 		if p != nil || !v.Equal(row.Value) {
 			t.fail(row.Path, row.Value.String(), v.String(), "%s reads as a different value", mapping.Labels(tuple))
@@ -113,23 +113,23 @@ func (t *roundTripTest) checkValue(v value.Value) {
 	if t.r.Direction == mapping.Send || mapping.CheckValue(t.r.Checker, t.r.Field, v) != nil {
 		return
 	}
-	t.count++
-	empty := map[string]value.Value{}
+	t.valuesChecked++
+	record := map[string]value.Value{}
 	for _, name := range t.r.Locals {
-		empty[name] = value.Null()
+		record[name] = value.Null()
 	}
-	writes, p := t.r.Put(v, empty)
+	writes, p := t.r.Put(v, record)
 	if p != nil {
 		t.fail(t.r.Path, v.String(), "", "%s", p.Message)
 		return
 	}
-	maps.Copy(empty, writes)
-	if got, p := t.r.Get(empty); p != nil {
+	maps.Copy(record, writes)
+	if got, p := t.r.Get(record); p != nil {
 		t.fail(t.r.Path, v.String(), "", "%s", p.Message)
 	} else if !got.Equal(mapping.Canonical(v)) && !t.r.IsWriteOnly(v) {
 		t.fail(t.r.Path, v.String(), got.String(), "%s reads back as %s", v, got)
 	}
-	if again, p := t.r.Put(v, empty); p != nil || len(again) > 0 {
+	if again, p := t.r.Put(v, record); p != nil || len(again) > 0 {
 		t.fail(t.r.Path, "nothing", value.Map(again).String(), "%s is written twice", v)
 	}
 }

@@ -63,7 +63,8 @@ type fieldFile struct {
 	Via      string        `yaml:"via" as:"via" doc:"transition: change the status step by step along the workflow instead of setting it; intermediate statuses are not sent"`
 	Workflow yamlfile.Node `yaml:"workflow" as:"statuses" doc:"for via: the statuses that may follow each local status; transitions that the system reports take precedence"`
 	Debounce yamlfile.Node `yaml:"debounce" as:"debounce" doc:"how long a value must stay unchanged before it is sent, from 1s to 1h; also delays sharing a new record"`
-	// Scripts are not supported. The key is decoded so that its finding can explain that.
+	// Transform scripts are not supported. The key is decoded only so that a finding can explain
+	// that.
 	Transform yamlfile.Node `yaml:"transform" as:"-"`
 }
 

@@ -23,14 +23,14 @@ type SchemaOptions struct {
 
 // Schema returns the JSON Schema of a binding file. With options, an editor can complete the fields
 // and values of a specific pact and system.
-func (a SchemaOptions) Schema() (*yamlfile.Schema, error) {
-	shapes := a.shapes()
+func (o SchemaOptions) Schema() (*yamlfile.Schema, error) {
+	shapes := o.shapes()
 	out := shapes.Describe(Kind, "maps the fields of one system to the fields of a pact; private to one site", file{})
-	if a.System == nil {
+	if o.System == nil {
 		return out, nil
 	}
-	out.Definitions = map[string]*yamlfile.Schema{"local": localNames(a.System), "locals": localValues(a.System), "options": enumConstraints(a.System)}
-	system, err := json.Marshal(savedSystem{Version: savedSystemVersion, Fields: a.System.Fields})
+	out.Definitions = map[string]*yamlfile.Schema{"local": localNames(o.System), "locals": localValues(o.System), "options": enumConstraints(o.System)}
+	system, err := json.Marshal(savedSystem{Version: savedSystemVersion, Fields: o.System.Fields})
 	out.System = system
 	return out, err
 }
@@ -45,7 +45,7 @@ func PeopleSchema() *yamlfile.Schema {
 	return SchemaOptions{}.shapes().Describe(KindPeople, "maps people whose email address or user name differs between systems; a binding refers to the file under people", peopleFile{})
 }
 
-func (a SchemaOptions) shapes() yamlfile.Shapes {
+func (o SchemaOptions) shapes() yamlfile.Shapes {
 	text, anything := &yamlfile.Schema{Type: "string"}, &yamlfile.Schema{}
 	one := new(int)
 	*one = 1
@@ -82,10 +82,10 @@ func (a SchemaOptions) shapes() yamlfile.Shapes {
 		limit.Description = brakeDoc(kind)
 		s["brakes"].Properties = append(s["brakes"].Properties, yamlfile.Property{Name: kind, Schema: limit})
 	}
-	if len(a.Connectors) > 0 {
-		s["connector"] = yamlfile.Enum(a.Connectors...)
+	if len(o.Connectors) > 0 {
+		s["connector"] = yamlfile.Enum(o.Connectors...)
 	}
-	if a.System != nil {
+	if o.System != nil {
 		for _, name := range []string{"local", "locals"} {
 			s[name] = &yamlfile.Schema{Title: s[name].Title, AllOf: []*yamlfile.Schema{{Ref: "#/definitions/" + name}}}
 		}
@@ -93,23 +93,23 @@ func (a SchemaOptions) shapes() yamlfile.Shapes {
 	}
 	s["on_delete"] = yamlfile.AnyOf(yamlfile.Enum(deleteValues...), s.Struct(onDeleteFile{})).WithTitle("keyword or mapping")
 	s["tests"] = yamlfile.ListOf(s.Struct(testCaseFile{}))
-	s["fields"] = a.fields(s)
+	s["fields"] = o.fields(s)
 	return s
 }
 
 // fields returns the schema of the fields key.
-func (a SchemaOptions) fields(s yamlfile.Shapes) *yamlfile.Schema {
-	if a.Pact == nil {
-		return yamlfile.MapOf(a.field(s, nil)).WithTitle("field: rule")
+func (o SchemaOptions) fields(s yamlfile.Shapes) *yamlfile.Schema {
+	if o.Pact == nil {
+		return yamlfile.MapOf(o.field(s, nil)).WithTitle("field: rule")
 	}
 	out := &yamlfile.Schema{Type: "object", Title: "field: rule", AdditionalProperties: yamlfile.Never()}
-	for i := range a.Pact.Fields {
-		f := &a.Pact.Fields[i]
-		one := a.field(s, f)
+	for i := range o.Pact.Fields {
+		f := &o.Pact.Fields[i]
+		one := o.field(s, f)
 		one.Description = describeField(f)
 		out.Properties = append(out.Properties, yamlfile.Property{Name: string(f.Name), Schema: one})
 	}
-	for _, name := range a.Pact.Key {
+	for _, name := range o.Pact.Key {
 		out.Required = append(out.Required, string(name))
 	}
 	return out
@@ -131,9 +131,9 @@ func describeField(f *pact.Field) string {
 }
 
 // field returns the schema of the rule for f, or for any field if f is nil.
-func (a SchemaOptions) field(s yamlfile.Shapes, f *pact.Field) *yamlfile.Schema {
+func (o SchemaOptions) field(s yamlfile.Shapes, f *pact.Field) *yamlfile.Schema {
 	rule := s.Struct(fieldFile{})
-	if a.System != nil {
+	if o.System != nil {
 		rule.AllOf = []*yamlfile.Schema{{Ref: "#/definitions/options"}}
 	}
 	if f != nil && f.Type == pact.TypeEnum {

@@ -70,6 +70,7 @@ func drawLocal(t *rapid.T) locals {
 	return local
 }
 
+// Get and Put of the sample binding are inverses, for any local record and any valid pact value.
 func TestLaws(t *testing.T) {
 	b, p := sample(t), samplePact(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -138,14 +139,15 @@ func TestCanonicalIsIdempotent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := drawText(t, "text")
 		once, _ := b.Get("description", locals{"description": value.Text(text)})
-		duplicate, _ := b.Get("description", locals{"description": once})
-		if !once.Equal(duplicate) {
-			t.Fatalf("%q: %s, then %s", text, once, duplicate)
+		twice, _ := b.Get("description", locals{"description": once})
+		if !once.Equal(twice) {
+			t.Fatalf("%q: %s, then %s", text, once, twice)
 		}
 	})
 }
 
-// The linter must agree with a brute-force check of random tables.
+// For random tables, the linter must agree with a brute-force check: every pact value has a row
+// unless the rule sets unmapped, and exactly one row reads each local value.
 func TestLinterAgreesWithNaiveTables(t *testing.T) {
 	p := samplePact(t)
 	status, _ := p.Field("status")
@@ -168,8 +170,8 @@ func TestLinterAgreesWithNaiveTables(t *testing.T) {
 			}
 			rows[v] = cells
 		}
-		isSet := rapid.Bool().Draw(t, "unmapped")
-		if isSet {
+		hasUnmappedKey := rapid.Bool().Draw(t, "unmapped")
+		if hasUnmappedKey {
 			src.WriteString("    unmapped: hold\n")
 		}
 		readers := map[string]int{}
@@ -180,7 +182,7 @@ func TestLinterAgreesWithNaiveTables(t *testing.T) {
 				}
 			}
 		}
-		good := isSet || len(rows) == len(status.Values)
+		good := hasUnmappedKey || len(rows) == len(status.Values)
 		for _, cells := range rows {
 			for _, c := range cells {
 				good = good && readers[c] == 1
@@ -240,7 +242,7 @@ func TestExpressionsNeverRound(t *testing.T) {
 	}
 }
 
-// TestConcurrentUse is for the race detector.
+// A Binding is safe for concurrent use. The race detector does the checking.
 func TestConcurrentUse(t *testing.T) {
 	b := sample(t)
 	done := make(chan bool)

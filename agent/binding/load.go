@@ -122,14 +122,14 @@ func readScope(n yamlfile.Node) map[string]string {
 
 // choosePact selects the pact that text names, as "name" or "name@version".
 func (l *loader) choosePact(text string, pacts []*pact.Pact) bool {
-	name, version, isSet := strings.Cut(text, "@")
+	name, version, hasVersion := strings.Cut(text, "@")
 	var known []string
 	for _, p := range pacts {
 		known = append(known, string(p.Name))
 		if string(p.Name) != name {
 			continue
 		}
-		if isSet && version != strconv.FormatUint(uint64(p.Version), 10) {
+		if hasVersion && version != strconv.FormatUint(uint64(p.Version), 10) {
 			l.doc.Fail("binding.pact", "/pact", "check the fields against that version, then write @"+
 				strconv.FormatUint(uint64(p.Version), 10), "the binding is for version %s of the pact, but the pact is at version %d", version, p.Version)
 			if n, ok := l.doc.Get("/pact"); ok {
@@ -144,6 +144,7 @@ func (l *loader) choosePact(text string, pacts []*pact.Pact) bool {
 	return false
 }
 
+// header loads the top-level keys other than fields, notes and tests.
 func (l *loader) header(in *file) {
 	if in.Match.Shape() != yamlfile.Absent {
 		l.b.match = l.compiler.Condition(in.Match, "match")

@@ -82,11 +82,11 @@ func (l *loader) maxBytes(rule *mapping.CollectionRule, in *fieldFile) {
 	}
 	text, isText := in.Max.Text()
 	if !isText {
-		var plain int64
-		if !in.Max.Decode(&plain) {
+		var bytes int64
+		if !in.Max.Decode(&bytes) {
 			return // Decode added a finding
 		}
-		text = strconv.FormatInt(plain, 10)
+		text = strconv.FormatInt(bytes, 10)
 	}
 	number, unit := strings.TrimRight(text, " KMGiB"), int64(1)
 	for i, name := range []string{"KiB", "MiB", "GiB"} {

@@ -28,7 +28,7 @@ func (l *loader) fields(n yamlfile.Node) {
 			continue
 		}
 		var in fieldFile
-		if text, short := e.Value.Text(); short {
+		if text, isShortForm := e.Value.Text(); isShortForm {
 			in.Field = text
 		} else if !e.Value.Decode(&in) {
 			continue
@@ -99,7 +99,7 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 
 // suggestKey attaches a fix to the latest finding, which adds `key: word` to the rule at n.
 func suggestKey(n yamlfile.Node, key, word string) {
-	if _, short := n.Text(); short {
+	if _, isShortForm := n.Text(); isShortForm {
 		local := n.Raw()
 		if strings.ContainsAny(local, ",[]{}") {
 			local = yamlfile.Quote(local)
@@ -115,10 +115,10 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		l.collection(n, f, in)
 		return
 	}
-	for _, only := range []yamlfile.Node{in.Send, in.Byline, in.Max} {
-		if only.Shape() != yamlfile.Absent {
-			only.Fail("binding.comments", "remove the key", "this key applies only to comments, worklogs and attachments")
-			only.FixByRemoving()
+	for _, key := range []yamlfile.Node{in.Send, in.Byline, in.Max} {
+		if key.Shape() != yamlfile.Absent {
+			key.Fail("binding.comments", "remove the key", "this key applies only to comments, worklogs and attachments")
+			key.FixByRemoving()
 		}
 	}
 	check, err := pact.NewChecker(withTextRefs(f))
@@ -188,7 +188,7 @@ func (l *loader) checkType(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool
 		in.Except.FailKey("binding.except", "remove the key", "except applies only to sets")
 		in.Except.FixByRemoving()
 	}
-	if whole := r.Field.Type == pact.TypeCounter || r.Field.Type == pact.TypeJSON; whole && (in.Map.Shape() != yamlfile.Absent || hasExpressions(in) ||
+	if unmappable := r.Field.Type == pact.TypeCounter || r.Field.Type == pact.TypeJSON; unmappable && (in.Map.Shape() != yamlfile.Absent || hasExpressions(in) ||
 		in.Default.Shape() != yamlfile.Absent || len(r.Locals) > 1) {
 		n.Fail("binding.rule_not_allowed", "use only field and direction", "a %s field maps to one local field, without map, read, write or default", r.Field.Type)
 		return false
@@ -387,8 +387,8 @@ func (l *loader) via(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	node, _ := n.Get("via")
 	switch {
 	case in.Via == "":
-		if isSet, ok := n.Get("workflow"); ok {
-			isSet.FailKey("binding.via", "add via: transition", "workflow has no effect without via")
+		if workflow, ok := n.Get("workflow"); ok {
+			workflow.FailKey("binding.via", "add via: transition", "workflow has no effect without via")
 			n.FixByAdding("via", viaTransition)
 		}
 	case in.Via != viaTransition:

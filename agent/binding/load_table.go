@@ -19,8 +19,9 @@ func identityTable(f *pact.Field, path string) *mapping.Table {
 	return mapping.NewTable(rows)
 }
 
-// table loads the map key. A row is `value: cell`, `value: [cells]` or `value: {write: cell}`. With
-// several local fields, a cell is a list with one element per field.
+// table loads the map key. A row is `value: cell`, `value: [cells]` or `value: {write: cell}`,
+// where a cell is a local value. With several local fields, a cell is a list with one element per
+// field.
 func (l *loader) table(r *mapping.Rule, in *fieldFile) {
 	if !in.Map.Want(yamlfile.Mapping) {
 		return
@@ -33,7 +34,7 @@ func (l *loader) table(r *mapping.Rule, in *fieldFile) {
 		}
 		row := mapping.Row{Value: v, Path: e.Value.Path}
 		cells := []yamlfile.Node{e.Value}
-		if write, special := e.Value.Get("write"); special {
+		if write, writeOnly := e.Value.Get("write"); writeOnly {
 			row.WriteOnly = true
 			cells[0] = write
 			for _, other := range e.Value.Entries() {

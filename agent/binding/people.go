@@ -40,19 +40,19 @@ func readPeople(n yamlfile.Node) *mapping.People {
 		return nil
 	}
 	var rows []mapping.Row
-	local := map[string]string{}
+	addressByName := map[string]string{}
 	for i, e := range n.Entries() {
 		if i >= maxPeople {
 			n.Fail("people.size", "", "more than %d people", maxPeople)
 			break
 		}
 		row := mapping.Row{Path: e.Value.Path}
-		who, p := mapping.ParsePerson(e.Key)
-		if p != nil || who.AsText() != e.Key {
+		address, p := mapping.ParsePerson(e.Key)
+		if p != nil || address.AsText() != e.Key {
 			e.Value.FailKey("people.person", "write an email address in lower case", "%q is not a valid email address for a pact", e.Key)
 			continue
 		}
-		row.Value = who
+		row.Value = address
 		names := []yamlfile.Node{e.Value}
 		if e.Value.Shape() == yamlfile.List {
 			names = e.Value.Items()
@@ -64,11 +64,11 @@ func readPeople(n yamlfile.Node) *mapping.People {
 				continue
 			}
 			key := strings.ToLower(text)
-			if other, duplicate := local[key]; duplicate {
+			if other, duplicate := addressByName[key]; duplicate {
 				name.Fail("people.duplicate", "remove one of them", "%q is already mapped to %s", text, other)
 				continue
 			}
-			local[key] = e.Key
+			addressByName[key] = e.Key
 			row.Tuples = append(row.Tuples, []value.Value{value.Text(text)})
 		}
 		if len(row.Tuples) > 0 {

@@ -12,7 +12,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// The pseudo-fields for a record's number and URL.
+// The pseudo-fields for a record's number and URL. A binding reads them like local fields, although
+// they are not in the system's schema.
 const (
 	localNumber = "$number"
 	localURL    = "$url"
@@ -61,7 +62,8 @@ func (b *Binding) WithNumberAndURL(rec *connectors.Record) *connectors.Record {
 	return &out
 }
 
-// localRestricted is the name under which match sees Record.Restricted.
+// localRestricted is the pseudo-field under which match sees Record.Restricted, which marks records
+// such as private issues.
 const localRestricted = "$restricted"
 
 // IsRestricted reports whether rec must stay at its site because it is restricted and the binding

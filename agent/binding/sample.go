@@ -68,7 +68,7 @@ func patternSamples(pattern string) []value.Value {
 	var out []value.Value
 	for choice := range 8 {
 		var b strings.Builder
-		generate(&b, re, choice)
+		generateMatch(&b, re, choice)
 		if s := b.String(); s != "" && !seen[s] && b.Len() < expr.MaxBytes {
 			seen[s] = true
 			out = append(out, value.Text(s))
@@ -79,7 +79,7 @@ func patternSamples(pattern string) []value.Value {
 
 const maxSampleBytes = 1 << 10
 
-func generate(b *strings.Builder, re *syntax.Regexp, choice int) {
+func generateMatch(b *strings.Builder, re *syntax.Regexp, choice int) {
 	if b.Len() > maxSampleBytes {
 		return
 	}
@@ -89,7 +89,7 @@ func generate(b *strings.Builder, re *syntax.Regexp, choice int) {
 			n = min(n, most)
 		}
 		for i := range n {
-			generate(b, re.Sub[0], choice+i)
+			generateMatch(b, re.Sub[0], choice+i)
 		}
 	}
 	switch re.Op {
@@ -103,13 +103,13 @@ func generate(b *strings.Builder, re *syntax.Regexp, choice int) {
 	case syntax.OpAnyChar, syntax.OpAnyCharNotNL:
 		b.WriteRune('a' + rune(choice))
 	case syntax.OpCapture:
-		generate(b, re.Sub[0], choice)
+		generateMatch(b, re.Sub[0], choice)
 	case syntax.OpConcat:
 		for _, sub := range re.Sub {
-			generate(b, sub, choice)
+			generateMatch(b, sub, choice)
 		}
 	case syntax.OpAlternate:
-		generate(b, re.Sub[choice%len(re.Sub)], choice)
+		generateMatch(b, re.Sub[choice%len(re.Sub)], choice)
 	case syntax.OpStar:
 		repeat(0, -1)
 	case syntax.OpPlus:

@@ -7,9 +7,9 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// Selection returns the local fields and collections that the binding uses.
-// Comments are always selected, because they explain changes that automation rules
-// make. All fields are selected if the match uses the record as a whole.
+// Selection returns the local fields and collections that the binding uses, so that a connector
+// can skip the others. Comments are always selected, because a comment can explain a change that an
+// automation rule made. All fields are selected if match uses `it` other than as it.NAME.
 func (b *Binding) Selection() connectors.Selection { return b.selection }
 
 func findSelection(b *Binding) connectors.Selection {

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-const Labels = `fields:
+const labelRule = `fields:
   labels: {field: tags, except: [todev], map: {bug: [Defect, Fault], idea: {write: Wish}, wish: Wish}}
 `
 
@@ -31,7 +31,7 @@ func drawSet(t *rapid.T, label string, from ...string) []string {
 // A set that was read is not written back, a written set reads back unchanged, and excepted
 // elements are neither read nor changed.
 func TestSetLaws(t *testing.T) {
-	b := load(t, Labels)
+	b := load(t, labelRule)
 	rapid.Check(t, func(t *rapid.T) {
 		local := locals{"tags": listOf(drawSet(t, "local", "Defect", "Fault", "Wish", "todev", " x ", "bug", "New one")...)}
 		v, problem := b.Get("labels", local)
@@ -41,7 +41,7 @@ func TestSetLaws(t *testing.T) {
 		if writes, problem := b.Put("labels", v, local); problem != nil || len(writes) > 0 {
 			t.Fatalf("%s reads as %s, and is written as %v (%v)", local["tags"], v, writes, problem)
 		}
-		received := listOf(drawSet(t, "arrived", "bug", "wish", "x", "y", "todev")...)
+		received := listOf(drawSet(t, "received", "bug", "wish", "x", "y", "todev")...)
 		writes, problem := b.Put("labels", received, local)
 		if problem != nil {
 			t.Fatal(problem)
@@ -50,17 +50,17 @@ func TestSetLaws(t *testing.T) {
 		if w, ok := writes["tags"]; ok {
 			after["tags"] = w
 		}
-		want := slices.DeleteFunc(Texts(received), func(s string) bool { return s == "todev" })
+		want := slices.DeleteFunc(textsOf(received), func(s string) bool { return s == "todev" })
 		if got, problem := b.Get("labels", after); problem != nil || !got.Equal(listOf(want...)) {
 			t.Fatalf("%s on %s is written as %v and reads as %s", received, local["tags"], writes, got)
 		}
-		if slices.Contains(Texts(local["tags"]), "todev") != slices.Contains(Texts(after["tags"]), "todev") {
+		if slices.Contains(textsOf(local["tags"]), "todev") != slices.Contains(textsOf(after["tags"]), "todev") {
 			t.Fatalf("%s on %s is written as %v", received, local["tags"], writes)
 		}
 	})
 }
 
-func Texts(v value.Value) (out []string) {
+func textsOf(v value.Value) (out []string) {
 	for i := range v.Len() {
 		out = append(out, v.At(i).AsText())
 	}
@@ -69,7 +69,7 @@ func Texts(v value.Value) (out []string) {
 
 // Writing a set requires conditional writes or deltas.
 func TestCheckWrites(t *testing.T) {
-	b := load(t, Labels)
+	b := load(t, labelRule)
 	for _, tc := range []struct {
 		caps connectors.Capabilities
 		good bool
@@ -86,7 +86,7 @@ func TestCheckWrites(t *testing.T) {
 }
 
 func TestSetCases(t *testing.T) {
-	b := load(t, Labels+`tests:
+	b := load(t, labelRule+`tests:
   - name: an excepted label is not sent
     local: {tags: [todev, Fault]}
     expect: {sent: {labels: [bug]}}

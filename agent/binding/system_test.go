@@ -84,6 +84,7 @@ func TestCommentFormatBelongsToEachEntry(t *testing.T) {
 	}
 }
 
+// Text from another site must not become a mention, a ticket reference or a macro in this system.
 func TestCommentAndBylineAreInert(t *testing.T) {
 	for format, live := range map[connectors.TextFormat][]string{
 		connectors.FormatTextile:  {"@ada", "#30", "{{toc", "[[Plan"},
@@ -153,20 +154,20 @@ func TestShortenedRichTextKeepsItsEndAfterAnEdit(t *testing.T) {
 
 func TestEditOfATruncatedText(t *testing.T) {
 	const (
-		shown = "The printer on the third floor smokes whenever some"
-		full  = shown + "body prints in color"
+		stored = "The printer on the third floor smokes whenever some"
+		full   = stored + "body prints in color"
 	)
 	b := bindField(t, "title: x", connectors.FieldSchema{Kind: connectors.FieldText})
 	for name, c := range map[string]struct{ full, before, after, want string }{
-		"first word": {full, shown, "Our" + shown[3:], "Our" + full[3:]},
-		"cut again":  {full, shown, ("URGENT: " + shown)[:len(shown)], "URGENT: " + full},
-		"last words": {full, shown, "The printer on the third floor burns", "The printer on the third floor burns somebody prints in color"},
-		"replaced":   {full, shown, "Buy a new printer", "Buy a new printer"},
-		"cleared":    {full, shown, "", ""},
-		"ellipsis":   {full, shown + "...", "Our" + shown[3:] + "...", "Our" + full[3:]},
-		"notice":     {full, shown + " [cut]", "Our" + shown[3:] + " [cut]", "Our" + full[3:]},
-		"not cut":    {shown, shown, shown[:30], shown[:30]},
-		"rewritten":  {full, shown[:38] + "a lot", "Our" + shown[3:38] + "a lot", "Our" + shown[3:38] + "a lot"},
+		"first word": {full, stored, "Our" + stored[3:], "Our" + full[3:]},
+		"cut again":  {full, stored, ("URGENT: " + stored)[:len(stored)], "URGENT: " + full},
+		"last words": {full, stored, "The printer on the third floor burns", "The printer on the third floor burns somebody prints in color"},
+		"replaced":   {full, stored, "Buy a new printer", "Buy a new printer"},
+		"cleared":    {full, stored, "", ""},
+		"ellipsis":   {full, stored + "...", "Our" + stored[3:] + "...", "Our" + full[3:]},
+		"notice":     {full, stored + " [cut]", "Our" + stored[3:] + " [cut]", "Our" + full[3:]},
+		"not cut":    {stored, stored, stored[:30], stored[:30]},
+		"rewritten":  {full, stored[:38] + "a lot", "Our" + stored[3:38] + "a lot", "Our" + stored[3:38] + "a lot"},
 		"no spaces":  {strings.Repeat("漢", 60) + "終", strings.Repeat("漢", 50), "急" + strings.Repeat("漢", 50), "急" + strings.Repeat("漢", 60) + "終"},
 	} {
 		got, p := b.Merge("title", value.Text(c.full), recordWith(value.Text(c.before)), recordWith(value.Text(c.after)))

@@ -33,11 +33,11 @@ type testCaseFile struct {
 	Receive yamlfile.Node `yaml:"receive" as:"shared" doc:"values received from other systems, by pact field"`
 	Entry   *entryFile    `yaml:"entry" doc:"a local comment, worklog or attachment"`
 	Expect  struct {
-		Sent   yamlfile.Node `yaml:"sent" as:"shared" doc:"expected pact values for local"`
-		Writes yamlfile.Node `yaml:"writes" as:"record" doc:"all local values expected to be written for receive; {} expects no write"`
-		Steps  yamlfile.Node `yaml:"steps" as:"statuses" doc:"expected local statuses in the order they are written, by pact field; needs via: transition"`
-		Enters *bool         `yaml:"matches" doc:"whether the record satisfies match"`
-		Leaves *bool         `yaml:"entry_sent" doc:"whether the entry is sent"`
+		Sent      yamlfile.Node `yaml:"sent" as:"shared" doc:"expected pact values for local"`
+		Writes    yamlfile.Node `yaml:"writes" as:"record" doc:"all local values expected to be written for receive; {} expects no write"`
+		Steps     yamlfile.Node `yaml:"steps" as:"statuses" doc:"expected local statuses in the order they are written, by pact field; needs via: transition"`
+		Matches   *bool         `yaml:"matches" doc:"whether the record satisfies match"`
+		EntrySent *bool         `yaml:"entry_sent" doc:"whether the entry is sent"`
 	} `yaml:"expect,required" doc:"expected results; at least one key is required"`
 }
 
@@ -68,7 +68,7 @@ func (l *loader) tests(n yamlfile.Node) []testCase {
 		}
 		at := item.Position()
 		c := testCase{
-			name: in.Name, doc: l.doc, path: item.Path, line: at.Line, local: l.values(in.Local), matches: in.Expect.Enters,
+			name: in.Name, doc: l.doc, path: item.Path, line: at.Line, local: l.values(in.Local), matches: in.Expect.Matches,
 			receive: l.pactValues(in.Receive), sent: l.pactValues(in.Expect.Sent), steps: l.statuses(in.Expect.Steps),
 		}
 		if in.Expect.Writes.Shape() != yamlfile.Absent {
@@ -85,10 +85,10 @@ func (l *loader) tests(n yamlfile.Node) []testCase {
 
 // entry loads the collection entry of a test case into c.
 func (l *loader) entry(item yamlfile.Node, in *testCaseFile, c *testCase) {
-	if (in.Entry == nil) != (in.Expect.Leaves == nil) {
+	if (in.Entry == nil) != (in.Expect.EntrySent == nil) {
 		item.Fail("binding.test", "add the missing key", "entry and expect.entry_sent must be used together")
 	}
-	if c.entrySent = in.Expect.Leaves; in.Entry == nil {
+	if c.entrySent = in.Expect.EntrySent; in.Entry == nil {
 		return
 	}
 	e := in.Entry
@@ -128,13 +128,13 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 			}
 			continue
 		}
-		fit, p := mapping.Coerce(f.Type, v)
+		coerced, p := mapping.Coerce(f.Type, v)
 		if p != nil {
 			at.Fail("binding.test", p.Suggestion, "%s: %s", name, p.Message)
-		} else if err := mapping.CheckValue(l.b.fields[f.Name].Checker, f, fit); err != nil {
+		} else if err := mapping.CheckValue(l.b.fields[f.Name].Checker, f, coerced); err != nil {
 			at.Fail("binding.test", valueHint(f, at), "%s", err)
 		}
-		out[f.Name] = fit
+		out[f.Name] = coerced
 	}
 	return out
 }

@@ -58,10 +58,10 @@ func (b *Binding) TestFindings() []Finding {
 
 // runTests returns the results of the test cases, and the paths of the table rows that they cover.
 func runTests(b *Binding) ([]TestResult, map[string]bool) {
-	seen := map[string]bool{}
+	covered := map[string]bool{}
 	var out []TestResult
 	for _, c := range b.tests {
-		run := testRun{b: b, c: c, coveredRows: seen}
+		run := testRun{b: b, c: c, coveredRows: covered}
 		run.checkMatch()
 		run.checkSent()
 		run.checkWrites()
@@ -69,7 +69,7 @@ func runTests(b *Binding) ([]TestResult, map[string]bool) {
 		run.checkEntrySent()
 		out = append(out, TestResult{Name: c.name, File: c.doc.File, Line: c.line, Failures: run.failures})
 	}
-	return out, seen
+	return out, covered
 }
 
 func (run *testRun) fail(part, field, want, got, format string, args ...any) {

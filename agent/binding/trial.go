@@ -29,8 +29,8 @@ type Trial struct {
 	ReceiveHold          *Finding
 }
 
-// Try maps each field of a record to the pact and back. A value in received replaces the one that
-// was read for the way back.
+// Try maps each field of a record to the pact and back. For the way back it uses the field's value
+// in received if there is one, and otherwise the value that it read.
 func (b *Binding) Try(local map[string]value.Value, received map[crdt.Field]value.Value) []Trial {
 	out := make([]Trial, 0, len(b.names))
 	for _, name := range b.names {

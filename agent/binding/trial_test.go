@@ -32,7 +32,7 @@ func TestTry(t *testing.T) {
 			row += ", refused: " + one.ReceiveHold.Code
 		}
 		if got[one.Field] = row; !strings.HasPrefix(one.Position, "acme.yaml:") {
-			t.Errorf("%s: no rule is named: %q", one.Field, one.Position)
+			t.Errorf("%s: position %q is not in the binding file", one.Field, one.Position)
 		}
 	}
 	for field, want := range map[crdt.Field]string{
@@ -68,8 +68,8 @@ func TestTryEntryGivesReason(t *testing.T) {
 			t.Errorf("%+v: sent %t, reason %q", c.entry, sent, why)
 		}
 	}
-	plain := load(t, "fields: {title: a, comments: {field: comments}}").CollectionRules()[0]
-	if sent, why := plain.Try(connectors.Entry{Internal: true}); sent || why != "it is internal" {
+	unfiltered := load(t, "fields: {title: a, comments: {field: comments}}").CollectionRules()[0]
+	if sent, why := unfiltered.Try(connectors.Entry{Internal: true}); sent || why != "it is internal" {
 		t.Errorf("sent %t, reason %q", sent, why)
 	}
 }

@@ -76,20 +76,21 @@ func Err(findings []Finding) error {
 // DidYouMean returns `did you mean "x"?` if a known word is similar to word. Otherwise it lists the
 // known words if there are few, or returns "".
 func DidYouMean(word string, known []string) string {
-	best, least, several := "", max(1, len(word)/3)+1, false
+	const maxListed = 12
+	best, least, tied := "", max(1, len(word)/3)+1, false
 	known = slices.Compact(slices.Sorted(slices.Values(known)))
 	for _, k := range known {
 		switch d := distance(strings.ToLower(clip(word)), strings.ToLower(k)); {
 		case d < least:
-			best, least, several = k, d, false
+			best, least, tied = k, d, false
 		case d == least:
-			several = best != ""
+			tied = best != ""
 		}
 	}
 	switch {
-	case best != "" && (!several || len(known) > 12):
+	case best != "" && (!tied || len(known) > maxListed):
 		return fmt.Sprintf("did you mean %q?", best)
-	case len(known) > 0 && len(known) <= 12:
+	case len(known) > 0 && len(known) <= maxListed:
 		return "known: " + strings.Join(known, ", ")
 	}
 	return ""

@@ -107,12 +107,12 @@ func (l *layout) entry(e *entry, key, value *yaml.Node, s *Schema, indent, colum
 		return
 	}
 	blank := len(rest) - len(strings.TrimLeft(rest, " \t"))
-	plain := value.Line == key.Line && to == line+1 && value.Style&(yaml.LiteralStyle|yaml.FoldedStyle) == 0
+	oneLine := value.Line == key.Line && to == line+1 && value.Style&(yaml.LiteralStyle|yaml.FoldedStyle) == 0
 	switch {
 	case value.Kind != yaml.ScalarNode && value.Style&yaml.FlowStyle == 0:
 		e.rows = []row{{strings.Repeat(" ", indent) + name + ":", l.comment(rest)}}
 		e.rows = append(e.rows, l.block(value, s, indent+2, column, line+1, to)...)
-	case plain || value.ShortTag() == "!!null" && value.Value == "":
+	case oneLine || value.ShortTag() == "!!null" && value.Value == "":
 		raw := l.doc.raw(value)
 		if e.key, e.value = name+":", l.flow(value, s); e.value != "" {
 			e.gap = blank
@@ -157,7 +157,7 @@ func (l *layout) list(n *yaml.Node, s *Schema, indent, from, to int) []row {
 		default:
 			rows = l.multiline(dash+rest, item, indent, n.Column-1, line+1, from)
 		}
-		for len(rows) > 0 && strings.HasPrefix(strings.TrimSpace(rows[0].text), "#") { // the comments of a key that was sorted first
+		for len(rows) > 0 && strings.HasPrefix(strings.TrimSpace(rows[0].text), "#") { // sorting moved a commented key to the front; its comments go above the dash
 			out = append(out, row{text: strings.Repeat(" ", indent) + strings.TrimSpace(rows[0].text)})
 			if rows = rows[1:]; len(rows) > 0 && rows[0].text == "" {
 				rows = rows[1:]
@@ -221,15 +221,15 @@ func (l *layout) comment(rest string) string {
 // source.
 func align(entries []entry, indent int) {
 	for i := 0; i < len(entries); {
-		end, width, wanted := i, 0, false
+		end, width, aligned := i, 0, false
 		for end < len(entries) && entries[end].key != "" && (end == i || len(entries[end].comments) == 0) {
 			width = max(width, utf8.RuneCountInString(entries[end].key))
-			wanted = wanted || entries[end].gap > 1
+			aligned = aligned || entries[end].gap > 1
 			end++
 		}
 		for j := i; j < end; j++ {
 			gap := 1
-			if wanted {
+			if aligned {
 				gap += width - utf8.RuneCountInString(entries[j].key)
 			}
 			entries[j].rows[0].text = strings.TrimRight(strings.Repeat(" ", indent)+entries[j].key+strings.Repeat(" ", gap)+entries[j].value, " ")

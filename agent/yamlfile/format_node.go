@@ -121,7 +121,8 @@ func equal(a, b *yaml.Node) bool {
 	return true
 }
 
-// byteCounts counts each byte of text, except white space and commas.
+// byteCounts counts each byte of text, except white space and commas. Formatting only moves the
+// other bytes, so a different count means that it dropped something, such as a comment.
 func byteCounts(text []byte) [256]int {
 	var out [256]int
 	for _, c := range text {

@@ -121,7 +121,8 @@ func (s *Schema) WithTitle(title string) *Schema {
 	return &out
 }
 
-// Shapes holds the schemas that cannot be derived from Go types, by the names used in `as` tags.
+// Shapes holds the schemas that cannot be derived from Go types, by the names used in `as` tags. It
+// is unrelated to the Shape of a Node.
 type Shapes map[string]*Schema
 
 // Describe returns the schema of a kind of file that Load decodes into root. doc describes the

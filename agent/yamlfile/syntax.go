@@ -139,9 +139,9 @@ func (s *syntaxScanner) scan(file string, n, from int) (Finding, bool) {
 
 // unclosed returns a finding for the unclosed quote or bracket, if there is one.
 func (s *syntaxScanner) unclosed(file string) (Finding, bool) {
-	at, ends := s.quote, ""
+	at, closing := s.quote, ""
 	for i := len(s.open) - 1; i >= 0; i-- {
-		if ends += map[string]string{"{": "}", "[": "]"}[s.open[i].text]; s.quote.text == "" {
+		if closing += map[string]string{"{": "}", "[": "]"}[s.open[i].text]; s.quote.text == "" {
 			at = s.open[i]
 		}
 	}
@@ -152,10 +152,10 @@ func (s *syntaxScanner) unclosed(file string) (Finding, bool) {
 	end, _, _ := strings.Cut(line, " #")
 	end = strings.TrimRight(end, " ")
 	if s.quote.text != "" { // the closing brackets were scanned as quoted text
-		end, ends = strings.TrimRight(end, "}] "), s.quote.text
+		end, closing = strings.TrimRight(end, "}] "), s.quote.text
 	}
-	f := s.finding(file, at, "", "close it with "+ends, "%s is never closed", at.text)
-	f.Fix = Fix{Line: at.line + 1, Column: utf8.RuneCountInString(end) + 1, New: ends}
+	f := s.finding(file, at, "", "close it with "+closing, "%s is never closed", at.text)
+	f.Fix = Fix{Line: at.line + 1, Column: utf8.RuneCountInString(end) + 1, New: closing}
 	return f, true
 }
 

@@ -8,9 +8,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Update returns the YAML document src changed to have the values of the JSON document text.
-// Unchanged values keep their notation, order and comments. A removed key takes its comments with
-// it.
+// Update returns the YAML document src, changed to have the values of the JSON document text.
+// Unchanged values keep their notation, order and comments. The comments of a removed key are
+// removed too.
 func Update(src, text []byte) ([]byte, error) {
 	var old, want yaml.Node
 	if err := yaml.Unmarshal(src, &old); err != nil {

@@ -7,8 +7,8 @@ import (
 )
 
 func TestUpdateKeepsCommentsAndOrder(t *testing.T) {
-	const src = `# Mine.
-kind: Contexts # as ever
+	const src = `# A header comment.
+kind: Contexts # a trailing comment
 selected: acme
 contexts:
   # The office.
@@ -19,8 +19,8 @@ contexts:
 `
 	for _, c := range []struct{ name, text, want string }{
 		{"unchanged", `{"contexts": {"acme": {"hub": "x"}, "office": {"agents": ["a", "b"]}}, "kind": "Contexts", "selected": "acme"}`, src},
-		{"changed", `{"kind": "Contexts", "selected": "9", "previous": "acme", "contexts": {"office": {"agents": ["b", "c"]}}}`, `# Mine.
-kind: Contexts # as ever
+		{"changed", `{"kind": "Contexts", "selected": "9", "previous": "acme", "contexts": {"office": {"agents": ["b", "c"]}}}`, `# A header comment.
+kind: Contexts # a trailing comment
 selected: "9"
 contexts:
   # The office.

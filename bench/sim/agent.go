@@ -76,7 +76,8 @@ func (a *agent) clock() int64 {
 	return now
 }
 
-// open starts the process, discarding all in-memory state.
+// open starts the process, discarding all in-memory state. An agent that has lost its store gets
+// different entropy than at its first start.
 func (a *agent) open() {
 	a.tasks, a.results = nil, nil
 	a.disconnect()
@@ -201,7 +202,7 @@ func (a *agent) view(fn func(store.Tx) error) {
 func (a *agent) hasUnackedOps() bool {
 	busy := false
 	a.view(func(tx store.Tx) error {
-		n, err := a.pending(tx)
+		n, err := a.peekUnacked(tx)
 		busy = n > 0
 		return err
 	})
@@ -230,7 +231,7 @@ func (a *agent) restoreStore(to *store.Memory) {
 	a.replaceStore(to)
 }
 
-// replaceStore restarts the agent on another store.
+// replaceStore restarts the agent on another store. For the oracle, that counts as a crash.
 func (a *agent) replaceStore(with *store.Memory) {
 	a.crashes++
 	a.markAllKeysLost()

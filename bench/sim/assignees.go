@@ -11,7 +11,7 @@ import (
 // assign assigns a record to a user who has an account in its system.
 func (w *world) assign(p place) {
 	missing := p.system.plan.Profile
-	w.choose(p, scenario.AssigneeField, slices.Delete(scenario.Accounts(), missing, missing+1))
+	w.setRandomValue(p, scenario.AssigneeField, slices.Delete(scenario.Accounts(), missing, missing+1))
 }
 
 // unassignable reports whether a hold on the assignee is justified: the assignee in the pact has no

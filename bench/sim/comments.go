@@ -15,15 +15,16 @@ import (
 
 // comment is the ground truth of one comment by a user.
 type comment struct {
-	place place
-	ids   []string // markers of all its texts, past and present
+	place   place
+	markers []string // of all its texts, past and present
 	// wantAtOrigin is the marker expected in the system where the comment was written, and
 	// wantElsewhere the one expected in all others. Empty means that the comment must be absent.
 	wantAtOrigin, wantElsewhere string
 	// maybeLost is set if the comment disappeared and the agent cannot know that it was deleted.
 	// The text in the pact is then expected everywhere.
 	maybeLost bool
-	// keyLost is set when the record moves or the agent's store is replaced, until the next drain.
+	// keyLost is set while the agent may not know which local comment this is: from a move of the
+	// record or a replacement of the agent's store until the next drain.
 	keyLost bool
 }
 
@@ -36,7 +37,7 @@ func (w *world) nextCommentText(c *comment) (text string, internal bool) {
 		c.wantElsewhere = c.wantAtOrigin
 		w.truth.changes++
 	}
-	c.ids = append(c.ids, c.wantAtOrigin)
+	c.markers = append(c.markers, c.wantAtOrigin)
 	return w.decorate(c.wantAtOrigin), internal
 }
 
@@ -82,7 +83,7 @@ func userComments(rec *connectors.Record) []connectors.Entry {
 
 // markerIn returns the marker of c that body contains, or "".
 func (c *comment) markerIn(body string) string {
-	for _, id := range c.ids {
+	for _, id := range c.markers {
 		if strings.Contains(body, id) {
 			return id
 		}
@@ -111,7 +112,7 @@ func (f *finalState) publishedComment(c *comment) (child crdt.RecordID, id strin
 			continue
 		}
 		if !child.IsZero() {
-			f.fail("comments exactly once", f.traceFilter(f.ids[c.place], c.ids...), "comment %v appears twice in the pact", c.ids)
+			f.fail("comments exactly once", f.traceFilter(f.ids[c.place], c.markers...), "comment %v appears twice in the pact", c.markers)
 		}
 		child = key.Record
 		if lifecycle := f.registers[key.Sibling(crdt.FieldLifecycle)]; lifecycle != nil {
@@ -143,7 +144,7 @@ func (f *finalState) checkComments() {
 		id, known := f.ids[c.place]
 		atOrigin, elsewhere := f.expectedTexts(c)
 		for _, sys := range f.systems {
-			key, want, observed, here := f.links[sys][id], elsewhere, "", ""
+			key, want, observed, inLinkedRecord := f.links[sys][id], elsewhere, "", ""
 			if sys == c.place.system {
 				want = atOrigin
 			} else if f.unlinkedPlace == (place{sys, key}) {
@@ -151,15 +152,15 @@ func (f *finalState) checkComments() {
 			}
 			for i := range all[sys] {
 				if observed += c.markersIn(&all[sys][i]); all[sys][i].Key == key {
-					here = c.markersIn(&all[sys][i])
+					inLinkedRecord = c.markersIn(&all[sys][i])
 				}
 			}
-			stopped := f.deleted[id] || f.truth.deleted[c.place] || f.truth.deleted[place{sys, key}] || !known || id == f.mergeSource
-			if observed == want && here == want || stopped && (observed == want || observed == marker(value.Text(observed))) {
+			stoppedSyncing := f.deleted[id] || f.truth.deleted[c.place] || f.truth.deleted[place{sys, key}] || !known || id == f.mergeSource
+			if observed == want && inLinkedRecord == want || stoppedSyncing && (observed == want || observed == marker(value.Text(observed))) {
 				continue // a record that no longer syncs may keep an old public text
 			}
 			f.fail("comments exactly once", f.traceFilter(id, c.place.system.recordName(c.place.key)),
-				"comment %v of %s is %q in %s, want %q", c.ids, c.place.system.recordName(c.place.key), observed, sys, want)
+				"comment %v of %s is %q in %s, want %q", c.markers, c.place.system.recordName(c.place.key), observed, sys, want)
 		}
 	}
 }
@@ -169,9 +170,9 @@ func (f *finalState) expectedTexts(c *comment) (atOrigin, elsewhere string) {
 	child, published := f.publishedComment(c)
 	_, braked := f.holds[c.place.system][sharedField{child, "comments"}]
 	switch {
-	case braked && c.wantElsewhere == "": // the withdrawal waits for an operator
+	case braked && c.wantElsewhere == "": // the delete brake holds the withdrawal, so the published text stays
 		return c.wantAtOrigin, published
-	case c.maybeLost && (published != "" || child.IsZero() || len(c.ids) > 1): // otherwise the comment was withdrawn without a cause
+	case c.maybeLost && (published != "" || child.IsZero() || len(c.markers) > 1): // but the pact may withdraw an unedited comment only if its user deleted it
 		return published, published
 	}
 	return c.wantAtOrigin, c.wantElsewhere

@@ -8,7 +8,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// followUp drives the follow-up of a run, starting from the state that the oracle has checked.
+// followUp drives the second phase of a run (see scenario.FollowUp), starting from the state that
+// the oracle has checked.
 type followUp struct {
 	*finalState
 	focus []crdt.RecordID // the records that users edit
@@ -52,8 +53,8 @@ func (f *followUp) runFaults(idle *system) {
 		if a.session == nil {
 			a.connect()
 		}
-		if k := f.rng.IntN(100); k >= userActionPercent {
-			f.runAction(a, k)
+		if roll := f.rng.IntN(100); roll >= userActionPercent {
+			f.runAction(a, roll)
 		} else if sys := f.randomSystem(); sys != idle && len(f.focus) > 0 {
 			f.changeRecord(place{sys, f.links[sys][f.focus[f.rng.IntN(len(f.focus))]]})
 		}

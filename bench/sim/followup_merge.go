@@ -36,24 +36,25 @@ func (f *followUp) runMerge(sys *system, target, source crdt.RecordID) {
 		f.sourceKeys[at] = f.links[at][source]
 	}
 	f.runFaults(nil)
-	f.setMerge(false)
+	f.setMerged(true)
 	f.runFaultsAndDrain(nil)
 	f.checkInvariants().checkMerged()
 	f.runFaults(nil)
-	f.setMerge(true)
+	f.setMerged(false)
 	f.runFaultsAndDrain(nil)
 	f.mergeState = mergeState{}
 	f.checkInvariants()
 }
 
-// setMerge merges or unmerges the records as an operator. If a write in progress blocks the
-// command, it drains and retries.
-func (f *followUp) setMerge(unmerge bool) {
+// setMerged merges or unmerges the records as an operator. If a write in progress blocks the
+// command, it drains and retries. A text of the target that the source's newer text replaces counts
+// as seen by the operator.
+func (f *followUp) setMerged(merged bool) {
 	a := f.mergeAgent
 	for range 2 {
 		was := a.desired(f.mergeSource, crdt.FieldMergedInto)
 		saw := []crdt.Register{a.desired(f.mergeTarget, "title"), a.desired(f.mergeTarget, "description")}
-		a.step(event.MergeCommand{NowMillis: a.clock(), Pact: scenario.PactName, First: f.mergeTarget, Second: f.mergeSource, Unmerge: unmerge})
+		a.step(event.MergeCommand{NowMillis: a.clock(), Pact: scenario.PactName, First: f.mergeTarget, Second: f.mergeSource, Unmerge: !merged})
 		for i := range saw {
 			op := &saw[i].Op
 			if v, err := crdt.OpenPlain(op.Value); err == nil && a.desired(f.mergeSource, op.Key.Field).Op.Stamp > op.Stamp {
@@ -79,8 +80,8 @@ func (f *finalState) checkMerged() {
 		}
 	}
 	for _, field := range f.systems[0].binding.Fields() {
-		ours, theirs := f.mergeAgent.desired(f.mergeTarget, field).Op, f.mergeAgent.desired(f.mergeSource, field).Op
-		if theirs.Stamp > ours.Stamp && !bytes.Equal(theirs.Value, ours.Value) {
+		target, source := f.mergeAgent.desired(f.mergeTarget, field).Op, f.mergeAgent.desired(f.mergeSource, field).Op
+		if source.Stamp > target.Stamp && !bytes.Equal(source.Value, target.Value) {
 			f.fail("no lost update", f.traceFilter(f.mergeSource, shortID(f.mergeTarget)), "%s of %s was not copied to the merge target",
 				field, shortID(f.mergeSource))
 		}

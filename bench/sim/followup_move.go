@@ -16,36 +16,36 @@ import (
 func (f *followUp) runMove(sys *system, id crdt.RecordID) {
 	f.focus = f.focus[:1]
 	f.runFaults(nil)
-	old, now, recreated := place{sys, f.links[sys][id]}, place{system: sys}, f.rng.IntN(2) == 0
+	old, moved, recreated := place{sys, f.links[sys][id]}, place{system: sys}, f.rng.IntN(2) == 0
 	rec, _ := sys.mem.Get(old.key)
 	var err error
 	if recreated {
 		if err = sys.mem.Delete(old.key); f.rng.IntN(2) == 0 {
 			f.runFaultsAndDrain(sys)
 		}
-		now.key = sys.mem.Create(userName, rec.Fields, time.Time{})
+		moved.key = sys.mem.Create(userName, rec.Fields, time.Time{})
 	} else {
-		now.key, err = sys.mem.Move(old.key)
+		moved.key, err = sys.mem.Move(old.key)
 	}
 	if err != nil {
 		f.fail("simulator", nil, "move: %v", err)
 	}
-	f.logf(now, "replaces %s (recreated: %v)", sys.recordName(old.key), recreated)
-	f.links[sys][id] = now.key
-	f.truth.moveRecord(old, now)
+	f.logf(moved, "replaces %s (recreated: %v)", sys.recordName(old.key), recreated)
+	f.links[sys][id] = moved.key
+	f.truth.moveRecord(old, moved)
 	for _, name := range sys.textFields() {
-		sys.lastRead[localField{now.key, name}] = sys.lastRead[localField{old.key, name}]
+		sys.lastRead[localField{moved.key, name}] = sys.lastRead[localField{old.key, name}]
 	}
 	if recreated {
 		for _, m := range markers(value.Text(fmt.Sprint(rec.Fields))) { // the user who recreated it entered these texts
 			f.truth.reemitted[emission{sys.agent, m}] = true
 		}
 	}
-	f.markKeysLost(now)
+	f.markKeysLost(moved)
 	f.runFaultsAndDrain(nil)
 	if recreated {
-		f.markRacedLabels(now, id, &rec)
-	} else if f.plan.Rare.LostStore && sys == f.systems[0] { // now no stored key identifies the published comments
+		f.markRacedLabels(moved, id, &rec)
+	} else if f.plan.Rare.LostStore && sys == f.systems[0] { // after both, no stored key identifies the published comments
 		sys.agent.loseStore()
 		f.heal()
 		f.drain()
@@ -55,12 +55,12 @@ func (f *followUp) runMove(sys *system, id crdt.RecordID) {
 }
 
 // markRacedLabels marks the labels that changed while the record at p was recreated as rec. If the
-// delete was published, the revival emits all labels again. Otherwise a missing label may just have
-// been left out, which does not remove it.
+// delete was published, the agent undeletes the shared record and emits all labels again. Otherwise
+// the agent cannot tell whether a missing label was removed or only left out of the new record.
 func (f *finalState) markRacedLabels(p place, id crdt.RecordID, rec *connectors.Record) {
 	revived := !p.system.agent.desired(id, crdt.FieldLifecycle).Op.Base.Pred.IsZero()
-	for _, t := range f.truth.labels {
-		differs := t.in(p.system, rec) == (len(t.removedAt) > 0)
-		t.raced = slices.Contains(t.removedAt, p) || revived && differs && (t.place == p || f.ids[t.place] == id)
+	for _, label := range f.truth.labels {
+		differs := label.in(p.system, rec) == (len(label.removedAt) > 0)
+		label.raced = slices.Contains(label.removedAt, p) || revived && differs && (label.place == p || f.ids[label.place] == id)
 	}
 }

@@ -68,7 +68,8 @@ func (f *followUp) receiveOnly(a *agent) {
 	f.drain()
 }
 
-// stopAgent lets users and the other agents work while a is stopped.
+// stopAgent lets users and the other agents work while a is stopped. old has the records as they
+// were when the store was copied.
 func (f *followUp) stopAgent(a *agent, old map[place]connectors.Record) *outage {
 	o := &outage{before: f.checkInvariants(), editors: map[sharedField][]*system{}}
 	f.trace.Logf(f.nowMillis, "%s stops", a.site())
@@ -118,8 +119,8 @@ func (w *world) revert(p place, now, old map[string]value.Value) {
 	w.save(p, map[string]value.Value{name: old[name]})
 }
 
-// sameLocals reports whether two states of a record agree in a field. Texts are compared by
-// their markers, since automations rewrite them.
+// sameLocals reports whether two states of a record agree in the local fields that make up a pact
+// field. Texts are compared by their markers, since automations rewrite them.
 func sameLocals(sys *system, field crdt.Field, a, b *connectors.Record) bool {
 	return !slices.ContainsFunc(sys.binding.Locals(field), func(name string) bool {
 		x, y := a.Fields[name], b.Fields[name]
@@ -143,11 +144,11 @@ func (o *outage) contested(at sharedField) bool {
 func (f *finalState) checkNoFalseConflict(o *outage) {
 	var wrong []crdt.Key
 	for key := range f.registers {
-		field, lost := key.Field.ConflictOf()
-		if set, element := field.ElementOf(); element {
+		field, isConflict := key.Field.ConflictOf()
+		if set, isElement := field.ElementOf(); isElement {
 			field = set
 		}
-		if lost && !f.revivesComment(key) && o.before.registers[key] == nil && key.Record != crdt.LeaseRecord() && !o.contested(sharedField{key.Record, field}) {
+		if isConflict && !f.revivesComment(key) && o.before.registers[key] == nil && key.Record != crdt.LeaseRecord() && !o.contested(sharedField{key.Record, field}) {
 			wrong = append(wrong, key)
 		}
 	}
@@ -161,10 +162,10 @@ func (f *finalState) checkNoFalseConflict(o *outage) {
 // withdrawn and is public again. That text is published before the revival, so that the withdrawn
 // one never shows, and the hub records it as an edit of a deleted comment with or without a recovery.
 func (f *finalState) revivesComment(key crdt.Key) bool {
-	l, err := crdt.DecodeConflict(&f.registers[key].Op)
+	conflict, err := crdt.DecodeConflict(&f.registers[key].Op)
 	lifecycle := f.registers[key.Sibling(crdt.FieldLifecycle)]
-	return err == nil && key.Type != f.config.Pact.Record && l.Winner.Field == crdt.FieldLifecycle &&
-		lifecycle != nil && lifecycle.Op.Base.Pred == l.Winner.ID
+	return err == nil && key.Type != f.config.Pact.Record && conflict.Winner.Field == crdt.FieldLifecycle &&
+		lifecycle != nil && lifecycle.Op.Base.Pred == conflict.Winner.ID
 }
 
 // checkNoOverwrittenEdit fails if recovery changed a field in the only system that edited it.

@@ -16,15 +16,16 @@ import (
 func (f *followUp) runSystemRestore(sys *system) {
 	backup := sys.mem.Snapshot()
 	f.runFaultsAndDrain(nil)
-	before, truth, shared := sys.records(), f.truth.clone(), f.readFinalState()
+	before, truth, shared := sys.records(), f.truth.snapshot(), f.readFinalState()
 	f.trace.Logf(f.nowMillis, "%s is restored from a backup", sys)
 	sys.mem.Restore(backup)
 	for i, now := range sys.records() {
 		p := place{sys, now.Key}
 		f.truth.stockDeltas[p] += now.Fields[sys.profile.Stock].AsInt() - before[i].Fields[sys.profile.Stock].AsInt()
-		f.truth.private[p] = now.Fields[sys.profile.Private].AsText()
+		f.truth.unboundValues[p] = now.Fields[sys.profile.Unbound].AsText()
 	}
-	// A touch would look like a user's edit of the restored state, which is a known limitation.
+	// A Touch fault, which updates a record without changing its fields, would look like a user's
+	// edit of the restored state. That is a known limitation.
 	sys.plan.Faults = slices.DeleteFunc(sys.plan.Faults, func(m memory.Fault) bool { return m.Kind == memory.Touch })
 	f.runNextDay(sys)
 	f.runFaultsAndDrain(nil)
@@ -60,16 +61,16 @@ func (f *finalState) expectRestoredFields(p place, was, now *connectors.Record, 
 			t.reemitted[emission{p.system.agent, marker(now.Fields[name])}] = !discard
 		}
 	}
-	for i, g := range t.labels {
-		had, has := g.in(p.system, was), g.in(p.system, now)
+	for i, label := range t.labels {
+		had, has := label.in(p.system, was), label.in(p.system, now)
 		switch {
 		case had == has:
 		case discard && had:
-			g.removedAt = append(slices.DeleteFunc(g.removedAt, func(at place) bool { return at == p }), before.labels[i].removedAt...)
+			label.removedAt = append(slices.DeleteFunc(label.removedAt, func(at place) bool { return at == p }), before.labels[i].removedAt...)
 		case had, discard:
-			g.removedAt = append(g.removedAt, p)
-		case len(g.removedAt) > 0:
-			g.removedAt, t.reemitted[emission{p.system.agent, g.id}] = nil, true
+			label.removedAt = append(label.removedAt, p)
+		case len(label.removedAt) > 0:
+			label.removedAt, t.reemitted[emission{p.system.agent, label.marker}] = nil, true
 		}
 	}
 }
@@ -88,7 +89,7 @@ func (f *finalState) expectRestoredComments(p place, now *connectors.Record, bef
 			c.wantElsewhere = ""
 		case c.wantAtOrigin == "":
 			c.wantAtOrigin, c.wantElsewhere = old.wantElsewhere, old.wantElsewhere
-		case marker(value.Text(c.wantAtOrigin)) == "": // internal
+		case marker(value.Text(c.wantAtOrigin)) == "": // a secret instead of a marker, so the comment is internal
 			c.wantElsewhere = ""
 		case held && discard && !child.IsZero():
 			c.wantElsewhere = published

@@ -32,21 +32,21 @@ func (f *followUp) runUnlink(sys *system, id crdt.RecordID) {
 	f.focus = f.focus[:1]
 	damageStore := f.prepareStoreFault(sys.agent)
 	f.runFaults(sys)
-	ambiguous := f.setLink(p, id, true)
+	ambiguous := f.setLinked(p, id, false)
 	f.unlinkedPlace, f.unlinkedID = p, id
-	before, edits := f.truth.clone(), len(f.truth.edits)
+	before, edits := f.truth.snapshot(), len(f.truth.edits)
 	f.runFaultsAndDrain(nil)
 	damaged := damageStore()
 	f.runFaultsAndDrain(nil)
-	if ambiguous { // it was unknown which local deltas had reached the pact
+	if ambiguous { // the agent did not know which local deltas had reached the pact, so derive that from the total
 		before.stockDeltas[p] = f.truth.stockDeltas[p] + f.readFinalState().stock(id) - f.expectedStock(id)
 	}
-	at := f.checkWhileUnlinked(before, f.truth.edits[edits:])
+	current := f.checkWhileUnlinked(before, f.truth.edits[edits:])
 	damageStore = f.prepareStoreFault(sys.agent)
-	if damaged { // and the record has not been read since
+	if damaged { // the new store has not read the unlinked record, so its comments are not matched yet
 		f.markKeysLost(p)
 	}
-	f.relink(at, before)
+	f.relink(current, before)
 	f.runFaultsAndDrain(nil)
 	damageStore()
 	f.runFaultsAndDrain(nil)
@@ -67,18 +67,18 @@ func (f *followUp) prepareStoreFault(a *agent) func() bool {
 	return func() bool { a.restoreStore(copied); return true }
 }
 
-// setLink links or unlinks a record as an operator. If a write in progress blocks the command, it
-// drains and retries. The result reports whether the record had an ambiguous counter before the
+// setLinked links or unlinks a record as an operator. If a write in progress blocks the command, it
+// drains and retries. The result reports whether the record had a counter.ambiguous hold before the
 // command.
-func (f *followUp) setLink(p place, id crdt.RecordID, unlink bool) (ambiguous bool) {
+func (f *followUp) setLinked(p place, id crdt.RecordID, want bool) (ambiguous bool) {
 	sys := p.system
 	for range 2 {
 		ambiguous = sys.hasHold(id, "counter.ambiguous")
-		sys.agent.step(event.LinkCommand{NowMillis: sys.agent.clock(), System: sys.name, Record: id, Key: p.key, Unlink: unlink})
+		sys.agent.step(event.LinkCommand{NowMillis: sys.agent.clock(), System: sys.name, Record: id, Key: p.key, Unlink: !want})
 		linked := false
 		sys.agent.view(func(tx store.Tx) (err error) { _, linked, err = shadow.ByKey(tx, sys.name, p.key); return err })
-		if linked != unlink {
-			f.logf(p, "operator changes the link to %s (unlink: %v)", shortID(id), unlink)
+		if linked == want {
+			f.logf(p, "operator changes the link to %s (linked: %v)", shortID(id), linked)
 			return ambiguous
 		}
 		f.heal()
@@ -93,21 +93,21 @@ func (f *followUp) setLink(p place, id crdt.RecordID, unlink bool) (ambiguous bo
 func (f *followUp) checkWhileUnlinked(before *groundTruth, edits []edit) *finalState {
 	p, full := f.unlinkedPlace, f.truth
 	for _, e := range edits {
-		if e.place == p && slices.ContainsFunc(f.hub.applied, func(op crdt.Op) bool { return bytes.Contains(op.Value, []byte(e.id)) }) {
-			f.fail("privacy", f.traceFilter(f.unlinkedID, e.id), "edit %s of %s was emitted while the record was unlinked",
-				e.id, p.system.recordName(p.key))
+		if e.place == p && slices.ContainsFunc(f.hub.applied, func(op crdt.Op) bool { return bytes.Contains(op.Value, []byte(e.marker)) }) {
+			f.fail("privacy", f.traceFilter(f.unlinkedID, e.marker), "edit %s of %s was emitted while the record was unlinked",
+				e.marker, p.system.recordName(p.key))
 		}
 	}
 	t := *full
 	t.stockDeltas, t.labels, t.comments = maps.Clone(full.stockDeltas), nil, nil
 	t.stockDeltas[p] = before.stockDeltas[p]
-	for i, g := range full.labels {
-		shared := *g
+	for i, label := range full.labels {
+		shared := *label
 		switch {
-		case i >= len(before.labels) && g.place == p:
+		case i >= len(before.labels) && label.place == p:
 			shared.removedAt = []place{p} // expected nowhere else
 		case i >= len(before.labels) || !slices.Contains(before.labels[i].removedAt, p):
-			shared.removedAt = slices.DeleteFunc(slices.Clone(g.removedAt), func(at place) bool { return at == p })
+			shared.removedAt = slices.DeleteFunc(slices.Clone(label.removedAt), func(at place) bool { return at == p })
 		}
 		t.labels = append(t.labels, &shared)
 	}
@@ -125,9 +125,9 @@ func (f *followUp) checkWhileUnlinked(before *groundTruth, edits []edit) *finalS
 	return f.checkInvariants()
 }
 
-// relink links the record again and runs its initial sync under faults, with no user activity. at
-// is the current state, and before is the ground truth at the unlink.
-func (f *followUp) relink(at *finalState, before *groundTruth) {
+// relink links the record again and runs its initial sync under faults, with no user activity.
+// current is the state before the link, and before is the ground truth at the unlink.
+func (f *followUp) relink(current *finalState, before *groundTruth) {
 	p, id, sys := f.unlinkedPlace, f.unlinkedID, f.unlinkedPlace.system
 	cfg := sys.agent.cfg.Systems[sys.name]
 	cfg.OnInitialSync = []model.InitialSyncPolicy{model.InitialSyncNewest, model.InitialSyncLocal, model.InitialSyncPact, model.InitialSyncHold}[f.rng.IntN(4)]
@@ -137,17 +137,17 @@ func (f *followUp) relink(at *finalState, before *groundTruth) {
 	if f.unlinkState = (unlinkState{}); cfg.OnInitialSync == model.InitialSyncHold {
 		f.mismatchPlace = p
 	}
-	at.expectInitialSyncStock(p, rec.Fields[sys.profile.Stock], before.stockDeltas[p], cfg.OnInitialSync)
-	at.expectInitialSyncLabels(p, &rec, cfg.OnInitialSync)
+	current.expectInitialSyncStock(p, rec.Fields[sys.profile.Stock], before.stockDeltas[p], cfg.OnInitialSync)
+	current.expectInitialSyncLabels(p, &rec, cfg.OnInitialSync)
 	for _, name := range sys.textFields() {
 		f.truth.reemitted[emission{sys.agent, marker(rec.Fields[name])}] = cfg.OnInitialSync != model.InitialSyncPact
 	}
-	f.setLink(p, id, false)
+	f.setLinked(p, id, true)
 	focus := f.focus
 	f.focus = nil
 	f.runFaultsAndDrain(nil)
 	f.focus = focus
-	at.checkInitialSyncTexts(f.readFinalState(), p, &rec, cfg.OnInitialSync)
+	current.checkInitialSyncTexts(f.readFinalState(), p, &rec, cfg.OnInitialSync)
 }
 
 // checkInitialSyncTexts checks that the initial sync of rec with the state f chose the texts that
@@ -156,35 +156,36 @@ func (f *finalState) checkInitialSyncTexts(now *finalState, p place, rec *connec
 	id := f.ids[p]
 	for _, field := range []crdt.Field{"title", "description"} {
 		local := rec.Fields[p.system.binding.Locals(field)[0]]
-		ours, theirs, got := marker(local), marker(f.value(id, field)), marker(now.value(id, field))
-		want := theirs
+		localText, pactText, got := marker(local), marker(f.value(id, field)), marker(now.value(id, field))
+		want := pactText
 		switch {
 		case local.IsNull():
-		case policy == model.InitialSyncLocal, theirs == "" && policy == model.InitialSyncHold, got == ours && (policy == model.InitialSyncNewest || theirs == ""):
-			want = ours
+		case policy == model.InitialSyncLocal, pactText == "" && policy == model.InitialSyncHold, got == localText && (policy == model.InitialSyncNewest || pactText == ""):
+			want = localText
 		case policy == model.InitialSyncHold:
-			ours = "" // held, or equal
+			localText = "" // the local text stays under a hold or equals the pact's, so it is not replaced
 		}
 		if got != want {
 			f.fail("no lost update", f.traceFilter(id), "initial sync of %s: local %q, pact %q, policy %s, but the result is %q",
-				field, ours, theirs, policy, got)
+				field, localText, pactText, policy, got)
 		}
-		for _, m := range []string{ours, theirs} {
+		for _, m := range []string{localText, pactText} {
 			f.truth.seen[m] = f.truth.seen[m] || m != got
 		}
 	}
 }
 
-// expectInitialSyncStock updates the ground truth for the stock deltas at p, of which the amount
-// shared has reached the pact. If the policy opens a hold, all deltas still count.
+// expectInitialSyncStock updates the ground truth of the stock at p. observed is the local value,
+// and shared is the sum of the local deltas that reached the pact. If the policy opens a hold, all
+// deltas still count.
 func (f *finalState) expectInitialSyncStock(p place, observed value.Value, shared int64, policy model.InitialSyncPolicy) {
-	moved := f.truth.stockDeltas
-	more := observed.AsInt() - (f.expectedStock(f.ids[p]) - moved[p] + shared)
+	deltas := f.truth.stockDeltas
+	surplus := observed.AsInt() - (f.expectedStock(f.ids[p]) - deltas[p] + shared)
 	switch {
-	case more == 0 || observed.IsNull() || policy == model.InitialSyncPact:
-		moved[p] = shared
+	case surplus == 0 || observed.IsNull() || policy == model.InitialSyncPact:
+		deltas[p] = shared
 	case policy == model.InitialSyncLocal: // the local value becomes the total
-		moved[p] = shared + more
+		deltas[p] = shared + surplus
 	}
 }
 
@@ -193,21 +194,21 @@ func (f *finalState) expectInitialSyncStock(p place, observed value.Value, share
 func (f *finalState) expectInitialSyncLabels(p place, rec *connectors.Record, policy model.InitialSyncPolicy) {
 	id, sys := f.ids[p], p.system
 	labels := slices.DeleteFunc(slices.Clone(f.truth.labels), func(t *label) bool { return f.ids[t.place] != id })
-	both := rec.Fields[sys.profile.Labels].Len() > 0 && slices.ContainsFunc(labels, func(t *label) bool { return f.hasLabel(id, t) })
+	bothHaveLabels := rec.Fields[sys.profile.Labels].Len() > 0 && slices.ContainsFunc(labels, func(t *label) bool { return f.hasLabel(id, t) })
 	for _, t := range labels {
-		here, there := t.in(sys, rec), f.hasLabel(id, t)
+		isLocal, inPact := t.in(sys, rec), f.hasLabel(id, t)
 		stays := len(t.removedAt) == 0 // the union, without labels that a user removed
 		switch {
-		case here == there:
+		case isLocal == inPact:
 			continue
-		case both && policy == model.InitialSyncLocal:
-			stays = here
-		case both && policy == model.InitialSyncHold:
-			stays, t.raced = there, true // held until one of the sets is empty
-		case policy == model.InitialSyncPact && (both || there), there && !sys.hasHistory(sys.profile.Labels):
-			stays = there
+		case bothHaveLabels && policy == model.InitialSyncLocal:
+			stays = isLocal
+		case bothHaveLabels && policy == model.InitialSyncHold:
+			stays, t.raced = inPact, true // held until one of the sets is empty
+		case policy == model.InitialSyncPact && (bothHaveLabels || inPact), inPact && !sys.hasHistory(sys.profile.Labels):
+			stays = inPact
 		}
-		if t.removedAt, f.truth.reemitted[emission{sys.agent, t.id}] = nil, here; !stays {
+		if t.removedAt, f.truth.reemitted[emission{sys.agent, t.marker}] = nil, isLocal; !stays {
 			t.removedAt = []place{p}
 		}
 	}
@@ -215,8 +216,8 @@ func (f *finalState) expectInitialSyncLabels(p place, rec *connectors.Record, po
 
 // isLabelMismatchHeld reports whether the initial sync opened a hold for the label.
 func (f *finalState) isLabelMismatchHeld(id crdt.RecordID, t *label) bool {
-	return slices.ContainsFunc([]string{"", " ", "Label ", "label "}, func(before string) bool {
-		return f.holds[f.mismatchPlace.system][sharedField{id, crdt.ElementField(scenario.PactName, "labels", before+t.id)}].Code == "initial_sync.mismatch"
+	return slices.ContainsFunc([]string{"", " ", "Label ", "label "}, func(prefix string) bool {
+		return f.holds[f.mismatchPlace.system][sharedField{id, crdt.ElementField(scenario.PactName, "labels", prefix+t.marker)}].Code == "initial_sync.mismatch"
 	})
 }
 
@@ -233,8 +234,8 @@ func (f *finalState) stock(id crdt.RecordID) int64 {
 	c := crdt.Counter{Shares: map[crdt.Author]int64{}}
 	c.Baseline, _ = crdt.DecodeBaseline(f.value(id, crdt.BaselineField("stock"))) // zero if there is no baseline
 	for key := range f.registers {
-		if _, whose, share := key.Field.ShareOf(); share && key.Record == id {
-			c.Shares[whose] = f.value(id, key.Field).AsInt()
+		if _, author, share := key.Field.ShareOf(); share && key.Record == id {
+			c.Shares[author] = f.value(id, key.Field).AsInt()
 		}
 	}
 	total, _ := c.Total() // deltas are too small to overflow

@@ -11,22 +11,25 @@ import (
 )
 
 // groundTruth records what users did and saw. The code under test has no access to it.
+//
+// Every text that a user writes contains a marker, a unique token such as "q17q". The marker
+// identifies the edit in any system, even after normalizers have rewritten the text around it.
 type groundTruth struct {
-	edits       []edit
-	comments    []*comment
-	seen        map[string]bool // markers that a user saw before deleting the record or clearing the field
-	excused     map[string]bool // see system.excuseOverwrite
-	deleted     map[place]bool
-	movedFrom   map[place]bool    // former keys of moved records
-	reemitted   map[emission]bool // values that an agent may emit again because a user or operator caused it
-	private     map[place]string
-	labels      []*label
-	stockDeltas map[place]int64 // sum of the users' deltas
-	parentEdits []parentEdit
-	secrets     [][]byte
-	count       int
-	creates     int
-	changes     int // field edits, creates and comments: everything that may cause a write elsewhere
+	edits           []edit
+	comments        []*comment
+	seen            map[string]bool // markers that a user saw and then removed, so they need not survive
+	unavoidablyLost map[string]bool // markers that no agent could save; see system.recordUnavoidableLosses
+	deleted         map[place]bool
+	movedFrom       map[place]bool    // former keys of moved records
+	reemitted       map[emission]bool // texts that an agent may emit again because a user or operator caused it
+	unboundValues   map[place]string  // the local field that the binding does not map
+	labels          []*label
+	stockDeltas     map[place]int64 // sum of the users' changes to the counter field, "stock"
+	parentEdits     []parentEdit
+	secrets         [][]byte // texts of internal comments and unbound fields
+	tokens          int      // markers and secrets issued so far
+	creates         int      // records that users created
+	changes         int      // field edits, creates and comments: everything that may cause a write elsewhere
 }
 
 // place identifies a local record by its system and key.
@@ -35,39 +38,38 @@ type place struct {
 	key    connectors.Key
 }
 
-// edit is one edit of a text field. id is the marker of the new text, and base the marker of the
-// text that it replaced.
+// edit is one edit of a text field. It has the markers of the new text and of the text that it
+// replaced.
 type edit struct {
-	id, base string
-	place    place
-	field    string
+	marker, replaced string
+	place            place
+	field            string
 }
 
-// emission is an agent's emitting of the text with a marker.
+// emission pairs an agent with the marker of a text that it emits.
 type emission struct {
-	agent *agent
-	id    string
+	agent  *agent
+	marker string
 }
 
 func newGroundTruth() *groundTruth {
 	return &groundTruth{
-		seen: map[string]bool{}, excused: map[string]bool{}, deleted: map[place]bool{}, private: map[place]string{}, stockDeltas: map[place]int64{},
+		seen: map[string]bool{}, unavoidablyLost: map[string]bool{}, deleted: map[place]bool{}, unboundValues: map[place]string{}, stockDeltas: map[place]int64{},
 		movedFrom: map[place]bool{}, reemitted: map[emission]bool{},
 	}
 }
 
-func (t *groundTruth) excuse(id string) { t.excused[id] = true }
-
 // newMarker returns a unique marker that no normalizer changes.
 func (t *groundTruth) newMarker() string {
-	t.count++
-	return fmt.Sprintf("q%dq", t.count)
+	t.tokens++
+	return fmt.Sprintf("q%dq", t.tokens)
 }
 
-// newSecret returns a unique text that must never leave its site.
+// newSecret returns a unique text that must never leave its site. It does not have the form of a
+// marker.
 func (t *groundTruth) newSecret() string {
-	t.count++
-	s := fmt.Sprintf("zz%dzz", t.count)
+	t.tokens++
+	s := fmt.Sprintf("zz%dzz", t.tokens)
 	t.secrets = append(t.secrets, []byte(s))
 	return s
 }
@@ -105,11 +107,13 @@ func markers(v value.Value) (out []string) {
 	}
 }
 
-// clone copies the parts that a restore can revert: stock deltas, labels and comments.
-func (t *groundTruth) clone() *groundTruth {
+// snapshot returns a partial copy, with which a follow-up can recall the expectations before a
+// restore or an unlink. It has only stockDeltas, each label's removedAt, and each comment's
+// wantElsewhere and maybeLost.
+func (t *groundTruth) snapshot() *groundTruth {
 	out := &groundTruth{stockDeltas: maps.Clone(t.stockDeltas)}
-	for _, g := range t.labels {
-		out.labels = append(out.labels, &label{removedAt: slices.Clone(g.removedAt)})
+	for _, l := range t.labels {
+		out.labels = append(out.labels, &label{removedAt: slices.Clone(l.removedAt)})
 	}
 	for _, c := range t.comments {
 		out.comments = append(out.comments, &comment{wantElsewhere: c.wantElsewhere, maybeLost: c.maybeLost})
@@ -130,12 +134,12 @@ func (t *groundTruth) moveRecord(old, now place) {
 	for _, c := range t.comments {
 		follow(&c.place)
 	}
-	for _, g := range t.labels {
-		follow(&g.place)
-		for i := range g.removedAt {
-			follow(&g.removedAt[i])
+	for _, label := range t.labels {
+		follow(&label.place)
+		for i := range label.removedAt {
+			follow(&label.removedAt[i])
 		}
 	}
-	t.movedFrom[old], t.private[now], t.stockDeltas[now] = true, t.private[old], t.stockDeltas[old]
+	t.movedFrom[old], t.unboundValues[now], t.stockDeltas[now] = true, t.unboundValues[old], t.stockDeltas[old]
 	delete(t.stockDeltas, old)
 }

@@ -20,17 +20,17 @@ const maxDriftMillis = 5000
 
 // hub runs the real admission and state machine on an in-memory log instead of Raft.
 type hub struct {
-	w         *world
-	log       [][]byte
-	machine   *state.Machine
-	admission *admission.Admission
-	image     *state.Image // the last checkpoint, or nil
-	backup    int          // number of log entries in the backup; 0 if there is none
-	epochs    uint64
+	w              *world
+	log            [][]byte
+	machine        *state.Machine
+	admission      *admission.Admission
+	lastCheckpoint *state.Image // a copy of the state, or nil
+	backup         int          // number of log entries in the backup; 0 if there is none
+	epochs         uint64
 
 	ops     map[crdt.OpID]crdt.Digest // every op ever proposed
 	stamps  map[crdt.OpID]crdt.Stamp
-	applied []crdt.Op // in any epoch
+	applied []crdt.Op // every op that was applied, in any epoch
 }
 
 func newHub(w *world) *hub {
@@ -199,13 +199,13 @@ func (h *hub) feed(cursor crdt.Position, maxEntries int) (state.FeedBatch, []*st
 	return batch, entries, nil
 }
 
-// checkpoint saves an image of the state, as the hub's store does.
-func (h *hub) checkpoint() { h.image = h.machine.Image() }
+// checkpoint saves a copy of the state, as the hub's store does.
+func (h *hub) checkpoint() { h.lastCheckpoint = h.machine.Image() }
 
 // restart rebuilds the state from the checkpoint and the log, and checks that it is unchanged.
 func (h *hub) restart() {
 	was := h.machine
-	h.boot(h.replay(h.image, len(h.log)))
+	h.boot(h.replay(h.lastCheckpoint, len(h.log)))
 	h.checkSameState(was, "a restart")
 }
 
@@ -236,7 +236,7 @@ func (h *hub) checkSameState(was *state.Machine, after string) {
 
 // restore reverts the hub to its backup and starts a new epoch.
 func (h *hub) restore() {
-	h.log, h.image = h.log[:h.backup], nil
+	h.log, h.lastCheckpoint = h.log[:h.backup], nil
 	h.boot(h.replay(nil, h.backup))
 	_, parent := h.machine.Hub()
 	h.epochs++

@@ -12,7 +12,7 @@ import (
 
 // label is the ground truth of a unique label that a user added to a record.
 type label struct {
-	id        string
+	marker    string
 	place     place
 	removedAt []place // where users removed it
 	// raced is set if the label changed while all labels of the record were emitted again. The pact
@@ -34,7 +34,7 @@ func (w *world) changeLabels(p place, rec *connectors.Record) {
 	case len(now) > 0 && w.rng.IntN(3) == 0:
 		i := w.rng.IntN(len(now))
 		for _, t := range w.truth.labels {
-			if t.id == marker(now[i]) {
+			if t.marker == marker(now[i]) {
 				t.removedAt = append(t.removedAt, p)
 			}
 		}
@@ -42,9 +42,9 @@ func (w *world) changeLabels(p place, rec *connectors.Record) {
 	case p.system.profile.HasLocalLabel && w.rng.IntN(6) == 0:
 		now = append(now, value.Text(localLabel))
 	default:
-		t := &label{id: w.truth.newMarker(), place: p}
+		t := &label{marker: w.truth.newMarker(), place: p}
 		w.truth.labels = append(w.truth.labels, t)
-		now = append(now, value.Text([]string{"", "Label ", " "}[w.rng.IntN(3)]+t.id))
+		now = append(now, value.Text([]string{"", "Label ", " "}[w.rng.IntN(3)]+t.marker))
 	}
 	w.save(p, map[string]value.Value{name: value.List(now...)})
 }
@@ -52,7 +52,7 @@ func (w *world) changeLabels(p place, rec *connectors.Record) {
 // initialStock is the value of the counter field in a new record.
 const initialStock = 10
 
-// changeStock adds a random delta to a record's stock.
+// changeStock adds a random delta to a record's counter field, the stock.
 func (w *world) changeStock(p place, rec *connectors.Record) {
 	observed := rec.Fields[p.system.profile.Stock]
 	if observed.IsNull() {
@@ -70,9 +70,9 @@ func (sys *system) canWriteSafely(local string) bool {
 	return c.Conditional || slices.Contains(c.Deltas, local) || local == sys.profile.Stock && sys.hasHistory(local)
 }
 
-// checkLabels checks that each label is in every system, or in none if a user removed it. In a
-// system without a history, such a removal is indistinguishable from a write of the label that was
-// never applied.
+// checkLabels checks that each label is in every system, or in none if a user removed it. A removed
+// label may return if a write had an unknown outcome in a system without a history, because the
+// agent cannot distinguish the removal from a write of the label that was never applied.
 func (f *finalState) checkLabels() {
 	observed := map[*label]int{} // all systems must agree, whatever the outcome
 	for _, t := range f.truth.labels {
@@ -81,7 +81,7 @@ func (f *finalState) checkLabels() {
 			continue
 		}
 		removed := len(t.removedAt) > 0
-		// No agent may have seen a removal in a record that was deleted afterwards.
+		// A removal counts only if its record still exists: otherwise no agent may have seen it.
 		mustBeAbsent := !f.labelWritesAmbiguous() && slices.ContainsFunc(t.removedAt, func(p place) bool { return !f.truth.deleted[p] })
 		disputed := f.isLabelMismatchHeld(id, t)
 		if t.raced || disputed {
@@ -95,14 +95,14 @@ func (f *finalState) checkLabels() {
 				continue
 			}
 			rec, _ := sys.mem.Get(key)
-			n := strings.Count(strings.ToLower(fmt.Sprint(rec.Fields[sys.profile.Labels])), t.id)
+			n := strings.Count(strings.ToLower(fmt.Sprint(rec.Fields[sys.profile.Labels])), t.marker)
 			if n > 1 || n == 1 && mustBeAbsent || n == 0 && !removed {
-				f.fail("no lost update", f.traceFilter(id, t.id), "label %s of %s (removed: %v) appears %d times in %s",
-					t.id, t.place.system.recordName(t.place.key), removed, n, sys.recordName(key))
+				f.fail("no lost update", f.traceFilter(id, t.marker), "label %s of %s (removed: %v) appears %d times in %s",
+					t.marker, t.place.system.recordName(t.place.key), removed, n, sys.recordName(key))
 			}
 			if other, ok := observed[t]; ok && other != n {
-				f.fail("convergence", f.traceFilter(id, t.id), "label %s appears %d times in %s, and %d times elsewhere",
-					t.id, n, sys.recordName(key), other)
+				f.fail("convergence", f.traceFilter(id, t.marker), "label %s appears %d times in %s, and %d times elsewhere",
+					t.marker, n, sys.recordName(key), other)
 			}
 			observed[t] = n
 			if !sys.profile.HasLocalLabel && strings.Contains(fmt.Sprint(rec.Fields[sys.profile.Labels]), localLabel) {
@@ -116,7 +116,7 @@ func (f *finalState) checkLabels() {
 func (f *finalState) hasLabel(id crdt.RecordID, t *label) bool {
 	for key, r := range f.registers {
 		if _, element := key.Field.ElementOf(); element && key.Record == id {
-			if v, err := crdt.OpenPlain(r.Op.Value); err == nil && marker(v) == t.id {
+			if v, err := crdt.OpenPlain(r.Op.Value); err == nil && marker(v) == t.marker {
 				return true
 			}
 		}
@@ -157,5 +157,5 @@ func (f *finalState) checkStock() {
 
 // in reports whether a record of sys has the label.
 func (t *label) in(sys *system, rec *connectors.Record) bool {
-	return strings.Contains(fmt.Sprint(rec.Fields[sys.profile.Labels]), t.id)
+	return strings.Contains(fmt.Sprint(rec.Fields[sys.profile.Labels]), t.marker)
 }

@@ -29,7 +29,7 @@ func (sys *system) editableKeys() []connectors.Key {
 	return slices.DeleteFunc(keys, func(key connectors.Key) bool { return correlation[key] != "" && copies[correlation[key]] > 1 })
 }
 
-// writesPending reports whether a late write has yet to take effect.
+// writesPending reports whether a late write, one that has timed out, has yet to take effect.
 func (w *world) writesPending() bool {
 	return slices.ContainsFunc(w.systems, func(sys *system) bool { return sys.mem.LateWrites() > 0 })
 }
@@ -42,12 +42,13 @@ func (f *finalState) isLateDuplicate(sys *system, rec *connectors.Record) bool {
 		return false
 	}
 	edited := slices.ContainsFunc(f.truth.edits, func(e edit) bool { return e.place == place{sys, rec.Key} })
-	linked := !f.linkedID(sys, f.links[sys][id]).IsZero() || id == f.mergeSource || id == f.unlinkedID // or was, before a follow-up
+	linked := !f.linkedID(sys, f.links[sys][id]).IsZero() || id == f.mergeSource || id == f.unlinkedID // a merge or an unlink may have removed the link
 	return !edited && f.linkedID(sys, rec.Key).IsZero() && linked
 }
 
-// holdsOnlyCopy reports whether h holds the result of a late create whose other copy a user
-// deleted. The agent must neither export nor delete it: the user may have meant to keep it.
+// holdsOnlyCopy reports whether h is on the duplicate that a late create made, after a user deleted
+// the other copy. The agent must neither share nor delete the duplicate: the user may have meant to
+// keep it.
 func (f *finalState) holdsOnlyCopy(sys *system, h *holds.Hold) bool {
 	held, _ := sys.mem.Get(h.Key)
 	return h.Code == "write.duplicate" && held.Correlation != "" && slices.ContainsFunc(f.deletedByUsers(sys), func(p place) bool {

@@ -18,7 +18,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// finalState is the state of a drained world. Its check methods form the oracle.
+// finalState is the state of a drained world. Its check methods form the oracle, which compares it
+// with the ground truth.
 type finalState struct {
 	*world
 	registers map[crdt.Key]*crdt.Register
@@ -262,9 +263,9 @@ func (f *finalState) checkHolds(sys *system) {
 func (f *finalState) checkUnboundFields(sys *system) {
 	for _, key := range sys.mem.Keys() {
 		rec, _ := sys.mem.Get(key)
-		if got := rec.Fields[sys.profile.Private].AsText(); got != f.truth.private[place{sys, key}] {
+		if got := rec.Fields[sys.profile.Unbound].AsText(); got != f.truth.unboundValues[place{sys, key}] {
 			f.fail("authorization", []string{sys.recordName(key)}, "%s has %q in the unbound field %s",
-				sys.recordName(key), got, sys.profile.Private)
+				sys.recordName(key), got, sys.profile.Unbound)
 		}
 	}
 }
@@ -353,7 +354,7 @@ func (f *finalState) allRecords(sys *system) []place {
 // deleting user saw it or a conflict record keeps it.
 func (f *finalState) checkNoLostEdit() {
 	accounted := maps.Clone(f.truth.seen)
-	maps.Copy(accounted, f.truth.excused)
+	maps.Copy(accounted, f.truth.unavoidablyLost)
 	for _, sys := range f.systems {
 		f.accountDetachedEdits(sys, accounted)
 		for at, h := range f.holds[sys] {
@@ -379,11 +380,11 @@ func (f *finalState) checkNoLostEdit() {
 		}
 	}
 	for _, e := range slices.Backward(f.truth.edits) {
-		if !accounted[e.id] {
-			f.fail("no lost update", f.traceFilter(f.ids[e.place], e.id, e.place.system.recordName(e.place.key)),
-				"edit %s of %s in %s is not current, was not seen by a later editor, and is in no conflict record", e.id, e.field, e.place.system.recordName(e.place.key))
+		if !accounted[e.marker] {
+			f.fail("no lost update", f.traceFilter(f.ids[e.place], e.marker, e.place.system.recordName(e.place.key)),
+				"edit %s of %s in %s is not current, was not seen by a later editor, and is in no conflict record", e.marker, e.field, e.place.system.recordName(e.place.key))
 		}
-		accounted[e.base] = true
+		accounted[e.replaced] = true
 	}
 }
 
@@ -395,7 +396,7 @@ func (f *finalState) losingMarkers(r *crdt.Register) []string {
 	}
 	v, err := crdt.OpenPlain(l.Loser.Value)
 	if err != nil {
-		return nil // a reference, which has no markers
+		return nil // the envelope holds no plain value, and so no markers
 	}
 	return markers(v)
 }
@@ -404,7 +405,7 @@ func (f *finalState) losingMarkers(r *crdt.Register) []string {
 // which rules out endless echoes.
 func (f *finalState) checkWriteCount() {
 	// A system that rewrites descriptions without declaring it may cause a sync loop, which the
-	// agent stops in this round.
+	// agent stops after this many rounds.
 	const loopRounds = 10
 	mayLoop := slices.ContainsFunc(f.systems, func(sys *system) bool { return !sys.echoDetectable(sys.profile.Description) })
 	written, disruptions := 0, 0
@@ -425,7 +426,8 @@ func (f *finalState) checkWriteCount() {
 		disruptions += a.crashes
 	}
 	others := len(f.systems) - 1
-	if limit := others * (4*f.truth.changes + 8*disruptions); written > limit {
+	const writesPerChange, writesPerDisruption = 4, 8 // generous bounds, for each other system
+	if limit := others * (writesPerChange*f.truth.changes + writesPerDisruption*disruptions); written > limit {
 		f.fail("no echo", nil, "%d fields and comments were written for %d edits, %d failed writes and crashes",
 			written, f.truth.changes, disruptions)
 	}

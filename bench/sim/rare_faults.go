@@ -15,26 +15,27 @@ import (
 // massDeleteLimit is the limit of the delete brake in runs with a mass delete.
 const massDeleteLimit = 2
 
-// injectRareFaults injects the rare faults that are due at action i.
+// injectRareFaults injects the rare faults that are due at action i. Each is due after a fixed
+// number of eighths of the run.
 func (w *world) injectRareFaults(i int) {
-	rare, at := w.plan.Rare, func(part int) bool { return i == part*w.plan.Actions/8 }
+	rare, afterEighths := w.plan.Rare, func(n int) bool { return i == n*w.plan.Actions/8 }
 	first := w.agents[0]
 	switch {
-	case rare.OneWayCut && at(2):
+	case rare.OneWayCut && afterEighths(2):
 		a := w.agents[w.rng.IntN(len(w.agents))]
 		a.inboundCut, a.outboundCut = w.rng.IntN(2) == 0, false
 		a.outboundCut = !a.inboundCut
 		w.trace.Logf(w.nowMillis, "%s is cut off in one direction (inbound: %v, outbound: %v)", a.site(), a.inboundCut, a.outboundCut)
-	case rare.OneWayCut && at(4):
+	case rare.OneWayCut && afterEighths(4):
 		w.healOneWayCuts()
-	case rare.StaleStore && at(3):
+	case rare.StaleStore && afterEighths(3):
 		w.catchUp() // writes in progress in the copy would be ambiguous; runStoreRecovery covers that case
 		first.backup = first.store.(*store.Memory).Clone()
-	case rare.StaleStore && at(5) && first.backup != nil:
+	case rare.StaleStore && afterEighths(5) && first.backup != nil:
 		first.restoreStore(first.backup)
-	case rare.LostStore && at(5):
+	case rare.LostStore && afterEighths(5):
 		first.loseStore()
-	case rare.MassDelete && at(6):
+	case rare.MassDelete && afterEighths(6):
 		w.massDelete(first.systems[0])
 	}
 	w.deliverWebhook()

@@ -87,10 +87,10 @@ func (f *finalState) linkedID(sys *system, key connectors.Key) (id crdt.RecordID
 // checkParents checks that each record has the same parent in every system, and that a parent that
 // was set only once is kept.
 func (f *finalState) checkParents() {
-	published := map[crdt.RecordID][]parentEdit{}
-	for _, l := range f.truth.parentEdits {
-		id := f.ids[l.place]
-		published[id] = append(published[id], l)
+	edits := map[crdt.RecordID][]parentEdit{}
+	for _, e := range f.truth.parentEdits {
+		id := f.ids[e.place]
+		edits[id] = append(edits[id], e)
 	}
 	for _, id := range f.records {
 		if f.deleted[id] {
@@ -110,7 +110,7 @@ func (f *finalState) checkParents() {
 					sys.recordName(key), observed, shortID(got), shortID(want))
 			}
 		}
-		if all := published[id]; len(all) == 1 && !held && f.linkedID(all[0].place.system, all[0].parent) != want {
+		if all := edits[id]; len(all) == 1 && !held && f.linkedID(all[0].place.system, all[0].parent) != want {
 			f.fail("no lost update", f.traceFilter(id), "the parent of %s was set to %q, but the register has %s",
 				all[0].place.system.recordName(all[0].place.key), all[0].parent, shortID(want))
 		}

@@ -15,12 +15,12 @@ import (
 
 // deletePolicy returns the system's policy for records deleted elsewhere.
 func (sys *system) deletePolicy() model.DeletePolicy {
-	t := &sys.w.plan.Policies
+	policies := &sys.w.plan.Policies
 	i := slices.Index(sys.w.systems, sys)
-	if i < 0 || i >= len(t.OnDelete) {
+	if i < 0 || i >= len(policies.OnDelete) {
 		return model.DeletePolicy{}
 	}
-	e := t.OnDelete[i]
+	e := policies.OnDelete[i]
 	if e.Set != nil {
 		e.Set = map[string]value.Value{sys.profile.Status: sys.profile.Statuses[len(sys.profile.Statuses)-1]}
 	}
@@ -58,8 +58,8 @@ func (f *finalState) checkDeletes() {
 		seen[id] = true
 	}
 	for _, e := range slices.Backward(f.truth.edits) {
-		if seen[e.id] {
-			seen[e.base] = true
+		if seen[e.marker] {
+			seen[e.replaced] = true
 		}
 	}
 	for _, sys := range f.systems {
@@ -76,9 +76,9 @@ func (f *finalState) checkDeletes() {
 				f.fail("delete safety", []string{sys.recordName(key)}, "%s was deleted by its agent against the delete policy", sys.recordName(key))
 			}
 			for _, e := range f.truth.edits {
-				if e.place == (place{sys, key}) && !seen[e.id] && !f.truth.excused[e.id] {
-					f.fail("delete safety", f.traceFilter(f.linkedID(sys, key), sys.recordName(key), e.id),
-						"%s was deleted with edit %s, which the deleting user had not seen", sys.recordName(key), e.id)
+				if e.place == (place{sys, key}) && !seen[e.marker] && !f.truth.unavoidablyLost[e.marker] {
+					f.fail("delete safety", f.traceFilter(f.linkedID(sys, key), sys.recordName(key), e.marker),
+						"%s was deleted with edit %s, which the deleting user had not seen", sys.recordName(key), e.marker)
 				}
 			}
 		}

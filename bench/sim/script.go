@@ -14,9 +14,11 @@ type Script struct {
 }
 
 // String returns the script in the format of the SCRIPT environment variable.
-func (s Script) String() string { return list(s.Only) + "/" + list(s.Without) }
+func (s Script) String() string { return formatList(s.Only) + "/" + formatList(s.Without) }
 
-func list(ns []int) string { return strings.ReplaceAll(strings.Trim(fmt.Sprint(ns), "[]"), " ", ",") }
+func formatList(ns []int) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ns), "[]"), " ", ",")
+}
 
 // ParseScript parses the result of Script.String.
 func ParseScript(text string) (s Script, err error) {
@@ -52,18 +54,18 @@ func (s Script) includes(i int) bool {
 
 // Shrink searches for a smaller script that violates the same invariant as a failed run, using at
 // most maxRuns runs.
-func (l *Simulator) Shrink(failed Result, maxRuns int) Script {
+func (s *Simulator) Shrink(failed Result, maxRuns int) Script {
 	best := Script{}
-	fails := func(s Script) bool {
+	fails := func(script Script) bool {
 		if maxRuns--; maxRuns < 0 {
 			return false
 		}
-		v := l.Run(failed.Seed, Options{Script: s}).Violation
+		v := s.Run(failed.Seed, Options{Script: script}).Violation
 		return v != nil && v.Invariant == failed.Violation.Invariant
 	}
 	for n := range failed.faults {
-		if s := (Script{best.Only, append(slices.Clone(best.Without), n)}); fails(s) {
-			best = s
+		if script := (Script{best.Only, append(slices.Clone(best.Without), n)}); fails(script) {
+			best = script
 		}
 	}
 	all := make([]int, failed.actions)
@@ -74,8 +76,8 @@ func (l *Simulator) Shrink(failed Result, maxRuns int) Script {
 	for size := (len(best.Only) + 1) / 2; size > 0 && maxRuns > 0; size /= 2 {
 		for at := 0; at < len(best.Only); {
 			less := slices.Delete(slices.Clone(best.Only), at, min(at+size, len(best.Only)))
-			if s := (Script{less, best.Without}); len(less) > 0 && fails(s) {
-				best = s
+			if script := (Script{less, best.Without}); len(less) > 0 && fails(script) {
+				best = script
 				continue
 			}
 			at += size

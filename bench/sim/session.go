@@ -19,7 +19,7 @@ import (
 type session struct {
 	epoch      crdt.Epoch
 	next       uint64 // outbox position of the next op to send
-	generation int    // incremented by each rewind
+	generation int    // incremented by each rewind, which sends the outbox again from its start
 	batches    []sentBatch
 	acks       []ack
 	feed       []event.FeedBatch
@@ -76,7 +76,8 @@ func (a *agent) disconnect() {
 	}
 }
 
-func (a *agent) pending(tx store.Tx) (int, error) {
+// peekUnacked returns 1 if the outbox has an unacknowledged op, and 0 otherwise.
+func (a *agent) peekUnacked(tx store.Tx) (int, error) {
 	entries, err := outbox.Unacked(tx, scenario.PactName, 0, 1)
 	return len(entries), err
 }
@@ -121,23 +122,23 @@ func (a *agent) reseed() bool {
 		return false
 	}
 	var part hubsync.ReseedPart
-	open := false
+	reseeding := false
 	a.view(func(tx store.Tx) (err error) {
-		part, open, err = hubsync.NextReseedPart(tx, scenario.PactName, 1+a.w.rng.IntN(8), 1<<20, wire.OpBytes)
+		part, reseeding, err = hubsync.NextReseedPart(tx, scenario.PactName, 1+a.w.rng.IntN(8), 1<<20, wire.OpBytes)
 		return err
 	})
-	if !open {
+	if !reseeding {
 		return false
 	}
-	o := wire.ReseedBatch{Pact: scenario.PactName, Epoch: a.session.epoch, Lineage: part.OldLineage}
+	batch := wire.ReseedBatch{Pact: scenario.PactName, Epoch: a.session.epoch, Lineage: part.OldLineage}
 	for i := range part.Registers {
-		o.Registers = append(o.Registers, wire.ReseedRegister{Op: part.Registers[i].Op, Origin: part.Registers[i].Origin})
+		batch.Registers = append(batch.Registers, wire.ReseedRegister{Op: part.Registers[i].Op, Origin: part.Registers[i].Origin})
 	}
 	if part.End {
-		o.End = &wire.ReseedEnd{After: part.After, Cursors: part.Covered}
+		batch.End = &wire.ReseedEnd{After: part.After, Cursors: part.Covered}
 	}
 	for range 1 + a.w.rng.IntN(2)*a.w.rng.IntN(2) {
-		result := a.w.hub.reseed(a.site(), o)
+		result := a.w.hub.reseed(a.site(), batch)
 		ev := event.ReseedAcked{NowMillis: a.clock(), Pact: scenario.PactName, Epoch: a.session.epoch, Next: part.Next}
 		for i, r := range result.Results {
 			switch {
@@ -166,9 +167,9 @@ func (a *agent) reseed() bool {
 }
 
 // isReseeding reports whether a reseed must finish before the agent publishes or reads the feed.
-func (a *agent) isReseeding() (open bool) {
-	a.view(func(tx store.Tx) (err error) { open, err = hubsync.ReseedOpen(tx, scenario.PactName); return err })
-	return open
+func (a *agent) isReseeding() (reseeding bool) {
+	a.view(func(tx store.Tx) (err error) { reseeding, err = hubsync.ReseedOpen(tx, scenario.PactName); return err })
+	return reseeding
 }
 
 // pick removes the first message from a queue, or a random one during network faults.

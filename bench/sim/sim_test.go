@@ -58,13 +58,13 @@ func newSimulator(t *testing.T) *sim.Simulator {
 // report replays a failed seed to print its trace, and then shrinks it.
 func report(t *testing.T, s *sim.Simulator, r sim.Result) {
 	t.Helper()
-	played := envScript(t)
-	again := s.Run(r.Seed, sim.Options{KeepTrace: true, Script: played})
+	script := envScript(t)
+	again := s.Run(r.Seed, sim.Options{KeepTrace: true, Script: script})
 	t.Errorf("SEED=%d violates %s\nscenario: %s\ntrace:\n%s", r.Seed, r.Violation, r.Scenario, strings.Join(again.Trace, "\n"))
 	if again.Hash != r.Hash {
 		t.Errorf("SEED=%d: the replay differs from the first run", r.Seed)
 	}
-	if played.Only != nil || os.Getenv("SHRINK") == "0" {
+	if script.Only != nil || os.Getenv("SHRINK") == "0" {
 		return
 	}
 	small := s.Shrink(r, int(envNumber("SHRINK", defaultShrinkRuns)))
@@ -80,15 +80,15 @@ func TestSeeds(t *testing.T) {
 	s := newSimulator(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	first, n := uint64(1), envNumber("SEEDS", defaultSeeds())
-	if oneIn := envNumber("SEED", 0); oneIn > 0 {
-		first, n = oneIn, 1
+	if seed := envNumber("SEED", 0); seed > 0 {
+		first, n = seed, 1
 	}
 	first = envNumber("FROM", first)
 	var next, ran, edits, ops, writes, steps, torn atomic.Uint64
 	var group sync.WaitGroup
 	var mu sync.Mutex
 	var failed []sim.Result
-	played := envScript(t)
+	script := envScript(t)
 	effects, stores := make([]byte, n*sha256.Size), make([]byte, n*sha256.Size)
 	began := time.Now()
 	for range runtime.GOMAXPROCS(0) {
@@ -98,7 +98,7 @@ func TestSeeds(t *testing.T) {
 				if i >= n {
 					return
 				}
-				r := s.Run(first+i, sim.Options{Script: played})
+				r := s.Run(first+i, sim.Options{Script: script})
 				copy(effects[i*sha256.Size:], r.EffectHash[:])
 				copy(stores[i*sha256.Size:], r.Hash[:])
 				ran.Add(1)
@@ -122,7 +122,7 @@ func TestSeeds(t *testing.T) {
 	for _, r := range failed {
 		report(t, s, r)
 	}
-	// A refactoring must keep both hashes, and a change of storage formats the first.
+	// A refactoring must keep both hashes. A change of storage formats must keep the effect hash.
 	t.Logf("effect hash %.8x, store hash %.8x", sha256.Sum256(effects), sha256.Sum256(stores))
 	took := time.Since(began).Seconds()
 	t.Logf("%d seeds in %.1f s (%.1f seeds/s): %d edits, %d ops, %d writes, %d torn commits; %d steps, %.0f steps/s on each of %d cores",
@@ -130,8 +130,8 @@ func TestSeeds(t *testing.T) {
 		float64(steps.Load())/took/float64(runtime.GOMAXPROCS(0)), runtime.GOMAXPROCS(0))
 }
 
-// A code change can alter what a seed exercises, so each of these bugs also has a test in
-// agent/core.
+// Each of these seeds once found a bug. A code change can alter what a seed exercises, so each bug
+// also has a test in agent/core.
 func TestRegressionSeeds(t *testing.T) {
 	s := newSimulator(t)
 	for _, seed := range []uint64{
@@ -160,7 +160,8 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// A run is the same on the memory store and on real stores with torn commits.
+// A run is the same on the memory store and on real stores with torn commits. Only multiples of 128
+// have those; see scenario.Plan.drawTornWrites.
 func TestRealStoresMatchMemoryStore(t *testing.T) {
 	s, torn := newSimulator(t), 0
 	for seed := uint64(128); seed <= 6*128; seed += 128 {

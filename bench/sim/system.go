@@ -108,7 +108,7 @@ func (sys *system) write(e effect.Write) task {
 		before, _ := sys.mem.Get(e.Write.Key)
 		e.Write.Fields = sys.applyUndeclared(e.Write.Fields)
 		receipt, err := sys.client().WriteOne(context.Background(), e.Write)
-		sys.excuseOverwrite(&e.Write, &before)
+		sys.recordUnavoidableLosses(&e.Write, &before)
 		fault := model.FaultOf(err)
 		if sys.w.trace.Keep {
 			sys.w.trace.Logf(sys.w.nowMillis, "%s write %d: %+v, fault %+v", sys.recordName(e.Write.Key), e.Intent, receipt, fault)
@@ -129,8 +129,8 @@ func (sys *system) write(e effect.Write) task {
 			key = receipt.Key
 		}
 		sys.w.sendWebhook(place{sys, key})
-		if key == "" || fault != nil && fault.Class != connectors.ClassAmbiguous && fault.Class != connectors.ClassConflict ||
-			sys.w.faultOccurs(true, 8) {
+		rejected := fault != nil && fault.Class != connectors.ClassAmbiguous && fault.Class != connectors.ClassConflict
+		if key == "" || rejected || sys.w.faultOccurs(true, 8) { // the last case skips the read-back at random
 			return nil, done
 		}
 		return func() (task, *taskResult) {
@@ -143,9 +143,10 @@ func (sys *system) write(e effect.Write) task {
 	}
 }
 
-// excuseOverwrite excuses edits whose loss no agent could prevent: a write without compare-and-set
-// overwrote an edit that the agent had not read, and the system keeps no history of it.
-func (sys *system) excuseOverwrite(w *connectors.Write, before *connectors.Record) {
+// recordUnavoidableLosses records the edits whose loss no agent could prevent: a write without
+// compare-and-set overwrote an edit that the agent had not read, and the system keeps no history of
+// it.
+func (sys *system) recordUnavoidableLosses(w *connectors.Write, before *connectors.Record) {
 	deletes := w.Kind == connectors.WriteDelete
 	if w.Kind != connectors.WriteUpdate && !deletes || sys.mem.Capabilities().Conditional && (w.IfRevision != "" || sys.alwaysHasRevision()) {
 		return
@@ -153,7 +154,7 @@ func (sys *system) excuseOverwrite(w *connectors.Write, before *connectors.Recor
 	for _, f := range sys.textFields() {
 		for _, m := range markers(before.Fields[f]) {
 			if _, present := w.Fields[f]; (present && !sys.hasHistory(f) || deletes) && !slices.Contains(sys.lastRead[localField{w.Key, f}], m) {
-				sys.w.truth.excuse(m)
+				sys.w.truth.unavoidablyLost[m] = true
 			}
 		}
 	}

@@ -50,9 +50,9 @@ func (w *world) changeRecord(p place) {
 	case 0, 1:
 		w.addComment(p)
 	case 2:
-		w.choose(p, sys.profile.Status, sys.profile.Statuses)
+		w.setRandomValue(p, sys.profile.Status, sys.profile.Statuses)
 	case 3:
-		w.choose(p, sys.profile.Priority, sys.profile.Priorities)
+		w.setRandomValue(p, sys.profile.Priority, sys.profile.Priorities)
 	case 4:
 		w.rareChange(p, &rec)
 	case 5:
@@ -90,9 +90,9 @@ func (w *world) create(sys *system) {
 	if parent != "" {
 		w.truth.parentEdits = append(w.truth.parentEdits, parentEdit{p, parent})
 	}
-	w.truth.edits = append(w.truth.edits, edit{id: title, place: p, field: sys.profile.Title})
+	w.truth.edits = append(w.truth.edits, edit{marker: title, place: p, field: sys.profile.Title})
 	if _, filled := fields[sys.profile.Description]; filled {
-		w.truth.edits = append(w.truth.edits, edit{id: description, place: p, field: sys.profile.Description})
+		w.truth.edits = append(w.truth.edits, edit{marker: description, place: p, field: sys.profile.Description})
 	}
 	w.truth.changes++
 	w.truth.creates++
@@ -105,7 +105,7 @@ func (w *world) editTexts(p place, rec *connectors.Record, names ...string) {
 	writes := map[string]value.Value{}
 	for _, name := range names {
 		saw := marker(rec.Fields[name])
-		for _, other := range markers(rec.Fields[name]) { // a merged text has several
+		for _, other := range markers(rec.Fields[name]) { // a text from a three-way merge has several markers
 			if other != saw {
 				w.truth.seen[other] = true
 			}
@@ -136,7 +136,7 @@ func (w *world) save(p place, writes map[string]value.Value) {
 	w.logf(p, "user saves %v", writes)
 }
 
-func (w *world) choose(p place, name string, values []value.Value) {
+func (w *world) setRandomValue(p place, name string, values []value.Value) {
 	w.save(p, map[string]value.Value{name: values[w.rng.IntN(len(values))]})
 }
 
@@ -150,8 +150,8 @@ func (w *world) rareChange(p place, rec *connectors.Record) {
 		w.save(p, map[string]value.Value{p.system.profile.Priority: p.system.profile.UnmappedPriority})
 	case 2:
 		s := w.truth.newSecret()
-		w.truth.private[p] = s
-		w.save(p, map[string]value.Value{p.system.profile.Private: value.Text(s)})
+		w.truth.unboundValues[p] = s
+		w.save(p, map[string]value.Value{p.system.profile.Unbound: value.Text(s)})
 	default:
 		if !w.inFollowUp {
 			w.remove(p, rec)

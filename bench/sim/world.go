@@ -42,13 +42,16 @@ type world struct {
 	secondPact    *secondPact // nil unless the plan has one
 }
 
+// fail ends the run with a Violation, which Simulator.Run recovers. names select the trace lines to
+// show.
 func (w *world) fail(invariant string, names []string, format string, args ...any) {
 	panic(&Violation{Invariant: invariant, Message: fmt.Sprintf(format, args...), Filter: names})
 }
 
-// faultOccurs returns true with probability 1/n if faults are active and this kind is enabled.
-func (w *world) faultOccurs(kind bool, n int) bool {
-	return w.faultsActive && kind && w.rng.IntN(n) == 0
+// faultOccurs returns true with probability 1/oneIn if faults are active and this kind of fault is
+// enabled.
+func (w *world) faultOccurs(enabled bool, oneIn int) bool {
+	return w.faultsActive && enabled && w.rng.IntN(oneIn) == 0
 }
 
 func (w *world) logf(p place, format string, args ...any) {
@@ -118,7 +121,8 @@ func (w *world) runActions() {
 	w.rng = scenario.Rand(w.seed, 1<<32)
 }
 
-// clockLag is how far behind the true time a leaping clock ends up.
+// clockLag is how far behind the true time the last agent's clock ends up in plans with a
+// ClockLeap.
 const clockLag = 3 * time.Minute
 
 // setClockBack sets the last agent's clock back: first to the true time, then clockLag behind it.
@@ -147,37 +151,38 @@ func (w *world) catchUp() {
 // userActionPercent is the share of actions that are user changes.
 const userActionPercent = 8
 
-func (w *world) runAction(a *agent, k int) {
+// runAction runs the action that roll, a random number below 100, selects for a.
+func (w *world) runAction(a *agent, roll int) {
 	sys := a.systems[w.rng.IntN(len(a.systems))]
 	switch {
-	case k < userActionPercent:
+	case roll < userActionPercent:
 		w.userAction(sys)
-	case k < 18:
+	case roll < 18:
 		a.poll(sys, 1+w.rng.IntN(5))
-	case k < 52:
+	case roll < 52:
 		a.runTask()
-	case k < 59:
+	case roll < 59:
 		if !a.reseed() {
 			a.publish()
 		}
-	case k < 66:
+	case roll < 66:
 		a.deliverBatch()
-	case k < 73:
+	case roll < 73:
 		a.deliverAck()
-	case k < 80:
+	case roll < 80:
 		a.queueFeed()
-	case k < 87:
+	case roll < 87:
 		a.deliverFeed()
-	case k < 88 && w.plan.NetworkFaults:
+	case roll < 88 && w.plan.NetworkFaults:
 		w.trace.Logf(w.nowMillis, "%s connection breaks", a.site())
 		a.disconnect()
-	case k < 89 && w.plan.Crashes:
+	case roll < 89 && w.plan.Crashes:
 		a.crash("between events")
-	case k < 90 && len(w.orphanBatches) > 0:
+	case roll < 90 && len(w.orphanBatches) > 0:
 		var m sentBatch
 		m, w.orphanBatches = pick(w, w.orphanBatches)
 		w.hub.publish(m.site, m.batch)
-	case k < 91 && w.plan.HubRestarts:
+	case roll < 91 && w.plan.HubRestarts:
 		w.restartHub()
 	default:
 		w.advance(int64(w.rng.IntN(1500)))
@@ -213,7 +218,7 @@ func (w *world) restoreHub() {
 	}
 }
 
-// heal ends all temporary faults. Quirks remain.
+// heal ends all temporary faults. The systems' quirks, such as normalization, remain.
 func (w *world) heal() {
 	w.trace.Logf(w.nowMillis, "all faults end")
 	for _, sys := range w.systems {
@@ -296,7 +301,7 @@ func (w *world) describeBacklog() string {
 				}
 				out += fmt.Sprintf(" %s %+v, %d writes;", sys, st, sys.writes)
 			}
-			n, err := a.pending(tx)
+			n, err := a.peekUnacked(tx)
 			out += fmt.Sprintf(" %d unacked ops at %s (%v);", n, a.site(), a.hasUnackedOps())
 			return err
 		})

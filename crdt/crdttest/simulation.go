@@ -26,8 +26,8 @@ type Simulation struct {
 	sent   []crdt.OpID
 	now    int64
 
-	// Unordered publishes outboxes in any order and refuses some ops without rebasing their
-	// successors. The rule must still lose nothing, but may record false conflicts.
+	// Unordered publishes outboxes in any order, and refuses some ops while keeping the ops that
+	// are based on them. The rule must still lose nothing, but may record false conflicts.
 	Unordered bool
 	// LoserOffsets makes agents use the offset of a losing op as its origin. This is a deliberate
 	// bug that the simulation must detect.
@@ -208,7 +208,8 @@ func (a *agent) wanted() crdt.Register {
 	return r
 }
 
-// check compares a verdict with the true causal history.
+// check compares the verdict on op with the true causal history. before is the version that was
+// current, and open lists the losers of the open conflict records, before op was applied.
 func (sim *Simulation) check(before *crdt.Register, open []crdt.OpID, op *crdt.Register, v crdt.Verdict) error {
 	id, cur := op.Op.ID(), before.Op.ID()
 	sawCur := !before.IsZero() && sim.seen[id][cur]

@@ -19,7 +19,7 @@ func TestNext(t *testing.T) {
 		after     crdt.Stamp
 		want      crdt.Stamp
 	}{
-		"on nothing":                   {now - 5, now, 0, crdt.StampOf(now-5, 0)},
+		"no base":                      {now - 5, now, 0, crdt.StampOf(now-5, 0)},
 		"later than its base":          {now, now, crdt.StampOf(now-1, 9), crdt.StampOf(now, 0)},
 		"same millisecond as its base": {now, now, crdt.StampOf(now, 4), crdt.StampOf(now, 5)},
 		"before its base":              {now - 90, now, crdt.StampOf(now, 4), crdt.StampOf(now, 5)},
@@ -56,10 +56,10 @@ func TestNextLaws(t *testing.T) {
 			return
 		}
 		if got <= after || got == 0 || got == crdt.StampMax {
-			t.Fatalf("after %s came %s", after, got)
+			t.Fatalf("Next after %s = %s", after, got)
 		}
 		if got > crdt.StampOf(now, 0) && got != after+1 {
-			t.Fatalf("now %d pulled to %s", now, got)
+			t.Fatalf("stamp %[2]s is ahead of now (%[1]d), but is not the successor of its base", now, got)
 		}
 	})
 }

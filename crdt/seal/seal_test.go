@@ -151,7 +151,7 @@ func TestRefusalsHaveTheirOwnErrors(t *testing.T) {
 func TestKeyNeverPrintsItsSecret(t *testing.T) {
 	k := key("acme-1", 'S')
 	if out, err := json.Marshal(map[string]any{"key": k, "pointer": &k}); err != nil || strings.Contains(string(out), "83") {
-		t.Errorf("JSON, and so a log, shows %s, %v", out, err)
+		t.Errorf("the JSON encoding, which logs use, contains the secret: %s, %v", out, err)
 	}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d"} {
 		out := fmt.Sprintf(verb, k)
@@ -174,7 +174,7 @@ func FuzzOpen(f *testing.F) {
 		op.Value = envelope
 		if v, err := seal.Open(k, &op); err == nil {
 			if again := sealed(t, k, op, v); !bytes.Equal(again.Value, envelope) {
-				t.Fatal("an envelope that Seal does not make was opened")
+				t.Fatal("Open accepted an envelope that Seal does not produce")
 			}
 		}
 		if v, err := seal.OpenPlain(envelope); err == nil && !bytes.Equal(seal.Plain(v), envelope) {

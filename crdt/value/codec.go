@@ -84,12 +84,12 @@ func decode(b []byte, depth int) (v Value, rest []byte, ok bool) {
 		v.text, b, ok = text(b)
 		return v, b, ok && validText(v)
 	case KindList, KindMap:
-		return decodeMany(v, b, depth)
+		return decodeListOrMap(v, b, depth)
 	}
 	return v, nil, false
 }
 
-func decodeMany(v Value, b []byte, depth int) (Value, []byte, bool) {
+func decodeListOrMap(v Value, b []byte, depth int) (Value, []byte, bool) {
 	n, b, ok := uvarint(b)
 	if !ok || n > uint64(len(b)) { // each element takes at least one byte
 		return v, nil, false

@@ -237,7 +237,7 @@ func ParseDecimal(s string) (Value, bool) {
 		body, sign = body[1:], "-"
 	}
 	whole, frac, dotted := strings.Cut(body, ".")
-	if whole == "" || dotted && frac == "" || len(whole)+len(frac) > 64 || !digits(whole) || !digits(frac) {
+	if whole == "" || dotted && frac == "" || len(whole)+len(frac) > 64 || !isDigits(whole) || !isDigits(frac) {
 		return Value{}, false
 	}
 	whole = strings.TrimLeft(whole, "0")
@@ -263,7 +263,7 @@ func Float(f float64) (Value, bool) {
 	return ParseDecimal(strconv.FormatFloat(f, 'f', -1, 64))
 }
 
-func digits(s string) bool {
+func isDigits(s string) bool {
 	for i := 0; i < len(s); i++ {
 		if s[i] < '0' || s[i] > '9' {
 			return false

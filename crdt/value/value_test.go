@@ -140,7 +140,7 @@ func TestDecodeRefuses(t *testing.T) {
 		"decimal not minimal": {3, 2, '0', '1'},
 		"unsorted keys":       {9, 2, 1, 'b', 0, 1, 'a', 0},
 		"repeated keys":       {9, 2, 1, 'a', 0, 1, 'a', 0},
-		"more than there is":  {8, 0xff, 0xff, 0xff, 0xff, 0x0f},
+		"length beyond input": {8, 0xff, 0xff, 0xff, 0xff, 0x0f},
 		"trailing bytes":      {0, 0},
 		"too deep":            deep,
 		"too long":            value.Bytes(make([]byte, value.BytesMax)).Canonical(),

@@ -21,7 +21,7 @@ func repairStrings(m protoreflect.Message) {
 			}
 		}
 		switch {
-		case field.IsMap(): // maps hold counts by our own identifiers
+		case field.IsMap(): // the API's maps hold only counts by Entente's own identifiers, which are valid UTF-8
 		case field.IsList():
 			for i := range v.List().Len() {
 				repair(v.List().Get(i), func(valid protoreflect.Value) { v.List().Set(i, valid) })

@@ -113,7 +113,7 @@ func (p *Pact) CheckStoredOp(op *crdt.Op) string {
 }
 
 // CheckFeedOp returns the Reason why a receiving agent must ignore an op from the feed, or "". It
-// applies CheckOp to op's author or, for a conflict record, to the loser.
+// applies CheckOp to op's author or, for a conflict record, to the losing op that it holds.
 func (p *Pact) CheckFeedOp(op *crdt.Op) string {
 	if !op.Key.Field.IsConflict() {
 		return p.CheckOp(op.Author.Site, op)
@@ -202,7 +202,7 @@ func checkReserved(site crdt.Site, name crdt.Field) string {
 	return ReasonField
 }
 
-// liveEnvelope is the value of a live lifecycle register, the common case.
+// liveEnvelope is crdt.Lifecycle{}.Envelope(), the common case, which needs no decoding.
 const liveEnvelope = "\x01\x00\x04\x04live"
 
 func checkLifecycle(envelope []byte, mayDelete bool) string {

@@ -71,7 +71,7 @@ const (
 	TypePerson   FieldType = "person"
 	TypeRef      FieldType = "ref"     // the ID of another record of the pact
 	TypeJSON     FieldType = "json"    // any value
-	TypeCounter  FieldType = "counter" // a share per author and a baseline
+	TypeCounter  FieldType = "counter" // a number to which all sites add; see crdt.Counter
 	TypeTextSet  FieldType = "set<text>"
 	TypeRefSet   FieldType = "set<ref>" // elements are record IDs as text
 	// Child collections. Each entry is a child record.
@@ -107,8 +107,8 @@ func Visibilities() []Visibility { return []Visibility{VisibilityPublic, Visibil
 // HasVisibility reports whether entries of a collection of type t can be internal.
 func (t FieldType) HasVisibility() bool { return t == TypeComments || t == TypeAttachments }
 
-// Policy determines how agents resolve a conflict. The merge itself always keeps the newest
-// version.
+// Policy determines how agents resolve a conflict, by emitting another op. The CRDT join itself
+// always keeps the newest version.
 type Policy string
 
 // Policies.

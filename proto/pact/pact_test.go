@@ -81,8 +81,9 @@ const share = "/acme/agent/1"
 
 const element = "/0123456789abcdef0123456789abcdef"
 
-// naive enumerates the registers that a site may write.
-func naive(p *pact.Pact, site crdt.Site) map[string]uint32 {
+// writableRegisters returns the registers that a site may write, as "TYPE FIELD", each with the
+// pact version in which its field last changed.
+func writableRegisters(p *pact.Pact, site crdt.Site) map[string]uint32 {
 	allowed := map[string]uint32{}
 	if !slices.Contains(p.Members, site) {
 		return allowed
@@ -135,7 +136,7 @@ func TestCheckOpAgreesWithNaiveEvaluator(t *testing.T) {
 		if field == "~life" {
 			op.Value = lifecycle.Envelope()
 		}
-		since, want := naive(p, site)[string(typ)+" "+string(field)]
+		since, want := writableRegisters(p, site)[string(typ)+" "+string(field)]
 		want = want && op.PactVersion >= max(since, 1) && op.PactVersion <= p.Version
 		if field == "~life" && lifecycle.Deleted && !slices.Contains(p.Deletes, site) {
 			collection, _ := p.Field(crdt.Field(strings.TrimPrefix(string(typ), "ticket.")))
@@ -349,7 +350,7 @@ func TestProblems(t *testing.T) {
 		{"/merge/grant", func(p *pact.Pact) { p.Merges = []crdt.Site{"umbrella"} }},
 		{"/key", func(p *pact.Pact) { p.Key = []crdt.Field{"number"} }},
 		{"/key", func(p *pact.Pact) { p.Key = []crdt.Field{"title", "title"} }},
-		{"/key", func(p *pact.Pact) { p.Key = []crdt.Field{"status"} }}, // may be empty
+		{"/key", func(p *pact.Pact) { p.Key = []crdt.Field{"status"} }}, // status is not required
 		{"/key", func(p *pact.Pact) { p.Key = []crdt.Field{"labels"} }},
 		{"/fields/title/withdraw", func(p *pact.Pact) { p.Fields[5].Withdraw = true }},
 		{"/fields/title/conflict", func(p *pact.Pact) { p.Fields[5].Conflict = pact.Prefer("umbrella") }},
@@ -371,7 +372,7 @@ func TestProblems(t *testing.T) {
 		p := sample()
 		c.change(p)
 		if !slices.ContainsFunc(p.Problems(), func(q pact.Problem) bool { return q.Path == c.path }) {
-			t.Errorf("%s: no problem there, but %v", c.path, p.Problems())
+			t.Errorf("no problem at %s; got %v", c.path, p.Problems())
 		}
 	}
 	if err := sample().Validate(); err != nil {
@@ -452,7 +453,7 @@ func TestCheckValue(t *testing.T) {
 	} {
 		err := pact.CheckValue(&c.field, c.v)
 		if (err == nil) != c.fits {
-			t.Errorf("%+v holds %s: %v", c.field, c.v, err)
+			t.Errorf("CheckValue(%+v, %s) = %v", c.field, c.v, err)
 		}
 		if err != nil && c.field.Type != pact.TypeEnum && c.v.AsText() != "" && strings.Contains(err.Error(), c.v.AsText()+`"`) {
 			t.Errorf("the error repeats the value: %v", err)

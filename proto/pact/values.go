@@ -121,7 +121,7 @@ func (c Checker) check(v value.Value) string {
 		return ""
 	}
 	if f.Type == TypeJSON {
-		return "" // the envelope limits its size
+		return "" // any value is valid; crdt.ValueBytesMax limits its size
 	}
 	kind, ok := f.Type.kind()
 	if !ok || v.Kind() != kind {

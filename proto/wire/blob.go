@@ -14,7 +14,7 @@ import (
 // MaxChunkBytes limits the size of one chunk of a blob.
 const MaxChunkBytes = 64 << 10
 
-// BlobRef identifies the content of an attachment by its entry and its SHA-256.
+// BlobRef identifies a blob, the content of an attachment, by its entry and its SHA-256.
 type BlobRef struct {
 	Pact   crdt.Pact
 	Type   crdt.Type
@@ -30,7 +30,8 @@ type BlobRequest struct {
 	Site crdt.Site
 }
 
-// BlobServer is the hub's side of the attachment relay. Concurrency and errors are as for Server.
+// BlobServer is the hub's side of the attachment relay: it passes a blob from the agent that has it
+// (WatchRequests, Put) to the one that wants it (Get). Concurrency and errors are as for Server.
 type BlobServer interface {
 	// WatchRequests sends the requests for the caller's blobs until ctx ends.
 	WatchRequests(ctx context.Context, send func(BlobRequest) error) error
@@ -53,10 +54,10 @@ type blobAdapter struct {
 }
 
 func (a *blobAdapter) WatchRequests(_ *syncv1.WatchRequestsRequest, stream syncv1.BlobService_WatchRequestsServer) error {
-	return toStreamStatus(a.server.WatchRequests(stream.Context(), func(w BlobRequest) error {
-		m := &syncv1.WatchRequestsResponse{Id: w.ID}
-		if w.ID != 0 {
-			m.Blob, m.Site = encodeBlobRef(w.Blob, w.From), string(w.Site)
+	return toStreamStatus(a.server.WatchRequests(stream.Context(), func(req BlobRequest) error {
+		m := &syncv1.WatchRequestsResponse{Id: req.ID}
+		if req.ID != 0 {
+			m.Blob, m.Site = encodeBlobRef(req.Blob, req.From), string(req.Site)
 		}
 		return fromStatus(stream.Send(m))
 	}))
@@ -142,13 +143,13 @@ func (c *BlobClient) WatchRequests(ctx context.Context, serve func(BlobRequest))
 		if err != nil {
 			return fromStatus(err)
 		}
-		w := BlobRequest{ID: m.GetId(), Site: crdt.Site(m.GetSite())}
-		if w.ID != 0 {
-			if w.Blob, w.From, err = decodeBlobRef(m.GetBlob()); err != nil {
+		req := BlobRequest{ID: m.GetId(), Site: crdt.Site(m.GetSite())}
+		if req.ID != 0 {
+			if req.Blob, req.From, err = decodeBlobRef(m.GetBlob()); err != nil {
 				return err
 			}
 		}
-		serve(w)
+		serve(req)
 	}
 }
 

@@ -27,19 +27,19 @@ func (c *Client) Handshake(ctx context.Context, h HandshakeRequest) (HandshakeRe
 	if err != nil {
 		return HandshakeResponse{}, fromStatus(err)
 	}
-	w, err := decodeHandshakeResponse(m)
+	resp, err := decodeHandshakeResponse(m)
 	if err != nil {
 		return HandshakeResponse{}, err
 	}
-	if len(w.Pacts) != len(h.Pacts) {
-		return HandshakeResponse{}, Errorf(ReasonMalformed, "response has %d pacts, want %d", len(w.Pacts), len(h.Pacts))
+	if len(resp.Pacts) != len(h.Pacts) {
+		return HandshakeResponse{}, Errorf(ReasonMalformed, "response has %d pacts, want %d", len(resp.Pacts), len(h.Pacts))
 	}
-	for i, p := range w.Pacts {
+	for i, p := range resp.Pacts {
 		if p.Pact != h.Pacts[i] {
 			return HandshakeResponse{}, Errorf(ReasonMalformed, "response has pact %s, want %s", p.Pact, h.Pacts[i])
 		}
 	}
-	return w, nil
+	return resp, nil
 }
 
 // Publish opens a stream of batches. To end it, cancel ctx, or call CloseSend and then Recv until
@@ -170,8 +170,9 @@ type FeedClient struct {
 	names  crdt.Interner
 }
 
-// Recv waits for the next batch. A batch without entries is a heartbeat. Recv also grants credits,
-// so the hub sends at most FeedWindow batches to a subscriber that stops calling it.
+// Recv waits for the next batch. A batch without entries is a heartbeat. Recv also grants the hub
+// credits for further batches, so the hub sends at most FeedWindow batches to a subscriber that
+// stops calling it.
 func (f *FeedClient) Recv() (FeedBatch, error) {
 	if f.used >= FeedWindow/2 {
 		err := f.stream.Send(&syncv1.SubscribeRequest{Credits: f.used})

@@ -261,7 +261,7 @@ func TestRetryAfterIsRoundedUp(t *testing.T) {
 		-time.Second: 0, 0: 0, 1: 1, time.Millisecond: 1, time.Millisecond + 1: 2, 1 << 62: 1<<32 - 1,
 	} {
 		if got := ceilMillis(d); got != want {
-			t.Errorf("millisUp(%v) = %d, want %d", d, got, want)
+			t.Errorf("ceilMillis(%v) = %d, want %d", d, got, want)
 		}
 	}
 }

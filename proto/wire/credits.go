@@ -5,7 +5,8 @@ import (
 	"sync"
 )
 
-// credits counts the unused credits of a subscriber. It is safe for concurrent use.
+// credits counts the unused credits of a subscriber. Each credit allows the hub to send one feed
+// batch. It is safe for concurrent use.
 type credits struct {
 	mu   sync.Mutex
 	left int

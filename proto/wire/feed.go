@@ -5,16 +5,16 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-func encodeFeedBatch(s FeedBatch) (*syncv1.SubscribeResponse, error) {
+func encodeFeedBatch(b FeedBatch) (*syncv1.SubscribeResponse, error) {
 	m := &syncv1.SubscribeResponse{
-		Cursor: encodePosition(s.Cursor), Head: uint64(s.Head), PactVersion: s.PactVersion,
-		Lineage: encodeLineage(s.Lineage),
+		Cursor: encodePosition(b.Cursor), Head: uint64(b.Head), PactVersion: b.PactVersion,
+		Lineage: encodeLineage(b.Lineage),
 	}
-	p := s.Packed
+	p := b.Packed
 	if p == nil {
 		p = new(PackedEntries)
-		for i := range s.Entries {
-			e := &s.Entries[i]
+		for i := range b.Entries {
+			e := &b.Entries[i]
 			p.Add(e.Offset, e.Register.Origin, e.Register.Op.AppendCanonical(nil))
 		}
 	}

@@ -42,21 +42,21 @@ func ids() *rapid.Generator[crdt.OpID] {
 
 func feedBatches() *rapid.Generator[FeedBatch] {
 	return rapid.Custom(func(t *rapid.T) FeedBatch {
-		s := FeedBatch{Entries: []Entry{}, PactVersion: rapid.Uint32().Draw(t, "version"), Lineage: lineages().Draw(t, "lineage")}
+		batch := FeedBatch{Entries: []Entry{}, PactVersion: rapid.Uint32().Draw(t, "version"), Lineage: lineages().Draw(t, "lineage")}
 		offset := crdt.Offset(0)
 		for range rapid.IntRange(0, 6).Draw(t, "n") {
 			offset += crdt.Offset(rapid.Uint64Range(1, 1<<50).Draw(t, "step"))
-			s.Entries = append(s.Entries, Entry{
+			batch.Entries = append(batch.Entries, Entry{
 				Offset:   offset,
 				Register: crdt.NewRegister(ops().Draw(t, "op"), crdttest.Positions().Draw(t, "origin")),
 			})
 		}
-		s.Cursor = crdt.Position{
+		batch.Cursor = crdt.Position{
 			Epoch:  crdt.Epoch(rapid.Uint64().Draw(t, "epoch")),
 			Offset: offset + crdt.Offset(rapid.Uint64Max(9).Draw(t, "beyond")),
 		}
-		s.Head = s.Cursor.Offset + 1
-		return s
+		batch.Head = batch.Cursor.Offset + 1
+		return batch
 	})
 }
 
@@ -87,7 +87,7 @@ func lineages() *rapid.Generator[crdt.Lineage] {
 
 func handshakeResponses() *rapid.Generator[HandshakeResponse] {
 	return rapid.Custom(func(t *rapid.T) HandshakeResponse {
-		w := HandshakeResponse{
+		resp := HandshakeResponse{
 			Protocol: Protocol, Hub: rapid.StringMatching("[0-9a-f]{32}").Draw(t, "hub"),
 			Epoch:      crdt.Epoch(rapid.Uint64().Draw(t, "epoch")),
 			TimeMillis: rapid.Int64().Draw(t, "time"),
@@ -102,9 +102,9 @@ func handshakeResponses() *rapid.Generator[HandshakeResponse] {
 			for range rapid.IntRange(0, 2).Draw(t, "authors") {
 				p.Authors = append(p.Authors, authorStates().Draw(t, "author"))
 			}
-			w.Pacts = append(w.Pacts, p)
+			resp.Pacts = append(resp.Pacts, p)
 		}
-		return w
+		return resp
 	})
 }
 

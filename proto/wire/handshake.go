@@ -8,12 +8,12 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-func encodeHandshakeRequest(h HandshakeRequest) *syncv1.HandshakeRequest {
+func encodeHandshakeRequest(req HandshakeRequest) *syncv1.HandshakeRequest {
 	m := &syncv1.HandshakeRequest{
-		Protocol: protocolOrDefault(h.Protocol), Software: h.Software, Incarnation: h.Incarnation,
-		Pacts: make([]string, len(h.Pacts)),
+		Protocol: protocolOrDefault(req.Protocol), Software: req.Software, Incarnation: req.Incarnation,
+		Pacts: make([]string, len(req.Pacts)),
 	}
-	for i, p := range h.Pacts {
+	for i, p := range req.Pacts {
 		m.Pacts[i] = string(p)
 	}
 	return m
@@ -29,25 +29,25 @@ func decodeHandshakeRequest(m *syncv1.HandshakeRequest) (HandshakeRequest, error
 	if n := len(m.GetPacts()); n > MaxPacts {
 		return HandshakeRequest{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts)
 	}
-	h := HandshakeRequest{Protocol: m.GetProtocol(), Software: m.GetSoftware(), Incarnation: m.GetIncarnation()}
+	req := HandshakeRequest{Protocol: m.GetProtocol(), Software: m.GetSoftware(), Incarnation: m.GetIncarnation()}
 	for _, p := range m.GetPacts() {
 		pact, err := decodePact(p)
 		if err != nil {
 			return HandshakeRequest{}, err
 		}
-		h.Pacts = append(h.Pacts, pact)
+		req.Pacts = append(req.Pacts, pact)
 	}
-	return h, nil
+	return req, nil
 }
 
-func encodeHandshakeResponse(w HandshakeResponse) *syncv1.HandshakeResponse {
+func encodeHandshakeResponse(resp HandshakeResponse) *syncv1.HandshakeResponse {
 	m := &syncv1.HandshakeResponse{
-		Protocol: protocolOrDefault(w.Protocol), Hub: w.Hub, Epoch: uint64(w.Epoch),
-		TimeMs: w.TimeMillis, MaxDriftMs: w.MaxDrift.Milliseconds(),
-		Pacts: make([]*syncv1.PactState, len(w.Pacts)),
+		Protocol: protocolOrDefault(resp.Protocol), Hub: resp.Hub, Epoch: uint64(resp.Epoch),
+		TimeMs: resp.TimeMillis, MaxDriftMs: resp.MaxDrift.Milliseconds(),
+		Pacts: make([]*syncv1.PactState, len(resp.Pacts)),
 	}
-	for i := range w.Pacts {
-		m.Pacts[i] = encodePactState(&w.Pacts[i])
+	for i := range resp.Pacts {
+		m.Pacts[i] = encodePactState(&resp.Pacts[i])
 	}
 	return m
 }
@@ -65,7 +65,7 @@ func decodeHandshakeResponse(m *syncv1.HandshakeResponse) (HandshakeResponse, er
 	if ms := m.GetMaxDriftMs(); ms < 0 || ms > maxDriftMillis {
 		return HandshakeResponse{}, Errorf(ReasonMalformed, "invalid maximum drift of %d ms", ms)
 	}
-	w := HandshakeResponse{
+	resp := HandshakeResponse{
 		Protocol: m.GetProtocol(), Hub: m.GetHub(), Epoch: crdt.Epoch(m.GetEpoch()),
 		TimeMillis: m.GetTimeMs(), MaxDrift: time.Duration(m.GetMaxDriftMs()) * time.Millisecond,
 	}
@@ -74,9 +74,9 @@ func decodeHandshakeResponse(m *syncv1.HandshakeResponse) (HandshakeResponse, er
 		if err != nil {
 			return HandshakeResponse{}, err
 		}
-		w.Pacts = append(w.Pacts, state)
+		resp.Pacts = append(resp.Pacts, state)
 	}
-	return w, nil
+	return resp, nil
 }
 
 func encodePactState(p *PactState) *syncv1.PactState {

@@ -28,8 +28,8 @@ type Version struct {
 	Replaced crdt.Offset // offset of the previous version; 0 if there is none or Millis is 0
 }
 
-// HistoryBounds is the range that the responding node's history covers. All nodes agree about times
-// before ClockMillis.
+// HistoryBounds is the range of time that the responding node's history covers, from HorizonMillis
+// to ClockMillis. All nodes agree about times before ClockMillis.
 type HistoryBounds struct {
 	HorizonMillis, ClockMillis int64
 	Head                       crdt.Offset
@@ -44,16 +44,16 @@ type HistoryPage struct {
 
 // AsOfPage is one page of a record's registers at a point in time.
 type AsOfPage struct {
-	Versions []Version // sorted by field
-	Unknown  []crdt.Field
+	Versions []Version    // sorted by field
+	Unknown  []crdt.Field // fields whose version at that time is older than the history
 	Next     crdt.Field
 	Bounds   HistoryBounds
 }
 
-func encodeHistoryQuery(s *HistoryQuery) *syncv1.HistoryRequest {
+func encodeHistoryQuery(query *HistoryQuery) *syncv1.HistoryRequest {
 	return &syncv1.HistoryRequest{
-		Pact: string(s.Key.Pact), Type: string(s.Key.Type), Record: s.Key.Record[:], Field: string(s.Key.Field),
-		FromMs: s.FromMillis, ToMs: s.ToMillis, After: uint64(s.After), Limit: uint32(s.Limit),
+		Pact: string(query.Key.Pact), Type: string(query.Key.Type), Record: query.Key.Record[:], Field: string(query.Key.Field),
+		FromMs: query.FromMillis, ToMs: query.ToMillis, After: uint64(query.After), Limit: uint32(query.Limit),
 	}
 }
 
@@ -62,12 +62,12 @@ func decodeHistoryQuery(m *syncv1.HistoryRequest) (HistoryQuery, error) {
 	if err != nil {
 		return HistoryQuery{}, err
 	}
-	s := HistoryQuery{Key: key, FromMillis: m.GetFromMs(), ToMillis: m.GetToMs(), After: crdt.Offset(m.GetAfter())}
-	if s.FromMillis < 0 || s.ToMillis < 0 || s.ToMillis != 0 && s.ToMillis < s.FromMillis {
-		return HistoryQuery{}, Errorf(ReasonMalformed, "invalid time range %d to %d", s.FromMillis, s.ToMillis)
+	query := HistoryQuery{Key: key, FromMillis: m.GetFromMs(), ToMillis: m.GetToMs(), After: crdt.Offset(m.GetAfter())}
+	if query.FromMillis < 0 || query.ToMillis < 0 || query.ToMillis != 0 && query.ToMillis < query.FromMillis {
+		return HistoryQuery{}, Errorf(ReasonMalformed, "invalid time range %d to %d", query.FromMillis, query.ToMillis)
 	}
-	s.Limit, err = decodeLimit(m.GetLimit())
-	return s, err
+	query.Limit, err = decodeLimit(m.GetLimit())
+	return query, err
 }
 
 func encodeAsOfQuery(query *AsOfQuery) *syncv1.AsOfRequest {
@@ -161,21 +161,21 @@ func decodeVersions(key crdt.Key, in []*syncv1.Version) ([]Version, error) {
 	return out, nil
 }
 
-func encodeHistoryPage(t *HistoryPage) *syncv1.HistoryResponse {
-	return &syncv1.HistoryResponse{Versions: encodeVersions(t.Versions), Next: uint64(t.Next), Bounds: encodeBounds(t.Bounds)}
+func encodeHistoryPage(page *HistoryPage) *syncv1.HistoryResponse {
+	return &syncv1.HistoryResponse{Versions: encodeVersions(page.Versions), Next: uint64(page.Next), Bounds: encodeBounds(page.Bounds)}
 }
 
-func decodeHistoryPage(key crdt.Key, m *syncv1.HistoryResponse) (t HistoryPage, err error) {
-	if t.Versions, err = decodeVersions(key, m.GetVersions()); err != nil {
+func decodeHistoryPage(key crdt.Key, m *syncv1.HistoryResponse) (page HistoryPage, err error) {
+	if page.Versions, err = decodeVersions(key, m.GetVersions()); err != nil {
 		return HistoryPage{}, err
 	}
-	for i := 1; i < len(t.Versions); i++ {
-		if t.Versions[i-1].Offset >= t.Versions[i].Offset {
-			return HistoryPage{}, Errorf(ReasonMalformed, "version %d: offset %d after %d", i, t.Versions[i].Offset, t.Versions[i-1].Offset)
+	for i := 1; i < len(page.Versions); i++ {
+		if page.Versions[i-1].Offset >= page.Versions[i].Offset {
+			return HistoryPage{}, Errorf(ReasonMalformed, "version %d: offset %d after %d", i, page.Versions[i].Offset, page.Versions[i-1].Offset)
 		}
 	}
-	t.Next, t.Bounds = crdt.Offset(m.GetNext()), decodeBounds(m.GetBounds())
-	return t, nil
+	page.Next, page.Bounds = crdt.Offset(m.GetNext()), decodeBounds(m.GetBounds())
+	return page, nil
 }
 
 func encodeAsOfPage(p *AsOfPage) *syncv1.AsOfResponse {

@@ -40,7 +40,7 @@ func TestHistoryCalls(t *testing.T) {
 	wantQuery := wire.HistoryQuery{Key: key, FromMillis: 3, ToMillis: 5, After: 4, Limit: 7}
 	got, err := c.History(t.Context(), wantQuery)
 	if err != nil || query != wantQuery {
-		t.Fatalf("asked %+v: %v", query, err)
+		t.Fatalf("the server got %+v: %v", query, err)
 	}
 	if len(got.Versions) != 3 || got.Next != 6 || got.Bounds != history.Bounds {
 		t.Fatalf("got %+v", got)
@@ -56,7 +56,7 @@ func TestHistoryCalls(t *testing.T) {
 	wantAt := wire.AsOfQuery{Key: record, Millis: 8, After: "labels", Limit: wire.MaxFeedEntries}
 	was, err := c.AsOf(t.Context(), wire.AsOfQuery{Key: record, Millis: 8, After: "labels"})
 	if err != nil || at != wantAt {
-		t.Fatalf("asked %+v: %v", at, err)
+		t.Fatalf("the server got %+v: %v", at, err)
 	}
 	if len(was.Versions) != 1 || len(was.Unknown) != 1 || was.Unknown[0] != "notes" || was.Next != "title" || was.Bounds != asOf.Bounds {
 		t.Fatalf("got %+v", was)
@@ -67,12 +67,12 @@ func TestHistoryCalls(t *testing.T) {
 // its query.
 func TestHistoryCallsAreChecked(t *testing.T) {
 	key := registerKey()
-	asked := false
+	reachedServer := false
 	page := wire.HistoryPage{}
 	c := wire.NewClient(dial(t, hub{
-		history: func(wire.HistoryQuery) (wire.HistoryPage, error) { asked = true; return page, nil },
+		history: func(wire.HistoryQuery) (wire.HistoryPage, error) { reachedServer = true; return page, nil },
 		asOf: func(wire.AsOfQuery) (wire.AsOfPage, error) {
-			asked = true
+			reachedServer = true
 			return wire.AsOfPage{Versions: page.Versions}, nil
 		},
 	}))
@@ -84,11 +84,11 @@ func TestHistoryCallsAreChecked(t *testing.T) {
 		"early":     {Key: key, FromMillis: -1},
 		"many":      {Key: key, Limit: wire.MaxFeedEntries + 1},
 	} {
-		if _, err := c.History(t.Context(), query); wire.ReasonOf(err) != wire.ReasonMalformed || asked {
-			t.Errorf("%s: %v, asked: %t", name, err, asked)
+		if _, err := c.History(t.Context(), query); wire.ReasonOf(err) != wire.ReasonMalformed || reachedServer {
+			t.Errorf("%s: %v, reached the server: %t", name, err, reachedServer)
 		}
 	}
-	if _, err := c.AsOf(t.Context(), wire.AsOfQuery{Key: key, Millis: -1}); wire.ReasonOf(err) != wire.ReasonMalformed || asked {
+	if _, err := c.AsOf(t.Context(), wire.AsOfQuery{Key: key, Millis: -1}); wire.ReasonOf(err) != wire.ReasonMalformed || reachedServer {
 		t.Errorf("negative time: %v", err)
 	}
 	foreign := key

@@ -46,13 +46,13 @@ func AppendMembership(b []byte, r *Membership) []byte {
 		})
 	}
 	for _, t := range r.Tokens {
-		one := &storagev1.MembershipToken{
+		token := &storagev1.MembershipToken{
 			Id: t.ID[:], Node: t.Node, Replaces: t.Replaces, SecretHash: t.SecretHash[:], ExpiresMs: t.ExpiresMillis,
 		}
 		if t.KeyHash != [32]byte{} {
-			one.KeyHash = t.KeyHash[:]
+			token.KeyHash = t.KeyHash[:]
 		}
-		m.Tokens = append(m.Tokens, one)
+		m.Tokens = append(m.Tokens, token)
 	}
 	return marshal(b, m)
 }
@@ -74,14 +74,14 @@ func ReadMembership(b []byte) (Membership, error) {
 		})
 	}
 	for _, t := range m.GetTokens() {
-		one := MembershipToken{Node: t.GetNode(), Replaces: t.GetReplaces(), ExpiresMillis: t.GetExpiresMs()}
-		if len(t.GetId()) != len(one.ID) || len(t.GetSecretHash()) != len(one.SecretHash) || len(t.GetKeyHash()) != 0 && len(t.GetKeyHash()) != len(one.KeyHash) {
+		token := MembershipToken{Node: t.GetNode(), Replaces: t.GetReplaces(), ExpiresMillis: t.GetExpiresMs()}
+		if len(t.GetId()) != len(token.ID) || len(t.GetSecretHash()) != len(token.SecretHash) || len(t.GetKeyHash()) != 0 && len(t.GetKeyHash()) != len(token.KeyHash) {
 			return Membership{}, fmt.Errorf("membership: %w: token id and hashes have %d, %d and %d bytes", crdt.ErrMalformed, len(t.GetId()), len(t.GetSecretHash()), len(t.GetKeyHash()))
 		}
-		copy(one.ID[:], t.GetId())
-		copy(one.SecretHash[:], t.GetSecretHash())
-		copy(one.KeyHash[:], t.GetKeyHash())
-		r.Tokens = append(r.Tokens, one)
+		copy(token.ID[:], t.GetId())
+		copy(token.SecretHash[:], t.GetSecretHash())
+		copy(token.KeyHash[:], t.GetKeyHash())
+		r.Tokens = append(r.Tokens, token)
 	}
 	return r, nil
 }

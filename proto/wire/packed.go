@@ -57,7 +57,8 @@ func (p *PackedEntries) attachTo(m *syncv1.SubscribeResponse) error {
 	return nil
 }
 
-// appendOp appends the fields of an Op message.
+// appendOp appends the fields of an Op message. The field numbers in this file are those of
+// sync.proto.
 func appendOp(b []byte, o *crdt.Op) []byte {
 	b = appendBytes(b, 1, o.Key.Type)
 	b = protowire.AppendBytes(protowire.AppendTag(b, 2, protowire.BytesType), o.Key.Record[:])

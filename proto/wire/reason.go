@@ -94,16 +94,16 @@ const (
 	DispositionHold                       // drop the op and open a hold for the change
 )
 
-func (f Disposition) String() string {
+func (d Disposition) String() string {
 	names := [...]string{"none", "resend", "rewind", "reissue", "hold"}
-	if int(f) < len(names) {
-		return names[f]
+	if int(d) < len(names) {
+		return names[d]
 	}
 	return "unknown"
 }
 
 // Text describes the disposition for users. It returns "" for DispositionNone.
-func (f Disposition) Text() string {
+func (d Disposition) Text() string {
 	texts := [...]string{
 		DispositionNone:    "",
 		DispositionResend:  "The op stays in the outbox and is resent. Nothing is lost.",
@@ -111,8 +111,8 @@ func (f Disposition) Text() string {
 		DispositionReissue: "The op is dropped and its change is sent again as a new op. Nothing is lost.",
 		DispositionHold:    "The op is dropped and its change is held until an operator or a new pact version resolves the hold.",
 	}
-	if int(f) < len(texts) {
-		return texts[f]
+	if int(d) < len(texts) {
+		return texts[d]
 	}
 	return ""
 }

@@ -17,20 +17,20 @@ import (
 
 func reseedBatches() *rapid.Generator[ReseedBatch] {
 	return rapid.Custom(func(t *rapid.T) ReseedBatch {
-		o := ReseedBatch{
+		batch := ReseedBatch{
 			ID: rapid.Uint64().Draw(t, "id"), Pact: testPact, Epoch: crdt.Epoch(rapid.Uint64().Draw(t, "epoch")),
 			Registers: []ReseedRegister{}, Lineage: lineages().Draw(t, "lineage"),
 		}
 		for range rapid.IntRange(0, 6).Draw(t, "registers") {
-			o.Registers = append(o.Registers, ReseedRegister{Op: ops().Draw(t, "op"), Origin: origins().Draw(t, "origin"), ReadAt: crdttest.Positions().Draw(t, "read at")})
+			batch.Registers = append(batch.Registers, ReseedRegister{Op: ops().Draw(t, "op"), Origin: origins().Draw(t, "origin"), ReadAt: crdttest.Positions().Draw(t, "read at")})
 		}
-		if len(o.Registers) == 0 || rapid.Bool().Draw(t, "ends") {
-			o.End = &ReseedEnd{After: ids().Draw(t, "after")}
+		if len(batch.Registers) == 0 || rapid.Bool().Draw(t, "ends") {
+			batch.End = &ReseedEnd{After: ids().Draw(t, "after")}
 			for range rapid.IntRange(0, 3).Draw(t, "cursors") {
-				o.End.Cursors = append(o.End.Cursors, origins().Draw(t, "cursors"))
+				batch.End.Cursors = append(batch.End.Cursors, origins().Draw(t, "cursors"))
 			}
 		}
-		return o
+		return batch
 	})
 }
 
@@ -128,7 +128,7 @@ func TestMalformedReseeds(t *testing.T) {
 		"value limit + 1": {
 			func(m *syncv1.ReseedRequest) { register(m).Op.Value = make([]byte, crdt.ValueBytesMax+1) }, ReasonOpOversize,
 		},
-		"record limit": {func(m *syncv1.ReseedRequest) {
+		"conflict record limit": {func(m *syncv1.ReseedRequest) {
 			register(m).Op.Field = "~lost/title/0123456789abcdef0123456789abcdef"
 			register(m).Op.Value = make([]byte, crdt.ConflictBytesMax)
 		}, ""},
@@ -147,14 +147,14 @@ func TestMalformedReseeds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := validReseed()
 			c.modify(m)
-			o, err := decodeReseed(m)
+			batch, err := decodeReseed(m)
 			if ReasonOf(err) != c.reason || (err == nil) != (c.reason == "") {
 				t.Fatalf("got %v, want reason %q", err, c.reason)
 			}
 			if err == nil {
 				return
 			}
-			if _, err := encodeReseed(o); len(o.Registers) > 0 && ReasonOf(err) != c.reason {
+			if _, err := encodeReseed(batch); len(batch.Registers) > 0 && ReasonOf(err) != c.reason {
 				t.Errorf("sender's error = %v, want %s", err, c.reason)
 			}
 		})

@@ -78,7 +78,8 @@ func (s *scanner) op(b []byte, o *crdt.Op) (err error) {
 	return err
 }
 
-// Wire types for one-byte tags; varint is 0. All field numbers here are below 16.
+// A tag is a field's number in sync.proto, shifted left by 3, ORed with one of these wire types or
+// with 0 for a varint. All field numbers here are below 16, so a tag is one byte.
 const (
 	fixed64   = byte(protowire.Fixed64Type)
 	delimited = byte(protowire.BytesType)

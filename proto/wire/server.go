@@ -70,11 +70,11 @@ func (a *adapter) Handshake(ctx context.Context, m *syncv1.HandshakeRequest) (*s
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	w, err := a.server.Handshake(ctx, h)
+	resp, err := a.server.Handshake(ctx, h)
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	return encodeHandshakeResponse(w), nil
+	return encodeHandshakeResponse(resp), nil
 }
 
 func (a *adapter) Publish(stream syncv1.SyncService_PublishServer) error {
@@ -101,7 +101,7 @@ func (s slots) acquire(ctx context.Context) error {
 func (s slots) release() {
 	select {
 	case <-s:
-	default: // a result without a batch; the client reports that
+	default: // the server sent more results than it received batches, which the client reports
 	}
 }
 
@@ -183,11 +183,11 @@ func (a *adapter) History(ctx context.Context, m *syncv1.HistoryRequest) (*syncv
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	t, err := a.server.History(ctx, query)
+	page, err := a.server.History(ctx, query)
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	return encodeHistoryPage(&t), nil
+	return encodeHistoryPage(&page), nil
 }
 
 func (a *adapter) AsOf(ctx context.Context, m *syncv1.AsOfRequest) (*syncv1.AsOfResponse, error) {

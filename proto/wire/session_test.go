@@ -110,7 +110,7 @@ func TestHandshake(t *testing.T) {
 		for _, p := range h.Pacts {
 			w.Pacts = append(w.Pacts, wire.PactState{Pact: p, Head: 4})
 		}
-		if h.Software == "odd" {
+		if h.Software == "reorder the pacts" {
 			slices.Reverse(w.Pacts)
 		}
 		return w, nil
@@ -120,7 +120,7 @@ func TestHandshake(t *testing.T) {
 	if err != nil || w.Epoch != 7 || w.MaxDrift != time.Minute || len(w.Pacts) != 2 || w.Pacts[1].Pact != "b" {
 		t.Fatalf("got %+v, %v", w, err)
 	}
-	if _, err := c.Handshake(ctx, wire.HandshakeRequest{Software: "odd", Pacts: []crdt.Pact{"a", "b"}}); wire.ReasonOf(err) != wire.ReasonMalformed {
+	if _, err := c.Handshake(ctx, wire.HandshakeRequest{Software: "reorder the pacts", Pacts: []crdt.Pact{"a", "b"}}); wire.ReasonOf(err) != wire.ReasonMalformed {
 		t.Fatalf("response with reordered pacts: %v", err)
 	}
 	if _, err := c.Handshake(ctx, wire.HandshakeRequest{Protocol: wire.Protocol + 1}); wire.ReasonOf(err) != wire.ReasonVersionNewer {
@@ -269,8 +269,8 @@ func TestMessageLimit(t *testing.T) {
 	}
 }
 
-// endless sends feed batches for as long as the subscriber grants credits.
-func endless(sent chan<- crdt.Offset) func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error {
+// endlessFeed sends feed batches for as long as the subscriber grants credits.
+func endlessFeed(sent chan<- crdt.Offset) func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error {
 	return func(ctx context.Context, _ crdt.Pact, from crdt.Position, s wire.FeedStream) error {
 		for offset := from.Offset + 1; ; offset++ {
 			o := op(crdt.Seq(offset))
@@ -293,7 +293,7 @@ func endless(sent chan<- crdt.Offset) func(context.Context, crdt.Pact, crdt.Posi
 // A subscriber that stops reading stops the hub after FeedWindow messages.
 func TestCreditsBoundTheHub(t *testing.T) {
 	sent := make(chan crdt.Offset, 100)
-	c := wire.NewClient(dial(t, hub{subscribe: endless(sent)}))
+	c := wire.NewClient(dial(t, hub{subscribe: endlessFeed(sent)}))
 	ctx, cancel := context.WithCancel(testContext(t))
 	defer cancel()
 	feed, err := c.Subscribe(ctx, helpdesk, crdt.Position{Epoch: 7, Offset: 3})

@@ -50,7 +50,7 @@ type StateMeta struct {
 	Hub              [16]byte // zero before bootstrap
 	Epoch            crdt.Epoch
 	Pacts            []PactDigest // sorted
-	AuditIndex       uint64
+	AuditIndex       uint64       // the log index and digests of this node's latest audit
 	AuditPacts       []PactDigest
 	MembershipDigest [sha256.Size]byte // zero if the membership is empty
 	// Pages and PagesSum are the number and checksum of a checkpoint's page rows.
@@ -67,8 +67,8 @@ type PactDigest struct {
 	Head           crdt.Offset
 	Registers      crdt.Multiset
 	Authors        uint64
-	AuthorsSeen    uint64
-	AuthorsRefused uint64
+	AuthorsSeen    uint64 // sum of the authors' seen and reseeded seqs
+	AuthorsRefused uint64 // number of refused seqs
 }
 
 // SnapshotTrailer is the last record of a snapshot.
@@ -158,12 +158,12 @@ func ReadAuthor(b []byte) (StoredAuthor, error) {
 	}
 	last := crdt.Seq(0)
 	for _, r := range m.GetRefused() {
-		run := RefusedRange{From: crdt.Seq(r.GetFrom()), To: crdt.Seq(r.GetTo()), Reason: Reason(r.GetReason())}
-		if run.From <= last || run.To < run.From || run.To > a.State.Seen {
-			return StoredAuthor{}, fmt.Errorf("stored author: %w: refused seqs %d to %d", crdt.ErrMalformed, run.From, run.To)
+		refused := RefusedRange{From: crdt.Seq(r.GetFrom()), To: crdt.Seq(r.GetTo()), Reason: Reason(r.GetReason())}
+		if refused.From <= last || refused.To < refused.From || refused.To > a.State.Seen {
+			return StoredAuthor{}, fmt.Errorf("stored author: %w: refused seqs %d to %d", crdt.ErrMalformed, refused.From, refused.To)
 		}
-		last = run.To
-		a.Refused = append(a.Refused, run)
+		last = refused.To
+		a.Refused = append(a.Refused, refused)
 	}
 	return a, nil
 }

@@ -17,7 +17,7 @@ const (
 	MaxMessageBytes = 4 << 20
 	MaxFeedEntries  = 1024
 	MaxFeedBytes    = 1 << 20 // total size of the ops; a single entry may exceed it
-	MaxCredits      = 64      // unused credits of a subscriber
+	MaxCredits      = 64      // unused credits of a subscriber; each allows one feed batch
 	MaxPacts        = 256     // per handshake
 	MaxLineage      = 1024    // forks per pact; each restore adds one
 	// MaxReportedAuthors limits PactState.Authors. If the limit is reached, the ops of older
@@ -66,7 +66,7 @@ type HandshakeResponse struct {
 // PactState is the status of one pact.
 type PactState struct {
 	Pact     crdt.Pact
-	Refused  Reason // why the agent cannot sync the pact; if set, the following fields are not
+	Refused  Reason // why the agent cannot sync the pact; if set, the following fields are empty
 	Document []byte // canonical encoding of the active version
 	Version  uint32
 	Head     crdt.Offset
@@ -77,7 +77,7 @@ type PactState struct {
 // AuthorState is the hub's progress on the ops of one author in one pact.
 type AuthorState struct {
 	Author   crdt.Author
-	Seen     crdt.Seq // highest seq that was applied or refused
+	Seen     crdt.Seq // highest sequence number (seq) that was applied or refused
 	Applied  crdt.Seq // highest seq that was applied
 	Reseeded crdt.Seq // highest seq among reseeded ops
 }
@@ -141,7 +141,7 @@ type ReseedBatch struct {
 type ReseedRegister struct {
 	Op     crdt.Op
 	Origin crdt.Position
-	ReadAt crdt.Position // zero if equal to Origin
+	ReadAt crdt.Position // where the agent read it; zero if equal to Origin
 }
 
 // ReseedEnd completes a reseed.

@@ -125,7 +125,7 @@ func (p *Program) CheckMembers(n yamlfile.Node, known ...string) (ok bool) {
 func (p *Program) CheckFields(kinds map[string]connectors.FieldKind) []string {
 	declared := []cel.EnvOption{cel.Variable("it", mapType())}
 	for _, name := range slices.Sorted(maps.Keys(kinds)) {
-		declared = append(declared, cel.Variable("it."+name, localType(kinds[name]))) // CEL resolves the longest matching name
+		declared = append(declared, cel.Variable("it."+name, localType(kinds[name]))) // CEL prefers the variable "it.NAME" to the member NAME of "it"
 	}
 	return slices.DeleteFunc(p.typeErrors(declared...), func(message string) bool { return strings.Contains(message, "null") })
 }

@@ -83,8 +83,8 @@ func survivesDouble(v value.Value) bool {
 	return true
 }
 
-// explain converts an evaluation error to a problem. CEL's messages may quote field values, so they
-// are classified and never repeated.
+// explain converts an evaluation error to a problem. CEL's messages may quote field values, so the
+// problem has a fixed text for each kind of error instead.
 func (p *Program) explain(err error, size int) *model.Problem {
 	text := err.Error()
 	out := &model.Problem{

@@ -17,7 +17,7 @@ import (
 )
 
 // CollectionRule selects the entries of a child collection that are sent, and renders the entries
-// that are received. It implements model.CollectionRule.
+// that are received, under a byline that names their author. It implements model.CollectionRule.
 type CollectionRule struct {
 	Name      crdt.Field // the pact's field
 	Local     connectors.Collection
@@ -78,9 +78,9 @@ func (r CollectionRule) read(body string, format connectors.TextFormat) (value.V
 	return text.fromMarkup(Canonical(value.Text(body)))
 }
 
-// Text converts the body of a local entry to CommonMark. An empty format means the one in
-// which entries are written. A body in an unknown format is returned unchanged, and so is
-// one that cannot be converted, which Sends holds.
+// Text converts the body of a local entry to CommonMark. An empty format means the one in which
+// entries are written. A body in an unknown format is returned unchanged. So is one that cannot be
+// converted, for which Sends returns a problem.
 func (r CollectionRule) Text(body string, format connectors.TextFormat) string {
 	if r.FormatOverride == "" && format == "" && r.format == "" {
 		return body
@@ -130,7 +130,7 @@ func (r CollectionRule) Body(author string, site crdt.Site, at time.Time, body s
 	if err != nil {
 		return ""
 	}
-	return notemark.Defuse(text) // otherwise a comment that quotes a note would be mistaken for one
+	return notemark.Defuse(text) // otherwise a comment that quotes one of the agent's own notes would be mistaken for one
 }
 
 func (r CollectionRule) bylineOf(author string, site crdt.Site, at time.Time) string {

@@ -147,7 +147,7 @@ func Labels(vs []value.Value) string {
 	return strings.Join(parts, ", ")
 }
 
-// LabelText returns v in the form in which a schema lists options.
+// LabelText returns v in the form in which a schema lists the options, or labels, of an enum.
 func LabelText(v value.Value) string {
 	if v.Kind() == value.KindText {
 		return v.AsText()

@@ -51,8 +51,8 @@ func (r *Rule) canonicalMarkdown(v value.Value) value.Value {
 	return v
 }
 
-// toMarkup converts out[0] to the system's format and shortens it to the system's limit. It
-// restores from local the content that only this system can represent.
+// toMarkup converts out[0] to the system's format and shortens it to the system's limit. Content
+// that CommonMark cannot represent is restored from the current text in local.
 func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *model.Problem {
 	if out[0].Kind() != value.KindText || r.Format == "" && r.limit == (limit{}) {
 		return nil
@@ -71,9 +71,10 @@ func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *model.
 	return nil
 }
 
-// Merge converts a local edit, from before to after. base is the pact value that before
-// represented. If the system stores less than base, because of its format or its length limit, the
-// edit is applied to base. Otherwise Merge is the same as Get of after.
+// Merge returns the pact's value after a local edit from before to after. base is the pact's value
+// that before represented. If the system stores less than base, because of its format or its length
+// limit, the edit is applied to base, so that the rest is kept. Otherwise Merge is the same as Get
+// of after.
 func (r *Rule) Merge(base value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
 	if !r.isText() || base.Kind() != value.KindText {
 		return r.Get(after)

@@ -49,7 +49,7 @@ type Rule struct {
 	Path           string // of the rule in the binding file
 	Locals         []string
 	Direction      Direction
-	KeepUnmapped   bool          // an unmapped value opens a quiet hold
+	KeepUnmapped   bool          // an unmapped value leaves the field unchanged and opens only a quiet hold
 	ClearUnmapped  bool          // an unmapped value is treated as empty
 	Default        value.Value   // the pact value of empty local fields
 	Format         markup.Format // of the local text; "" means no conversion
@@ -143,7 +143,8 @@ func (r *Rule) unmapped(message string) *model.Problem {
 	}
 	p := &model.Problem{Code: CodeUnmapped, Message: message, Keep: r.KeepUnmapped}
 	if r.KeepUnmapped && r.Field.Type == pact.TypePerson {
-		// Keeping the previous person elsewhere would assign the record to the wrong one.
+		// Clear the field instead: keeping the previous person would leave the record assigned to
+		// the wrong one.
 		p.Keep, p.Clear = !r.Field.Required, !r.Field.Required
 	}
 	if !r.KeepUnmapped {
@@ -212,8 +213,8 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 }
 
 // Encode converts a pact value to one value per local field. Null clears the fields unless the
-// table has a row for it. If a row reads empty fields as a value, null reads back as that value,
-// like a write-only row; the core's shadow keeps that from being sent as an edit.
+// table has a row for it. If a row maps empty fields to a value, a written null reads back as that
+// value. The core does not send that as an edit, because it keeps the read-back in the shadow.
 func (r *Rule) Encode(v value.Value) ([]value.Value, *model.Problem) {
 	switch {
 	case r.Table != nil:
@@ -288,10 +289,10 @@ func (r *Rule) IsWriteOnly(v value.Value) bool {
 }
 
 // IntermediateWrite returns the write for a status on a transition path, with the extra fields of
-// its row. The status is written as a number if the local value like is one.
-func (r *Rule) IntermediateWrite(status string, like value.Value) map[string]value.Value {
+// its row. The status is written as a number if current, the field's present value, is one.
+func (r *Rule) IntermediateWrite(status string, current value.Value) map[string]value.Value {
 	writes := map[string]value.Value{r.Locals[0]: value.Text(status)}
-	if n, err := strconv.ParseInt(status, 10, 64); err == nil && like.Kind() == value.KindInt {
+	if n, err := strconv.ParseInt(status, 10, 64); err == nil && current.Kind() == value.KindInt {
 		writes[r.Locals[0]] = value.Int(n)
 	}
 	if v, p := r.Get(writes); p == nil {

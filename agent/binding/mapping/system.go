@@ -25,7 +25,7 @@ func (r *Rule) ForField(f connectors.FieldSchema, isKey bool) *Rule {
 	case !r.isText() || r.Read != nil:
 	case r.Field.Type == pact.TypeRichText:
 		out.Format = cmp.Or(r.FormatOverride, format)
-	case format == markup.ADF || format == markup.HTML: // the others can hold any text as typed
+	case format == markup.ADF || format == markup.HTML: // a plain text needs no conversion for the other formats
 		out.Format = format
 	}
 	return &out
@@ -36,8 +36,8 @@ func (r *Rule) isText() bool {
 	return (r.Field.Type == pact.TypeText || r.Field.Type == pact.TypeRichText) && r.Table == nil && len(r.Locals) == 1
 }
 
-// forValue returns the rule that reads v, and the text of v. They differ from r and v
-// only if v has a format of its own.
+// forValue returns the rule that reads v, and the text of v. They differ from r and v only if the
+// connector tagged v with its own format; see connectors.Formatted.
 func (r *Rule) forValue(v value.Value) (*Rule, value.Value) {
 	text, format, ok := connectors.SplitFormatted(v)
 	if !ok || r.Field.Type == pact.TypeJSON {

@@ -28,9 +28,9 @@ func (l limit) cut(text string) string {
 
 func (l limit) allows(text string) bool { return l == limit{} || len(l.cut(text)) == len(text) }
 
-// render writes CommonMark in a format, within the limit. A text that is too long loses
-// its end and gets the suffix instead. The source is cut, not the result, because half
-// of an HTML tag, an ADF document or an escape sequence is not safe to write.
+// render writes CommonMark in a format, within the limit. current is the text that it replaces. A
+// text that is too long loses its end and gets the suffix instead. The source is cut, not the
+// result, because half of an HTML tag, an ADF document or an escape sequence is not safe to write.
 func (l limit) render(format markup.Format, files markup.Attachments, markdown, visible, suffix string) (string, error) {
 	write := func(source string) (string, error) {
 		if format == "" {
@@ -38,12 +38,12 @@ func (l limit) render(format markup.Format, files markup.Attachments, markdown, 
 		}
 		return files.Write(format, source, visible)
 	}
-	whole, err := write(markdown)
-	if err != nil || l.allows(whole) {
-		return whole, err
+	full, err := write(markdown)
+	if err != nil || l.allows(full) {
+		return full, err
 	}
 	if suffix == "" && (format == "" || format == markup.Plain) {
-		return l.cut(whole), nil
+		return l.cut(full), nil
 	}
 	longest := ""
 	sort.Search(len(markdown), func(n int) bool {
@@ -79,7 +79,7 @@ func (r *Rule) Shortened(v value.Value) (local map[string]value.Value, ok bool) 
 	}
 	unlimited := *r
 	unlimited.limit = limit{}
-	if whole, p := unlimited.Put(v, nil); p != nil || r.limit.allows(whole[r.Locals[0]].AsText()) {
+	if full, p := unlimited.Put(v, nil); p != nil || r.limit.allows(full[r.Locals[0]].AsText()) {
 		return nil, false
 	}
 	local, p := r.Put(v, nil)
@@ -107,15 +107,16 @@ func (r *Rule) truncated(v value.Value, local map[string]value.Value) bool {
 	return ok
 }
 
-// Clipped returns the value of the text field cut to the pact's max, if it exceeds it.
+// Clipped returns the local text cut to the pact's limit. ok is false unless the text exceeds that
+// limit.
 func (r *Rule) Clipped(local map[string]value.Value) (v value.Value, ok bool) {
 	if !r.isText() {
 		return v, false
 	}
-	whole, p := r.Decode([]value.Value{local[r.Locals[0]]})
-	// Half of the largest value leaves room for its envelope.
-	v = value.Text(limit{characters: r.Field.MaxLength, bytes: crdt.ValueBytesMax / 2}.cut(whole.AsText()))
-	return v, p == nil && !whole.IsNull() && !v.Equal(whole) && r.Checker.Check(v) == nil
+	full, p := r.Decode([]value.Value{local[r.Locals[0]]})
+	// The byte limit is half of the largest op value, which leaves room for the encoding.
+	v = value.Text(limit{characters: r.Field.MaxLength, bytes: crdt.ValueBytesMax / 2}.cut(full.AsText()))
+	return v, p == nil && !full.IsNull() && !v.Equal(full) && r.Checker.Check(v) == nil
 }
 
 // cutPoint divides a full text into the part that a system stores and the rest.
@@ -196,8 +197,8 @@ func pushedOut(before, after string) (end string, ok bool) {
 	return before[strings.Index(before, ending)+len(ending):], true
 }
 
-// keepPushedOut returns after with the end that a user's insertion pushed over the declared
-// limit, for a text that had fit.
+// keepPushedOut handles a text that fit the system's limit until a user's insertion pushed its end
+// out. It returns after with that end appended again.
 func (r *Rule) keepPushedOut(base value.Value, before, after map[string]value.Value) map[string]value.Value {
 	name := r.Locals[0]
 	old, edited := before[name].AsText(), after[name].AsText()

@@ -16,7 +16,7 @@ import (
 type Match struct {
 	Field crdt.Field `json:"field"`
 	Local string     `json:"local,omitempty"` // "" if there is no candidate
-	// Certain means that the field is bound. Otherwise its rule is commented out.
+	// Certain means that the generated rule is active. Otherwise it is commented out.
 	Certain      bool     `json:"certain"`
 	Reason       string   `json:"reason"`
 	Alternatives []string `json:"alternatives,omitempty"` // the next best local fields

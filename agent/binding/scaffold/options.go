@@ -39,8 +39,8 @@ func distance(value, option string) int {
 	}
 	best := distanceUnrelated
 	for i, a := range optionSynonyms[value] {
-		for j, b := range optionSynonyms[option] {
-			if a == b {
+		for j, d := range optionSynonyms[option] {
+			if a == d {
 				best = min(best, distanceSynonym+i+j)
 			}
 		}
@@ -100,7 +100,8 @@ func (t *table) assign(option string, level int) bool {
 	if at < 0 {
 		return false
 	}
-	// An ambiguous option, such as "open", is certain only for a row that has no other.
+	// An option with several meanings, such as "open", is certain only for a row that has no
+	// certain option yet.
 	if r := &t.rows[at]; len(r.certain) == 0 || len(optionSynonyms[normalize(option)]) == 1 {
 		r.certain = append(r.certain, option)
 		return true
@@ -113,15 +114,15 @@ func (t *table) assign(option string, level int) bool {
 func (t *table) suggest(option string) bool {
 	at, least := -1, 2*distanceUnrelated
 	for i, r := range t.rows {
-		b := 2 * distance(r.value, option)
-		if b >= 2*distanceUnrelated {
+		d := 2 * distance(r.value, option)
+		if d >= 2*distanceUnrelated {
 			continue
 		}
 		if len(r.certain) > 0 {
-			b += distanceUnrelated
+			d += distanceUnrelated
 		}
-		if b < least {
-			at, least = i, b
+		if d < least {
+			at, least = i, d
 		}
 	}
 	if at < 0 {
@@ -138,8 +139,8 @@ func (t *table) fallbackFor(value string) string {
 		if len(r.certain) == 0 {
 			continue
 		}
-		if b := distance(value, r.certain[0]); b < least {
-			fallback, least = r.certain[0], b
+		if d := distance(value, r.certain[0]); d < least {
+			fallback, least = r.certain[0], d
 		}
 	}
 	return fallback

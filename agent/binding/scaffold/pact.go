@@ -36,11 +36,11 @@ func NewPact(name crdt.Pact, s *System, partner crdt.Site) []byte {
 	fmt.Fprintf(&b, pactHeader, s.Site, partner, name, s.Site, partner)
 	proposed := proposedFields(s)
 	for _, f := range proposed {
-		mark := "  "
+		prefix := "  "
 		if !f.common {
-			mark = "  # "
+			prefix = "  # "
 		}
-		fmt.Fprintf(&b, "%s%s: {%s}\n", mark, f.name, f.definition)
+		fmt.Fprintf(&b, "%s%s: {%s}\n", prefix, f.name, f.definition)
 	}
 	for _, collection := range []struct {
 		name  string
@@ -52,11 +52,11 @@ func NewPact(name crdt.Pact, s *System, partner crdt.Site) []byte {
 		{"work", connectors.Worklogs, pact.TypeWorklogs},
 	} {
 		taken := slices.ContainsFunc(proposed, func(f proposal) bool { return f.name == collection.name })
-		if mark := "  "; s.Capabilities.Has(collection.local) && !taken {
+		if prefix := "  "; s.Capabilities.Has(collection.local) && !taken {
 			if collection.local != connectors.Comments {
-				mark = "  # "
+				prefix = "  # "
 			}
-			fmt.Fprintf(&b, "%s%s: {type: %s}\n", mark, collection.name, collection.t)
+			fmt.Fprintf(&b, "%s%s: {type: %s}\n", prefix, collection.name, collection.t)
 		}
 	}
 	return []byte(b.String())
@@ -75,9 +75,9 @@ func proposedFields(s *System) []proposal {
 		f := &s.Schema.Fields[i]
 		one := proposal{definition: typeOf(f), rank: len(commonFields)}
 		for _, name := range []string{stripPrefixes(f.Name), stripPrefixes(f.Label)} {
-			if senses := fieldSynonyms[name]; len(senses) > 0 && !f.Custom && one.rank == len(commonFields) {
-				if at := slices.Index(commonFields, senses[0]); at >= 0 {
-					one.name, one.rank = senses[0], at
+			if meanings := fieldSynonyms[name]; len(meanings) > 0 && !f.Custom && one.rank == len(commonFields) {
+				if at := slices.Index(commonFields, meanings[0]); at >= 0 {
+					one.name, one.rank = meanings[0], at
 				}
 			}
 		}

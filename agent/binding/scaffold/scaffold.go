@@ -21,7 +21,7 @@ import (
 type System struct {
 	Site         crdt.Site
 	Name         string // the binding's system.name
-	Connection   string // its name in the agent's file; empty means System
+	Connection   string // its name in the agent's file; empty means the same as Name
 	Connector    string
 	Scope        map[string]string
 	Schema       connectors.Schema
@@ -76,21 +76,21 @@ func matchCollections(p *pact.Pact, c connectors.Capabilities) []Match {
 
 // demoteInvalid marks the matches whose rules fail validation as uncertain, and adds the finding to
 // their reason. It reports whether there were any.
-func (g *Binding) demoteInvalid(s *System, p *pact.Pact) bool {
-	b, findings := binding.Load(s.BindingName()+".yaml", g.Text, p)
-	if b != nil {
-		findings = append(b.CheckSchema(s.Schema), b.CheckWrites(s.Capabilities)...)
+func (b *Binding) demoteInvalid(s *System, p *pact.Pact) bool {
+	loaded, findings := binding.Load(s.BindingName()+".yaml", b.Text, p)
+	if loaded != nil {
+		findings = append(loaded.CheckSchema(s.Schema), loaded.CheckWrites(s.Capabilities)...)
 	}
-	g.Findings = yamlfile.Errors(findings)
+	b.Findings = yamlfile.Errors(findings)
 	demoted := false
-	for _, f := range g.Findings {
+	for _, f := range b.Findings {
 		rest, ok := strings.CutPrefix(f.Path, "/fields/")
 		name, _, _ := strings.Cut(rest, "/")
-		at := slices.IndexFunc(g.Matches, func(m Match) bool { return string(m.Field) == name })
-		if !ok || at < 0 || !g.Matches[at].Certain {
+		at := slices.IndexFunc(b.Matches, func(m Match) bool { return string(m.Field) == name })
+		if !ok || at < 0 || !b.Matches[at].Certain {
 			continue
 		}
-		m := &g.Matches[at]
+		m := &b.Matches[at]
 		m.Certain, m.Reason, demoted = false, m.Reason+", but "+f.Message, true
 		if f.Suggestion != "" {
 			m.Reason += ": " + f.Suggestion

@@ -26,8 +26,8 @@ func field(name, label string, kind connectors.FieldKind, values ...string) conn
 	return connectors.FieldSchema{Name: name, Label: label, Kind: kind, Values: values}
 }
 
-func required(f connectors.FieldSchema) connectors.FieldSchema      { f.Required = true; return f }
-func penaltyCustom(f connectors.FieldSchema) connectors.FieldSchema { f.Custom = true; return f }
+func required(f connectors.FieldSchema) connectors.FieldSchema { f.Required = true; return f }
+func custom(f connectors.FieldSchema) connectors.FieldSchema   { f.Custom = true; return f }
 
 // systems returns schemas like those that the connectors discover.
 func systems() map[string]scaffold.System {
@@ -36,8 +36,8 @@ func systems() map[string]scaffold.System {
 			Site: "acme", Name: "tracker", Connector: "redmine", Scope: map[string]string{"project": "shop"},
 			Capabilities: connectors.Capabilities{Collections: collections(connectors.Comments), History: true},
 			Schema: connectors.Schema{Fields: []connectors.FieldSchema{
-				penaltyCustom(field("Billed", "Billed", connectors.FieldText)),
-				penaltyCustom(field("Impact", "Impact", connectors.FieldText)),
+				custom(field("Billed", "Billed", connectors.FieldText)),
+				custom(field("Impact", "Impact", connectors.FieldText)),
 				field("assigned_to", "Assignee", connectors.FieldPerson),
 				field("description", "Description", connectors.FieldRichText),
 				field("done_ratio", "% Done", connectors.FieldNumber),
@@ -53,7 +53,7 @@ func systems() map[string]scaffold.System {
 			Capabilities: connectors.Capabilities{Collections: collections(connectors.Comments), Conditional: true, Revisions: true},
 			Schema: connectors.Schema{Fields: []connectors.FieldSchema{
 				{Name: "Content", Label: "First message", Kind: connectors.FieldRichText, ReadOnly: true},
-				penaltyCustom(field("Fixed in", "Fixed in", connectors.FieldText)),
+				custom(field("Fixed in", "Fixed in", connectors.FieldText)),
 				field("Owner", "Owner", connectors.FieldPerson),
 				field("Priority", "Priority", connectors.FieldNumber),
 				field("Status", "Status", connectors.FieldEnum, "new", "open", "stalled", "resolved", "rejected", "deleted"),
@@ -64,9 +64,9 @@ func systems() map[string]scaffold.System {
 			Site: "acme", Name: "ops", Connector: "jira", Capabilities: connectors.Capabilities{Collections: collections(connectors.Comments, connectors.Attachments), Conditional: true, Revisions: true},
 			Schema: connectors.Schema{Fields: []connectors.FieldSchema{
 				field("assignee", "Assignee", connectors.FieldPerson),
-				penaltyCustom(field("customfield_10231", "Impact note", connectors.FieldText)),
-				penaltyCustom(field("customfield_10300", "Summary", connectors.FieldText)),
-				penaltyCustom(field("customfield_10400", "Billed", connectors.FieldEnum, "Yes", "No")),
+				custom(field("customfield_10231", "Impact note", connectors.FieldText)),
+				custom(field("customfield_10300", "Summary", connectors.FieldText)),
+				custom(field("customfield_10400", "Billed", connectors.FieldEnum, "Yes", "No")),
 				field("labels", "Labels", connectors.FieldSet),
 				field("priority", "Priority", connectors.FieldEnum, "Highest", "High", "Medium", "Low", "Lowest"),
 				field("status", "Status", connectors.FieldEnum, "Backlog", "To Do", "In Progress", "Blocked", "Done"),
@@ -172,21 +172,21 @@ func TestAnySchemaGivesValidBinding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSystem(t)
 		p := drawPact(t, &s)
-		d := scaffold.New(&s, p)
-		if again := scaffold.New(&s, p); !bytes.Equal(again.Text, d.Text) {
-			t.Fatalf("the output is not deterministic:\n%s\n%s", d.Text, again.Text)
+		generated := scaffold.New(&s, p)
+		if again := scaffold.New(&s, p); !bytes.Equal(again.Text, generated.Text) {
+			t.Fatalf("the output is not deterministic:\n%s\n%s", generated.Text, again.Text)
 		}
-		b, findings := binding.Load("draft.yaml", d.Text, p)
-		sure := slices.ContainsFunc(d.Matches, func(m scaffold.Match) bool { return m.Certain })
+		b, findings := binding.Load("draft.yaml", generated.Text, p)
+		anyCertain := slices.ContainsFunc(generated.Matches, func(m scaffold.Match) bool { return m.Certain })
 		switch {
-		case b == nil && sure && len(p.Key) == 0:
-			t.Fatalf("%v\n%s", findings, d.Text)
-		case b == nil && len(d.Findings) == 0:
-			t.Fatalf("the binding is invalid, but has no findings: %v\n%s", findings, d.Text)
+		case b == nil && anyCertain && len(p.Key) == 0:
+			t.Fatalf("%v\n%s", findings, generated.Text)
+		case b == nil && len(generated.Findings) == 0:
+			t.Fatalf("the binding is invalid, but has no findings: %v\n%s", findings, generated.Text)
 		case b != nil:
 			left := b.CheckSchema(s.Schema)
-			if len(left) != len(d.MissingRequired) || slices.ContainsFunc(left, func(f binding.Finding) bool { return f.Code != "binding.required" }) {
-				t.Fatalf("needed %q, but %v\n%s", d.MissingRequired, left, d.Text)
+			if len(left) != len(generated.MissingRequired) || slices.ContainsFunc(left, func(f binding.Finding) bool { return f.Code != "binding.required" }) {
+				t.Fatalf("MissingRequired is %q, but CheckSchema reports %v\n%s", generated.MissingRequired, left, generated.Text)
 			}
 		}
 	})

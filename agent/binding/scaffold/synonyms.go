@@ -45,22 +45,22 @@ type lexicon map[string][]string
 
 // newLexicon parses lines of the form "meaning: primary words; secondary words".
 func newLexicon(lines ...string) lexicon {
-	main, also := lexicon{}, lexicon{}
+	primary, secondary := lexicon{}, lexicon{}
 	for _, line := range lines {
-		sense, words, _ := strings.Cut(line, ":")
+		meaning, words, _ := strings.Cut(line, ":")
 		first, second, _ := strings.Cut(words, ";")
-		for part, into := range map[string]lexicon{first: main, second: also} {
+		for part, into := range map[string]lexicon{first: primary, second: secondary} {
 			for word := range strings.SplitSeq(part, ",") {
 				if word = normalize(word); word != "" {
-					into[word] = append(into[word], sense)
+					into[word] = append(into[word], meaning)
 				}
 			}
 		}
 	}
-	for word, senses := range also {
-		main[word] = append(main[word], senses...)
+	for word, meanings := range secondary {
+		primary[word] = append(primary[word], meanings...)
 	}
-	return main
+	return primary
 }
 
 // fieldSynonyms groups field names by meaning.

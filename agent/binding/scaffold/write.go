@@ -26,8 +26,8 @@ system: {name: %s, connector: %s%s}
 
 // write returns the binding's text. Names from the system or the pact are quoted unless they are
 // plain words, also in comments, so that they cannot inject a line.
-func (g *Binding) write(s *System, p *pact.Pact) []byte {
-	var b strings.Builder
+func (b *Binding) write(s *System, p *pact.Pact) []byte {
+	var out strings.Builder
 	scope := ""
 	if s.Connection != "" && s.Connection != s.Name {
 		scope = ", connection: " + quote(s.Connection)
@@ -35,32 +35,32 @@ func (g *Binding) write(s *System, p *pact.Pact) []byte {
 	if len(s.Scope) > 0 {
 		scope += ", scope: " + yamlfile.FormatMapping(s.Scope)
 	}
-	fmt.Fprintf(&b, bindingHeader, quote(s.Name), s.Site, quote(s.BindingName()), p.Name, p.Version, quote(s.Name), quote(s.Connector), scope)
-	for _, name := range g.MissingRequired {
+	fmt.Fprintf(&out, bindingHeader, quote(s.Name), s.Site, quote(s.BindingName()), p.Name, p.Version, quote(s.Name), quote(s.Connector), scope)
+	for _, name := range b.MissingRequired {
 		example := "VALUE"
 		for _, f := range s.Schema.Fields {
 			if f.Name == name && len(f.Values) > 0 {
 				example = quote(f.Values[0])
 			}
 		}
-		fmt.Fprintf(&b, "# %s the system requires %s to create a record, and no rule below sets it:\n# on_create: {%s: %s}\n", UnsureMarker, quote(name), quote(name), example)
+		fmt.Fprintf(&out, "# %s the system requires %s to create a record, and no rule below sets it:\n# on_create: {%s: %s}\n", UnsureMarker, quote(name), quote(name), example)
 	}
-	b.WriteString("fields:\n")
-	for i := range g.Matches {
-		g.Matches[i].write(&b, s.Site)
+	out.WriteString("fields:\n")
+	for i := range b.Matches {
+		b.Matches[i].write(&out, s.Site)
 	}
-	return []byte(b.String())
+	return []byte(out.String())
 }
 
 func (m *Match) write(b *strings.Builder, site crdt.Site) {
-	mark := "  "
+	prefix := "  "
 	if !m.Certain {
-		mark = "  # "
-		wants := ""
+		prefix = "  # "
+		requiredNote := ""
 		if m.Required {
-			wants = ", which the pact requires"
+			requiredNote = ", which the pact requires"
 		}
-		fmt.Fprintf(b, "  # %s %s%s: %s", UnsureMarker, m.Field, wants, strings.Join(strings.Fields(m.Reason), " "))
+		fmt.Fprintf(b, "  # %s %s%s: %s", UnsureMarker, m.Field, requiredNote, strings.Join(strings.Fields(m.Reason), " "))
 		others := slices.DeleteFunc(quoteAll(m.Alternatives), func(name string) bool { return strings.Contains(m.Reason, name) })
 		if len(others) > 0 {
 			fmt.Fprintf(b, "; alternatives: %s", strings.Join(others, ", "))
@@ -71,7 +71,7 @@ func (m *Match) write(b *strings.Builder, site crdt.Site) {
 		return
 	}
 	for _, line := range m.rule(site) {
-		b.WriteString(mark + line + "\n")
+		b.WriteString(prefix + line + "\n")
 	}
 }
 

@@ -39,7 +39,7 @@ type Configs struct{ basic, withParent, withKey, withAssignee *Config }
 // LoadConfigs compiles the pacts and bindings.
 func LoadConfigs() (*Configs, error) {
 	basic, basicErr := load("", func(*Profile) string { return "" })
-	withParent, parentErr := load("  parent: {type: ref}\n", func(v *Profile) string { return "  parent: " + v.Parent + "\n" })
+	withParent, parentErr := load("  parent: {type: ref}\n", func(profile *Profile) string { return "  parent: " + profile.Parent + "\n" })
 	withKey, keyErr := load("  reference: {type: text, required: true}\nkey: [reference]\n",
 		func(*Profile) string { return "  reference: reference\n" })
 	withAssignee, assigneeErr := load("  assignee: {type: person, share: [email]}\n",
@@ -75,34 +75,34 @@ func load(pactLines string, bindingLines func(*Profile) string) (*Config, error)
 	if len(findings) > 0 {
 		return nil, yamlfile.Err(findings)
 	}
-	a := &Config{Pact: p, Document: p.Encode(), SecondDocument: secondPactDocument(p)}
-	for _, v := range Profiles() {
-		if src, err = read(v.file, bindingLines(v)); err != nil {
+	c := &Config{Pact: p, Document: p.Encode(), SecondDocument: secondPactDocument(p)}
+	for _, profile := range Profiles() {
+		if src, err = read(profile.file, bindingLines(profile)); err != nil {
 			return nil, err
 		}
-		b, findings := binding.Load(v.file, src, p)
+		b, findings := binding.Load(profile.file, src, p)
 		if len(findings) > 0 {
-			return nil, fmt.Errorf("%s: %w", v.file, yamlfile.Err(findings))
+			return nil, fmt.Errorf("%s: %w", profile.file, yamlfile.Err(findings))
 		}
-		a.Bindings = append(a.Bindings, b)
+		c.Bindings = append(c.Bindings, b)
 	}
-	return a, nil
+	return c, nil
 }
 
 // withConflictPolicy returns a copy of the configuration with a conflict policy for title and
 // description.
-func (a *Config) withConflictPolicy(policy pact.Policy) *Config {
+func (c *Config) withConflictPolicy(policy pact.Policy) *Config {
 	if policy == "" {
-		return a
+		return c
 	}
-	p := *a.Pact
+	p := *c.Pact
 	p.Fields = slices.Clone(p.Fields)
 	for i := range p.Fields {
 		if name := p.Fields[i].Name; name == "title" || name == "description" {
 			p.Fields[i].Conflict = policy
 		}
 	}
-	return &Config{Pact: &p, Document: p.Encode(), SecondDocument: a.SecondDocument, Bindings: a.Bindings}
+	return &Config{Pact: &p, Document: p.Encode(), SecondDocument: c.SecondDocument, Bindings: c.Bindings}
 }
 
 // secondPactDocument encodes a pact with the members and fields of first.

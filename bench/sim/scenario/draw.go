@@ -12,9 +12,10 @@ import (
 )
 
 // Rand returns one of a seed's independent random streams. Each feature draws from its own, so that
-// adding a feature does not change the rest of a run.
+// adding a feature does not change the rest of a run. Stream numbers are arbitrary, but those below
+// 1<<32 belong to the actions of a run.
 func Rand(seed, stream uint64) *rand.Rand {
-	return rand.New(rand.NewPCG(seed, 0x656e74656e7465^stream<<8))
+	return rand.New(rand.NewPCG(seed, 0x656e74656e7465^stream<<8)) // "entente" in ASCII
 }
 
 // Draw returns the plan of a seed. rng must be Rand(seed, 0), which the run continues to use.
@@ -122,7 +123,8 @@ func (p *Plan) canResolveAllWrites() bool {
 		s.Caps.History && s.Caps.HistoryFields == nil && s.Caps.Correlation && s.Caps.Conditional && s.Caps.WriteRevision && s.EntryCorrelation
 }
 
-// drawTornWrites gives about one run in 200 real stores, which are 30 times slower.
+// drawTornWrites gives about one run in 200 stores on disk, which are 30 times slower than those in
+// memory.
 func (p *Plan) drawTornWrites(seed uint64) {
 	p.TornWrites = seed%128 == 0 && p.Crashes && !p.Rare.StaleStore && !p.Rare.LostStore
 }

@@ -21,23 +21,24 @@ type rule struct {
 var ruleKinds = []string{"upper", "squeeze", "cut", "append", "wrap", "swap"}
 
 func drawNormalizer(rng *rand.Rand) normalizer {
-	var l normalizer
+	var n normalizer
 	for range 1 + rng.IntN(3) {
-		l = append(l, rule{ruleKinds[rng.IntN(len(ruleKinds))], []string{".", "!", " x", "\n--"}[rng.IntN(4)]})
+		n = append(n, rule{ruleKinds[rng.IntN(len(ruleKinds))], []string{".", "!", " x", "\n--"}[rng.IntN(4)]})
 	}
-	return l
+	return n
 }
 
 // String describes the rules.
-func (l normalizer) String() string {
+func (n normalizer) String() string {
 	var parts []string
-	for _, r := range l {
+	for _, r := range n {
 		parts = append(parts, fmt.Sprintf("%s %q", r.kind, r.arg))
 	}
 	return "undeclared normalizer: " + strings.Join(parts, ", ")
 }
 
-// cutAt is the length to which the rule "cut" truncates a text. Markers come earlier.
+// cutAt is the length to which the rule "cut" truncates a text. It is long enough to keep the
+// marker that identifies the edit.
 const cutAt = 24
 
 func (r rule) apply(t string) string {
@@ -57,12 +58,12 @@ func (r rule) apply(t string) string {
 }
 
 // Apply returns v as the system stores it.
-func (l normalizer) Apply(v value.Value) value.Value {
-	if len(l) == 0 || v.Kind() != value.KindText {
+func (n normalizer) Apply(v value.Value) value.Value {
+	if len(n) == 0 || v.Kind() != value.KindText {
 		return v
 	}
 	t := v.AsText()
-	for _, r := range l {
+	for _, r := range n {
 		t = r.apply(t)
 	}
 	return value.Text(t)

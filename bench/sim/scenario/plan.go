@@ -18,7 +18,7 @@ type Plan struct {
 	// SharedAgent makes the first agent run the last system too, instead of a site of its own.
 	SharedAgent   bool
 	Crashes       bool
-	TornWrites    bool // agents have real stores, and crashes tear their commits
+	TornWrites    bool // agents have stores on disk, and a crash writes only part of a commit
 	NetworkFaults bool // messages are lost, duplicated, delayed and reordered
 	HubRestarts   bool // the hub restarts from a checkpoint or its log
 	HubRestore    bool // the hub is restored from a backup once, and starts a new epoch
@@ -39,8 +39,8 @@ type Plan struct {
 // policies are the optional settings of the pact and the bindings.
 type policies struct {
 	Conflict pact.Policy // for title and description; empty for last writer wins
-	// OnDelete has each system's policy for records that acme deleted. If it is empty, all systems
-	// open a hold.
+	// OnDelete has each system's policy for records deleted at acme, the only site whose deletes
+	// are synced. If it is empty, all systems open a hold.
 	OnDelete     []model.DeletePolicy
 	ScopeChanges bool // users move records out of the binding's scope and back
 	References   bool // users set the parents of records
@@ -73,7 +73,7 @@ const (
 // String describes the plan in one line.
 func (p Plan) String() string {
 	parts := []string{fmt.Sprintf("%d systems", len(p.Systems))}
-	for _, w := range []struct {
+	for _, feature := range []struct {
 		on   bool
 		name string
 	}{
@@ -96,8 +96,8 @@ func (p Plan) String() string {
 		{p.CommentEdits, "comment edits"},
 		{p.FollowUp != "", string(p.FollowUp)},
 	} {
-		if w.on {
-			parts = append(parts, w.name)
+		if feature.on {
+			parts = append(parts, feature.name)
 		}
 	}
 	for _, s := range p.Systems {

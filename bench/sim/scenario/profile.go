@@ -10,7 +10,7 @@ import (
 type Profile struct {
 	file                                      string
 	Title, Description, Status, Priority, Due string
-	Private                                   string // not in the binding
+	Unbound                                   string // a local field that the binding does not map
 	Statuses                                  []value.Value
 	Priorities                                []value.Value
 	Labels, Stock, Parent                     string
@@ -22,7 +22,7 @@ type Profile struct {
 // KeyField is the natural key in runs with RecordMove.
 const KeyField = "reference"
 
-// AudienceField is the local field that the match expressions of the bindings read.
+// AudienceField is the local field that decides whether a record is in the scope of its binding.
 const AudienceField = "audience"
 
 // AssigneeField is the name of the person field in the pact and in every system.
@@ -39,7 +39,7 @@ func Profiles() []*Profile {
 	return []*Profile{
 		{
 			file: "tracker.yaml", Title: "title", Description: "description", Status: "status", Priority: "priority",
-			Due: "due", Private: "notes", Labels: "labels", Stock: "stock", Parent: "parent", Statuses: texts("new", "open", "waiting", "done"),
+			Due: "due", Unbound: "notes", Labels: "labels", Stock: "stock", Parent: "parent", Statuses: texts("new", "open", "waiting", "done"),
 			Priorities: texts("low", "normal", "high"), UnmappedPriority: value.Text("urgent"),
 			Schema: []connectors.FieldSchema{
 				{Name: "title", Kind: connectors.FieldText, Required: true},
@@ -53,7 +53,7 @@ func Profiles() []*Profile {
 		},
 		{
 			file: "desk.yaml", Title: "subject", Description: "details", Status: "state", Priority: "level",
-			Due: "deadline", Private: "memo", Labels: "tags", Stock: "quantity", Parent: "belongs_to", HasLocalLabel: true,
+			Due: "deadline", Unbound: "memo", Labels: "tags", Stock: "quantity", Parent: "belongs_to", HasLocalLabel: true,
 			Statuses:   texts("Open", "Pending", "On hold", "Solved"),
 			Priorities: []value.Value{value.Int(1), value.Int(2), value.Int(3), value.Int(4)}, UnmappedPriority: value.Int(9),
 			Schema: []connectors.FieldSchema{
@@ -68,7 +68,7 @@ func Profiles() []*Profile {
 		},
 		{
 			file: "board.yaml", Title: "name", Description: "text", Status: "column", Priority: "flag",
-			Due: "until", Private: "scratch", Labels: "marks", Stock: "amount", Parent: "within",
+			Due: "until", Unbound: "scratch", Labels: "marks", Stock: "amount", Parent: "within",
 			Statuses:   texts("Inbox", "Triage", "Doing", "Parked", "Done"),
 			Priorities: texts("red", "none", "blue"), UnmappedPriority: value.Text("pink"),
 			Schema: []connectors.FieldSchema{

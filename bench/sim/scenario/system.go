@@ -28,14 +28,14 @@ type System struct {
 // maxStaleness is the staleness bound that every system declares. Simulated lags stay below it.
 const maxStaleness = 4 * time.Second
 
-func drawSystem(rng *rand.Rand, v *Profile, index int) System {
+func drawSystem(rng *rand.Rand, profile *Profile, index int) System {
 	oneIn := func(n int) bool { return rng.IntN(n) == 0 }
 	s := System{Profile: index, Caps: memory.All(), EntryCorrelation: oneIn(3)}
 	s.Caps.MaxStaleness, s.Caps.Deltas = maxStaleness, nil
 	s.Skew = time.Duration(rng.IntN(120_000)-60_000) * time.Millisecond
 	s.AgentSkew = time.Duration(rng.IntN(3000)-1500) * time.Millisecond
-	without := func(share int, label string, change func()) {
-		if oneIn(share) {
+	without := func(n int, label string, change func()) {
+		if oneIn(n) {
 			change()
 			s.traits = append(s.traits, label)
 		}
@@ -46,12 +46,12 @@ func drawSystem(rng *rand.Rand, v *Profile, index int) System {
 	without(8, "no revisions", func() { s.Caps.Revisions, s.Caps.Conditional, s.Caps.WriteRevision = false, false, false })
 	without(4, "no correlation", func() { s.Caps.Correlation = false })
 	without(4, "no delete evidence", func() { s.Caps.DeleteEvidence = false })
-	without(8, "history of few fields", func() { s.Caps.HistoryFields = []string{v.Description, v.Status} })
+	without(8, "history of few fields", func() { s.Caps.HistoryFields = []string{profile.Description, profile.Status} })
 	if !s.Caps.Conditional && oneIn(2) || oneIn(4) {
-		s.Caps.Deltas = []string{v.Labels, v.Stock}
+		s.Caps.Deltas = []string{profile.Labels, profile.Stock}
 		s.traits = append(s.traits, "deltas")
 	}
-	s.drawQuirks(rng, v)
+	s.drawQuirks(rng, profile)
 	s.drawFaults(rng)
 	if oneIn(6) {
 		s.drawUndeclaredNormalizer(rng)
@@ -60,29 +60,29 @@ func drawSystem(rng *rand.Rand, v *Profile, index int) System {
 }
 
 // drawQuirks draws the permanent behavior of the system.
-func (s *System) drawQuirks(rng *rand.Rand, v *Profile) {
-	add := func(share int, f memory.Fault) {
-		if rng.IntN(share) == 0 {
+func (s *System) drawQuirks(rng *rand.Rand, profile *Profile) {
+	add := func(oneIn int, f memory.Fault) {
+		if rng.IntN(oneIn) == 0 {
 			s.Quirks = append(s.Quirks, f)
 			s.traits = append(s.traits, strings.TrimSpace(fmt.Sprint(f.Kind, " ", f.Form)))
 		}
 	}
 	forms := []memory.Form{memory.FormTrim, memory.FormCRLF, memory.FormLower, memory.FormMarkup}
-	add(2, memory.Fault{Kind: memory.Normalize, Field: v.Description, Form: forms[rng.IntN(len(forms))]})
-	add(4, memory.Fault{Kind: memory.Normalize, Field: v.Title, Form: forms[rng.IntN(len(forms))]})
+	add(2, memory.Fault{Kind: memory.Normalize, Field: profile.Description, Form: forms[rng.IntN(len(forms))]})
+	add(4, memory.Fault{Kind: memory.Normalize, Field: profile.Title, Form: forms[rng.IntN(len(forms))]})
 	add(4, memory.Fault{Kind: memory.Normalize, Field: "comments", Form: []memory.Form{memory.FormTrim, memory.FormCRLF}[rng.IntN(2)]})
-	add(3, memory.Fault{Kind: memory.Normalize, Field: v.Labels, Form: []memory.Form{memory.FormTrim, memory.FormLower}[rng.IntN(2)]})
+	add(3, memory.Fault{Kind: memory.Normalize, Field: profile.Labels, Form: []memory.Form{memory.FormTrim, memory.FormLower}[rng.IntN(2)]})
 	add(8, memory.Fault{Kind: memory.ClockCoarse, Duration: time.Second})
 	if s.Caps.History && s.Caps.HistoryFields == nil {
-		add(6, memory.Fault{Kind: memory.Automation, Field: v.Description, Form: memory.FormMarkup, Duration: 700 * time.Millisecond})
+		add(6, memory.Fault{Kind: memory.Automation, Field: profile.Description, Form: memory.FormMarkup, Duration: 700 * time.Millisecond})
 	}
 }
 
 // drawFaults draws the temporary faults of the system.
 func (s *System) drawFaults(rng *rand.Rand) {
 	writes := []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAddEntry}
-	add := func(share int, f memory.Fault) {
-		if rng.IntN(share) == 0 {
+	add := func(oneIn int, f memory.Fault) {
+		if rng.IntN(oneIn) == 0 {
 			s.Faults = append(s.Faults, f)
 			s.traits = append(s.traits, string(f.Kind))
 		}

@@ -14,7 +14,7 @@ import (
 // names of types and fields, so a refactoring that keeps the behavior keeps the hash.
 func (t *Trace) AddEffect(e effect.Effect) {
 	if n, ok := e.(effect.Notice); ok {
-		n.Kind, n.Code = "", "" // names, not behavior
+		n.Kind, n.Code = "", "" // these are names, which a refactoring may change
 		e = n
 	}
 	t.effects.Write(appendValue(nil, reflect.ValueOf(e)))

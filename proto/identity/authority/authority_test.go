@@ -126,31 +126,31 @@ func TestHandshakeRejectsInvalidPeers(t *testing.T) {
 
 // An expired certificate is rejected, and a renewed one from the same authority works immediately.
 func TestExpiredIsRefusedUntilItIsRenewed(t *testing.T) {
-	now := newAuthority(t)
-	pair, err := now.Encode()
+	present := newAuthority(t)
+	pair, err := present.Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, err := authority.Load(pair, func() time.Time { return time.Now().Add(-authority.LeafLifetime - time.Hour) })
+	past, err := authority.Load(pair, func() time.Time { return time.Now().Add(-authority.LeafLifetime - time.Hour) })
 	if err != nil {
 		t.Fatal(err)
 	}
 	peer := func(p authority.Pair) *tls.Config {
-		settings, err := authority.TLSConfig(p, now.CertPEM())
+		settings, err := authority.TLSConfig(p, present.CertPEM())
 		if err != nil {
 			t.Fatal(err)
 		}
 		return settings
 	}
 	node, agent := identity.Node{Hub: hub, Name: "n1"}, identity.Agent{Site: "acme", Name: "a1"}
-	server := peer(issue(t, now, node, "127.0.0.1"))
-	if who, err := handshake(t, server, peer(issue(t, before, agent))); err == nil {
+	server := peer(issue(t, present, node, "127.0.0.1"))
+	if who, err := handshake(t, server, peer(issue(t, past, agent))); err == nil {
 		t.Errorf("%v was accepted with an expired certificate", who)
 	}
-	if _, err := handshake(t, server, peer(issue(t, now, agent))); err != nil {
+	if _, err := handshake(t, server, peer(issue(t, present, agent))); err != nil {
 		t.Errorf("with a renewed certificate: %v", err)
 	}
-	if _, err := handshake(t, peer(issue(t, before, node, "127.0.0.1")), peer(issue(t, now, agent))); err == nil {
+	if _, err := handshake(t, peer(issue(t, past, node, "127.0.0.1")), peer(issue(t, present, agent))); err == nil {
 		t.Error("an agent accepted a node with an expired certificate")
 	}
 }
@@ -163,7 +163,7 @@ func TestKeysDoNotPrint(t *testing.T) {
 		}
 	}
 	if b, err := json.Marshal(map[string]any{"pair": p}); err != nil || strings.Contains(string(b), "KeyPEM") {
-		t.Errorf("JSON, and so a log, shows the key: %v", err)
+		t.Errorf("the JSON encoding, which logs use, contains the key: %v", err)
 	}
 }
 

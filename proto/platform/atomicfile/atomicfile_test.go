@@ -123,9 +123,9 @@ func TestRewrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := os.ReadFile(path)
-	info, failed := os.Lstat(path)
-	if err != nil || failed != nil || string(got) != "new" || info.Mode() != 0o664 {
-		t.Errorf("%q, %v, %v, %v", got, info, err, failed)
+	info, statErr := os.Lstat(path)
+	if err != nil || statErr != nil || string(got) != "new" || info.Mode() != 0o664 {
+		t.Errorf("%q, %v, %v, %v", got, info, err, statErr)
 	}
 	if info, err := os.Lstat(link); err != nil || info.Mode()&os.ModeSymlink == 0 {
 		t.Errorf("the link is %v, %v", info, err)

@@ -37,9 +37,10 @@ func Repair(dir string) error {
 }
 
 // RepairVerified is like Repair for callers that cannot verify the database. It reads every table
-// and returns ErrDamaged, now and on later calls, if a table fails its checksums, or if it is
-// missing or unlisted and its log is gone. The database must not use managed mode, and a compaction
-// of its newest tables must never produce empty output.
+// and returns ErrDamaged, now and on later calls, if a table fails its checksums. It also does so
+// if a table is missing from the directory or from the manifest, and the log with its data is gone.
+// The database must not use Badger's managed mode, and a compaction of its newest tables must never
+// produce empty output.
 func RepairVerified(dir string) error {
 	tables, _ := tablesIn(dir) // listed first, because the manifest is created before any table
 	if _, err := os.Stat(filepath.Join(dir, badger.ManifestFilename)); errors.Is(err, fs.ErrNotExist) && len(tables) > 0 {

@@ -46,43 +46,43 @@ func read(t *testing.T, dir string) files {
 
 // buildDatabase returns a closed database with two tables of one row each, the logs that they were
 // flushed from, and the log of a third row.
-func buildDatabase(t *testing.T) (closed files, logs [3][]byte) {
+func buildDatabase(t *testing.T) (closedDB files, logs [3][]byte) {
 	t.Helper()
 	dir := t.TempDir()
 	for i := range logs {
-		closed = read(t, dir)
+		closedDB = read(t, dir)
 		db := open(t, dir)
 		check(t, db.Update(func(txn *badger.Txn) error { return txn.Set([]byte{byte(i)}, bytes.Repeat([]byte("v"), 100)) }))
 		logs[i] = read(t, dir)["00001.mem"]
 		check(t, db.Close())
 	}
-	return closed, logs
+	return closedDB, logs
 }
 
 func TestRepairVerified(t *testing.T) {
 	const first, second, manifest = "000001.sst", "000002.sst", "MANIFEST"
-	closed, logs := buildDatabase(t)
+	closedDB, logs := buildDatabase(t)
 	flipped := func(name string, at int) []byte {
-		b := bytes.Clone(closed[name])
+		b := bytes.Clone(closedDB[name])
 		b[(at+len(b))%len(b)] ^= 4
 		return b
 	}
-	noise := bytes.Repeat([]byte{1}, 512-len(closed[manifest]))
+	noise := bytes.Repeat([]byte{1}, 512-len(closedDB[manifest]))
 	// The manifest's last change, which adds the second table, is 12 bytes long.
-	unlisted := slices.Concat(closed[manifest][:len(closed[manifest])-12], make([]byte, 12))
-	half := slices.Concat(closed[second][:60], make([]byte, len(closed[second])-60))
+	unlisted := slices.Concat(closedDB[manifest][:len(closedDB[manifest])-12], make([]byte, 12))
+	half := slices.Concat(closedDB[second][:60], make([]byte, len(closedDB[second])-60))
 	for name, c := range map[string]struct {
-		left    files // changes to the files; nil deletes a file
+		changes files // applied to the closed database; nil deletes a file
 		damaged bool
 	}{
-		"nothing":                           {},
-		"empty logs":                        {left: files{"00001.mem": {}, "000009.vlog": {}}},
-		"a change without its end":          {left: files{manifest: slices.Concat(closed[manifest], noise, make([]byte, 9))}},
-		"a change without its beginning":    {left: files{manifest: slices.Concat(closed[manifest], make([]byte, len(noise)), noise)}},
-		"a table's log in its place":        {left: files{second: nil, "00001.mem": logs[1], "00002.mem": logs[2]}},
-		"two logs for two tables":           {left: files{first: nil, second: nil, "00001.mem": logs[0], "00002.mem": logs[1]}},
-		"a table that is not listed yet":    {left: files{manifest: unlisted, "00001.mem": logs[1]}},
-		"tables of a running compaction":    {left: files{"000003.sst": closed[second], "000004.sst": half, "000005.sst": {}}},
+		"no damage":                         {},
+		"empty logs":                        {changes: files{"00001.mem": {}, "000009.vlog": {}}},
+		"manifest change torn at its end":   {changes: files{manifest: slices.Concat(closedDB[manifest], noise, make([]byte, 9))}},
+		"manifest change torn at its start": {changes: files{manifest: slices.Concat(closedDB[manifest], make([]byte, len(noise)), noise)}},
+		"a missing table with its log":      {changes: files{second: nil, "00001.mem": logs[1], "00002.mem": logs[2]}},
+		"two logs for two tables":           {changes: files{first: nil, second: nil, "00001.mem": logs[0], "00002.mem": logs[1]}},
+		"a table that is not listed yet":    {changes: files{manifest: unlisted, "00001.mem": logs[1]}},
+		"tables of a running compaction":    {changes: files{"000003.sst": closedDB[second], "000004.sst": half, "000005.sst": {}}},
 		"a table that the manifest lost":    {files{manifest: unlisted, "00002.mem": logs[2]}, true},
 		"no manifest":                       {files{manifest: nil, "00002.mem": logs[2]}, true},
 		"an empty table":                    {files{first: {}}, true},
@@ -90,14 +90,14 @@ func TestRepairVerified(t *testing.T) {
 		"a later log for a table":           {files{second: nil, "00002.mem": logs[2]}, true},
 		"a later log for an older table":    {files{first: nil, "00002.mem": logs[2]}, true},
 		"one of two logs is emptied":        {files{first: nil, second: nil, "00001.mem": logs[0], "00002.mem": {}, "00003.mem": logs[2]}, true},
-		"a bit of a table's rows":           {files{first: flipped(first, 40)}, true},
-		"a bit of a table's index":          {files{first: flipped(first, -30)}, true},
-		"a bit of a table's end":            {files{first: flipped(first, -3)}, true},
-		"a bit of the manifest's last byte": {files{manifest: flipped(manifest, -1)}, true},
+		"flipped bit in table rows":         {files{first: flipped(first, 40)}, true},
+		"flipped bit in a table index":      {files{first: flipped(first, -30)}, true},
+		"flipped bit in a table footer":     {files{first: flipped(first, -3)}, true},
+		"flipped bit in the manifest":       {files{manifest: flipped(manifest, -1)}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			for _, all := range []files{closed, c.left} {
+			for _, all := range []files{closedDB, c.changes} {
 				for name, content := range all {
 					check(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
 					if content == nil {

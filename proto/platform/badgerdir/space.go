@@ -102,7 +102,7 @@ func (g *Guard) Reserve(files map[string]bool, bytes int64) error {
 	if grows {
 		if err := allocate(filepath.Join(g.Dir, g.log), end+allocationStep); atomicfile.IsNoSpace(err) {
 			return fmt.Errorf("%w: %s: %w", ErrDiskFull, g.Dir, err)
-		} // after other errors, the check above must suffice
+		} // if allocation fails for another reason, rely on CheckSpace alone
 		g.allocated = end + allocationStep
 	}
 	g.written, g.last = end, bytes

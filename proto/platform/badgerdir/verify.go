@@ -17,8 +17,8 @@ import (
 )
 
 // verify checks the tables' checksums, because Badger treats a damaged table as ending early. It
-// also requires a log for each lost table, the first of which must start with the commit after the
-// last one in the tables.
+// also requires a log for each lost table, which is one that the manifest lists but that does not
+// exist. The first of these logs must start with the commit after the last one in the tables.
 func verify(dir string, tables, lost []uint64) error {
 	var last uint64
 	for _, id := range tables {
@@ -36,7 +36,7 @@ func verify(dir string, tables, lost []uint64) error {
 		return err
 	}
 	at := slices.Index(firsts, last+1)
-	laterTableExists := slices.ContainsFunc(tables, func(id uint64) bool { return id > lost[0] }) // a later table would have been lost too
+	laterTableExists := slices.ContainsFunc(tables, func(id uint64) bool { return id > lost[0] }) // a crash would have lost later tables too
 	if laterTableExists || at < 0 || len(firsts[at:]) < len(lost) || slices.Contains(firsts[at:][:len(lost)], 0) {
 		return fmt.Errorf("%w: %s is missing, and no log has its data", ErrDamaged, table.IDToFilename(lost[0]))
 	}

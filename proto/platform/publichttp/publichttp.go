@@ -15,9 +15,9 @@ import (
 	"time"
 )
 
-// MaxConns is the number of open connections. One more closes the connection that
-// has gone longest without starting a request, so that clients that hold
-// connections open cannot lock out those that send a request at once.
+// MaxConns limits the open connections. One more closes the connection that has gone longest
+// without starting a request, so that clients that hold connections open cannot lock out those that
+// send a request at once.
 const MaxConns = 128
 
 const (
@@ -85,5 +85,5 @@ func (l *connLimit) track(conn net.Conn, state http.ConnState) {
 	if secure, ok := oldest.(*tls.Conn); ok {
 		oldest = secure.NetConn() // closing a TLS connection writes, which can block
 	}
-	_ = oldest.Close() // the server's goroutine for it reports nothing either
+	_ = oldest.Close() // the connection is being dropped, so an error does not matter
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors/markup/internal/urls"
 )
 
-// Write follows the rules of Redmine's renderer, RedCloth3. It escapes with character
+// Write returns blocks as Textile for Redmine's renderer, RedCloth3. It escapes with character
 // references, and with joiners where Redmine would show a reference as typed.
 func Write(blocks []tree.Node, previous *tree.SourceInfo) string {
 	text := linemarkup.Write(&writer{previous: previous}, tree.LocalizeAttachments(tree.ImageByName, blocks), tree.KindText)
