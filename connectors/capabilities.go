@@ -2,15 +2,15 @@ package connectors
 
 import "time"
 
-// Capabilities declares what an object supports. The agent plans its work from
-// them, and the conformance suite selects its cases from them. The suite fails
-// both a declared feature that does not work and an undeclared one that does.
+// Capabilities declares the features that one [Object], such as the issues of a Jira project,
+// supports. The agent plans its work from them, and the conformance suite selects its cases from
+// them. The suite fails both a declared feature that does not work and an undeclared one that does.
 type Capabilities struct {
 	// Revisions means that records have a revision that changes with their content.
 	Revisions bool
-	// ExactRevisions means that no two states of a record share a revision, as two
-	// edits within one second do if the revision is a timestamp in seconds. It
-	// saves the agent a second read. Conditional and WriteRevision imply it.
+	// ExactRevisions means that no two states of a record share a revision, as two edits within one
+	// second do if the revision is a timestamp in seconds. Without it, the agent must read a record
+	// again to rule out such an edit. Conditional and WriteRevision imply it.
 	ExactRevisions bool
 	// Conditional means that the system itself checks Write.IfRevision.
 	Conditional bool
@@ -20,11 +20,12 @@ type Capabilities struct {
 	// HistoryFields, with actor and time. Nil HistoryFields means all fields.
 	History       bool
 	HistoryFields []string
-	// Correlation means that a create stores Write.Correlation and that the object
-	// is a Finder.
+	// Correlation means that a create stores Write.Correlation and that the Object implements
+	// [Finder].
 	Correlation bool
-	// IdempotentCreate means that creates with the same Write.Correlation make at
-	// most one record. The agent then retries an ambiguous create without a long wait.
+	// IdempotentCreate means that creates with the same Write.Correlation make at most one record.
+	// If the outcome of a create is unknown (ClassAmbiguous), the agent can then retry it without a
+	// long wait.
 	IdempotentCreate bool
 	// Deletes means that WriteDelete is supported.
 	Deletes bool
@@ -54,17 +55,21 @@ type Capabilities struct {
 	// as one. The agent groups its calls up to these sizes. Zero means 1.
 	ReadBatch, WriteBatch int
 
-	// Partition identifies the scope in webhook hints, for example a project key.
-	// An object with an empty Partition gets all hints of its connection.
+	// Partition is the name by which the system's webhooks refer to this Object's records, for
+	// example a project key. All Objects of a connection share one webhook endpoint, and the agent
+	// routes each event by comparing Hint.Partition with this value. An Object with an empty
+	// Partition gets all events.
 	Partition string
 }
 
-// CollectionCapabilities declares what an object supports for one collection.
+// CollectionCapabilities declares what an [Object] supports for one child collection, such as
+// comments.
 type CollectionCapabilities struct {
 	// Add means that entries can be added. Update and Delete mean that the account
 	// can update or delete the entries it added; both operations are idempotent.
 	Add, Update, Delete bool
-	// Internal means that entries can be hidden from other companies.
+	// Internal means that an entry can be marked as visible only to the company's own staff and not
+	// to its customers, like a Zendesk internal note. See Entry.Internal.
 	Internal bool
 	// Complete means that a Read returns every entry, fails, or lists the
 	// collection in Record.Partial. An entry that disappears then counts as deleted.
@@ -79,7 +84,7 @@ type CollectionCapabilities struct {
 	MaxBytes int
 }
 
-// Has reports whether the object has the collection.
+// Has reports whether the Object has the collection.
 func (c *Capabilities) Has(name Collection) bool {
 	_, ok := c.Collections[name]
 	return ok

@@ -36,8 +36,8 @@ type Entry struct {
 	Author Actor
 	// Correlation is as in Record, or "" if the system cannot store one.
 	Correlation string
-	// Internal marks an entry that is not meant for other companies. It is shared
-	// only if the binding opts in.
+	// Internal marks an entry that only the company's own staff may see, such as an internal note.
+	// It is shared only if the binding opts in.
 	Internal bool
 	// MergedFrom is the record that the entry was added to, if a merge has since
 	// carried it into this one. The entry keeps its Key.

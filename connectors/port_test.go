@@ -15,8 +15,8 @@ import (
 
 // TestSecretIsRedacted covers every way in which Go turns a value into text.
 func TestSecretIsRedacted(t *testing.T) {
-	const canary = "canary-4711"
-	s := connectors.NewSecret(canary)
+	const secretText = "canary-4711"
+	s := connectors.NewSecret(secretText)
 	settings := connectors.Env{Name: "x", Auth: connectors.Auth{Secret: s}}
 	var out bytes.Buffer
 	hidden := struct{ s connectors.Secret }{s} // fmt cannot call methods of unexported fields
@@ -33,11 +33,11 @@ func TestSecretIsRedacted(t *testing.T) {
 	for _, h := range []slog.Handler{slog.NewTextHandler(&out, nil), slog.NewJSONHandler(&out, nil)} {
 		slog.New(h).Info("x", "secret", s, "settings", settings.Auth)
 	}
-	hex := fmt.Sprintf("%x", canary)
-	if text := out.String(); strings.Contains(text, canary) || strings.Contains(text, hex) {
+	hex := fmt.Sprintf("%x", secretText)
+	if text := out.String(); strings.Contains(text, secretText) || strings.Contains(text, hex) {
 		t.Errorf("the output contains the credential:\n%s", text)
 	}
-	if s.Reveal() != canary || s.IsZero() || !(connectors.Secret{}).IsZero() {
+	if s.Reveal() != secretText || s.IsZero() || !(connectors.Secret{}).IsZero() {
 		t.Error("Reveal or IsZero is wrong")
 	}
 }

@@ -24,8 +24,8 @@ type layout struct {
 	// version changes with the columns, and so with the content of every row.
 	version  string
 	identity identity
-	// contents changes when rows may have changed without being listed: the table was
-	// replaced or rewritten, or lost a column, or the filter changed.
+	// contents is a digest that changes when rows may have changed without being listed: the table
+	// was replaced or rewritten, or lost a column, or the filter changed.
 	contents string
 	// constraints maps the name of a single-column constraint to its column.
 	constraints map[string]string
@@ -45,7 +45,7 @@ type column struct {
 	hasDefault bool
 	readOnly   bool
 	maxLength  int      // in characters; 0 if unlimited
-	labels     []string // of an enum
+	labels     []string // the values of an enum
 }
 
 const tableSQL = `
@@ -143,8 +143,8 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, err
 	}
 	files := r.text(9)
-	if l.identity.File != "0" {
-		files = l.identity.KeySpace // which outlasts VACUUM FULL
+	if l.identity.File != partitionedFile {
+		files = l.identity.KeySpace // unlike the file number, this survives VACUUM FULL
 	}
 	l.contents = digest(r.text(0), l.keyList(), t.scope.Filter, r.text(8), files, strconv.FormatBool(t.scope.StableKeys))
 	return l, nil
@@ -216,8 +216,9 @@ func (l *layout) selected(sel connectors.Selection) []*column {
 // space that ends it.
 func (l *layout) revisionPrefix(xmin string) string { return xmin + "." + l.version + "." }
 
-// listingID returns a text that a cursor is valid for. It changes with contents and
-// when a selected column disappears or returns, neither of which changes a row's xmin.
+// listingID returns the text that a cursor stores; the cursor expires when it differs. It changes
+// with l.contents and when a selected column disappears or returns, neither of which changes a
+// row's xmin.
 func (l *layout) listingID(sel connectors.Selection) string {
 	missing := slices.DeleteFunc(slices.Clone(sel.Fields), func(name string) bool { return l.byName[name] != nil })
 	return digest(append(missing, l.contents)...)

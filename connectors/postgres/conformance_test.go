@@ -53,7 +53,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// users edit the table with plain SQL.
+// users returns simulated users who edit the table with plain SQL.
 func (f *fixture) users() conformance.Users {
 	split := func(values fields) (names, params string, args []any) {
 		for name, v := range values {

@@ -34,7 +34,7 @@ type connection struct {
 	config  *pgconn.Config // without the password
 	pool    *pgxpool.Pool
 	limiter *rate.Limiter
-	offset  atomic.Pointer[time.Duration] // of the server's clock
+	offset  atomic.Pointer[time.Duration] // how far the server's clock is ahead
 
 	// guardInterval is the time between two checks of Options.MaxWALMB.
 	guardInterval time.Duration

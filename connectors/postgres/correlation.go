@@ -10,19 +10,21 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// The correlations table maps the rows that the connector inserted to their
-// Write.Correlation. An entry commits together with its row, which makes inserts
-// exactly-once without an extra column in the user's table. The owner column
-// holds Scope.Slot. An entry counts only while its row exists.
+// The correlations table maps the rows that the connector inserted to their Write.Correlation. An
+// entry commits together with its row, which makes inserts exactly-once without an extra column in
+// the user's table. All synced tables share it: the owner column identifies the binding by its
+// replication slot name (Scope.Slot), which is set in polling mode too. An entry counts only while
+// its row exists.
 const createCorrelationsSQL = `
 SELECT pg_advisory_xact_lock(hashtextextended('entente correlations', 0));
 CREATE TABLE IF NOT EXISTS %s (
 	owner text COLLATE "C", row_key text COLLATE "C", correlation text COLLATE "C" NOT NULL,
 	PRIMARY KEY (owner, row_key), UNIQUE (correlation, owner, row_key))`
 
-// markerKey is the row_key of the entry that holds the id of the object's last
-// write transaction. No row has this key.
-const markerKey = ""
+// lastTransactionKey is the row_key of a special entry, one per owner, in which every write
+// transaction stores its random id. After a lost response to COMMIT, that entry shows whether the
+// transaction committed. No row of a user's table has an empty key.
+const lastTransactionKey = ""
 
 // createCorrelations creates the correlations table.
 func (t *table) createCorrelations(ctx context.Context) error {
@@ -45,7 +47,7 @@ func (t *table) errNoSchema() error {
 // still running, so an empty result is final.
 func (t *table) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
 	if correlation == "" {
-		return nil, nil // stored for creates without a correlation
+		return nil, nil // creates without a correlation are stored with "", and must not match
 	}
 	if _, err := t.conn.query(ctx, t.lockSQL()); err != nil {
 		return nil, t.fail("find in", err)
@@ -54,7 +56,7 @@ func (t *table) Find(ctx context.Context, correlation string) ([]connectors.Key,
 		t.layouts.Invalidate()
 	}
 	var found records
-	err := t.reading(ctx, noFields, func(ctx context.Context, s session, l *layout) (err error) {
+	err := t.withLayout(ctx, noFields, func(ctx context.Context, s session, l *layout) (err error) {
 		found, err = t.selectCorrelated(ctx, s, l, []string{correlation})
 		return err
 	})
@@ -62,9 +64,10 @@ func (t *table) Find(ctx context.Context, correlation string) ([]connectors.Key,
 }
 
 // resolveCommit determines the outcome of the transaction with the given id, whose COMMIT got no
-// response. It returns nil if it committed, and the ambiguous error if the server stays
-// unreachable. The agent could not determine by reading whether a delta was applied to a row that
-// users also change.
+// response. It returns nil if the transaction committed, ClassUnavailable if it was rolled back,
+// and the error ambiguous if the server stays unreachable. The agent cannot work this out by
+// reading the row: if users also change a counter, its value does not show whether the agent's
+// increment was applied.
 func (t *table) resolveCommit(ctx context.Context, id string, ambiguous error) error {
 	ctx, cancel := context.WithTimeout(ctx, t.conn.env.Timeout)
 	defer cancel()
@@ -75,7 +78,7 @@ func (t *table) resolveCommit(ctx context.Context, id string, ambiguous error) e
 			if err != nil {
 				return err
 			}
-			rows, err = s.query(ctx, "SELECT FROM "+t.correlations+" WHERE owner = $1 AND row_key = $2 AND correlation = $3", t.scope.Slot, markerKey, id)
+			rows, err = s.query(ctx, "SELECT FROM "+t.correlations+" WHERE owner = $1 AND row_key = $2 AND correlation = $3", t.scope.Slot, lastTransactionKey, id)
 			return err
 		})
 		switch {
@@ -89,12 +92,15 @@ func (t *table) resolveCommit(ctx context.Context, id string, ambiguous error) e
 	}
 }
 
-// lockSQL takes the lock that every write transaction of this object holds.
+// lockSQL returns the statement that takes the advisory lock which every write transaction of this
+// object holds.
 func (t *table) lockSQL() string {
 	return "SELECT pg_advisory_xact_lock(hashtextextended('" + t.scope.Slot + "', 0))"
 }
 
-// selectCorrelated returns the rows that were created with one of the correlations.
+// selectCorrelated returns the rows that were created with one of the correlations. OFFSET 0 keeps
+// the planner from merging the subquery into a join, so that each correlation is looked up by index
+// even before the table has statistics.
 func (t *table) selectCorrelated(ctx context.Context, s session, l *layout, correlations []string) (records, error) {
 	if !l.hasCorrelations || len(correlations) == 0 {
 		return nil, nil
@@ -162,7 +168,7 @@ func (t *table) pruneCorrelations(ctx context.Context, keys []connectors.Key) er
 	if len(keys) == 0 {
 		return nil
 	}
-	return t.reading(ctx, noFields, func(ctx context.Context, s session, l *layout) error {
+	return t.withLayout(ctx, noFields, func(ctx context.Context, s session, l *layout) error {
 		if !l.hasCorrelations {
 			return nil
 		}

@@ -24,7 +24,7 @@ func (p position) before(q position) bool { return p.LSN < q.LSN || p.LSN == q.L
 type change struct {
 	position position // just after this change
 	xid      uint32
-	at       time.Time // of the commit
+	at       time.Time // commit time
 	key      connectors.Key
 	deleted  bool
 	// gap is set in place of key if the WAL does not identify the changed rows. It holds the
@@ -88,7 +88,7 @@ func (d *decoder) decode(data []byte) (changes []change, err error) {
 		return d.rowChanges(m.RelationID, m.OldTuple, nil), nil
 	case *pglogrepl.TruncateMessage:
 		if slices.Contains(m.RelationIDs, d.layout.oid) {
-			return d.number(change{gap: "the table was truncated"}), nil
+			return d.assignPositions(change{gap: "the table was truncated"}), nil
 		}
 	}
 	return nil, nil
@@ -114,7 +114,7 @@ func (d *decoder) rowChanges(relation uint32, before, after *pglogrepl.TupleData
 	}
 	oldKey, newKey := d.key(before, nil), d.key(after, before)
 	if before != nil && oldKey == "" || after != nil && newKey == "" {
-		return d.number(change{gap: fmt.Sprintf("a change in the WAL lacks the key (%s); the replica identity changed", d.layout.keyList())})
+		return d.assignPositions(change{gap: fmt.Sprintf("a change in the WAL lacks the key (%s); the replica identity changed", d.layout.keyList())})
 	}
 	var changes []change
 	if before != nil && oldKey != newKey {
@@ -123,7 +123,7 @@ func (d *decoder) rowChanges(relation uint32, before, after *pglogrepl.TupleData
 	if after != nil {
 		changes = append(changes, change{key: newKey})
 	}
-	return d.number(changes...)
+	return d.assignPositions(changes...)
 }
 
 // key returns the key in a tuple, or "". An unchanged TOAST value is only in the
@@ -146,8 +146,8 @@ func (d *decoder) key(tuple, old *pglogrepl.TupleData) connectors.Key {
 	return joinKey(parts)
 }
 
-// number assigns the next positions in the current transaction to changes.
-func (d *decoder) number(changes ...change) []change {
+// assignPositions gives changes the next positions in the current transaction.
+func (d *decoder) assignPositions(changes ...change) []change {
 	for i := range changes {
 		d.position.N++
 		changes[i].position, changes[i].xid, changes[i].at = d.position, d.begin.Xid, d.begin.CommitTime.UTC()

@@ -220,7 +220,7 @@ func (f *fixture) write(w connectors.Write) connectors.WriteResult {
 	return connectors.WriteOne(f.Context(), f, w)
 }
 
-// create returns a create with a new correlation.
+// create returns a WriteCreate with a new correlation.
 func (f *fixture) create(values fields) connectors.Write {
 	f.markers++
 	return connectors.Write{Kind: connectors.WriteCreate, Correlation: fmt.Sprintf("%032x", f.markers), Fields: values}

@@ -19,14 +19,18 @@ type identity struct {
 	// Key and KeyNumbers are the names and attribute numbers of the key columns.
 	Key        []string `json:"key"`
 	KeyNumbers []int    `json:"key_numbers"`
-	// File is the table's relfilenode, or "0" if the table is partitioned. TRUNCATE
+	// File is the table's relfilenode, or partitionedFile if the table is partitioned. TRUNCATE
 	// changes it, in polling mode too, and before any new row can be read.
 	File string `json:"file"`
 	// KeySpace is the Record.KeySpace of the rows in File.
 	KeySpace string `json:"key_space"`
-	// Horizon is a 64-bit transaction id. All older ones ended while File was in use.
+	// Horizon is a 64-bit transaction id: the oldest one that was running when File was read. Every
+	// older transaction had ended by then.
 	Horizon uint64 `json:"horizon"`
 }
+
+// partitionedFile is the relfilenode of a partitioned table, which has no file of its own.
+const partitionedFile = "0"
 
 // savedIdentity is the identity that was stored last.
 type savedIdentity struct {
@@ -72,28 +76,28 @@ func (t *table) continueIdentity(ctx context.Context, s session, l *layout) erro
 	if err != nil {
 		return err
 	}
-	now := &l.identity
+	current := &l.identity
 	switch {
 	case old.Key == nil:
 		return nil
-	case !old.sameKey(*now):
+	case !old.sameKey(*current):
 		return misconfigured("the key changed from (%[1]s) to (%[2]s), so the table is not synced; make the original columns the primary key again, "+
 			"or keep them unique and set scope.key to [%[1]s]; to link all rows anew, rename the binding's system, "+
-			"which duplicates them unless the pact has a key", strings.Join(old.Key, ", "), strings.Join(now.Key, ", "))
-	case old.OID != now.OID:
+			"which duplicates them unless the pact has a key", strings.Join(old.Key, ", "), strings.Join(current.Key, ", "))
+	case old.OID != current.OID:
 		return nil
-	case old.File == now.File:
-		now.KeySpace = old.KeySpace
+	case old.File == current.File:
+		current.KeySpace = old.KeySpace
 		return nil
-	case old.Horizon > now.Horizon || now.Horizon-old.Horizon > maxHorizonAge:
+	case old.Horizon > current.Horizon || current.Horizon-old.Horizon > maxHorizonAge:
 		return nil
 	}
-	// VACUUM FULL and CLUSTER keep xmin. A row from before the horizon therefore proves
-	// that there was no TRUNCATE.
+	// The table has a new file, after TRUNCATE, VACUUM FULL or CLUSTER. The last two keep each
+	// row's xmin, so a row from before the old horizon proves that there was no TRUNCATE.
 	rows, err := s.query(ctx, fmt.Sprintf("SELECT FROM (SELECT xmin FROM %s LIMIT 10000) r WHERE age(r.xmin) > age($1::xid8::xid) LIMIT 1", l.from),
 		strconv.FormatUint(old.Horizon, 10))
 	if len(rows) > 0 {
-		now.KeySpace = old.KeySpace
+		current.KeySpace = old.KeySpace
 	}
 	return err
 }
@@ -127,7 +131,7 @@ func (t *table) keySpace(l *layout, file string) (string, error) {
 	switch {
 	case t.scope.StableKeys:
 		return "", nil
-	case l.identity.File == "0":
+	case l.identity.File == partitionedFile:
 		return file, nil
 	case l.identity.File != file:
 		return "", errStaleLayout

@@ -26,7 +26,8 @@ func TestChangedKeyStopsEveryCall(t *testing.T) {
 				}
 			}
 
-			// The remedy in the message. Renaming a key column needs none.
+			// Apply the remedy that the message suggests. The key column is also renamed, which
+			// does not count as a change of key.
 			f.exec("ALTER TABLE items ADD UNIQUE (id), REPLICA IDENTITY FULL; ALTER TABLE items RENAME id TO number")
 			f.scope.Key = []string{"number"}
 			f.reopen()
@@ -36,6 +37,7 @@ func TestChangedKeyStopsEveryCall(t *testing.T) {
 	}
 }
 
+// The key space changes exactly when keys may have been reused for other rows.
 func TestKeySpace(t *testing.T) {
 	const (
 		plain       = "CREATE TABLE items (id int PRIMARY KEY);"

@@ -21,10 +21,10 @@ const catchUpTimeout = time.Second
 // logicalTable finds changes by logical replication. The WAL supplies only keys.
 type logicalTable struct {
 	*table
-	signal  chan struct{} // to Watch
+	signal  chan struct{} // wakes Watch
 	guard   sync.Once
 	stream  atomic.Pointer[stream] // opened by Changes
-	checked atomic.Pointer[layout] // with which the publication was last checked
+	checked atomic.Pointer[layout] // the layout with which the publication was last checked
 }
 
 // logicalPosition is the cursor of a logicalTable.
@@ -33,8 +33,8 @@ type logicalPosition struct {
 	position
 	// Scanning is set while all rows are listed, before the stream is read.
 	Scanning bool `json:"scanning,omitempty"`
-	// Scanned is the end of the WAL when that listing began. The listing covers
-	// the gaps before it.
+	// Scanned is the end of the WAL when that listing began. Gaps (see change.gap) before it are
+	// ignored, because the listing covers their rows.
 	Scanned pglogrepl.LSN `json:"scanned"`
 	// Publication identifies the table's membership in the publication.
 	Publication string `json:"publication"`
@@ -119,7 +119,7 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logica
 	}
 	changes, next, more := s.peek(pageLimit(q))
 	gap := slices.IndexFunc(changes, func(c change) bool { return c.gap != "" && c.position.LSN >= at.Scanned })
-	if gap > 0 {
+	if gap > 0 { // list the changes before the gap first; the next call expires the cursor
 		changes, next, more = changes[:gap], changes[gap-1].position, true
 	}
 	if err := t.awaitVisible(ctx, changes); err != nil {

@@ -90,6 +90,7 @@ func TestWatchSignalsACommit(t *testing.T) {
 	})
 }
 
+// A binding never lists its own writes, and lists those of other origins unless skip_origins is all.
 func TestOrigins(t *testing.T) {
 	for _, skip := range []string{postgres.SkipOwn, postgres.SkipAll} {
 		t.Run(skip, func(t *testing.T) {
@@ -264,7 +265,7 @@ func TestCursorExpires(t *testing.T) {
 				postgres.ForgetLayout(f.object)
 				f.untilExpired(c.reason)
 				if name == "publication replaced" {
-					f.untilExpired("the publication was dropped") // the old slot is of no use
+					f.untilExpired("the publication was dropped") // the old slot cannot be read past the drop, so the cursor expires again
 				}
 				f.until("1")
 				f.exec("INSERT INTO items VALUES (2)")

@@ -32,7 +32,7 @@ func (t *table) Read(ctx context.Context, keys []connectors.Key, sel connectors.
 
 // read returns the rows in scope that have one of the keys.
 func (t *table) read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (found records, err error) {
-	err = t.reading(ctx, sel, func(ctx context.Context, s session, l *layout) error {
+	err = t.withLayout(ctx, sel, func(ctx context.Context, s session, l *layout) error {
 		found, err = t.selectKeys(ctx, s, l, keys, sel)
 		if !isDataError(err) {
 			return err
@@ -96,7 +96,8 @@ func (t *table) selectRows(ctx context.Context, s session, l *layout, sel connec
 	columns := l.selected(sel)
 	outputs := []string{
 		"xmin", "NULL", `pg_relation_filenode(tableoid) AS "?column?"`,
-		// A column that was dropped and added again causes no error in the query.
+		// A column that was dropped and added again causes no error in the query, so select the
+		// highest attribute number to detect it.
 		`(SELECT relnatts FROM pg_class WHERE oid = ` + l.oidText() + `) AS "?column?"`, l.keyList(),
 	}
 	if l.commitTimes {
@@ -157,7 +158,7 @@ func (t *table) Scan(ctx context.Context, q connectors.Query) (connectors.Page, 
 func (t *table) scan(ctx context.Context, q connectors.Query, at scanPosition, condition string) (connectors.Page, scanPosition, error) {
 	var list []*connectors.Record
 	limit, sel := pageLimit(q), selection(q)
-	err := t.reading(ctx, sel, func(ctx context.Context, s session, l *layout) (err error) {
+	err := t.withLayout(ctx, sel, func(ctx context.Context, s session, l *layout) (err error) {
 		after, ok := splitKey(at.After, len(l.key))
 		if len(q.Cursor) > 0 && at.Table != l.listingID(q.Select) || at.After != "" && !ok {
 			return errTableChanged()

@@ -12,7 +12,7 @@ type slotState struct {
 	exists    bool
 	lost      bool          // the server removed WAL that the slot needs
 	confirmed pglogrepl.LSN // the earliest position that can be streamed
-	walEnd    pglogrepl.LSN // of the server
+	walEnd    pglogrepl.LSN // the end of the server's WAL
 	pid       string        // of the process that uses the slot, or ""
 	retained  int           // megabytes of WAL
 }
@@ -70,8 +70,8 @@ func (t *table) dropSlot(ctx context.Context) error {
 	return err
 }
 
-// ensureSlot returns the position of the slot, and creates the slot if it is
-// missing or lost. An existing slot is kept for the deletes that it holds.
+// ensureSlot returns the position of the slot, and creates the slot if it is missing or lost. An
+// existing slot is kept, because it may still report deletes, which a listing of the table cannot.
 func (t *table) ensureSlot(ctx context.Context) (pglogrepl.LSN, error) {
 	slot, err := t.releaseSlot(ctx)
 	if err != nil {

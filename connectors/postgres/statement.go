@@ -55,8 +55,8 @@ func (t *table) returningSQL(l *layout) string {
 
 func (t *table) insertSQL(l *layout, st *statement) (string, error) {
 	fields := map[string]value.Value{}
-	// The agent leaves out fields that are empty. A bound column that needs a value
-	// gets its type's empty one.
+	// The agent leaves out fields that are empty. If such a column is in the binding, is NOT NULL
+	// and has no default, write the empty value of its type.
 	for _, name := range st.write.Select.Fields {
 		if c := l.byName[name]; c != nil && c.notNull && !c.hasDefault && c.empty() != nil {
 			fields[name] = value.Null()

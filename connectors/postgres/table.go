@@ -19,7 +19,7 @@ const (
 	layoutTTL = 5 * time.Second
 )
 
-// table implements everything that both modes share.
+// table implements everything that logicalTable and polledTable share.
 type table struct {
 	conn         *connection
 	scope        Scope
@@ -27,14 +27,14 @@ type table struct {
 	quoted       string // schema.name for SQL
 	filter       string // Scope.Filter for SQL, or true
 	correlations string // name of the correlations table for SQL
-	stateKey     string // of the identity in Env.State
+	stateKey     string // key of the table's identity in Env.State
 
 	layouts cache.Value[*layout]
 	saved   atomic.Pointer[savedIdentity]
 	// writing admits one write transaction at a time, because a replication origin
 	// can be active in only one session.
 	writing chan struct{}
-	warned  sync.Map // of the warnings that were logged
+	warned  sync.Map // set of the warnings that were logged
 }
 
 func newTable(c *connection, name string, scope Scope) *table {
@@ -108,9 +108,9 @@ func (t *table) layout(ctx context.Context, columns []string) (*layout, error) {
 	})
 }
 
-// reading calls f, which must have no side effects, with a session and the table's
-// definition. If the definition turns out to be stale, it calls f once more.
-func (t *table) reading(ctx context.Context, sel connectors.Selection, f func(context.Context, session, *layout) error) error {
+// withLayout calls f, which must be safe to repeat, with a session and the table's definition. If
+// the definition turns out to be stale, it calls f once more.
+func (t *table) withLayout(ctx context.Context, sel connectors.Selection, f func(context.Context, session, *layout) error) error {
 	if sel.Fields == nil {
 		t.layouts.Invalidate() // "all columns" includes one that was just added
 	}

@@ -34,7 +34,7 @@ type transaction struct {
 	session session
 	layout  *layout
 	dryRun  bool
-	id      string // random; see markerKey
+	id      string // random; see lastTransactionKey
 }
 
 // rejectedWrite is the error of a transaction that was rolled back because of one
@@ -68,7 +68,8 @@ func (tx *transaction) run(ctx context.Context, statements []*statement) error {
 func (tx *transaction) begin(ctx context.Context) error {
 	slot, sql := tx.table.scope.Slot, "BEGIN; "+tx.table.lockSQL()
 	if tx.usesOrigin() {
-		// The origin is committed first, because it outlives a rollback in shared memory.
+		// Create the origin in a transaction of its own: a rollback would remove it from the
+		// catalog but not from the server's shared memory.
 		sql += "; " + fmt.Sprintf(createOriginSQL, slot) + "; COMMIT; " + sql + "; " + fmt.Sprintf(setupOriginSQL, slot)
 	}
 	err := tx.session.Exec(ctx, sql+"; SET LOCAL lock_timeout = '"+rowLockTimeout+"'").Close()
@@ -78,7 +79,7 @@ func (tx *transaction) begin(ctx context.Context) error {
 	return err
 }
 
-// releaseSQL returns what follows COMMIT or ROLLBACK in the same message.
+// releaseSQL returns the SQL that releases the origin, to be appended to COMMIT or ROLLBACK.
 func (tx *transaction) releaseSQL() string {
 	if tx.usesOrigin() {
 		return "; SELECT pg_replication_origin_session_reset()"
@@ -98,7 +99,7 @@ func (tx *transaction) execute(ctx context.Context, statements []*statement) err
 		return tx.readBack(ctx, statements)
 	}
 	var deleted []connectors.Key
-	created, correlations := []connectors.Key{markerKey}, []string{tx.id}
+	created, correlations := []connectors.Key{lastTransactionKey}, []string{tx.id}
 	for _, st := range statements {
 		switch key := st.result.Key; {
 		case key != "" && st.write.Kind == connectors.WriteCreate:

@@ -72,7 +72,7 @@ func TestCodec(t *testing.T) {
 	}
 }
 
-func TestCodecRefuses(t *testing.T) {
+func TestCodecRejectsInvalidInput(t *testing.T) {
 	for _, text := range []string{"1e999999999", strings.Repeat("[", 40) + strings.Repeat("]", 40), `{"a": 1e100}`} {
 		if v, ok := (codec{kind: kindJSON}).decode([]byte(text)); ok {
 			t.Errorf("decode(%s) = %s", text, v)
@@ -137,7 +137,7 @@ func TestDefaultSlot(t *testing.T) {
 	}
 }
 
-func TestWithoutAServer(t *testing.T) {
+func TestBlockedAddressAndDamagedCursor(t *testing.T) {
 	for _, mode := range []string{ModeLogical, ModePoll} {
 		env := testEnv()
 		env.Options = Options{Mode: mode}

@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 
-// TestCertifyPostgres covers a connector whose Changes leaves out its own writes,
-// without a second account.
+// TestCertifyPostgres certifies, without a second account, a connector whose Changes method leaves
+// out the connector's own writes.
 func TestCertifyPostgres(t *testing.T) {
 	server, err := pgtest.Start(15)
 	if errors.Is(err, pgtest.ErrNotInstalled) {
@@ -39,7 +39,7 @@ func TestCertifyPostgres(t *testing.T) {
 	}
 	t.Log(stdout[strings.LastIndex(stdout, "\n\n")+2:])
 	var rows int
-	if err := db.Admin.QueryRow(t.Context(), "SELECT render.Count(*) FROM entente_certify").Scan(&rows); err != nil || rows != 0 {
+	if err := db.Admin.QueryRow(t.Context(), "SELECT count(*) FROM entente_certify").Scan(&rows); err != nil || rows != 0 {
 		t.Errorf("%d rows remain, error %v", rows, err)
 	}
 }

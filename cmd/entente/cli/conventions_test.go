@@ -74,9 +74,6 @@ func TestExamplesParse(t *testing.T) {
 		if err == nil {
 			err = c.ParseFlags(args)
 		}
-		if errors.Is(err, pflag.ErrHelp) {
-			continue
-		}
 		if err == nil {
 			err = errors.Join(c.ValidateArgs(c.Flags().Args()), c.ValidateFlagGroups())
 		}
@@ -216,9 +213,9 @@ func TestEveryCommandIsInAScript(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	typed := string(bytes.Join(regexp.MustCompile(`(?m)^(exec|exits|await) .*`).FindAll(scripts, -1), []byte(" "))) + " "
+	commandLines := string(bytes.Join(regexp.MustCompile(`(?m)^(exec|exits|await) .*`).FindAll(scripts, -1), []byte(" "))) + " "
 	for _, c := range commands(t) {
-		if !strings.Contains(typed, c.CommandPath()+" ") {
+		if !strings.Contains(commandLines, c.CommandPath()+" ") {
 			t.Errorf("no script runs %s", c.CommandPath())
 		}
 	}

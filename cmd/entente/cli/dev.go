@@ -54,8 +54,10 @@ func newDev() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a demo: a hub, two agents and two simulated ticket systems",
-		Long: "Run a hub and two companies in this process, on loopback. Each company has an agent and a ticket system with a web page.\n" +
-			"With --systems, these are simulators of the vendors' APIs, synced through the built-in ticket pact. Otherwise they are sandboxes.\n" +
+		Long: "Run a hub and two companies, Acme and Globex, in this process, on loopback. Each has an agent and a ticket system\n" +
+			"with a web page. Acme's system is called the tracker, and Globex's the desk.\n" +
+			"By default, both are small in-memory demo systems. With --systems, they are simulators of the vendors' APIs,\n" +
+			"synced through the built-in ticket pact.\n" +
 			"Nothing is written outside a temporary directory, which is removed at the end.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -74,8 +76,8 @@ func newDev() *cobra.Command {
 	flags.StringSliceVar(&f.systems, "systems", nil, "simulators for Acme and Globex: two of "+strings.Join(simulators.Names(), ", ")+"; the second may be slack")
 	flags.StringVar(&f.config.Dir, "dir", "", "empty directory for the state, kept afterward (default: a temporary one)")
 	flags.DurationVar(&f.config.Poll, "poll", 250*time.Millisecond, "time between polls of a ticket system")
-	flags.IntVar(&f.config.Ports.Tracker, "tracker-port", 0, "port of Acme's system (default: any free port)")
-	flags.IntVar(&f.config.Ports.Desk, "desk-port", 0, "port of Globex's system (default: any free port)")
+	flags.IntVar(&f.config.Ports.Tracker, "tracker-port", 0, "port of the tracker, Acme's system (default: any free port)")
+	flags.IntVar(&f.config.Ports.Desk, "desk-port", 0, "port of the desk, Globex's system (default: any free port)")
 	flags.IntVar(&f.config.Ports.Hub, "hub-port", 0, "port of the hub (default: any free port)")
 	flags.IntVar(&f.config.Ports.Metrics, "metrics-port", 0, "port of /metrics (default: any free port)")
 	flags.BoolVar(&f.check, "once", false, "run a self-check, print a JSON report, and exit with 0 or 1")
@@ -86,19 +88,19 @@ func newDev() *cobra.Command {
 
 // runDev runs the demo until it is interrupted.
 func runDev(c *cobra.Command, f *devFlags) error {
-	w, err := f.open(c, cmdutil.DevSocketDir())
+	d, err := f.open(c, cmdutil.DevSocketDir())
 	if err != nil {
 		return devError(err)
 	}
 	group, ctx := errgroup.WithContext(c.Context())
-	group.Go(func() error { return w.Run(ctx) })
+	group.Go(func() error { return d.Run(ctx) })
 	group.Go(func() error {
-		if !w.WaitForAgents(ctx) { // the suggested commands must work immediately
+		if !d.WaitForAgents(ctx) { // the suggested commands must work immediately
 			return nil
 		}
-		return w.Describe(c.OutOrStdout())
+		return d.Describe(c.OutOrStdout())
 	})
-	return errors.Join(group.Wait(), w.Close())
+	return errors.Join(group.Wait(), d.Close())
 }
 
 // checkDev runs the self-check. It uses its own sockets, so it works while another demo runs.
@@ -108,7 +110,7 @@ func checkDev(c *cobra.Command, f *devFlags) error {
 		return err
 	}
 	defer os.RemoveAll(sockets)
-	w, err := f.open(c, filepath.Join(sockets, "s"))
+	d, err := f.open(c, filepath.Join(sockets, "s"))
 	if err != nil {
 		return devError(err)
 	}
@@ -116,13 +118,13 @@ func checkDev(c *cobra.Command, f *devFlags) error {
 	ctx, stop := context.WithCancel(c.Context())
 	defer stop()
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return w.Run(ctx) })
+	group.Go(func() error { return d.Run(ctx) })
 	group.Go(func() error {
 		defer stop()
-		report = w.Check(ctx)
+		report = d.Check(ctx)
 		return nil
 	})
-	if err := errors.Join(group.Wait(), w.Close()); err != nil {
+	if err := errors.Join(group.Wait(), d.Close()); err != nil {
 		report.OK, report.Summary = false, report.Summary+"; "+err.Error()
 	}
 	if err := render.Print(c, report); err != nil {

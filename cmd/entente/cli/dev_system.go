@@ -21,7 +21,7 @@ func newDevSystem() *cobra.Command {
 		Short: "Run one simulated ticket system, for an agent in another process",
 		Long: "Run an empty ticket system on loopback, with an API for agents and a web page. Its data is lost when it stops.\n" +
 			"With --connector, it is a simulator of that vendor's API, and its credentials and connection settings are printed.\n" +
-			"With acme or globex, it is that company's sandbox from entente dev, which accepts the token in --token-file.",
+			"With acme or globex, it is that company's demo system from entente dev, which accepts the token in --token-file.",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
@@ -37,7 +37,7 @@ func newDevSystem() *cobra.Command {
 	}
 	c.Flags().StringVar(&simulator, "connector", "", "simulator to run: "+strings.Join(simulators.Names(), ", ")+", slack")
 	c.Flags().StringVar(&address, "listen", "127.0.0.1:0", "loopback address to listen on")
-	c.Flags().StringVar(&tokenFile, "token-file", "", "file with the token that a sandbox accepts; - reads standard input")
+	c.Flags().StringVar(&tokenFile, "token-file", "", "file with the token that the demo system accepts; - reads standard input")
 	c.MarkFlagsMutuallyExclusive("connector", "token-file")
 	return c
 }

@@ -65,7 +65,7 @@ func reportDoctor(c *cobra.Command, strict bool, findings []doctor.Finding) erro
 		Result:  findings,
 	}
 	exit := render.ExitEnvironment
-	if findings[0].State == doctor.Failed { // the configuration
+	if findings[0].State == doctor.Failed { // the first finding is about the configuration file
 		exit = render.ExitInvalid
 	}
 	return render.Report(c, result, exit, func(w io.Writer) error {

@@ -12,9 +12,11 @@ import (
 //go:embed examples.txt
 var exampleLines string
 
-// exitCodes ends the help of every command.
+// exitCodes is the template that ends the help of every command.
 const exitCodes = `
 Exit codes: 0 success; 1 failure; 2 invalid usage, file or request; 3 unreachable or access denied
+{{- if .Flags.Lookup "exit-code"}};
+  4 only with --exit-code: the condition in that flag's description is true{{end}}
 `
 
 // addHelp adds the examples and the list of exit codes to the help of every command.

@@ -45,6 +45,7 @@ func newRoot(streams Streams) *cobra.Command {
 			"defines the shared fields, and each site's binding maps them to its own system.\n" +
 			"\n" +
 			"To see a demo that needs no accounts, run entente dev.",
+		Example:       "  entente dev",
 		Version:       readVersion().String(),
 		SilenceErrors: true,
 		SilenceUsage:  true,

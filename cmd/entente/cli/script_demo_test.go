@@ -105,7 +105,7 @@ func waitIdle(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	var head uint64
 	deadline := time.Now().Add(awaitTimeout)
-	for idle := 0; idle < 4; {
+	for idle := 0; idle < 4; { // two rounds of two agents
 		site := []string{"acme", "globex"}[idle%2]
 		s, err := admin.NewClient(filepath.Join(ts.Getenv("SOCKETS"), site+".sock")).Status(context.Background())
 		if err == nil && s.Ready && s.Pacts[0].Outbox == 0 && s.Systems[0].PendingReads+s.Systems[0].PendingWrites == 0 &&

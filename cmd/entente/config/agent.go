@@ -135,7 +135,7 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 		r.doc.Fail("config.tls", "/hub/tls/ca", "", "%v", err)
 		return nil, r.err()
 	}
-	in.Hub.TLS.renew(r, peer, rt.Log)
+	in.Hub.TLS.reloadOnChange(r, peer, rt.Log)
 	out := &Agent{Metrics: in.Metrics, Envs: envs, TLS: peer, Notifications: notifications, Config: agent.Config{
 		Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.path(in.Dir),
 		Hub: in.Hub.Addresses, Dial: Dialer(peer), Pacts: pacts, Systems: systems, Connections: connections,

@@ -144,8 +144,9 @@ func (f tlsFiles) load(r *reader, at string) (authority.Pair, []byte) {
 	return authority.Pair{CertPEM: cert, KeyPEM: key}, ca
 }
 
-// renew makes settings reload the certificate and key when their files change. log may be nil.
-func (f tlsFiles) renew(r *reader, settings *tls.Config, log *slog.Logger) {
+// reloadOnChange makes settings reload the certificate and key when their files change. log may be
+// nil.
+func (f tlsFiles) reloadOnChange(r *reader, settings *tls.Config, log *slog.Logger) {
 	certFile, keyFile := r.path(f.Cert), r.path(f.Key)
 	authority.EnableReload(settings, func() (authority.Pair, error) {
 		cert, certErr := os.ReadFile(certFile)

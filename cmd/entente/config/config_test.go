@@ -28,8 +28,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the findings in testdata")
 
-// canary is the value of every secret in testdata. It must never appear in output.
-const canary = "canary-4711"
+// testSecret is the value of every secret in testdata. It must never appear in output.
+const testSecret = "canary-4711"
 
 type testOptions struct {
 	B    string `yaml:"b" doc:"any text"`
@@ -48,7 +48,7 @@ func runtime() config.Runtime {
 	open := spec.Open
 	spec.Open = func(s connectors.Env) (connectors.Connection, error) {
 		if s.URL == "refuse" {
-			return nil, fmt.Errorf("%v: %+v and %#v do not fit", s.URL, s.Auth.Secret, s.Auth.Secret)
+			return nil, fmt.Errorf("%v: %+v and %#v are invalid", s.URL, s.Auth.Secret, s.Auth.Secret)
 		}
 		return open(s)
 	}
@@ -114,7 +114,7 @@ func TestFindings(t *testing.T) {
 			}
 			unpack(t, a)
 			got := load(t)
-			if strings.Contains(got, canary) {
+			if strings.Contains(got, testSecret) {
 				t.Errorf("the error reveals a secret:\n%s", got)
 			}
 			if *update {
@@ -133,7 +133,7 @@ func TestFindings(t *testing.T) {
 func load(t *testing.T) string {
 	t.Helper()
 	var err error
-	if _, missing := os.Stat("agent.yaml"); missing == nil {
+	if _, statErr := os.Stat("agent.yaml"); statErr == nil {
 		_, err = config.LoadAgent("agent.yaml", runtime())
 	} else {
 		_, err = config.LoadHub("hub.yaml", slog.New(slog.DiscardHandler), prometheus.NewRegistry())
@@ -147,7 +147,8 @@ func load(t *testing.T) string {
 	return err.Error() + "\n"
 }
 
-func example(t *testing.T, name string) *authority.Authority {
+// unpackExample unpacks testdata/NAME.txtar into the working directory.
+func unpackExample(t *testing.T, name string) *authority.Authority {
 	t.Helper()
 	a, err := txtar.ParseFile(filepath.Join("testdata", name+".txtar"))
 	if err != nil {
@@ -157,7 +158,7 @@ func example(t *testing.T, name string) *authority.Authority {
 }
 
 func TestLoadAgent(t *testing.T) {
-	example(t, "agent-good")
+	unpackExample(t, "agent-good")
 	rt := runtime()
 	var given connectors.Env
 	spec := rt.Specs["memory"]
@@ -181,10 +182,10 @@ func TestLoadAgent(t *testing.T) {
 		s.Sweep != 2*time.Hour || s.BackfillBefore.Format(time.DateOnly) != "2026-01-31" {
 		t.Errorf("system %+v", s)
 	}
-	if given.Name != "desk" || given.URL != "http://127.0.0.1:1" || given.Auth.Secret.Reveal() != canary || given.Options != (testOptions{B: "c"}) {
+	if given.Name != "desk" || given.URL != "http://127.0.0.1:1" || given.Auth.Secret.Reveal() != testSecret || given.Options != (testOptions{B: "c"}) {
 		t.Errorf("the connector was given %+v", given)
 	}
-	if text := fmt.Sprintf("%+v %#v", given, given); strings.Contains(text, canary) {
+	if text := fmt.Sprintf("%+v %#v", given, given); strings.Contains(text, testSecret) {
 		t.Error("formatting the Env reveals the secret")
 	}
 	conn, err := c.Dial(c.Hub[0])
@@ -195,7 +196,7 @@ func TestLoadAgent(t *testing.T) {
 }
 
 func TestLoadHub(t *testing.T) {
-	example(t, "hub-good")
+	unpackExample(t, "hub-good")
 	h, err := config.LoadHub("hub.yaml", slog.New(slog.DiscardHandler), prometheus.NewRegistry())
 	if err != nil {
 		t.Fatal(err)
@@ -217,13 +218,13 @@ func TestLoadHub(t *testing.T) {
 	if err := h.Listen(); err != nil {
 		t.Fatal(err)
 	}
-	taken := *h
-	taken.Agents = h.Config.AgentListener.Addr().String()
-	if err := taken.Listen(); err == nil || !strings.Contains(err.Error(), "listen for agents") {
+	sameAddress := *h
+	sameAddress.Agents = h.Config.AgentListener.Addr().String()
+	if err := sameAddress.Listen(); err == nil || !strings.Contains(err.Error(), "listen for agents") {
 		t.Errorf("Listen on an address in use: %v", err)
 	}
-	taken.Agents, taken.Nodes = "127.0.0.1:0", h.Config.NodeListener.Addr().String()
-	if err := taken.Listen(); err == nil || !strings.Contains(err.Error(), "listen for nodes") {
+	sameAddress.Agents, sameAddress.Nodes = "127.0.0.1:0", h.Config.NodeListener.Addr().String()
+	if err := sameAddress.Listen(); err == nil || !strings.Contains(err.Error(), "listen for nodes") {
 		t.Errorf("Listen on an address in use: %v", err)
 	}
 	if err := errors.Join(h.Config.AgentListener.Close(), h.Config.NodeListener.Close()); err != nil {
@@ -232,7 +233,7 @@ func TestLoadHub(t *testing.T) {
 }
 
 func TestCertificatesAreReloaded(t *testing.T) {
-	follows := func(t *testing.T, settings *tls.Config, ca *authority.Authority, file string) {
+	checkReload := func(t *testing.T, settings *tls.Config, ca *authority.Authority, file string) {
 		old := settings.Certificates[0].Leaf
 		who, err := identity.FromCertificate(old)
 		if err != nil {
@@ -242,25 +243,25 @@ func TestCertificatesAreReloaded(t *testing.T) {
 		if err := errors.Join(err, os.WriteFile(file+".crt", pair.CertPEM, 0o600), os.WriteFile(file+".key", pair.KeyPEM, 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		if shown, err := settings.GetClientCertificate(nil); err != nil || shown.Leaf.Equal(old) {
+		if presented, err := settings.GetClientCertificate(nil); err != nil || presented.Leaf.Equal(old) {
 			t.Errorf("%s was not reloaded: %v", file, err)
 		}
 	}
 	synctest.Test(t, func(t *testing.T) { // file reads take no fake time
-		ca := example(t, "hub-good")
+		ca := unpackExample(t, "hub-good")
 		h, err := config.LoadHub("hub.yaml", nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		follows(t, h.Config.TLS, ca, "certs/node")
+		checkReload(t, h.Config.TLS, ca, "certs/node")
 	})
 	synctest.Test(t, func(t *testing.T) {
-		ca := example(t, "agent-good")
+		ca := unpackExample(t, "agent-good")
 		a, err := config.LoadAgent("agent.yaml", runtime())
 		if err != nil {
 			t.Fatal(err)
 		}
-		follows(t, a.TLS, ca, "certs/agent")
+		checkReload(t, a.TLS, ca, "certs/agent")
 	})
 }
 

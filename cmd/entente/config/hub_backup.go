@@ -84,11 +84,11 @@ func (f *backupFile) load(r *reader) *backup.Schedule {
 }
 
 func (f *backupFile) destination(r *reader, at string) backup.Destination {
-	rest, bucket := strings.CutPrefix(f.To, schemeS3)
+	rest, isS3 := strings.CutPrefix(f.To, schemeS3)
 	switch {
-	case !bucket && f.S3 != nil:
+	case !isS3 && f.S3 != nil:
 		r.doc.Fail("config.backup", at+"/to", "write s3://BUCKET/PREFIX", "is a directory, but /backup/s3 describes a bucket")
-	case !bucket:
+	case !isS3:
 		return backup.NewDirectory(r.path(f.To))
 	case f.S3 == nil:
 		r.doc.Fail("config.backup", at, "add s3: {region: ..., access_key: {file: ...}, secret_key: {file: ...}}", "the S3 destination has no region and credentials")

@@ -139,7 +139,7 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 		r.doc.Fail("config.tls", "/tls/ca", "", "%v", err)
 		return nil, r.err()
 	}
-	in.TLS.renew(r, out.Config.TLS, log)
+	in.TLS.reloadOnChange(r, out.Config.TLS, log)
 	return out, nil
 }
 

@@ -25,7 +25,7 @@ type storageFile struct {
 	SegmentBytes     int64  `yaml:"segment_bytes" doc:"size of one Raft log file"`
 	MemTableBytes    int64  `yaml:"memtable_bytes" doc:"size of the store's memtable"`
 	ReserveBytes     int64  `yaml:"reserve_bytes" doc:"free disk space below which ops are rejected; the default depends on the volume's size"`
-	BallastBytes     *int64 `yaml:"ballast_bytes" doc:"size of a file that is deleted if the volume fills up anyway; 0 disables it"` // 0 means none
+	BallastBytes     *int64 `yaml:"ballast_bytes" doc:"size of a file that is deleted if the volume fills up anyway; 0 disables it"` // a pointer, because 0 differs from unset
 }
 
 // load validates the ranges and converts the section. Heartbeats queue behind disk writes, so a
@@ -78,7 +78,7 @@ func (f *storageFile) load(r *reader) hub.Sizes {
 		}
 	}
 	if f.BallastBytes != nil && ballast == 0 {
-		ballast = -1
+		ballast = -1 // hub.Sizes disables the file with a negative size
 	}
 	return hub.Sizes{
 		Checkpoint: f.CheckpointBytes, TrailingLog: f.TrailingLogBytes,

@@ -6,7 +6,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// ScopeFindings places errors in the object or scope of b in the binding's file.
+// ScopeFindings converts errors in the object or scope of b to findings with positions in the
+// binding's file.
 func ScopeFindings(b *binding.Binding, errs []*ScopeError) []yamlfile.Finding {
 	var findings []yamlfile.Finding
 	for _, e := range errs {
@@ -31,8 +32,8 @@ func ScopeSchema(spec connectors.Spec) *yamlfile.Schema {
 
 // BindingSchema returns the JSON Schema of a binding file, including the objects
 // and the scope of each connector.
-func BindingSchema(around binding.SchemaOptions, specs map[string]connectors.Spec) (*yamlfile.Schema, error) {
-	s, err := around.Schema()
+func BindingSchema(opts binding.SchemaOptions, specs map[string]connectors.Spec) (*yamlfile.Schema, error) {
+	s, err := opts.Schema()
 	if err != nil {
 		return nil, err
 	}

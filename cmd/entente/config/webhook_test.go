@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/config"
 )
 
+// unpackFile unpacks an archive after appending text to its first file.
 func unpackFile(t *testing.T, path, appended string) {
 	t.Helper()
 	a, err := txtar.ParseFile(path)
@@ -30,7 +31,7 @@ func TestWebhookKeysReachTheAgent(t *testing.T) {
 	if cert, err := server.TLS.GetCertificate(nil); cert == nil || server.Listen != ":8443" || server.PublicURL != "https://agent.example/hooks" {
 		t.Errorf("server = %+v, certificate error %v", server, err)
 	}
-	if w := loaded.Config.Connections[0].Webhook; !w.Register || w.Relay || w.Secret.Reveal() != canary {
+	if w := loaded.Config.Connections[0].Webhook; !w.Register || w.Relay || w.Secret.Reveal() != testSecret {
 		t.Errorf("direct = %+v", w)
 	}
 	if w := loaded.Config.Connections[1].Webhook; w.Register || !w.Relay {

@@ -33,14 +33,14 @@ type translation struct {
 }
 
 // local returns the local name of a pact field.
-func (w translation) local(field string) string { return w.fields[field] }
+func (t translation) local(field string) string { return t.fields[field] }
 
 // toPact translates a ticket's fields. Values without a mapping get the prefix "unmapped: ".
-func (w translation) toPact(fields map[string]string) map[string]string {
+func (t translation) toPact(fields map[string]string) map[string]string {
 	out := map[string]string{}
-	for field, local := range w.fields {
+	for field, local := range t.fields {
 		text := fields[local]
-		if table, mapped := w.values[field]; mapped {
+		if table, mapped := t.values[field]; mapped {
 			pactValue, ok := table[text]
 			if !ok {
 				pactValue = "unmapped: " + text

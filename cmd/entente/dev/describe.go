@@ -7,8 +7,8 @@ import (
 )
 
 // Describe prints what is running and what to try.
-func (w *SandboxDemo) Describe(out io.Writer) error {
-	a, g := w.Sides[0], w.Sides[1]
+func (demo *SandboxDemo) Describe(out io.Writer) error {
+	a, g := demo.Sides[0], demo.Sides[1]
 	_, err := fmt.Fprintf(out, `Two companies are syncing tickets through a hub, all in this process.
 
   %-7s %s %s
@@ -31,8 +31,8 @@ Call the ticket API as %s:
 
 Press Ctrl-C to stop.
 `,
-		a.name, a.system, a.URL, g.name, g.system, g.URL, w.HubAddress, w.Metrics, a.Socket, g.Socket,
-		filepath.Join(w.Dir, pactFile), filepath.Join(w.Dir, a.bindingFile)+" "+filepath.Join(w.Dir, g.bindingFile),
+		a.name, a.system, a.URL, g.name, g.system, g.URL, demo.HubAddress, demo.Metrics, a.Socket, g.Socket,
+		filepath.Join(demo.Dir, pactFile), filepath.Join(demo.Dir, a.bindingFile)+" "+filepath.Join(demo.Dir, g.bindingFile),
 		a.URL, g.URL, g.URL, a.URL, a.users[0], a.Token, a.URL)
 	return err
 }

@@ -74,7 +74,7 @@ func (o *OneWay) comment(t *expectedThread, text string) (err error) {
 	return err
 }
 
-// edit sets a field to a value in the pact's terms.
+// edit sets a field, given by the pact's name and value.
 func (o *OneWay) edit(t *expectedThread, field, text string) (err error) {
 	t.replies = append(t.replies, field+": "+text)
 	o.source.server.Use(func(tracker simkit.Tracker) {
@@ -119,7 +119,7 @@ func (o *OneWay) checkInitialSync(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%d existing tickets have one message each", len(o.threads)), o.converge(ctx)
 }
 
-// loseResponse makes the sink's next write fail after it took effect.
+// loseResponse makes the sink apply its next write but drop the response.
 func (o *OneWay) loseResponse() {
 	o.sink.server.SetFaults(simkit.Fault{Type: simkit.FaultDropResponse, Kind: simkit.KindWrite, Times: 1})
 }

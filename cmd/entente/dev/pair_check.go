@@ -107,7 +107,8 @@ func (c *pairCheck) changeStatus(ctx context.Context) (string, error) {
 	for turn, status := range []string{"in_progress", "done", "open"} {
 		for i, t := range c.created {
 			var edits [2]fieldMap
-			// The title shows that the edit arrived, even if the status there stays open.
+			// Also change the title, which shows that the edit arrived even if the other system
+			// maps the new status to open.
 			edits[(i+turn)%2] = fieldMap{"status": status, "title": fmt.Sprintf("Ticket of %s, now %s", sites[i], status)}
 			if err := c.edit(t, edits); err != nil {
 				return "", err
@@ -145,8 +146,8 @@ func (c *pairCheck) addComments(ctx context.Context) (string, error) {
 	return "comments of each side appear once on the other, with a byline", c.converge(ctx)
 }
 
-// shown returns a ticket as one side shows it.
-func (c *pairCheck) shown(side int, t *expectedTicket) (found simkit.Ticket) {
+// ticketAt returns one side's copy of a ticket.
+func (c *pairCheck) ticketAt(side int, t *expectedTicket) (found simkit.Ticket) {
 	c.sides[side].server.Use(func(tracker simkit.Tracker) {
 		all := tracker.Tickets()
 		if i := slices.IndexFunc(all, func(s simkit.Ticket) bool { return s.Key == t.keys[side] }); i >= 0 {
@@ -178,7 +179,7 @@ func (c *pairCheck) addInternalComments(ctx context.Context) (string, error) {
 		return "", err
 	}
 	for side, s := range c.sides {
-		for _, comment := range c.shown(1-side, t).Comments {
+		for _, comment := range c.ticketAt(1-side, t).Comments {
 			if strings.Contains(comment.Text, "Only for "+string(s.site)) {
 				return "", fmt.Errorf("an internal comment of %s was copied", s)
 			}
@@ -189,7 +190,7 @@ func (c *pairCheck) addInternalComments(ctx context.Context) (string, error) {
 
 // checkLinks waits until each system that can do so privately shows the partner's numbers.
 func (c *pairCheck) checkLinks(ctx context.Context) (string, error) {
-	able := 0
+	capable := 0
 	for side, s := range c.sides {
 		// A native link may need a URL, which the sandbox's tickets do not have.
 		_, native := c.objects[side].(connectors.Linker)
@@ -197,11 +198,11 @@ func (c *pairCheck) checkLinks(ctx context.Context) (string, error) {
 		if !native && !c.objects[side].Capabilities().Collections[connectors.Comments].Internal {
 			continue
 		}
-		able++
+		capable++
 		for _, t := range c.expected {
-			number := strings.TrimPrefix(c.shown(1-side, t).Number, "#")
+			number := strings.TrimPrefix(c.ticketAt(1-side, t).Number, "#")
 			err := await(ctx, func() error {
-				own := c.shown(side, t)
+				own := c.ticketAt(side, t)
 				if slices.ContainsFunc(own.Links, func(l simkit.Link) bool { return strings.Contains(l.Title, number) }) ||
 					slices.ContainsFunc(own.Comments, func(n simkit.Comment) bool { return n.Internal && strings.Contains(n.Text, number) }) {
 					return nil
@@ -213,7 +214,7 @@ func (c *pairCheck) checkLinks(ctx context.Context) (string, error) {
 			}
 		}
 	}
-	return fmt.Sprintf("%d of 2 systems have links or internal comments, and show the partner's number on each ticket", able), c.converge(ctx)
+	return fmt.Sprintf("%d of 2 systems have links or internal comments, and show the partner's number on each ticket", capable), c.converge(ctx)
 }
 
 // awaitWebhooks waits until check accepts each connection that registers webhooks itself.
@@ -225,9 +226,9 @@ func (c *pairCheck) awaitWebhooks(ctx context.Context, check func(*adminv1.Webho
 		}
 		n = 0
 		for side, status := range statuses {
-			if w := status.Connections[0].Webhooks; w != nil {
+			if hooks := status.Connections[0].Webhooks; hooks != nil {
 				n++
-				if err := check(w); err != nil {
+				if err := check(hooks); err != nil {
 					return fmt.Errorf("%s: %w", c.sides[side], err)
 				}
 			}
@@ -238,9 +239,9 @@ func (c *pairCheck) awaitWebhooks(ctx context.Context, check func(*adminv1.Webho
 }
 
 func (c *pairCheck) awaitRegistration(ctx context.Context) (string, error) {
-	n, err := c.awaitWebhooks(ctx, func(w *adminv1.WebhookStatus) error {
-		if len(w.Registrations) == 0 || w.Registrations[0].State != adminv1.WebhookRegistration_STATE_REGISTERED {
-			return fmt.Errorf("the webhook is not registered: %+v", w.Registrations)
+	n, err := c.awaitWebhooks(ctx, func(hooks *adminv1.WebhookStatus) error {
+		if len(hooks.Registrations) == 0 || hooks.Registrations[0].State != adminv1.WebhookRegistration_STATE_REGISTERED {
+			return fmt.Errorf("the webhook is not registered: %+v", hooks.Registrations)
 		}
 		return nil
 	})
@@ -248,9 +249,9 @@ func (c *pairCheck) awaitRegistration(ctx context.Context) (string, error) {
 }
 
 func (c *pairCheck) awaitDeliveries(ctx context.Context) (string, error) {
-	n, err := c.awaitWebhooks(ctx, func(w *adminv1.WebhookStatus) error {
-		if w.Accepted == 0 || w.LastRejection != nil {
-			return fmt.Errorf("%d webhooks accepted, rejected: %v", w.Accepted, w.Rejected)
+	n, err := c.awaitWebhooks(ctx, func(hooks *adminv1.WebhookStatus) error {
+		if hooks.Accepted == 0 || hooks.LastRejection != nil {
+			return fmt.Errorf("%d webhooks accepted, rejected: %v", hooks.Accepted, hooks.Rejected)
 		}
 		return nil
 	})

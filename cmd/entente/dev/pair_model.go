@@ -14,7 +14,7 @@ import (
 type expectedTicket struct {
 	// keys has an empty key for a side until the ticket's copy was found there.
 	keys [2]connectors.Key
-	// fields are in the pact's terms.
+	// fields use the pact's names and values.
 	fields fieldMap
 	// comments are the users' comments, by side.
 	comments [2][]string
@@ -112,6 +112,7 @@ func (s *pairSide) compareFields(shown simkit.Ticket, expected fieldMap) error {
 		if name == "labels" {
 			got, want = sortLabels(got), sortLabels(want)
 		}
+		// An edit of an immutable field is shown in an internal comment instead.
 		noted := slices.Contains(s.server.Definition.Immutable, name) &&
 			slices.ContainsFunc(shown.Comments, func(c simkit.Comment) bool { return c.Internal && strings.HasSuffix(c.Text, want) })
 		if s.binds(name) && got != want && !noted {

@@ -88,7 +88,8 @@ func TestCompareFindsDifferences(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		// Each side also has two seeded tickets, which this stand-in covers.
+		// Each side also has two seeded tickets. Only their number matters here, so they are
+		// represented twice by an entry without expected fields.
 		seeded := &expectedTicket{keys: [2]connectors.Key{p.seeded[1].keys[0], p.seeded[3].keys[1]}}
 		err := p.compare([]*expectedTicket{ticket, seeded, seeded})
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
@@ -97,7 +98,7 @@ func TestCompareFindsDifferences(t *testing.T) {
 	}
 }
 
-// Jira rejects a label with a space. That must not keep the issue or its other fields back.
+// Jira rejects a label with a space. The issue and its other fields must still sync.
 func TestLabelThatJiraRejects(t *testing.T) {
 	t.Parallel()
 	p := openPair(t, Config{}, "jira", "github")
@@ -110,7 +111,7 @@ func TestLabelThatJiraRejects(t *testing.T) {
 	defer cancel()
 	c := &pairCheck{Pair: p, expected: append(p.seeded, ticket)}
 	acme := admin.NewClient(p.socket("acme"))
-	delete(ticket.fields, "labels") // they differ while one is held
+	delete(ticket.fields, "labels") // the labels differ while one of them is held
 
 	// Jira does not say which label it rejects, so the agent tries them one by one.
 	err = await(ctx, func() error {

@@ -25,13 +25,13 @@ const (
 // equal, with each comment copied once and no redundant write.
 func TestConcurrentEditsConverge(t *testing.T) {
 	t.Parallel()
-	w := startDemoWith(t, Config{Poll: 20 * time.Millisecond, editPact: func(p *pact.Pact) {
+	demo := startDemoWith(t, Config{Poll: 20 * time.Millisecond, editPact: func(p *pact.Pact) {
 		for i := range p.Fields { // no operator resolves conflicts here
 			p.Fields[i].Conflict = pact.PolicyNewest
 		}
 	}})
-	c := &checker{demo: w, deleted: map[string]keyPair{}}
-	for _, s := range w.Sides {
+	c := &checker{demo: demo, deleted: map[string]keyPair{}}
+	for _, s := range demo.Sides {
 		c.users = append(c.users, newUser(s))
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*stepTimeout)
@@ -40,7 +40,7 @@ func TestConcurrentEditsConverge(t *testing.T) {
 		t.Fatal(err)
 	}
 	group, gctx := errgroup.WithContext(ctx)
-	for side, s := range w.Sides {
+	for side, s := range demo.Sides {
 		for person := range 2 {
 			group.Go(func() error {
 				random := rand.New(rand.NewPCG(randomSeed, uint64(2*side+person)))
@@ -98,8 +98,8 @@ func randomValue(random *rand.Rand, s *Side, field string) string {
 			continue
 		}
 		for {
-			if w := pick(random, f.Values...); s.translation.values[field][w] != "" {
-				return w
+			if v := pick(random, f.Values...); s.translation.values[field][v] != "" {
+				return v
 			}
 		}
 	}

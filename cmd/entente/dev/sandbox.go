@@ -42,21 +42,21 @@ func Open(ctx context.Context, cfg Config) (*SandboxDemo, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &SandboxDemo{host: h}
-	if err := copyFiles(w.Dir); err != nil {
-		return nil, errors.Join(err, w.Close())
+	demo := &SandboxDemo{host: h}
+	if err := copyFiles(demo.Dir); err != nil {
+		return nil, errors.Join(err, demo.Close())
 	}
 	for i, c := range []company{acme(), globex()} {
-		if err := w.openSide(c, cfg.Ports.system(i)); err != nil {
-			return nil, errors.Join(fmt.Errorf("%s: %w", c.name, err), w.Close())
+		if err := demo.openSide(c, cfg.Ports.system(i)); err != nil {
+			return nil, errors.Join(fmt.Errorf("%s: %w", c.name, err), demo.Close())
 		}
 	}
-	return w, nil
+	return demo, nil
 }
 
 // openSide starts one company's sandbox and opens its agent.
-func (w *SandboxDemo) openSide(c company, port int) error {
-	s := &Side{company: c, Socket: w.socket(c.site)}
+func (demo *SandboxDemo) openSide(c company, port int) error {
+	s := &Side{company: c, Socket: demo.socket(c.site)}
 	account, err := randomToken()
 	if err != nil {
 		return err
@@ -71,15 +71,15 @@ func (w *SandboxDemo) openSide(c company, port int) error {
 	if err := addSeeds(s.Sandbox, c, c.seeds); err != nil {
 		return err
 	}
-	if s.URL, err = w.serve(port, s.Sandbox); err != nil {
+	if s.URL, err = demo.serve(port, s.Sandbox); err != nil {
 		return err
 	}
-	bound, err := loadBinding(s.bindingFile, w.pact)
+	bound, err := loadBinding(s.bindingFile, demo.pact)
 	if err != nil {
 		return err
 	}
-	w.Sides = append(w.Sides, s)
-	return w.openAgent(agentSetup{site: s.site, spec: sandbox.Spec(), binding: bound, env: connectors.Env{
+	demo.Sides = append(demo.Sides, s)
+	return demo.openAgent(agentSetup{site: s.site, spec: sandbox.Spec(), binding: bound, env: connectors.Env{
 		URL: s.URL, Auth: connectors.Auth{Method: connectors.AuthToken, Secret: connectors.NewSecret(account)},
 	}})
 }

@@ -39,9 +39,9 @@ type StepReport struct {
 
 // Check edits tickets in both systems through their HTTP APIs and verifies that the edits sync. The
 // demo must be running. Check stops at the first failed step.
-func (w *SandboxDemo) Check(ctx context.Context) Report {
-	c := &checker{demo: w, deleted: map[string]keyPair{}}
-	for _, s := range w.Sides {
+func (demo *SandboxDemo) Check(ctx context.Context) Report {
+	c := &checker{demo: demo, deleted: map[string]keyPair{}}
+	for _, s := range demo.Sides {
 		c.users = append(c.users, newUser(s))
 	}
 	return runSteps(ctx, c, steps())

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// syncAccount is the name under which an agent writes to a sandbox.
 const syncAccount = sandbox.Account
 
 func steps() []step[*checker] {
@@ -130,7 +131,7 @@ func (c *checker) editSame(ctx context.Context) (string, error) {
 
 // findConflict returns "" if the hub has an open conflict on record with the given losing value,
 // and a description of the problem otherwise.
-func (c *checker) findConflict(record crdt.RecordID, lost string) string {
+func (c *checker) findConflict(record crdt.RecordID, losingValue string) string {
 	after := crdt.Position{}
 	for {
 		slice, err := c.demo.Hub.State().Feed(c.demo.pact.Name, after, 1024, 1<<20)
@@ -151,12 +152,12 @@ func (c *checker) findConflict(record crdt.RecordID, lost string) string {
 				return err.Error()
 			}
 			v, err := crdt.OpenPlain(l.Loser.Value)
-			if err == nil && l.State == crdt.ConflictOpen && v.Equal(value.Text(lost)) {
+			if err == nil && l.State == crdt.ConflictOpen && v.Equal(value.Text(losingValue)) {
 				return ""
 			}
 		}
 		if after = slice.Cursor; after.Offset >= slice.Head {
-			return fmt.Sprintf("no open conflict record keeps %q", lost)
+			return fmt.Sprintf("no open conflict record keeps %q", losingValue)
 		}
 	}
 }

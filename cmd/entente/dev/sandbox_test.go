@@ -22,20 +22,20 @@ func startDemo(t *testing.T, poll time.Duration) *SandboxDemo {
 func startDemoWith(t *testing.T, cfg Config) *SandboxDemo {
 	t.Helper()
 	cfg.Dir, cfg.Sockets = filepath.Join(t.TempDir(), "state"), socketDir(t)
-	w, err := Open(t.Context(), cfg)
+	demo, err := Open(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan error, 1)
-	go func() { done <- w.Run(ctx) }()
+	go func() { done <- demo.Run(ctx) }()
 	t.Cleanup(func() {
 		stop()
-		if err := errors.Join(<-done, w.Close()); err != nil {
+		if err := errors.Join(<-done, demo.Close()); err != nil {
 			t.Error(err)
 		}
 	})
-	return w
+	return demo
 }
 
 // socketDir returns a directory with a path short enough for sockets, unlike t.TempDir.
@@ -68,14 +68,14 @@ func TestCheck(t *testing.T) {
 // Without running agents nothing syncs, and the report names the missing tickets.
 func TestCheckFindsAnAgentThatIsDown(t *testing.T) {
 	t.Parallel()
-	w, err := Open(t.Context(), Config{Sockets: socketDir(t)})
+	demo, err := Open(t.Context(), Config{Sockets: socketDir(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var report Report
 	for limit := 200 * time.Millisecond; limit < stepTimeout; limit *= 2 { // until one poll fits in the limit
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		report = w.Check(ctx) // Run was not called
+		report = demo.Check(ctx) // Run was not called
 		cancel()
 		if strings.Contains(report.Steps[0].Detail, "tickets, want") {
 			break
@@ -84,18 +84,18 @@ func TestCheckFindsAnAgentThatIsDown(t *testing.T) {
 	if report.OK || len(report.Steps) != 1 || !strings.Contains(report.Steps[0].Detail, "has 10 tickets, want 20") {
 		t.Errorf("report %+v", report)
 	}
-	if err := w.Close(); err != nil {
+	if err := demo.Close(); err != nil {
 		t.Error(err)
 	}
-	if _, err := os.Stat(w.Dir); !errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(demo.Dir); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the temporary directory is still there: %v", err)
 	}
 }
 
 func TestMetricsAndHealth(t *testing.T) {
 	t.Parallel()
-	w := startDemo(t, 0)
-	c := &checker{demo: w, users: []*user{newUser(w.Sides[0]), newUser(w.Sides[1])}, deleted: map[string]keyPair{}}
+	demo := startDemo(t, 0)
+	c := &checker{demo: demo, users: []*user{newUser(demo.Sides[0]), newUser(demo.Sides[1])}, deleted: map[string]keyPair{}}
 	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 	defer cancel()
 	if _, err := c.backfill(ctx); err != nil {
@@ -104,13 +104,13 @@ func TestMetricsAndHealth(t *testing.T) {
 	if err := c.waitIdle(ctx); err != nil {
 		t.Fatal(err)
 	}
-	metrics := get(t, w.Metrics)
+	metrics := get(t, demo.Metrics)
 	for _, want := range []string{`entente_agent_linked_records{site="acme",system="tracker"} 20`, `site="globex"`, "entente_hub_raft_is_leader 1"} {
 		if !strings.Contains(metrics, want) {
 			t.Errorf("metrics lack %s", want)
 		}
 	}
-	base := strings.TrimSuffix(w.Metrics, "/metrics")
+	base := strings.TrimSuffix(demo.Metrics, "/metrics")
 	for _, path := range []string{"/hub/healthz", "/hub/readyz", "/acme/healthz", "/acme/readyz", "/globex/readyz"} {
 		if err := c.waitUntil(ctx, func() string {
 			if got := get(t, base+path); got != "ok\n" {
@@ -146,11 +146,11 @@ func TestOpenRejectsUsedDirectories(t *testing.T) {
 	if _, err := Open(t.Context(), Config{Dir: full, Sockets: socketDir(t)}); !errors.Is(err, ErrNotEmpty) {
 		t.Errorf("a directory with a file: %v", err)
 	}
-	w := startDemo(t, 0)
-	if !w.WaitForAgents(t.Context()) {
+	demo := startDemo(t, 0)
+	if !demo.WaitForAgents(t.Context()) {
 		t.Fatal("the agents did not start")
 	}
-	if _, err := Open(t.Context(), Config{Sockets: w.cfg.Sockets}); !errors.Is(err, ErrRunning) {
+	if _, err := Open(t.Context(), Config{Sockets: demo.cfg.Sockets}); !errors.Is(err, ErrRunning) {
 		t.Errorf("the same sockets: %v", err)
 	}
 }
@@ -198,8 +198,8 @@ func TestSystemDiff(t *testing.T) {
 		"differs":  {[]ticket{other}, `status: "new" at Acme, "resolved" at Globex`},
 		"unmapped": {[]ticket{{Key: "7", Fields: map[string]text{"subject": "t", "status": "odd", "priority": "4"}}}, "unmapped: odd"},
 	} {
-		w := &SandboxDemo{Sides: []*Side{{company: acme()}, {company: globex()}}}
-		k := &checker{demo: w, users: []*user{{tickets: map[string]ticket{"1": here}}, {tickets: map[string]ticket{}}}}
+		demo := &SandboxDemo{Sides: []*Side{{company: acme()}, {company: globex()}}}
+		k := &checker{demo: demo, users: []*user{{tickets: map[string]ticket{"1": here}}, {tickets: map[string]ticket{}}}}
 		for _, there := range c.there {
 			k.users[1].tickets[there.Key] = there
 		}

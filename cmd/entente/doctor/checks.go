@@ -56,7 +56,7 @@ func (d *doctor) checkSystemEndpoint(ctx context.Context, subject string, env co
 		d.add("net", subject, Skipped, whoUser, "entente agent check", "only the connector can test this kind of URL or proxy")
 		return
 	}
-	e := &endpoint{subject: subject, address: hostPort(u), who: whoSystem, plain: u.Scheme == "http", proxied: true, proxy: proxy}
+	e := &endpoint{subject: subject, address: hostPort(u), who: whoSystem, plainHTTP: u.Scheme == "http", proxied: true, proxy: proxy}
 	if env.Network.TLS != nil {
 		e.roots = env.Network.TLS.RootCAs
 	}

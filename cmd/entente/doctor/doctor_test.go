@@ -96,8 +96,8 @@ func startTLSServer(t *testing.T, hosts ...string) (address string, ca *authorit
 
 // The certificate that the server presents is verified, and each failure names who can fix it.
 func TestCheckTLS(t *testing.T) {
-	here, ca := startTLSServer(t, "127.0.0.1")
-	elsewhere, other := startTLSServer(t, "hub.example")
+	address, ca := startTLSServer(t, "127.0.0.1")
+	wrongNameAddress, other := startTLSServer(t, "hub.example")
 	year := 365 * 24 * time.Hour
 	for name, c := range map[string]struct {
 		address string
@@ -107,11 +107,11 @@ func TestCheckTLS(t *testing.T) {
 		who     string
 		message string
 	}{
-		"good":        {here, ca.Pool(), 0, OK, "", `issued by "CN=Entente hub", is valid until`},
-		"expiring":    {here, ca.Pool(), year - 10*24*time.Hour, Warning, whoHub, "expires on"},
-		"expired":     {here, ca.Pool(), year + 10*24*time.Hour, Failed, whoHub, "is valid from"},
-		"intercepted": {here, other.Pool(), 0, Failed, whoNetwork, `issued by "CN=Entente hub", which is not trusted`},
-		"wrong name":  {elsewhere, other.Pool(), 0, Failed, whoHub, "not valid for 127.0.0.1"},
+		"good":        {address, ca.Pool(), 0, OK, "", `issued by "CN=Entente hub", is valid until`},
+		"expiring":    {address, ca.Pool(), year - 10*24*time.Hour, Warning, whoHub, "expires on"},
+		"expired":     {address, ca.Pool(), year + 10*24*time.Hour, Failed, whoHub, "is valid from"},
+		"intercepted": {address, other.Pool(), 0, Failed, whoNetwork, `issued by "CN=Entente hub", which is not trusted`},
+		"wrong name":  {wrongNameAddress, other.Pool(), 0, Failed, whoHub, "not valid for 127.0.0.1"},
 	} {
 		d := &doctor{Options: Options{Checks: []string{"tls"}, Now: func() time.Time { return time.Now().Add(c.later) }}}
 		d.checkEndpoint(t.Context(), &endpoint{subject: "hub", address: c.address, who: whoHub, roots: c.trust})

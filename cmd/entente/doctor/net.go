@@ -24,7 +24,7 @@ type endpoint struct {
 	who              string   // the party that operates it
 	proxied          bool     // connections may use a proxy
 	proxy            *url.URL // overrides the proxy from the environment
-	plain            bool     // connections do not use TLS
+	plainHTTP        bool     // connections do not use TLS
 	roots            *x509.CertPool
 }
 
@@ -88,7 +88,7 @@ func (e *endpoint) findProxy() (*url.URL, error) {
 		return e.proxy, nil
 	}
 	u := &url.URL{Scheme: "https", Host: e.address}
-	if e.plain {
+	if e.plainHTTP {
 		u.Scheme = "http"
 	}
 	return http.ProxyFromEnvironment(&http.Request{URL: u})
@@ -164,7 +164,7 @@ func tunnel(ctx context.Context, conn net.Conn, address string, user *url.Userin
 // checkTLS performs a handshake and verifies the certificate afterward, so that it can report the
 // issuer of an untrusted one.
 func (d *doctor) checkTLS(ctx context.Context, e *endpoint, host string, conn net.Conn) {
-	if e.plain {
+	if e.plainHTTP {
 		if ip := net.ParseIP(host); host == "localhost" || ip != nil && ip.IsLoopback() {
 			d.add("tls", e.subject, OK, "", "", "uses plain HTTP on loopback")
 			return

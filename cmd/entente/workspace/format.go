@@ -47,7 +47,7 @@ func FormatText(name string, src []byte) ([]byte, []yamlfile.Finding) {
 // schemas returns the JSON Schema of each kind of file that this package reads. If connectors is
 // empty, a binding may name any connector.
 func schemas(connectors []string) map[string]*yamlfile.Schema {
-	bindingSchema, _ := binding.SchemaOptions{Connectors: connectors}.Schema() // can fail only if Around.System is set
+	bindingSchema, _ := binding.SchemaOptions{Connectors: connectors}.Schema() // can fail only if SchemaOptions.System is set
 	return map[string]*yamlfile.Schema{
 		pactfile.Kind: pactfile.Schema(), binding.Kind: bindingSchema, binding.KindTest: binding.TestSchema(), binding.KindPeople: binding.PeopleSchema(),
 	}

@@ -42,14 +42,14 @@ func (w *Workspace) checkSavedSchema(s source, b *binding.Binding) []yamlfile.Fi
 	}
 	text, err := os.ReadFile(path)
 	if err == nil {
-		system, failed := binding.ParseSystemSchema(text)
-		if errors.Is(failed, binding.ErrNoSystem) {
+		system, parseErr := binding.ParseSystemSchema(text)
+		if errors.Is(parseErr, binding.ErrNoSystem) {
 			return nil // the generic schema has no system fields
 		}
-		if failed == nil {
+		if parseErr == nil {
 			return b.CheckSchema(system)
 		}
-		err = failed
+		err = parseErr
 	}
 	return []yamlfile.Finding{{
 		Code: "lint.schema", File: s.file, Line: 1 + bytes.Count(s.src[:at[2]], []byte("\n")), Column: 1 + at[2] - at[0], Warning: true,

@@ -155,24 +155,24 @@ func (w *walker) addDocument(s source, explicit bool) {
 func yamlBlocks(page []byte) [][]byte {
 	var out [][]byte
 	var block strings.Builder
-	inside, other := false, false
+	inYAML, inOtherBlock := false, false
 	for n, line := range strings.SplitAfter(string(page), "\n") {
 		fence := strings.HasPrefix(line, "```")
 		info := strings.TrimSpace(strings.TrimLeft(line, "`"))
 		switch {
-		case inside && fence:
+		case inYAML && fence:
 			out = append(out, []byte(block.String()))
-			inside = false
-		case inside:
+			inYAML = false
+		case inYAML:
 			block.WriteString(line)
-		case fence && other:
-			other = false
+		case fence && inOtherBlock:
+			inOtherBlock = false
 		case fence && (info == "yaml" || info == "yml"):
-			inside = true
+			inYAML = true
 			block.Reset()
 			block.WriteString(strings.Repeat("\n", n+1))
 		case fence:
-			other = true
+			inOtherBlock = true
 		}
 	}
 	return out

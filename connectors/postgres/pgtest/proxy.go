@@ -71,12 +71,12 @@ func forward(to, from net.Conn, pass func([]byte) bool) {
 	}
 }
 
-// LoseCommit lets the connector's next write transaction commit, and cuts its
-// connection in place of the answer.
+// LoseCommit lets the connector's next write transaction commit, but cuts the connection before the
+// response arrives.
 func (p *Proxy) LoseCommit() { p.loseCommit.Store(true) }
 
-// BlockCommit cuts the connection of the connector's next write transaction in
-// place of its COMMIT.
+// BlockCommit cuts the connection of the connector's next write transaction before its COMMIT
+// reaches the server.
 func (p *Proxy) BlockCommit() { p.blockCommit.Store(true) }
 
 // Cut closes all current connections.

@@ -126,7 +126,7 @@ func newResync() *cobra.Command {
 		Use:   "resync SYSTEM|PACT [RECORD]",
 		Short: "Compare shared records with the hub and repair differences",
 		Long: "Read all data from the hub and all linked records from the system again, and sync whatever differs. Nothing is\n" +
-			"deleted. With RECORD, only that record is read. RECORD is a ticket number, a local key or a record ID.",
+			"deleted. With RECORD, only that record is read.\n" + recordHelp,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: j.run,
 	}

@@ -74,7 +74,8 @@ func newBindingRollback() *cobra.Command {
 		Use:   "rollback SYSTEM",
 		Short: "Return to an earlier version of a binding",
 		Long: "Activate the previous version of a system's binding, or the version given by --to, and show the effect on live\n" +
-			"data. Use --dry-run to preview the effect, then --plan to roll back only if it is unchanged.",
+			"data. To check the effect first, preview it with --dry-run, then rerun with --plan and the hash that the preview\n" +
+			"prints. Nothing is rolled back if the effect has changed in between.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			p.req.System, p.req.Apply = args[0], !dryRun

@@ -17,11 +17,13 @@ func newBrakes() *cobra.Command {
 	c.AddCommand(
 		newBrakesList("ls", "List the engaged brakes"), newBrakeShow(),
 		newResolveBrake(adminv1.ResolveBrakeRequest_ACTION_RELEASE, "released", "Approve the changes that a brake stopped",
-			"Sync all changes that a brake has stopped, and reset its counter. Preview them with entente brakes show, and\n"+
-				"pass its hash to --plan to approve exactly those changes."),
+			"Sync all changes that a brake has stopped, and reset its counter. To approve exactly the changes that you have\n"+
+				"reviewed, preview them with entente brakes show or --dry-run, then rerun with --plan and the hash that the\n"+
+				"preview prints."),
 		newResolveBrake(adminv1.ResolveBrakeRequest_ACTION_DISCARD, "discarded", "Reject the changes that a brake stopped",
 			"Reject all changes that a brake has stopped. The shared data stays as it is, or is restored in your system.\n"+
-				"Preview the effect with entente brakes show, and pass its hash to --plan to reject exactly those changes."))
+				"To reject exactly the changes that you have reviewed, preview them with entente brakes show or --dry-run, then\n"+
+				"rerun with --plan and the hash that the preview prints."))
 	return c
 }
 
@@ -62,7 +64,7 @@ func newBrakeShow() *cobra.Command {
 		Use:   "show SYSTEM KIND",
 		Short: "Preview the effect of releasing or discarding a brake",
 		Long: "Show the first changes that a brake has stopped, and the effect of releasing or discarding them. Nothing is\n" +
-			"changed. The printed hash identifies this exact set of changes.",
+			"changed. The printed hash identifies this exact set of changes. KIND is as in entente brakes ls.",
 		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			agent, err := agents.client()
@@ -120,7 +122,7 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 	}
 	agents.addFlags(c)
 	addReasonFlag(c, &req.Reason)
-	c.Flags().StringVar(&req.Hash, "plan", "", "proceed only if the stopped changes match this hash from entente brakes show")
+	c.Flags().StringVar(&req.Hash, "plan", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
 	return c
 }

@@ -20,9 +20,9 @@ import (
 // client is the connection of a command to one agent.
 type client struct {
 	*admin.API
-	cmd    *cobra.Command
-	socket string
-	alone  bool // the command selected no other agent
+	cmd       *cobra.Command
+	socket    string
+	onlyAgent bool // the command selected no other agent
 }
 
 // clients returns the selected agents, sorted by socket.
@@ -61,7 +61,7 @@ func (c *client) command(name string, args ...string) string {
 	for _, arg := range args {
 		line += " " + render.Quote(arg)
 	}
-	if c.alone {
+	if c.onlyAgent {
 		return render.Command(c.cmd, line)
 	}
 	return line + " --socket " + render.Quote(c.socket)
@@ -112,7 +112,7 @@ func query[T any](ctx context.Context, f *selector, list func(*admin.API, contex
 			unknown = append(unknown, err)
 		case err != nil && code == "": // the connection failed
 			return all, render.EnvironmentError(fmt.Errorf("%s: %w", c.socket, err))
-		case err != nil && !c.alone:
+		case err != nil && !c.onlyAgent:
 			return all, fmt.Errorf("%s: %w", c.socket, err)
 		case err != nil:
 			return all, err

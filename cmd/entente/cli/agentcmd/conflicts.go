@@ -73,7 +73,7 @@ func newConflictsShow() *cobra.Command {
 		Use:   "show RECORD [FIELD]",
 		Short: "Show both values of each conflict of a record",
 		Long: "Show the winning and the losing value of each conflict of a record, in full.\n" +
-			"RECORD is a ticket number, a local key or a record ID.",
+			recordHelp,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			conflicts, err := queryConflicts(c.Context(), &agents, &adminv1.ListConflictsRequest{Record: args[0], Field: optionalArg(args, 1), IncludeResolved: true})
@@ -134,7 +134,7 @@ func newConflictsRestore() *cobra.Command {
 		Short: "Restore the value that lost a conflict",
 		Long: "Write the value that lost a conflict as a new edit, which syncs to all sites and resolves the conflict.\n" +
 			"Repeating the command has no further effect.\n" +
-			"RECORD is a ticket number, a local key or a record ID.",
+			recordHelp,
 		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Record, req.Field = args[0], args[1]

@@ -23,6 +23,13 @@ func (f *selector) addFlags(c *cobra.Command, nameKeys ...string) {
 	render.AddOutputFlag(c, nameKeys...)
 }
 
+// Sentences that the help of several commands shares.
+const (
+	recordHelp = "RECORD is a ticket number (OPS-12), the system's internal key (10042) or Entente's record ID (32 hex digits).\n" +
+		"A number or key may be prefixed with its system (tracker:OPS-12)."
+	previewHelp = "The command first shows only a preview. To make the change, rerun it with --plan and the hash that the preview prints."
+)
+
 func addReasonFlag(c *cobra.Command, reason *string) {
 	c.Flags().StringVar(reason, "reason", "", "reason to record in the agent's log")
 }
@@ -32,7 +39,7 @@ func addPactFlag(c *cobra.Command, pact *string) {
 }
 
 func addPlanFlag(c *cobra.Command, hash *string) {
-	c.Flags().StringVar(hash, "plan", "", "make the change, if it still matches the preview with this hash")
+	c.Flags().StringVar(hash, "plan", "", "hash printed by the preview; makes the change, unless its effect has changed since")
 }
 
 func addRateFlag(c *cobra.Command, rate *uint32) {

@@ -85,7 +85,8 @@ func writeWarnings(w io.Writer, warnings []*adminv1.NotificationWarning) {
 				parts = append(parts, render.Count(int(count), []string{"record", "comment", "worklog", "file"}[i]))
 			}
 		}
-		// The total is an estimate, because a status may take further writes.
+		// The total is an estimate, because reaching a status may take several transitions, each of
+		// which is a write.
 		writes := fmt.Sprintf("each of about %d writes (%s)", total, strings.Join(parts, ", "))
 		if total == 1 {
 			writes = "1 write (" + parts[0] + ")"

@@ -39,8 +39,10 @@ func newHoldsList(use, short string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   use,
 		Short: short,
-		Long: "List holds grouped by cause, with a count and an example for each. A hold is a field or record that cannot be\n" +
-			"synced until you act, for example because a value has no mapping. Everything else keeps syncing.",
+		Long: "List holds grouped by cause, with a count and an example for each. A hold is a field or record that is not being\n" +
+			"synced, for example because a value has no mapping. Everything else keeps syncing.\n" +
+			"HOLDS counts all holds, and WAITING those that need you to act. The rest are quiet holds, which are only\n" +
+			"informational, and holds that were acknowledged or skipped.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			groups, err := query(c.Context(), &agents, (*admin.API).HoldGroups)
@@ -72,7 +74,7 @@ func addHoldFilterFlags(c *cobra.Command, f *adminv1.HoldFilter) {
 	c.Flags().StringVar(&f.System, "system", "", "only holds in this system")
 	c.Flags().StringVar(&f.Code, "code", "", "only holds with this error code")
 	c.Flags().StringVar(&f.Field, "field", "", "only holds on this field")
-	c.Flags().StringVar(&f.Record, "record", "", "only holds on this record: a ticket number, local key or record ID")
+	c.Flags().StringVar(&f.Record, "record", "", "only holds on this record: its number (OPS-12), internal key (10042) or record ID (32 hex digits)")
 }
 
 func newHoldsShow() *cobra.Command {
@@ -130,7 +132,8 @@ func newResolveHolds(action adminv1.HoldAction, pastTense, short, long string) *
 	var all bool
 	req := &adminv1.ResolveHoldsRequest{Action: action, Filter: &adminv1.HoldFilter{}}
 	c := &cobra.Command{
-		Use: enumName(action), Short: short, Long: long, Args: cobra.NoArgs,
+		Use: enumName(action), Short: short, Long: long + "\nSelect the holds with --code, --field, --record, --system or --all. Without one of these, the command fails\n" +
+			"and changes nothing.", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if proto.Size(req.Filter) == 0 && !all {
 				return render.Usagef("select holds with --code, --field, --record, --system or --all")

@@ -22,7 +22,7 @@ func (l *linker) newCommand(action adminv1.LinkAction, args int, use, short, lon
 	l.req.Action = action
 	return &cobra.Command{
 		Use: use, Short: short, Args: cobra.ExactArgs(args), RunE: l.run,
-		Long: long + "\nWithout --plan, the command only shows a preview.\nRECORD is a ticket number, a local key or a record ID.",
+		Long: long + "\n" + previewHelp + "\n" + recordHelp,
 	}
 }
 
@@ -41,7 +41,7 @@ func newLink() *cobra.Command {
 		"Link a shared record to an existing local record, so that they sync with each other. Nothing is created or\n"+
 			"deleted. The binding's on_initial_sync setting decides fields that differ. To reverse it, use entente record\n"+
 			"unlink.")
-	c.Long += " LOCAL is the number or key of the local record." + linkPairsHelp
+	c.Long += "\nLOCAL is the number or key of the local record." + linkPairsHelp
 	c.Args = pairs.checkArgs
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if pairs.selected() {
@@ -67,7 +67,7 @@ func newMerge() *cobra.Command {
 	var l linker
 	var undo bool
 	c := l.newCommand(adminv1.LinkAction_LINK_ACTION_MERGE, 2, "merge RECORD RECORD", "Merge two duplicate records",
-		"Merge two shared records. One survives and receives the newer field values of the other. The local copies of\n"+
+		"Merge two duplicate records. One survives and receives the newer field values of the other. The local copies of\n"+
 			"the other record keep their content, but no longer sync. The pact must allow this site to merge (merge:\n"+
 			"{grant: [...]}). To reverse it, use --undo.")
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -63,7 +63,7 @@ connections:
 `), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		// The client of an agent that is already running.
+		// Create the HTTP client before the login, like an agent that is already running.
 		env, err := config.LoadConnection(file, "desk", config.Runtime{Specs: specs})
 		if err != nil {
 			t.Fatal(err)

@@ -54,9 +54,9 @@ func newApply() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "apply -f FILE --plan HASH",
 		Short: "Activate a binding change that you have planned",
-		Long: "Activate a changed binding. The agent plans the change again first. If the result differs from the plan with\n" +
-			"the given hash, nothing is applied and the new plan is shown. Otherwise all records are resynced with the new\n" +
-			"binding in the background.",
+		Long: "Activate a changed binding. Preview it first with entente binding plan, then run this command with the hash that\n" +
+			"the preview prints. The agent plans the change again. If the result differs, nothing is applied and the new plan\n" +
+			"is shown. Otherwise all records are resynced with the new binding in the background.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, args []string) error {
 			if p.req.Hash == "" { // the agent would apply the binding unconditionally

@@ -23,7 +23,7 @@ func newSync() *cobra.Command {
 		Long: "Share or refresh one record now, and wait for the outcome. If the binding has manual: true, only this command\n" +
 			"shares a record, which then stays in sync. The binding's match, restrictions and brakes still apply. The exit\n" +
 			"code is 1 if the record is not shared or the wait ends first.\n" +
-			"RECORD is a ticket number, a local key or a record ID.",
+			recordHelp,
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Record, req.Wait = args[0], durationpb.New(timeout)

@@ -24,7 +24,7 @@ func newTrace() *cobra.Command {
 		Short: "Show the history of a record",
 		Long: "Show the timeline of a record: edits with their authors and times, changes from other sites, writes and their\n" +
 			"results, holds and conflicts. If the pact keeps history, --as-of shows the record's fields at an earlier time.\n" +
-			"RECORD is a ticket number, a local key or a record ID.",
+			recordHelp,
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Record = args[0]

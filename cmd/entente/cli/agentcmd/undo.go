@@ -19,9 +19,8 @@ func newUndo() *cobra.Command {
 		Short: "Revert the edits of a site, user or binding revision",
 		Long: "Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value\n" +
 			"back as a new edit, unless it has been edited again since. Creations and deletions of records are not\n" +
-			"reverted. The pact must keep history.\n" +
-			"Without --plan, the command only shows a preview. Each undo gets a number, which you can pass to --number to\n" +
-			"revert the undo itself.",
+			"reverted. The pact must keep history. Each undo gets a number; pass it to --number to revert the undo itself.\n" +
+			previewHelp,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			agent, err := agents.client()
@@ -56,7 +55,7 @@ func newUndo() *cobra.Command {
 	c.Flags().StringVar(&req.Binding, "binding", "", "only edits made with this binding revision")
 	c.Flags().Uint32Var(&req.Undo, "number", 0, "revert the undo with this number")
 	c.Flags().StringVar(&req.Pact, "pact", "", "only edits in this pact; required if the agent has several")
-	c.Flags().StringVar(&req.Record, "record", "", "only edits of this record: a ticket number, local key or record ID")
+	c.Flags().StringVar(&req.Record, "record", "", "only edits of this record: its number (OPS-12), internal key (10042) or record ID")
 	c.Flags().StringVar(&req.Field, "field", "", "only edits of this field")
 	c.AddCommand(newUndoList())
 	return c

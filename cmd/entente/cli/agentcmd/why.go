@@ -27,7 +27,7 @@ func newWhy() *cobra.Command {
 		Short: "Explain why a field has its current value",
 		Long: "Explain why a field has its current value: who wrote it, when and where, which binding rule mapped it, and\n" +
 			"which other edit it overrode.\n" +
-			"RECORD is a ticket number, a local key or a record ID.",
+			recordHelp,
 		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Record, req.Field = args[0], args[1]

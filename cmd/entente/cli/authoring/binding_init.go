@@ -59,14 +59,15 @@ func newBindingInit() *cobra.Command {
 		Use:   "init --from CONNECTION[:SCOPE] --pact PACT",
 		Short: "Write a first binding for a system",
 		Long: "Write a first binding for a connection in the agent's file. SCOPE is a project, repository or queue.\n" +
-			"For a built-in pact (see entente pact init), this is the connector's ready binding, checked against the system's fields.\n" +
+			"For a built-in pact (see entente pact init), this is the mapping that comes with the connector, checked against\n" +
+			"the system's fields.\n" +
 			"For any other pact, fields are matched by name and type, and uncertain matches are written as comments.\n" +
 			"--new-pact also proposes a pact. The system is only read, and no file is overwritten without --force.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
 	cmdutil.AddAgentFlag(c, &f.agent)
-	c.Flags().StringVar(&f.from, "from", "", "connection and scope, such as jira:OPS")
+	c.Flags().StringVar(&f.from, "from", "", "connection in the agent's file and its project, queue or table, such as jira:OPS")
 	c.Flags().StringVar(&f.system, "system", "", "name of the synced system, if several bindings share the connection (default CONNECTION)")
 	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of a pact in the agent's configuration")
 	c.Flags().StringVar(&f.newPact, "new-pact", "", "also generate a pact and write it to this file")
@@ -145,8 +146,8 @@ func (f *initFlags) run(c *cobra.Command) error {
 	return f.report(c, &out)
 }
 
-// readyBinding returns the connector's ready binding for p, if there is one. Its
-// Faults are the differences between the binding and the system's fields.
+// readyBinding returns the connector's ready binding for p, if there is one. Its Findings are the
+// differences between the binding and the system's fields.
 func readyBinding(file string, s *config.System, subject *scaffold.System, p *pact.Pact) (scaffold.Binding, bool) {
 	text, err := builtin.Binding(p, builtin.Target{
 		Name: subject.BindingName(), Connection: s.Name, System: subject.Name, Spec: s.Spec, Options: s.Env.Options, Scope: s.Scope,
@@ -189,7 +190,7 @@ func (f *initFlags) reportReady(c *cobra.Command, out *initResult) error {
 	return render.Done(c, strings.TrimSpace(summary.String()), next, out)
 }
 
-// discoverFields discovers a system's fields.
+// discoverFields lists a system's fields. It fails if the connector cannot, or if there are none.
 func discoverFields(ctx context.Context, s *config.System) (connectors.Schema, error) {
 	d, ok := s.Object.(connectors.Discoverer)
 	if !ok {
@@ -243,25 +244,25 @@ func writeNewFiles(files map[string][]byte, force bool) error {
 }
 
 func (f *initFlags) report(c *cobra.Command, out *initResult) error {
-	sure := 0
-	var open strings.Builder
+	certain := 0
+	var unresolved strings.Builder
 	for _, m := range out.Matches {
 		if m.Certain {
-			sure++
+			certain++
 			continue
 		}
-		wants := ""
+		requirement := ""
 		if m.Required {
-			wants = ", which the pact requires"
+			requirement = ", which the pact requires"
 		}
-		fmt.Fprintf(&open, "\n! %s%s: %s", m.Field, wants, m.Reason)
+		fmt.Fprintf(&unresolved, "\n! %s%s: %s", m.Field, requirement, m.Reason)
 	}
 	for _, name := range out.MissingRequired {
-		fmt.Fprintf(&open, "\n! the system requires %q in new records; set it under on_create", name)
+		fmt.Fprintf(&unresolved, "\n! the system requires %q in new records; set it under on_create", name)
 	}
-	summary := fmt.Sprintf("%s binds %d of %s%s", out.File, sure, render.Count(len(out.Matches), "field"), open.String())
+	summary := fmt.Sprintf("%s binds %d of %s%s", out.File, certain, render.Count(len(out.Matches), "field"), unresolved.String())
 	next := "entente config lint " + out.File + " " + out.Pact
-	if open.Len() > 0 {
+	if unresolved.Len() > 0 {
 		next = "review the lines marked " + scaffold.UnsureMarker + ", then " + next
 	}
 	return render.Done(c, summary, next, out)

@@ -37,7 +37,7 @@ func newBindingTry() *cobra.Command {
 			"shared value, the value that would be written back, and the rule's position. Also show what would be held or\n" +
 			"not sent, and why.\n" +
 			"RECORD is the key of a record in the system. With --record, the fields come from a YAML file instead, in the\n" +
-			"format of local in a test case.\n" +
+			"format of the key \"local\" in a binding's test case.\n" +
 			"The exit code is 2 if a value is held or rejected, or the binding does not match the system.",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args) },

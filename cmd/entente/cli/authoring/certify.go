@@ -171,8 +171,9 @@ func (f *certifyFlags) objectConfig(spec connectors.Spec, part config.Part) (con
 	return cfg, nil
 }
 
-// certifyUsers returns users who work through userConn. Even with the same account
-// they get their own object, because an object need not list its own writes.
+// certifyUsers returns the simulated users of the suite, who edit through userConn. Even with the
+// same account they get their own connectors.Object, because an Object may leave its own writes out
+// of Changes.
 func certifyUsers(conn, userConn *config.Connection, cfg connectors.ObjectConfig) (conformance.Users, error) {
 	if userConn.Spec.Name != conn.Spec.Name || userConn.Env.URL != conn.Env.URL {
 		return conformance.Users{}, fmt.Errorf("--user: connection %s must have the same connector and url as %s", userConn.Env.Name, conn.Env.Name)

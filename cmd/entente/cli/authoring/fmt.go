@@ -26,7 +26,7 @@ func newFmt() *cobra.Command {
 		Use:   "fmt PATH...",
 		Short: "Format pacts, bindings and people tables",
 		Long: "Rewrite files in the standard format: keys in the order of the reference, and two spaces of indentation.\n" +
-			"Values and comments are preserved. Directories are searched recursively. With -, format standard input to\n" +
+			"Values and comments are preserved. A directory, or DIR/..., is searched recursively. With -, format standard input to\n" +
 			"standard output.\n" +
 			"The exit code is 1 if --check finds an unformatted file, and 2 if a file is invalid.",
 		Args: cobra.MinimumNArgs(1),

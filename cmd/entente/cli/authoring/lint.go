@@ -24,7 +24,7 @@ func newLint() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "lint PATH...",
 		Short: "Validate pacts, bindings and people tables offline",
-		Long: "Validate pacts, bindings and people tables, including YAML blocks in Markdown files. Directories are searched\n" +
+		Long: "Validate pacts, bindings and people tables, including YAML blocks in Markdown files. A directory, or DIR/..., is searched\n" +
 			"recursively. No network or credentials are needed, and no file is changed without --fix.\n" +
 			"The exit code is 2 if there are errors.",
 		Args: cobra.MinimumNArgs(1),

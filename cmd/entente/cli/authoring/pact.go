@@ -28,7 +28,7 @@ func newPactInit() *cobra.Command {
 		Use:   "init BUILTIN --members SITE,SITE",
 		Short: "Write the file of a built-in pact",
 		Long: "Write the file of a built-in pact: " + strings.Join(builtin.Names(), ", ") + ". Give a copy to every member and to the hub.\n" +
-			"For such a pact, entente binding init writes the connector's ready binding.",
+			"For such a pact, entente binding init writes a complete mapping that comes with the connector.",
 		Args:      cobra.ExactArgs(1),
 		ValidArgs: builtin.Names(),
 		RunE: func(c *cobra.Command, args []string) error {

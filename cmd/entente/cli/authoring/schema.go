@@ -37,12 +37,12 @@ func agentSchema(binding.SchemaOptions) (*yamlfile.Schema, error) {
 	return config.AgentSchema(specs), nil
 }
 
-func bindingSchema(around binding.SchemaOptions) (*yamlfile.Schema, error) {
+func bindingSchema(opts binding.SchemaOptions) (*yamlfile.Schema, error) {
 	specs, err := all.Specs()
 	if err != nil {
 		return nil, err
 	}
-	return config.BindingSchema(around, specs)
+	return config.BindingSchema(opts, specs)
 }
 
 func newSchema() *cobra.Command {
@@ -51,43 +51,48 @@ func newSchema() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "schema [KIND]",
 		Short: "Print the reference or JSON Schema of a kind of file",
-		Long: "Print the keys of a kind of file as Markdown, or with --json as a JSON Schema.\n" +
-			"KIND is one of " + strings.Join(kinds, ", ") + ". For completion in an editor, start a file with:\n" +
-			"  # yaml-language-server: $schema=./binding.json\n" +
+		Long: "Print the keys that a kind of file accepts. The default output is Markdown; --json prints a JSON Schema.\n" +
+			"KIND is agent, hub, pact, binding, people (a table that maps e-mail addresses to local users) or test (test cases\n" +
+			"for a binding). Without KIND, all kinds are printed as Markdown.\n" +
+			"\n" +
 			"With --pact, a binding's schema includes the pact's fields and values. With --from, it includes the system's\n" +
-			"current fields and options, which entente config lint then also checks. Only --from connects to a system.",
+			"current fields and their values. Only --from connects to a system. Save the schema next to the binding:\n" +
+			"  entente config schema binding --json --from jira:OPS > binding.json\n" +
+			"and start the binding with this line:\n" +
+			"  # yaml-language-server: $schema=./binding.json\n" +
+			"Editors then offer completion, and entente config lint reads the same file to check the system's field names.",
 		Args:      cobra.MaximumNArgs(1),
 		ValidArgs: kinds,
 		RunE: func(c *cobra.Command, args []string) error {
-			binds := slices.Equal(args, []string{"binding"})
+			isBinding := slices.Equal(args, []string{"binding"})
 			switch {
 			case len(args) == 0 && render.Structured(c):
 				return render.UsageError(errors.New("specify a kind: " + strings.Join(kinds, ", ")))
 			case len(args) == 1 && schemaOf[args[0]] == nil:
 				return render.Usagef("unknown kind %q; %s", args[0], yamlfile.DidYouMean(args[0], kinds))
-			case !binds && (from != "" || pactName != ""):
+			case !isBinding && (from != "" || pactName != ""):
 				return render.Usagef("--from and --pact apply only to the kind binding")
 			case len(args) == 0:
 				args = kinds
 			}
-			around, err := loadBindingContext(c.Context(), configFile, from, pactName)
+			opts, err := loadBindingContext(c.Context(), configFile, from, pactName)
 			if err != nil {
 				return err
 			}
-			return writeSchemas(c, args, around)
+			return writeSchemas(c, args, opts)
 		},
 	}
 	cmdutil.AddAgentFlag(c, &configFile)
-	c.Flags().StringVar(&from, "from", "", "connection and scope whose fields to include, such as jira:OPS")
+	c.Flags().StringVar(&from, "from", "", "include the fields of this connection in the agent's file and its project, queue or table, such as jira:OPS")
 	c.Flags().StringVar(&pactName, "pact", "", "pact file, or the name of a pact in the agent's configuration")
 	render.AddOutputFlag(c)
 	return c
 }
 
-func writeSchemas(c *cobra.Command, kinds []string, around binding.SchemaOptions) error {
+func writeSchemas(c *cobra.Command, kinds []string, opts binding.SchemaOptions) error {
 	w := c.OutOrStdout()
 	for i, kind := range kinds {
-		s, err := schemaOf[kind](around)
+		s, err := schemaOf[kind](opts)
 		switch {
 		case err != nil:
 			return err

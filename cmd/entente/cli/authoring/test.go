@@ -22,6 +22,7 @@ func newTest() *cobra.Command {
 		Short: "Run the test cases of bindings offline",
 		Long: "Run the test cases of bindings, and check that mapped values survive a round trip. Cases are listed under\n" +
 			"tests in a binding, or in a NAME_test.yaml file of kind BindingTest. No network or credentials are needed.\n" +
+			"A directory, which may also be written as DIR/..., is searched with all its subdirectories.\n" +
 			"The exit code is 1 if a case fails, and 2 if a file is invalid.",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -77,7 +77,7 @@ func newReplace() *cobra.Command {
 		Short: "Replace a node with a new one",
 		Long: `Replace a node, typically a failed one, with a new node that has a new name.
 
-The new node joins, catches up and becomes a voter before the old one is removed, so the hub never
+The new node joins, catches up and becomes a full member before the old one is removed, so the hub never
 risks its majority. The command prints these steps first. If the new node has not joined yet, it
 changes nothing and prints the command that creates its join token.`,
 		Args: cobra.ExactArgs(1),
@@ -150,7 +150,7 @@ func newTransfer() *cobra.Command {
 		Use:   "transfer [NODE]",
 		Short: "Make another node the leader",
 		Long: `Make another node the leader, for example before maintenance. Without NODE, the hub picks the
-voter with the least lag. Agents reconnect to the new leader automatically.`,
+node with the least lag. Agents reconnect to the new leader automatically.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {

@@ -20,8 +20,8 @@ func newMembers() *cobra.Command {
 		Short: "List the nodes of the hub",
 		Long: `List the nodes of the hub, and show how many more can fail before it stops accepting writes.
 
-ROLE is leader, voter or learner (a new node that is still catching up). LAG is the number of log
-entries that a node is behind the leader.`,
+ROLE is leader, voter (a full member, which counts toward the majority) or learner (a new node that
+is still catching up). LAG is the number of log entries that a node is behind the leader.`,
 		Args: cobra.NoArgs,
 	}
 	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {

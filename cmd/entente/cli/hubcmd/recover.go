@@ -25,8 +25,10 @@ If you can start a lost node or use its disk, do that instead: then no data is l
 everything in this node's directory, including log entries that may not have been committed.
 Changes that only the lost nodes had are uploaded again by the agents that still have them.
 
-The lost nodes' names cannot be used again, and their old directories must never be started. Begin
-with --dry-run. If a recovery is interrupted, run the same command again.`,
+The lost nodes' names cannot be used again, and their old directories must never be started.
+
+Begin with --dry-run, which prints the ID of this hub. Pass that ID, not the names of nodes, to
+--lose-others as a confirmation. If a recovery is interrupted, run the same command again.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg, err := loadStoppedNode(file)
@@ -42,7 +44,7 @@ with --dry-run. If a recovery is interrupted, run the same command again.`,
 		},
 	}
 	addConfigFlag(c, &file)
-	c.Flags().StringVar(&request.ConfirmHubID, "lose-others", "", "the hub ID, to confirm that the other nodes are permanently lost")
+	c.Flags().StringVar(&request.ConfirmHubID, "lose-others", "", "this hub's ID, as printed by --dry-run, to confirm that all other nodes are permanently lost")
 	c.Flags().StringVar(&request.Reason, "reason", "", "reason for the recovery, which the hub stores")
 	c.Flags().BoolVarP(&request.DryRun, "dry-run", "n", false, "only show what the node's directory contains")
 	render.AddOutputFlag(c)

@@ -60,7 +60,7 @@ The token is printed to standard output. It is a secret until it is used or expi
 the new machine over a secure channel and pass it to "entente hub join".`,
 		Args: cobra.ExactArgs(1),
 	}
-	c.Flags().StringVar(&req.Replaces, "replaces", "", "node to remove once the new node is a voter")
+	c.Flags().StringVar(&req.Replaces, "replaces", "", "node to remove once the new node has caught up and is a full member")
 	c.Flags().DurationVar(&ttl, "ttl", cluster.DefaultTokenTTL, "how long the token is valid, at most 24h")
 	new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {
 		req.Node, req.Ttl = args[0], durationpb.New(ttl)

@@ -35,7 +35,7 @@ func AddOutputFlag(c *cobra.Command, nameKeys ...string) {
 	values, usage := formats, "output format: table, wide, json, jsonl or yaml"
 	if len(nameKeys) > 0 {
 		values = append(slices.Clone(formats), "name")
-		usage += "; name prints only " + strings.Join(nameKeys, " and ")
+		usage += fmt.Sprintf(`; or name, which prints only the "%s" of each item, one per line`, strings.Join(nameKeys, `" and "`))
 	}
 	c.Flags().StringP("output", "o", formats[0], usage)
 	c.Flags().Bool("json", false, "same as --output json")
@@ -95,9 +95,9 @@ func Show(c *cobra.Command, v any, text func(io.Writer) error) error {
 	return text(c.OutOrStdout())
 }
 
-// Report prints the outcome of an action or check. The text form is the output of
-// details followed by the summary. If r is not OK, Report returns failure marked
-// as already reported, so that it only selects the exit code.
+// Report prints the outcome of an action or check. The text form is the output of details followed
+// by the summary. If r is not OK, Report returns an error that sets the exit code to failure and
+// prints nothing more.
 func Report(c *cobra.Command, r Result, failure int, details func(io.Writer) error) error {
 	err := Show(c, r, func(w io.Writer) error {
 		if err := details(w); err != nil {
