@@ -255,6 +255,21 @@ func TestDeleteAgainstUnseenEditIsHeld(t *testing.T) {
 	}
 }
 
+// The edit is older than the delete, so only the versions that the delete lists reveal that its
+// author had not seen the edit.
+func TestDeleteAfterUnseenEditIsHeld(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
+	globex.edit(b, "title", "still burning")
+	w.now += 60_000
+	w.must(acme.sys.Delete(a))
+	acme.readAndPublish(a)
+	w.runUntilIdle()
+	if !globex.hasLiveRecord(b) || globex.holds()[wholeRecord].Code != "record.deleted_elsewhere" {
+		t.Errorf("record exists %v, holds %+v", globex.hasLiveRecord(b), globex.holds())
+	}
+}
+
 // Restoring a deleted record brings it back at every site, exactly once.
 func TestUndeleteIsSynced(t *testing.T) {
 	for name, policy := range map[string]model.DeletePolicy{
