@@ -128,6 +128,8 @@ func (m *Manager) recordAnnouncement(ctx context.Context, req *clusterv1.Announc
 		return reasonError(state.ReasonNodeRemoved, req.Node)
 	case !member && !admitted:
 		return notMemberError(req.Node)
+	case len(req.SoftwareVersion) > command.MaxSoftwareBytes:
+		return adminrpc.Invalidf("the software version of node %s has %d bytes, limit %d", req.Node, len(req.SoftwareVersion), command.MaxSoftwareBytes)
 	case !member && version < m.replica.FeatureVersion():
 		return adminrpc.Errorf(adminrpc.Refused, codeOutdated, "node %s supports feature version %d, but the hub uses %d",
 			req.Node, version, m.replica.FeatureVersion()).WithHint("upgrade node %s", req.Node)

@@ -43,6 +43,9 @@ func (m *Manager) CreateJoinToken(ctx context.Context, req *adminv1.CreateJoinTo
 }
 
 func (m *Manager) createToken(ctx context.Context, req *adminv1.CreateJoinTokenRequest) (*adminv1.CreateJoinTokenResponse, error) {
+	if err := checkNodeName(req.Node); err != nil {
+		return nil, err
+	}
 	ttl := cmp.Or(req.Ttl.AsDuration(), DefaultTokenTTL)
 	switch {
 	case ttl < 0 || ttl > maxTokenTTL:

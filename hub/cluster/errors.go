@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/replica/failstop"
@@ -32,6 +33,14 @@ func notMemberError(node string) error {
 		WithHint("to add it: entente hub token create %s", node)
 }
 
+// checkNodeName fails unless a new node may have the name.
+func checkNodeName(name string) error {
+	if _, err := crdt.ParseAgentName(name); err != nil {
+		return adminrpc.Invalidf("invalid node name %.80q: use 1 to %d lower-case letters, digits and inner hyphens", name, crdt.NameBytesMax)
+	}
+	return nil
+}
+
 // refusalError converts a failed safety check.
 func refusalError(r *replica.Refusal) error {
 	e := &adminrpc.Error{Status: adminrpc.Refused, Code: r.Code, Message: r.Message, Hint: r.Next}
@@ -59,6 +68,8 @@ func reasonError(reason state.Reason, node string) error {
 func replicaError(err error) error {
 	var code, hint string
 	switch {
+	case errors.Is(err, replica.ErrInvalidCommand):
+		return adminrpc.Invalidf("%v", err)
 	case errors.Is(err, replica.ErrMembershipChanging):
 		code, hint = "member.changing", "retry in a moment"
 	case errors.Is(err, replica.ErrNotLeader), errors.Is(err, replica.ErrOutcomeUnknown), errors.Is(err, replica.ErrBusy):

@@ -94,6 +94,9 @@ func (m *Manager) ReplaceMember(ctx context.Context, req *adminv1.ReplaceMemberR
 	case m.IsRemoved(req.Replacement):
 		return nil, reasonError(state.ReasonNodeRemoved, req.Replacement)
 	}
+	if err := checkNodeName(req.Replacement); err != nil {
+		return nil, err
+	}
 	if refusal := view.CheckReplace(req.Node, req.Replacement); refusal != nil {
 		return nil, refusalError(refusal)
 	}

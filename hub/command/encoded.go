@@ -1,6 +1,9 @@
 package command
 
-import "github.com/entente-sync/entente/crdt"
+import (
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/codec"
+)
 
 // Flow identifies the site and pact on whose behalf a command is proposed. The leader queues each
 // flow separately, so that a busy one cannot starve the others. The zero Flow is for the hub's own
@@ -37,6 +40,13 @@ func EncodeCommand(c Command) Encoded {
 		b = make([]byte, 0, publishHeadBytes+len(p.encoded))
 	}
 	return appendCommand(b, c)
+}
+
+// Validate returns the error that a replica would get when it decodes e. Encoding does not enforce
+// the limits of the format, such as the length of a name.
+func (e Encoded) Validate() error {
+	_, err := new(Decoder).readCommand(codec.NewReader(e))
+	return err
 }
 
 // publishHeadBytes is an upper bound on the size of a Publish without its ops.

@@ -9,7 +9,7 @@ import (
 
 // Limits on the text fields of a Node command.
 const (
-	maxSoftwareBytes      = 64
+	MaxSoftwareBytes      = 64
 	MaxRemovalReasonBytes = 256
 )
 
@@ -110,7 +110,7 @@ func readNode(r *codec.Reader) (*Node, error) {
 	}
 	return &Node{
 		Action: NodeAction(r.Byte()), Name: r.String(crdt.NameBytesMax), Replaces: r.String(crdt.NameBytesMax),
-		NodeAddress: r.String(maxAddressBytes), AgentAddress: r.String(maxAddressBytes), Software: r.String(maxSoftwareBytes),
+		NodeAddress: r.String(maxAddressBytes), AgentAddress: r.String(maxAddressBytes), Software: r.String(MaxSoftwareBytes),
 		FeatureVersion: FeatureVersion(r.Byte()), ExpiresMillis: int64(r.Fixed64()), RemovalReason: r.String(MaxRemovalReasonBytes),
 	}, nil
 }

@@ -29,6 +29,10 @@ var (
 	ErrUnsupportedCommand = errors.New("a member of the hub does not support this command; upgrade it")
 )
 
+// ErrInvalidCommand reports that nothing was proposed because the command exceeds a limit of the
+// log format. Sending it again does not help.
+var ErrInvalidCommand = errors.New("the command exceeds a limit of the log format")
+
 // MaxCommandBytes is the size up to which a command is sure to fit in one log entry.
 const MaxCommandBytes = command.MaxEntryBytes - 1024
 
@@ -94,9 +98,9 @@ func (r *Replica) enqueue(c command.Command, exempt bool) (wait func(context.Con
 	if needs := command.RequiredVersion(c); uint32(needs) > r.featureVersion.Load() {
 		return nil, fmt.Errorf("%w: %s requires feature version %d", ErrUnsupportedCommand, c.Kind(), needs)
 	}
-	encoded := command.EncodeCommand(c)
-	if len(encoded) > command.MaxEncodedBytes {
-		return nil, fmt.Errorf("%s command has %d bytes, the limit is %d", c.Kind(), len(encoded), command.MaxEncodedBytes)
+	encoded, err := encodeForLog(c)
+	if err != nil {
+		return nil, err
 	}
 	done := make(chan outcome, 1)
 	if err := r.queue.push(proposal{flow: command.FlowOf(c), encoded: encoded, exempt: exempt, done: done}); err != nil {
@@ -117,6 +121,24 @@ func (r *Replica) enqueue(c command.Command, exempt bool) (wait func(context.Con
 			}
 		}
 	}, nil
+}
+
+// encodeForLog encodes c and checks that replicas can decode it. A committed entry that cannot be
+// decoded would stop every node, again after each restart.
+func encodeForLog(c command.Command) (command.Encoded, error) {
+	encoded := command.EncodeCommand(c)
+	if len(encoded) > command.MaxEncodedBytes {
+		return nil, fmt.Errorf("%w: %s command has %d bytes, the limit is %d", ErrInvalidCommand, c.Kind(), len(encoded), command.MaxEncodedBytes)
+	}
+	// Ops are too many to decode once more. Package wire has applied the same limits to them, and
+	// admission takes the other names from the agent's validated identity.
+	if kind := c.Kind(); kind == command.KindPublish || kind == command.KindReseed {
+		return encoded, nil
+	}
+	if err := encoded.Validate(); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalidCommand, err)
+	}
+	return encoded, nil
 }
 
 // SetFeatureVersion sets the feature version that all members support. Commands that require a

@@ -1,0 +1,35 @@
+package replica
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/command"
+)
+
+func TestUndecodableCommandsAreNotProposed(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, nil)
+	c.bootstrap()
+	long := strings.Repeat("x", 300)
+	for name, cmd := range map[string]command.Command{
+		"token node":     &command.Token{Node: long[:crdt.NameBytesMax+1]},
+		"token replaces": &command.Token{Replaces: long},
+		"node name":      &command.Node{Name: long},
+		"node replaces":  &command.Node{Replaces: long},
+		"node address":   &command.Node{NodeAddress: long},
+		"agent address":  &command.Node{AgentAddress: long},
+		"software":       &command.Node{Software: long},
+		"removal reason": &command.Node{RemovalReason: long},
+		"voter":          &command.Tally{Votes: []command.Vote{{Node: long}}},
+		"accepting site": &command.AcceptPact{Sites: []crdt.Site{crdt.Site(long)}},
+		"document":       &command.PutPact{Document: make([]byte, command.MaxEntryBytes)},
+	} {
+		if _, err := c.leader().ProposeMembership(t.Context(), cmd); !errors.Is(err, ErrInvalidCommand) {
+			t.Fatalf("long %s: got %v, want ErrInvalidCommand", name, err)
+		}
+	}
+	c.publish(1, 1)
+}
