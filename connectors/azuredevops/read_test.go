@@ -79,7 +79,7 @@ func TestDiscoverCustomFieldsAndPaths(t *testing.T) {
 	for name, want := range map[string]string{
 		"Custom.Resolution": "enum [Fixed Rejected] true false", "Custom.Blocking": "bool [] true false", "Custom.Deadline": "datetime [] true false",
 		fieldIteration: `enum [Contoso Contoso\Iteration 1 Contoso\Iteration 2] false false`, fieldCreatedBy: "person [] false true",
-		"Microsoft.VSTS.TCM.ReproSteps": "richtext [] false false", "parent": "link [] false false", fieldDiscussion: "",
+		"Microsoft.VSTS.TCM.ReproSteps": "richtext [] false false", "parent": "ref [] false false", fieldDiscussion: "",
 	} {
 		if got[name] != want {
 			t.Errorf("%s is %q, want %q", name, got[name], want)
