@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"slices"
 	"sync"
@@ -270,31 +269,6 @@ func (a *Agent) onCommit(e event.Event) {
 		for _, s := range a.systems {
 			s.Notes.HandleFeedBatch(&batch)
 		}
-	}
-}
-
-func logNotice(log *slog.Logger, n effect.Notice) {
-	attrs := []any{"kind", string(n.Kind)}
-	if n.System != "" {
-		attrs = append(attrs, "system", n.System)
-	}
-	if n.Pact != "" {
-		attrs = append(attrs, "pact", string(n.Pact))
-	}
-	if !n.Record.IsZero() {
-		attrs = append(attrs, "record", n.Record.String(), "field", string(n.Field))
-	}
-	if n.Code != "" {
-		attrs = append(attrs, "code", n.Code)
-	}
-	switch n.Kind {
-	case effect.NoticeHoldOpened, effect.NoticeRefused, effect.NoticeInDoubt, effect.NoticeStaleStore, effect.NoticeNewEpoch, effect.NoticeBraked, effect.NoticeSuperseded,
-		effect.NoticeUnsent, effect.NoticeClamped, effect.NoticeLateWrite:
-		log.Warn("sync", attrs...)
-	case effect.NoticeRestored, effect.NoticeResumed:
-		log.Info("sync", attrs...)
-	default:
-		log.Debug("sync", attrs...)
 	}
 }
 

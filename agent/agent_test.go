@@ -118,7 +118,8 @@ func TestNoticeIsLoggedWithItsLocation(t *testing.T) {
 	logNotice(logger, effect.Notice{Kind: effect.NoticeHoldOpened, System: "desk", Pact: "tickets", Record: crdt.RecordID{1}, Field: "title", Code: "value.unmapped"})
 	logNotice(logger, effect.Notice{Kind: effect.NoticeEdit, System: "desk"})
 	for _, want := range []string{
-		"level=WARN msg=sync kind=" + string(effect.NoticeHoldOpened) + " system=desk pact=tickets record=", "field=title code=value.unmapped", "level=DEBUG msg=sync kind=edited system=desk\n",
+		`level=WARN msg="opened a hold; see entente holds" kind=held system=desk pact=tickets record=`, "field=title code=value.unmapped",
+		`level=DEBUG msg="captured a local edit" kind=edited system=desk` + "\n",
 	} {
 		if !strings.Contains(log.String(), want) {
 			t.Errorf("no %q in\n%s", want, log.String())

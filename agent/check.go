@@ -36,8 +36,11 @@ type CheckResult struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Findings are mismatches between the binding and the system's current fields.
 	Findings []binding.Finding `json:"findings,omitempty"`
+	// PactMismatch means that a hub node accepted the certificate, but does not serve a pact as
+	// this site has it.
+	PactMismatch bool `json:"-"`
 	// ClockAhead is how far the remote clock is ahead of the local one, or nil if unknown.
-	ClockAhead *time.Duration `json:"clockAheadNanos,omitempty"`
+	ClockAhead *time.Duration `json:"clock_ahead_nanos,omitempty,string"`
 	// Schema describes the system's fields. It is nil if the connector cannot discover them.
 	Schema *connectors.Schema `json:"-"`
 }
@@ -220,7 +223,7 @@ func checkNode(ctx context.Context, c *Config, address string) CheckResult {
 		}
 	}
 	if len(problems) > 0 {
-		out.OK, out.Message = false, "reachable, but "+strings.Join(problems, "; ")
+		out.OK, out.PactMismatch, out.Message = false, true, "reachable, but "+strings.Join(problems, "; ")
 		out.Next = strings.Join(slices.Compact(advice), "; ")
 	}
 	if slices.ContainsFunc(c.Connections, func(conn Connection) bool { return conn.Webhook != nil && conn.Webhook.Relay }) {
@@ -236,7 +239,7 @@ func handshakeAdvice(err error) string {
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Reason != wire.ReasonHubUnreachable {
 		return "try again; if the problem persists, ask the hub's operator to run entente hub members, and see entente explain " + string(e.Reason)
 	}
-	return "check that the node is running and reachable, and that this hub issued the agent's certificate; entente doctor tests each step"
+	return "check that the node is running and reachable, and that this hub issued the agent's certificate"
 }
 
 // pactAdvice returns the next step when the hub does not serve a pact as this site has it.

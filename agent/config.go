@@ -62,6 +62,8 @@ type Config struct {
 	AdminSocket string
 	// Software is the agent's version, which it reports to the hub.
 	Software string
+	// File is the absolute path of the configuration file, if any. The status reports it.
+	File string
 
 	// RecoveryKeyFile is the path of the recovery key file; "" means none. The agent writes the
 	// key when it first starts, and needs it to rebuild a lost store from the hub.

@@ -27,7 +27,7 @@ import (
 func (a *Agent) buildServices() {
 	c := &a.config
 	env := &service.Env{Site: c.Site, Agent: c.Name, Pacts: c.Pacts, Store: a.store, Engine: a.engine, DryRunConfig: a.coreConfig, Now: c.Now, Log: c.Log}
-	a.status = &status.Service{Env: env, Software: c.Software, Engine: a.engine, Uplink: a.uplink, Webhooks: a.webhooks}
+	a.status = &status.Service{Env: env, Software: c.Software, ConfigFile: c.File, Engine: a.engine, Uplink: a.uplink, Webhooks: a.webhooks}
 	inUse := map[string]bool{}
 	for _, config := range c.Systems {
 		s := a.systems[config.Name]

@@ -41,6 +41,11 @@ func (d CADir) Create() (hubID string, ca *authority.Authority, err error) {
 		file{caKeyFile, pair.KeyPEM, 0o600}, file{caCertFile, pair.CertPEM, 0o644}, file{hubIDFile, []byte(id.String() + "\n"), 0o644})
 }
 
+// Files returns the paths of the files that Create writes.
+func (d CADir) Files() []string {
+	return []string{d.path(caCertFile), d.path(caKeyFile), d.path(hubIDFile)}
+}
+
 // HubID reads the hub ID.
 func (d CADir) HubID() (string, error) {
 	id, err := os.ReadFile(d.path(hubIDFile))

@@ -83,6 +83,9 @@ func (r *Replica) updateLeadership() {
 	r.leaderTerm = term
 	r.leading.Store(false)
 	r.leading.Store(r.raft.State() == raft.Leader && r.await(r.raft.Barrier(0)) == nil && !r.diskStalled.Load())
+	if r.leading.Load() {
+		r.cfg.Log.Info("this node is the leader", "term", term)
+	}
 }
 
 // ReadBarrier waits until the local state contains every entry that any node had applied when the

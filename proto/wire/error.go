@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -121,7 +123,18 @@ func fromStatus(err error) error {
 	case codes.DeadlineExceeded:
 		return fmt.Errorf("%w: %s", context.DeadlineExceeded, s.Message())
 	}
-	return &Error{Reason: reasonOfCode(s.Code()), Message: s.Message(), cause: err}
+	return &Error{Reason: reasonOfCode(s.Code()), Message: unwrapTransportMessage(s.Message()), cause: err}
+}
+
+// unwrapTransportMessage returns the network error inside gRPC's message for a failed connection,
+// which gRPC provides only as text. It returns other messages unchanged.
+func unwrapTransportMessage(message string) string {
+	_, quoted, _ := strings.Cut(message, "connection error: desc = ")
+	cause, err := strconv.Unquote(quoted)
+	if err != nil {
+		return message
+	}
+	return strings.TrimPrefix(strings.TrimPrefix(cause, "transport: "), "Error while dialing: ")
 }
 
 // reasonOfCode maps a status without an ErrorDetail, as produced by gRPC or a proxy.

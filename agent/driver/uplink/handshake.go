@@ -29,7 +29,7 @@ func (l *Loop) handshake(ctx context.Context, client *wire.Client, address strin
 		p := &response.Pacts[i]
 		at := PactStatus{Head: p.Head, Refused: refusals[p.Pact]}
 		if p.Refused != "" {
-			l.config.Log.Error("pact cannot run; its edits stay queued and other pacts continue", "pact", p.Pact, "reason", at.Refused)
+			l.config.Log.Error("pact cannot run; its edits stay queued", "pact", p.Pact, "reason", at.Refused)
 		} else {
 			if err := l.config.Engine.Step(handshakeEvent(&response, p)); err != nil {
 				return response, asLocalError(err)

@@ -280,7 +280,7 @@ func TestAllPactsRefused(t *testing.T) {
 		synctest.Wait()
 		s := w.loop.Status()
 		const want = "none of this agent's pacts can run: bugs: pact.not_member: This site is not a member of the pact.; helpdesk: pact.not_member"
-		if s.Connected || !strings.Contains(s.Problem, want) || s.Pacts[bugs].Refused == "" {
+		if s.Connected || !s.AllRefused || !strings.Contains(s.Problem, want) || s.Pacts[bugs].Refused == "" {
 			t.Errorf("status %+v", s)
 		}
 		if n := h.handshakeCount(); n < 15 || n > 60 || len(eventsOf[event.Handshake](w.agent)) != 0 {

@@ -96,6 +96,8 @@ type Status struct {
 	Epoch     crdt.Epoch
 	Pacts     map[crdt.Pact]PactStatus
 	Problem   string // why the last session ended, or why there is none
+	// AllRefused means that the last session reached the hub, but ended because no pact can run.
+	AllRefused bool
 }
 
 // PactStatus is the state of one pact.
@@ -163,7 +165,9 @@ func (l *Loop) Run(ctx context.Context) error {
 			backoff.Reset()
 		}
 		wait := l.planReconnect(err, backoff.Next())
-		l.updateStatus(func(s *Status) { s.Connected, s.Problem = false, err.Error() })
+		l.updateStatus(func(s *Status) {
+			s.Connected, s.Problem, s.AllRefused = false, err.Error(), errors.Is(err, errAllRefused)
+		})
 		l.config.Log.Warn("session with the hub ended; reconnecting", "error", err, "wait", wait)
 		l.sleep(ctx, wait)
 		if err := l.runTask(); err != nil {
@@ -206,6 +210,7 @@ const (
 // Reasons for starting a new session.
 var (
 	errLeaderMoved   = errors.New("another node is the leader")
+	errAllRefused    = errors.New("none of this agent's pacts can run")
 	errRestart       = errors.New("the hub's feed or the pacts changed")
 	errFeedTimeout   = errors.New("timed out waiting for the hub's feed")
 	errResultTimeout = errors.New("timed out waiting for the hub to answer a batch")
@@ -240,7 +245,7 @@ func (l *Loop) session(ctx context.Context) error {
 	}
 	pacts := runnablePacts(&response)
 	if len(pacts) == 0 {
-		return fmt.Errorf("hub %s: none of this agent's pacts can run: %s", response.Hub, l.refusals())
+		return fmt.Errorf("hub %s: %w: %s", response.Hub, errAllRefused, l.refusals())
 	}
 	l.established = true
 	l.client.Store(client)

@@ -163,6 +163,9 @@ func (s *Service) fieldInSystem(tx store.Tx, t *timeline, system *service.System
 			return nil, err
 		}
 		if held {
+			if h.Outgoing && k.Field != "" { // the shadow has the version from before the held edit
+				out.State = adminv1.FieldInSystem_STATE_DIFFERENT
+			}
 			out.Hold, err = holds.Describe(s.env, tx, &h)
 			return out, err
 		}

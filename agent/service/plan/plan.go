@@ -167,7 +167,7 @@ func (r *Request) planRecord(ctx context.Context, t *tally, key connectors.Key) 
 			return err
 		}
 	}
-	t.add(key, &candidate, &active, current)
+	t.add(key, rec.Number, &candidate, &active, current)
 	if t.outcome.Replay == nil {
 		return nil
 	}
@@ -202,7 +202,7 @@ func (r *Request) planQueuedCreates(ctx context.Context, t *tally) error {
 		if err := r.validateWrites(ctx, t, &candidate); err != nil {
 			return err
 		}
-		t.add(connectors.Key(id.String()), &candidate, &dryrun.Result{}, nil)
+		t.add(connectors.Key(id.String()), "", &candidate, &dryrun.Result{}, nil)
 	}
 	return nil
 }

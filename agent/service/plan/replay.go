@@ -117,7 +117,9 @@ func (p replay) compare(field crdt.Field, at time.Time, evaluate func(*model.Sys
 		})
 	d.Count++
 	if len(d.Examples) < maxExamples {
-		d.Examples = append(d.Examples, &adminv1.PlanExample{Key: string(p.rec.Key), At: timestamppb.New(at), From: active.fieldValue(), To: candidate.fieldValue()})
+		d.Examples = append(d.Examples, &adminv1.PlanExample{
+			Key: string(p.rec.Key), Number: p.rec.Number, At: timestamppb.New(at), From: active.fieldValue(), To: candidate.fieldValue(),
+		})
 	}
 }
 

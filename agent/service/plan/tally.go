@@ -54,7 +54,7 @@ func newTally(p *pact.Pact) *tally {
 
 // add counts one record, given its previews under both bindings. Actions count only if
 // the previews differ. current has the values of the registers that would be edited.
-func (t *tally) add(key connectors.Key, candidate, active *dryrun.Result, current map[crdt.Field]*adminv1.FieldValue) {
+func (t *tally) add(key connectors.Key, number string, candidate, active *dryrun.Result, current map[crdt.Field]*adminv1.FieldValue) {
 	if candidate.Busy || active.Busy {
 		t.outcome.Busy++
 		return
@@ -82,7 +82,7 @@ func (t *tally) add(key connectors.Key, candidate, active *dryrun.Result, curren
 		if action.Internal {
 			continue
 		}
-		example := &adminv1.PlanExample{Key: string(key)}
+		example := &adminv1.PlanExample{Key: string(key), Number: number}
 		if action.Value != nil {
 			example.To = service.Value(*action.Value)
 		}

@@ -40,9 +40,11 @@ func (s *Service) LivenessProblems() []*adminv1.AgentProblem {
 // are none. A pause is not a problem.
 func (s *Service) Problems() []*adminv1.AgentProblem {
 	problems, up := s.LivenessProblems(), s.Uplink.Status()
-	if !up.Connected {
+	switch silence := s.Env.Now().Sub(time.Unix(s.Uplink.LastContactUnix(), 0)); {
+	case up.AllRefused: // reported for each pact
+	case !up.Connected:
 		problems = append(problems, problemf(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, "", "not connected to the hub: %s", up.Problem))
-	} else if silence := s.Env.Now().Sub(time.Unix(s.Uplink.LastContactUnix(), 0)); silence > maxHubSilence {
+	case silence > maxHubSilence:
 		problems = append(problems, problemf(adminv1.AgentProblem_KIND_HUB_SILENT, "", "no message from the hub for %s", silence.Round(time.Second)))
 	}
 	for _, p := range s.Env.Pacts {

@@ -35,11 +35,12 @@ import (
 // maxAmbiguousWrites limits SystemStatus.AmbiguousWrites.
 const maxAmbiguousWrites = 20
 
-// Service implements adminv1.AgentServiceHandler. All fields are required.
+// Service implements adminv1.AgentServiceHandler. Fields are required unless noted.
 type Service struct {
-	Env      *service.Env
-	Software string
-	Engine   interface {
+	Env        *service.Env
+	Software   string
+	ConfigFile string // may be empty
+	Engine     interface {
 		Failed() bool
 		Progress() (steps uint64, stuck time.Duration)
 	}
@@ -84,7 +85,8 @@ func (s *Service) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest
 func (s *Service) Status() (*adminv1.AgentStatus, error) {
 	problems, up := s.Problems(), s.Uplink.Status()
 	status := &adminv1.AgentStatus{
-		Site: string(s.Env.Site), Agent: string(s.Env.Agent), Software: s.Software, Ready: len(problems) == 0, Problems: problems,
+		Site: string(s.Env.Site), Agent: string(s.Env.Agent), Software: s.Software, ConfigFile: s.ConfigFile,
+		Ready: len(problems) == 0, Problems: problems,
 		Hub: &adminv1.UplinkStatus{
 			Connected: up.Connected, Address: up.Address, Id: up.Hub, Error: up.Problem, LastContact: service.Time(1000 * s.Uplink.LastContactUnix()),
 		},

@@ -38,7 +38,7 @@ func newCheck() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return reportCheck(c, agent.Check(c.Context(), &loaded.Config))
+			return reportCheck(c, file, agent.Check(c.Context(), &loaded.Config))
 		},
 	}
 	cmdutil.AddAgentFileFlag(c, &file)
@@ -46,7 +46,7 @@ func newCheck() *cobra.Command {
 	return c
 }
 
-func reportCheck(c *cobra.Command, results []agent.CheckResult) error {
+func reportCheck(c *cobra.Command, file string, results []agent.CheckResult) error {
 	passed, exit := 0, render.ExitInvalid
 	for _, r := range results {
 		if r.OK {
@@ -55,8 +55,11 @@ func reportCheck(c *cobra.Command, results []agent.CheckResult) error {
 			exit = render.ExitEnvironment
 		}
 	}
-	summary := fmt.Sprintf("%d of %d checks passed", passed, len(results))
-	return render.Report(c, render.Result{OK: passed == len(results), Summary: summary, Result: results}, exit, func(w io.Writer) error {
+	result := render.Result{OK: passed == len(results), Summary: fmt.Sprintf("%d of %d checks passed", passed, len(results)), Result: results}
+	if i := slices.IndexFunc(results, func(r agent.CheckResult) bool { return !r.OK }); i >= 0 {
+		result.Error = render.CheckError(exit, results[i].Subject+": "+results[i].Message, results[i].Next)
+	}
+	err := render.Report(c, result, exit, func(w io.Writer) error {
 		ok, failed, arrow := render.Marks(w)
 		for _, r := range results {
 			mark := failed
@@ -74,4 +77,8 @@ func reportCheck(c *cobra.Command, results []agent.CheckResult) error {
 		}
 		return nil
 	})
+	if exit == render.ExitEnvironment && !render.Structured(c) {
+		render.Next(c.OutOrStdout(), "entente doctor -f "+render.Quote(file))
+	}
+	return err
 }

@@ -24,8 +24,8 @@ func newDoctor() *cobra.Command {
 		Short: "Diagnose an agent or hub node",
 		Long: "Diagnose an agent or hub node, and show who must fix each problem. The checks cover the configuration, DNS and\n" +
 			"connectivity (net), proxies (proxy), certificates (tls), clocks (clock), the store and disk space (store),\n" +
-			"credentials and pacts (creds), and the state of the running agent (sync). Nothing is changed, and the agent or\n" +
-			"node need not be running.\n" +
+			"credentials (creds), the hub's pacts (pact), and the state of the running agent (sync). Nothing is changed, and\n" +
+			"the agent or node need not be running.\n" +
 			"The exit code is 2 if the configuration is invalid, and 3 for any other failure.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -67,6 +67,9 @@ func reportDoctor(c *cobra.Command, strict bool, findings []doctor.Finding) erro
 	exit := render.ExitEnvironment
 	if findings[0].State == doctor.Failed { // the first finding is about the configuration file
 		exit = render.ExitInvalid
+	}
+	if i := slices.IndexFunc(findings, func(f doctor.Finding) bool { return f.State == doctor.Failed }); i >= 0 {
+		result.Error = render.CheckError(exit, findings[i].Subject+": "+findings[i].Message, findings[i].Next)
 	}
 	return render.Report(c, result, exit, func(w io.Writer) error {
 		ok, failed, arrow := render.Marks(w)

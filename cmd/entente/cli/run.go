@@ -122,6 +122,18 @@ func suggestCommand(c *cobra.Command, args []string) string {
 	return ""
 }
 
+// describeArgsError replaces cobra's error for a wrong number of arguments with one that names the
+// first missing argument in c.Use. It returns other errors unchanged.
+func describeArgsError(c *cobra.Command, args []string, err error) error {
+	if err == nil || !strings.Contains(err.Error(), " arg(s)") {
+		return err
+	}
+	if names := strings.Fields(c.Use)[1:]; len(args) < len(names) && !strings.ContainsAny(names[len(args)][:1], "[-") {
+		return fmt.Errorf("missing argument %s", strings.TrimSuffix(names[len(args)], "..."))
+	}
+	return fmt.Errorf("wrong number of arguments for %q", c.Parent().CommandPath()+" "+c.Use)
+}
+
 // markUsageErrors makes c and its subcommands report invalid arguments and flags as
 // usage errors.
 func markUsageErrors(c *cobra.Command) {
@@ -129,7 +141,7 @@ func markUsageErrors(c *cobra.Command) {
 		c.Args = func(c *cobra.Command, args []string) error {
 			err := render.CheckOutputFlag(c)
 			if err == nil {
-				err = check(c, args)
+				err = describeArgsError(c, args, check(c, args))
 			}
 			if err == nil {
 				err = errors.Join(c.ValidateRequiredFlags(), c.ValidateFlagGroups())

@@ -102,6 +102,10 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
+	file, err := filepath.Abs(path)
+	if err != nil {
+		return nil, err
+	}
 	for i, address := range in.Hub.Addresses {
 		r.address(fmt.Sprintf("/hub/addresses/%d", i), address)
 	}
@@ -140,7 +144,7 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 		Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.path(in.Dir),
 		Hub: in.Hub.Addresses, Dial: Dialer(peer), Pacts: pacts, Systems: systems, Connections: connections,
 		AdminSocket: in.socket(r), JournalRetention: time.Duration(in.JournalDays) * 24 * time.Hour, SpoolBytes: in.SpoolBytes, Software: rt.Software, Log: rt.Log, Metrics: rt.Metrics,
-		RecoveryKeyFile: r.path(in.RecoveryKey), Webhooks: webhooks,
+		RecoveryKeyFile: r.path(in.RecoveryKey), Webhooks: webhooks, File: file,
 	}}
 	if err := out.Config.Validate(); err != nil {
 		r.doc.Fail("config.agent", "", "", "%v", err)
@@ -209,7 +213,7 @@ func (r *reader) bindings(paths []string, pacts []*pact.Pact) map[string]binding
 // systems opens each connection, and an object of it for each of its bindings.
 func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runtime) (systems []agent.System, connections []agent.Connection, envs map[string]connectors.Env) {
 	envs = map[string]connectors.Env{}
-	bindingsValid := len(r.findings) == 0
+	bindingsValid := len(r.findings) == 0 && len(bindings) == len(in.Bindings)
 	for _, name := range sortedKeys(in.Connections) {
 		c := r.openConnection(name, in.Connections[name], in.Dir, rt)
 		used := false

@@ -58,6 +58,12 @@ func open(path, kind string, out any) (*reader, error) {
 	if err != nil {
 		return nil, err
 	}
+	switch got := r.doc.Kind(); {
+	case kind == KindAgent && got == KindHub:
+		return nil, fmt.Errorf("%w: %s is a hub's file, not an agent's; use a hub command, such as entente hub members -f %[2]s", ErrInvalid, path)
+	case kind == KindHub && got == KindAgent:
+		return nil, fmt.Errorf("%w: %s is an agent's file, not a hub's; use an agent command, such as entente status -f %[2]s", ErrInvalid, path)
+	}
 	if findings := r.doc.Decode(kind, out); len(findings) > 0 {
 		return nil, invalid(findings)
 	}

@@ -63,8 +63,8 @@ type System struct {
 	Spec   connectors.Spec
 	Env    connectors.Env
 	Object connectors.Object
-	// Pacts are the paths of the pacts that the file names.
-	Pacts []string
+	// Pacts and Bindings are the paths of the files that the agent's file names.
+	Pacts, Bindings []string
 
 	conn connectors.Connection
 }
@@ -88,12 +88,7 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 			site.Fail("config.agent", "", "%v", err)
 		}
 	}
-	pacts, _ := r.doc.Get("/pacts")
-	for _, item := range pacts.Items() {
-		if p, ok := item.Text(); ok {
-			out.Pacts = append(out.Pacts, r.path(p))
-		}
-	}
+	out.Pacts, out.Bindings = r.pathsAt("/pacts"), r.pathsAt("/bindings")
 	c := r.openNamedConnection(part.Connection, rt)
 	if c == nil {
 		return nil, r.err()
@@ -104,6 +99,17 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 		return nil, errors.Join(err, out.Close())
 	}
 	return out, nil
+}
+
+// pathsAt resolves the paths in a list.
+func (r *reader) pathsAt(at string) (paths []string) {
+	list, _ := r.doc.Get(at)
+	for _, item := range list.Items() {
+		if p, ok := item.Text(); ok {
+			paths = append(paths, r.path(p))
+		}
+	}
+	return paths
 }
 
 func (r *reader) openPart(out *System, c *connection, part Part) {

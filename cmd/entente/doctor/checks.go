@@ -37,7 +37,7 @@ func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 	for _, s := range a.Config.Systems {
 		d.checkSystemEndpoint(ctx, "system "+s.Name, a.Envs[s.Connection])
 	}
-	if d.wants("clock") || d.wants("creds") {
+	if d.wants("clock") || d.wants("creds") || d.wants("pact") {
 		d.reportPeers(agent.Check(ctx, &a.Config))
 	}
 	if d.wants("store") {
@@ -70,18 +70,24 @@ func (d *doctor) reportPeers(all []agent.CheckResult) {
 		if d.wants("clock") {
 			d.checkClock(result)
 		}
-		if !d.wants("creds") {
-			continue
-		}
 		who := whoSystem
 		if strings.HasPrefix(result.Subject, "hub ") {
 			who = whoHub
 		}
-		state := OK
-		if !result.OK {
-			state = Failed
+		if d.wants("pact") && who == whoHub {
+			d.checkPacts(result)
 		}
-		d.add("creds", result.Subject, state, who, result.Next, "%s", result.Message)
+		if !d.wants("creds") {
+			continue
+		}
+		switch {
+		case result.PactMismatch:
+			d.add("creds", result.Subject, OK, "", "", "accepts the agent's certificate")
+		case result.OK:
+			d.add("creds", result.Subject, OK, "", "", "%s", result.Message)
+		default:
+			d.add("creds", result.Subject, Failed, who, result.Next, "%s", result.Message)
+		}
 		for _, warning := range result.Warnings {
 			d.add("creds", result.Subject, Warning, who, "enable it, or remove the setting from the agent's file", "%s", warning)
 		}
@@ -91,11 +97,25 @@ func (d *doctor) reportPeers(all []agent.CheckResult) {
 	}
 }
 
+// checkPacts reports whether a hub node has the same pacts as the agent.
+func (d *doctor) checkPacts(result *agent.CheckResult) {
+	switch {
+	case result.PactMismatch:
+		d.add("pact", result.Subject, Failed, whoUser, result.Next, "%s", result.Message)
+	case result.OK:
+		d.add("pact", result.Subject, OK, "", "", "has the same pacts as the agent")
+	default:
+		d.add("pact", result.Subject, Skipped, whoUser, "fix the connection first", "did not report its pacts")
+	}
+}
+
 // checkClock compares the clock of a system or hub node with the local one.
 func (d *doctor) checkClock(result *agent.CheckResult) {
 	switch ahead := result.ClockAhead; {
+	case ahead == nil && !result.OK:
+		d.add("clock", result.Subject, Skipped, whoUser, "fix the connection first", "did not report its time")
 	case ahead == nil:
-		d.add("clock", result.Subject, Skipped, whoUser, "entente doctor --check net,creds", "did not report its time")
+		d.add("clock", result.Subject, Skipped, whoSystem, "check that the system's server uses NTP", "does not report its time")
 	case ahead.Abs() <= agent.MaxClockSkew:
 		d.add("clock", result.Subject, OK, "", "", "differs by %s", ahead.Abs().Round(time.Millisecond))
 	case strings.HasPrefix(result.Subject, "hub "):

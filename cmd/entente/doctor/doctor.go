@@ -19,7 +19,7 @@ import (
 )
 
 // Checks are the checks that can be selected. The configuration is always checked.
-var Checks = []string{"net", "proxy", "tls", "clock", "store", "creds", "sync"}
+var Checks = []string{"net", "proxy", "tls", "clock", "store", "creds", "pact", "sync"}
 
 // networkTimeout limits the checks of one endpoint.
 const networkTimeout = 10 * time.Second

@@ -57,7 +57,8 @@ func newAgentRun() *cobra.Command {
 				}
 				return reloaded.Config, nil
 			})
-			return cmdutil.RunWithMetrics(c.Context(), listener, supervisor, withNotifications(loaded.Notifications, log, supervisor.Run))
+			run := withNotifications(loaded.Notifications, log, supervisor.Run)
+			return cmdutil.RunWithMetrics(c.Context(), listener, supervisor, cmdutil.LogShutdown(log, "agent", run))
 		},
 	}
 	cmdutil.AddAgentFileFlag(c, &file)

@@ -41,7 +41,7 @@ func newBrakesList(use, short string) *cobra.Command {
 				return err
 			}
 			waiting := func(b *adminv1.Brake) bool { return b.Waiting > 0 }
-			return showList(c, brakes.items, waiting, func(w io.Writer) error {
+			return showList(c, brakes.items, "no brakes are engaged", waiting, func(w io.Writer) error {
 				t := render.NewTable(w, "SITE", "SYSTEM", "PACT", "KIND", "WAITING", "DISCARDED", "SINCE", "STOPS")
 				for _, b := range brakes.items {
 					t.Row(b.Site, b.System, b.Pact, b.Kind, b.Waiting, b.Discarded, dateTime(b.Since), admin.DescribeBrake(b.Kind).Changes)

@@ -179,8 +179,15 @@ func (f *selector) checkName(ctx context.Context, kind, name string) error {
 	return nil
 }
 
-// showList prints the items of a list, and then applies --exit-code.
-func showList[T any](c *cobra.Command, items []T, found func(T) bool, text func(io.Writer) error) error {
+// showList prints the items of a list, and then applies --exit-code. The text form of a list
+// without items is the line empty.
+func showList[T any](c *cobra.Command, items []T, empty string, found func(T) bool, text func(io.Writer) error) error {
+	if len(items) == 0 {
+		text = func(w io.Writer) error {
+			_, err := fmt.Fprintln(w, empty)
+			return err
+		}
+	}
 	if err := render.Show(c, items, text); err != nil {
 		return err
 	}

@@ -41,17 +41,15 @@ func newConflictsList(use, short string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return showList(c, conflicts.items, always, func(w io.Writer) error {
+			return showList(c, conflicts.items, "no conflicts", always, func(w io.Writer) error {
 				t := render.NewTable(w, "SITE", "PACT", "RECORD ID", "LOCAL RECORD", "FIELD", "STATE",
 					"LOSING AUTHOR", "EDITED", "LOSING VALUE", "CURRENT AUTHOR", "CURRENT VALUE", "OP")
 				for _, k := range conflicts.items {
 					t.Row(k.Site, k.Pact, k.Record, localNames(k.LocalRecords), k.Field, conflictState(k),
 						author(k.Loser, ""), dateTime(k.Loser.At), cell(k.Loser.Value), author(k.Current, ""), cell(k.Current.Value), k.Loser.Op)
 				}
-				if len(conflicts.items) > 0 {
-					first := conflicts.items[0]
-					render.Next(t, conflicts.agents[0].command("conflicts show", recordArg(first.Record, first.LocalRecords)))
-				}
+				first := conflicts.items[0]
+				render.Next(t, conflicts.agents[0].command("conflicts show", recordArg(first.Record, first.LocalRecords)))
 				return t.Flush()
 			})
 		},

@@ -41,7 +41,7 @@ func newHoldsList(use, short string) *cobra.Command {
 		Short: short,
 		Long: "List holds grouped by cause, with a count and an example for each. A hold is a field or record that is not being\n" +
 			"synced, for example because a value has no mapping. Everything else keeps syncing.\n" +
-			"HOLDS counts all holds, and WAITING those that need you to act. The rest are quiet holds, which are only\n" +
+			"HOLDS counts all holds, and NEED ACTION those that wait for you. The rest are quiet holds, which are only\n" +
 			"informational, and holds that were acknowledged or skipped.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -50,17 +50,15 @@ func newHoldsList(use, short string) *cobra.Command {
 				return err
 			}
 			waiting := func(g *adminv1.HoldGroup) bool { return g.Waiting > 0 }
-			return showList(c, groups.items, waiting, func(w io.Writer) error {
-				t := render.NewTable(w, "SITE", "SYSTEM", "CODE", "FIELD", "DIRECTION", "HOLDS", "WAITING", "OLDEST", "EXAMPLE", "MESSAGE")
+			return showList(c, groups.items, "no holds", waiting, func(w io.Writer) error {
+				t := render.NewTable(w, "SITE", "SYSTEM", "CODE", "FIELD", "DIRECTION", "HOLDS", "NEED ACTION", "OLDEST", "EXAMPLE", "MESSAGE")
 				for _, g := range groups.items {
 					t.Row(g.Site, g.System, g.Code, render.OrDash(g.Field), direction(g.Outgoing), g.Holds, g.Waiting,
 						dateTime(g.Oldest.Since), admin.RecordName(g.Oldest), g.Oldest.Message)
 				}
-				if len(groups.items) > 0 {
-					i := max(0, slices.IndexFunc(groups.items, waiting))
-					render.Next(t, groups.agents[i].command("holds show", "--code", groups.items[i].Code))
-					fmt.Fprintln(t, "after fixing the cause:", groups.agents[i].command("holds retry", "--code", groups.items[i].Code))
-				}
+				i := max(0, slices.IndexFunc(groups.items, waiting))
+				render.Next(t, groups.agents[i].command("holds show", "--code", groups.items[i].Code))
+				fmt.Fprintln(t, "after fixing the cause:", groups.agents[i].command("holds retry", "--code", groups.items[i].Code))
 				return t.Flush()
 			})
 		},
@@ -100,7 +98,7 @@ func newHoldsShow() *cobra.Command {
 					return render.UsageError(err)
 				}
 			}
-			return showList(c, holds.items, always, func(w io.Writer) error { return writeHolds(w, holds.items) })
+			return showList(c, holds.items, "no holds", always, func(w io.Writer) error { return writeHolds(w, holds.items) })
 		},
 	}
 	render.AddExitCodeFlag(c, "a hold is listed")
@@ -154,6 +152,9 @@ func newResolveHolds(action adminv1.HoldAction, pastTense, short, long string) *
 				summary += fmt.Sprintf("; left %d whose records were merged and still exist", total.Refused)
 			} else if total.Refused > 0 {
 				summary += fmt.Sprintf("; left %d on whole records", total.Refused)
+			}
+			if total.Resolved > 0 && action == adminv1.HoldAction_HOLD_ACTION_RETRY {
+				summary += "; a hold reopens if its cause remains"
 			}
 			return render.Done(c, summary, agent.command("holds ls"), total)
 		},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -220,7 +221,13 @@ func writeOutcome(w io.Writer, plan *adminv1.Plan) error {
 		fmt.Fprintf(t, "%s is paused, so the plan shows everything that happens when it resumes\n", plan.System)
 	}
 	if len(outcome.Effects) > 0 {
-		fmt.Fprintf(t, "in %s: %s\nat the other sites: %s\n", plan.System, describeTotals(outcome.Incoming), describeTotals(outcome.Outgoing))
+		verb := "would"
+		if plan.State == adminv1.Plan_STATE_APPLIED {
+			verb = "will"
+		}
+		fmt.Fprintf(t, "in %s: %s %s%s\n", plan.System, verb, describeTotals(outcome.Incoming), describeHolds(outcome))
+		fmt.Fprintf(t, "at the other sites: %s %s\n", verb, describeTotals(outcome.Outgoing))
+		t.Row("  COUNT", "FIELD", "EFFECT", "EXAMPLES")
 	}
 	for _, e := range outcome.Effects {
 		t.Row(fmt.Sprint("  ", e.Count), render.OrDash(e.Field), describeAction(e.Action), describeExamples(e.Examples, e.Count))
@@ -248,15 +255,25 @@ func writeOutcome(w io.Writer, plan *adminv1.Plan) error {
 }
 
 func describeTotals(t *adminv1.PlanTotals) string {
-	text := fmt.Sprintf("would create %s, change %s", render.Count(int(t.Creates), "record"), render.Count(int(t.Fields), "field"))
+	text := fmt.Sprintf("create %s, change %s", render.Count(int(t.Creates), "record"), render.Count(int(t.Fields), "field"))
 	for _, field := range cmdutil.SortedKeys(t.Transitions) {
 		text += fmt.Sprintf(", change the %s of %d", field, t.Transitions[field])
 	}
 	if t.Entries > 0 {
 		text += fmt.Sprintf(", write %d comments or other entries", t.Entries)
 	}
-	for _, code := range cmdutil.SortedKeys(t.Holds) {
-		text += fmt.Sprintf(", hold %d (%s)", t.Holds[code], code)
+	return text
+}
+
+// describeHolds sums the holds of both directions, because all of them open at this site.
+func describeHolds(outcome *adminv1.PlanOutcome) (text string) {
+	holds := map[string]uint32{}
+	maps.Copy(holds, outcome.Incoming.Holds)
+	for code, n := range outcome.Outgoing.Holds {
+		holds[code] += n
+	}
+	for _, code := range cmdutil.SortedKeys(holds) {
+		text += fmt.Sprintf(", hold %d (%s)", holds[code], code)
 	}
 	return text
 }
@@ -279,13 +296,14 @@ func describeAction(a *adminv1.PlanAction) string {
 func describeExamples(examples []*adminv1.PlanExample, total uint32) string {
 	var texts []string
 	for _, e := range examples {
+		name := cmp.Or(e.Number, e.Key)
 		switch {
 		case e.From != nil:
-			texts = append(texts, e.Key+": "+cell(e.From)+" -> "+cell(e.To))
+			texts = append(texts, name+": "+cell(e.From)+" -> "+cell(e.To))
 		case e.To != nil:
-			texts = append(texts, e.Key+": "+cell(e.To))
+			texts = append(texts, name+": "+cell(e.To))
 		default:
-			texts = append(texts, e.Key)
+			texts = append(texts, name)
 		}
 	}
 	if int(total) > len(examples) {

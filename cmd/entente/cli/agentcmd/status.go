@@ -17,9 +17,19 @@ func newStatus() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether each agent is syncing, and if not, why",
-		Long: "Show each agent's connection to the hub and, for each system, the linked records, queued work, holds and\n" +
-			"pauses. Problems are listed below the table. With -o wide, it also counts detached records, which were linked\n" +
-			"but no longer sync.",
+		Long: `Show the state of each agent and its systems. Problems are listed below the table.
+
+  READY      whether edits can sync now; a pause or a hold does not count against it
+  HUB        connected, disconnected, or reachable if the hub responds but none of the pacts can run
+  FEED       how far the agent has read the pact's changes on the hub, and the latest position
+  OUTBOX     local changes that the hub has not confirmed yet
+  CONFLICTS  open conflicts
+  LINKED     records of the system that sync
+  WAITING    queued reads and unfinished writes in the system
+  IN DOUBT   writes with an unknown result, such as after a timeout; the agent checks them before it retries
+  HOLDS      holds that need your action
+
+With -o wide, DETACHED counts the records that were linked but no longer sync.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			statuses, err := queryOne(c.Context(), &agents, (*admin.API).Status)
@@ -27,7 +37,7 @@ func newStatus() *cobra.Command {
 				return err
 			}
 			needsAttention := func(s *adminv1.AgentStatus) bool { return !s.Ready || s.Holds > 0 }
-			return showList(c, statuses.items, needsAttention, func(w io.Writer) error {
+			return showList(c, statuses.items, "no agents", needsAttention, func(w io.Writer) error {
 				if err := writeStatusTable(w, statuses.items, render.Wide(c)); err != nil {
 					return err
 				}
@@ -56,6 +66,9 @@ func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) e
 		site, agent, ready, hub, holds := s.Site, s.Agent, render.YesNo(s.Ready), "connected", fmt.Sprint(s.Holds)
 		if !s.Hub.GetConnected() {
 			hub = "disconnected"
+			if hasProblem(s, adminv1.AgentProblem_KIND_PACT_REFUSED) && !hasProblem(s, adminv1.AgentProblem_KIND_HUB_DISCONNECTED) {
+				hub = "reachable"
+			}
 		}
 		for _, system := range s.Systems {
 			p := findPact(s, system.Pact)
@@ -75,6 +88,9 @@ func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 	}
 	for _, problem := range s.Problems {
 		line("%s", problem.Message)
+	}
+	if s.ConfigFile != "" && hasProblem(s, diagnosable...) {
+		render.Next(w, "entente doctor -f "+render.Quote(s.ConfigFile))
 	}
 	for _, p := range s.Pacts {
 		for _, pause := range p.PartnerPauses {
@@ -115,6 +131,16 @@ func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 		line("%s waiting for an operator", render.Count(int(s.Holds), "hold"))
 		render.Next(w, agent.command("holds"))
 	}
+}
+
+// diagnosable lists the problems whose cause "entente doctor" can find.
+var diagnosable = []adminv1.AgentProblem_Kind{
+	adminv1.AgentProblem_KIND_HUB_DISCONNECTED, adminv1.AgentProblem_KIND_HUB_SILENT, adminv1.AgentProblem_KIND_PACT_REFUSED,
+	adminv1.AgentProblem_KIND_AUTH_FAILED, adminv1.AgentProblem_KIND_POLL_FAILED,
+}
+
+func hasProblem(s *adminv1.AgentStatus, kinds ...adminv1.AgentProblem_Kind) bool {
+	return slices.ContainsFunc(s.Problems, func(p *adminv1.AgentProblem) bool { return slices.Contains(kinds, p.Kind) })
 }
 
 func findPact(s *adminv1.AgentStatus, name string) *adminv1.PactStatus {

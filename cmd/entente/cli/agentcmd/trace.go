@@ -69,7 +69,7 @@ func writeTimeline(t render.Table, trace *adminv1.TraceRecordResponse) {
 	if len(trace.Events) == 0 {
 		fmt.Fprintln(t, "    no events in this period")
 	}
-	fmt.Fprintf(t, "  note: the agent keeps events for %d days; of other sites, it sees only the edits\n", trace.JournalRetention.AsDuration()/(24*time.Hour))
+	fmt.Fprintf(t, "  note: the agent keeps events for %d days. It shows the edits of other sites, but not their writes or holds\n", trace.JournalRetention.AsDuration()/(24*time.Hour))
 	switch trace.History {
 	case adminv1.TraceRecordResponse_HISTORY_DISABLED:
 		fmt.Fprintln(t, "  note: the pact keeps no history (limits.history_days), so overwritten values are not shown")
@@ -80,8 +80,17 @@ func writeTimeline(t render.Table, trace *adminv1.TraceRecordResponse) {
 	}
 }
 
-// fieldAndPart returns a name such as "status" or "labels[urgent]".
+// reservedLabels has a label for each of Entente's own registers, by the first segment of its name.
+var reservedLabels = map[string]string{
+	"~life": "lifecycle", "~same": "merged into", "~link": "link to", "~number": "number in", "~cutoff": "earlier entries in",
+	"~absent": "missing in", "~held": "held in", "~backfill": "backfill by", "~lost": "conflict on",
+}
+
+// fieldAndPart returns a name such as "status", "labels[urgent]" or "(link to acme/tracker)".
 func fieldAndPart(field, part string) string {
+	if kind, subject, _ := strings.Cut(field, "/"); reservedLabels[kind] != "" {
+		return "(" + reservedLabels[kind] + prefixed(" ", subject) + ")"
+	}
 	if part == "" {
 		return render.OrDash(field)
 	}

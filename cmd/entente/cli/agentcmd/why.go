@@ -76,7 +76,11 @@ func writeExplanation(w io.Writer, f *adminv1.ExplainFieldResponse) {
 		}
 	}
 	for _, s := range f.Systems {
-		line("  %s %s%s", s.System, systemStates[s.State], prefixed(", rule ", s.Rule))
+		state := systemStates[s.State]
+		if s.State == adminv1.FieldInSystem_STATE_DIFFERENT && s.Hold.GetOutgoing() && s.Hold.GetField() != "" {
+			state = "has a local edit that was not sent"
+		}
+		line("  %s %s%s", s.System, state, prefixed(", rule ", s.Rule))
 		if h := s.Hold; h != nil {
 			line("    held since %s UTC: %s: %s", dateTime(h.Since), h.Code, h.Message)
 		} else if e := s.LastEvent; e != nil {

@@ -72,7 +72,7 @@ func newBindingInit() *cobra.Command {
 	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of a pact in the agent's configuration")
 	c.Flags().StringVar(&f.newPact, "new-pact", "", "also generate a pact and write it to this file")
 	c.Flags().StringVar(&f.partner, "partner", "partner", "with --new-pact, the name of the partner's site")
-	c.Flags().StringVarP(&f.file, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml)")
+	c.Flags().StringVarP(&f.file, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
 	c.Flags().BoolVar(&f.force, "force", false, "overwrite existing files")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "from")
@@ -107,7 +107,7 @@ func (f *initFlags) run(c *cobra.Command) error {
 		Scope: s.Scope, Schema: schema, Capabilities: s.Object.Capabilities(),
 	}
 	if f.file == "" {
-		f.file = subject.BindingName() + ".yaml"
+		f.file = bindingPath(f.agent, s.Bindings, subject.BindingName()+".yaml")
 	}
 	p, proposed, err := f.loadPact(s, &subject)
 	if err != nil {
@@ -141,9 +141,29 @@ func (f *initFlags) run(c *cobra.Command) error {
 		out.Findings[i].File = f.file
 	}
 	if out.Ready {
-		return f.reportReady(c, &out)
+		return f.reportReady(c, &out, isListed(f.file, s.Bindings))
 	}
 	return f.report(c, &out)
+}
+
+// bindingPath returns the listed binding with the given file name, or else a path next to the
+// agent's file.
+func bindingPath(agentFile string, listed []string, name string) string {
+	for _, path := range listed {
+		if filepath.Base(path) == name {
+			return path
+		}
+	}
+	return filepath.Join(filepath.Dir(agentFile), name)
+}
+
+// isListed reports whether one of the listed paths names the existing file.
+func isListed(file string, listed []string) bool {
+	written, _ := os.Stat(file) // SameFile is false for nil
+	return slices.ContainsFunc(listed, func(path string) bool {
+		info, _ := os.Stat(path)
+		return os.SameFile(written, info)
+	})
 }
 
 // readyBinding returns the connector's ready binding for p, if there is one. Its Findings are the
@@ -169,7 +189,7 @@ func readyBinding(file string, s *config.System, subject *scaffold.System, p *pa
 	return out, true
 }
 
-func (f *initFlags) reportReady(c *cobra.Command, out *initResult) error {
+func (f *initFlags) reportReady(c *cobra.Command, out *initResult, listed bool) error {
 	var summary strings.Builder
 	fmt.Fprintf(&summary, "wrote the ready binding to %s\n", out.File)
 	var unbound []string
@@ -181,13 +201,15 @@ func (f *initFlags) reportReady(c *cobra.Command, out *initResult) error {
 	if len(unbound) > 0 {
 		fmt.Fprintf(&summary, "not synced with this system: %s\n", strings.Join(unbound, ", "))
 	}
-	next := "entente agent check -f " + render.Quote(f.agent)
 	if len(out.Findings) > 0 {
 		summary.WriteString("the system differs from the product's defaults:\n")
 		render.Findings(&summary, out.Findings)
-		next = "edit " + out.File + ", then " + next
+		fmt.Fprintf(&summary, "edit %s before you continue\n", out.File)
 	}
-	return render.Done(c, strings.TrimSpace(summary.String()), next, out)
+	if !listed {
+		fmt.Fprintf(&summary, "add the file to the bindings in %s before you continue\n", f.agent)
+	}
+	return render.Done(c, strings.TrimSpace(summary.String()), "entente agent check -f "+render.Quote(f.agent), out)
 }
 
 // discoverFields lists a system's fields. It fails if the connector cannot, or if there are none.
@@ -236,6 +258,9 @@ func writeNewFiles(files map[string][]byte, force bool) error {
 		}
 	}
 	for _, name := range cmdutil.SortedKeys(files) {
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+			return render.EnvironmentError(err)
+		}
 		if err := os.WriteFile(name, files[name], 0o644); err != nil {
 			return render.EnvironmentError(err)
 		}
@@ -261,9 +286,9 @@ func (f *initFlags) report(c *cobra.Command, out *initResult) error {
 		fmt.Fprintf(&unresolved, "\n! the system requires %q in new records; set it under on_create", name)
 	}
 	summary := fmt.Sprintf("%s binds %d of %s%s", out.File, certain, render.Count(len(out.Matches), "field"), unresolved.String())
-	next := "entente config lint " + out.File + " " + out.Pact
+	next := "entente config lint " + render.Quote(out.File) + " " + render.Quote(out.Pact)
 	if unresolved.Len() > 0 {
-		next = "review the lines marked " + scaffold.UnsureMarker + ", then " + next
+		summary += "\nreview the lines marked " + scaffold.UnsureMarker + " before you continue"
 	}
 	return render.Done(c, summary, next, out)
 }

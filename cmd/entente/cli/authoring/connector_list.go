@@ -29,11 +29,11 @@ type connectorInfo struct {
 	Options []options.Option `json:"options"`
 	Scope   []options.Option `json:"scope"`
 	// ReadyBindings names the built-in pacts for which there is a ready binding.
-	ReadyBindings []string         `json:"readyBindings"`
+	ReadyBindings []string         `json:"ready_bindings"`
 	Simulators    []string         `json:"simulators"`
-	TestedAgainst string           `json:"testedAgainst"`
-	OptionsSchema *yamlfile.Schema `json:"optionsSchema"`
-	ScopeSchema   *yamlfile.Schema `json:"scopeSchema"`
+	TestedAgainst string           `json:"tested_against"`
+	OptionsSchema *yamlfile.Schema `json:"options_schema"`
+	ScopeSchema   *yamlfile.Schema `json:"scope_schema"`
 }
 
 func newConnectorList() *cobra.Command {

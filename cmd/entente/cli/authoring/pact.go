@@ -48,8 +48,8 @@ func newPactInit() *cobra.Command {
 			if err := writeNewFiles(map[string][]byte{file: text}, force); err != nil {
 				return err
 			}
-			return render.Done(c, fmt.Sprintf("wrote pact %s to %s", p.Name, file),
-				"entente binding init --from CONNECTION:SCOPE --pact "+file, map[string]string{"pact": string(p.Name), "file": file})
+			summary := fmt.Sprintf("wrote pact %s to %s\nlist it under pacts in the files of the hub and of each agent; then write the bindings with entente binding init", p.Name, file)
+			return render.Done(c, summary, "", map[string]string{"pact": string(p.Name), "file": file})
 		},
 	}
 	c.Flags().StringSliceVar(&members, "members", nil, "sites that share the pact, separated by commas")

@@ -1,8 +1,10 @@
 package cmdutil
 
 import (
+	"context"
 	"io"
 	"log/slog"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -36,4 +38,19 @@ func (f *LogFlags) Logger(w io.Writer) (*slog.Logger, error) {
 		return slog.New(slog.NewJSONHandler(w, options)), nil
 	}
 	return nil, render.Usagef("--log-format: unknown format %q", f.format)
+}
+
+// LogShutdown wraps the run function of a server, so that it logs the start of the shutdown and,
+// unless run fails, its end.
+func LogShutdown(log *slog.Logger, server string, run func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		logStopping := sync.OnceFunc(func() { log.Info(server + " is stopping") })
+		defer context.AfterFunc(ctx, logStopping)()
+		if err := run(ctx); err != nil {
+			return err
+		}
+		logStopping() // run may return before AfterFunc has logged
+		log.Info(server + " stopped")
+		return nil
+	}
 }

@@ -1,8 +1,11 @@
 package hubcmd
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -34,11 +37,19 @@ func newCertInit() *cobra.Command {
 		Long:  "Create a certificate authority and a hub ID. Keep ca.key offline: it can give anyone access to the hub.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			id, _, err := caDirOf(c).Create()
+			dir := caDirOf(c)
+			id, _, err := dir.Create()
+			if e, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(e, fs.ErrExist) {
+				return render.Usagef("%s exists, and a CA is never overwritten; use that CA, or choose another directory with --dir", e.Path)
+			}
 			if err != nil {
 				return err
 			}
-			return render.Done(c, "hub id "+id, "entente hub cert node --dir "+render.Quote(string(caDirOf(c)))+" n1 localhost", nil)
+			next := "entente hub cert node n1 127.0.0.1"
+			if c.Flag("dir").Changed {
+				next += " --dir " + render.Quote(string(dir))
+			}
+			return render.Done(c, fmt.Sprintf("hub id %s\nwrote %s", id, strings.Join(dir.Files(), ", ")), next, nil)
 		},
 	}
 }
@@ -80,9 +91,13 @@ func newCertAgent() *cobra.Command {
 }
 
 func issue(c *cobra.Command, name string, id identity.Identity, hosts ...string) error {
-	if err := caDirOf(c).Issue(name, id, hosts...); err != nil {
+	base := filepath.Join(string(caDirOf(c)), name)
+	err := caDirOf(c).Issue(name, id, hosts...)
+	if errors.Is(err, fs.ErrExist) {
+		return render.Usagef("%s already has a certificate or key, which is never overwritten; to issue a new one, move %s.crt and %s.key away first", name, base, base)
+	}
+	if err != nil {
 		return err
 	}
-	base := filepath.Join(string(caDirOf(c)), name)
-	return render.Done(c, fmt.Sprintf("%s.crt and %s.key: %s", base, base, id), "", nil)
+	return render.Done(c, fmt.Sprintf("wrote %s.crt and %s.key: %s", base, base, id), "", nil)
 }

@@ -4,6 +4,8 @@ package hubcmd
 import (
 	"context"
 	"fmt"
+	"log/slog"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // New returns "entente hub".
@@ -62,17 +65,28 @@ that its state differs from the other nodes', it prints the cause and exits.`,
 			}
 			log.Info("hub node started", "agents", loaded.Config.AgentListener.Addr().String(), "nodes", loaded.Nodes,
 				"admin", loaded.Config.AdminSocket)
-			return cmdutil.RunWithMetrics(c.Context(), metricsListener, h.Handler(), func(ctx context.Context) error {
+			return cmdutil.RunWithMetrics(c.Context(), metricsListener, h.Handler(), cmdutil.LogShutdown(log, "hub node", func(ctx context.Context) error {
+				go logWhenReady(ctx, log, h)
 				select {
 				case <-ctx.Done():
 					return h.Close()
 				case err := <-fatal: // no Close: after a fatal error, nothing more may be written
 					return fmt.Errorf("the node stopped itself: %w", err)
 				}
-			})
+			}))
 		},
 	}
 	addConfigFlag(c, &file)
 	logs.Add(c, "info")
 	return c
+}
+
+// logWhenReady logs the first time that the node can serve agents.
+func logWhenReady(ctx context.Context, log *slog.Logger, h *hub.Hub) {
+	for retry.Sleep(ctx, 100*time.Millisecond) {
+		if h.Readyz() == nil {
+			log.Info("hub node is ready", "leader", h.Status().Leader)
+			return
+		}
+	}
 }

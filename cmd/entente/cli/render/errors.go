@@ -131,6 +131,15 @@ type errorInfo struct {
 	Next    string `json:"next,omitempty"`
 }
 
+// CheckError returns the Result.Error of a failed check, whose exit code is ExitInvalid for a
+// mistake in a file and otherwise ExitEnvironment.
+func CheckError(exit int, message, next string) any {
+	if exit == ExitInvalid {
+		return errorInfo{codeConfig, message, next}
+	}
+	return errorInfo{codeEnvironment, message, next}
+}
+
 func describe(c *cobra.Command, err error) errorInfo {
 	out := errorInfo{Code: codeFailed, Message: err.Error()}
 	var admin *adminrpc.Error

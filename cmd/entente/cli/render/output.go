@@ -78,13 +78,16 @@ func Structured(c *cobra.Command) bool {
 // Wide reports whether tables should include their optional columns.
 func Wide(c *cobra.Command) bool { return format(c) == "wide" }
 
+// seeResult is the next step of a failed Result that names no other.
+const seeResult = "see the result for details"
+
 // Result is the structured output of an action or check, and of any failed command.
 type Result struct {
 	Command string `json:"command"` // set by Print
 	OK      bool   `json:"ok"`
 	Summary string `json:"summary"`
 	Result  any    `json:"result,omitempty"`
-	Error   any    `json:"error"`
+	Error   any    `json:"error"` // Print sets a default unless OK
 }
 
 // Show prints v in a structured format, or calls text if the user asked for none.
@@ -99,6 +102,9 @@ func Show(c *cobra.Command, v any, text func(io.Writer) error) error {
 // by the summary. If r is not OK, Report returns an error that sets the exit code to failure and
 // prints nothing more.
 func Report(c *cobra.Command, r Result, failure int, details func(io.Writer) error) error {
+	if !r.OK && r.Error == nil && failure != ExitFailed {
+		r.Error = CheckError(failure, r.Summary, seeResult)
+	}
 	err := Show(c, r, func(w io.Writer) error {
 		if err := details(w); err != nil {
 			return err
@@ -125,6 +131,9 @@ func Done(c *cobra.Command, summary, next string, result any) error {
 func Print(c *cobra.Command, v any) error {
 	if r, ok := v.(Result); ok {
 		r.Command = c.CommandPath()
+		if !r.OK && r.Error == nil {
+			r.Error = errorInfo{codeFailed, r.Summary, seeResult}
+		}
 		v = r
 	}
 	text, err := marshal(v)

@@ -254,7 +254,9 @@ type AgentStatus struct {
 	// True while the agent is paused because its disk is full. All counts are 0 then.
 	DiskFull bool `protobuf:"varint,12,opt,name=disk_full,json=diskFull,proto3" json:"disk_full,omitempty"`
 	// The number of events that the sync engine has committed since the agent started.
-	Steps         uint64 `protobuf:"varint,13,opt,name=steps,proto3" json:"steps,omitempty"`
+	Steps uint64 `protobuf:"varint,13,opt,name=steps,proto3" json:"steps,omitempty"`
+	// The absolute path of the agent's configuration file, if it has one.
+	ConfigFile    string `protobuf:"bytes,14,opt,name=config_file,json=configFile,proto3" json:"config_file,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -378,6 +380,13 @@ func (x *AgentStatus) GetSteps() uint64 {
 		return x.Steps
 	}
 	return 0
+}
+
+func (x *AgentStatus) GetConfigFile() string {
+	if x != nil {
+		return x.ConfigFile
+	}
+	return ""
 }
 
 // AgentProblem is a reason why edits cannot sync now.
@@ -1766,7 +1775,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x1centente/admin/v1/agent.proto\x12\x10entente.admin.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x17\n" +
 	"\x15GetAgentStatusRequest\"O\n" +
 	"\x16GetAgentStatusResponse\x125\n" +
-	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xf6\x03\n" +
+	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\x97\x04\n" +
 	"\vAgentStatus\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
@@ -1781,7 +1790,9 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	" \x03(\v2\".entente.admin.v1.ConnectionStatusR\vconnections\x12\x14\n" +
 	"\x05holds\x18\v \x01(\rR\x05holds\x12\x1b\n" +
 	"\tdisk_full\x18\f \x01(\bR\bdiskFull\x12\x14\n" +
-	"\x05steps\x18\r \x01(\x04R\x05steps\"\xa9\x03\n" +
+	"\x05steps\x18\r \x01(\x04R\x05steps\x12\x1f\n" +
+	"\vconfig_file\x18\x0e \x01(\tR\n" +
+	"configFile\"\xa9\x03\n" +
 	"\fAgentProblem\x127\n" +
 	"\x04kind\x18\x01 \x01(\x0e2#.entente.admin.v1.AgentProblem.KindR\x04kind\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +

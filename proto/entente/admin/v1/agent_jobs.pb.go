@@ -1876,9 +1876,11 @@ type PlanExample struct {
 	// The local key, or the record ID if the system does not have the record yet.
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// The time of a replayed edit.
-	At            *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
-	From          *FieldValue            `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
-	To            *FieldValue            `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
+	At   *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
+	From *FieldValue            `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
+	To   *FieldValue            `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
+	// The number that users see, if it differs from the key.
+	Number        string `protobuf:"bytes,5,opt,name=number,proto3" json:"number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1939,6 +1941,13 @@ func (x *PlanExample) GetTo() *FieldValue {
 		return x.To
 	}
 	return nil
+}
+
+func (x *PlanExample) GetNumber() string {
+	if x != nil {
+		return x.Number
+	}
+	return ""
 }
 
 // PlanReplay compares the active and the candidate binding on past edits.
@@ -2558,12 +2567,13 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\n" +
 	"PlanAction\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
-	"\x04code\x18\x02 \x01(\tR\x04code\"\xab\x01\n" +
+	"\x04code\x18\x02 \x01(\tR\x04code\"\xc3\x01\n" +
 	"\vPlanExample\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x120\n" +
 	"\x04from\x18\x03 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x04from\x12,\n" +
-	"\x02to\x18\x04 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x02to\"\xf7\x01\n" +
+	"\x02to\x18\x04 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x02to\x12\x16\n" +
+	"\x06number\x18\x05 \x01(\tR\x06number\"\xf7\x01\n" +
 	"\n" +
 	"PlanReplay\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x14\n" +

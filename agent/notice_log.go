@@ -1,0 +1,58 @@
+package agent
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+)
+
+// noticeLine is the log level and message for a kind of notice.
+type noticeLine struct {
+	level   slog.Level
+	message string
+}
+
+var noticeLines = map[effect.NoticeKind]noticeLine{
+	effect.NoticeHoldOpened:   {slog.LevelWarn, "opened a hold; see entente holds"},
+	effect.NoticeRefused:      {slog.LevelWarn, "the hub refused a change permanently"},
+	effect.NoticeInDoubt:      {slog.LevelWarn, "a write has an unknown result; checking the system before a retry"},
+	effect.NoticeLateWrite:    {slog.LevelWarn, "a write with an unknown result took effect late"},
+	effect.NoticeStaleStore:   {slog.LevelWarn, "the agent's store is older than its changes on the hub, as after a restore from backup"},
+	effect.NoticeNewEpoch:     {slog.LevelWarn, "the hub was restored from backup or lost its data"},
+	effect.NoticeBraked:       {slog.LevelWarn, "a brake engaged; see entente brakes"},
+	effect.NoticeSuperseded:   {slog.LevelWarn, "another copy of this agent has taken over"},
+	effect.NoticeUnsent:       {slog.LevelWarn, "a local edit was not sent, because the field is receive-only"},
+	effect.NoticeClamped:      {slog.LevelWarn, "an edit is dated in the future and counts as made now"},
+	effect.NoticeRestored:     {slog.LevelInfo, "restored the value that lost a conflict"},
+	effect.NoticeResumed:      {slog.LevelInfo, "a pause expired; syncing resumes"},
+	effect.NoticeHoldClosed:   {slog.LevelDebug, "closed a hold"},
+	effect.NoticeShared:       {slog.LevelDebug, "shared a local record"},
+	effect.NoticeEdit:         {slog.LevelDebug, "captured a local edit"},
+	effect.NoticeCreated:      {slog.LevelDebug, "created a record"},
+	effect.NoticeUpdated:      {slog.LevelDebug, "confirmed an update"},
+	effect.NoticeEntryWritten: {slog.LevelDebug, "confirmed the write of an entry"},
+	effect.NoticeOversize:     {slog.LevelDebug, "a file is too large to be sent"},
+	effect.NoticeUnapplied:    {slog.LevelDebug, "a received value cannot be applied"},
+}
+
+func logNotice(log *slog.Logger, n effect.Notice) {
+	attrs := []any{"kind", string(n.Kind)}
+	if n.System != "" {
+		attrs = append(attrs, "system", n.System)
+	}
+	if n.Pact != "" {
+		attrs = append(attrs, "pact", string(n.Pact))
+	}
+	if !n.Record.IsZero() {
+		attrs = append(attrs, "record", n.Record.String(), "field", string(n.Field))
+	}
+	if n.Code != "" {
+		attrs = append(attrs, "code", n.Code)
+	}
+	line, ok := noticeLines[n.Kind]
+	if !ok {
+		line = noticeLine{slog.LevelDebug, string(n.Kind)}
+	}
+	log.Log(context.Background(), line.level, line.message, attrs...)
+}
