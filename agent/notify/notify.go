@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -159,10 +160,10 @@ func (w *watcher) deliver(ctx context.Context, e entry) error {
 	var records []string
 	if e.Kind != KindConnection && !e.cleared() {
 		page, err := w.agent.ListHolds(ctx, &adminv1.ListHoldsRequest{PageSize: adminrpc.MaxPageSize, Filter: &adminv1.HoldFilter{System: e.Subject, Code: e.Code}})
-		if err != nil {
+		if err != nil && adminrpc.CodeOf(err) != service.CodeUnknownName { // the system may have been removed since
 			return err
 		}
-		records = examples(e.Cause, page.Holds)
+		records = examples(e.Cause, page.GetHolds())
 	}
 	return w.sender.Send(ctx, w.config.message(e, records))
 }

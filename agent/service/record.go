@@ -6,8 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -19,14 +22,22 @@ import (
 // FindRecords returns the shared records that name refers to. The name is a record ID,
 // a local key or a number such as "OPS-12", and the last two may have the prefix
 // "SYSTEM:". Keys take precedence over numbers. If pactName is not empty, only that pact
-// is searched.
+// is searched. The ID may also be that of an entry, such as a comment.
 //
-// A record ID is not checked for existence unless it could belong to several pacts.
 // There is no index of numbers, so finding one may read every shadow of a system.
 func (e *Env) FindRecords(ctx context.Context, tx store.Tx, name, pactName string) ([]crdt.Key, error) {
+	if err := e.CheckPactFilter(pactName); err != nil {
+		return nil, err
+	}
 	inPact := func(p *pact.Pact) bool { return pactName == "" || pactName == string(p.Name) }
 	if id, err := crdt.ParseRecordID(name); err == nil {
-		return e.findByID(tx, id, inPact)
+		found, err := e.findByID(tx, id, inPact)
+		if err != nil {
+			return nil, err
+		}
+		if len(found) > 0 { // otherwise it may be a local key of the same form, as in ServiceNow
+			return found, nil
+		}
 	}
 	system, local := e.SplitName(name)
 	var found []crdt.Key
@@ -53,29 +64,69 @@ func (e *Env) FindRecords(ctx context.Context, tx store.Tx, name, pactName strin
 	return found, nil
 }
 
-func (e *Env) findByID(tx store.Tx, id crdt.RecordID, inPact func(*pact.Pact) bool) ([]crdt.Key, error) {
-	var all, existing []crdt.Key
+func (e *Env) findByID(tx store.Tx, id crdt.RecordID, inPact func(*pact.Pact) bool) (found []crdt.Key, err error) {
 	for _, p := range e.Pacts {
 		if !inPact(p) {
 			continue
 		}
-		key := recordKey(p, id)
+		stored, err := e.isStored(tx, p, id)
+		if err != nil {
+			return nil, err
+		}
+		if stored {
+			found = append(found, recordKey(p, id))
+		}
+	}
+	return found, nil
+}
+
+// isStored reports whether the agent has a register, an unconfirmed op, a link, a hold or a journal
+// line of the record or entry with the given ID.
+func (e *Env) isStored(tx store.Tx, p *pact.Pact, id crdt.RecordID) (stored bool, err error) {
+	key := recordKey(p, id)
+	for _, key.Type = range RecordTypes(p) {
 		registers, err := inbox.OfRecord(tx, key)
 		if err != nil {
-			return nil, err
+			return false, err
 		}
-		locals, err := e.LocalRecords(tx, key)
+		pending, err := outbox.PendingOf(tx, key)
 		if err != nil {
-			return nil, err
+			return false, err
 		}
-		if all = append(all, key); len(registers) > 0 || len(locals) > 0 {
-			existing = append(existing, key)
+		if len(registers)+len(pending) > 0 {
+			return true, nil
 		}
 	}
-	if len(existing) > 0 {
-		return existing, nil
+	for _, s := range e.SystemsOf(p.Name) {
+		_, linked, err := shadow.Get(tx, s.Name, id)
+		if err != nil {
+			return false, err
+		}
+		held, err := holds.OfRecord(tx, s.Name, id)
+		if err != nil {
+			return false, err
+		}
+		if linked || len(held) > 0 {
+			return true, nil
+		}
 	}
-	return all, nil // the ID may be that of a comment or an attachment
+	err = journal.Scan(tx, p.Name, id, 0, func(journal.Line) error {
+		stored = true
+		return store.ErrStop
+	})
+	return stored, err
+}
+
+// RecordTypes returns the types that an ID can have in a pact: that of the records, and
+// that of each collection's entries.
+func RecordTypes(p *pact.Pact) []crdt.Type {
+	types := []crdt.Type{p.Record}
+	for i := range p.Fields {
+		if f := &p.Fields[i]; f.Type.IsCollection() {
+			types = append(types, p.EntriesType(f.Name))
+		}
+	}
+	return types
 }
 
 // SplitName splits "SYSTEM:KEY". If name has no such prefix, system is empty.
@@ -148,9 +199,6 @@ func (e *Env) FindRecord(ctx context.Context, name, pactName string) (crdt.Key, 
 	return found[0], nil
 }
 
-// CodeUnknownRecord is the error code for a name that matches no record.
-const CodeUnknownRecord = "record.unknown"
-
 // UnknownRecord returns the error for a name that matches no record.
 func UnknownRecord(name string) error {
 	return adminrpc.Errorf(adminrpc.NotFound, CodeUnknownRecord, "no shared record has the number, key or ID %q", name).
@@ -170,7 +218,7 @@ func ParseField(p *pact.Pact, name string) (crdt.Field, error) {
 	for i := range p.Fields {
 		names = append(names, string(p.Fields[i].Name))
 	}
-	return "", adminrpc.Errorf(adminrpc.NotFound, "field.unknown", "pact %s has no field %q", p.Name, name).
+	return "", adminrpc.Errorf(adminrpc.NotFound, CodeUnknownField, "pact %s has no field %q", p.Name, name).
 		WithHint("use one of: %s", strings.Join(names, ", "))
 }
 

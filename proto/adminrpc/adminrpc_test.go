@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -165,26 +166,34 @@ func TestListenReplacesOnlyStaleSockets(t *testing.T) {
 	}
 }
 
-type pageRequest struct {
-	size  int32
-	token string
-}
-
-func (p pageRequest) GetPageSize() int32   { return p.size }
-func (p pageRequest) GetPageToken() string { return p.token }
-
 func TestPagesSurviveRemovals(t *testing.T) {
 	items := []string{"e", "a", "c", "b", "d"}
 	key := func(s string) string { return s }
 	got, err := adminrpc.AllPages(func(token string) ([]string, string, error) {
-		page, next, err := adminrpc.Paginate(pageRequest{2, token}, items, key)
+		page, next, err := adminrpc.Paginate(&adminv1.ListJobsRequest{PageSize: 2, PageToken: token}, items, key)
 		items = items[1:]
 		return page, next, err
 	})
 	if err != nil || !slices.Equal(got, []string{"a", "b", "c", "d", "e"}) {
 		t.Errorf("got %v, %v", got, err)
 	}
-	if _, _, err := adminrpc.Paginate(pageRequest{token: "?"}, items, key); adminrpc.CodeOf(err) != adminrpc.CodeInvalid {
-		t.Errorf("malformed token: %v", err)
+}
+
+func TestPageTokenBelongsToOneList(t *testing.T) {
+	token := adminrpc.PageToken(&adminv1.ListConflictsRequest{PageSize: 2}, "position")
+	if _, position, err := adminrpc.ParsePage(&adminv1.ListConflictsRequest{PageSize: 5, PageToken: token}); err != nil || position != "position" {
+		t.Errorf("another page size: got %q, %v", position, err)
+	}
+	for name, req := range map[string]adminrpc.PageRequest{
+		"another method": &adminv1.ListHoldsRequest{PageToken: token},
+		"another filter": &adminv1.ListConflictsRequest{PageToken: token, Pact: "bugs"},
+		"truncated":      &adminv1.ListConflictsRequest{PageToken: token[:len(token)-4]},
+		"invented":       &adminv1.ListConflictsRequest{PageToken: "cG9zaXRpb24"},
+		"too short":      &adminv1.ListConflictsRequest{PageToken: "eA"},
+		"not base64":     &adminv1.ListConflictsRequest{PageToken: "?"},
+	} {
+		if _, _, err := adminrpc.ParsePage(req); adminrpc.CodeOf(err) != adminrpc.CodeInvalid {
+			t.Errorf("%s: got %v, want an invalid request", name, err)
+		}
 	}
 }

@@ -2,8 +2,12 @@ package adminrpc
 
 import (
 	"encoding/base64"
+	"encoding/binary"
+	"hash/crc32"
 	"slices"
 	"strings"
+
+	"google.golang.org/protobuf/proto"
 )
 
 // The number of items on a page when the request sets no size, and the upper limit.
@@ -14,12 +18,14 @@ const (
 
 // PageRequest is implemented by the request message of every list method.
 type PageRequest interface {
+	proto.Message
 	GetPageSize() int32
 	GetPageToken() string
 }
 
 // ParsePage returns the page size to use and the position that was passed to
-// [PageToken]. The position is empty for the first page.
+// [PageToken]. The position is empty for the first page. It fails if the token was issued for another
+// method or other filters.
 func ParsePage(req PageRequest) (size int, position string, err error) {
 	size = min(int(req.GetPageSize()), MaxPageSize)
 	if size < 0 {
@@ -28,16 +34,29 @@ func ParsePage(req PageRequest) (size int, position string, err error) {
 	if size == 0 {
 		size = DefaultPageSize
 	}
-	raw, err := base64.RawURLEncoding.DecodeString(req.GetPageToken())
-	if err != nil {
-		return 0, "", Invalidf("page_token is malformed")
+	if req.GetPageToken() == "" {
+		return size, "", nil
 	}
-	return size, string(raw), nil
+	raw, err := base64.RawURLEncoding.DecodeString(req.GetPageToken())
+	if err != nil || len(raw) < crc32.Size || PageToken(req, string(raw[crc32.Size:])) != req.GetPageToken() {
+		return 0, "", Invalidf("page_token does not belong to this list").WithHint("repeat the request of the previous page, changing only page_token and page_size")
+	}
+	return size, string(raw[crc32.Size:]), nil
 }
 
-// PageToken encodes a position in a list, typically the last key of a page, as an
-// opaque token.
-func PageToken(position string) string { return base64.RawURLEncoding.EncodeToString([]byte(position)) }
+// PageToken encodes a position in the list that req selects, typically the last key of a page, as
+// an opaque token. The token starts with a checksum of the request's type, its filters and the
+// position. The checksum detects mistakes and is not a signature: a caller may read every page.
+func PageToken(req PageRequest, position string) string {
+	list := proto.Clone(req).ProtoReflect()
+	fields := list.Descriptor().Fields()
+	list.Clear(fields.ByName("page_size"))
+	list.Clear(fields.ByName("page_token"))
+	// Marshaling fails only for invalid UTF-8, which a decoded request does not contain.
+	b, _ := proto.MarshalOptions{Deterministic: true}.MarshalAppend([]byte(list.Descriptor().FullName()), list.Interface())
+	token := binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(append(b, position...)))
+	return base64.RawURLEncoding.EncodeToString(append(token, position...))
+}
 
 // Paginate sorts items by key, in place, and returns the requested page and the
 // token of the next one. Keys must be unique and not empty. Because the token holds
@@ -55,7 +74,7 @@ func Paginate[T any](req PageRequest, items []T, key func(T) string) (page []T, 
 	if page = items[start:]; len(page) <= size {
 		return page, "", nil
 	}
-	return page[:size], PageToken(key(page[size-1])), nil
+	return page[:size], PageToken(req, key(page[size-1])), nil
 }
 
 // AllPages calls fetch with successive page tokens and returns the items of all pages.

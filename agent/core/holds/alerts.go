@@ -41,7 +41,7 @@ func adjustAlertCount(t *txn.Txn, h *Hold, n int64) error {
 // Group summarizes the holds of one system that have the same field, code and direction.
 type Group struct {
 	System   string
-	Field    crdt.Field // "" for whole records
+	Field    crdt.Field // see Hold.PactField; "" for whole records
 	Code     string
 	Outgoing bool
 	Holds    int // number of holds
@@ -68,12 +68,12 @@ func Groups(tx store.Tx) ([]Group, error) {
 		if err != nil {
 			return err
 		}
-		g := group{h.System, h.Field, h.Code, h.Outgoing}
+		g := group{h.System, h.PactField(), h.Code, h.Outgoing}
 		i, ok := index[g]
 		if !ok {
 			i = len(out)
 			index[g] = i
-			out = append(out, Group{System: h.System, Field: h.Field, Code: h.Code, Outgoing: h.Outgoing})
+			out = append(out, Group{System: h.System, Field: g.field, Code: h.Code, Outgoing: h.Outgoing})
 		}
 		c := &out[i]
 		if c.Holds == 0 || h.SinceMillis < c.OldestMillis {

@@ -76,6 +76,16 @@ func Each(tx store.Tx, system string, after []byte, fn func(Hold) error) error {
 // such a hold.
 func (h *Hold) IsMerged() bool { return h.Code == CodeMerged }
 
+// PactField returns the name of the held field in the pact. It differs from h.Field for an element
+// of a set and for a part of a counter.
+func (h *Hold) PactField() crdt.Field {
+	if !h.Field.IsPart() {
+		return h.Field
+	}
+	name, _, _ := strings.Cut(string(h.Field), "/")
+	return crdt.Field(name)
+}
+
 // Cursor returns the value for Each to continue after h.
 func (h *Hold) Cursor() []byte { return holdRow(h.System, h.Record, h.Field).Key }
 

@@ -82,6 +82,9 @@ func (s *Service) ListBindings(_ context.Context, req *adminv1.ListBindingsReque
 
 // StartPlan validates the candidate and starts its plan in the background.
 func (s *Service) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) (*adminv1.StartPlanResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	candidate, system, err := s.loadCandidate(req)
 	if err != nil {
 		return nil, err

@@ -62,8 +62,11 @@ func sortKey(c *coreconflicts.Conflict) string {
 	return string(key.Pact) + " " + string(key.Type) + " " + key.Record.String() + " " + string(key.Field) + " " + c.Loser.ID().String()
 }
 
-func matches(req *adminv1.ListConflictsRequest, c *coreconflicts.Conflict) bool {
-	return (req.IncludeResolved || c.State == crdt.ConflictOpen) && (req.Field == "" || req.Field == string(c.Loser.Key.Field))
+// matches applies the filters of req. The name of a set or collection matches all of its registers.
+func (s *Service) matches(req *adminv1.ListConflictsRequest, c *coreconflicts.Conflict) bool {
+	key, field := c.Loser.Key, crdt.Field(req.Field)
+	return (req.IncludeResolved || c.State == crdt.ConflictOpen) &&
+		(field == "" || field == key.Field || field == s.env.Pact(key.Pact).FieldOf(key))
 }
 
 // ofPacts returns the matching conflicts of all records, and at least those of the
@@ -71,6 +74,9 @@ func matches(req *adminv1.ListConflictsRequest, c *coreconflicts.Conflict) bool 
 func (s *Service) ofPacts(ctx context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []coreconflicts.Conflict, err error) {
 	size, after, err := adminrpc.ParsePage(req)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.env.CheckPactFilter(req.Pact); err != nil {
 		return nil, err
 	}
 	add := func(r crdt.Register) error {
@@ -81,7 +87,7 @@ func (s *Service) ofPacts(ctx context.Context, tx store.Tx, req *adminv1.ListCon
 		if err != nil {
 			return err
 		}
-		if ok && matches(req, &c) && sortKey(&c) > after {
+		if ok && s.matches(req, &c) && sortKey(&c) > after {
 			all = append(all, c)
 		}
 		if len(all) > 2*(size+1) { // bounds the memory
@@ -90,19 +96,21 @@ func (s *Service) ofPacts(ctx context.Context, tx store.Tx, req *adminv1.ListCon
 		}
 		return ctx.Err()
 	}
-	for _, p := range s.env.Pacts {
-		switch {
-		case req.Pact != "" && req.Pact != string(p.Name):
-		case req.IncludeResolved: // only open conflicts are indexed
+	pacts := slices.DeleteFunc(slices.Clone(s.env.Pacts), func(p *pact.Pact) bool { return req.Pact != "" && req.Pact != string(p.Name) })
+	for _, p := range pacts {
+		if req.IncludeResolved { // only open conflicts are indexed
 			err = inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
-		default:
+		} else {
 			err = inbox.ScanConflicts(tx, p.Name, add)
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	return all, nil
+	if len(all) > 0 {
+		return all, nil
+	}
+	return nil, service.CheckFieldFilter(req.Field, pacts...)
 }
 
 // ofRecord returns the matching conflicts of one record or entry. It fails for an
@@ -115,36 +123,22 @@ func (s *Service) ofRecord(ctx context.Context, tx store.Tx, req *adminv1.ListCo
 	if len(found) == 0 {
 		return nil, service.UnknownRecord(req.Record)
 	}
+	var pacts []*pact.Pact
 	for _, key := range found {
-		for _, key.Type = range recordTypes(s.env.Pact(key.Pact)) {
+		p := s.env.Pact(key.Pact)
+		pacts = append(pacts, p)
+		for _, key.Type = range service.RecordTypes(p) {
 			conflicts, err := coreconflicts.OfRegister(tx, key)
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, slices.DeleteFunc(conflicts, func(c coreconflicts.Conflict) bool { return !matches(req, &c) })...)
+			all = append(all, slices.DeleteFunc(conflicts, func(c coreconflicts.Conflict) bool { return !s.matches(req, &c) })...)
 		}
 	}
-	if len(all) > 0 || req.Field == "" {
+	if len(all) > 0 {
 		return all, nil
 	}
-	for _, key := range found {
-		if _, err = service.ParseField(s.env.Pact(key.Pact), req.Field); err == nil {
-			break
-		}
-	}
-	return nil, err
-}
-
-// recordTypes returns the types that an ID can have in a pact: that of the records, and
-// that of each collection's entries.
-func recordTypes(p *pact.Pact) []crdt.Type {
-	types := []crdt.Type{p.Record}
-	for i := range p.Fields {
-		if f := &p.Fields[i]; f.Type.IsCollection() {
-			types = append(types, p.EntriesType(f.Name))
-		}
-	}
-	return types
+	return nil, service.CheckFieldFilter(req.Field, pacts...)
 }
 
 // Describe returns the API message for a conflict.
@@ -221,6 +215,9 @@ func earliestMillis(stamp crdt.Stamp, e crdt.Evidence) int64 {
 
 // RestoreConflict emits the losing value again, as a new edit.
 func (s *Service) RestoreConflict(ctx context.Context, req *adminv1.RestoreConflictRequest) (*adminv1.RestoreConflictResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	op, err := crdt.ParseOpID(req.Op)
 	if err != nil {
 		return nil, adminrpc.Invalidf("%v", err)

@@ -77,6 +77,9 @@ func (s *Service) inspectBrake(system, kind string) (resp *adminv1.GetBrakeRespo
 
 // ResolveBrake releases or discards the waiting changes, in as many steps as the core needs.
 func (s *Service) ResolveBrake(ctx context.Context, req *adminv1.ResolveBrakeRequest) (*adminv1.ResolveBrakeResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	action, known := map[adminv1.ResolveBrakeRequest_Action]string{
 		adminv1.ResolveBrakeRequest_ACTION_RELEASE: "released", adminv1.ResolveBrakeRequest_ACTION_DISCARD: "discarded",
 	}[req.Action]

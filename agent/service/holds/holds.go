@@ -99,19 +99,33 @@ func (s *Service) ListHoldGroups(_ context.Context, req *adminv1.ListHoldGroupsR
 }
 
 // ListHolds returns the holds that match a filter. It fails if the filter names an
-// unknown record, because an empty list would suggest that the record is fine.
+// unknown system, field or record, because an empty list would suggest that all is well.
 func (s *Service) ListHolds(ctx context.Context, req *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error) {
 	return service.Read(s.env, func(tx store.Tx) (*adminv1.ListHoldsResponse, error) {
 		holds, next, err := s.page(tx, req, req.Filter)
 		if err != nil {
 			return nil, err
 		}
-		if record := req.Filter.GetRecord(); len(holds) == 0 && record != "" {
-			return &adminv1.ListHoldsResponse{}, s.checkRecordExists(ctx, tx, record)
+		if len(holds) == 0 && req.PageToken == "" {
+			return &adminv1.ListHoldsResponse{}, s.checkNames(ctx, tx, req.Filter)
 		}
 		page, err := s.describeAll(tx, holds)
 		return &adminv1.ListHoldsResponse{Holds: page, NextPageToken: next}, err
 	})
+}
+
+// checkNames validates a filter that matches no hold. Other filters need not be valid, because holds
+// remain after their system or field has been removed from the configuration.
+func (s *Service) checkNames(ctx context.Context, tx store.Tx, f *adminv1.HoldFilter) error {
+	if name := f.GetSystem(); name != "" && s.env.System(name) == nil {
+		return service.UnknownName("system", name)
+	}
+	if f.GetRecord() != "" {
+		if err := s.checkRecordExists(ctx, tx, f.GetRecord()); err != nil {
+			return err
+		}
+	}
+	return service.CheckFieldFilter(f.GetField(), s.env.Pacts...)
 }
 
 // checkRecordExists fails unless the named record is held or linked.
@@ -155,7 +169,7 @@ func (s *Service) page(tx store.Tx, req adminrpc.PageRequest, filter *adminv1.Ho
 		case err != nil:
 			return err
 		case match && len(holds) == size:
-			next = adminrpc.PageToken(string(holds[size-1].Cursor()))
+			next = adminrpc.PageToken(req, string(holds[size-1].Cursor()))
 			return store.ErrStop
 		case match:
 			holds = append(holds, h)
@@ -169,8 +183,9 @@ func (s *Service) page(tx store.Tx, req adminrpc.PageRequest, filter *adminv1.Ho
 // not be linked yet.
 func (s *Service) matches(tx store.Tx, f *adminv1.HoldFilter, h *coreholds.Hold) (bool, error) {
 	system, name := s.env.SplitName(f.GetRecord())
+	field := crdt.Field(f.GetField())
 	switch {
-	case f.GetCode() != "" && f.GetCode() != h.Code, f.GetField() != "" && f.GetField() != string(h.Field), system != "" && system != h.System:
+	case f.GetCode() != "" && f.GetCode() != h.Code, field != "" && field != h.Field && field != h.PactField(), system != "" && system != h.System:
 		return false, nil
 	case f.GetRecord() == "", name == h.Record.String(), name == string(h.Key) && name != "":
 		return true, nil
@@ -184,6 +199,9 @@ const codeUnreadableLink = "link.unreadable"
 
 // ResolveHolds retries, skips or acknowledges one page of holds, each in its own step.
 func (s *Service) ResolveHolds(ctx context.Context, req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	action, known := map[adminv1.HoldAction]string{
 		adminv1.HoldAction_HOLD_ACTION_RETRY: "retried", adminv1.HoldAction_HOLD_ACTION_SKIP: "skipped", adminv1.HoldAction_HOLD_ACTION_ACK: "acknowledged",
 	}[req.Action]

@@ -126,6 +126,9 @@ func (s *Service) describe(tx store.Tx, system *service.System, j *corejobs.Job)
 // StartJob starts a job in every selected system, or in none. A resync of whole systems
 // first rewinds the feed, unless it is a dry run.
 func (s *Service) StartJob(ctx context.Context, req *adminv1.StartJobRequest) (*adminv1.StartJobResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	resync := req.Kind == adminv1.Job_KIND_RESYNC
 	if !resync && req.Kind != adminv1.Job_KIND_BACKFILL {
 		return nil, adminrpc.Invalidf("kind must be backfill or resync")
@@ -268,6 +271,9 @@ func (s *Service) rewindFeeds(ctx context.Context, systems []*service.System) er
 
 // SetJobState pauses, resumes or cancels the job of a system.
 func (s *Service) SetJobState(ctx context.Context, req *adminv1.SetJobStateRequest) (*adminv1.SetJobStateResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	var state model.JobState
 	var action string
 	switch req.State {

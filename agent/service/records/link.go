@@ -64,6 +64,9 @@ type linkChange struct {
 // ChangeLink previews a link, unlink, merge or unmerge, and performs it if the request
 // has the preview's hash.
 func (s *Service) ChangeLink(ctx context.Context, req *adminv1.ChangeLinkRequest) (*adminv1.ChangeLinkResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	if linkActions[req.Action] == "" {
 		return nil, adminrpc.Invalidf("action must be link, unlink, merge or unmerge")
 	}

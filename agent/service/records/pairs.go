@@ -17,6 +17,9 @@ import (
 // LinkPairs links each pair in its own transaction, so an interrupted request is
 // completed by repeating it.
 func (s *Service) LinkPairs(ctx context.Context, req *adminv1.LinkPairsRequest) (*adminv1.LinkPairsResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	systems := slices.DeleteFunc(s.env.SystemsNamed(req.System), func(system *service.System) bool {
 		return req.Pact != "" && req.Pact != string(system.Pact.Name)
 	})

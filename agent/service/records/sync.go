@@ -32,6 +32,9 @@ const syncCheckInterval = 50 * time.Millisecond
 
 // SyncRecord shares or refreshes one local record and waits for the outcome.
 func (s *Service) SyncRecord(ctx context.Context, req *adminv1.SyncRecordRequest) (*adminv1.SyncRecordResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	prefix, _ := s.env.SplitName(req.Record)
 	system, err := s.systemToSync(cmp.Or(req.System, prefix))
 	if err != nil {

@@ -18,8 +18,14 @@ const maxNoticeBytes = 500
 
 // PauseSystems pauses the named systems.
 func (s *Service) PauseSystems(ctx context.Context, req *adminv1.PauseSystemsRequest) (*adminv1.PauseSystemsResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	if len(req.Notice) > maxNoticeBytes {
 		return nil, adminrpc.Invalidf("the notice is %d bytes long and the limit is %d", len(req.Notice), maxNoticeBytes)
+	}
+	if req.Until != nil && !req.Until.AsTime().After(s.Env.Now()) {
+		return nil, adminrpc.Invalidf("the end of the pause is in the past")
 	}
 	all, err := s.sendToSystems(ctx, req.Name, "system paused", req.Reason, func(now int64, system string) event.Event {
 		return event.PauseCommand{
@@ -31,6 +37,9 @@ func (s *Service) PauseSystems(ctx context.Context, req *adminv1.PauseSystemsReq
 
 // ResumeSystems resumes the named systems.
 func (s *Service) ResumeSystems(ctx context.Context, req *adminv1.ResumeSystemsRequest) (*adminv1.ResumeSystemsResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	all, err := s.sendToSystems(ctx, req.Name, "system resumed", req.Reason, func(now int64, system string) event.Event {
 		return event.ResumeCommand{NowMillis: now, System: system}
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -20,8 +21,8 @@ import (
 type selection struct {
 	req                      *adminv1.UndoEditsRequest
 	pact                     *pact.Pact
-	sinceMillis, untilMillis int64 // untilMillis is exclusive
-	revision                 uint32
+	sinceMillis, untilMillis int64                  // untilMillis is exclusive
+	revision                 uint32                 // 0 selects all revisions
 	ops                      map[crdt.OpID]bool     // the ops of an earlier undo; if set, the filters above do not apply
 	records                  map[crdt.RecordID]bool // nil selects all records
 }
@@ -32,12 +33,17 @@ func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequ
 		sel.untilMillis = service.Millis(req.Until)
 	}
 	if req.Binding != "" {
-		if _, err := fmt.Sscanf(req.Binding, "%08x", &sel.revision); err != nil {
+		revision, err := strconv.ParseUint(req.Binding, 16, 32)
+		if err != nil || len(req.Binding) != 8 || revision == 0 {
 			return nil, adminrpc.Invalidf("binding %q is not a revision such as 0a1b2c3d", req.Binding)
 		}
+		sel.revision = uint32(revision)
 	}
 	pactName := crdt.Pact(req.Pact)
 	switch {
+	case req.Undo != 0 && (req.Site != "" || req.User != "" || req.Binding != "" || req.Since != nil || req.Until != nil):
+		return nil, adminrpc.Invalidf("the number of an undo cannot be combined with a site, user, binding or period").
+			WithHint("use --record or --field to revert a part of the undo")
 	case req.Undo != 0:
 		u, err := service.Read(s.env, func(tx store.Tx) (undone.Undo, error) { return undone.Get(tx, uint64(req.Undo)) })
 		if errors.Is(err, undone.ErrUnknown) {
@@ -45,6 +51,9 @@ func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequ
 		}
 		if err != nil {
 			return nil, err
+		}
+		if pactName != "" && pactName != u.Pact {
+			return nil, adminrpc.Invalidf("undo %d belongs to pact %s, not %q", req.Undo, u.Pact, pactName)
 		}
 		pactName, sel.sinceMillis, sel.ops, sel.records = u.Pact, 0, map[crdt.OpID]bool{}, map[crdt.RecordID]bool{}
 		for _, item := range u.Items {
@@ -60,6 +69,9 @@ func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequ
 	}
 	if sel.pact = s.env.Pact(pactName); sel.pact == nil {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, "undo.pact", "the agent has no pact %q", pactName).WithHint("add --pact with a name from: entente status")
+	}
+	if err := service.CheckFieldFilter(req.Field, sel.pact); err != nil {
+		return nil, err
 	}
 	if req.Record != "" {
 		key, err := s.env.FindRecord(ctx, req.Record, string(pactName))

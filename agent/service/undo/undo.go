@@ -32,6 +32,9 @@ func New(env *service.Env, hub service.HubHistory) *Service { return &Service{en
 
 // UndoEdits plans an undo, and performs it if the request has the plan's hash.
 func (s *Service) UndoEdits(ctx context.Context, req *adminv1.UndoEditsRequest) (*adminv1.UndoEditsResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sel, err := s.parseSelection(ctx, req)
@@ -41,6 +44,11 @@ func (s *Service) UndoEdits(ctx context.Context, req *adminv1.UndoEditsRequest) 
 	reverts, err := s.planReverts(ctx, sel)
 	if err != nil {
 		return nil, err
+	}
+	// The site is checked only now, so that the edits of a former member can be undone.
+	if len(reverts) == 0 && req.Site != "" && !sel.pact.IsMember(crdt.Site(req.Site)) {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, service.CodeUnknownName, "site %q is not a member of pact %s", req.Site, sel.pact.Name).
+			WithHint("use one of: %s", strings.Trim(fmt.Sprint(sel.pact.Members), "[]"))
 	}
 	resp, err := service.Read(s.env, func(tx store.Tx) (*adminv1.UndoEditsResponse, error) { return s.describe(tx, sel.pact, reverts) })
 	switch {

@@ -97,8 +97,8 @@ type listing[T any] struct {
 	agents []*client // agents[i] returned items[i]
 }
 
-// query calls list for every selected agent. If the query names a record, agents that
-// do not have it are left out, unless none has it.
+// query calls list for every selected agent. If the query names a record, system, pact or field,
+// agents that do not have it are left out, unless none has it.
 func query[T any](ctx context.Context, f *selector, list func(*admin.API, context.Context) ([]T, error)) (all listing[T], err error) {
 	clients, err := f.clients()
 	if err != nil {
@@ -108,7 +108,9 @@ func query[T any](ctx context.Context, f *selector, list func(*admin.API, contex
 	for _, c := range clients {
 		items, err := list(c.API, ctx)
 		switch code := adminrpc.CodeOf(err); {
-		case code == service.CodeUnknownRecord:
+		case code == service.CodeUnknownField: // the most specific of these errors
+			unknown = slices.Insert(unknown, 0, err)
+		case code == service.CodeUnknownRecord, code == service.CodeUnknownName:
 			unknown = append(unknown, err)
 		case err != nil && code == "": // the connection failed
 			return all, render.EnvironmentError(fmt.Errorf("%s: %w", c.socket, err))
@@ -210,6 +212,7 @@ func report(c *cobra.Command, summary string, result any, exitCode int, text fun
 
 // reportChange is like report for a command that previews its change unless it has
 // --plan. It appends the state of the change and the command that makes it.
+// If hash is empty, there is nothing to apply and no next command is suggested.
 func reportChange(c *cobra.Command, summary string, result any, state adminv1.ChangeState, hash string, text func(io.Writer) error) error {
 	exitCode := render.ExitDone
 	if state == adminv1.ChangeState_CHANGE_STATE_STALE || state == adminv1.ChangeState_CHANGE_STATE_REFUSED {
@@ -227,7 +230,9 @@ func reportChange(c *cobra.Command, summary string, result any, state adminv1.Ch
 		default:
 			return nil
 		}
-		render.Next(w, applyCommand(c, hash))
+		if hash != "" {
+			render.Next(w, applyCommand(c, hash))
+		}
 		return nil
 	})
 }

@@ -10,11 +10,9 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
-
-// maxRate is the highest rate that the core accepts, in records per second.
-const maxRate = 1000
 
 // addFlags adds the flags that select agents and the output format. nameKeys are as in
 // render.AddOutputFlag.
@@ -46,7 +44,7 @@ func addRateFlag(c *cobra.Command, rate *uint32) {
 	c.Flags().Var((*rateValue)(rate), "rate", "maximum records to read per second, up to 1000 (0: no limit)")
 }
 
-// rateValue is a flag value between 0 and maxRate.
+// rateValue is a flag value between 0 and service.MaxRate.
 type rateValue uint32
 
 func (v *rateValue) Type() string   { return "int" }
@@ -54,8 +52,8 @@ func (v *rateValue) String() string { return fmt.Sprint(uint32(*v)) }
 
 func (v *rateValue) Set(text string) error {
 	rate, err := strconv.ParseUint(text, 10, 32)
-	if err != nil || rate > maxRate {
-		return fmt.Errorf("want a number from 0 to %d", maxRate)
+	if err != nil || rate > service.MaxRate {
+		return fmt.Errorf("want a number from 0 to %d", service.MaxRate)
 	}
 	*v = rateValue(rate)
 	return nil

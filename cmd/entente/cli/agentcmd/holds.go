@@ -116,9 +116,9 @@ func writeHolds(w io.Writer, holds []*adminv1.Hold) error {
 		} else if h.Quiet {
 			resolution = "none needed"
 		}
-		field := render.OrDash(h.Field)
-		if set, _, _ := strings.Cut(h.Field, "/"); h.Element != "" {
-			field = fmt.Sprintf("%s %q", set, h.Element)
+		field, _, _ := strings.Cut(render.OrDash(h.Field), "/") // omits the hash of a set element
+		if h.Element != "" {
+			field += fmt.Sprintf(" %q", h.Element)
 		}
 		t.Row(h.System, render.OrDash(h.Key), render.OrDash(h.Number), field, h.Code, direction(h.Outgoing), dateTime(h.Since), h.Record, resolution, h.Message)
 	}

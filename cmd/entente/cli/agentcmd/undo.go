@@ -31,7 +31,11 @@ func newUndo() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return reportChange(c, undoSummary(resp), resp, resp.State, resp.Hash, func(w io.Writer) error {
+			hash := resp.Hash
+			if countReverts(resp) == 0 {
+				hash = ""
+			}
+			return reportChange(c, undoSummary(resp), resp, resp.State, hash, func(w io.Writer) error {
 				t := render.NewTable(w, "RECORD ID", "LOCAL RECORD", "FIELD", "AUTHOR", "EDITED", "CURRENT VALUE", "REVERT TO", "SKIP REASON")
 				for _, f := range resp.Fields {
 					t.Row(f.Record, localNames(f.LocalRecords), f.Field, author(f.Current, ""), dateTime(f.Current.At),
@@ -61,13 +65,18 @@ func newUndo() *cobra.Command {
 	return c
 }
 
-func undoSummary(resp *adminv1.UndoEditsResponse) string {
-	reverted := 0
+// countReverts counts the fields that are not skipped.
+func countReverts(resp *adminv1.UndoEditsResponse) (n int) {
 	for _, f := range resp.Fields {
 		if f.Code == "" {
-			reverted++
+			n++
 		}
 	}
+	return n
+}
+
+func undoSummary(resp *adminv1.UndoEditsResponse) string {
+	reverted := countReverts(resp)
 	format := "would revert %s and skip %d"
 	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
 		format = "reverted %s and skipped %d"

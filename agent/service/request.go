@@ -1,0 +1,79 @@
+package service
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+const (
+	// MaxRate is the highest rate of a job or plan, in records per second.
+	MaxRate = 1000
+	// maxReasonBytes limits an operator's reason, which is logged and may be stored with every hold.
+	maxReasonBytes = 1000
+)
+
+// Error codes for names that the agent does not have. A filter with such a name fails, because an
+// empty list would suggest that all is well.
+const (
+	CodeUnknownName   = "name.unknown" // a system, pact or site
+	CodeUnknownRecord = "record.unknown"
+	CodeUnknownField  = "field.unknown"
+)
+
+// CheckLimits validates the reason, the rate and the times of a request, if it has them. Every
+// method that changes something calls it first.
+func CheckLimits(req proto.Message) (err error) {
+	if r, ok := req.(interface{ GetReason() string }); ok && len(r.GetReason()) > maxReasonBytes {
+		return adminrpc.Invalidf("the reason is %d bytes long and the limit is %d", len(r.GetReason()), maxReasonBytes)
+	}
+	if r, ok := req.(interface{ GetRate() uint32 }); ok && r.GetRate() > MaxRate {
+		return adminrpc.Invalidf("the rate is %d and the limit is %d", r.GetRate(), MaxRate)
+	}
+	// A stored time that is out of range would make later responses fail to encode as JSON.
+	req.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+		if m, ok := v.Interface().(protoreflect.Message); ok {
+			if t, ok := m.Interface().(*timestamppb.Timestamp); ok && !t.IsValid() {
+				err = adminrpc.Invalidf("%s is not a time between the years 1 and 9999", field.Name())
+			}
+		}
+		return err == nil
+	})
+	return err
+}
+
+// UnknownName returns the error for an unknown name. kind is "system" or "pact".
+func UnknownName(kind, name string) error {
+	return adminrpc.Errorf(adminrpc.NotFound, CodeUnknownName, "the agent has no %s %q", kind, name).WithHint("use a name from: entente status")
+}
+
+// CheckPactFilter fails unless name is empty or a pact of the agent.
+func (e *Env) CheckPactFilter(name string) error {
+	if name != "" && e.Pact(crdt.Pact(name)) == nil {
+		return UnknownName("pact", name)
+	}
+	return nil
+}
+
+// CheckFieldFilter fails unless name is empty, or a field or register of one of the pacts.
+func CheckFieldFilter(name string, pacts ...*pact.Pact) (err error) {
+	hasRegister := func(p *pact.Pact) bool {
+		_, ok := p.FieldForRegister(crdt.Field(name))
+		return ok
+	}
+	if name == "" || crdt.Field(name) == pact.FieldEntry || slices.ContainsFunc(pacts, hasRegister) {
+		return nil
+	}
+	for _, p := range pacts {
+		if _, err = ParseField(p, name); err == nil {
+			break
+		}
+	}
+	return err
+}
