@@ -64,7 +64,7 @@ func TestPeople(t *testing.T) {
 	if cleared, ok := writes["a"]; p != nil || !ok || !cleared.IsNull() {
 		t.Errorf("a person whose address is another user's local name is written as %v, %+v; want the field cleared", writes, p)
 	}
-	if _, p := b.Get("assignee", locals{"a": value.Text("nobody")}); p == nil || !p.Clear {
+	if _, p := b.Get("assignee", locals{"a": value.Text("nobody")}); p == nil || !p.SendEmpty {
 		t.Errorf("no person: %+v", p)
 	}
 	other, _ := loadFiles(t, fields, map[string]string{"people.yaml": strings.Replace(peopleText, "asmith", "ann", 1)})

@@ -97,7 +97,7 @@ func (run *testRun) checkSent() {
 		run.markCovered(f, got)
 		if path := yamlfile.Join("/expect/sent", string(f)); !run.b.Sends(f) {
 			run.fail(path, string(f), want.String(), "", "the field is not sent")
-		} else if p != nil && !p.Clear {
+		} else if p != nil && !p.SendEmpty {
 			run.fail(path, string(f), want.String(), "", "%s", p.Message)
 		} else if !got.Equal(want) {
 			run.fail(path, string(f), want.String(), got.String(), "got %s, want %s", got, want)

@@ -43,7 +43,7 @@ func (b *Binding) Try(local map[string]value.Value, received map[crdt.Field]valu
 		}
 		v, p := b.Get(name, local)
 		if r.Direction != mapping.Receive {
-			if t.Sent = v; p == nil || !p.Clear {
+			if t.Sent = v; p == nil || !p.SendEmpty {
 				t.SendHold = b.problemFinding(r, p)
 			}
 		}

@@ -24,7 +24,7 @@ func TestTransitions(t *testing.T) {
 		resolve := values{"status": value.Text("Resolved"), "summary": value.Text("renamed")}
 		wantError(s.T, s.try(o, update(key, resolve)), connectors.ClassInvalid, "status")
 		s.set(o, key, "status", value.Text("In Progress"))
-		s.set(o, key, "status", value.Text("In Progress"))
+		s.set(o, key, "status", value.Text("In Progress")) // setting the current status must succeed
 
 		err := s.try(o, update(key, resolve))
 		wantError(s.T, err, connectors.ClassInvalid, "status")
@@ -48,7 +48,7 @@ func TestTransitionAfterConcurrentChange(t *testing.T) {
 		key := s.create(o, nil)
 		s.read(o, key)
 		s.set(s.openAsAlice(supportScope), key, "status", value.Text("In Progress"))
-		s.set(o, key, "status", value.Text("In Progress"))
+		s.set(o, key, "status", value.Text("In Progress")) // setting the current status must succeed
 	})
 }
 
@@ -80,7 +80,7 @@ func TestCreate(t *testing.T) {
 		o := s.open(Scope{Project: "OPS", IssueType: "Bug"})
 		w := connectors.Write{Kind: connectors.WriteCreate, Fields: values{"summary": value.Text("x"), "status": value.Text("Resolved")}}
 		wantError(s.T, s.try(o, w), connectors.ClassInvalid, "status")
-		s.wantKeys(s.changes(o, new(connectors.Cursor)))
+		s.wantKeys(s.changes(o, new(connectors.Cursor))) // no keys: the failed create left no issue
 
 		key := s.create(o, values{"status": value.Text("Done"), "resolution": value.Null()})
 		s.wantField(o, key, "status", value.Text("Done"))
@@ -196,6 +196,7 @@ func TestWorklog(t *testing.T) {
 			Entry: connectors.EntryInput{At: started, Seconds: 5400, Internal: true},
 		})
 		logs := s.read(s.open(opsScope), key).Children[connectors.Worklogs]
+		// Only Cloud stores the correlation key: Data Center's worklogs have no properties.
 		if len(logs) != 1 || !logs[0].At.Equal(started) || logs[0].Seconds != 5400 || !logs[0].Internal || logs[0].Body != "" ||
 			(logs[0].Correlation == correlation) != s.cloud {
 			s.Errorf("worklogs = %+v", logs)

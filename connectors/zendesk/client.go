@@ -67,7 +67,7 @@ func readQuota(h http.Header) (connectors.Quota, bool) {
 	return q, l.total > 0
 }
 
-// ticketLimitError is the cause of an update that exceeded the limit of its ticket.
+// ticketLimitError reports that Zendesk's rate limit on updates to a single ticket was exceeded.
 type ticketLimitError struct{ resets time.Duration }
 
 func (ticketLimitError) Error() string { return "the ticket has reached its update limit" }
@@ -126,7 +126,7 @@ type paging struct {
 
 func (p paging) position() paging { return p }
 
-// maxPages ends a listing that never would.
+// maxPages prevents an endless loop if the server always reports another page.
 const maxPages = 1000
 
 // eachPage calls visit for every page of a list. P embeds paging.

@@ -145,7 +145,7 @@ func (r *Rule) unmapped(message string) *model.Problem {
 	if r.KeepUnmapped && r.Field.Type == pact.TypePerson {
 		// Clear the field instead: keeping the previous person would leave the record assigned to
 		// the wrong one.
-		p.Keep, p.Clear = !r.Field.Required, !r.Field.Required
+		p.Keep, p.SendEmpty = !r.Field.Required, !r.Field.Required
 	}
 	if !r.KeepUnmapped {
 		p.Suggestion = "add it to the binding, or set unmapped: keep"
@@ -184,7 +184,7 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 		return map[string]value.Value{}, nil
 	}
 	out, p := r.Encode(v)
-	if p != nil && p.Clear {
+	if p != nil && p.SendEmpty {
 		out, p = make([]value.Value, len(r.Locals)), nil
 	}
 	if p == nil {

@@ -1,13 +1,15 @@
 // Package checkpoint defines the value of a record's link register: the local key, and a
 // [Checkpoint] from which a lost store rebuilds the record's shadow. Package pipeline writes
-// checkpoints, and packages fields and children read them. The package has no tables.
+// checkpoints, and packages fields and children read them. The package stores nothing in the
+// agent's database.
 //
-// A link register has one of these values, all sealed but the last:
+// A link register has one of these values, all sealed (encrypted) but the last:
 //
 //	{"key": key, "checkpoint": bytes}  linked, with a checkpoint
-//	key                                linked, or not linked if the key is empty
-//	[key]                              explicitly unlinked from the key
-//	null                               out of scope
+//	key                                linked, without a checkpoint
+//	""                                 no local record; unlike [key], it does not prevent a new link
+//	[key]                              unlinked from key, and not linked to it again automatically
+//	null                               out of scope; the local key stays in the shadow
 package checkpoint
 
 import (
@@ -21,8 +23,10 @@ import (
 // link register. The hub has only the newest version of each field, so without a checkpoint
 // a rebuilt store could not distinguish an outdated local value from an edit that was never published.
 //
-// A checkpoint follows the ops that it describes in the outbox. It can therefore lag behind
-// them, which costs a conflict record, but it never includes an edit that the hub lacks.
+// A checkpoint is appended to the outbox after the ops of the edits that it includes, so the hub
+// never has it without those edits. The hub may have an edit without its checkpoint. If the store is
+// lost then and another site changes the field, the rebuilt agent can mistake the local value for a
+// new edit and send it again without a base, which the hub records as a conflict.
 type Checkpoint struct {
 	HistoryID string           // newest history entry that was captured
 	Fields    map[string]Field // by ShortHash of the field's name
@@ -74,7 +78,7 @@ func (c *Checkpoint) Field(f crdt.Field) (Field, bool) {
 	return old, ok
 }
 
-// IsReadBackOf reports whether the field's local values represented op.
-func (f Field) IsReadBackOf(op *crdt.Op) bool {
+// HasVersion reports whether op was the field's version when the checkpoint was taken.
+func (f Field) HasVersion(op *crdt.Op) bool {
 	return f.version == ShortHash(op.ID().String())
 }

@@ -206,7 +206,7 @@ func changedByUser(rc *record.Context, locals []string) bool {
 // the binding cannot map, such as a group, so that no partner keeps the previous one.
 func outgoingValue(rc *record.Context, f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	val, problem := rc.Sys.Binding.Get(f, local)
-	if problem != nil && problem.Clear {
+	if problem != nil && problem.SendEmpty {
 		return value.Null(), nil
 	}
 	return val, problem

@@ -6,6 +6,6 @@
 // of a set into a field, and package counters reads the registers of a counter.
 //
 // For each read of a record, package pipeline calls [DetectLateUpdates], [Kind.Confirm] for the
-// fields of the open write, [Rebind], [Capture], and then [Kind.Plan]. The package has no tables;
-// its state is in the record's shadow.
+// fields of the open write, [Rebind], [Capture], and then [Kind.Plan]. The package itself stores
+// nothing in the agent's database; its state is in the record's shadow.
 package fields

@@ -213,7 +213,7 @@ func recoverSeen(t *txn.Txn, rc *record.Context, seen map[crdt.Field]crdt.Base) 
 		f := r.Op.Key.Field
 		was, _ := saved.Field(f)
 		ownCounterPart := model.VisibleField(f) != f && t.IsOwnAuthor(r.Op.Author) && len(t.SystemsOf(rc.Pact.Name)) == 1
-		if was.IsReadBackOf(&r.Op) || ownCounterPart {
+		if was.HasVersion(&r.Op) || ownCounterPart {
 			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
 		}
 	}

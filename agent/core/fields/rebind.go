@@ -78,7 +78,7 @@ func remapField(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 		return nil // another version is pending anyway, or this one is unreadable
 	}
 	val, problem := b.Get(f, observed)
-	if problem != nil && problem.Clear {
+	if problem != nil && problem.SendEmpty {
 		return nil // it was sent as empty, or is a person that the agent wrote and whose address is hidden
 	}
 	if problem != nil && problem.Code == holds.CodeRefUnresolved {

@@ -35,7 +35,7 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 		return false, nil // the hub refused or lost that version
 	}
 	edited := known && was.Observed != checkpoint.ShortHash(model.Digest(observed))
-	sawWant := known && was.IsReadBackOf(&want.Op)
+	sawWant := known && was.HasVersion(&want.Op)
 	if locals := rc.Sys.Binding.Locals(f); history.Covers(&rc.Sys.Capabilities, locals) {
 		mark := ""
 		if known {
@@ -77,7 +77,7 @@ func restoreShadowField(t *txn.Txn, rc *record.Context, f crdt.Field, observed m
 		record.SetShadowField(t, rc, f, observed, shadow.Version{})
 		return closeHoldIfReverted(t, rc, f)
 	}
-	if was.IsReadBackOf(&want.Op) {
+	if was.HasVersion(&want.Op) {
 		if err := record.AdoptRegister(t, rc, f, observed, want); err != nil {
 			return err
 		}
@@ -90,7 +90,7 @@ func restoreShadowField(t *txn.Txn, rc *record.Context, f crdt.Field, observed m
 	record.SetShadowField(t, rc, f, observed, shadow.Version{})
 	field, ok := rc.Pact.Field(f)
 	for i := range open {
-		if loser := &open[i].Loser; ok && open[i].State == crdt.ConflictOpen && t.IsOwnAuthor(loser.Author) && was.IsReadBackOf(loser) {
+		if loser := &open[i].Loser; ok && open[i].State == crdt.ConflictOpen && t.IsOwnAuthor(loser.Author) && was.HasVersion(loser) {
 			record.SetShadowField(t, rc, f, observed, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
 			return conflicts.RecordDefendedEdit(t, rc, field, loser.ID(), shadow.Version{})
 		}

@@ -26,7 +26,7 @@ const MinClockCorrection = 2 * time.Second
 // EditTime is when an edit was made, on the system's clock.
 type EditTime struct {
 	At    time.Time
-	Class crdt.EvidenceClass
+	Class crdt.EvidenceClass // the source of At
 	// Uncertainty is how much earlier the edit may have been made.
 	Uncertainty time.Duration
 	By          string // the system's name for the editor; "" if unknown

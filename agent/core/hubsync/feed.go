@@ -3,7 +3,8 @@
 // the lease that lets only one copy of an agent run, and the reseed of a hub that was restored from
 // backup ([NextReseedPart]).
 //
-// It has no tables of its own; its state is in the inbox, the outbox and the agent's identity.
+// The package itself stores nothing in the agent's database; its state is in the inbox, the outbox
+// and the agent's identity.
 package hubsync
 
 import (

@@ -15,5 +15,6 @@
 //	[KeepLocalRecord]     OnRemoteDelete
 //	[SkipLocalDelete]     OnDeleteSkipped
 //
-// The remaining trigger, OnInherited, belongs to links.InheritLink. The package has no tables.
+// The remaining trigger, OnInherited, belongs to links.InheritLink. The package itself stores
+// nothing in the agent's database.
 package lifecycle

@@ -58,8 +58,8 @@ type Problem struct {
 	// Keep means that the field keeps its local value and no operator needs to act: its hold is
 	// quiet.
 	Keep bool
-	// Clear means that a local edit to this value is sent as an empty field.
-	Clear bool
+	// SendEmpty means that a local edit to this value is sent as an empty field.
+	SendEmpty bool
 }
 
 // CollectionRule selects and formats the entries of one child collection.

@@ -1,7 +1,7 @@
 // Package model defines the types that the driver and all packages of the core share: the [Config]
 // of a step, the [Binding] interface through which the core maps fields, the [Tuple] of local
 // values that a binding converts, the [Fault] of a failed call, and the kinds of brakes and jobs.
-// It is pure and has no tables.
+// It is pure and stores nothing in the agent's database.
 package model
 
 import (

@@ -9,15 +9,15 @@ import (
 
 // Fault is the part of a connector's error that the core needs.
 type Fault struct {
-	Class      connectors.Class
-	Field      string // local field at fault, "" if unknown
-	Message    string // truncated, without field values
+	Class      connectors.Class // kind of failure, such as throttled or not found
+	Field      string           // local field at fault, "" if unknown
+	Message    string           // truncated, without field values
 	RetryAfter time.Duration
 	MergedInto connectors.Key // as in connectors.Error
 }
 
 // FaultOf converts a connector's error to a Fault, and nil to nil. An error that is not a
-// connectors.Error is classified as ambiguous.
+// connectors.Error is classified as ambiguous: a write may have taken effect despite the error.
 func FaultOf(err error) *Fault {
 	if err == nil {
 		return nil

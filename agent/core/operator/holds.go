@@ -1,7 +1,7 @@
 // Package operator carries out the commands of an operator: resolving holds and brakes, linking and
 // merging records, pausing systems, and undoing edits. Each handler validates its command and then
 // calls the packages that own the state. A refusal is an [effect.CommandResult], not an error. The
-// package has no tables.
+// package itself stores nothing in the agent's database.
 package operator
 
 import (

@@ -1,5 +1,5 @@
 // Package ops turns a local change into an op. [Emit] stamps the op, appends it to the outbox, and
-// adds its journal line. The package has no tables.
+// adds its journal line, except for a checkpoint. The package itself stores nothing in the agent's database.
 package ops
 
 import (
@@ -24,7 +24,7 @@ import (
 type Spec struct {
 	Key    crdt.Key
 	Value  value.Value
-	Sealed bool // seal the value with the link key
+	Sealed bool // encrypt the value with Txn.LinkKey, which only this agent has
 	Base   crdt.Base
 	Above  crdt.Stamp // the stamp must be greater than this
 	When   history.EditTime
@@ -40,6 +40,8 @@ const clampReportThreshold = 5 * time.Second
 // Emit assigns a stamp and a sequence number and appends the op to the outbox. If the op cannot
 // be stamped or is too large, Emit opens a hold and returns false.
 func Emit(t *txn.Txn, spec Spec) (v shadow.Version, ok bool, err error) {
+	// now and at are on the hub's clock. Subtracting spec.Ahead converts the system's clock to the
+	// agent's, and subtracting Self.AheadMillis converts the agent's clock to the hub's.
 	now := t.Now - t.Self.AheadMillis
 	at := now
 	if !spec.When.At.IsZero() {
@@ -52,6 +54,7 @@ func Emit(t *txn.Txn, spec Spec) (v shadow.Version, ok bool, err error) {
 			Message: "the edit is not sent, because the edited version has the highest possible stamp", Outgoing: true,
 		})
 	}
+	// Evidence records the source of the edit time (Class), such as the history, and its precision.
 	op := crdt.Op{
 		Key: spec.Key, Stamp: stamp, Author: t.Author(), Base: spec.Base,
 		PactVersion: t.Config.Pacts[spec.Key.Pact].Version,
@@ -77,16 +80,16 @@ func Emit(t *txn.Txn, spec Spec) (v shadow.Version, ok bool, err error) {
 	if err != nil {
 		return v, false, err
 	}
-	t.RequestPublish(spec.Key.Pact, false)
+	t.RequestPublish(spec.Key.Pact, false) // no rewind: ops that were already sent are not sent again
 	version := shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: spec.Base.Origin}
 	if checkpoint.IsCheckpointOp(&op) {
-		return version, true, nil
+		return version, true, nil // checkpoints get no journal line and appear in no preview
 	}
-	t.CollectOp(&op)
+	t.CollectForPreview(&op)
 	note := ""
-	if ahead := time.Duration(at-now) * time.Millisecond; ahead > clampReportThreshold {
+	if inFuture := time.Duration(at-now) * time.Millisecond; inFuture > clampReportThreshold {
 		spec.Code = cmp.Or(spec.Code, "stamp.clamped")
-		note = fmt.Sprintf("the system dates the edit %s in the future; it counts as made now", ahead.Round(time.Second))
+		note = fmt.Sprintf("the system dates the edit %s in the future; it counts as made now", inFuture.Round(time.Second))
 		t.AddEffect(effect.Notice{Kind: effect.NoticeClamped, System: spec.System, Pact: spec.Key.Pact, Record: spec.Key.Record, Field: spec.Key.Field})
 	}
 	t.AddJournalLine(spec.Key.Pact, spec.Key.Record, journal.Line{

@@ -1,7 +1,7 @@
 // Package published writes and reads the registers in which a system informs other sites about its
 // copy of a record: the number and URL that users see, and the values that it cannot apply. Package
 // pipeline calls [UpdateNumber] and [UpdateHolds] for each read. The other functions are queries of
-// the inbox. The package has no tables.
+// the inbox. The package itself stores nothing in the agent's database.
 package published
 
 import (

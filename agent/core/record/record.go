@@ -1,6 +1,7 @@
 // Package record defines [Context], which the sync packages pass to each other while they process
 // one local record, and the small operations that they share: updating the shadow, reading and
-// setting the record's registers, and opening its holds. It has no tables.
+// setting the record's registers, and opening its holds. The package itself stores nothing in the
+// agent's database.
 package record
 
 import (

@@ -34,8 +34,8 @@ func (t *Txn) ForkDryRun() *Txn {
 // IsPreview reports whether the step was made by NewDryRun.
 func (t *Txn) IsPreview() bool { return t.preview }
 
-// CollectOp adds op to CollectedOps if the step is a preview.
-func (t *Txn) CollectOp(op *crdt.Op) {
+// CollectForPreview adds op to CollectedOps if the step is a preview.
+func (t *Txn) CollectForPreview(op *crdt.Op) {
 	if t.preview {
 		t.emitted = append(t.emitted, *op)
 	}

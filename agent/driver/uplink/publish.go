@@ -200,7 +200,7 @@ func (p *publisher) receive(ctx context.Context) error {
 			} else if errors.Is(err, io.EOF) {
 				err = errors.New("the hub ended the stream")
 			}
-			return fmt.Errorf("publish: %w", wrapRestart(err))
+			return fmt.Errorf("publish: %w", markIfHandshakeNeeded(err))
 		}
 		p.loop.recordContact()
 		var s sentBatch
@@ -276,8 +276,8 @@ func (p *publisher) updateBackoff(pact crdt.Pact, progress bool, delayed wire.Re
 	p.loop.updatePact(pact, func(at *PactStatus) { at.Delayed = delayed })
 }
 
-// wrapRestart wraps errRestart around errors that require a new handshake.
-func wrapRestart(err error) error {
+// markIfHandshakeNeeded wraps errRestart around errors that require a new handshake.
+func markIfHandshakeNeeded(err error) error {
 	var e *wire.Error
 	if errors.As(err, &e) && (e.Reason == wire.ReasonEpochChanged || e.Reason == wire.ReasonCursorOutOfRange) {
 		return fmt.Errorf("%w: %w", errRestart, err)

@@ -44,7 +44,7 @@ func (l *Loop) reseed(ctx context.Context, client *wire.Client, epoch crdt.Epoch
 			if cause := context.Cause(ctx); cause != nil {
 				err = cause
 			}
-			return fmt.Errorf("reseed %s: %w", pact, wrapRestart(err))
+			return fmt.Errorf("reseed %s: %w", pact, markIfHandshakeNeeded(err))
 		}
 		l.recordContact()
 		done, wait, err := l.handleReseedResult(pact, epoch, &part, &result)

@@ -22,7 +22,7 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 	}
 	stream, err := client.Subscribe(ctx, pact, cursor)
 	if err != nil {
-		return fmt.Errorf("subscribe to %s: %w", pact, wrapRestart(err))
+		return fmt.Errorf("subscribe to %s: %w", pact, markIfHandshakeNeeded(err))
 	}
 	timeout := time.AfterFunc(idleTimeout, func() { cancel(errFeedTimeout) })
 	defer timeout.Stop()
@@ -36,7 +36,7 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 			} else if errors.Is(err, io.EOF) {
 				err = errors.New("the hub ended the stream")
 			}
-			return fmt.Errorf("subscribe to %s: %w", pact, wrapRestart(err))
+			return fmt.Errorf("subscribe to %s: %w", pact, markIfHandshakeNeeded(err))
 		}
 		l.recordContact()
 		if err := l.deliverFeedBatch(pact, &batch); err != nil {
@@ -51,7 +51,8 @@ const (
 	chunkBytesMax   = 256 << 10
 )
 
-// deliverFeedBatch passes a batch to the core in chunks. A heartbeat only advances the head.
+// deliverFeedBatch passes a batch to the core in chunks. A batch without entries (a heartbeat) is
+// passed on too, because it has the cursor and the head, which is the feed's newest offset.
 func (l *Loop) deliverFeedBatch(pact crdt.Pact, batch *wire.FeedBatch) error {
 	rest := batch.Entries
 	for {

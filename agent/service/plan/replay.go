@@ -40,13 +40,13 @@ type replay struct {
 
 // decision is what a binding does with an edit. The zero decision ignores the edit.
 type decision struct {
-	kind  journal.Kind // as in dryrun.PlannedAction
+	kind  journal.Kind // Edited (sent), Writing (written to the system) or Held
 	code  string
 	value value.Value
 }
 
 func decide(kind journal.Kind, v value.Value, problem *model.Problem) decision {
-	if problem != nil && !problem.Clear {
+	if problem != nil && !problem.SendEmpty {
 		return decision{kind: journal.Held, code: problem.Code}
 	}
 	return decision{kind: kind, value: v}
@@ -65,11 +65,11 @@ func (d decision) fieldValue() *adminv1.FieldValue {
 
 // replayRecord adds the edits of a record since r.Since to result.
 func (r *Request) replayRecord(ctx context.Context, result *adminv1.PlanReplay, rec *connectors.Record) error {
-	p := replay{Request: r, result: result, rec: rec}
+	rp := replay{Request: r, result: result, rec: rec}
 	var registers []crdt.Register
 	err := r.Store.View(func(tx store.Tx) error {
 		id, linked, err := shadow.ByKey(tx, r.System, rec.Key)
-		if p.linked = linked; linked {
+		if rp.linked = linked; linked {
 			registers, err = txn.RegistersOf(tx, r.pact(), id)
 		}
 		return err
@@ -78,8 +78,8 @@ func (r *Request) replayRecord(ctx context.Context, result *adminv1.PlanReplay, 
 		return err
 	}
 	since := r.Since.Add(poller.ClockOffset(r.Source))
-	p.compareLocalEdits(since)
-	p.compareLocalEntries(since)
+	rp.compareLocalEdits(since)
+	rp.compareLocalEntries(since)
 	for _, register := range registers {
 		if register.Op.Key.Field.Reserved() || register.Op.Stamp.Time().Before(r.Since) {
 			continue
@@ -91,54 +91,55 @@ func (r *Request) replayRecord(ctx context.Context, result *adminv1.PlanReplay, 
 			}
 		}
 		for i := range versions {
-			p.compareOp(&versions[i].Register.Op)
+			rp.compareOp(&versions[i].Register.Op)
 		}
 	}
 	return nil
 }
 
 // compare evaluates one edit under both bindings and counts it, unless both ignore it.
-func (p replay) compare(field crdt.Field, at time.Time, evaluate func(*model.System) decision) {
-	active, candidate := evaluate(new(p.Active.Systems[p.System])), evaluate(new(p.Candidate.Systems[p.System]))
+func (rp replay) compare(field crdt.Field, at time.Time, evaluate func(*model.System) decision) {
+	active, candidate := evaluate(new(rp.Active.Systems[rp.System])), evaluate(new(rp.Candidate.Systems[rp.System]))
 	if active.kind == "" && candidate.kind == "" {
 		return
 	}
-	p.result.Edits++
+	rp.result.Edits++
 	if active.kind == candidate.kind && active.code == candidate.code && active.value.Equal(candidate.value) {
 		return
 	}
-	p.result.Differing++
+	rp.result.Differing++
 	order := func(a, b *adminv1.PlanAction) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Code, b.Code))
 	}
-	d := insertSorted(&p.result.Differences, &adminv1.PlanDifference{Field: string(field), Active: active.action(), Candidate: candidate.action()},
+	d := insertSorted(&rp.result.Differences, &adminv1.PlanDifference{Field: string(field), Active: active.action(), Candidate: candidate.action()},
 		func(a, b *adminv1.PlanDifference) int {
 			return cmp.Or(cmp.Compare(a.Field, b.Field), order(a.Active, b.Active), order(a.Candidate, b.Candidate))
 		})
 	d.Count++
 	if len(d.Examples) < maxExamples {
+		// From is the result under the active binding, and To the result under the candidate.
 		d.Examples = append(d.Examples, &adminv1.PlanExample{
-			Key: string(p.rec.Key), Number: p.rec.Number, At: timestamppb.New(at), From: active.fieldValue(), To: candidate.fieldValue(),
+			Key: string(rp.rec.Key), Number: rp.rec.Number, At: timestamppb.New(at), From: active.fieldValue(), To: candidate.fieldValue(),
 		})
 	}
 }
 
 // compareLocalEdits replays the system's history, from the newest change back to the
 // creation of the record.
-func (p replay) compareLocalEdits(since time.Time) {
+func (rp replay) compareLocalEdits(since time.Time) {
 	local := map[string]value.Value{}
-	maps.Copy(local, p.rec.Fields)
+	maps.Copy(local, rp.rec.Fields)
 	compareFields := func(at time.Time, changed func(localField string) bool) {
-		for _, field := range p.pact().Fields {
-			p.compare(field.Name, at, func(s *model.System) decision {
+		for _, field := range rp.pact().Fields {
+			rp.compare(field.Name, at, func(s *model.System) decision {
 				if !slices.ContainsFunc(s.Binding.Locals(field.Name), changed) {
 					return decision{}
 				}
-				return p.outgoing(s, field.Name, local)
+				return rp.outgoing(s, field.Name, local)
 			})
 		}
 	}
-	for _, change := range slices.Backward(p.rec.History) {
+	for _, change := range slices.Backward(rp.rec.History) {
 		if change.At.Before(since) {
 			return
 		}
@@ -148,31 +149,32 @@ func (p replay) compareLocalEdits(since time.Time) {
 		}
 		local[change.Field] = change.Old
 	}
-	if !p.rec.Created.Before(since) && !p.rec.CreatedBy.Self {
-		compareFields(p.rec.Created, func(name string) bool { return p.hasHistory(name) && !local[name].IsNull() })
+	if !rp.rec.Created.Before(since) && !rp.rec.CreatedBy.Self {
+		compareFields(rp.rec.Created, func(name string) bool { return rp.hasHistory(name) && !local[name].IsNull() })
 	}
 }
 
 // hasHistory reports whether the system's history includes a local field.
-func (p replay) hasHistory(localField string) bool {
-	c := p.Active.Systems[p.System].Capabilities
+func (rp replay) hasHistory(localField string) bool {
+	c := rp.Active.Systems[rp.System].Capabilities
 	return c.History && (c.HistoryFields == nil || slices.Contains(c.HistoryFields, localField))
 }
 
 // compareLocalEntries replays the comments and other entries that users added.
-func (p replay) compareLocalEntries(since time.Time) {
-	for _, field := range p.pact().Fields {
-		anyRule := cmp.Or(collectionRule(p.Candidate.Systems[p.System].Binding, field.Name), collectionRule(p.Active.Systems[p.System].Binding, field.Name))
-		if anyRule == nil {
+func (rp replay) compareLocalEntries(since time.Time) {
+	for _, field := range rp.pact().Fields {
+		// The rule only supplies the name of the local collection, so either binding's will do.
+		eitherRule := cmp.Or(collectionRule(rp.Candidate.Systems[rp.System].Binding, field.Name), collectionRule(rp.Active.Systems[rp.System].Binding, field.Name))
+		if eitherRule == nil {
 			continue
 		}
-		for _, entry := range p.rec.Children[anyRule.Collection()] {
+		for _, entry := range rp.rec.Children[eitherRule.Collection()] {
 			if entry.Author.Self || entry.At.Before(since) {
 				continue
 			}
-			p.compare(field.Name, entry.At, func(s *model.System) decision {
+			rp.compare(field.Name, entry.At, func(s *model.System) decision {
 				rule := collectionRule(s.Binding, field.Name)
-				if rule == nil || !p.isShared(s, p.rec.Fields) {
+				if rule == nil || !rp.isShared(s, rp.rec.Fields) {
 					return decision{}
 				}
 				if sends, problem := rule.Sends(entry); sends || problem != nil {
@@ -185,29 +187,29 @@ func (p replay) compareLocalEntries(since time.Time) {
 }
 
 // compareOp replays one version from the hub.
-func (p replay) compareOp(op *crdt.Op) {
-	field, known := p.pact().Field(p.pact().FieldOf(op.Key))
+func (rp replay) compareOp(op *crdt.Op) {
+	field, known := rp.pact().Field(rp.pact().FieldOf(op.Key))
 	v, err := crdt.OpenPlain(op.Value)
-	if !known || err != nil || op.Stamp.Time().Before(p.Since) {
+	if !known || err != nil || op.Stamp.Time().Before(rp.Since) {
 		return
 	}
 	if field.Type.IsSet() && !v.IsNull() {
 		v = value.List(v)
 	}
-	if op.Author.Site != p.Active.Site || op.Author.Agent != p.Active.Agent {
-		p.compare(field.Name, op.Stamp.Time(), func(s *model.System) decision { return p.incoming(s, field, op.Author.Site, v) })
+	if op.Author.Site != rp.Active.Site || op.Author.Agent != rp.Active.Agent {
+		rp.compare(field.Name, op.Stamp.Time(), func(s *model.System) decision { return rp.incoming(s, field, op.Author.Site, v) })
 		return
 	}
 	// This is a local edit. Unless the system's history has it, reconstruct its local value.
-	b := p.Active.Systems[p.System].Binding
-	if locals := b.Locals(field.Name); len(locals) == 0 || bypassesRules(field, v) || slices.ContainsFunc(locals, p.hasHistory) {
+	b := rp.Active.Systems[rp.System].Binding
+	if locals := b.Locals(field.Name); len(locals) == 0 || bypassesRules(field, v) || slices.ContainsFunc(locals, rp.hasHistory) {
 		return
 	}
-	if edited, problem := b.Put(field.Name, v, p.rec.Fields); problem == nil {
+	if edited, problem := b.Put(field.Name, v, rp.rec.Fields); problem == nil {
 		local := map[string]value.Value{}
-		maps.Copy(local, p.rec.Fields)
+		maps.Copy(local, rp.rec.Fields)
 		maps.Copy(local, edited)
-		p.compare(field.Name, op.Stamp.Time(), func(s *model.System) decision { return p.outgoing(s, field.Name, local) })
+		rp.compare(field.Name, op.Stamp.Time(), func(s *model.System) decision { return rp.outgoing(s, field.Name, local) })
 	}
 }
 
@@ -217,9 +219,9 @@ func bypassesRules(field *pact.Field, v value.Value) bool {
 }
 
 // incoming evaluates a value from another site.
-func (p replay) incoming(s *model.System, field *pact.Field, from crdt.Site, v value.Value) decision {
+func (rp replay) incoming(s *model.System, field *pact.Field, from crdt.Site, v value.Value) decision {
 	switch rule := collectionRule(s.Binding, field.Name); {
-	case !p.isShared(s, p.rec.Fields):
+	case !rp.isShared(s, rp.rec.Fields):
 		return decision{}
 	case rule != nil && rule.Receives():
 		author, _ := v.Get("author")
@@ -236,25 +238,25 @@ func (p replay) incoming(s *model.System, field *pact.Field, from crdt.Site, v v
 }
 
 // outgoing evaluates a local edit of a field, after which the record had the given values.
-func (p replay) outgoing(s *model.System, field crdt.Field, local map[string]value.Value) decision {
-	if !s.Binding.Sends(field) || !p.isShared(s, local) {
+func (rp replay) outgoing(s *model.System, field crdt.Field, local map[string]value.Value) decision {
+	if !s.Binding.Sends(field) || !rp.isShared(s, local) {
 		return decision{}
 	}
-	v, problem := s.Binding.Get(field, p.withNumberAndURL(s, local))
+	v, problem := s.Binding.Get(field, rp.withNumberAndURL(s, local))
 	return decide(journal.Edited, v, problem)
 }
 
 // isShared reports whether a binding syncs the record when it has the given values.
-func (p replay) isShared(s *model.System, local map[string]value.Value) bool {
-	if s.Binding.IsRestricted(p.rec) {
+func (rp replay) isShared(s *model.System, local map[string]value.Value) bool {
+	if s.Binding.IsRestricted(rp.rec) {
 		return false
 	}
-	inScope, _ := s.Binding.InScope(p.withNumberAndURL(s, local))
-	return inScope || p.rec.CreatedBy.Self || p.linked && s.KeepOutOfScope
+	inScope, _ := s.Binding.InScope(rp.withNumberAndURL(s, local))
+	return inScope || rp.rec.CreatedBy.Self || rp.linked && s.KeepOutOfScope
 }
 
-func (p replay) withNumberAndURL(s *model.System, local map[string]value.Value) map[string]value.Value {
-	rec := *p.rec
+func (rp replay) withNumberAndURL(s *model.System, local map[string]value.Value) map[string]value.Value {
+	rec := *rp.rec
 	rec.Fields = local
 	return s.Binding.WithNumberAndURL(&rec).Fields
 }

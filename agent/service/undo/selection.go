@@ -62,7 +62,7 @@ func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequ
 	case req.Since == nil:
 		return nil, adminrpc.Errorf(adminrpc.Invalid, "undo.missing_since", "an undo needs a start time").WithHint("add --since")
 	case req.Site == "" && req.User == "" && req.Binding == "":
-		return nil, adminrpc.Errorf(adminrpc.Invalid, "undo.missing_filter", "an undo needs the source of the edits").WithHint("add --site, --user, --binding or --number")
+		return nil, adminrpc.Errorf(adminrpc.Invalid, "undo.missing_filter", "an undo needs the source of the edits").WithHint("add --site, --user, --binding-revision or --id")
 	}
 	if pactName == "" && len(s.env.Pacts) == 1 {
 		pactName = s.env.Pacts[0].Name

@@ -1,17 +1,16 @@
 package main
 
-// apiLimit is a property of a vendor's API that makes a target unreachable. Each extra
-// is the number of calls by which the connector may exceed the target, so that a
-// regression still fails.
-type apiLimit struct {
+// callAllowance is the number of API calls by which a connector may exceed maxCallsPerRecord and
+// maxCallsPerEdit, because its vendor's API requires them. Any further call fails the benchmark.
+type callAllowance struct {
 	// extraFirstLoad is per record. The other two are per edit, and per side that uses
 	// the connector.
 	extraFirstLoad, extraField, extraComment float64
 	reason                                   string
 }
 
-// apiLimits is keyed by the simulator's name.
-var apiLimits = map[string]apiLimit{
+// callAllowances is keyed by the simulator's name.
+var callAllowances = map[string]callAllowance{
 	"azuredevops": {
 		extraFirstLoad: 1.05, extraComment: 1,
 		reason: "comments are read for one work item at a time, and are not part of its revisions",
@@ -26,13 +25,13 @@ var apiLimits = map[string]apiLimit{
 	},
 	"zendesk": {
 		extraFirstLoad: 1, extraField: 1.5,
-		reason: "audits and comments are read one ticket at a time, or for the whole account; a status change sends two webhooks without a version",
+		reason: "audits and comments are read one ticket at a time, or for the whole account; a status change sends two webhooks, which do not identify the revision of the ticket, so each causes a read",
 	},
 }
 
-func (l apiLimit) extraPerEdit(kind string) float64 {
+func (a callAllowance) extraPerEdit(kind string) float64 {
 	if kind == "comment" {
-		return l.extraComment
+		return a.extraComment
 	}
-	return l.extraField
+	return a.extraField
 }

@@ -76,16 +76,16 @@ func worstEdit(source, target result, kind string) (calls float64) {
 	return calls
 }
 
-// missedCallTargets lists the figures that exceed their target by more than apiLimits explains.
+// missedCallTargets lists the figures that exceed their target by more than callAllowances permits.
 func missedCallTargets(results []result) (missed []string) {
 	for _, source := range results {
-		limit := apiLimits[source.Connector]
+		limit := callAllowances[source.Connector]
 		if n, most := source.FirstLoad.Source, maxCallsPerRecord+limit.extraFirstLoad; n > most {
 			missed = append(missed, fmt.Sprintf("%s: %.3f calls per record in a first load, want at most %.3g", source.Connector, n, most))
 		}
 		for _, target := range results {
 			for _, kind := range editKinds() {
-				most := maxCallsPerEdit + limit.extraPerEdit(kind.name) + apiLimits[target.Connector].extraPerEdit(kind.name)
+				most := maxCallsPerEdit + limit.extraPerEdit(kind.name) + callAllowances[target.Connector].extraPerEdit(kind.name)
 				if n := worstEdit(source, target, kind.name); n > most {
 					missed = append(missed, fmt.Sprintf("%s to %s: %.1f calls per %s edit, want at most %v", source.Connector, target.Connector, n, kind.name, most))
 				}
@@ -153,7 +153,7 @@ func (r summary) writeTables(out io.Writer) error {
 		fmt.Fprintf(t, "Idle calls are extrapolated from a run with the default poll intervals divided by %d, without the daily sweep.\n", r.Settings.IdleScale)
 	}
 	for _, result := range r.Results {
-		if limit, ok := apiLimits[result.Connector]; ok {
+		if limit, ok := callAllowances[result.Connector]; ok {
 			fmt.Fprintf(t, "An API limit keeps %s above a target: %s.\n", result.Connector, limit.reason)
 		}
 	}

@@ -94,7 +94,7 @@ func splitArgs(line string) (out []string) {
 // reserved maps the common flags of docs/cli.md to their shorthand and type.
 var reserved = map[string]string{
 	"json": "bool", "output": "o string", "yes": "y bool", "dry-run": "n bool", "file": "f string", "force": "bool", "strict": "bool", "context": "string",
-	"reason": "string", "all": "bool", "since": "time", "until": "time", "plan": "string", "rate": "int",
+	"reason": "string", "all": "bool", "since": "time", "until": "time", "confirm": "string", "rate": "int",
 }
 
 // A flag has the same type everywhere, has a help text, and does not repeat its command's name.

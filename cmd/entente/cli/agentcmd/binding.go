@@ -74,7 +74,7 @@ func newBindingRollback() *cobra.Command {
 		Use:   "rollback SYSTEM",
 		Short: "Return to an earlier version of a binding",
 		Long: "Activate the previous version of a system's binding, or the version given by --to, and show the effect on live\n" +
-			"data. To check the effect first, preview it with --dry-run, then rerun with --plan and the hash that the preview\n" +
+			"data. To check the effect first, preview it with --dry-run, then rerun with --confirm and the hash that the preview\n" +
 			"prints. Nothing is rolled back if the effect has changed in between.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -96,7 +96,7 @@ func newBindingRollback() *cobra.Command {
 	p.addFlags(c)
 	addReasonFlag(c, &p.req.Reason)
 	c.Flags().Uint32Var(&p.req.Version, "to", 0, "version to activate (default: the previous one)")
-	c.Flags().StringVar(&p.req.Hash, "plan", "", "roll back only if the effect matches the plan with this hash")
+	c.Flags().StringVar(&p.req.Hash, "confirm", "", "roll back only if the effect matches the plan with this hash")
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the plan without changing anything")
 	return c
 }

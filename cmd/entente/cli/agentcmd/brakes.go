@@ -18,12 +18,12 @@ func newBrakes() *cobra.Command {
 		newBrakesList("ls", "List the engaged brakes"), newBrakeShow(),
 		newResolveBrake(adminv1.ResolveBrakeRequest_ACTION_RELEASE, "released", "Approve the changes that a brake stopped",
 			"Sync all changes that a brake has stopped, and reset its counter. To approve exactly the changes that you have\n"+
-				"reviewed, preview them with entente brakes show or --dry-run, then rerun with --plan and the hash that the\n"+
+				"reviewed, preview them with entente brakes show or --dry-run, then rerun with --confirm and the hash that the\n"+
 				"preview prints."),
 		newResolveBrake(adminv1.ResolveBrakeRequest_ACTION_DISCARD, "discarded", "Reject the changes that a brake stopped",
 			"Reject all changes that a brake has stopped. The shared data stays as it is, or is restored in your system.\n"+
 				"To reject exactly the changes that you have reviewed, preview them with entente brakes show or --dry-run, then\n"+
-				"rerun with --plan and the hash that the preview prints."))
+				"rerun with --confirm and the hash that the preview prints."))
 	return c
 }
 
@@ -93,8 +93,8 @@ func writeBrake(w io.Writer, agent *client, resp *adminv1.GetBrakeResponse) erro
 	if more := int(b.Waiting) - len(resp.Sample); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}
-	fmt.Fprintln(w, "to release:", agent.command("brakes release", b.System, b.Kind, "--plan", resp.Hash))
-	fmt.Fprintln(w, "to discard:", agent.command("brakes discard", b.System, b.Kind, "--plan", resp.Hash))
+	fmt.Fprintln(w, "to release:", agent.command("brakes release", b.System, b.Kind, "--confirm", resp.Hash))
+	fmt.Fprintln(w, "to discard:", agent.command("brakes discard", b.System, b.Kind, "--confirm", resp.Hash))
 	return nil
 }
 
@@ -122,7 +122,7 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 	}
 	agents.addFlags(c)
 	addReasonFlag(c, &req.Reason)
-	c.Flags().StringVar(&req.Hash, "plan", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
+	c.Flags().StringVar(&req.Hash, "confirm", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
 	return c
 }
@@ -137,5 +137,5 @@ func previewBrake(c *cobra.Command, agent *client, req *adminv1.ResolveBrakeRequ
 		effect = admin.DescribeBrake(req.Kind).Discard
 	}
 	summary := fmt.Sprintf("dry run: would %s %s: %s", enumName(req.Action), render.Count(int(resp.Brake.Waiting), "change"), effect)
-	return render.Done(c, summary, agent.command("brakes "+enumName(req.Action), req.System, req.Kind, "--plan", resp.Hash), resp)
+	return render.Done(c, summary, agent.command("brakes "+enumName(req.Action), req.System, req.Kind, "--confirm", resp.Hash), resp)
 }

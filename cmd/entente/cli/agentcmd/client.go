@@ -67,7 +67,7 @@ func (c *client) command(name string, args ...string) string {
 	return line + " --socket " + render.Quote(c.socket)
 }
 
-// applyCommand returns the current command line with --plan set to hash.
+// applyCommand returns the current command line with --confirm set to hash.
 func applyCommand(c *cobra.Command, hash string) string {
 	line := c.CommandPath()
 	for _, arg := range c.Flags().Args() {
@@ -80,7 +80,7 @@ func applyCommand(c *cobra.Command, hash string) string {
 		}
 		for _, v := range values {
 			switch {
-			case f.Name == "plan":
+			case f.Name == "confirm":
 			case f.Value.Type() != "bool":
 				line += " --" + f.Name + " " + render.Quote(v)
 			case v == "true":
@@ -88,7 +88,7 @@ func applyCommand(c *cobra.Command, hash string) string {
 			}
 		}
 	})
-	return line + " --plan " + hash
+	return line + " --confirm " + hash
 }
 
 // listing is the combined result of a query to several agents.
@@ -211,7 +211,7 @@ func report(c *cobra.Command, summary string, result any, exitCode int, text fun
 }
 
 // reportChange is like report for a command that previews its change unless it has
-// --plan. It appends the state of the change and the command that makes it.
+// --confirm. It appends the state of the change and the command that makes it.
 // If hash is empty, there is nothing to apply and no next command is suggested.
 func reportChange(c *cobra.Command, summary string, result any, state adminv1.ChangeState, hash string, text func(io.Writer) error) error {
 	exitCode := render.ExitDone

@@ -23,9 +23,9 @@ func (f *selector) addFlags(c *cobra.Command, nameKeys ...string) {
 
 // Sentences that the help of several commands shares.
 const (
-	recordHelp = "RECORD is a ticket number (OPS-12), the system's internal key (10042) or Entente's record ID (32 hex digits).\n" +
+	recordHelp = "RECORD is a ticket number (OPS-12), the system's local key (10042) or Entente's record ID (32 hex digits).\n" +
 		"A number or key may be prefixed with its system (tracker:OPS-12)."
-	previewHelp = "The command first shows only a preview. To make the change, rerun it with --plan and the hash that the preview prints."
+	previewHelp = "The command first shows only a preview. To make the change, rerun it with --confirm and the hash that the preview prints."
 )
 
 func addReasonFlag(c *cobra.Command, reason *string) {
@@ -36,8 +36,8 @@ func addPactFlag(c *cobra.Command, pact *string) {
 	c.Flags().StringVar(pact, "pact", "", "the record's pact, if RECORD is ambiguous")
 }
 
-func addPlanFlag(c *cobra.Command, hash *string) {
-	c.Flags().StringVar(hash, "plan", "", "hash printed by the preview; makes the change, unless its effect has changed since")
+func addConfirmFlag(c *cobra.Command, hash *string) {
+	c.Flags().StringVar(hash, "confirm", "", "hash printed by the preview; makes the change, unless its effect has changed since")
 }
 
 func addRateFlag(c *cobra.Command, rate *uint32) {

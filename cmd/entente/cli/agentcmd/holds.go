@@ -29,7 +29,7 @@ func newHolds() *cobra.Command {
 				"edit stays unshared until the field is edited again or overwritten by another site. Holds on whole records\n"+
 				"cannot be skipped."),
 		newResolveHolds(adminv1.HoldAction_HOLD_ACTION_ACK, "acknowledged", "Acknowledge holds so that they stop alerting",
-			"Acknowledge holds. They stay open but no longer count as needing attention. If a different value is held\n"+
+			"Acknowledge holds. They stay open but no longer count as needing action. If a different value is held\n"+
 				"later, it opens a new hold."))
 	return c
 }
@@ -41,7 +41,7 @@ func newHoldsList(use, short string) *cobra.Command {
 		Short: short,
 		Long: "List holds grouped by cause, with a count and an example for each. A hold is a field or record that is not being\n" +
 			"synced, for example because a value has no mapping. Everything else keeps syncing.\n" +
-			"HOLDS counts all holds, and NEED ACTION those that wait for you. The rest are quiet holds, which are only\n" +
+			"HOLDS counts all holds, and NEED ACTION those that need action. The rest are quiet holds, which are only\n" +
 			"informational, and holds that were acknowledged or skipped.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -63,7 +63,7 @@ func newHoldsList(use, short string) *cobra.Command {
 			})
 		},
 	}
-	render.AddExitCodeFlag(c, "a hold needs attention")
+	render.AddExitCodeFlag(c, "a hold needs action")
 	agents.addFlags(c, "code")
 	return c
 }
@@ -72,7 +72,7 @@ func addHoldFilterFlags(c *cobra.Command, f *adminv1.HoldFilter) {
 	c.Flags().StringVar(&f.System, "system", "", "only holds in this system")
 	c.Flags().StringVar(&f.Code, "code", "", "only holds with this error code")
 	c.Flags().StringVar(&f.Field, "field", "", "only holds on this field")
-	c.Flags().StringVar(&f.Record, "record", "", "only holds on this record: its number (OPS-12), internal key (10042) or record ID (32 hex digits)")
+	c.Flags().StringVar(&f.Record, "record", "", "only holds on this record: its number (OPS-12), local key (10042) or record ID (32 hex digits)")
 }
 
 func newHoldsShow() *cobra.Command {

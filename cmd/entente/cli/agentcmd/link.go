@@ -29,7 +29,7 @@ func (l *linker) newCommand(action adminv1.LinkAction, args int, use, short, lon
 func (l *linker) addFlags(c *cobra.Command) {
 	l.agents.addFlags(c)
 	addPactFlag(c, &l.req.Pact)
-	addPlanFlag(c, &l.req.Hash)
+	addConfirmFlag(c, &l.req.Hash)
 	addReasonFlag(c, &l.req.Reason)
 	c.Flags().StringVar(&l.req.System, "system", "", "the local system, if the pact has several")
 }

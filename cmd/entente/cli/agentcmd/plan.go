@@ -53,7 +53,7 @@ func newPlan() *cobra.Command {
 func newApply() *cobra.Command {
 	var p planner
 	c := &cobra.Command{
-		Use:   "apply -f FILE --plan HASH",
+		Use:   "apply -f FILE --confirm HASH",
 		Short: "Activate a binding change that you have planned",
 		Long: "Activate a changed binding. Preview it first with entente binding plan, then run this command with the hash that\n" +
 			"the preview prints. The agent plans the change again. If the result differs, nothing is applied and the new plan\n" +
@@ -61,7 +61,7 @@ func newApply() *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, args []string) error {
 			if p.req.Hash == "" { // the agent would apply the binding unconditionally
-				return render.Usagef("--plan needs the hash printed by entente binding plan")
+				return render.Usagef("--confirm needs the hash printed by entente binding plan")
 			}
 			p.req.Apply = true
 			return p.run(c, args)
@@ -70,8 +70,8 @@ func newApply() *cobra.Command {
 	p.addFileFlag(c)
 	p.addFlags(c)
 	addReasonFlag(c, &p.req.Reason)
-	c.Flags().StringVar(&p.req.Hash, "plan", "", "hash printed by entente binding plan")
-	cmdutil.RequireFlag(c, "plan")
+	c.Flags().StringVar(&p.req.Hash, "confirm", "", "hash printed by entente binding plan")
+	cmdutil.RequireFlag(c, "confirm")
 	cmdutil.RequireFlag(c, "file")
 	return c
 }
@@ -187,9 +187,9 @@ func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Plan) erro
 			return err
 		}
 	}
-	apply := agent.command("binding apply", "-f", p.req.File, "--plan", plan.Hash)
+	apply := agent.command("binding apply", "-f", p.req.File, "--confirm", plan.Hash)
 	if p.req.System != "" {
-		apply = agent.command("binding rollback", plan.System, "--to", fmt.Sprint(p.req.Version), "--plan", plan.Hash)
+		apply = agent.command("binding rollback", plan.System, "--to", fmt.Sprint(p.req.Version), "--confirm", plan.Hash)
 	}
 	switch plan.State {
 	case adminv1.Plan_STATE_APPLIED:

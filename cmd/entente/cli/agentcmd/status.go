@@ -48,7 +48,7 @@ With -o wide, DETACHED counts the records that were linked but no longer sync.`,
 			})
 		},
 	}
-	render.AddExitCodeFlag(c, "an agent is not ready or a hold needs attention")
+	render.AddExitCodeFlag(c, "an agent is not ready or a hold needs action")
 	agents.addFlags(c, "site", "agent")
 	return c
 }

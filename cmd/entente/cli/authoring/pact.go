@@ -27,8 +27,9 @@ func newPactInit() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init BUILTIN --members SITE,SITE",
 		Short: "Write the file of a built-in pact",
-		Long: "Write the file of a built-in pact: " + strings.Join(builtin.Names(), ", ") + ". Give a copy to every member and to the hub.\n" +
-			"For such a pact, entente binding init writes a complete mapping that comes with the connector.",
+		Long: "Write the file of a pact that is built into Entente. Give a copy to every member and to the hub.\n" +
+			"BUILTIN is the name of the pact. Available names: " + strings.Join(builtin.Names(), ", ") + ".\n" +
+			"Many connectors include a binding for such a pact, which entente binding init writes, so you need not map fields by hand.",
 		Args:      cobra.ExactArgs(1),
 		ValidArgs: builtin.Names(),
 		RunE: func(c *cobra.Command, args []string) error {

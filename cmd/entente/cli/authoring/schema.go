@@ -51,7 +51,8 @@ func newSchema() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "schema [KIND]",
 		Short: "Print the reference or JSON Schema of a kind of file",
-		Long: "Print the keys that a kind of file accepts. The default output is Markdown; --json prints a JSON Schema.\n" +
+		Long: "Print the keys that a kind of file accepts. The default format, table, prints them as Markdown tables;\n" +
+			"--json prints a JSON Schema.\n" +
 			"KIND is agent, hub, pact, binding, people (a table that maps e-mail addresses to local users) or test (test cases\n" +
 			"for a binding). Without KIND, all kinds are printed as Markdown.\n" +
 			"\n" +
@@ -86,6 +87,7 @@ func newSchema() *cobra.Command {
 	c.Flags().StringVar(&from, "from", "", "include the fields of this connection in the agent's file and its project, queue or table, such as jira:OPS")
 	c.Flags().StringVar(&pactName, "pact", "", "pact file, or the name of a pact in the agent's configuration")
 	render.AddOutputFlag(c)
+	c.Flag("output").Usage = "output format: table or wide for Markdown; json, jsonl or yaml for a JSON Schema"
 	return c
 }
 

@@ -20,8 +20,8 @@ import (
 
 func addSetupFlags(c *cobra.Command, s *enroll.Setup) {
 	c.Flags().StringVar(&s.Dir, "dir", ".", "directory for the node's config file, certificates and data")
-	c.Flags().StringVar(&s.NodeAddress, "nodes", "", "HOST:PORT at which other nodes reach this node")
-	c.Flags().StringVar(&s.AgentAddress, "agents", "", "HOST:PORT at which agents reach this node")
+	c.Flags().StringVar(&s.NodeAddress, "nodes", "", "HOST:PORT at which other nodes reach this node (required)")
+	c.Flags().StringVar(&s.AgentAddress, "agents", "", "HOST:PORT at which agents reach this node (required)")
 	c.Flags().StringArrayVar(&s.PactFiles, "pact-file", nil, "pact file to activate (repeatable)")
 	cmdutil.RequireFlag(c, "nodes")
 	cmdutil.RequireFlag(c, "agents")
@@ -30,7 +30,7 @@ func addSetupFlags(c *cobra.Command, s *enroll.Setup) {
 func newInit() *cobra.Command {
 	var setup enroll.Setup
 	c := &cobra.Command{
-		Use:   "init NODE",
+		Use:   "init NODE --nodes HOST:PORT --agents HOST:PORT",
 		Short: "Create a new hub and its first node",
 		Long: `Create a new hub and its first node. This writes the hub's certificate authority (CA), the node's
 certificate and key, and hub.yaml. Existing files are never overwritten.`,
@@ -83,14 +83,15 @@ func newJoin() *cobra.Command {
 	var setup enroll.Setup
 	var tokenFile, caDir string
 	c := &cobra.Command{
-		Use:   "join ADDRESS --token-file FILE",
+		Use:   "join ADDRESS --token-file FILE --nodes HOST:PORT --agents HOST:PORT",
 		Short: "Set up a new node for an existing hub",
 		Long: `Set up a new node for an existing hub. This exchanges a join token for a certificate and writes
-hub.yaml. The node joins when you start it.
+hub.yaml. The node joins when you start it. Create the token on a running node with
+"entente hub token create". The new node copies the pacts from the hub, so it needs no --pact-file.
 
-ADDRESS is the node port of the node that has the hub's certificate authority (CA), or of any node
-if you pass --authority. The private key never leaves this machine. If the command fails, you can
-run it again with the same token and directory.`,
+ADDRESS is the --nodes address of the node that has the hub's certificate authority (CA), usually the
+first node. With --authority, it can be that of any node. The private key never leaves this machine.
+If the command fails, you can run it again with the same token and directory.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			line, err := cmdutil.ReadSecret(c, tokenFile)
