@@ -161,7 +161,7 @@ func isFirstVersion(v *wire.Version) bool { return v.Replaced == 0 && v.Millis >
 
 // planCounter returns a revert for each selected delta of a counter share. A delta stays
 // in effect until the next baseline, and is reverted at most once, by its inverse (see
-// operator.CounterLedger). Inverse deltas are selected only by the number of their undo.
+// operator.CounterLedger). Inverse deltas are selected only by the ID of their undo.
 func (s *Service) planCounter(ctx context.Context, sel *selection, share revert) ([]revert, error) {
 	key := share.op.Key
 	ledger, err := service.Read(s.env, func(tx store.Tx) (*operator.CounterLedger, error) {

@@ -42,12 +42,12 @@ func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequ
 	pactName := crdt.Pact(req.Pact)
 	switch {
 	case req.Undo != 0 && (req.Site != "" || req.User != "" || req.Binding != "" || req.Since != nil || req.Until != nil):
-		return nil, adminrpc.Invalidf("the number of an undo cannot be combined with a site, user, binding or period").
+		return nil, adminrpc.Invalidf("the ID of an undo cannot be combined with a site, user, binding or period").
 			WithHint("use --record or --field to revert a part of the undo")
 	case req.Undo != 0:
 		u, err := service.Read(s.env, func(tx store.Tx) (undone.Undo, error) { return undone.Get(tx, uint64(req.Undo)) })
 		if errors.Is(err, undone.ErrUnknown) {
-			return nil, adminrpc.Errorf(adminrpc.NotFound, "undo.unknown", "there is no undo number %d", req.Undo).WithHint("entente record undo ls")
+			return nil, adminrpc.Errorf(adminrpc.NotFound, "undo.unknown", "there is no undo with ID %d", req.Undo).WithHint("entente record undo ls")
 		}
 		if err != nil {
 			return nil, err
