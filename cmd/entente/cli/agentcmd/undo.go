@@ -57,7 +57,7 @@ func newUndo() *cobra.Command {
 	c.Flags().StringVar(&req.Site, "site", "", "only edits from this site")
 	c.Flags().StringVar(&req.User, "user", "", "only edits by this user, as named in this agent's system")
 	c.Flags().StringVar(&req.Binding, "binding-revision", "", "only edits made with this binding revision, as listed by entente binding ls")
-	c.Flags().Uint32Var(&req.Undo, "number", 0, "revert the undo with this ID, as listed by entente record undo ls")
+	c.Flags().Uint32Var(&req.Undo, "id", 0, "revert the undo with this ID, as listed by entente record undo ls")
 	c.Flags().StringVar(&req.Pact, "pact", "", "only edits in this pact; required if the agent has several")
 	c.Flags().StringVar(&req.Record, "record", "", "only edits of this record: its ticket number (OPS-12), local key (10042) or record ID")
 	c.Flags().StringVar(&req.Field, "field", "", "only edits of this field")
