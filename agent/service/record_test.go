@@ -25,7 +25,11 @@ func TestFindRecordAcceptsEveryName(t *testing.T) {
 	}
 	const sysID = "9d385017c611228701d22104cc95c371" // a local key in the form of a record ID
 	for i, r := range [][3]string{
-		{"jira", "10001", "PROJ-12"}, {"snow", "46d44a23", "INC0010001"}, {"github", "I_kwDO", "#12"}, {"github", "I_kwDP", "#7"}, {"redmine", "7", ""},
+		{"jira", "10001", "PROJ-12"},
+		{"snow", "46d44a23", "INC0010001"},
+		{"github", "I_kwDO", "#12"},
+		{"github", "I_kwDP", "#7"},
+		{"redmine", "7", ""},
 		{"snow", sysID, "INC0010002"},
 	} {
 		err := env.Store.Update(func(tx store.Tx) error {
