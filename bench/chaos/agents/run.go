@@ -169,6 +169,7 @@ func (r *run) round(ctx context.Context, round int, faults []Fault) ([]Violation
 // After convergeTimeout it returns the remaining violations.
 func (r *run) converge(ctx context.Context, inspect func(title string) bool) ([]Violation, error) {
 	deadline := time.Now().Add(convergeTimeout)
+	var violations []Violation
 	for {
 		waiting, cancel := context.WithDeadline(ctx, deadline)
 		err := r.pair.WaitIdleFor(waiting, minIdle)
@@ -177,14 +178,14 @@ func (r *run) converge(ctx context.Context, inspect func(title string) bool) ([]
 			return nil, ctx.Err()
 		}
 		if err != nil {
-			return []Violation{{NotIdle, err.Error()}}, nil
+			return append(violations, Violation{NotIdle, err.Error()}), nil
 		}
 		c, err := takeSnapshot(ctx, r.pair, inspect)
 		if err != nil {
 			return nil, err
 		}
 		r.last = c
-		if violations := r.truth.check(c, inspect); len(violations) == 0 || time.Now().After(deadline) {
+		if violations = r.truth.check(c, inspect); len(violations) == 0 || time.Now().After(deadline) {
 			return violations, nil
 		}
 	}

@@ -131,8 +131,10 @@ func (u *user) retry(ctx context.Context, do func() error, applied func(*pair.Ti
 	return err
 }
 
+// describe returns a description that is the same in Textile and in plain text, because the check
+// compares the stored texts.
 func describe(marker string) string {
-	return fmt.Sprintf("Seen at %s.\n\nSince \"noon\" & <later>.", marker)
+	return fmt.Sprintf("Seen at %s.\n\nSince \"noon\" & later.", marker)
 }
 
 // change edits a record or comments on it.
