@@ -2,18 +2,15 @@ package agentcmd
 
 import (
 	"context"
-	"os/user"
+	"errors"
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/driver/uplink"
-	"github.com/entente-sync/entente/agent/pacts"
+	"github.com/entente-sync/entente/cmd/entente/agentproc"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 )
 
@@ -40,16 +37,10 @@ func newAgentRun() *cobra.Command {
 				return err
 			}
 			cmdutil.LogEnvWarnings(log, file, specs)
-			files := config.NewAgentLoader(file, config.Runtime{Specs: specs, Log: log, Metrics: cmdutil.NewRegistry(), Software: cmdutil.Software()})
-			loaded, err := files.Load()
-			if err != nil {
-				return err
-			}
-			loaded.Config.TakeOver = takeOver
-			if paused {
-				loaded.Config.PausedBy = currentUser()
-			}
-			return runAgent(c.Context(), loaded, setupLoader{files, log})
+			return runAgent(c.Context(), agentproc.Options{
+				File: file, TakeOver: takeOver, Paused: paused,
+				Runtime: config.Runtime{Specs: specs, Log: log, Metrics: cmdutil.NewRegistry(), Software: cmdutil.Software()},
+			})
 		},
 	}
 	cmdutil.AddAgentFileFlag(c, &file)
@@ -59,50 +50,24 @@ func newAgentRun() *cobra.Command {
 	return c
 }
 
-// runAgent runs a supervisor and its tasks until ctx ends.
-func runAgent(ctx context.Context, loaded *config.Agent, loader setupLoader) error {
-	if err := loaded.Listen(); err != nil {
-		return render.EnvironmentError(err)
-	}
-	if copied, err := loaded.Credentials.Install(); err != nil {
-		return err
-	} else if copied {
-		loader.log.Info("copied the provided credentials to the data directory", "dir", loaded.Config.Dir)
-	}
-	setup, err := loader.setup(loaded)
-	if err != nil {
-		return err
-	}
-	var supervisor *agent.Supervisor
+// runAgent runs an agent as the only one of this process, until ctx ends.
+func runAgent(ctx context.Context, opts agentproc.Options) error {
+	log := opts.Runtime.Log
+	var process *agentproc.Process
 	hangups, stop := reloadOnHangup(func(ctx context.Context) error {
-		_, err := supervisor.Reload(adminrpc.WithCaller(ctx, adminrpc.Caller{Via: "SIGHUP"}))
+		_, err := process.Supervisor.Reload(adminrpc.WithCaller(ctx, adminrpc.Caller{Via: "SIGHUP"}))
 		return err
-	}, loader.log)
+	}, log)
 	defer stop()
-	service, err := pacts.Open(pacts.Config{
-		Dir: loaded.Config.Dir, Identity: loaded.Credentials.Identity(), Log: loader.log,
-		Hub:       pacts.NewHub(func() ([]string, uplink.Dialer) { return supervisor.Hub() }),
-		IsStandby: func() bool { return !supervisor.IsActive() },
-		EraseData: func(ctx context.Context, name crdt.Pact) error { return supervisor.ErasePact(ctx, name) },
+	opts.Tasks = append(opts.Tasks, hangups, func(context.Context) error {
+		cmdutil.NotifyStarted(log)
+		return nil
 	})
-	if err != nil {
+	process, err := agentproc.Open(opts)
+	if _, ok := errors.AsType[*agentproc.ListenError](err); ok {
+		return render.EnvironmentError(err)
+	} else if err != nil {
 		return err
 	}
-	// Tasks start once the store is open and the admin socket listens.
-	notify := func(context.Context) error {
-		cmdutil.NotifyStarted(loader.log)
-		return nil
-	}
-	supervisor = agent.NewSupervisor(agent.SupervisorConfig{
-		Setup: setup, StartedBy: currentUser(), Loader: loader, Failover: loaded.Failover,
-		Pacts: service, Services: service.Handle, Tasks: []func(context.Context) error{notify, hangups, service.Run},
-	})
-	return cmdutil.RunWithMetrics(ctx, loaded.MetricsListener, supervisor, cmdutil.LogShutdown(loader.log, "agent", supervisor.Run))
-}
-
-func currentUser() string {
-	if u, err := user.Current(); err == nil {
-		return u.Username
-	}
-	return "operator"
+	return cmdutil.RunWithMetrics(ctx, process.Initial.MetricsListener, process.Supervisor, cmdutil.LogShutdown(log, "agent", process.Run))
 }

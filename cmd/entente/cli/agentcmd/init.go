@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/agent/audit"
 	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/cmd/entente/agentproc"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
@@ -163,7 +164,7 @@ func (f *initFlags) run(c *cobra.Command, args []string) error {
 		action = "rekey"
 	}
 	log := slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	audit.New(settings.Dir, log, time.Now).Record(currentUser(), action, "", "fingerprint", fingerprint)
+	audit.New(settings.Dir, log, time.Now).Record(agentproc.CurrentUser(), action, "", "fingerprint", fingerprint)
 	if text != nil {
 		if err := f.writeFiles(text); err != nil {
 			return fmt.Errorf("the agent has joined, but its files were not written; run this command again: %w", err)

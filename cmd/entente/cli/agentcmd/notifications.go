@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"slices"
 	"strings"
@@ -15,22 +14,8 @@ import (
 	"github.com/entente-sync/entente/agent/notify"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/config"
 )
-
-// notificationTask returns a function that sends notifications until its context ends.
-func notificationTask(c notify.Config, log *slog.Logger) (func(context.Context), error) {
-	entries, err := codes.All()
-	if err != nil {
-		return nil, err
-	}
-	c.Log, c.Meanings = log, map[string]string{}
-	for _, e := range entries {
-		c.Meanings[e.Code] = e.Meaning
-	}
-	return func(ctx context.Context) { notify.Run(ctx, c) }, nil
-}
 
 func newTestNotifications() *cobra.Command {
 	var file string

@@ -11,11 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -64,26 +61,6 @@ func writeReload(w io.Writer, resp *adminv1.ReloadConfigResponse) {
 	for _, stopped := range resp.Stopped {
 		fmt.Fprintln(w, render.OneLine(stopped.Message))
 	}
-}
-
-// setupLoader implements agent.Loader.
-type setupLoader struct {
-	*config.AgentLoader
-	log *slog.Logger
-}
-
-func (l setupLoader) Load() (agent.Setup, error) {
-	loaded, err := l.AgentLoader.Load()
-	if err != nil {
-		return agent.Setup{}, err
-	}
-	return l.setup(loaded)
-}
-
-func (l setupLoader) setup(loaded *config.Agent) (agent.Setup, error) {
-	notify, err := notificationTask(loaded.Notifications, l.log)
-	renewer := &credentials.Renewer{Credentials: loaded.Credentials, Hub: credentials.Hub{Addresses: loaded.Config.Hub, Dialer: loaded.Dialer}, Log: l.log}
-	return agent.Setup{Config: loaded.Config, Tasks: []func(context.Context){notify, renewer.Run}, ManualReload: loaded.ManualReload}, err
 }
 
 // reloadOnHangup returns a task that calls reload after each SIGHUP, and a function that restores

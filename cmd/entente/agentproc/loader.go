@@ -1,0 +1,45 @@
+package agentproc
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/notify"
+	"github.com/entente-sync/entente/cmd/entente/codes"
+	"github.com/entente-sync/entente/cmd/entente/config"
+)
+
+// setupLoader implements agent.Loader.
+type setupLoader struct {
+	*config.AgentLoader
+	log *slog.Logger
+}
+
+func (l setupLoader) Load() (agent.Setup, error) {
+	loaded, err := l.AgentLoader.Load()
+	if err != nil {
+		return agent.Setup{}, err
+	}
+	return l.setup(loaded)
+}
+
+func (l setupLoader) setup(loaded *config.Agent) (agent.Setup, error) {
+	notify, err := notificationTask(loaded.Notifications, l.log)
+	renewer := &credentials.Renewer{Credentials: loaded.Credentials, Hub: credentials.Hub{Addresses: loaded.Config.Hub, Dialer: loaded.Dialer}, Log: l.log}
+	return agent.Setup{Config: loaded.Config, Tasks: []func(context.Context){notify, renewer.Run}, ManualReload: loaded.ManualReload}, err
+}
+
+// notificationTask returns a function that sends notifications until its context ends.
+func notificationTask(c notify.Config, log *slog.Logger) (func(context.Context), error) {
+	entries, err := codes.All()
+	if err != nil {
+		return nil, err
+	}
+	c.Log, c.Meanings = log, map[string]string{}
+	for _, e := range entries {
+		c.Meanings[e.Code] = e.Meaning
+	}
+	return func(ctx context.Context) { notify.Run(ctx, c) }, nil
+}
