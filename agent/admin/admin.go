@@ -44,6 +44,7 @@ type API struct {
 	adminv1.BindingServiceClient
 	adminv1.ConfigServiceClient
 	adminv1.ConflictServiceClient
+	adminv1.ConsoleServiceClient
 	adminv1.HistoryServiceClient
 	adminv1.HoldServiceClient
 	adminv1.JobServiceClient
@@ -61,6 +62,7 @@ func NewClient(path string) *API {
 		BindingServiceClient:  adminrpc.Bind(c, adminv1.NewBindingServiceClient, timeout),
 		ConfigServiceClient:   adminrpc.Bind(c, adminv1.NewConfigServiceClient, timeout),
 		ConflictServiceClient: adminrpc.Bind(c, adminv1.NewConflictServiceClient, timeout),
+		ConsoleServiceClient:  adminrpc.Bind(c, adminv1.NewConsoleServiceClient, timeout),
 		HistoryServiceClient:  adminrpc.Bind(c, adminv1.NewHistoryServiceClient, timeout),
 		HoldServiceClient:     adminrpc.Bind(c, adminv1.NewHoldServiceClient, timeout),
 		JobServiceClient:      adminrpc.Bind(c, adminv1.NewJobServiceClient, timeout),
