@@ -36,6 +36,10 @@ const CodeDiskFull = "agent.disk_full"
 // CodeStandby is the error code of a copy of an agent that is not the active one.
 const CodeStandby = "agent.standby"
 
+// ReasonAwaitStart is the Pause.Reason of a system whose setup is not finished. Only
+// SetupService.StartSetup ends such a pause.
+const ReasonAwaitStart = "its setup is not finished"
+
 // API is the admin API of one agent, either in this process or behind a socket. It is
 // safe for concurrent use.
 type API struct {
@@ -50,6 +54,7 @@ type API struct {
 	adminv1.JobServiceClient
 	adminv1.PactServiceClient
 	adminv1.RecordServiceClient
+	adminv1.SetupServiceClient
 	adminv1.UndoServiceClient
 }
 
@@ -68,6 +73,7 @@ func NewClient(path string) *API {
 		JobServiceClient:      adminrpc.Bind(c, adminv1.NewJobServiceClient, timeout),
 		PactServiceClient:     adminrpc.Bind(c, adminv1.NewPactServiceClient, timeout),
 		RecordServiceClient:   adminrpc.Bind(c, adminv1.NewRecordServiceClient),
+		SetupServiceClient:    adminrpc.Bind(c, adminv1.NewSetupServiceClient),
 		UndoServiceClient:     adminrpc.Bind(c, adminv1.NewUndoServiceClient, timeout),
 	}
 }
