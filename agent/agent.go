@@ -21,6 +21,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/entente-sync/entente/agent/activity"
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/audit"
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -60,6 +61,7 @@ type Agent struct {
 	gates     map[string]*authgate.Gate  // by connection
 	status    *status.Service
 	metrics   *monitor.Metrics
+	activity  *activity.Counts
 	api       *admin.API
 
 	keyring     atomic.Pointer[keyring.Keyring]
@@ -111,6 +113,7 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 	}
 	a := &Agent{config: c, store: db, metrics: c.metrics, known: map[string]bool{}, started: make(chan struct{})}
 	a.keyring.Store(c.Keyring)
+	a.activity = activity.Load(c.Dir, c.Log)
 	if err := a.loadSystems(); err != nil {
 		return nil, err
 	}
@@ -250,6 +253,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		return nil
 	})
 	a.group.Go(func() error { return a.start(opened) })
+	defer a.activity.Save()
 	return a.config.addAdvice(a.group.Wait())
 }
 
@@ -284,6 +288,7 @@ func (a *Agent) start(opened event.Opened) error {
 	a.spawn(a.uplink.Run)
 	a.spawn(a.webhooks.Run)
 	a.spawn(a.watchLag)
+	a.spawn(func(ctx context.Context) error { a.activity.Run(ctx); return nil })
 	a.spawn(func(ctx context.Context) error { a.presence.Run(ctx); return nil })
 	if a.transfers != nil {
 		a.spawn(a.transfers.Run)
@@ -319,7 +324,7 @@ func (a *Agent) dispatch(eff effect.Effect) {
 	case effect.Notice:
 		a.metrics.Count(e)
 		if s := a.systems[e.System]; s != nil {
-			s.countNotice(e.Kind, a.config.Now)
+			s.countNotice(e.Kind, a.activity, a.config.Now)
 			if took, measured := s.Lag.Handle(e); measured {
 				a.metrics.ObserveLag(s.Pact.Name, s.Name, took)
 			}

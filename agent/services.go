@@ -36,6 +36,7 @@ func (a *Agent) buildServices() {
 		a.status.StoppedSystems = append(a.status.StoppedSystems, &adminv1.SystemStatus{System: s.name, Pact: string(s.header.Pact())})
 	}
 	a.status.Stopped, a.status.Notices, a.status.PactProblems = a.stoppedSystems, a.notices, c.problems
+	a.status.Activity, a.status.CertificateExpiry = a.activity, c.CertificateExpiry
 	inUse := map[string]bool{}
 	for _, config := range c.Systems {
 		s := a.systems[config.Name]
@@ -50,6 +51,7 @@ func (a *Agent) buildServices() {
 		a.status.Connections = append(a.status.Connections, conn)
 	}
 	a.api = &admin.API{
+		ActivityServiceClient: a.status,
 		AgentServiceClient:    a.status,
 		AuditServiceClient:    env.AuditLog,
 		BindingServiceClient:  bindings.New(env, serviceHooks{a}, a.uplink),

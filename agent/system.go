@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/entente-sync/entente/agent/activity"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -42,12 +43,14 @@ type system struct {
 	behind bool
 }
 
-func (s *system) countNotice(kind effect.NoticeKind, now func() time.Time) {
+func (s *system) countNotice(kind effect.NoticeKind, counts *activity.Counts, now func() time.Time) {
 	switch kind {
 	case effect.NoticeEdit, effect.NoticeShared:
 		s.Sent.Add(1)
+		counts.Add(s.Name, now(), 1, 0)
 	case effect.NoticeUpdated, effect.NoticeCreated, effect.NoticeEntryWritten:
 		s.Written.Add(1)
+		counts.Add(s.Name, now(), 0, 1)
 		s.LastWriteMillis.Store(now().UnixMilli())
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/entente-sync/entente/hub/replica"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -110,4 +111,14 @@ func (h *Hub) confirmLeader() (time.Time, *wire.Error) {
 		return since, wire.Errorf(wire.ReasonLeaderNone, "node %s cannot confirm that it is the leader", h.self.Name)
 	}
 	return since, nil
+}
+
+// nodeStatus returns the node's status for the admin API.
+func (h *Hub) nodeStatus() *adminv1.NodeStatus {
+	status := h.sources.Status(h.cfg.Now())
+	status.Node = h.self.Name
+	if err := h.Healthz(); err != nil {
+		status.Unhealthy = err.Error()
+	}
+	return status
 }

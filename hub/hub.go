@@ -60,6 +60,7 @@ type Hub struct {
 	grpc     *grpc.Server
 	backups  *backup.Runner
 	metrics  *metrics.Metrics
+	sources  metrics.Sources
 	admin    net.Listener // nil without an admin socket
 
 	draining    atomic.Bool
@@ -109,7 +110,7 @@ func (h *Hub) open(id command.HubID) (err error) {
 		Peers: cfg.Peers, Join: cfg.Join, SelfForming: cfg.SelfForming, PublicAddresses: cfg.PublicAddresses, Advertise: cfg.advertised(h.self.Name),
 		SoftwareVersion: cfg.SoftwareVersion, FeatureVersion: cfg.featureVersion, Certificate: leaf, CA: cfg.CA, Roots: cfg.TLS.RootCAs,
 		IssuerFile: cfg.IssuerFile, CertificateFile: cfg.CertificateFile,
-		AgentListenAddress: cfg.AgentListener.Addr().String(), AgentLifetime: cfg.Timing.AgentCertificateLifetime,
+		AgentListenAddress: cfg.AgentListener.Addr().String(), AgentLifetime: cfg.Timing.AgentCertificateLifetime, Status: h.nodeStatus,
 		ReconcileInterval: cfg.Timing.ReconcileInterval, Now: cfg.Now, Random: cfg.Random, Log: cfg.Log,
 	})
 	if err := h.cluster.CheckDirectory(); err != nil {
@@ -136,11 +137,12 @@ func (h *Hub) open(id command.HubID) (err error) {
 		Replica: h.replica, Node: h.self.Name, Software: cfg.SoftwareVersion, Schedule: cfg.Backup,
 		CheckInterval: cfg.Timing.BackupCheckInterval, LeaderCheckInterval: cfg.Timing.ReconcileInterval, Now: cfg.Now, Log: cfg.Log,
 	}
-	return h.metrics.Register(cfg.Metrics, metrics.Sources{
+	h.sources = metrics.Sources{
 		Replica: h.replica, Fanout: h.fanout, Agents: h.server, Presence: &h.presence, Backups: h.backups,
 		Dir: cfg.Dir, SoftwareVersion: cfg.SoftwareVersion, Ready: func() bool { return h.checkReady() == nil },
 		Certificate: cfg.certificate, Roots: cfg.TLS.RootCAs, Issuer: h.cluster.IssuerCertificate,
-	})
+	}
+	return h.metrics.Register(cfg.Metrics, h.sources)
 }
 
 // release closes the listeners and the replica after open has failed.
@@ -257,7 +259,7 @@ func (h *Hub) start(ctx context.Context) {
 	h.tasks.Go(func() { h.cluster.Run(ctx) })
 	if h.admin != nil {
 		h.tasks.Go(func() {
-			api := admin.Handler(h.self, h.cluster, agents, h.cluster.Pacts(), h.replica, h.backups)
+			api := admin.Handler(h.self, h.cluster, agents, h.cluster.Pacts(), h.cluster, h.replica, h.backups)
 			if err := adminrpc.Serve(ctx, h.admin, adminrpc.WithDiagnostics(api, h.Handler())); err != nil {
 				h.cfg.Log.Error("stopped serving the admin socket", "error", err)
 			}

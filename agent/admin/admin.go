@@ -43,6 +43,7 @@ const ReasonAwaitStart = "its setup is not finished"
 // API is the admin API of one agent, either in this process or behind a socket. It is
 // safe for concurrent use.
 type API struct {
+	adminv1.ActivityServiceClient
 	adminv1.AgentServiceClient
 	adminv1.AuditServiceClient
 	adminv1.BindingServiceClient
@@ -62,6 +63,7 @@ type API struct {
 func NewClient(path string) *API {
 	c, timeout := adminrpc.NewClient(path, process), adminrpc.WithTimeout(callTimeout)
 	return &API{
+		ActivityServiceClient: adminrpc.Bind(c, adminv1.NewActivityServiceClient, timeout),
 		AgentServiceClient:    adminrpc.Bind(c, adminv1.NewAgentServiceClient, timeout),
 		AuditServiceClient:    adminrpc.Bind(c, adminv1.NewAuditServiceClient, timeout),
 		BindingServiceClient:  adminrpc.Bind(c, adminv1.NewBindingServiceClient, timeout),
@@ -82,6 +84,7 @@ func NewClient(path string) *API {
 // agent/pacts serves for as long as the process runs.
 func Handler(api *API) http.Handler {
 	mux, options, large := adminrpc.NewMux(), adminrpc.HandlerOptions(), connect.WithReadMaxBytes(maxLargeRequestBytes)
+	mux.Handle(adminv1.NewActivityServiceHandler(api, options))
 	mux.Handle(adminv1.NewAgentServiceHandler(api, options))
 	mux.Handle(adminv1.NewAuditServiceHandler(api, options))
 	mux.Handle(adminv1.NewBindingServiceHandler(api, options, large))

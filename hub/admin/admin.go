@@ -31,12 +31,13 @@ func Listen(path string) (net.Listener, error) { return adminrpc.Listen(path, pr
 
 // Handler serves the admin API of a node.
 func Handler(self identity.Node, members adminv1.MemberServiceHandler, agents adminv1.EnrollmentServiceHandler,
-	pacts adminv1.HubPactServiceHandler, r *replica.Replica, backups *backup.Runner,
+	pacts adminv1.HubPactServiceHandler, nodes adminv1.NodeStatusServiceHandler, r *replica.Replica, backups *backup.Runner,
 ) http.Handler {
 	mux := adminrpc.NewMux()
 	mux.Handle(adminv1.NewMemberServiceHandler(members, adminrpc.HandlerOptions()))
 	mux.Handle(adminv1.NewEnrollmentServiceHandler(agents, adminrpc.HandlerOptions()))
 	mux.Handle(adminv1.NewHubPactServiceHandler(pacts, adminrpc.HandlerOptions()))
+	mux.Handle(adminv1.NewNodeStatusServiceHandler(nodes, adminrpc.HandlerOptions()))
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewHubStateServiceHandler(&stateService{self, r, backups}, adminrpc.HandlerOptions())))
 	return mux
 }

@@ -17,6 +17,7 @@ type Client struct {
 	adminv1.EnrollmentServiceClient
 	adminv1.HubStateServiceClient
 	adminv1.HubPactServiceClient
+	adminv1.NodeStatusServiceClient
 }
 
 // NewClient returns a client for the socket at path. It connects on each call.
@@ -24,7 +25,7 @@ func NewClient(path string) *Client {
 	c := adminrpc.NewClient(path, process)
 	return &Client{
 		adminrpc.Bind(c, adminv1.NewMemberServiceClient), adminrpc.Bind(c, adminv1.NewEnrollmentServiceClient), adminrpc.Bind(c, adminv1.NewHubStateServiceClient),
-		adminrpc.Bind(c, adminv1.NewHubPactServiceClient),
+		adminrpc.Bind(c, adminv1.NewHubPactServiceClient), adminrpc.Bind(c, adminv1.NewNodeStatusServiceClient),
 	}
 }
 

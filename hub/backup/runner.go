@@ -35,6 +35,7 @@ type Runner struct {
 	mu       sync.Mutex
 	newest   Info
 	failures uint64
+	lastErr  error
 }
 
 // Stream writes the node's current state to w as an unencrypted backup. On the leader
@@ -129,7 +130,7 @@ func (r *Runner) runOnce(ctx context.Context, scheduler *Scheduler) (*Info, erro
 func (r *Runner) record(newest *Info, err error) (changed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err != nil {
+	if r.lastErr = err; err != nil {
 		r.failures++
 	}
 	if newest == nil || *newest == r.newest {
@@ -145,6 +146,13 @@ func (r *Runner) Status() (newest Info, failures uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.newest, r.failures
+}
+
+// LastError returns the error of this node's last scheduled attempt, or nil.
+func (r *Runner) LastError() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.lastErr
 }
 
 // Interval returns the interval of the schedule, or 0 if there is none.

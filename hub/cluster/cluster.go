@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/state"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 )
 
@@ -48,6 +49,8 @@ type Config struct {
 	// AgentListenAddress is the local address of the agent port.
 	AgentListenAddress string
 	AgentLifetime      time.Duration
+	// Status returns this node's status for GetNodeStatus.
+	Status func() *adminv1.NodeStatus
 
 	ReconcileInterval time.Duration
 	Now               func() time.Time

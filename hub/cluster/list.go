@@ -11,7 +11,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// listTimeout limits how long ListMembers waits for the leader.
+// listTimeout limits how long ListMembers and GetNodeStatus wait for another node.
 const listTimeout = 2 * time.Second
 
 // ListMembers implements adminv1.MemberServiceHandler.
@@ -58,4 +58,19 @@ func (m *Manager) ListMembers(ctx context.Context, req *adminv1.ListMembersReque
 	}
 	resp.Members, resp.NextPageToken, err = adminrpc.Paginate(req, all, (*adminv1.Member).GetName)
 	return resp, err
+}
+
+// GetNodeStatus implements adminv1.NodeStatusServiceHandler.
+func (m *Manager) GetNodeStatus(ctx context.Context, req *adminv1.GetNodeStatusRequest) (*adminv1.GetNodeStatusResponse, error) {
+	if req.Node == "" || req.Node == m.cfg.Self.Name {
+		return &adminv1.GetNodeStatusResponse{Status: m.cfg.Status()}, nil
+	}
+	if isForwarded(ctx) || !m.isMember(req.Node) {
+		return nil, adminrpc.Invalidf("the hub has no node %q", req.Node)
+	}
+	resp, err := m.client(req.Node, "", listTimeout).GetNodeStatus(ctx, req)
+	if err != nil {
+		return nil, adminrpc.Errorf(adminrpc.Unavailable, "member.no_response", "no response from node %s: %v", req.Node, err).WithHint("check that the node is running")
+	}
+	return resp, nil
 }

@@ -55,6 +55,7 @@ func (m *Manager) nodeHandler() http.Handler {
 	mux.Handle(adminv1.NewMemberServiceHandler(m, adminrpc.HandlerOptions()))
 	mux.Handle(adminv1.NewEnrollmentServiceHandler(m.agents, adminrpc.HandlerOptions()))
 	mux.Handle(adminv1.NewHubPactServiceHandler(m.Pacts(), adminrpc.HandlerOptions()))
+	mux.Handle(adminv1.NewNodeStatusServiceHandler(m, adminrpc.HandlerOptions()))
 	mux.Handle(clusterv1.NewNodeServiceHandler(m, adminrpc.HandlerOptions()))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		caller := adminrpc.CallerFrom(r.Context()).Name
@@ -99,6 +100,7 @@ type peerClient struct {
 	adminv1.EnrollmentServiceClient
 	clusterv1.NodeServiceClient
 	adminv1.HubPactServiceClient
+	adminv1.NodeStatusServiceClient
 }
 
 // client returns a client for the named node, or for any node of the hub at address.
@@ -124,7 +126,7 @@ func newPeerClient(timeout time.Duration, dial func(context.Context) (net.Conn, 
 	})
 	return peerClient{
 		adminrpc.Bind(c, adminv1.NewMemberServiceClient), adminrpc.Bind(c, adminv1.NewEnrollmentServiceClient), adminrpc.Bind(c, clusterv1.NewNodeServiceClient),
-		adminrpc.Bind(c, adminv1.NewHubPactServiceClient),
+		adminrpc.Bind(c, adminv1.NewHubPactServiceClient), adminrpc.Bind(c, adminv1.NewNodeStatusServiceClient),
 	}
 }
 

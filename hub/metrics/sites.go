@@ -40,7 +40,7 @@ func (c siteCollector) Describe(out chan<- *prometheus.Desc) {
 
 func (c siteCollector) Collect(out chan<- prometheus.Metric) {
 	cert := c.src.Certificate()
-	for kind, cert := range map[string]*x509.Certificate{"node": cert.Leaf, "issuer": c.src.Issuer(), "root": c.rootOf(cert)} {
+	for kind, cert := range map[string]*x509.Certificate{"node": cert.Leaf, "issuer": c.src.Issuer(), "root": c.src.rootOf(cert, c.now())} {
 		if cert != nil {
 			out <- gauge(c.expiry, timestamp(cert.NotAfter), kind)
 		}
@@ -66,13 +66,13 @@ func (c siteCollector) Collect(out chan<- prometheus.Metric) {
 }
 
 // rootOf returns the CA certificate that cert chains to, even if cert has expired, or nil.
-func (c siteCollector) rootOf(cert *tls.Certificate) *x509.Certificate {
+func (s Sources) rootOf(cert *tls.Certificate, now time.Time) *x509.Certificate {
 	chain, err := x509.ParseCertificates(slices.Concat(cert.Certificate...))
 	if err != nil {
 		return nil
 	}
-	for _, at := range []time.Time{c.now(), cert.Leaf.NotAfter, cert.Leaf.NotBefore} {
-		if verified, err := authority.Verify(chain, c.src.Roots, x509.ExtKeyUsageAny, at); err == nil {
+	for _, at := range []time.Time{now, cert.Leaf.NotAfter, cert.Leaf.NotBefore} {
+		if verified, err := authority.Verify(chain, s.Roots, x509.ExtKeyUsageAny, at); err == nil {
 			return verified[len(verified)-1]
 		}
 	}

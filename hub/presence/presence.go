@@ -94,3 +94,14 @@ func (t *Table) Expiries(now time.Time) map[crdt.Site]time.Time {
 	}
 	return earliest
 }
+
+// LastReports returns the time of each agent's last report.
+func (t *Table) LastReports() map[identity.Agent]time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	last := make(map[identity.Agent]time.Time, len(t.certificates))
+	for agent, c := range t.certificates {
+		last[agent] = c.reported
+	}
+	return last
+}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/activity"
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/heads"
@@ -40,7 +41,8 @@ import (
 // maxAmbiguousWrites limits SystemStatus.AmbiguousWrites.
 const maxAmbiguousWrites = 20
 
-// Service implements adminv1.AgentServiceHandler. Fields are required unless noted.
+// Service implements adminv1.AgentServiceHandler and adminv1.ActivityServiceHandler. Fields are
+// required unless noted.
 type Service struct {
 	Env        *service.Env
 	Software   string
@@ -59,8 +61,11 @@ type Service struct {
 	Presence interface {
 		Partners(crdt.Pact) []presence.Partner
 	}
-	Connections []Connection
-	Systems     []*System
+	Activity *activity.Counts
+	// CertificateExpiry, if not nil, returns when the agent's certificate and the hub's root CA expire.
+	CertificateExpiry func() (agent, root time.Time)
+	Connections       []Connection
+	Systems           []*System
 	// Stopped describes the systems that have a binding but do not run.
 	Stopped func() []*adminv1.AgentProblem
 	// StoppedSystems is AgentStatus.StoppedSystems.
@@ -117,6 +122,10 @@ func (s *Service) Status() (*adminv1.AgentStatus, error) {
 	}
 	if up.Epoch != 0 {
 		status.Hub.Epoch = up.Epoch.String()
+	}
+	if s.CertificateExpiry != nil {
+		agent, root := s.CertificateExpiry()
+		status.CertificateExpires, status.RootExpires = service.Time(max(agent.UnixMilli(), 0)), service.Time(max(root.UnixMilli(), 0))
 	}
 	steps, _ := s.Engine.Progress()
 	status.Steps = s.EarlierSteps + steps
@@ -226,7 +235,16 @@ func (s *Service) systemStatus(tx store.Tx, system *System) (*adminv1.SystemStat
 	if f := system.Failures.Last(); f != nil {
 		status.LastFailure = &adminv1.CallFailure{At: timestamppb.New(f.At), Code: "system." + string(f.Fault.Class), Message: f.Fault.Message}
 	}
+	_, status.WritesFailing = system.Streak.Failing()
 	b := system.Binding()
+	for _, f := range b.Fields() {
+		if b.Sends(f) {
+			status.SentFields++
+		}
+		if b.Receives(f) {
+			status.ReceivedFields++
+		}
+	}
 	for _, name := range system.Poller.MissingFields() {
 		// The poller also selects fields that the binding only sets on a create or delete.
 		if slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool { return slices.Contains(b.Locals(f), name) }) {

@@ -472,9 +472,12 @@ type AgentStatus struct {
 	// The systems that have a binding but do not run. Only system and pact are set.
 	StoppedSystems []*SystemStatus `protobuf:"bytes,31,rep,name=stopped_systems,json=stoppedSystems,proto3" json:"stopped_systems,omitempty"`
 	// Unset unless the agent runs as one of an active and a standby copy.
-	Failover      *FailoverStatus `protobuf:"bytes,40,opt,name=failover,proto3" json:"failover,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Failover *FailoverStatus `protobuf:"bytes,40,opt,name=failover,proto3" json:"failover,omitempty"`
+	// When the agent's certificate and the hub's root CA expire. Unset if that is not known.
+	CertificateExpires *timestamppb.Timestamp `protobuf:"bytes,50,opt,name=certificate_expires,json=certificateExpires,proto3" json:"certificate_expires,omitempty"`
+	RootExpires        *timestamppb.Timestamp `protobuf:"bytes,51,opt,name=root_expires,json=rootExpires,proto3" json:"root_expires,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *AgentStatus) Reset() {
@@ -629,6 +632,20 @@ func (x *AgentStatus) GetStoppedSystems() []*SystemStatus {
 func (x *AgentStatus) GetFailover() *FailoverStatus {
 	if x != nil {
 		return x.Failover
+	}
+	return nil
+}
+
+func (x *AgentStatus) GetCertificateExpires() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CertificateExpires
+	}
+	return nil
+}
+
+func (x *AgentStatus) GetRootExpires() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RootExpires
 	}
 	return nil
 }
@@ -1410,7 +1427,12 @@ type SystemStatus struct {
 	// Unset if the system has never had a job.
 	Job *JobProgress `protobuf:"bytes,22,opt,name=job,proto3" json:"job,omitempty"`
 	// The number of holds that need an operator.
-	Holds         uint32 `protobuf:"varint,23,opt,name=holds,proto3" json:"holds,omitempty"`
+	Holds uint32 `protobuf:"varint,23,opt,name=holds,proto3" json:"holds,omitempty"`
+	// The numbers of the pact's fields that the binding sends and receives.
+	SentFields     uint32 `protobuf:"varint,50,opt,name=sent_fields,json=sentFields,proto3" json:"sent_fields,omitempty"`
+	ReceivedFields uint32 `protobuf:"varint,51,opt,name=received_fields,json=receivedFields,proto3" json:"received_fields,omitempty"`
+	// True if all recent writes have failed.
+	WritesFailing bool `protobuf:"varint,52,opt,name=writes_failing,json=writesFailing,proto3" json:"writes_failing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1604,6 +1626,27 @@ func (x *SystemStatus) GetHolds() uint32 {
 		return x.Holds
 	}
 	return 0
+}
+
+func (x *SystemStatus) GetSentFields() uint32 {
+	if x != nil {
+		return x.SentFields
+	}
+	return 0
+}
+
+func (x *SystemStatus) GetReceivedFields() uint32 {
+	if x != nil {
+		return x.ReceivedFields
+	}
+	return 0
+}
+
+func (x *SystemStatus) GetWritesFailing() bool {
+	if x != nil {
+		return x.WritesFailing
+	}
+	return false
 }
 
 // JobProgress summarizes the newest backfill, resync or rebind of a system.
@@ -2584,7 +2627,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"suggestion\"\x17\n" +
 	"\x15GetAgentStatusRequest\"O\n" +
 	"\x16GetAgentStatusResponse\x125\n" +
-	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xec\x06\n" +
+	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xf8\a\n" +
 	"\vAgentStatus\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
@@ -2605,7 +2648,9 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\anotices\x18\x14 \x03(\v2\x1e.entente.admin.v1.AgentProblemR\anotices\x12R\n" +
 	"\rholds_by_code\x18\x1e \x03(\v2..entente.admin.v1.AgentStatus.HoldsByCodeEntryR\vholdsByCode\x12G\n" +
 	"\x0fstopped_systems\x18\x1f \x03(\v2\x1e.entente.admin.v1.SystemStatusR\x0estoppedSystems\x12<\n" +
-	"\bfailover\x18( \x01(\v2 .entente.admin.v1.FailoverStatusR\bfailover\x1a>\n" +
+	"\bfailover\x18( \x01(\v2 .entente.admin.v1.FailoverStatusR\bfailover\x12K\n" +
+	"\x13certificate_expires\x182 \x01(\v2\x1a.google.protobuf.TimestampR\x12certificateExpires\x12=\n" +
+	"\froot_expires\x183 \x01(\v2\x1a.google.protobuf.TimestampR\vrootExpires\x1a>\n" +
 	"\x10HoldsByCodeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x82\x01\n" +
@@ -2692,7 +2737,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\apartner\x18\x02 \x01(\tR\apartner\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage\"\x8a\a\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"\xfb\a\n" +
 	"\fSystemStatus\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1e\n" +
 	"\n" +
@@ -2721,7 +2766,11 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\vpending_age\x18\x15 \x01(\v2\x19.google.protobuf.DurationR\n" +
 	"pendingAge\x12/\n" +
 	"\x03job\x18\x16 \x01(\v2\x1d.entente.admin.v1.JobProgressR\x03job\x12\x14\n" +
-	"\x05holds\x18\x17 \x01(\rR\x05holds\"m\n" +
+	"\x05holds\x18\x17 \x01(\rR\x05holds\x12\x1f\n" +
+	"\vsent_fields\x182 \x01(\rR\n" +
+	"sentFields\x12'\n" +
+	"\x0freceived_fields\x183 \x01(\rR\x0ereceivedFields\x12%\n" +
+	"\x0ewrites_failing\x184 \x01(\bR\rwritesFailing\"m\n" +
 	"\vJobProgress\x12\x18\n" +
 	"\arunning\x18\x01 \x01(\bR\arunning\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\x04R\x06listed\x12\x12\n" +
@@ -2870,59 +2919,61 @@ var file_entente_admin_v1_agent_proto_depIdxs = []int32{
 	32, // 9: entente.admin.v1.AgentStatus.holds_by_code:type_name -> entente.admin.v1.AgentStatus.HoldsByCodeEntry
 	16, // 10: entente.admin.v1.AgentStatus.stopped_systems:type_name -> entente.admin.v1.SystemStatus
 	8,  // 11: entente.admin.v1.AgentStatus.failover:type_name -> entente.admin.v1.FailoverStatus
-	0,  // 12: entente.admin.v1.AgentProblem.kind:type_name -> entente.admin.v1.AgentProblem.Kind
-	34, // 13: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
-	35, // 14: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
-	27, // 15: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
-	14, // 16: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
-	15, // 17: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
-	13, // 18: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
-	12, // 19: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
-	34, // 20: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
-	34, // 21: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
-	34, // 22: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
-	34, // 23: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
-	34, // 24: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
-	27, // 25: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
-	21, // 26: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
-	18, // 27: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
-	34, // 28: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
-	35, // 29: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
-	17, // 30: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
-	34, // 31: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
-	21, // 32: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
-	20, // 33: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
-	22, // 34: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
-	34, // 35: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
-	34, // 36: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
-	33, // 37: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
-	34, // 38: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
-	21, // 39: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
-	23, // 40: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
-	24, // 41: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
-	1,  // 42: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
-	34, // 43: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
-	21, // 44: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
-	34, // 45: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	34, // 46: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	34, // 47: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
-	27, // 48: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	27, // 49: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	5,  // 50: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
-	25, // 51: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
-	28, // 52: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
-	30, // 53: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
-	2,  // 54: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
-	6,  // 55: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
-	26, // 56: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
-	29, // 57: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
-	31, // 58: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
-	3,  // 59: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
-	55, // [55:60] is the sub-list for method output_type
-	50, // [50:55] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	34, // 12: entente.admin.v1.AgentStatus.certificate_expires:type_name -> google.protobuf.Timestamp
+	34, // 13: entente.admin.v1.AgentStatus.root_expires:type_name -> google.protobuf.Timestamp
+	0,  // 14: entente.admin.v1.AgentProblem.kind:type_name -> entente.admin.v1.AgentProblem.Kind
+	34, // 15: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
+	35, // 16: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
+	27, // 17: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
+	14, // 18: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
+	15, // 19: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
+	13, // 20: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
+	12, // 21: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
+	34, // 22: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
+	34, // 23: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
+	34, // 24: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
+	34, // 25: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
+	34, // 26: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
+	27, // 27: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
+	21, // 28: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
+	18, // 29: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
+	34, // 30: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
+	35, // 31: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
+	17, // 32: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
+	34, // 33: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
+	21, // 34: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
+	20, // 35: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
+	22, // 36: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
+	34, // 37: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
+	34, // 38: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
+	33, // 39: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
+	34, // 40: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
+	21, // 41: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
+	23, // 42: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
+	24, // 43: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
+	1,  // 44: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
+	34, // 45: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
+	21, // 46: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
+	34, // 47: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	34, // 48: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	34, // 49: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
+	27, // 50: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	27, // 51: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	5,  // 52: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
+	25, // 53: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
+	28, // 54: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
+	30, // 55: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
+	2,  // 56: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
+	6,  // 57: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
+	26, // 58: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
+	29, // 59: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
+	31, // 60: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
+	3,  // 61: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
+	57, // [57:62] is the sub-list for method output_type
+	52, // [52:57] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_proto_init() }
