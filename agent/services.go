@@ -60,6 +60,7 @@ func (a *Agent) buildServices() {
 		HistoryServiceClient:  history.New(env, a.uplink, c.JournalRetention),
 		HoldServiceClient:     holds.New(env),
 		JobServiceClient:      jobs.New(env, a.uplink),
+		MappingServiceClient:  adminv1.UnimplementedMappingServiceHandler{},
 		RecordServiceClient:   records.New(env, serviceHooks{a}),
 		UndoServiceClient:     undo.New(env, a.uplink),
 	}

@@ -53,6 +53,7 @@ type API struct {
 	adminv1.HistoryServiceClient
 	adminv1.HoldServiceClient
 	adminv1.JobServiceClient
+	adminv1.MappingServiceClient
 	adminv1.PactServiceClient
 	adminv1.RecordServiceClient
 	adminv1.SetupServiceClient
@@ -73,6 +74,7 @@ func NewClient(path string) *API {
 		HistoryServiceClient:  adminrpc.Bind(c, adminv1.NewHistoryServiceClient, timeout),
 		HoldServiceClient:     adminrpc.Bind(c, adminv1.NewHoldServiceClient, timeout),
 		JobServiceClient:      adminrpc.Bind(c, adminv1.NewJobServiceClient, timeout),
+		MappingServiceClient:  adminrpc.Bind(c, adminv1.NewMappingServiceClient, timeout),
 		PactServiceClient:     adminrpc.Bind(c, adminv1.NewPactServiceClient, timeout),
 		RecordServiceClient:   adminrpc.Bind(c, adminv1.NewRecordServiceClient),
 		SetupServiceClient:    adminrpc.Bind(c, adminv1.NewSetupServiceClient),
@@ -93,6 +95,7 @@ func Handler(api *API) http.Handler {
 	mux.Handle(adminv1.NewHistoryServiceHandler(api, options))
 	mux.Handle(adminv1.NewHoldServiceHandler(api, options))
 	mux.Handle(adminv1.NewJobServiceHandler(api, options))
+	mux.Handle(adminv1.NewMappingServiceHandler(api, options, large))
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewRecordServiceHandler(api, options, large)))
 	mux.Handle(adminv1.NewUndoServiceHandler(api, options))
 	return mux

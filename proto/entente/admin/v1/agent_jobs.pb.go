@@ -1201,7 +1201,8 @@ func (x *ListBindingsResponse) GetNextPageToken() string {
 	return ""
 }
 
-// StartPlanRequest names the candidate by either source or system.
+// StartPlanRequest names the candidate by source, by system, or by both and file_hash.
+// Applying a candidate also writes it to the system's binding file.
 type StartPlanRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The text of the candidate, and its file name for error messages.
@@ -1219,8 +1220,11 @@ type StartPlanRequest struct {
 	// Activate the candidate when the plan is complete.
 	Apply bool `protobuf:"varint,8,opt,name=apply,proto3" json:"apply,omitempty"`
 	// If set, the candidate is activated only if the plan has this hash.
-	Hash          string `protobuf:"bytes,9,opt,name=hash,proto3" json:"hash,omitempty"`
-	Reason        string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
+	Hash   string `protobuf:"bytes,9,opt,name=hash,proto3" json:"hash,omitempty"`
+	Reason string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
+	// If set, source is a draft of MappingService for system, and the file must still have
+	// this hash.
+	FileHash      string `protobuf:"bytes,11,opt,name=file_hash,json=fileHash,proto3" json:"file_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1321,6 +1325,13 @@ func (x *StartPlanRequest) GetHash() string {
 func (x *StartPlanRequest) GetReason() string {
 	if x != nil {
 		return x.Reason
+	}
+	return ""
+}
+
+func (x *StartPlanRequest) GetFileHash() string {
+	if x != nil {
+		return x.FileHash
 	}
 	return ""
 }
@@ -2491,7 +2502,7 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\"|\n" +
 	"\x14ListBindingsResponse\x12<\n" +
 	"\bversions\x18\x01 \x03(\v2 .entente.admin.v1.BindingVersionR\bversions\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x90\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xad\x02\n" +
 	"\x10StartPlanRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x16\n" +
@@ -2503,7 +2514,8 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\x05apply\x18\b \x01(\bR\x05apply\x12\x12\n" +
 	"\x04hash\x18\t \x01(\tR\x04hash\x12\x16\n" +
 	"\x06reason\x18\n" +
-	" \x01(\tR\x06reason\"?\n" +
+	" \x01(\tR\x06reason\x12\x1b\n" +
+	"\tfile_hash\x18\v \x01(\tR\bfileHash\"?\n" +
 	"\x11StartPlanResponse\x12*\n" +
 	"\x04plan\x18\x01 \x01(\v2\x16.entente.admin.v1.PlanR\x04plan\"\xd3\x05\n" +
 	"\x04Plan\x12\x0e\n" +
