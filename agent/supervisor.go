@@ -224,7 +224,7 @@ func (s *Supervisor) Run(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		group.Go(func() error { return adminrpc.Serve(ctx, listener, s.adminHandler()) })
+		group.Go(func() error { return adminrpc.Serve(ctx, listener, s.AdminHandler()) })
 	}
 	for _, task := range s.config.Tasks {
 		group.Go(func() error { return task(ctx) })
@@ -233,7 +233,8 @@ func (s *Supervisor) Run(ctx context.Context) (err error) {
 	return group.Wait()
 }
 
-func (s *Supervisor) adminHandler() http.Handler {
+// AdminHandler returns a handler of the admin API. Its requests wait while no agent runs.
+func (s *Supervisor) AdminHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		s.gate.serve(w, r, func(b *backend) http.Handler { return b.admin })

@@ -61,8 +61,11 @@ type API struct {
 }
 
 // NewClient returns the API of the agent that listens on the socket at path.
-func NewClient(path string) *API {
-	c, timeout := adminrpc.NewClient(path, process), adminrpc.WithTimeout(callTimeout)
+func NewClient(path string) *API { return Bind(adminrpc.NewClient(path, process)) }
+
+// Bind returns the API of the agent that c calls.
+func Bind(c *adminrpc.Client) *API {
+	timeout := adminrpc.WithTimeout(callTimeout)
 	return &API{
 		ActivityServiceClient: adminrpc.Bind(c, adminv1.NewActivityServiceClient, timeout),
 		AgentServiceClient:    adminrpc.Bind(c, adminv1.NewAgentServiceClient, timeout),

@@ -13,6 +13,8 @@ type Caller struct {
 	Name string
 	// Via is the source of the identity, such as ViaSocket.
 	Via string
+	// ReadOnly limits the caller to methods without side effects.
+	ReadOnly bool
 }
 
 // ViaSocket marks a caller that is the operating system user of the socket's peer.

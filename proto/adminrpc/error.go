@@ -30,6 +30,7 @@ const (
 	CodeFailed        = "admin.failed"         // the handler returned an error that is not an *Error
 	CodeUnknownMethod = "admin.unknown_method" // the process runs a different version
 	CodeNotRunning    = "admin.not_running"    // no process is listening on the socket
+	CodeReadOnly      = "admin.read_only"      // the caller may not change anything
 )
 
 // ErrNotRunning matches, with errors.Is, the error of a call to a socket on which

@@ -76,6 +76,7 @@ func NewAgentServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			httpClient,
 			baseURL+AgentServiceGetAgentStatusProcedure,
 			connect.WithSchema(agentServiceMethods.ByName("GetAgentStatus")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		pollSystems: connect.NewClient[PollSystemsRequest, PollSystemsResponse](
@@ -164,6 +165,7 @@ func NewAgentServiceHandler(svc AgentServiceHandler, opts ...connect.HandlerOpti
 		AgentServiceGetAgentStatusProcedure,
 		svc.GetAgentStatus,
 		connect.WithSchema(agentServiceMethods.ByName("GetAgentStatus")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	agentServicePollSystemsHandler := connect.NewUnaryHandlerSimple(

@@ -2845,9 +2845,9 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"H\n" +
 	"\x15ResumeSystemsResponse\x12/\n" +
-	"\x06pauses\x18\x01 \x03(\v2\x17.entente.admin.v1.PauseR\x06pauses2\x90\x03\n" +
-	"\fAgentService\x12c\n" +
-	"\x0eGetAgentStatus\x12'.entente.admin.v1.GetAgentStatusRequest\x1a(.entente.admin.v1.GetAgentStatusResponse\x12Z\n" +
+	"\x06pauses\x18\x01 \x03(\v2\x17.entente.admin.v1.PauseR\x06pauses2\x95\x03\n" +
+	"\fAgentService\x12h\n" +
+	"\x0eGetAgentStatus\x12'.entente.admin.v1.GetAgentStatusRequest\x1a(.entente.admin.v1.GetAgentStatusResponse\"\x03\x90\x02\x01\x12Z\n" +
 	"\vPollSystems\x12$.entente.admin.v1.PollSystemsRequest\x1a%.entente.admin.v1.PollSystemsResponse\x12]\n" +
 	"\fPauseSystems\x12%.entente.admin.v1.PauseSystemsRequest\x1a&.entente.admin.v1.PauseSystemsResponse\x12`\n" +
 	"\rResumeSystems\x12&.entente.admin.v1.ResumeSystemsRequest\x1a'.entente.admin.v1.ResumeSystemsResponse2n\n" +

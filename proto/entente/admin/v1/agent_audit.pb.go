@@ -256,9 +256,9 @@ const file_entente_admin_v1_agent_audit_proto_rawDesc = "" +
 	"\x04pact\x18\x05 \x01(\tR\x04pact\"w\n" +
 	"\x17ListAuditEventsResponse\x124\n" +
 	"\x06events\x18\x01 \x03(\v2\x1c.entente.admin.v1.AuditEventR\x06events\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken2v\n" +
-	"\fAuditService\x12f\n" +
-	"\x0fListAuditEvents\x12(.entente.admin.v1.ListAuditEventsRequest\x1a).entente.admin.v1.ListAuditEventsResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken2{\n" +
+	"\fAuditService\x12k\n" +
+	"\x0fListAuditEvents\x12(.entente.admin.v1.ListAuditEventsRequest\x1a).entente.admin.v1.ListAuditEventsResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_agent_audit_proto_rawDescOnce sync.Once

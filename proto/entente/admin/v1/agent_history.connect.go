@@ -76,6 +76,7 @@ func NewConflictServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			httpClient,
 			baseURL+ConflictServiceListConflictsProcedure,
 			connect.WithSchema(conflictServiceMethods.ByName("ListConflicts")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		restoreConflict: connect.NewClient[RestoreConflictRequest, RestoreConflictResponse](
@@ -129,6 +130,7 @@ func NewConflictServiceHandler(svc ConflictServiceHandler, opts ...connect.Handl
 		ConflictServiceListConflictsProcedure,
 		svc.ListConflicts,
 		connect.WithSchema(conflictServiceMethods.ByName("ListConflicts")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	conflictServiceRestoreConflictHandler := connect.NewUnaryHandlerSimple(
@@ -183,12 +185,14 @@ func NewHistoryServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			httpClient,
 			baseURL+HistoryServiceTraceRecordProcedure,
 			connect.WithSchema(historyServiceMethods.ByName("TraceRecord")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		explainField: connect.NewClient[ExplainFieldRequest, ExplainFieldResponse](
 			httpClient,
 			baseURL+HistoryServiceExplainFieldProcedure,
 			connect.WithSchema(historyServiceMethods.ByName("ExplainField")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 	}
@@ -237,12 +241,14 @@ func NewHistoryServiceHandler(svc HistoryServiceHandler, opts ...connect.Handler
 		HistoryServiceTraceRecordProcedure,
 		svc.TraceRecord,
 		connect.WithSchema(historyServiceMethods.ByName("TraceRecord")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	historyServiceExplainFieldHandler := connect.NewUnaryHandlerSimple(
 		HistoryServiceExplainFieldProcedure,
 		svc.ExplainField,
 		connect.WithSchema(historyServiceMethods.ByName("ExplainField")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	return "/entente.admin.v1.HistoryService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -296,6 +302,7 @@ func NewUndoServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			httpClient,
 			baseURL+UndoServiceListUndosProcedure,
 			connect.WithSchema(undoServiceMethods.ByName("ListUndos")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 	}
@@ -349,6 +356,7 @@ func NewUndoServiceHandler(svc UndoServiceHandler, opts ...connect.HandlerOption
 		UndoServiceListUndosProcedure,
 		svc.ListUndos,
 		connect.WithSchema(undoServiceMethods.ByName("ListUndos")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	return "/entente.admin.v1.UndoService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

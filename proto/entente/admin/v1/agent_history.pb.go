@@ -2438,16 +2438,16 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x14CHANGE_STATE_PLANNED\x10\x01\x12\x16\n" +
 	"\x12CHANGE_STATE_STALE\x10\x02\x12\x18\n" +
 	"\x14CHANGE_STATE_REFUSED\x10\x03\x12\x15\n" +
-	"\x11CHANGE_STATE_DONE\x10\x042\xdb\x01\n" +
-	"\x0fConflictService\x12`\n" +
-	"\rListConflicts\x12&.entente.admin.v1.ListConflictsRequest\x1a'.entente.admin.v1.ListConflictsResponse\x12f\n" +
-	"\x0fRestoreConflict\x12(.entente.admin.v1.RestoreConflictRequest\x1a).entente.admin.v1.RestoreConflictResponse2\xcb\x01\n" +
-	"\x0eHistoryService\x12Z\n" +
-	"\vTraceRecord\x12$.entente.admin.v1.TraceRecordRequest\x1a%.entente.admin.v1.TraceRecordResponse\x12]\n" +
-	"\fExplainField\x12%.entente.admin.v1.ExplainFieldRequest\x1a&.entente.admin.v1.ExplainFieldResponse2\xb9\x01\n" +
+	"\x11CHANGE_STATE_DONE\x10\x042\xe0\x01\n" +
+	"\x0fConflictService\x12e\n" +
+	"\rListConflicts\x12&.entente.admin.v1.ListConflictsRequest\x1a'.entente.admin.v1.ListConflictsResponse\"\x03\x90\x02\x01\x12f\n" +
+	"\x0fRestoreConflict\x12(.entente.admin.v1.RestoreConflictRequest\x1a).entente.admin.v1.RestoreConflictResponse2\xd5\x01\n" +
+	"\x0eHistoryService\x12_\n" +
+	"\vTraceRecord\x12$.entente.admin.v1.TraceRecordRequest\x1a%.entente.admin.v1.TraceRecordResponse\"\x03\x90\x02\x01\x12b\n" +
+	"\fExplainField\x12%.entente.admin.v1.ExplainFieldRequest\x1a&.entente.admin.v1.ExplainFieldResponse\"\x03\x90\x02\x012\xbe\x01\n" +
 	"\vUndoService\x12T\n" +
-	"\tUndoEdits\x12\".entente.admin.v1.UndoEditsRequest\x1a#.entente.admin.v1.UndoEditsResponse\x12T\n" +
-	"\tListUndos\x12\".entente.admin.v1.ListUndosRequest\x1a#.entente.admin.v1.ListUndosResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\tUndoEdits\x12\".entente.admin.v1.UndoEditsRequest\x1a#.entente.admin.v1.UndoEditsResponse\x12Y\n" +
+	"\tListUndos\x12\".entente.admin.v1.ListUndosRequest\x1a#.entente.admin.v1.ListUndosResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_agent_history_proto_rawDescOnce sync.Once

@@ -78,12 +78,14 @@ func NewHoldServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			httpClient,
 			baseURL+HoldServiceListHoldsProcedure,
 			connect.WithSchema(holdServiceMethods.ByName("ListHolds")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		listHoldGroups: connect.NewClient[ListHoldGroupsRequest, ListHoldGroupsResponse](
 			httpClient,
 			baseURL+HoldServiceListHoldGroupsProcedure,
 			connect.WithSchema(holdServiceMethods.ByName("ListHoldGroups")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		resolveHolds: connect.NewClient[ResolveHoldsRequest, ResolveHoldsResponse](
@@ -96,12 +98,14 @@ func NewHoldServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			httpClient,
 			baseURL+HoldServiceListBrakesProcedure,
 			connect.WithSchema(holdServiceMethods.ByName("ListBrakes")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		getBrake: connect.NewClient[GetBrakeRequest, GetBrakeResponse](
 			httpClient,
 			baseURL+HoldServiceGetBrakeProcedure,
 			connect.WithSchema(holdServiceMethods.ByName("GetBrake")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		resolveBrake: connect.NewClient[ResolveBrakeRequest, ResolveBrakeResponse](
@@ -202,12 +206,14 @@ func NewHoldServiceHandler(svc HoldServiceHandler, opts ...connect.HandlerOption
 		HoldServiceListHoldsProcedure,
 		svc.ListHolds,
 		connect.WithSchema(holdServiceMethods.ByName("ListHolds")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	holdServiceListHoldGroupsHandler := connect.NewUnaryHandlerSimple(
 		HoldServiceListHoldGroupsProcedure,
 		svc.ListHoldGroups,
 		connect.WithSchema(holdServiceMethods.ByName("ListHoldGroups")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	holdServiceResolveHoldsHandler := connect.NewUnaryHandlerSimple(
@@ -220,12 +226,14 @@ func NewHoldServiceHandler(svc HoldServiceHandler, opts ...connect.HandlerOption
 		HoldServiceListBrakesProcedure,
 		svc.ListBrakes,
 		connect.WithSchema(holdServiceMethods.ByName("ListBrakes")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	holdServiceGetBrakeHandler := connect.NewUnaryHandlerSimple(
 		HoldServiceGetBrakeProcedure,
 		svc.GetBrake,
 		connect.WithSchema(holdServiceMethods.ByName("GetBrake")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	holdServiceResolveBrakeHandler := connect.NewUnaryHandlerSimple(

@@ -1447,14 +1447,14 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\x17HOLD_ACTION_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11HOLD_ACTION_RETRY\x10\x01\x12\x14\n" +
 	"\x10HOLD_ACTION_SKIP\x10\x02\x12\x13\n" +
-	"\x0fHOLD_ACTION_ACK\x10\x032\xb2\x04\n" +
-	"\vHoldService\x12T\n" +
-	"\tListHolds\x12\".entente.admin.v1.ListHoldsRequest\x1a#.entente.admin.v1.ListHoldsResponse\x12c\n" +
-	"\x0eListHoldGroups\x12'.entente.admin.v1.ListHoldGroupsRequest\x1a(.entente.admin.v1.ListHoldGroupsResponse\x12]\n" +
-	"\fResolveHolds\x12%.entente.admin.v1.ResolveHoldsRequest\x1a&.entente.admin.v1.ResolveHoldsResponse\x12W\n" +
+	"\x0fHOLD_ACTION_ACK\x10\x032\xc6\x04\n" +
+	"\vHoldService\x12Y\n" +
+	"\tListHolds\x12\".entente.admin.v1.ListHoldsRequest\x1a#.entente.admin.v1.ListHoldsResponse\"\x03\x90\x02\x01\x12h\n" +
+	"\x0eListHoldGroups\x12'.entente.admin.v1.ListHoldGroupsRequest\x1a(.entente.admin.v1.ListHoldGroupsResponse\"\x03\x90\x02\x01\x12]\n" +
+	"\fResolveHolds\x12%.entente.admin.v1.ResolveHoldsRequest\x1a&.entente.admin.v1.ResolveHoldsResponse\x12\\\n" +
 	"\n" +
-	"ListBrakes\x12#.entente.admin.v1.ListBrakesRequest\x1a$.entente.admin.v1.ListBrakesResponse\x12Q\n" +
-	"\bGetBrake\x12!.entente.admin.v1.GetBrakeRequest\x1a\".entente.admin.v1.GetBrakeResponse\x12]\n" +
+	"ListBrakes\x12#.entente.admin.v1.ListBrakesRequest\x1a$.entente.admin.v1.ListBrakesResponse\"\x03\x90\x02\x01\x12V\n" +
+	"\bGetBrake\x12!.entente.admin.v1.GetBrakeRequest\x1a\".entente.admin.v1.GetBrakeResponse\"\x03\x90\x02\x01\x12]\n" +
 	"\fResolveBrake\x12%.entente.admin.v1.ResolveBrakeRequest\x1a&.entente.admin.v1.ResolveBrakeResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (

@@ -80,6 +80,7 @@ func NewJobServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...
 			httpClient,
 			baseURL+JobServiceListJobsProcedure,
 			connect.WithSchema(jobServiceMethods.ByName("ListJobs")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		startJob: connect.NewClient[StartJobRequest, StartJobResponse](
@@ -151,6 +152,7 @@ func NewJobServiceHandler(svc JobServiceHandler, opts ...connect.HandlerOption) 
 		JobServiceListJobsProcedure,
 		svc.ListJobs,
 		connect.WithSchema(jobServiceMethods.ByName("ListJobs")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	jobServiceStartJobHandler := connect.NewUnaryHandlerSimple(
@@ -222,6 +224,7 @@ func NewBindingServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			httpClient,
 			baseURL+BindingServiceListBindingsProcedure,
 			connect.WithSchema(bindingServiceMethods.ByName("ListBindings")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		startPlan: connect.NewClient[StartPlanRequest, StartPlanResponse](
@@ -234,12 +237,14 @@ func NewBindingServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			httpClient,
 			baseURL+BindingServiceGetPlanProcedure,
 			connect.WithSchema(bindingServiceMethods.ByName("GetPlan")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		listPlans: connect.NewClient[ListPlansRequest, ListPlansResponse](
 			httpClient,
 			baseURL+BindingServiceListPlansProcedure,
 			connect.WithSchema(bindingServiceMethods.ByName("ListPlans")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		cancelPlan: connect.NewClient[CancelPlanRequest, CancelPlanResponse](
@@ -329,6 +334,7 @@ func NewBindingServiceHandler(svc BindingServiceHandler, opts ...connect.Handler
 		BindingServiceListBindingsProcedure,
 		svc.ListBindings,
 		connect.WithSchema(bindingServiceMethods.ByName("ListBindings")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	bindingServiceStartPlanHandler := connect.NewUnaryHandlerSimple(
@@ -341,12 +347,14 @@ func NewBindingServiceHandler(svc BindingServiceHandler, opts ...connect.Handler
 		BindingServiceGetPlanProcedure,
 		svc.GetPlan,
 		connect.WithSchema(bindingServiceMethods.ByName("GetPlan")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	bindingServiceListPlansHandler := connect.NewUnaryHandlerSimple(
 		BindingServiceListPlansProcedure,
 		svc.ListPlans,
 		connect.WithSchema(bindingServiceMethods.ByName("ListPlans")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	bindingServiceCancelPlanHandler := connect.NewUnaryHandlerSimple(

@@ -2613,17 +2613,17 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"#\n" +
 	"\x11CancelPlanRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x14\n" +
-	"\x12CancelPlanResponse2\x8e\x02\n" +
+	"\x12CancelPlanResponse2\x93\x02\n" +
 	"\n" +
-	"JobService\x12Q\n" +
-	"\bListJobs\x12!.entente.admin.v1.ListJobsRequest\x1a\".entente.admin.v1.ListJobsResponse\x12Q\n" +
+	"JobService\x12V\n" +
+	"\bListJobs\x12!.entente.admin.v1.ListJobsRequest\x1a\".entente.admin.v1.ListJobsResponse\"\x03\x90\x02\x01\x12Q\n" +
 	"\bStartJob\x12!.entente.admin.v1.StartJobRequest\x1a\".entente.admin.v1.StartJobResponse\x12Z\n" +
-	"\vSetJobState\x12$.entente.admin.v1.SetJobStateRequest\x1a%.entente.admin.v1.SetJobStateResponse2\xc4\x03\n" +
-	"\x0eBindingService\x12]\n" +
-	"\fListBindings\x12%.entente.admin.v1.ListBindingsRequest\x1a&.entente.admin.v1.ListBindingsResponse\x12T\n" +
-	"\tStartPlan\x12\".entente.admin.v1.StartPlanRequest\x1a#.entente.admin.v1.StartPlanResponse\x12N\n" +
-	"\aGetPlan\x12 .entente.admin.v1.GetPlanRequest\x1a!.entente.admin.v1.GetPlanResponse\x12T\n" +
-	"\tListPlans\x12\".entente.admin.v1.ListPlansRequest\x1a#.entente.admin.v1.ListPlansResponse\x12W\n" +
+	"\vSetJobState\x12$.entente.admin.v1.SetJobStateRequest\x1a%.entente.admin.v1.SetJobStateResponse2\xd3\x03\n" +
+	"\x0eBindingService\x12b\n" +
+	"\fListBindings\x12%.entente.admin.v1.ListBindingsRequest\x1a&.entente.admin.v1.ListBindingsResponse\"\x03\x90\x02\x01\x12T\n" +
+	"\tStartPlan\x12\".entente.admin.v1.StartPlanRequest\x1a#.entente.admin.v1.StartPlanResponse\x12S\n" +
+	"\aGetPlan\x12 .entente.admin.v1.GetPlanRequest\x1a!.entente.admin.v1.GetPlanResponse\"\x03\x90\x02\x01\x12Y\n" +
+	"\tListPlans\x12\".entente.admin.v1.ListPlansRequest\x1a#.entente.admin.v1.ListPlansResponse\"\x03\x90\x02\x01\x12W\n" +
 	"\n" +
 	"CancelPlan\x12#.entente.admin.v1.CancelPlanRequest\x1a$.entente.admin.v1.CancelPlanResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 

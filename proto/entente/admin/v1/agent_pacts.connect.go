@@ -118,12 +118,14 @@ func NewPactServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			httpClient,
 			baseURL+PactServiceListPactsProcedure,
 			connect.WithSchema(pactServiceMethods.ByName("ListPacts")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		getPact: connect.NewClient[GetPactRequest, GetPactResponse](
 			httpClient,
 			baseURL+PactServiceGetPactProcedure,
 			connect.WithSchema(pactServiceMethods.ByName("GetPact")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		createInvitation: connect.NewClient[CreateInvitationRequest, CreateInvitationResponse](
@@ -142,6 +144,7 @@ func NewPactServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			httpClient,
 			baseURL+PactServicePreviewInvitationProcedure,
 			connect.WithSchema(pactServiceMethods.ByName("PreviewInvitation")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		acceptInvitation: connect.NewClient[AcceptInvitationRequest, AcceptInvitationResponse](
@@ -388,12 +391,14 @@ func NewPactServiceHandler(svc PactServiceHandler, opts ...connect.HandlerOption
 		PactServiceListPactsProcedure,
 		svc.ListPacts,
 		connect.WithSchema(pactServiceMethods.ByName("ListPacts")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	pactServiceGetPactHandler := connect.NewUnaryHandlerSimple(
 		PactServiceGetPactProcedure,
 		svc.GetPact,
 		connect.WithSchema(pactServiceMethods.ByName("GetPact")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	pactServiceCreateInvitationHandler := connect.NewUnaryHandlerSimple(
@@ -412,6 +417,7 @@ func NewPactServiceHandler(svc PactServiceHandler, opts ...connect.HandlerOption
 		PactServicePreviewInvitationProcedure,
 		svc.PreviewInvitation,
 		connect.WithSchema(pactServiceMethods.ByName("PreviewInvitation")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	pactServiceAcceptInvitationHandler := connect.NewUnaryHandlerSimple(

@@ -2499,14 +2499,14 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x11PACT_STATE_ERASED\x10\b\x12\x19\n" +
 	"\x15PACT_STATE_NOT_LISTED\x10\t\x12\x18\n" +
 	"\x14PACT_STATE_SUSPENDED\x10\n" +
-	"2\xdd\n" +
+	"2\xec\n" +
 	"\n" +
-	"\vPactService\x12T\n" +
-	"\tListPacts\x12\".entente.admin.v1.ListPactsRequest\x1a#.entente.admin.v1.ListPactsResponse\x12N\n" +
-	"\aGetPact\x12 .entente.admin.v1.GetPactRequest\x1a!.entente.admin.v1.GetPactResponse\x12i\n" +
+	"\vPactService\x12Y\n" +
+	"\tListPacts\x12\".entente.admin.v1.ListPactsRequest\x1a#.entente.admin.v1.ListPactsResponse\"\x03\x90\x02\x01\x12S\n" +
+	"\aGetPact\x12 .entente.admin.v1.GetPactRequest\x1a!.entente.admin.v1.GetPactResponse\"\x03\x90\x02\x01\x12i\n" +
 	"\x10CreateInvitation\x12).entente.admin.v1.CreateInvitationRequest\x1a*.entente.admin.v1.CreateInvitationResponse\x12i\n" +
-	"\x10CancelInvitation\x12).entente.admin.v1.CancelInvitationRequest\x1a*.entente.admin.v1.CancelInvitationResponse\x12l\n" +
-	"\x11PreviewInvitation\x12*.entente.admin.v1.PreviewInvitationRequest\x1a+.entente.admin.v1.PreviewInvitationResponse\x12i\n" +
+	"\x10CancelInvitation\x12).entente.admin.v1.CancelInvitationRequest\x1a*.entente.admin.v1.CancelInvitationResponse\x12q\n" +
+	"\x11PreviewInvitation\x12*.entente.admin.v1.PreviewInvitationRequest\x1a+.entente.admin.v1.PreviewInvitationResponse\"\x03\x90\x02\x01\x12i\n" +
 	"\x10AcceptInvitation\x12).entente.admin.v1.AcceptInvitationRequest\x1a*.entente.admin.v1.AcceptInvitationResponse\x12Z\n" +
 	"\vProposePact\x12$.entente.admin.v1.ProposePactRequest\x1a%.entente.admin.v1.ProposePactResponse\x12c\n" +
 	"\x0eAcceptProposal\x12'.entente.admin.v1.AcceptProposalRequest\x1a(.entente.admin.v1.AcceptProposalResponse\x12c\n" +

@@ -87,6 +87,7 @@ func NewMemberServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			httpClient,
 			baseURL+MemberServiceListMembersProcedure,
 			connect.WithSchema(memberServiceMethods.ByName("ListMembers")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		removeMember: connect.NewClient[RemoveMemberRequest, RemoveMemberResponse](
@@ -196,6 +197,7 @@ func NewMemberServiceHandler(svc MemberServiceHandler, opts ...connect.HandlerOp
 		MemberServiceListMembersProcedure,
 		svc.ListMembers,
 		connect.WithSchema(memberServiceMethods.ByName("ListMembers")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	memberServiceRemoveMemberHandler := connect.NewUnaryHandlerSimple(
@@ -287,6 +289,7 @@ func NewHubStateServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			httpClient,
 			baseURL+HubStateServiceListPactDigestsProcedure,
 			connect.WithSchema(hubStateServiceMethods.ByName("ListPactDigests")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		streamBackup: connect.NewClient[StreamBackupRequest, StreamBackupResponse](
@@ -338,6 +341,7 @@ func NewHubStateServiceHandler(svc HubStateServiceHandler, opts ...connect.Handl
 		HubStateServiceListPactDigestsProcedure,
 		svc.ListPactDigests,
 		connect.WithSchema(hubStateServiceMethods.ByName("ListPactDigests")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	hubStateServiceStreamBackupHandler := connect.NewServerStreamHandlerSimple(

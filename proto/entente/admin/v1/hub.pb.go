@@ -1369,15 +1369,15 @@ const file_entente_admin_v1_hub_proto_rawDesc = "" +
 	"\x16HUB_HEALTH_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rHUB_HEALTH_OK\x10\x01\x12\x18\n" +
 	"\x14HUB_HEALTH_NO_LEADER\x10\x02\x12!\n" +
-	"\x1dHUB_HEALTH_LEADER_UNREACHABLE\x10\x032\x85\x04\n" +
-	"\rMemberService\x12Z\n" +
-	"\vListMembers\x12$.entente.admin.v1.ListMembersRequest\x1a%.entente.admin.v1.ListMembersResponse\x12]\n" +
+	"\x1dHUB_HEALTH_LEADER_UNREACHABLE\x10\x032\x8a\x04\n" +
+	"\rMemberService\x12_\n" +
+	"\vListMembers\x12$.entente.admin.v1.ListMembersRequest\x1a%.entente.admin.v1.ListMembersResponse\"\x03\x90\x02\x01\x12]\n" +
 	"\fRemoveMember\x12%.entente.admin.v1.RemoveMemberRequest\x1a&.entente.admin.v1.RemoveMemberResponse\x12`\n" +
 	"\rReplaceMember\x12&.entente.admin.v1.ReplaceMemberRequest\x1a'.entente.admin.v1.ReplaceMemberResponse\x12o\n" +
 	"\x12TransferLeadership\x12+.entente.admin.v1.TransferLeadershipRequest\x1a,.entente.admin.v1.TransferLeadershipResponse\x12f\n" +
-	"\x0fCreateJoinToken\x12(.entente.admin.v1.CreateJoinTokenRequest\x1a).entente.admin.v1.CreateJoinTokenResponse2\xda\x01\n" +
-	"\x0fHubStateService\x12f\n" +
-	"\x0fListPactDigests\x12(.entente.admin.v1.ListPactDigestsRequest\x1a).entente.admin.v1.ListPactDigestsResponse\x12_\n" +
+	"\x0fCreateJoinToken\x12(.entente.admin.v1.CreateJoinTokenRequest\x1a).entente.admin.v1.CreateJoinTokenResponse2\xdf\x01\n" +
+	"\x0fHubStateService\x12k\n" +
+	"\x0fListPactDigests\x12(.entente.admin.v1.ListPactDigestsRequest\x1a).entente.admin.v1.ListPactDigestsResponse\"\x03\x90\x02\x01\x12_\n" +
 	"\fStreamBackup\x12%.entente.admin.v1.StreamBackupRequest\x1a&.entente.admin.v1.StreamBackupResponse0\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (

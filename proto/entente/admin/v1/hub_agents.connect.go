@@ -81,6 +81,7 @@ func NewEnrollmentServiceClient(httpClient connect.HTTPClient, baseURL string, o
 			httpClient,
 			baseURL+EnrollmentServiceListEnrollmentsProcedure,
 			connect.WithSchema(enrollmentServiceMethods.ByName("ListEnrollments")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 	}
@@ -154,6 +155,7 @@ func NewEnrollmentServiceHandler(svc EnrollmentServiceHandler, opts ...connect.H
 		EnrollmentServiceListEnrollmentsProcedure,
 		svc.ListEnrollments,
 		connect.WithSchema(enrollmentServiceMethods.ByName("ListEnrollments")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	return "/entente.admin.v1.EnrollmentService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

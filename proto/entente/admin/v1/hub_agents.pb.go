@@ -514,11 +514,11 @@ const file_entente_admin_v1_hub_agents_proto_rawDesc = "" +
 	"\vrevoke_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"revokeTime\x12#\n" +
 	"\rrevoke_reason\x18\x06 \x01(\tR\frevokeReason\x12F\n" +
-	"\x11token_expire_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x0ftokenExpireTime2\xc2\x02\n" +
+	"\x11token_expire_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x0ftokenExpireTime2\xc7\x02\n" +
 	"\x11EnrollmentService\x12i\n" +
 	"\x10CreateAgentToken\x12).entente.admin.v1.CreateAgentTokenRequest\x1a*.entente.admin.v1.CreateAgentTokenResponse\x12Z\n" +
-	"\vRevokeAgent\x12$.entente.admin.v1.RevokeAgentRequest\x1a%.entente.admin.v1.RevokeAgentResponse\x12f\n" +
-	"\x0fListEnrollments\x12(.entente.admin.v1.ListEnrollmentsRequest\x1a).entente.admin.v1.ListEnrollmentsResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\vRevokeAgent\x12$.entente.admin.v1.RevokeAgentRequest\x1a%.entente.admin.v1.RevokeAgentResponse\x12k\n" +
+	"\x0fListEnrollments\x12(.entente.admin.v1.ListEnrollmentsRequest\x1a).entente.admin.v1.ListEnrollmentsResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_hub_agents_proto_rawDescOnce sync.Once

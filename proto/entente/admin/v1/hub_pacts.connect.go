@@ -64,6 +64,7 @@ func NewHubPactServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			httpClient,
 			baseURL+HubPactServiceListHubPactsProcedure,
 			connect.WithSchema(hubPactServiceMethods.ByName("ListHubPacts")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		eraseHubPact: connect.NewClient[EraseHubPactRequest, EraseHubPactResponse](
@@ -119,6 +120,7 @@ func NewHubPactServiceHandler(svc HubPactServiceHandler, opts ...connect.Handler
 		HubPactServiceListHubPactsProcedure,
 		svc.ListHubPacts,
 		connect.WithSchema(hubPactServiceMethods.ByName("ListHubPacts")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	hubPactServiceEraseHubPactHandler := connect.NewUnaryHandlerSimple(

@@ -417,9 +417,9 @@ const file_entente_admin_v1_hub_pacts_proto_rawDesc = "" +
 	"\x16HUB_PACT_STATE_REVOKED\x10\x03\x12\x18\n" +
 	"\x14HUB_PACT_STATE_ENDED\x10\x04\x12\x1a\n" +
 	"\x16HUB_PACT_STATE_ERASING\x10\x05\x12\x19\n" +
-	"\x15HUB_PACT_STATE_ERASED\x10\x062\xce\x01\n" +
-	"\x0eHubPactService\x12]\n" +
-	"\fListHubPacts\x12%.entente.admin.v1.ListHubPactsRequest\x1a&.entente.admin.v1.ListHubPactsResponse\x12]\n" +
+	"\x15HUB_PACT_STATE_ERASED\x10\x062\xd3\x01\n" +
+	"\x0eHubPactService\x12b\n" +
+	"\fListHubPacts\x12%.entente.admin.v1.ListHubPactsRequest\x1a&.entente.admin.v1.ListHubPactsResponse\"\x03\x90\x02\x01\x12]\n" +
 	"\fEraseHubPact\x12%.entente.admin.v1.EraseHubPactRequest\x1a&.entente.admin.v1.EraseHubPactResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
