@@ -139,6 +139,8 @@ nav:
       - Webhook: connectors/webhook.md
       - WooCommerce: connectors/woocommerce.md
       - Zendesk: connectors/zendesk.md
+  - Console:
+      - console/index.md
   - Operate:
       - Deploy:
           - Install: operate/install.md

@@ -1,0 +1,202 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"html/template"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/entente-sync/entente/proto/adminrpc"
+)
+
+// maxBodyBytes limits a request's body. The largest forms carry a binding.
+const maxBodyBytes = 4 << 20
+
+// ContentSecurityPolicy allows only the site's own scripts, styles, fonts and images, and no
+// framing. It omits form-action, which browsers also apply to the redirect to an OAuth provider.
+const ContentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self'; " +
+	"connect-src 'self'; base-uri 'none'; frame-ancestors 'none'"
+
+// Config configures a [Site].
+type Config struct {
+	Nav []NavItem
+	// Frame is called for each page of a signed-in user. It may be nil.
+	Frame func(context.Context) Frame
+	// Log receives the errors of templates. The default discards them.
+	Log *slog.Logger
+	// Now defaults to time.Now.
+	Now func() time.Time
+}
+
+// NavItem is a link in the navigation. It is marked as current on all paths below Path.
+type NavItem struct {
+	Label, Path, Icon string
+	// AdminOnly hides the link from viewers.
+	AdminOnly bool
+}
+
+// Frame is the changing part of the layout.
+type Frame struct {
+	// Name identifies the console, such as the site's name. Detail is shown below it.
+	Name, Detail string
+	// Counts holds the number of items that need attention, by NavItem.Path.
+	Counts  map[string]int
+	Banners []Banner
+}
+
+// Banner is a message at the top of a page. Link and LinkText are optional.
+type Banner struct {
+	Tone                 Tone
+	Text, Link, LinkText string
+}
+
+// User is a signed-in person.
+type User struct {
+	Name string
+	// Admin is false for a viewer.
+	Admin bool
+}
+
+type userKey struct{}
+
+// WithUser returns a context for the requests of a signed-in user.
+func WithUser(ctx context.Context, user User) context.Context {
+	return context.WithValue(ctx, userKey{}, user)
+}
+
+// UserFrom returns the user of a request, and whether there is one.
+func UserFrom(ctx context.Context) (User, bool) {
+	user, ok := ctx.Value(userKey{}).(User)
+	return user, ok
+}
+
+// Handler answers a request. An error is shown as an error page; an *adminrpc.Error selects its
+// status and hint.
+type Handler func(*http.Request) (Response, error)
+
+// Site is the http.Handler of one console. It authenticates nobody: the server in front of it calls
+// [WithUser]. Register all handlers before the first request.
+type Site struct {
+	config  Config
+	mux     *http.ServeMux
+	origins *http.CrossOriginProtection
+	layout  *template.Template
+	views   *Templates
+}
+
+// NewSite returns a site that serves only the static files.
+func NewSite(config Config) *Site {
+	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
+	if config.Now == nil {
+		config.Now = time.Now
+	}
+	s := &Site{config: config, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection()}
+	s.layout = template.Must(template.New("").Funcs(commonFuncs(config.Now)).ParseFS(templateFiles, "layout.html"))
+	s.views = s.parse(templateFiles, "error.html", nil)
+	s.mux.Handle("GET /static/", Static())
+	s.HandleQuery("/", func(*http.Request) (Response, error) { return nil, NotFoundf("there is no page at this address") })
+	return s
+}
+
+// Handle registers a handler for signed-in users, with a pattern of http.ServeMux. Viewers may only
+// use GET and HEAD.
+func (s *Site) Handle(pattern string, h Handler) {
+	s.HandleQuery(pattern, func(r *http.Request) (Response, error) {
+		if user, _ := UserFrom(r.Context()); !user.Admin && r.Method != http.MethodGet && r.Method != http.MethodHead {
+			return nil, adminrpc.ReadOnlyError()
+		}
+		return h(r)
+	})
+}
+
+// HandleQuery is like Handle for a POST without side effects, such as a preview, which viewers may
+// also send.
+func (s *Site) HandleQuery(pattern string, h Handler) {
+	s.HandlePublic(pattern, func(r *http.Request) (Response, error) {
+		if _, ok := UserFrom(r.Context()); !ok {
+			return s.errorPage(http.StatusUnauthorized, "Sign in", &adminrpc.Error{Message: "you are not signed in"}), nil
+		}
+		return h(r)
+	})
+}
+
+// HandlePublic registers a handler that needs no user. Without one, its pages have no navigation.
+func (s *Site) HandlePublic(pattern string, h Handler) {
+	s.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+		response, err := h(r)
+		if err != nil {
+			response = s.explain(err)
+		}
+		response.ServeHTTP(w, r)
+	})
+}
+
+// ServeHTTP sets the security headers, checks the request's origin and size, and calls its handler.
+func (s *Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	h := w.Header()
+	h.Set("Content-Security-Policy", ContentSecurityPolicy)
+	h.Set("Cross-Origin-Opener-Policy", "same-origin")
+	h.Set("Referrer-Policy", "same-origin")
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Cache-Control", "no-store")
+	if s.origins.Check(r) != nil {
+		e := &adminrpc.Error{Message: "the request came from another web site, so nothing was changed"}
+		s.errorPage(http.StatusForbidden, "Not allowed", e).ServeHTTP(w, r)
+		return
+	}
+	r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
+	if err := r.ParseForm(); err != nil {
+		s.explain(adminrpc.Invalidf("the request is malformed or larger than %d MiB, so nothing was changed", maxBodyBytes>>20)).ServeHTTP(w, r)
+		return
+	}
+	s.mux.ServeHTTP(w, r)
+}
+
+// NotFoundf returns the error for an address that names nothing.
+func NotFoundf(format string, args ...any) error {
+	return adminrpc.Errorf(adminrpc.NotFound, "", format, args...)
+}
+
+// explain returns the error page for a handler's error.
+func (s *Site) explain(err error) *Page {
+	e := asError(err)
+	switch e.Status {
+	case adminrpc.Invalid:
+		return s.errorPage(http.StatusBadRequest, "Invalid request", e)
+	case adminrpc.NotFound:
+		return s.errorPage(http.StatusNotFound, "Not found", e)
+	case adminrpc.Refused:
+		return s.errorPage(http.StatusConflict, "Not possible now", e)
+	case adminrpc.Denied:
+		return s.errorPage(http.StatusForbidden, "Not allowed", e)
+	case adminrpc.Unavailable:
+		return s.errorPage(http.StatusServiceUnavailable, "Temporarily unavailable", e).Live()
+	}
+	return s.errorPage(http.StatusInternalServerError, "Something went wrong", e)
+}
+
+func (s *Site) errorPage(status int, title string, e *adminrpc.Error) *Page {
+	return s.views.Page("error.html", title, e).WithStatus(status)
+}
+
+func asError(err error) *adminrpc.Error {
+	if e, ok := errors.AsType[*adminrpc.Error](err); ok {
+		return e
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		return &adminrpc.Error{Status: adminrpc.Unavailable, Message: "the request took too long", Hint: "check its result, and try again"}
+	}
+	return &adminrpc.Error{Status: adminrpc.Internal, Message: err.Error()}
+}
+
+// ErrorText returns an error as sentences for users: its message and hint, without its code.
+func ErrorText(err error) string {
+	e := asError(err)
+	if e.Hint == "" {
+		return Sentence(e.Message)
+	}
+	return Sentence(e.Message) + " " + Sentence(e.Hint)
+}

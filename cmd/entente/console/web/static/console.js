@@ -1,0 +1,147 @@
+// Behavior that all pages of the console share. Pages select it with attributes:
+//
+//   data-confirm="TEXT"  on a form or its submit button: ask before submitting
+//   data-open="ID"       on a button: open that dialog; data-close closes the enclosing one
+//   data-copy="ID"       on a button: copy that element's value or text
+//   data-check-all="N"   on a checkbox: set all checkboxes of its form that are named N
+//   data-live            on the body, set by Page.Live: update the elements with data-refresh
+'use strict';
+
+const refreshMilliseconds = 3000;
+const byId = (id) => document.getElementById(id);
+
+// localizeTimes shows times in the browser's zone. The server writes them in UTC.
+function localizeTimes(root) {
+  const format = new Intl.DateTimeFormat('en-US', {
+    year: 'numeric', month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', second: '2-digit',
+    hourCycle: 'h23', timeZoneName: 'short',
+  });
+  for (const time of root.querySelectorAll('time[datetime]')) {
+    const date = new Date(time.dateTime);
+    if (!isNaN(date)) time[time.title ? 'title' : 'textContent'] = format.format(date);
+  }
+}
+
+// showConnectionProblem shows a banner, or removes it if text is empty.
+function showConnectionProblem(text) {
+  const region = byId('connection');
+  if (region.textContent === text) return;
+  region.className = text && 'notice warn';
+  region.textContent = text;
+}
+
+function connectionProblem(status) {
+  if (status === 401) return 'Your session has ended. Reload the page to sign in again.';
+  return 'This page cannot be updated, so it shows the last known data. Retrying.';
+}
+
+// isBusy reports whether an update would disturb what the user is doing.
+function isBusy() {
+  const edited = (e) => {
+    if (e.matches('select')) return [...e.options].some((o, i) => o.selected !== o.defaultSelected && (i > 0 || o.defaultSelected));
+    return e.matches('[type=checkbox], [type=radio]') ? e.checked !== e.defaultChecked : e.value !== e.defaultValue;
+  };
+  return document.querySelector('dialog[open], form[aria-busy]') || !getSelection().isCollapsed ||
+    document.activeElement?.matches('select') || [...document.querySelectorAll('#content :is(input, select, textarea)')].some(edited);
+}
+
+async function refresh() {
+  let response, page;
+  try {
+    response = await fetch(location.href, { headers: { 'X-Live': '1' }, redirect: 'manual', signal: AbortSignal.timeout(10000) });
+    page = new DOMParser().parseFromString(await response.text(), 'text/html');
+  } catch {
+    return showConnectionProblem(connectionProblem(0));
+  }
+  if (response.type === 'opaqueredirect' || response.status === 404) { // the page's subject is gone, or done
+    if (!isBusy()) location.reload();
+    return;
+  }
+  if (!response.ok) return showConnectionProblem(connectionProblem(response.status));
+  showConnectionProblem('');
+  localizeTimes(page);
+  document.title = page.title;
+  document.body.toggleAttribute('data-live', page.body.hasAttribute('data-live'));
+  for (const region of document.querySelectorAll('[data-refresh]')) {
+    const update = page.getElementById(region.id);
+    if (!update || region.id === 'content' && isBusy()) continue;
+    Idiomorph.morph(region, update, { callbacks: { beforeAttributeUpdated: (name) => name !== 'open' } });
+    htmx.process(region);
+  }
+}
+
+async function refreshWhileLive() {
+  while (document.body.hasAttribute('data-live')) {
+    await new Promise((resolve) => setTimeout(resolve, refreshMilliseconds));
+    if (!document.hidden) await refresh();
+  }
+}
+
+let confirmedForm = null;
+
+document.addEventListener('submit', (event) => {
+  const form = event.target, button = event.submitter;
+  if (form.method !== 'post') return;
+  const question = button?.dataset.confirm ?? form.dataset.confirm;
+  if (form.hasAttribute('aria-busy')) return event.preventDefault(); // a double click
+  if (!question || confirmedForm === form) {
+    setTimeout(() => { // after the other listeners, which may cancel the submission
+      if (event.defaultPrevented) return;
+      form.setAttribute('aria-busy', 'true');
+      setTimeout(() => form.removeAttribute('aria-busy'), 30000); // the response may be a download
+    });
+    return;
+  }
+  event.preventDefault();
+  event.stopPropagation();
+  const dialog = byId('confirm'), label = button?.textContent.trim() || 'Confirm';
+  byId('confirm-title').textContent = label + '?';
+  byId('confirm-text').textContent = question;
+  byId('confirm-yes').textContent = label;
+  byId('confirm-yes').className = button?.classList.contains('danger') ? 'primary danger' : 'primary';
+  dialog.returnValue = '';
+  dialog.onclose = () => {
+    if (dialog.returnValue !== 'yes') return;
+    confirmedForm = form;
+    form.requestSubmit(button);
+    confirmedForm = null;
+  };
+  dialog.showModal();
+}, true);
+
+// The back button may restore a page that was left by submitting a form.
+addEventListener('pageshow', () => document.querySelectorAll('form[aria-busy]').forEach((form) => form.removeAttribute('aria-busy')));
+
+document.addEventListener('click', async (event) => {
+  const control = event.target.closest('button, input');
+  if (!control) return;
+  const { open, close, copy, checkAll } = control.dataset;
+  if (control.matches('.menu-button')) control.ariaExpanded = control.ariaExpanded !== 'true';
+  if (open) byId(open).showModal();
+  if (close !== undefined) control.closest('dialog').close();
+  if (checkAll) for (const box of control.form.elements) if (box.name === checkAll) box.checked = control.checked;
+  if (copy) {
+    const source = byId(copy), label = [...control.childNodes];
+    try {
+      await navigator.clipboard.writeText(source.value ?? source.textContent);
+      if (control.textContent === 'Copied') return;
+      control.textContent = 'Copied';
+      setTimeout(() => control.replaceChildren(...label), 2000);
+    } catch { // the browser does not allow it, so let the user copy
+      source.select ? source.select() : getSelection().selectAllChildren(source);
+    }
+  }
+});
+
+document.addEventListener('htmx:afterSwap', () => localizeTimes(document));
+document.addEventListener('htmx:afterRequest', ({ detail }) => {
+  if (detail.successful) showConnectionProblem('');
+});
+for (const name of ['htmx:responseError', 'htmx:sendError']) {
+  document.addEventListener(name, ({ detail: { xhr } }) => showConnectionProblem(
+    xhr.status === 401 ? connectionProblem(401) : 'The last change could not be checked. Your input is kept; try again.'));
+}
+
+localizeTimes(document);
+(document.querySelector('[aria-invalid=true]') ?? document.querySelector('[data-form-error]'))?.focus();
+refreshWhileLive();

@@ -1,0 +1,158 @@
+package web
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/net/html"
+)
+
+// isHiddenControl reports whether r is invisible and can reorder or hide the text around it.
+func isHiddenControl(r rune) bool {
+	return unicode.Is(unicode.Bidi_Control, r) || unicode.IsControl(r) && r != '\n' && r != '\r' && r != '\t'
+}
+
+// revealControls replaces each hidden control character with its code point.
+func revealControls(text string) string {
+	if !strings.ContainsFunc(text, isHiddenControl) {
+		return text
+	}
+	var out strings.Builder
+	for _, r := range text {
+		if isHiddenControl(r) {
+			fmt.Fprintf(&out, "[%U]", r)
+		} else {
+			out.WriteRune(r)
+		}
+	}
+	return out.String()
+}
+
+// revealControlsInHTML applies revealControls to a page's text and attributes. It leaves the values
+// of form controls unchanged, because they are sent back.
+func revealControlsInHTML(page []byte) []byte {
+	if !bytes.ContainsFunc(page, isHiddenControl) {
+		return page
+	}
+	var out bytes.Buffer
+	inTextarea := false
+	for tokens := html.NewTokenizer(bytes.NewReader(page)); ; {
+		kind := tokens.Next()
+		raw := string(tokens.Raw())
+		switch token := tokens.Token(); {
+		case kind == html.ErrorToken:
+			return out.Bytes()
+		case kind == html.TextToken && !inTextarea:
+			raw = revealControls(raw)
+		case kind == html.StartTagToken || kind == html.EndTagToken:
+			inTextarea = kind == html.StartTagToken && token.Data == "textarea"
+			if strings.ContainsFunc(raw, isHiddenControl) {
+				for i, attribute := range token.Attr {
+					if attribute.Key != "value" {
+						token.Attr[i].Val = revealControls(attribute.Val)
+					}
+				}
+				raw = token.String()
+			}
+		}
+		out.WriteString(raw)
+	}
+}
+
+// inertCell returns text that no spreadsheet evaluates. Spreadsheets in many locales split at
+// semicolons or tabs and then ignore the quotes, so each such part is treated as a cell.
+func inertCell(text string) string {
+	var out strings.Builder
+	atStart := true
+	for _, r := range revealControls(text) {
+		if atStart && strings.ContainsRune("=+-@＝＋－＠", r) {
+			out.WriteByte('\'')
+		}
+		out.WriteRune(r)
+		atStart = strings.ContainsRune(";\t\r\n", r) || atStart && (r == '"' || unicode.IsSpace(r))
+	}
+	return out.String()
+}
+
+// Sentence capitalizes text and ends it with a period, unless it is empty or has an ending.
+func Sentence(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	if size == 0 {
+		return ""
+	}
+	text = string(unicode.ToUpper(first)) + text[size:]
+	if strings.ContainsAny(text[len(text)-1:], ".!?") {
+		return text
+	}
+	return text + "."
+}
+
+// Number formats an integer of any type with thousands separators.
+func Number(n any) string {
+	digits := fmt.Sprint(n)
+	for i := len(digits) - 3; i > 0 && digits[i-1] != '-'; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return digits
+}
+
+// Count returns an integer of any type with a noun, such as "2 records". The default plural is the
+// noun with an "s".
+func Count(n any, noun string, plural ...string) string {
+	switch number := Number(n); {
+	case number == "1":
+		return "1 " + noun
+	case len(plural) > 0:
+		return number + " " + plural[0]
+	default:
+		return number + " " + noun + "s"
+	}
+}
+
+// Bytes formats a size, an integer of any type, in decimal units, such as "1.2 MB".
+func Bytes(n any) string {
+	size, _ := strconv.ParseFloat(fmt.Sprint(n), 64)
+	unit := ""
+	for _, next := range []string{"kB", "MB", "GB", "TB"} {
+		if size >= 1000 {
+			size, unit = size/1000, next
+		}
+	}
+	if unit == "" {
+		return Count(n, "byte")
+	}
+	return fmt.Sprintf("%.1f %s", size, unit)
+}
+
+// Duration formats d in one unit, such as "5 minutes".
+func Duration(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d < time.Second:
+		return "less than a second"
+	case d < time.Minute:
+		return Count(int64(d/time.Second), "second")
+	case d < 2*time.Hour:
+		return Count(int64(d/time.Minute), "minute")
+	case d < 2*day:
+		return Count(int64(d/time.Hour), "hour")
+	}
+	return Count(int64(d/day), "day")
+}
+
+// Ago formats t relative to now, such as "5 minutes ago" or "in 2 days".
+func Ago(t, now time.Time) string {
+	switch d := now.Sub(t); {
+	case d.Abs() < 5*time.Second:
+		return "just now"
+	case d < 0:
+		return "in " + Duration(d.Abs())
+	default:
+		return Duration(d) + " ago"
+	}
+}
