@@ -6,25 +6,16 @@
 package audit
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/types/known/timestamppb"
-
 	"github.com/entente-sync/entente/proto/adminrpc"
-	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
@@ -119,63 +110,4 @@ func (l *Log) append(event line) error {
 		return atomicfile.SyncDir(filepath.Dir(l.path))
 	}
 	return nil
-}
-
-// ListAuditEvents implements AuditService. A line that cannot be decoded is listed as an event
-// without a time, regardless of the filters.
-func (l *Log) ListAuditEvents(_ context.Context, req *adminv1.ListAuditEventsRequest) (*adminv1.ListAuditEventsResponse, error) {
-	size, position, err := adminrpc.ParsePage(req)
-	if err != nil {
-		return nil, err
-	}
-	for name, t := range map[string]*timestamppb.Timestamp{"since": req.Since, "until": req.Until} {
-		if t != nil && !t.IsValid() {
-			return nil, adminrpc.Invalidf("%s is not a time between the years 1 and 9999", name)
-		}
-	}
-	offset, _ := strconv.ParseInt(position, 10, 64) // 0 for the first page
-	resp := &adminv1.ListAuditEventsResponse{}
-	f, err := os.Open(l.path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return resp, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read the audit log: %w", err)
-	}
-	defer f.Close()
-	if _, err := f.Seek(offset, io.SeekStart); err != nil {
-		return nil, fmt.Errorf("read the audit log: %w", err)
-	}
-	for lines := bufio.NewReader(f); ; {
-		b, err := lines.ReadBytes('\n')
-		if errors.Is(err, io.EOF) {
-			return resp, nil // an incomplete line may still be being written
-		}
-		if err != nil {
-			return nil, fmt.Errorf("read the audit log: %w", err)
-		}
-		if event := decode(b, offset); event.Time == nil || matches(req, event) {
-			if len(resp.Events) == size {
-				resp.NextPageToken = adminrpc.PageToken(req, strconv.FormatInt(offset, 10))
-				return resp, nil
-			}
-			resp.Events = append(resp.Events, event)
-		}
-		offset += int64(len(b))
-	}
-}
-
-func decode(b []byte, offset int64) *adminv1.AuditEvent {
-	var e line
-	if err := json.Unmarshal(b, &e); err != nil || strings.TrimSpace(e.Action) == "" {
-		return &adminv1.AuditEvent{Action: actionDamaged, Details: map[string]string{"offset": strconv.FormatInt(offset, 10)}}
-	}
-	return &adminv1.AuditEvent{Time: timestamppb.New(e.Time), By: e.By, Action: e.Action, Reason: e.Reason, Details: e.Details}
-}
-
-func matches(req *adminv1.ListAuditEventsRequest, e *adminv1.AuditEvent) bool {
-	at := e.Time.AsTime()
-	return (req.Since == nil || !at.Before(req.Since.AsTime())) &&
-		(req.Until == nil || !at.After(req.Until.AsTime())) &&
-		(req.Pact == "" || e.Details["pact"] == req.Pact)
 }

@@ -84,3 +84,55 @@ func TestFailedWriteIsLogged(t *testing.T) {
 		t.Errorf("the log has %s", &out)
 	}
 }
+
+func TestNewestFirstIsTheReverseOrder(t *testing.T) {
+	dir := t.TempDir()
+	l := newLog(dir, slog.New(slog.DiscardHandler))
+	l.Record("Ana (console)", "first", "", "pact", "ops")
+	l.Record(`R&D "Ána"`, "long", strings.Repeat("x", 3*blockBytes))
+	l.Record("bob (socket)", "System paused", "asked by ana", "pact", "ops2")
+	f, err := os.OpenFile(filepath.Join(dir, FileName), os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if _, err := f.WriteString(`{"time":"20`); err != nil {
+		t.Fatal(err)
+	}
+	for want, req := range map[string]*adminv1.ListAuditEventsRequest{
+		"System paused,long,first": {},
+		"first":                    {By: "ANA", Pact: "ops"},
+		"long":                     {By: `r&d "ána`},
+		"System paused":            {Action: "system P"},
+		"long,first":               {Until: timestamppb.New(time.Unix(2, 0))},
+		"":                         {By: "asked"},
+	} {
+		req.NewestFirst = true
+		if got := strings.Join(actions(t, l, req), ","); got != want {
+			t.Errorf("%v: got %q, want %q", req, got, want)
+		}
+	}
+}
+
+// BenchmarkList lists one page of a log of 500,000 lines. The filters match nothing, so they read all of it.
+func BenchmarkList(b *testing.B) {
+	const event = `{"time":"2026-01-31T10:00:00.123Z","by":"alice (console)","action":"record linked","reason":"duplicate",` +
+		`"details":{"pact":"ops","record":"9d385017c611228701d22104cc95c371","system":"jira"}}` + "\n"
+	dir := b.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, FileName), bytes.Repeat([]byte(event), 500_000), 0o600); err != nil {
+		b.Fatal(err)
+	}
+	l := newLog(dir, slog.New(slog.DiscardHandler))
+	for name, req := range map[string]*adminv1.ListAuditEventsRequest{
+		"newest": {}, "person": {By: "bob"}, "pact": {Pact: "other"}, "period": {Until: timestamppb.New(time.Unix(1, 0))},
+	} {
+		req.NewestFirst = true
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				if _, err := l.ListAuditEvents(b.Context(), req); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}

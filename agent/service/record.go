@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -26,9 +27,7 @@ import (
 // a local key, a number such as "OPS-12" or a natural key of one text, in this order of
 // precedence. All but the ID may have the prefix "SYSTEM:". If pactName is not empty, only
 // that pact is searched. The ID may also be that of an entry, such as a comment.
-//
-// There is no index of numbers, so finding one may read every shadow of a system.
-func (e *Env) FindRecords(ctx context.Context, tx store.Tx, name, pactName string) ([]crdt.Key, error) {
+func (e *Env) FindRecords(_ context.Context, tx store.Tx, name, pactName string) ([]crdt.Key, error) {
 	if err := e.CheckPactFilter(pactName); err != nil {
 		return nil, err
 	}
@@ -51,7 +50,7 @@ func (e *Env) FindRecords(ctx context.Context, tx store.Tx, name, pactName strin
 			}
 			sh, err := LinkedShadow(tx, s.Name, connectors.Key(local))
 			if byNumber {
-				sh, err = ShadowByNumber(ctx, tx, s.Name, local)
+				sh, err = ShadowByNumber(tx, s.Name, local)
 			}
 			if err != nil {
 				return nil, err
@@ -199,37 +198,41 @@ func LinkedShadow(tx store.Tx, system string, key connectors.Key) (*shadow.Recor
 }
 
 // ShadowByNumber returns the shadow of the linked record with the given number, or nil.
-func ShadowByNumber(ctx context.Context, tx store.Tx, system, number string) (found *shadow.Record, err error) {
+func ShadowByNumber(tx store.Tx, system, number string) (*shadow.Record, error) {
 	number = NormalizeNumber(number)
 	hasNumber := func(sh *shadow.Record) bool {
 		return sh != nil && NormalizeNumber(cmp.Or(sh.Number, string(sh.Key))) == number
 	}
-	// In many systems the record "#12" has the key "12", which saves the scan.
+	// In many systems the record "#12" has the key "12", and so is not in the index.
 	sh, err := LinkedShadow(tx, system, connectors.Key(number))
+	if err != nil || hasNumber(sh) {
+		return sh, err
+	}
+	ids, err := shadow.ByNumber(tx, system, number)
 	if err != nil {
 		return nil, err
 	}
-	if hasNumber(sh) {
-		return sh, nil
+	for _, id := range ids {
+		sh, _, err := shadow.Get(tx, system, id)
+		if err != nil || hasNumber(sh) {
+			return sh, err
+		}
 	}
-	err = shadow.Keys(tx, system, nil, func(key connectors.Key) error {
-		sh, err := LinkedShadow(tx, system, key)
-		if err != nil {
-			return err
-		}
-		if hasNumber(sh) {
-			found = sh
-			return store.ErrStop
-		}
-		return ctx.Err()
-	})
-	return found, err
+	return nil, nil
 }
 
-// NormalizeNumber returns the form in which numbers are compared. It makes "#17" equal
-// to "17", and "ops-12" equal to "OPS-12".
-func NormalizeNumber(number string) string {
-	return strings.ToLower(strings.TrimPrefix(strings.TrimSpace(number), "#"))
+// NormalizeNumber returns the form in which numbers are compared; see [shadow.NormalizeNumber].
+func NormalizeNumber(number string) string { return shadow.NormalizeNumber(number) }
+
+// ParentRecord returns the record of op, or the record that contains op's entry.
+func ParentRecord(keys *keyring.Keyring, p *pact.Pact, op *crdt.Op) crdt.RecordID {
+	id := op.Key.Record
+	if IsEntry(p, op.Key) {
+		v, _ := keys.Open(op) // an unreadable entry has no parent
+		parent, _ := v.Get("parent")
+		copy(id[:], parent.AsBytes())
+	}
+	return id
 }
 
 // FindRecord is like [Env.FindRecords], but fails unless there is exactly one record.

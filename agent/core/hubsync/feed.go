@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/heads"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -135,6 +136,9 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 	}
 	if a.changed || !a.caughtUp {
 		if err := links.IndexNaturalKey(t, p, r); err != nil {
+			return err
+		}
+		if err := published.IndexNumber(t, r); err != nil {
 			return err
 		}
 	}

@@ -1,19 +1,21 @@
 // Package published writes and reads the registers in which a system informs other sites about its
 // copy of a record: the number and URL that users see, and the values that it cannot apply. Package
-// pipeline calls [UpdateNumber] and [UpdateHolds] for each read. The other functions are queries of
-// the inbox. The package itself stores nothing in the agent's database.
+// pipeline calls [UpdateNumber] and [UpdateHolds] for each read, and package hubsync calls
+// [IndexNumber] for each register of the feed. The other functions are queries of the inbox.
 package published
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
@@ -80,6 +82,42 @@ func NumbersOf(tx store.Tx, keys *keyring.Keyring, key crdt.Key) ([]Number, erro
 		}
 	}
 	return all, nil
+}
+
+// IndexNumber indexes a record by the number in r, if r is the number register of another agent.
+func IndexNumber(t *txn.Txn, r *crdt.Register) error {
+	if t.IsOwnAuthor(r.Op.Author) {
+		return nil // the shadow has the number
+	}
+	n, ok := numberIn(t.Config.Keyring, r)
+	number := shadow.NormalizeNumber(n.Number)
+	if !ok || len(number) > shadow.NumberBytesMax {
+		return nil
+	}
+	return inbox.IndexNumber(t.Tx, r.Op.Key, number)
+}
+
+// ByNumber returns the records of a pact for which another agent has published a number. It compares
+// numbers in the form of [shadow.NormalizeNumber].
+func ByNumber(tx store.Tx, keys *keyring.Keyring, pactName crdt.Pact, number string) ([]crdt.Key, error) {
+	if number = shadow.NormalizeNumber(number); len(number) > shadow.NumberBytesMax {
+		return nil, nil
+	}
+	indexed, err := inbox.ByNumber(tx, pactName, number)
+	if err != nil {
+		return nil, err
+	}
+	var found []crdt.Key
+	for _, key := range indexed {
+		current, err := NumbersOf(tx, keys, key)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(current, func(n Number) bool { return shadow.NormalizeNumber(n.Number) == number }) {
+			found = append(found, key)
+		}
+	}
+	return found, nil
 }
 
 func numberIn(keys *keyring.Keyring, r *crdt.Register) (Number, bool) {

@@ -30,14 +30,48 @@ func (s *Service) ExplainField(ctx context.Context, req *adminv1.ExplainFieldReq
 	if err != nil {
 		return nil, err
 	}
-	return service.Read(s.env, func(tx store.Tx) (*adminv1.ExplainFieldResponse, error) { return s.explain(tx, key) })
+	return service.Read(s.env, func(tx store.Tx) (*adminv1.ExplainFieldResponse, error) {
+		t, err := loadTimeline(s.env, tx, key, 0)
+		if err != nil {
+			return nil, err
+		}
+		return s.explain(tx, t, key)
+	})
 }
 
-func (s *Service) explain(tx store.Tx, key crdt.Key) (*adminv1.ExplainFieldResponse, error) {
-	t, err := loadTimeline(s.env, tx, key, 0)
+// ExplainRecord returns the state of a record and of each of its fields.
+func (s *Service) ExplainRecord(ctx context.Context, req *adminv1.ExplainRecordRequest) (*adminv1.ExplainRecordResponse, error) {
+	key, err := s.findKey(ctx, req.Pact, req.Record, "")
 	if err != nil {
 		return nil, err
 	}
+	return service.Read(s.env, func(tx store.Tx) (*adminv1.ExplainRecordResponse, error) {
+		summaries, err := s.summarize(tx, []crdt.Key{key})
+		if err != nil {
+			return nil, err
+		}
+		t, err := loadTimeline(s.env, tx, key, 0)
+		if err != nil {
+			return nil, err
+		}
+		resp := &adminv1.ExplainRecordResponse{Site: string(s.env.Site), Record: summaries[0], KeepsHistory: t.pact.Limits.HistoryDays > 0}
+		for i := range t.pact.Fields {
+			f := &t.pact.Fields[i]
+			if !f.MayRead(s.env.Site) {
+				continue
+			}
+			field, err := s.explain(tx, t.ofField(f.Name), key.Sibling(f.Name))
+			if err != nil {
+				return nil, err
+			}
+			resp.Fields = append(resp.Fields, field)
+		}
+		return resp, nil
+	})
+}
+
+// explain describes the field that key names. t is the timeline of that field, and is modified.
+func (s *Service) explain(tx store.Tx, t *timeline, key crdt.Key) (_ *adminv1.ExplainFieldResponse, err error) {
 	if key.Field.Reserved() { // the timeline has only the pact's own fields
 		r, _, err := txn.Desired(tx, key)
 		if err != nil {

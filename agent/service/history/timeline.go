@@ -139,15 +139,41 @@ func (t *timeline) loadJournal(tx store.Tx, record crdt.Key, field crdt.Field, s
 	writes := map[uint64]bool{}
 	return journal.Scan(tx, record.Pact, record.Record, sinceMillis, func(l journal.Line) error {
 		e := event{l, record.Sibling(l.Field)}
-		if of := t.pact.FieldOf(e.key); field != "" && of != field && (of != "" || l.Intent != 0 && !writes[l.Intent]) {
+		if field != "" && !t.concerns(&e, field, writes) {
 			return nil
 		}
-		writes[l.Intent] = true
 		if t.events = append(t.events, e); len(t.events) > 2*maxEvents {
 			t.events = t.events[1:]
 		}
 		return nil
 	})
+}
+
+// concerns reports whether e is about field, one of its writes, or the record as a whole. writes
+// collects the field's writes, so the events must be passed in order.
+func (t *timeline) concerns(e *event, field crdt.Field, writes map[uint64]bool) bool {
+	if of := t.pact.FieldOf(e.key); of != field && (of != "" || e.Intent != 0 && !writes[e.Intent]) {
+		return false
+	}
+	writes[e.Intent] = true
+	return true
+}
+
+// ofField returns the part of a record's timeline that concerns one field.
+func (t *timeline) ofField(field crdt.Field) *timeline {
+	part, writes := *t, map[uint64]bool{}
+	part.current, part.events = nil, nil
+	for i := range t.current {
+		if t.pact.FieldOf(t.current[i].Op.Key) == field {
+			part.current = append(part.current, t.current[i])
+		}
+	}
+	for i := range t.events {
+		if t.concerns(&t.events[i], field, writes) {
+			part.events = append(part.events, t.events[i])
+		}
+	}
+	return &part
 }
 
 // loadBindings adds the active bindings, and the earlier ones that the events refer to.

@@ -1,5 +1,5 @@
-// Package history implements HistoryService, which explains how a record got its values.
-// It combines the agent's journal with the history that the hub keeps.
+// Package history implements HistoryService, which finds records and explains how they got their
+// values. It combines the agent's journal with the history that the hub keeps.
 package history
 
 import (

@@ -247,7 +247,7 @@ func (s *Service) readLocal(ctx context.Context, system *service.System, name st
 		if _, resolves := system.Source.(connectors.Resolver); resolves {
 			return nil, nil
 		}
-		return service.ShadowByNumber(ctx, tx, system.Name, name)
+		return service.ShadowByNumber(tx, system.Name, name)
 	})
 	if err != nil {
 		return nil, err

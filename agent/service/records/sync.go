@@ -30,6 +30,52 @@ import (
 // syncCheckInterval is how often SyncRecord checks the store for the outcome.
 const syncCheckInterval = 50 * time.Millisecond
 
+// CheckRecord reads one local record and reports what keeps it from being shared.
+func (s *Service) CheckRecord(ctx context.Context, req *adminv1.CheckRecordRequest) (*adminv1.CheckRecordResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, service.CallTimeout)
+	defer cancel()
+	system, rec, err := s.readToSync(ctx, &adminv1.SyncRecordRequest{System: req.System, Record: req.Record})
+	if err != nil {
+		return nil, err
+	}
+	result, sh, err := s.check(system, rec)
+	if err != nil {
+		return nil, err
+	}
+	link, _ := notes.LinkOf(published.Number{System: system.Name, Number: cmp.Or(rec.Number, string(rec.Key)), URL: rec.URL})
+	resp := &adminv1.CheckRecordResponse{Result: result, Url: link.URL}
+	if sh != nil {
+		resp.LinkedTo = sh.ID.String()
+	}
+	return resp, s.env.Store.View(func(tx store.Tx) error {
+		former, unlinked, err := refs.UnlinkedFrom(tx, system.Name, rec.Key)
+		if err != nil {
+			return err
+		}
+		if unlinked && sh == nil {
+			resp.UnlinkedFrom = former.String()
+		}
+		return s.addHoldsAndCopies(tx, system, rec.Key, result)
+	})
+}
+
+// check returns the response for a record that has not been synced, and its shadow if it is linked.
+func (s *Service) check(system *service.System, rec *connectors.Record) (*adminv1.SyncRecordResponse, *shadow.Record, error) {
+	b := s.agent.BindingWithSchema(system.Name)
+	resp := &adminv1.SyncRecordResponse{
+		Pact: string(system.Pact.Name), BindingFile: b.File(), State: adminv1.SyncRecordResponse_STATE_NOT_SHARED,
+		LocalRecord: &adminv1.LocalRecord{System: system.Name, Key: string(rec.Key), Number: rec.Number},
+	}
+	sh, err := service.Read(s.env, func(tx store.Tx) (*shadow.Record, error) {
+		sh, err := service.LinkedShadow(tx, system.Name, rec.Key)
+		if err != nil {
+			return nil, err
+		}
+		return sh, setObstacle(tx, system, b, rec, sh, resp)
+	})
+	return resp, sh, err
+}
+
 // SyncRecord shares or refreshes one local record and waits for the outcome.
 func (s *Service) SyncRecord(ctx context.Context, req *adminv1.SyncRecordRequest) (*adminv1.SyncRecordResponse, error) {
 	if err := service.CheckLimits(req); err != nil {
@@ -39,18 +85,7 @@ func (s *Service) SyncRecord(ctx context.Context, req *adminv1.SyncRecordRequest
 	if err != nil {
 		return nil, err
 	}
-	b := s.agent.BindingWithSchema(system.Name)
-	resp := &adminv1.SyncRecordResponse{
-		Pact: string(system.Pact.Name), BindingFile: b.File(), State: adminv1.SyncRecordResponse_STATE_NOT_SHARED,
-		LocalRecord: &adminv1.LocalRecord{System: system.Name, Key: string(rec.Key), Number: rec.Number},
-	}
-	before, err := service.Read(s.env, func(tx store.Tx) (*shadow.Record, error) {
-		sh, err := service.LinkedShadow(tx, system.Name, rec.Key)
-		if err != nil {
-			return nil, err
-		}
-		return sh, setObstacle(tx, system, b, rec, sh, resp)
-	})
+	resp, before, err := s.check(system, rec)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package undo
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -87,12 +88,15 @@ func isCounterShare(op *crdt.Op) bool {
 // findCandidates returns the current versions that are selected, and the counter shares
 // whose earlier versions may be selected.
 func (s *Service) findCandidates(tx store.Tx, sel *selection) (found []revert, err error) {
-	err = inbox.Scan(tx, sel.pact.Name, nil, func(_ []byte, r crdt.Register) (err error) {
+	err = scanRegisters(tx, sel, func(r crdt.Register) (err error) {
 		if !sel.coversRegister(s.env.Keyring(), &r.Op) {
 			return nil
 		}
 		if err := sel.dateConsent(tx, r.Op.Key); err != nil {
 			return err
+		}
+		if !sel.matchesSiteSince(&r.Op) {
+			return nil
 		}
 		var users map[crdt.OpID]string
 		if sel.req.User != "" {
@@ -101,7 +105,7 @@ func (s *Service) findCandidates(tx store.Tx, sel *selection) (found []revert, e
 			}
 			users[r.Op.ID()] = cmp.Or(users[r.Op.ID()], s.env.EntryAuthor(sel.pact, &r.Op))
 		}
-		if sel.matches(&r.Op, users) || isCounterShare(&r.Op) && sel.matchesSiteSince(&r.Op) {
+		if sel.matches(&r.Op, users) || isCounterShare(&r.Op) {
 			found = append(found, revert{op: r.Op, users: users})
 		}
 		if len(found) > undone.ItemsMax {
@@ -110,6 +114,42 @@ func (s *Service) findCandidates(tx store.Tx, sel *selection) (found []revert, e
 		return nil
 	})
 	return found, err
+}
+
+// scanRegisters calls fn for the registers of the selected records and of their entries, or else
+// for all registers of the pact.
+func scanRegisters(tx store.Tx, sel *selection, fn func(crdt.Register) error) error {
+	if sel.records == nil {
+		return inbox.Scan(tx, sel.pact.Name, nil, func(_ []byte, r crdt.Register) error { return fn(r) })
+	}
+	ids := maps.Clone(sel.records)
+	for id := range sel.records {
+		children, err := inbox.Children(tx, sel.pact.Name, id)
+		if err != nil {
+			return err
+		}
+		for _, child := range children {
+			ids[child] = true
+		}
+	}
+	var types []crdt.Type
+	for _, view := range sel.pact.Views() {
+		types = append(types, service.RecordTypes(view)...)
+	}
+	for id := range ids {
+		for _, recordType := range types {
+			registers, err := inbox.OfRecord(tx, crdt.Key{Pact: sel.pact.Name, Type: recordType, Record: id})
+			if err != nil {
+				return err
+			}
+			for _, r := range registers {
+				if err := fn(r); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // journalUsers returns the user of each version of a register that has one in the journal.

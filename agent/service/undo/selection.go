@@ -26,7 +26,7 @@ type selection struct {
 	pact                     *pact.Pact
 	sinceMillis, untilMillis int64                  // untilMillis is exclusive
 	revision                 uint32                 // 0 selects all revisions
-	ops                      map[crdt.OpID]bool     // the ops of an earlier undo; if set, the filters above do not apply
+	ops                      map[crdt.OpID]bool     // one op, or those of an earlier undo; if set, the filters above do not apply
 	records                  map[crdt.RecordID]bool // nil selects all records
 	// journaled has the times of consent ops, whose stamps may be far older; see ops.Emit.
 	journaled map[crdt.OpID]int64
@@ -45,8 +45,11 @@ func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequ
 		sel.revision = uint32(revision)
 	}
 	pactName := crdt.Pact(req.Pact)
+	hasFilter := req.Site != "" || req.User != "" || req.Binding != "" || req.Since != nil || req.Until != nil
 	switch {
-	case req.Undo != 0 && (req.Site != "" || req.User != "" || req.Binding != "" || req.Since != nil || req.Until != nil):
+	case req.Op != "" && (req.Undo != 0 || hasFilter):
+		return nil, adminrpc.Invalidf("an op cannot be combined with an undo, site, user, binding or period")
+	case req.Undo != 0 && hasFilter:
 		return nil, adminrpc.Invalidf("the ID of an undo cannot be combined with a site, user, binding or period").
 			WithHint("use --record or --field to revert a part of the undo")
 	case req.Undo != 0:
@@ -64,9 +67,15 @@ func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequ
 		for _, item := range u.Items {
 			sel.ops[item.Op], sel.records[item.Record] = true, true
 		}
+	case req.Op != "":
+		op, err := crdt.ParseOpID(req.Op)
+		if err != nil || req.Record == "" {
+			return nil, adminrpc.Invalidf("a single edit is selected by a valid op and its record")
+		}
+		sel.sinceMillis, sel.ops = 0, map[crdt.OpID]bool{op: true}
 	case req.Since == nil:
 		return nil, adminrpc.Errorf(adminrpc.Invalid, "undo.missing_since", "an undo needs a start time").WithHint("add --since")
-	case req.Site == "" && req.User == "" && req.Binding == "":
+	case req.Site == "" && req.User == "" && req.Binding == "" && !req.AnyAuthor:
 		return nil, adminrpc.Errorf(adminrpc.Invalid, "undo.missing_filter", "an undo needs the source of the edits").WithHint("add --site, --user, --binding-revision or --id")
 	}
 	if pactName == "" && len(s.env.Pacts) == 1 {
@@ -95,7 +104,7 @@ func (s *selection) coversRegister(keys *keyring.Keyring, op *crdt.Op) bool {
 	}
 	field := crdt.Field(s.req.Field)
 	return !op.Key.Field.Reserved() && !op.Key.Field.IsConflict() &&
-		(s.records == nil || s.records[parentRecord(keys, s.pact, op)]) &&
+		(s.records == nil || s.records[service.ParentRecord(keys, s.pact, op)]) &&
 		(field == "" || field == op.Key.Field || field == s.pact.FieldOf(op.Key))
 }
 
@@ -138,19 +147,9 @@ func (s *selection) String() string {
 	add("binding", r.Binding != "", r.Binding)
 	add("record", r.Record != "", r.Record)
 	add("field", r.Field != "", r.Field)
+	add("op", r.Op != "", r.Op)
 	add("undo", r.Undo != 0, r.Undo)
 	add("since", r.Since != nil, r.Since.AsTime().Format(time.DateTime))
 	add("until", r.Until != nil, r.Until.AsTime().Format(time.DateTime))
 	return strings.Join(parts, ", ")
-}
-
-// parentRecord returns the record of op, or the record that contains op's entry.
-func parentRecord(keys *keyring.Keyring, p *pact.Pact, op *crdt.Op) crdt.RecordID {
-	id := op.Key.Record
-	if service.IsEntry(p, op.Key) {
-		v, _ := keys.Open(op) // an unreadable entry has no parent
-		parent, _ := v.Get("parent")
-		copy(id[:], parent.AsBytes())
-	}
-	return id
 }

@@ -71,7 +71,7 @@ func (s *Service) describe(tx store.Tx, p *pact.Pact, reverts []revert) (*adminv
 	hash := sha256.New()
 	for i := range reverts {
 		r := &reverts[i]
-		key, record := r.op.Key, parentRecord(s.env.Keyring(), p, &r.op)
+		key, record := r.op.Key, service.ParentRecord(s.env.Keyring(), p, &r.op)
 		fmt.Fprintf(hash, "%x|%s|%s|%s|%x|", key.Record, key.Field, r.op.ID(), r.code, r.previous.Canonical())
 		f := &adminv1.UndoField{
 			Record: record.String(), Field: string(p.FieldOf(key)), Code: r.code,

@@ -107,9 +107,12 @@ func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok
 	return l.record, ok, err
 }
 
-// Put stores a record's shadow and both directions of its link.
+// Put stores a record's shadow and both directions of its link, and indexes its number.
 func Put(tx store.Tx, system string, r *Record) error {
 	if err := setLink(tx, system, r.Key, &link{record: r.ID, inactive: r.state != Synced}); err != nil {
+		return err
+	}
+	if err := indexNumber(tx, system, r); err != nil {
 		return err
 	}
 	return records.At(system, table.ID(r.ID)).Put(tx, r)

@@ -42,6 +42,12 @@ const (
 	// ConflictServiceRestoreConflictProcedure is the fully-qualified name of the ConflictService's
 	// RestoreConflict RPC.
 	ConflictServiceRestoreConflictProcedure = "/entente.admin.v1.ConflictService/RestoreConflict"
+	// HistoryServiceListRecordsProcedure is the fully-qualified name of the HistoryService's
+	// ListRecords RPC.
+	HistoryServiceListRecordsProcedure = "/entente.admin.v1.HistoryService/ListRecords"
+	// HistoryServiceExplainRecordProcedure is the fully-qualified name of the HistoryService's
+	// ExplainRecord RPC.
+	HistoryServiceExplainRecordProcedure = "/entente.admin.v1.HistoryService/ExplainRecord"
 	// HistoryServiceTraceRecordProcedure is the fully-qualified name of the HistoryService's
 	// TraceRecord RPC.
 	HistoryServiceTraceRecordProcedure = "/entente.admin.v1.HistoryService/TraceRecord"
@@ -164,6 +170,10 @@ func (UnimplementedConflictServiceHandler) RestoreConflict(context.Context, *Res
 
 // HistoryServiceClient is a client for the entente.admin.v1.HistoryService service.
 type HistoryServiceClient interface {
+	// ListRecords searches for shared records, or lists those that changed last.
+	ListRecords(context.Context, *ListRecordsRequest) (*ListRecordsResponse, error)
+	// ExplainRecord returns the state of a record, and ExplainField for each of its fields.
+	ExplainRecord(context.Context, *ExplainRecordRequest) (*ExplainRecordResponse, error)
 	// TraceRecord returns the timeline of a record, limited to the latest 10,000 events.
 	TraceRecord(context.Context, *TraceRecordRequest) (*TraceRecordResponse, error)
 	// ExplainField returns the origin of a field's value and its state in each system.
@@ -181,6 +191,20 @@ func NewHistoryServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 	baseURL = strings.TrimRight(baseURL, "/")
 	historyServiceMethods := File_entente_admin_v1_agent_history_proto.Services().ByName("HistoryService").Methods()
 	return &historyServiceClient{
+		listRecords: connect.NewClient[ListRecordsRequest, ListRecordsResponse](
+			httpClient,
+			baseURL+HistoryServiceListRecordsProcedure,
+			connect.WithSchema(historyServiceMethods.ByName("ListRecords")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
+		explainRecord: connect.NewClient[ExplainRecordRequest, ExplainRecordResponse](
+			httpClient,
+			baseURL+HistoryServiceExplainRecordProcedure,
+			connect.WithSchema(historyServiceMethods.ByName("ExplainRecord")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 		traceRecord: connect.NewClient[TraceRecordRequest, TraceRecordResponse](
 			httpClient,
 			baseURL+HistoryServiceTraceRecordProcedure,
@@ -200,8 +224,28 @@ func NewHistoryServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 
 // historyServiceClient implements HistoryServiceClient.
 type historyServiceClient struct {
-	traceRecord  *connect.Client[TraceRecordRequest, TraceRecordResponse]
-	explainField *connect.Client[ExplainFieldRequest, ExplainFieldResponse]
+	listRecords   *connect.Client[ListRecordsRequest, ListRecordsResponse]
+	explainRecord *connect.Client[ExplainRecordRequest, ExplainRecordResponse]
+	traceRecord   *connect.Client[TraceRecordRequest, TraceRecordResponse]
+	explainField  *connect.Client[ExplainFieldRequest, ExplainFieldResponse]
+}
+
+// ListRecords calls entente.admin.v1.HistoryService.ListRecords.
+func (c *historyServiceClient) ListRecords(ctx context.Context, req *ListRecordsRequest) (*ListRecordsResponse, error) {
+	response, err := c.listRecords.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// ExplainRecord calls entente.admin.v1.HistoryService.ExplainRecord.
+func (c *historyServiceClient) ExplainRecord(ctx context.Context, req *ExplainRecordRequest) (*ExplainRecordResponse, error) {
+	response, err := c.explainRecord.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
 }
 
 // TraceRecord calls entente.admin.v1.HistoryService.TraceRecord.
@@ -224,6 +268,10 @@ func (c *historyServiceClient) ExplainField(ctx context.Context, req *ExplainFie
 
 // HistoryServiceHandler is an implementation of the entente.admin.v1.HistoryService service.
 type HistoryServiceHandler interface {
+	// ListRecords searches for shared records, or lists those that changed last.
+	ListRecords(context.Context, *ListRecordsRequest) (*ListRecordsResponse, error)
+	// ExplainRecord returns the state of a record, and ExplainField for each of its fields.
+	ExplainRecord(context.Context, *ExplainRecordRequest) (*ExplainRecordResponse, error)
 	// TraceRecord returns the timeline of a record, limited to the latest 10,000 events.
 	TraceRecord(context.Context, *TraceRecordRequest) (*TraceRecordResponse, error)
 	// ExplainField returns the origin of a field's value and its state in each system.
@@ -237,6 +285,20 @@ type HistoryServiceHandler interface {
 // and JSON codecs. They also support gzip compression.
 func NewHistoryServiceHandler(svc HistoryServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
 	historyServiceMethods := File_entente_admin_v1_agent_history_proto.Services().ByName("HistoryService").Methods()
+	historyServiceListRecordsHandler := connect.NewUnaryHandlerSimple(
+		HistoryServiceListRecordsProcedure,
+		svc.ListRecords,
+		connect.WithSchema(historyServiceMethods.ByName("ListRecords")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
+	historyServiceExplainRecordHandler := connect.NewUnaryHandlerSimple(
+		HistoryServiceExplainRecordProcedure,
+		svc.ExplainRecord,
+		connect.WithSchema(historyServiceMethods.ByName("ExplainRecord")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	historyServiceTraceRecordHandler := connect.NewUnaryHandlerSimple(
 		HistoryServiceTraceRecordProcedure,
 		svc.TraceRecord,
@@ -253,6 +315,10 @@ func NewHistoryServiceHandler(svc HistoryServiceHandler, opts ...connect.Handler
 	)
 	return "/entente.admin.v1.HistoryService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
+		case HistoryServiceListRecordsProcedure:
+			historyServiceListRecordsHandler.ServeHTTP(w, r)
+		case HistoryServiceExplainRecordProcedure:
+			historyServiceExplainRecordHandler.ServeHTTP(w, r)
 		case HistoryServiceTraceRecordProcedure:
 			historyServiceTraceRecordHandler.ServeHTTP(w, r)
 		case HistoryServiceExplainFieldProcedure:
@@ -265,6 +331,14 @@ func NewHistoryServiceHandler(svc HistoryServiceHandler, opts ...connect.Handler
 
 // UnimplementedHistoryServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedHistoryServiceHandler struct{}
+
+func (UnimplementedHistoryServiceHandler) ListRecords(context.Context, *ListRecordsRequest) (*ListRecordsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HistoryService.ListRecords is not implemented"))
+}
+
+func (UnimplementedHistoryServiceHandler) ExplainRecord(context.Context, *ExplainRecordRequest) (*ExplainRecordResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HistoryService.ExplainRecord is not implemented"))
+}
 
 func (UnimplementedHistoryServiceHandler) TraceRecord(context.Context, *TraceRecordRequest) (*TraceRecordResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HistoryService.TraceRecord is not implemented"))

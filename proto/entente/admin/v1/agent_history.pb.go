@@ -82,6 +82,73 @@ func (ChangeState) EnumDescriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{0}
 }
 
+type SystemCopy_State int32
+
+const (
+	// The system belongs to another agent.
+	SystemCopy_STATE_UNSPECIFIED SystemCopy_State = 0
+	SystemCopy_STATE_SYNCING     SystemCopy_State = 1
+	// The record has no copy in the system, or was unlinked from it.
+	SystemCopy_STATE_NOT_LINKED SystemCopy_State = 2
+	// An operator has paused the system.
+	SystemCopy_STATE_PAUSED            SystemCopy_State = 3
+	SystemCopy_STATE_RESTRICTED        SystemCopy_State = 4
+	SystemCopy_STATE_OUT_OF_SCOPE      SystemCopy_State = 5
+	SystemCopy_STATE_DELETED_HERE      SystemCopy_State = 6
+	SystemCopy_STATE_DELETED_ELSEWHERE SystemCopy_State = 7
+)
+
+// Enum value maps for SystemCopy_State.
+var (
+	SystemCopy_State_name = map[int32]string{
+		0: "STATE_UNSPECIFIED",
+		1: "STATE_SYNCING",
+		2: "STATE_NOT_LINKED",
+		3: "STATE_PAUSED",
+		4: "STATE_RESTRICTED",
+		5: "STATE_OUT_OF_SCOPE",
+		6: "STATE_DELETED_HERE",
+		7: "STATE_DELETED_ELSEWHERE",
+	}
+	SystemCopy_State_value = map[string]int32{
+		"STATE_UNSPECIFIED":       0,
+		"STATE_SYNCING":           1,
+		"STATE_NOT_LINKED":        2,
+		"STATE_PAUSED":            3,
+		"STATE_RESTRICTED":        4,
+		"STATE_OUT_OF_SCOPE":      5,
+		"STATE_DELETED_HERE":      6,
+		"STATE_DELETED_ELSEWHERE": 7,
+	}
+)
+
+func (x SystemCopy_State) Enum() *SystemCopy_State {
+	p := new(SystemCopy_State)
+	*p = x
+	return p
+}
+
+func (x SystemCopy_State) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SystemCopy_State) Descriptor() protoreflect.EnumDescriptor {
+	return file_entente_admin_v1_agent_history_proto_enumTypes[1].Descriptor()
+}
+
+func (SystemCopy_State) Type() protoreflect.EnumType {
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[1]
+}
+
+func (x SystemCopy_State) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SystemCopy_State.Descriptor instead.
+func (SystemCopy_State) EnumDescriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{2, 0}
+}
+
 type FieldValue_Kind int32
 
 const (
@@ -122,11 +189,11 @@ func (x FieldValue_Kind) String() string {
 }
 
 func (FieldValue_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_history_proto_enumTypes[1].Descriptor()
+	return file_entente_admin_v1_agent_history_proto_enumTypes[2].Descriptor()
 }
 
 func (FieldValue_Kind) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_history_proto_enumTypes[1]
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[2]
 }
 
 func (x FieldValue_Kind) Number() protoreflect.EnumNumber {
@@ -135,7 +202,7 @@ func (x FieldValue_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FieldValue_Kind.Descriptor instead.
 func (FieldValue_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{1, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{7, 0}
 }
 
 type Conflict_State int32
@@ -175,11 +242,11 @@ func (x Conflict_State) String() string {
 }
 
 func (Conflict_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_history_proto_enumTypes[2].Descriptor()
+	return file_entente_admin_v1_agent_history_proto_enumTypes[3].Descriptor()
 }
 
 func (Conflict_State) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_history_proto_enumTypes[2]
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[3]
 }
 
 func (x Conflict_State) Number() protoreflect.EnumNumber {
@@ -188,7 +255,7 @@ func (x Conflict_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Conflict_State.Descriptor instead.
 func (Conflict_State) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{3, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{9, 0}
 }
 
 // Whether the events include the hub's history.
@@ -234,11 +301,11 @@ func (x TraceRecordResponse_History) String() string {
 }
 
 func (TraceRecordResponse_History) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_history_proto_enumTypes[3].Descriptor()
+	return file_entente_admin_v1_agent_history_proto_enumTypes[4].Descriptor()
 }
 
 func (TraceRecordResponse_History) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_history_proto_enumTypes[3]
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[4]
 }
 
 func (x TraceRecordResponse_History) Number() protoreflect.EnumNumber {
@@ -247,7 +314,7 @@ func (x TraceRecordResponse_History) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TraceRecordResponse_History.Descriptor instead.
 func (TraceRecordResponse_History) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{11, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17, 0}
 }
 
 type ExplainFieldResponse_Shape int32
@@ -289,11 +356,11 @@ func (x ExplainFieldResponse_Shape) String() string {
 }
 
 func (ExplainFieldResponse_Shape) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_history_proto_enumTypes[4].Descriptor()
+	return file_entente_admin_v1_agent_history_proto_enumTypes[5].Descriptor()
 }
 
 func (ExplainFieldResponse_Shape) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_history_proto_enumTypes[4]
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[5]
 }
 
 func (x ExplainFieldResponse_Shape) Number() protoreflect.EnumNumber {
@@ -302,7 +369,7 @@ func (x ExplainFieldResponse_Shape) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ExplainFieldResponse_Shape.Descriptor instead.
 func (ExplainFieldResponse_Shape) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{13, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19, 0}
 }
 
 // The result of comparing the last observed value with the current version.
@@ -346,11 +413,11 @@ func (x FieldInSystem_State) String() string {
 }
 
 func (FieldInSystem_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_history_proto_enumTypes[5].Descriptor()
+	return file_entente_admin_v1_agent_history_proto_enumTypes[6].Descriptor()
 }
 
 func (FieldInSystem_State) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_history_proto_enumTypes[5]
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[6]
 }
 
 func (x FieldInSystem_State) Number() protoreflect.EnumNumber {
@@ -359,7 +426,7 @@ func (x FieldInSystem_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FieldInSystem_State.Descriptor instead.
 func (FieldInSystem_State) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{14, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{20, 0}
 }
 
 // LocalRecord identifies the copy of a shared record in one of the agent's systems.
@@ -424,6 +491,468 @@ func (x *LocalRecord) GetNumber() string {
 	return ""
 }
 
+// SharedRecord summarizes a shared record.
+type SharedRecord struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Pact   string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
+	Record string                 `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
+	// The value of the field that names the record, such as title. It may be empty.
+	Title string `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`
+	// One for each of the agent's systems that syncs the record's type, followed by the
+	// copies whose numbers other agents have shared.
+	Copies []*SystemCopy `protobuf:"bytes,4,rep,name=copies,proto3" json:"copies,omitempty"`
+	// The last journal entry of the record, or of its comments and other entries. Unset
+	// if that is older than the journal.
+	Changed *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=changed,proto3" json:"changed,omitempty"`
+	// The holds of the record and of its fields and entries.
+	Holds []*Hold `protobuf:"bytes,6,rep,name=holds,proto3" json:"holds,omitempty"`
+	// The number of open conflicts.
+	Conflicts uint32 `protobuf:"varint,7,opt,name=conflicts,proto3" json:"conflicts,omitempty"`
+	// True if the hub has not confirmed a local edit yet.
+	Pending bool `protobuf:"varint,8,opt,name=pending,proto3" json:"pending,omitempty"`
+	// True if the record is deleted in the pact.
+	Deleted bool `protobuf:"varint,9,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	// The ID of the record that this one was merged into, if any.
+	MergedInto    string `protobuf:"bytes,10,opt,name=merged_into,json=mergedInto,proto3" json:"merged_into,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SharedRecord) Reset() {
+	*x = SharedRecord{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SharedRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SharedRecord) ProtoMessage() {}
+
+func (x *SharedRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SharedRecord.ProtoReflect.Descriptor instead.
+func (*SharedRecord) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *SharedRecord) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+func (x *SharedRecord) GetRecord() string {
+	if x != nil {
+		return x.Record
+	}
+	return ""
+}
+
+func (x *SharedRecord) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *SharedRecord) GetCopies() []*SystemCopy {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+func (x *SharedRecord) GetChanged() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Changed
+	}
+	return nil
+}
+
+func (x *SharedRecord) GetHolds() []*Hold {
+	if x != nil {
+		return x.Holds
+	}
+	return nil
+}
+
+func (x *SharedRecord) GetConflicts() uint32 {
+	if x != nil {
+		return x.Conflicts
+	}
+	return 0
+}
+
+func (x *SharedRecord) GetPending() bool {
+	if x != nil {
+		return x.Pending
+	}
+	return false
+}
+
+func (x *SharedRecord) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+func (x *SharedRecord) GetMergedInto() string {
+	if x != nil {
+		return x.MergedInto
+	}
+	return ""
+}
+
+// SystemCopy is the copy of a shared record in one system.
+type SystemCopy struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Site   string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
+	System string                 `protobuf:"bytes,2,opt,name=system,proto3" json:"system,omitempty"`
+	State  SystemCopy_State       `protobuf:"varint,3,opt,name=state,proto3,enum=entente.admin.v1.SystemCopy_State" json:"state,omitempty"`
+	// The local key. Empty for another agent's system.
+	Key string `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
+	// The number that users see, or else the key.
+	Number string `protobuf:"bytes,5,opt,name=number,proto3" json:"number,omitempty"`
+	// An http or https address. Empty unless the system's binding sets share_number.
+	Url           string `protobuf:"bytes,6,opt,name=url,proto3" json:"url,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SystemCopy) Reset() {
+	*x = SystemCopy{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SystemCopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SystemCopy) ProtoMessage() {}
+
+func (x *SystemCopy) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SystemCopy.ProtoReflect.Descriptor instead.
+func (*SystemCopy) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *SystemCopy) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *SystemCopy) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *SystemCopy) GetState() SystemCopy_State {
+	if x != nil {
+		return x.State
+	}
+	return SystemCopy_STATE_UNSPECIFIED
+}
+
+func (x *SystemCopy) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *SystemCopy) GetNumber() string {
+	if x != nil {
+		return x.Number
+	}
+	return ""
+}
+
+func (x *SystemCopy) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+type ListRecordsRequest struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	PageSize  int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// A number at any site, a local key, a record ID, a natural key, or a URL that ends
+	// with one of them. A search has one page. Without a query, the records are listed
+	// by their last change, newest first, as far back as the journal goes; a page may
+	// then be short although another follows.
+	Query string `protobuf:"bytes,3,opt,name=query,proto3" json:"query,omitempty"`
+	// If set, only the records of this pact.
+	Pact          string `protobuf:"bytes,4,opt,name=pact,proto3" json:"pact,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRecordsRequest) Reset() {
+	*x = ListRecordsRequest{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRecordsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRecordsRequest) ProtoMessage() {}
+
+func (x *ListRecordsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRecordsRequest.ProtoReflect.Descriptor instead.
+func (*ListRecordsRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ListRecordsRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListRecordsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListRecordsRequest) GetQuery() string {
+	if x != nil {
+		return x.Query
+	}
+	return ""
+}
+
+func (x *ListRecordsRequest) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+type ListRecordsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Records       []*SharedRecord        `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRecordsResponse) Reset() {
+	*x = ListRecordsResponse{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRecordsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRecordsResponse) ProtoMessage() {}
+
+func (x *ListRecordsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRecordsResponse.ProtoReflect.Descriptor instead.
+func (*ListRecordsResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ListRecordsResponse) GetRecords() []*SharedRecord {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+func (x *ListRecordsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+type ExplainRecordRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pact          string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
+	Record        string                 `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExplainRecordRequest) Reset() {
+	*x = ExplainRecordRequest{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExplainRecordRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExplainRecordRequest) ProtoMessage() {}
+
+func (x *ExplainRecordRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExplainRecordRequest.ProtoReflect.Descriptor instead.
+func (*ExplainRecordRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ExplainRecordRequest) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+func (x *ExplainRecordRequest) GetRecord() string {
+	if x != nil {
+		return x.Record
+	}
+	return ""
+}
+
+type ExplainRecordResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Site   string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
+	Record *SharedRecord          `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
+	// The fields that this site may read, in the pact's order.
+	Fields []*ExplainFieldResponse `protobuf:"bytes,3,rep,name=fields,proto3" json:"fields,omitempty"`
+	// True if the pact keeps history, which an undo needs.
+	KeepsHistory  bool `protobuf:"varint,4,opt,name=keeps_history,json=keepsHistory,proto3" json:"keeps_history,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExplainRecordResponse) Reset() {
+	*x = ExplainRecordResponse{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExplainRecordResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExplainRecordResponse) ProtoMessage() {}
+
+func (x *ExplainRecordResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExplainRecordResponse.ProtoReflect.Descriptor instead.
+func (*ExplainRecordResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ExplainRecordResponse) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *ExplainRecordResponse) GetRecord() *SharedRecord {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
+func (x *ExplainRecordResponse) GetFields() []*ExplainFieldResponse {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
+}
+
+func (x *ExplainRecordResponse) GetKeepsHistory() bool {
+	if x != nil {
+		return x.KeepsHistory
+	}
+	return false
+}
+
 // FieldValue is a value in the pact's terms. It is unset where the value is not known.
 type FieldValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -437,7 +966,7 @@ type FieldValue struct {
 
 func (x *FieldValue) Reset() {
 	*x = FieldValue{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[1]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -449,7 +978,7 @@ func (x *FieldValue) String() string {
 func (*FieldValue) ProtoMessage() {}
 
 func (x *FieldValue) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[1]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -462,7 +991,7 @@ func (x *FieldValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldValue.ProtoReflect.Descriptor instead.
 func (*FieldValue) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{1}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FieldValue) GetText() string {
@@ -497,7 +1026,7 @@ type FieldVersion struct {
 
 func (x *FieldVersion) Reset() {
 	*x = FieldVersion{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[2]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -509,7 +1038,7 @@ func (x *FieldVersion) String() string {
 func (*FieldVersion) ProtoMessage() {}
 
 func (x *FieldVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[2]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -522,7 +1051,7 @@ func (x *FieldVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldVersion.ProtoReflect.Descriptor instead.
 func (*FieldVersion) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{2}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FieldVersion) GetOp() string {
@@ -596,7 +1125,7 @@ type Conflict struct {
 
 func (x *Conflict) Reset() {
 	*x = Conflict{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +1137,7 @@ func (x *Conflict) String() string {
 func (*Conflict) ProtoMessage() {}
 
 func (x *Conflict) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +1150,7 @@ func (x *Conflict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conflict.ProtoReflect.Descriptor instead.
 func (*Conflict) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{3}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Conflict) GetSite() string {
@@ -730,7 +1259,7 @@ type ListConflictsRequest struct {
 
 func (x *ListConflictsRequest) Reset() {
 	*x = ListConflictsRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -742,7 +1271,7 @@ func (x *ListConflictsRequest) String() string {
 func (*ListConflictsRequest) ProtoMessage() {}
 
 func (x *ListConflictsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -755,7 +1284,7 @@ func (x *ListConflictsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConflictsRequest.ProtoReflect.Descriptor instead.
 func (*ListConflictsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{4}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListConflictsRequest) GetPageSize() int32 {
@@ -810,7 +1339,7 @@ type ListConflictsResponse struct {
 
 func (x *ListConflictsResponse) Reset() {
 	*x = ListConflictsResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -822,7 +1351,7 @@ func (x *ListConflictsResponse) String() string {
 func (*ListConflictsResponse) ProtoMessage() {}
 
 func (x *ListConflictsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -835,7 +1364,7 @@ func (x *ListConflictsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConflictsResponse.ProtoReflect.Descriptor instead.
 func (*ListConflictsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{5}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListConflictsResponse) GetConflicts() []*Conflict {
@@ -866,7 +1395,7 @@ type RestoreConflictRequest struct {
 
 func (x *RestoreConflictRequest) Reset() {
 	*x = RestoreConflictRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +1407,7 @@ func (x *RestoreConflictRequest) String() string {
 func (*RestoreConflictRequest) ProtoMessage() {}
 
 func (x *RestoreConflictRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +1420,7 @@ func (x *RestoreConflictRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreConflictRequest.ProtoReflect.Descriptor instead.
 func (*RestoreConflictRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{6}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RestoreConflictRequest) GetPact() string {
@@ -944,7 +1473,7 @@ type RestoreConflictResponse struct {
 
 func (x *RestoreConflictResponse) Reset() {
 	*x = RestoreConflictResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -956,7 +1485,7 @@ func (x *RestoreConflictResponse) String() string {
 func (*RestoreConflictResponse) ProtoMessage() {}
 
 func (x *RestoreConflictResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -969,7 +1498,7 @@ func (x *RestoreConflictResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreConflictResponse.ProtoReflect.Descriptor instead.
 func (*RestoreConflictResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{7}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RestoreConflictResponse) GetPact() string {
@@ -1042,7 +1571,7 @@ type TraceEvent struct {
 
 func (x *TraceEvent) Reset() {
 	*x = TraceEvent{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1583,7 @@ func (x *TraceEvent) String() string {
 func (*TraceEvent) ProtoMessage() {}
 
 func (x *TraceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1596,7 @@ func (x *TraceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceEvent.ProtoReflect.Descriptor instead.
 func (*TraceEvent) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{8}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TraceEvent) GetAt() *timestamppb.Timestamp {
@@ -1190,7 +1719,7 @@ type PastField struct {
 
 func (x *PastField) Reset() {
 	*x = PastField{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1202,7 +1731,7 @@ func (x *PastField) String() string {
 func (*PastField) ProtoMessage() {}
 
 func (x *PastField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1215,7 +1744,7 @@ func (x *PastField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastField.ProtoReflect.Descriptor instead.
 func (*PastField) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{9}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PastField) GetField() string {
@@ -1261,7 +1790,7 @@ type TraceRecordRequest struct {
 
 func (x *TraceRecordRequest) Reset() {
 	*x = TraceRecordRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1273,7 +1802,7 @@ func (x *TraceRecordRequest) String() string {
 func (*TraceRecordRequest) ProtoMessage() {}
 
 func (x *TraceRecordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1286,7 +1815,7 @@ func (x *TraceRecordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRecordRequest.ProtoReflect.Descriptor instead.
 func (*TraceRecordRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{10}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TraceRecordRequest) GetPact() string {
@@ -1343,7 +1872,7 @@ type TraceRecordResponse struct {
 
 func (x *TraceRecordResponse) Reset() {
 	*x = TraceRecordResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1355,7 +1884,7 @@ func (x *TraceRecordResponse) String() string {
 func (*TraceRecordResponse) ProtoMessage() {}
 
 func (x *TraceRecordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1368,7 +1897,7 @@ func (x *TraceRecordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRecordResponse.ProtoReflect.Descriptor instead.
 func (*TraceRecordResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{11}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TraceRecordResponse) GetSite() string {
@@ -1445,7 +1974,7 @@ type ExplainFieldRequest struct {
 
 func (x *ExplainFieldRequest) Reset() {
 	*x = ExplainFieldRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1457,7 +1986,7 @@ func (x *ExplainFieldRequest) String() string {
 func (*ExplainFieldRequest) ProtoMessage() {}
 
 func (x *ExplainFieldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1470,7 +1999,7 @@ func (x *ExplainFieldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainFieldRequest.ProtoReflect.Descriptor instead.
 func (*ExplainFieldRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{12}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExplainFieldRequest) GetPact() string {
@@ -1518,7 +2047,7 @@ type ExplainFieldResponse struct {
 
 func (x *ExplainFieldResponse) Reset() {
 	*x = ExplainFieldResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +2059,7 @@ func (x *ExplainFieldResponse) String() string {
 func (*ExplainFieldResponse) ProtoMessage() {}
 
 func (x *ExplainFieldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +2072,7 @@ func (x *ExplainFieldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainFieldResponse.ProtoReflect.Descriptor instead.
 func (*ExplainFieldResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{13}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ExplainFieldResponse) GetSite() string {
@@ -1647,7 +2176,7 @@ type FieldInSystem struct {
 
 func (x *FieldInSystem) Reset() {
 	*x = FieldInSystem{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1659,7 +2188,7 @@ func (x *FieldInSystem) String() string {
 func (*FieldInSystem) ProtoMessage() {}
 
 func (x *FieldInSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +2201,7 @@ func (x *FieldInSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldInSystem.ProtoReflect.Descriptor instead.
 func (*FieldInSystem) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{14}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FieldInSystem) GetSystem() string {
@@ -1718,7 +2247,7 @@ func (x *FieldInSystem) GetLastCall() *TraceEvent {
 }
 
 // UndoEditsRequest selects edits that have not been overwritten. It needs either undo,
-// or since and one of site, user and binding.
+// or op and record, or since and one of site, user, binding and any_author.
 type UndoEditsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Pact  string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
@@ -1735,15 +2264,19 @@ type UndoEditsRequest struct {
 	Record string `protobuf:"bytes,8,opt,name=record,proto3" json:"record,omitempty"`
 	Field  string `protobuf:"bytes,9,opt,name=field,proto3" json:"field,omitempty"`
 	// The hash of the approved dry run.
-	Hash          string `protobuf:"bytes,10,opt,name=hash,proto3" json:"hash,omitempty"`
-	Reason        string `protobuf:"bytes,11,opt,name=reason,proto3" json:"reason,omitempty"`
+	Hash   string `protobuf:"bytes,10,opt,name=hash,proto3" json:"hash,omitempty"`
+	Reason string `protobuf:"bytes,11,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The op of a single edit to revert.
+	Op string `protobuf:"bytes,12,opt,name=op,proto3" json:"op,omitempty"`
+	// Select the edits of all sites and users in the period.
+	AnyAuthor     bool `protobuf:"varint,13,opt,name=any_author,json=anyAuthor,proto3" json:"any_author,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UndoEditsRequest) Reset() {
 	*x = UndoEditsRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1755,7 +2288,7 @@ func (x *UndoEditsRequest) String() string {
 func (*UndoEditsRequest) ProtoMessage() {}
 
 func (x *UndoEditsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1768,7 +2301,7 @@ func (x *UndoEditsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoEditsRequest.ProtoReflect.Descriptor instead.
 func (*UndoEditsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{15}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UndoEditsRequest) GetPact() string {
@@ -1848,6 +2381,20 @@ func (x *UndoEditsRequest) GetReason() string {
 	return ""
 }
 
+func (x *UndoEditsRequest) GetOp() string {
+	if x != nil {
+		return x.Op
+	}
+	return ""
+}
+
+func (x *UndoEditsRequest) GetAnyAuthor() bool {
+	if x != nil {
+		return x.AnyAuthor
+	}
+	return false
+}
+
 type UndoEditsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Site  string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
@@ -1864,7 +2411,7 @@ type UndoEditsResponse struct {
 
 func (x *UndoEditsResponse) Reset() {
 	*x = UndoEditsResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +2423,7 @@ func (x *UndoEditsResponse) String() string {
 func (*UndoEditsResponse) ProtoMessage() {}
 
 func (x *UndoEditsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1889,7 +2436,7 @@ func (x *UndoEditsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoEditsResponse.ProtoReflect.Descriptor instead.
 func (*UndoEditsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{16}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UndoEditsResponse) GetSite() string {
@@ -1953,7 +2500,7 @@ type UndoField struct {
 
 func (x *UndoField) Reset() {
 	*x = UndoField{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +2512,7 @@ func (x *UndoField) String() string {
 func (*UndoField) ProtoMessage() {}
 
 func (x *UndoField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +2525,7 @@ func (x *UndoField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoField.ProtoReflect.Descriptor instead.
 func (*UndoField) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UndoField) GetRecord() string {
@@ -2048,7 +2595,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2060,7 +2607,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2073,7 +2620,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Undo) GetSite() string {
@@ -2142,7 +2689,7 @@ type ListUndosRequest struct {
 
 func (x *ListUndosRequest) Reset() {
 	*x = ListUndosRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2154,7 +2701,7 @@ func (x *ListUndosRequest) String() string {
 func (*ListUndosRequest) ProtoMessage() {}
 
 func (x *ListUndosRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2167,7 +2714,7 @@ func (x *ListUndosRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUndosRequest.ProtoReflect.Descriptor instead.
 func (*ListUndosRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListUndosRequest) GetPageSize() int32 {
@@ -2194,7 +2741,7 @@ type ListUndosResponse struct {
 
 func (x *ListUndosResponse) Reset() {
 	*x = ListUndosResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2753,7 @@ func (x *ListUndosResponse) String() string {
 func (*ListUndosResponse) ProtoMessage() {}
 
 func (x *ListUndosResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2766,7 @@ func (x *ListUndosResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUndosResponse.ProtoReflect.Descriptor instead.
 func (*ListUndosResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{20}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListUndosResponse) GetUndos() []*Undo {
@@ -2244,7 +2791,54 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\vLocalRecord\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
-	"\x06number\x18\x03 \x01(\tR\x06number\"\xb1\x01\n" +
+	"\x06number\x18\x03 \x01(\tR\x06number\"\xdd\x02\n" +
+	"\fSharedRecord\x12\x12\n" +
+	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
+	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
+	"\x05title\x18\x03 \x01(\tR\x05title\x124\n" +
+	"\x06copies\x18\x04 \x03(\v2\x1c.entente.admin.v1.SystemCopyR\x06copies\x124\n" +
+	"\achanged\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\achanged\x12,\n" +
+	"\x05holds\x18\x06 \x03(\v2\x16.entente.admin.v1.HoldR\x05holds\x12\x1c\n" +
+	"\tconflicts\x18\a \x01(\rR\tconflicts\x12\x18\n" +
+	"\apending\x18\b \x01(\bR\apending\x12\x18\n" +
+	"\adeleted\x18\t \x01(\bR\adeleted\x12\x1f\n" +
+	"\vmerged_into\x18\n" +
+	" \x01(\tR\n" +
+	"mergedInto\"\xed\x02\n" +
+	"\n" +
+	"SystemCopy\x12\x12\n" +
+	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
+	"\x06system\x18\x02 \x01(\tR\x06system\x128\n" +
+	"\x05state\x18\x03 \x01(\x0e2\".entente.admin.v1.SystemCopy.StateR\x05state\x12\x10\n" +
+	"\x03key\x18\x04 \x01(\tR\x03key\x12\x16\n" +
+	"\x06number\x18\x05 \x01(\tR\x06number\x12\x10\n" +
+	"\x03url\x18\x06 \x01(\tR\x03url\"\xbc\x01\n" +
+	"\x05State\x12\x15\n" +
+	"\x11STATE_UNSPECIFIED\x10\x00\x12\x11\n" +
+	"\rSTATE_SYNCING\x10\x01\x12\x14\n" +
+	"\x10STATE_NOT_LINKED\x10\x02\x12\x10\n" +
+	"\fSTATE_PAUSED\x10\x03\x12\x14\n" +
+	"\x10STATE_RESTRICTED\x10\x04\x12\x16\n" +
+	"\x12STATE_OUT_OF_SCOPE\x10\x05\x12\x16\n" +
+	"\x12STATE_DELETED_HERE\x10\x06\x12\x1b\n" +
+	"\x17STATE_DELETED_ELSEWHERE\x10\a\"z\n" +
+	"\x12ListRecordsRequest\x12\x1b\n" +
+	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\x12\x14\n" +
+	"\x05query\x18\x03 \x01(\tR\x05query\x12\x12\n" +
+	"\x04pact\x18\x04 \x01(\tR\x04pact\"w\n" +
+	"\x13ListRecordsResponse\x128\n" +
+	"\arecords\x18\x01 \x03(\v2\x1e.entente.admin.v1.SharedRecordR\arecords\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"B\n" +
+	"\x14ExplainRecordRequest\x12\x12\n" +
+	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
+	"\x06record\x18\x02 \x01(\tR\x06record\"\xc8\x01\n" +
+	"\x15ExplainRecordResponse\x12\x12\n" +
+	"\x04site\x18\x01 \x01(\tR\x04site\x126\n" +
+	"\x06record\x18\x02 \x01(\v2\x1e.entente.admin.v1.SharedRecordR\x06record\x12>\n" +
+	"\x06fields\x18\x03 \x03(\v2&.entente.admin.v1.ExplainFieldResponseR\x06fields\x12#\n" +
+	"\rkeeps_history\x18\x04 \x01(\bR\fkeepsHistory\"\xb1\x01\n" +
 	"\n" +
 	"FieldValue\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x125\n" +
@@ -2388,7 +2982,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x0fSTATE_NO_RECORD\x10\x01\x12\x12\n" +
 	"\x0eSTATE_NO_VALUE\x10\x02\x12\x11\n" +
 	"\rSTATE_CURRENT\x10\x03\x12\x13\n" +
-	"\x0fSTATE_DIFFERENT\x10\x04\"\xba\x02\n" +
+	"\x0fSTATE_DIFFERENT\x10\x04\"\xe9\x02\n" +
 	"\x10UndoEditsRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x120\n" +
 	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
@@ -2401,7 +2995,10 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x05field\x18\t \x01(\tR\x05field\x12\x12\n" +
 	"\x04hash\x18\n" +
 	" \x01(\tR\x04hash\x12\x16\n" +
-	"\x06reason\x18\v \x01(\tR\x06reason\"\xd1\x01\n" +
+	"\x06reason\x18\v \x01(\tR\x06reason\x12\x0e\n" +
+	"\x02op\x18\f \x01(\tR\x02op\x12\x1d\n" +
+	"\n" +
+	"any_author\x18\r \x01(\bR\tanyAuthor\"\xd1\x01\n" +
 	"\x11UndoEditsResponse\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x123\n" +
@@ -2441,8 +3038,10 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x11CHANGE_STATE_DONE\x10\x042\xe0\x01\n" +
 	"\x0fConflictService\x12e\n" +
 	"\rListConflicts\x12&.entente.admin.v1.ListConflictsRequest\x1a'.entente.admin.v1.ListConflictsResponse\"\x03\x90\x02\x01\x12f\n" +
-	"\x0fRestoreConflict\x12(.entente.admin.v1.RestoreConflictRequest\x1a).entente.admin.v1.RestoreConflictResponse2\xd5\x01\n" +
+	"\x0fRestoreConflict\x12(.entente.admin.v1.RestoreConflictRequest\x1a).entente.admin.v1.RestoreConflictResponse2\x9d\x03\n" +
 	"\x0eHistoryService\x12_\n" +
+	"\vListRecords\x12$.entente.admin.v1.ListRecordsRequest\x1a%.entente.admin.v1.ListRecordsResponse\"\x03\x90\x02\x01\x12e\n" +
+	"\rExplainRecord\x12&.entente.admin.v1.ExplainRecordRequest\x1a'.entente.admin.v1.ExplainRecordResponse\"\x03\x90\x02\x01\x12_\n" +
 	"\vTraceRecord\x12$.entente.admin.v1.TraceRecordRequest\x1a%.entente.admin.v1.TraceRecordResponse\"\x03\x90\x02\x01\x12b\n" +
 	"\fExplainField\x12%.entente.admin.v1.ExplainFieldRequest\x1a&.entente.admin.v1.ExplainFieldResponse\"\x03\x90\x02\x012\xbe\x01\n" +
 	"\vUndoService\x12T\n" +
@@ -2461,99 +3060,117 @@ func file_entente_admin_v1_agent_history_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_agent_history_proto_rawDescData
 }
 
-var file_entente_admin_v1_agent_history_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_entente_admin_v1_agent_history_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_entente_admin_v1_agent_history_proto_goTypes = []any{
 	(ChangeState)(0),                 // 0: entente.admin.v1.ChangeState
-	(FieldValue_Kind)(0),             // 1: entente.admin.v1.FieldValue.Kind
-	(Conflict_State)(0),              // 2: entente.admin.v1.Conflict.State
-	(TraceRecordResponse_History)(0), // 3: entente.admin.v1.TraceRecordResponse.History
-	(ExplainFieldResponse_Shape)(0),  // 4: entente.admin.v1.ExplainFieldResponse.Shape
-	(FieldInSystem_State)(0),         // 5: entente.admin.v1.FieldInSystem.State
-	(*LocalRecord)(nil),              // 6: entente.admin.v1.LocalRecord
-	(*FieldValue)(nil),               // 7: entente.admin.v1.FieldValue
-	(*FieldVersion)(nil),             // 8: entente.admin.v1.FieldVersion
-	(*Conflict)(nil),                 // 9: entente.admin.v1.Conflict
-	(*ListConflictsRequest)(nil),     // 10: entente.admin.v1.ListConflictsRequest
-	(*ListConflictsResponse)(nil),    // 11: entente.admin.v1.ListConflictsResponse
-	(*RestoreConflictRequest)(nil),   // 12: entente.admin.v1.RestoreConflictRequest
-	(*RestoreConflictResponse)(nil),  // 13: entente.admin.v1.RestoreConflictResponse
-	(*TraceEvent)(nil),               // 14: entente.admin.v1.TraceEvent
-	(*PastField)(nil),                // 15: entente.admin.v1.PastField
-	(*TraceRecordRequest)(nil),       // 16: entente.admin.v1.TraceRecordRequest
-	(*TraceRecordResponse)(nil),      // 17: entente.admin.v1.TraceRecordResponse
-	(*ExplainFieldRequest)(nil),      // 18: entente.admin.v1.ExplainFieldRequest
-	(*ExplainFieldResponse)(nil),     // 19: entente.admin.v1.ExplainFieldResponse
-	(*FieldInSystem)(nil),            // 20: entente.admin.v1.FieldInSystem
-	(*UndoEditsRequest)(nil),         // 21: entente.admin.v1.UndoEditsRequest
-	(*UndoEditsResponse)(nil),        // 22: entente.admin.v1.UndoEditsResponse
-	(*UndoField)(nil),                // 23: entente.admin.v1.UndoField
-	(*Undo)(nil),                     // 24: entente.admin.v1.Undo
-	(*ListUndosRequest)(nil),         // 25: entente.admin.v1.ListUndosRequest
-	(*ListUndosResponse)(nil),        // 26: entente.admin.v1.ListUndosResponse
-	(*timestamppb.Timestamp)(nil),    // 27: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),      // 28: google.protobuf.Duration
-	(*Hold)(nil),                     // 29: entente.admin.v1.Hold
+	(SystemCopy_State)(0),            // 1: entente.admin.v1.SystemCopy.State
+	(FieldValue_Kind)(0),             // 2: entente.admin.v1.FieldValue.Kind
+	(Conflict_State)(0),              // 3: entente.admin.v1.Conflict.State
+	(TraceRecordResponse_History)(0), // 4: entente.admin.v1.TraceRecordResponse.History
+	(ExplainFieldResponse_Shape)(0),  // 5: entente.admin.v1.ExplainFieldResponse.Shape
+	(FieldInSystem_State)(0),         // 6: entente.admin.v1.FieldInSystem.State
+	(*LocalRecord)(nil),              // 7: entente.admin.v1.LocalRecord
+	(*SharedRecord)(nil),             // 8: entente.admin.v1.SharedRecord
+	(*SystemCopy)(nil),               // 9: entente.admin.v1.SystemCopy
+	(*ListRecordsRequest)(nil),       // 10: entente.admin.v1.ListRecordsRequest
+	(*ListRecordsResponse)(nil),      // 11: entente.admin.v1.ListRecordsResponse
+	(*ExplainRecordRequest)(nil),     // 12: entente.admin.v1.ExplainRecordRequest
+	(*ExplainRecordResponse)(nil),    // 13: entente.admin.v1.ExplainRecordResponse
+	(*FieldValue)(nil),               // 14: entente.admin.v1.FieldValue
+	(*FieldVersion)(nil),             // 15: entente.admin.v1.FieldVersion
+	(*Conflict)(nil),                 // 16: entente.admin.v1.Conflict
+	(*ListConflictsRequest)(nil),     // 17: entente.admin.v1.ListConflictsRequest
+	(*ListConflictsResponse)(nil),    // 18: entente.admin.v1.ListConflictsResponse
+	(*RestoreConflictRequest)(nil),   // 19: entente.admin.v1.RestoreConflictRequest
+	(*RestoreConflictResponse)(nil),  // 20: entente.admin.v1.RestoreConflictResponse
+	(*TraceEvent)(nil),               // 21: entente.admin.v1.TraceEvent
+	(*PastField)(nil),                // 22: entente.admin.v1.PastField
+	(*TraceRecordRequest)(nil),       // 23: entente.admin.v1.TraceRecordRequest
+	(*TraceRecordResponse)(nil),      // 24: entente.admin.v1.TraceRecordResponse
+	(*ExplainFieldRequest)(nil),      // 25: entente.admin.v1.ExplainFieldRequest
+	(*ExplainFieldResponse)(nil),     // 26: entente.admin.v1.ExplainFieldResponse
+	(*FieldInSystem)(nil),            // 27: entente.admin.v1.FieldInSystem
+	(*UndoEditsRequest)(nil),         // 28: entente.admin.v1.UndoEditsRequest
+	(*UndoEditsResponse)(nil),        // 29: entente.admin.v1.UndoEditsResponse
+	(*UndoField)(nil),                // 30: entente.admin.v1.UndoField
+	(*Undo)(nil),                     // 31: entente.admin.v1.Undo
+	(*ListUndosRequest)(nil),         // 32: entente.admin.v1.ListUndosRequest
+	(*ListUndosResponse)(nil),        // 33: entente.admin.v1.ListUndosResponse
+	(*timestamppb.Timestamp)(nil),    // 34: google.protobuf.Timestamp
+	(*Hold)(nil),                     // 35: entente.admin.v1.Hold
+	(*durationpb.Duration)(nil),      // 36: google.protobuf.Duration
 }
 var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
-	1,  // 0: entente.admin.v1.FieldValue.kind:type_name -> entente.admin.v1.FieldValue.Kind
-	27, // 1: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
-	7,  // 2: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
-	6,  // 3: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
-	2,  // 4: entente.admin.v1.Conflict.state:type_name -> entente.admin.v1.Conflict.State
-	8,  // 5: entente.admin.v1.Conflict.loser:type_name -> entente.admin.v1.FieldVersion
-	8,  // 6: entente.admin.v1.Conflict.winner:type_name -> entente.admin.v1.FieldVersion
-	8,  // 7: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
-	8,  // 8: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
-	9,  // 9: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	27, // 10: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
-	8,  // 11: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
-	28, // 12: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
-	27, // 13: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
-	8,  // 14: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
-	27, // 15: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
-	27, // 16: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
-	6,  // 17: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	14, // 18: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
-	15, // 19: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
-	28, // 20: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
-	3,  // 21: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
-	6,  // 22: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	4,  // 23: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
-	14, // 24: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
-	14, // 25: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
-	9,  // 26: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	20, // 27: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
-	5,  // 28: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
-	29, // 29: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
-	14, // 30: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
-	14, // 31: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
-	27, // 32: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
-	27, // 33: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
-	0,  // 34: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
-	23, // 35: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
-	6,  // 36: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
-	8,  // 37: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
-	7,  // 38: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
-	27, // 39: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
-	24, // 40: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
-	10, // 41: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
-	12, // 42: entente.admin.v1.ConflictService.RestoreConflict:input_type -> entente.admin.v1.RestoreConflictRequest
-	16, // 43: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
-	18, // 44: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
-	21, // 45: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
-	25, // 46: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
-	11, // 47: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
-	13, // 48: entente.admin.v1.ConflictService.RestoreConflict:output_type -> entente.admin.v1.RestoreConflictResponse
-	17, // 49: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
-	19, // 50: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
-	22, // 51: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
-	26, // 52: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
-	47, // [47:53] is the sub-list for method output_type
-	41, // [41:47] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	9,  // 0: entente.admin.v1.SharedRecord.copies:type_name -> entente.admin.v1.SystemCopy
+	34, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
+	35, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
+	1,  // 3: entente.admin.v1.SystemCopy.state:type_name -> entente.admin.v1.SystemCopy.State
+	8,  // 4: entente.admin.v1.ListRecordsResponse.records:type_name -> entente.admin.v1.SharedRecord
+	8,  // 5: entente.admin.v1.ExplainRecordResponse.record:type_name -> entente.admin.v1.SharedRecord
+	26, // 6: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
+	2,  // 7: entente.admin.v1.FieldValue.kind:type_name -> entente.admin.v1.FieldValue.Kind
+	34, // 8: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
+	14, // 9: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
+	7,  // 10: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
+	3,  // 11: entente.admin.v1.Conflict.state:type_name -> entente.admin.v1.Conflict.State
+	15, // 12: entente.admin.v1.Conflict.loser:type_name -> entente.admin.v1.FieldVersion
+	15, // 13: entente.admin.v1.Conflict.winner:type_name -> entente.admin.v1.FieldVersion
+	15, // 14: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
+	15, // 15: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
+	16, // 16: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	34, // 17: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
+	15, // 18: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
+	36, // 19: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
+	34, // 20: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
+	15, // 21: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
+	34, // 22: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
+	34, // 23: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
+	7,  // 24: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	21, // 25: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
+	22, // 26: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
+	36, // 27: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
+	4,  // 28: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
+	7,  // 29: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	5,  // 30: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
+	21, // 31: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
+	21, // 32: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
+	16, // 33: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	27, // 34: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
+	6,  // 35: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
+	35, // 36: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
+	21, // 37: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
+	21, // 38: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
+	34, // 39: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
+	34, // 40: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
+	0,  // 41: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
+	30, // 42: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
+	7,  // 43: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
+	15, // 44: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
+	14, // 45: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
+	34, // 46: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
+	31, // 47: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
+	17, // 48: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
+	19, // 49: entente.admin.v1.ConflictService.RestoreConflict:input_type -> entente.admin.v1.RestoreConflictRequest
+	10, // 50: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
+	12, // 51: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
+	23, // 52: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
+	25, // 53: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
+	28, // 54: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
+	32, // 55: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
+	18, // 56: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
+	20, // 57: entente.admin.v1.ConflictService.RestoreConflict:output_type -> entente.admin.v1.RestoreConflictResponse
+	11, // 58: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
+	13, // 59: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
+	24, // 60: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
+	26, // 61: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
+	29, // 62: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
+	33, // 63: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
+	56, // [56:64] is the sub-list for method output_type
+	48, // [48:56] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_history_proto_init() }
@@ -2562,14 +3179,14 @@ func file_entente_admin_v1_agent_history_proto_init() {
 		return
 	}
 	file_entente_admin_v1_agent_holds_proto_init()
-	file_entente_admin_v1_agent_history_proto_msgTypes[13].OneofWrappers = []any{}
+	file_entente_admin_v1_agent_history_proto_msgTypes[19].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_history_proto_rawDesc), len(file_entente_admin_v1_agent_history_proto_rawDesc)),
-			NumEnums:      6,
-			NumMessages:   21,
+			NumEnums:      7,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

@@ -32,6 +32,9 @@ const (
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
+	// RecordServiceCheckRecordProcedure is the fully-qualified name of the RecordService's CheckRecord
+	// RPC.
+	RecordServiceCheckRecordProcedure = "/entente.admin.v1.RecordService/CheckRecord"
 	// RecordServiceSyncRecordProcedure is the fully-qualified name of the RecordService's SyncRecord
 	// RPC.
 	RecordServiceSyncRecordProcedure = "/entente.admin.v1.RecordService/SyncRecord"
@@ -44,6 +47,8 @@ const (
 
 // RecordServiceClient is a client for the entente.admin.v1.RecordService service.
 type RecordServiceClient interface {
+	// CheckRecord reads one local record, and reports what keeps it from being shared.
+	CheckRecord(context.Context, *CheckRecordRequest) (*CheckRecordResponse, error)
 	// SyncRecord shares or refreshes one local record, and waits for the outcome.
 	SyncRecord(context.Context, *SyncRecordRequest) (*SyncRecordResponse, error)
 	// ChangeLink links, unlinks, merges or unmerges records. It creates and deletes none.
@@ -64,6 +69,13 @@ func NewRecordServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 	baseURL = strings.TrimRight(baseURL, "/")
 	recordServiceMethods := File_entente_admin_v1_agent_records_proto.Services().ByName("RecordService").Methods()
 	return &recordServiceClient{
+		checkRecord: connect.NewClient[CheckRecordRequest, CheckRecordResponse](
+			httpClient,
+			baseURL+RecordServiceCheckRecordProcedure,
+			connect.WithSchema(recordServiceMethods.ByName("CheckRecord")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 		syncRecord: connect.NewClient[SyncRecordRequest, SyncRecordResponse](
 			httpClient,
 			baseURL+RecordServiceSyncRecordProcedure,
@@ -87,9 +99,19 @@ func NewRecordServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 
 // recordServiceClient implements RecordServiceClient.
 type recordServiceClient struct {
-	syncRecord *connect.Client[SyncRecordRequest, SyncRecordResponse]
-	changeLink *connect.Client[ChangeLinkRequest, ChangeLinkResponse]
-	linkPairs  *connect.Client[LinkPairsRequest, LinkPairsResponse]
+	checkRecord *connect.Client[CheckRecordRequest, CheckRecordResponse]
+	syncRecord  *connect.Client[SyncRecordRequest, SyncRecordResponse]
+	changeLink  *connect.Client[ChangeLinkRequest, ChangeLinkResponse]
+	linkPairs   *connect.Client[LinkPairsRequest, LinkPairsResponse]
+}
+
+// CheckRecord calls entente.admin.v1.RecordService.CheckRecord.
+func (c *recordServiceClient) CheckRecord(ctx context.Context, req *CheckRecordRequest) (*CheckRecordResponse, error) {
+	response, err := c.checkRecord.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
 }
 
 // SyncRecord calls entente.admin.v1.RecordService.SyncRecord.
@@ -121,6 +143,8 @@ func (c *recordServiceClient) LinkPairs(ctx context.Context, req *LinkPairsReque
 
 // RecordServiceHandler is an implementation of the entente.admin.v1.RecordService service.
 type RecordServiceHandler interface {
+	// CheckRecord reads one local record, and reports what keeps it from being shared.
+	CheckRecord(context.Context, *CheckRecordRequest) (*CheckRecordResponse, error)
 	// SyncRecord shares or refreshes one local record, and waits for the outcome.
 	SyncRecord(context.Context, *SyncRecordRequest) (*SyncRecordResponse, error)
 	// ChangeLink links, unlinks, merges or unmerges records. It creates and deletes none.
@@ -137,6 +161,13 @@ type RecordServiceHandler interface {
 // and JSON codecs. They also support gzip compression.
 func NewRecordServiceHandler(svc RecordServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
 	recordServiceMethods := File_entente_admin_v1_agent_records_proto.Services().ByName("RecordService").Methods()
+	recordServiceCheckRecordHandler := connect.NewUnaryHandlerSimple(
+		RecordServiceCheckRecordProcedure,
+		svc.CheckRecord,
+		connect.WithSchema(recordServiceMethods.ByName("CheckRecord")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	recordServiceSyncRecordHandler := connect.NewUnaryHandlerSimple(
 		RecordServiceSyncRecordProcedure,
 		svc.SyncRecord,
@@ -157,6 +188,8 @@ func NewRecordServiceHandler(svc RecordServiceHandler, opts ...connect.HandlerOp
 	)
 	return "/entente.admin.v1.RecordService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
+		case RecordServiceCheckRecordProcedure:
+			recordServiceCheckRecordHandler.ServeHTTP(w, r)
 		case RecordServiceSyncRecordProcedure:
 			recordServiceSyncRecordHandler.ServeHTTP(w, r)
 		case RecordServiceChangeLinkProcedure:
@@ -171,6 +204,10 @@ func NewRecordServiceHandler(svc RecordServiceHandler, opts ...connect.HandlerOp
 
 // UnimplementedRecordServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedRecordServiceHandler struct{}
+
+func (UnimplementedRecordServiceHandler) CheckRecord(context.Context, *CheckRecordRequest) (*CheckRecordResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.RecordService.CheckRecord is not implemented"))
+}
 
 func (UnimplementedRecordServiceHandler) SyncRecord(context.Context, *SyncRecordRequest) (*SyncRecordResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.RecordService.SyncRecord is not implemented"))

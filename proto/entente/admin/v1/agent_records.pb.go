@@ -135,7 +135,7 @@ func (x SyncRecordResponse_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SyncRecordResponse_State.Descriptor instead.
 func (SyncRecordResponse_State) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{1, 0}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{3, 0}
 }
 
 // Explains STATE_PENDING and STATE_NOT_SHARED.
@@ -216,7 +216,131 @@ func (x SyncRecordResponse_Cause) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SyncRecordResponse_Cause.Descriptor instead.
 func (SyncRecordResponse_Cause) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{1, 1}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{3, 1}
+}
+
+type CheckRecordRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required if the agent has several systems.
+	System        string `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	Record        string `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckRecordRequest) Reset() {
+	*x = CheckRecordRequest{}
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckRecordRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckRecordRequest) ProtoMessage() {}
+
+func (x *CheckRecordRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckRecordRequest.ProtoReflect.Descriptor instead.
+func (*CheckRecordRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *CheckRecordRequest) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *CheckRecordRequest) GetRecord() string {
+	if x != nil {
+		return x.Record
+	}
+	return ""
+}
+
+type CheckRecordResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The record with its holds. The cause is set if SyncRecord would not sync it.
+	Result *SyncRecordResponse `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
+	// The record's http or https address, if the system reports one.
+	Url string `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
+	// The ID of the shared record that the local record is linked to, or was unlinked from.
+	LinkedTo      string `protobuf:"bytes,3,opt,name=linked_to,json=linkedTo,proto3" json:"linked_to,omitempty"`
+	UnlinkedFrom  string `protobuf:"bytes,4,opt,name=unlinked_from,json=unlinkedFrom,proto3" json:"unlinked_from,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckRecordResponse) Reset() {
+	*x = CheckRecordResponse{}
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckRecordResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckRecordResponse) ProtoMessage() {}
+
+func (x *CheckRecordResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckRecordResponse.ProtoReflect.Descriptor instead.
+func (*CheckRecordResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *CheckRecordResponse) GetResult() *SyncRecordResponse {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *CheckRecordResponse) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *CheckRecordResponse) GetLinkedTo() string {
+	if x != nil {
+		return x.LinkedTo
+	}
+	return ""
+}
+
+func (x *CheckRecordResponse) GetUnlinkedFrom() string {
+	if x != nil {
+		return x.UnlinkedFrom
+	}
+	return ""
 }
 
 type SyncRecordRequest struct {
@@ -233,7 +357,7 @@ type SyncRecordRequest struct {
 
 func (x *SyncRecordRequest) Reset() {
 	*x = SyncRecordRequest{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[0]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -245,7 +369,7 @@ func (x *SyncRecordRequest) String() string {
 func (*SyncRecordRequest) ProtoMessage() {}
 
 func (x *SyncRecordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[0]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -258,7 +382,7 @@ func (x *SyncRecordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRecordRequest.ProtoReflect.Descriptor instead.
 func (*SyncRecordRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{0}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SyncRecordRequest) GetSystem() string {
@@ -307,7 +431,7 @@ type SyncRecordResponse struct {
 
 func (x *SyncRecordResponse) Reset() {
 	*x = SyncRecordResponse{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[1]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -319,7 +443,7 @@ func (x *SyncRecordResponse) String() string {
 func (*SyncRecordResponse) ProtoMessage() {}
 
 func (x *SyncRecordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[1]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -332,7 +456,7 @@ func (x *SyncRecordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRecordResponse.ProtoReflect.Descriptor instead.
 func (*SyncRecordResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{1}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SyncRecordResponse) GetPact() string {
@@ -404,7 +528,7 @@ type RecordCopy struct {
 
 func (x *RecordCopy) Reset() {
 	*x = RecordCopy{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[2]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -416,7 +540,7 @@ func (x *RecordCopy) String() string {
 func (*RecordCopy) ProtoMessage() {}
 
 func (x *RecordCopy) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[2]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -429,7 +553,7 @@ func (x *RecordCopy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCopy.ProtoReflect.Descriptor instead.
 func (*RecordCopy) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{2}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RecordCopy) GetSite() string {
@@ -477,7 +601,7 @@ type ChangeLinkRequest struct {
 
 func (x *ChangeLinkRequest) Reset() {
 	*x = ChangeLinkRequest{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -489,7 +613,7 @@ func (x *ChangeLinkRequest) String() string {
 func (*ChangeLinkRequest) ProtoMessage() {}
 
 func (x *ChangeLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -502,7 +626,7 @@ func (x *ChangeLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeLinkRequest.ProtoReflect.Descriptor instead.
 func (*ChangeLinkRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{3}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ChangeLinkRequest) GetAction() LinkAction {
@@ -574,7 +698,7 @@ type ChangeLinkResponse struct {
 
 func (x *ChangeLinkResponse) Reset() {
 	*x = ChangeLinkResponse{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -586,7 +710,7 @@ func (x *ChangeLinkResponse) String() string {
 func (*ChangeLinkResponse) ProtoMessage() {}
 
 func (x *ChangeLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -599,7 +723,7 @@ func (x *ChangeLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeLinkResponse.ProtoReflect.Descriptor instead.
 func (*ChangeLinkResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{4}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ChangeLinkResponse) GetSite() string {
@@ -685,7 +809,7 @@ type LinkFieldChange struct {
 
 func (x *LinkFieldChange) Reset() {
 	*x = LinkFieldChange{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -697,7 +821,7 @@ func (x *LinkFieldChange) String() string {
 func (*LinkFieldChange) ProtoMessage() {}
 
 func (x *LinkFieldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -710,7 +834,7 @@ func (x *LinkFieldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkFieldChange.ProtoReflect.Descriptor instead.
 func (*LinkFieldChange) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{5}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *LinkFieldChange) GetSystem() string {
@@ -758,7 +882,7 @@ type LinkPairsRequest struct {
 
 func (x *LinkPairsRequest) Reset() {
 	*x = LinkPairsRequest{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -770,7 +894,7 @@ func (x *LinkPairsRequest) String() string {
 func (*LinkPairsRequest) ProtoMessage() {}
 
 func (x *LinkPairsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -783,7 +907,7 @@ func (x *LinkPairsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkPairsRequest.ProtoReflect.Descriptor instead.
 func (*LinkPairsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{6}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *LinkPairsRequest) GetSystem() string {
@@ -862,7 +986,7 @@ type LinkPair struct {
 
 func (x *LinkPair) Reset() {
 	*x = LinkPair{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +998,7 @@ func (x *LinkPair) String() string {
 func (*LinkPair) ProtoMessage() {}
 
 func (x *LinkPair) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,7 +1011,7 @@ func (x *LinkPair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkPair.ProtoReflect.Descriptor instead.
 func (*LinkPair) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{7}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LinkPair) GetLine() uint32 {
@@ -927,7 +1051,7 @@ type LinkPairResult struct {
 
 func (x *LinkPairResult) Reset() {
 	*x = LinkPairResult{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -939,7 +1063,7 @@ func (x *LinkPairResult) String() string {
 func (*LinkPairResult) ProtoMessage() {}
 
 func (x *LinkPairResult) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -952,7 +1076,7 @@ func (x *LinkPairResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkPairResult.ProtoReflect.Descriptor instead.
 func (*LinkPairResult) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{8}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LinkPairResult) GetPair() *LinkPair {
@@ -1008,7 +1132,7 @@ type LinkPairsResponse struct {
 
 func (x *LinkPairsResponse) Reset() {
 	*x = LinkPairsResponse{}
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1020,7 +1144,7 @@ func (x *LinkPairsResponse) String() string {
 func (*LinkPairsResponse) ProtoMessage() {}
 
 func (x *LinkPairsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_records_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1033,7 +1157,7 @@ func (x *LinkPairsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkPairsResponse.ProtoReflect.Descriptor instead.
 func (*LinkPairsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{9}
+	return file_entente_admin_v1_agent_records_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LinkPairsResponse) GetSystem() string {
@@ -1089,7 +1213,15 @@ var File_entente_admin_v1_agent_records_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"\n" +
-	"$entente/admin/v1/agent_records.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_history.proto\x1a\"entente/admin/v1/agent_holds.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8a\x01\n" +
+	"$entente/admin/v1/agent_records.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_history.proto\x1a\"entente/admin/v1/agent_holds.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"D\n" +
+	"\x12CheckRecordRequest\x12\x16\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
+	"\x06record\x18\x02 \x01(\tR\x06record\"\xa7\x01\n" +
+	"\x13CheckRecordResponse\x12<\n" +
+	"\x06result\x18\x01 \x01(\v2$.entente.admin.v1.SyncRecordResponseR\x06result\x12\x10\n" +
+	"\x03url\x18\x02 \x01(\tR\x03url\x12\x1b\n" +
+	"\tlinked_to\x18\x03 \x01(\tR\blinkedTo\x12#\n" +
+	"\runlinked_from\x18\x04 \x01(\tR\funlinkedFrom\"\x8a\x01\n" +
 	"\x11SyncRecordRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12-\n" +
@@ -1190,8 +1322,9 @@ const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"\x10LINK_ACTION_LINK\x10\x01\x12\x16\n" +
 	"\x12LINK_ACTION_UNLINK\x10\x02\x12\x15\n" +
 	"\x11LINK_ACTION_MERGE\x10\x03\x12\x17\n" +
-	"\x13LINK_ACTION_UNMERGE\x10\x042\x97\x02\n" +
-	"\rRecordService\x12W\n" +
+	"\x13LINK_ACTION_UNMERGE\x10\x042\xf8\x02\n" +
+	"\rRecordService\x12_\n" +
+	"\vCheckRecord\x12$.entente.admin.v1.CheckRecordRequest\x1a%.entente.admin.v1.CheckRecordResponse\"\x03\x90\x02\x01\x12W\n" +
 	"\n" +
 	"SyncRecord\x12#.entente.admin.v1.SyncRecordRequest\x1a$.entente.admin.v1.SyncRecordResponse\x12W\n" +
 	"\n" +
@@ -1211,56 +1344,61 @@ func file_entente_admin_v1_agent_records_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_records_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_records_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_entente_admin_v1_agent_records_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_entente_admin_v1_agent_records_proto_goTypes = []any{
 	(LinkAction)(0),               // 0: entente.admin.v1.LinkAction
 	(SyncRecordResponse_State)(0), // 1: entente.admin.v1.SyncRecordResponse.State
 	(SyncRecordResponse_Cause)(0), // 2: entente.admin.v1.SyncRecordResponse.Cause
-	(*SyncRecordRequest)(nil),     // 3: entente.admin.v1.SyncRecordRequest
-	(*SyncRecordResponse)(nil),    // 4: entente.admin.v1.SyncRecordResponse
-	(*RecordCopy)(nil),            // 5: entente.admin.v1.RecordCopy
-	(*ChangeLinkRequest)(nil),     // 6: entente.admin.v1.ChangeLinkRequest
-	(*ChangeLinkResponse)(nil),    // 7: entente.admin.v1.ChangeLinkResponse
-	(*LinkFieldChange)(nil),       // 8: entente.admin.v1.LinkFieldChange
-	(*LinkPairsRequest)(nil),      // 9: entente.admin.v1.LinkPairsRequest
-	(*LinkPair)(nil),              // 10: entente.admin.v1.LinkPair
-	(*LinkPairResult)(nil),        // 11: entente.admin.v1.LinkPairResult
-	(*LinkPairsResponse)(nil),     // 12: entente.admin.v1.LinkPairsResponse
-	(*durationpb.Duration)(nil),   // 13: google.protobuf.Duration
-	(*LocalRecord)(nil),           // 14: entente.admin.v1.LocalRecord
-	(*Hold)(nil),                  // 15: entente.admin.v1.Hold
-	(ChangeState)(0),              // 16: entente.admin.v1.ChangeState
-	(*FieldValue)(nil),            // 17: entente.admin.v1.FieldValue
-	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
+	(*CheckRecordRequest)(nil),    // 3: entente.admin.v1.CheckRecordRequest
+	(*CheckRecordResponse)(nil),   // 4: entente.admin.v1.CheckRecordResponse
+	(*SyncRecordRequest)(nil),     // 5: entente.admin.v1.SyncRecordRequest
+	(*SyncRecordResponse)(nil),    // 6: entente.admin.v1.SyncRecordResponse
+	(*RecordCopy)(nil),            // 7: entente.admin.v1.RecordCopy
+	(*ChangeLinkRequest)(nil),     // 8: entente.admin.v1.ChangeLinkRequest
+	(*ChangeLinkResponse)(nil),    // 9: entente.admin.v1.ChangeLinkResponse
+	(*LinkFieldChange)(nil),       // 10: entente.admin.v1.LinkFieldChange
+	(*LinkPairsRequest)(nil),      // 11: entente.admin.v1.LinkPairsRequest
+	(*LinkPair)(nil),              // 12: entente.admin.v1.LinkPair
+	(*LinkPairResult)(nil),        // 13: entente.admin.v1.LinkPairResult
+	(*LinkPairsResponse)(nil),     // 14: entente.admin.v1.LinkPairsResponse
+	(*durationpb.Duration)(nil),   // 15: google.protobuf.Duration
+	(*LocalRecord)(nil),           // 16: entente.admin.v1.LocalRecord
+	(*Hold)(nil),                  // 17: entente.admin.v1.Hold
+	(ChangeState)(0),              // 18: entente.admin.v1.ChangeState
+	(*FieldValue)(nil),            // 19: entente.admin.v1.FieldValue
+	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_records_proto_depIdxs = []int32{
-	13, // 0: entente.admin.v1.SyncRecordRequest.wait:type_name -> google.protobuf.Duration
-	14, // 1: entente.admin.v1.SyncRecordResponse.local_record:type_name -> entente.admin.v1.LocalRecord
-	1,  // 2: entente.admin.v1.SyncRecordResponse.state:type_name -> entente.admin.v1.SyncRecordResponse.State
-	2,  // 3: entente.admin.v1.SyncRecordResponse.cause:type_name -> entente.admin.v1.SyncRecordResponse.Cause
-	15, // 4: entente.admin.v1.SyncRecordResponse.holds:type_name -> entente.admin.v1.Hold
-	5,  // 5: entente.admin.v1.SyncRecordResponse.copies:type_name -> entente.admin.v1.RecordCopy
-	0,  // 6: entente.admin.v1.ChangeLinkRequest.action:type_name -> entente.admin.v1.LinkAction
-	0,  // 7: entente.admin.v1.ChangeLinkResponse.action:type_name -> entente.admin.v1.LinkAction
-	16, // 8: entente.admin.v1.ChangeLinkResponse.state:type_name -> entente.admin.v1.ChangeState
-	8,  // 9: entente.admin.v1.ChangeLinkResponse.changes:type_name -> entente.admin.v1.LinkFieldChange
-	17, // 10: entente.admin.v1.LinkFieldChange.value:type_name -> entente.admin.v1.FieldValue
-	10, // 11: entente.admin.v1.LinkPairsRequest.pairs:type_name -> entente.admin.v1.LinkPair
-	18, // 12: entente.admin.v1.LinkPairsRequest.since:type_name -> google.protobuf.Timestamp
-	10, // 13: entente.admin.v1.LinkPairResult.pair:type_name -> entente.admin.v1.LinkPair
-	16, // 14: entente.admin.v1.LinkPairsResponse.state:type_name -> entente.admin.v1.ChangeState
-	11, // 15: entente.admin.v1.LinkPairsResponse.results:type_name -> entente.admin.v1.LinkPairResult
-	3,  // 16: entente.admin.v1.RecordService.SyncRecord:input_type -> entente.admin.v1.SyncRecordRequest
-	6,  // 17: entente.admin.v1.RecordService.ChangeLink:input_type -> entente.admin.v1.ChangeLinkRequest
-	9,  // 18: entente.admin.v1.RecordService.LinkPairs:input_type -> entente.admin.v1.LinkPairsRequest
-	4,  // 19: entente.admin.v1.RecordService.SyncRecord:output_type -> entente.admin.v1.SyncRecordResponse
-	7,  // 20: entente.admin.v1.RecordService.ChangeLink:output_type -> entente.admin.v1.ChangeLinkResponse
-	12, // 21: entente.admin.v1.RecordService.LinkPairs:output_type -> entente.admin.v1.LinkPairsResponse
-	19, // [19:22] is the sub-list for method output_type
-	16, // [16:19] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	6,  // 0: entente.admin.v1.CheckRecordResponse.result:type_name -> entente.admin.v1.SyncRecordResponse
+	15, // 1: entente.admin.v1.SyncRecordRequest.wait:type_name -> google.protobuf.Duration
+	16, // 2: entente.admin.v1.SyncRecordResponse.local_record:type_name -> entente.admin.v1.LocalRecord
+	1,  // 3: entente.admin.v1.SyncRecordResponse.state:type_name -> entente.admin.v1.SyncRecordResponse.State
+	2,  // 4: entente.admin.v1.SyncRecordResponse.cause:type_name -> entente.admin.v1.SyncRecordResponse.Cause
+	17, // 5: entente.admin.v1.SyncRecordResponse.holds:type_name -> entente.admin.v1.Hold
+	7,  // 6: entente.admin.v1.SyncRecordResponse.copies:type_name -> entente.admin.v1.RecordCopy
+	0,  // 7: entente.admin.v1.ChangeLinkRequest.action:type_name -> entente.admin.v1.LinkAction
+	0,  // 8: entente.admin.v1.ChangeLinkResponse.action:type_name -> entente.admin.v1.LinkAction
+	18, // 9: entente.admin.v1.ChangeLinkResponse.state:type_name -> entente.admin.v1.ChangeState
+	10, // 10: entente.admin.v1.ChangeLinkResponse.changes:type_name -> entente.admin.v1.LinkFieldChange
+	19, // 11: entente.admin.v1.LinkFieldChange.value:type_name -> entente.admin.v1.FieldValue
+	12, // 12: entente.admin.v1.LinkPairsRequest.pairs:type_name -> entente.admin.v1.LinkPair
+	20, // 13: entente.admin.v1.LinkPairsRequest.since:type_name -> google.protobuf.Timestamp
+	12, // 14: entente.admin.v1.LinkPairResult.pair:type_name -> entente.admin.v1.LinkPair
+	18, // 15: entente.admin.v1.LinkPairsResponse.state:type_name -> entente.admin.v1.ChangeState
+	13, // 16: entente.admin.v1.LinkPairsResponse.results:type_name -> entente.admin.v1.LinkPairResult
+	3,  // 17: entente.admin.v1.RecordService.CheckRecord:input_type -> entente.admin.v1.CheckRecordRequest
+	5,  // 18: entente.admin.v1.RecordService.SyncRecord:input_type -> entente.admin.v1.SyncRecordRequest
+	8,  // 19: entente.admin.v1.RecordService.ChangeLink:input_type -> entente.admin.v1.ChangeLinkRequest
+	11, // 20: entente.admin.v1.RecordService.LinkPairs:input_type -> entente.admin.v1.LinkPairsRequest
+	4,  // 21: entente.admin.v1.RecordService.CheckRecord:output_type -> entente.admin.v1.CheckRecordResponse
+	6,  // 22: entente.admin.v1.RecordService.SyncRecord:output_type -> entente.admin.v1.SyncRecordResponse
+	9,  // 23: entente.admin.v1.RecordService.ChangeLink:output_type -> entente.admin.v1.ChangeLinkResponse
+	14, // 24: entente.admin.v1.RecordService.LinkPairs:output_type -> entente.admin.v1.LinkPairsResponse
+	21, // [21:25] is the sub-list for method output_type
+	17, // [17:21] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_records_proto_init() }
@@ -1276,7 +1414,7 @@ func file_entente_admin_v1_agent_records_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_records_proto_rawDesc), len(file_entente_admin_v1_agent_records_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,78 @@
+package journal
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// windowRows is the number of rows that [ScanRecent] reads at once, unless more have the same time.
+const windowRows = 256
+
+// Change identifies the lines of one record at one time.
+type Change struct {
+	AtMillis int64
+	Pact     crdt.Pact
+	Record   crdt.RecordID
+}
+
+// ScanRecent calls fn for the changes of all records, newest first, until fn returns store.ErrStop.
+// It starts with the change that precedes before. If before has no pact, it starts with the newest
+// change, and before.AtMillis is an estimate of that change's time.
+func ScanRecent(tx store.Tx, before Change, fn func(Change) error) error {
+	var end table.Key
+	if before.Pact != "" {
+		end = table.JournalTimes.At(timePart(before.AtMillis), string(before.Pact), table.ID(before.Record)).Key
+	}
+	// The store scans only forward, so the index is read in windows of time. A window grows while it
+	// has few rows, and is halved while it has too many.
+	endMillis, width, narrowing := max(before.AtMillis, 1), int64(1000), false
+	for endMillis > 0 {
+		startMillis := max(endMillis-width, 0)
+		start := table.JournalTimes.At(timePart(startMillis)).Key
+		var window []Change
+		tooMany := false
+		err := table.JournalTimes.Range().From(start).Keys(tx, func(key table.Key) error {
+			if end != nil && bytes.Compare(key, end) >= 0 {
+				return store.ErrStop
+			}
+			if tooMany = len(window) == windowRows && width > 1; tooMany {
+				return store.ErrStop
+			}
+			window = append(window, Change{int64(key.Number(0)), crdt.Pact(key.Text(1)), key.ID(2)})
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		if tooMany {
+			width, narrowing = width/2, true
+			continue
+		}
+		for _, change := range slices.Backward(window) {
+			if err := fn(change); errors.Is(err, store.ErrStop) {
+				return nil
+			} else if err != nil {
+				return err
+			}
+		}
+		end, endMillis, narrowing = start, startMillis, narrowing && len(window) == 0
+		if !narrowing && len(window) < windowRows/4 {
+			width *= 4
+		}
+	}
+	return nil
+}
+
+// LastMillis returns the time of a record's newest line, or 0 if it has none.
+func LastMillis(tx store.Tx, pact crdt.Pact, record crdt.RecordID) (last int64, err error) {
+	err = table.JournalLines.Range(string(pact), table.ID(record)).Keys(tx, func(key table.Key) error {
+		last = int64(key.Number(2))
+		return nil
+	})
+	return last, err
+}
