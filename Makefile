@@ -1,6 +1,6 @@
 # Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
-.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-hostile test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-encryption bench-markup bench-sql fuzz-markup peers verify
+.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-hostile test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-encryption bench-markup bench-sql fuzz-markup peers verify
 
 # The number of seeds for make sim, and the number of rounds and the random seed for
 # make crash and make crash-agent.
@@ -60,6 +60,9 @@ test-integration: ## race detector, clusters and CLI scripts that start servers
 
 test-system: ## real servers and external tools, installed where possible; SHORT=1 for the short pass
 	.ci/test $(if $(filter-out 0,$(SHORT)),system-short,system)
+
+test-browser: ## the web console in Chromium, by keyboard and with axe; SCREENSHOTS=DIR saves every screen
+	.ci/test-browser $(ARGS)
 
 test-hostile: ## every attack by a hostile member or hub, with one line for each
 	.ci/tool gotestsum --format testdox -- -count=1 -tags integration -run '^TestHostile' \

@@ -1,0 +1,242 @@
+// The rig of the browser tests. It runs "entente dev" and Chromium, and operates pages with the keyboard only.
+//
+// Environment:
+//   TEST_ENTENTE_BINARY  the binary to run (required; make test-browser builds it)
+//   CHROMIUM             the browser; by default chromium or google-chrome on the PATH
+//   SCREENSHOTS          a directory for pictures of every screen; by default none are taken
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import axe from 'axe-core';
+import { chromium } from 'playwright-core';
+
+// The limit of every wait. It is generous, because a busy machine must not fail a test.
+const timeout = 90_000;
+
+// Text that a partner might send: a formula, script, markup and a direction override.
+export const hostile = '=1+1 "><script>alert(1)</script><img src=x onerror=alert(2)> \u202Etxt.exe';
+
+function findChromium() {
+  const candidates = ['chromium', 'chromium-browser', 'google-chrome']
+    .flatMap((name) => process.env.PATH.split(path.delimiter).map((dir) => path.join(dir, name)));
+  return process.env.CHROMIUM ?? candidates.find(fs.existsSync) ?? assert.fail('install Chromium, or set CHROMIUM');
+}
+
+// until calls check until it returns a true value without throwing, and returns that value.
+export async function until(description, check) {
+  for (const deadline = Date.now() + timeout; ; await sleep(200)) {
+    let cause;
+    try {
+      const result = await check();
+      if (result) return result;
+    } catch (error) {
+      cause = error;
+    }
+    if (Date.now() > deadline) throw new Error(`timed out waiting for ${description}${cause ? ': ' + cause.message : ''}`);
+  }
+}
+
+// startDemo runs "entente dev" with args until the test t ends. The test fails if a browser has logged an error.
+export async function startDemo(t, ...args) {
+  const binary = process.env.TEST_ENTENTE_BINARY ?? assert.fail('set TEST_ENTENTE_BINARY, or run make test-browser');
+  const dir = fs.mkdtempSync(path.join(os.tmpdir(), 'e')); // short, because it contains sockets
+  const env = { ...process.env, TMPDIR: dir, XDG_RUNTIME_DIR: dir };
+  const child = spawn(binary, ['dev', ...args], { env });
+  const exited = once(child, 'exit');
+  const demo = new Demo(child, env);
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => { demo.output += data; });
+  t.after(async () => {
+    await demo.browser?.close();
+    child.kill('SIGKILL');
+    await exited;
+    fs.rmSync(dir, { recursive: true, force: true });
+    assert.deepEqual(demo.errors, [], 'errors in the browser console');
+  });
+  demo.browser = await chromium.launch({ executablePath: findChromium() });
+  const address = () => demo.output.match(/http:\/\/127\.0\.0\.1:\d+(?=\D)/)?.[0];
+  await until('the demo to start', () => address() || child.exitCode !== null);
+  assert.equal(child.exitCode, null, demo.output);
+  demo.url = address();
+  demo.info = await (await fetch(demo.url + '/info.json')).json();
+  return demo;
+}
+
+class Demo {
+  url; // of the tour
+  info; // the tour's info.json
+  output = '';
+  errors = [];
+
+  // env lets other commands of the binary find the demo.
+  constructor(process, env) {
+    Object.assign(this, { process, env });
+  }
+
+  // newTab opens an address in a browser session of its own.
+  async newTab(address) {
+    const context = await this.browser.newContext({ viewport: { width: 1280, height: 800 }, timezoneId: 'UTC', locale: 'en-US' });
+    context.setDefaultTimeout(timeout);
+    const tab = new Tab(await context.newPage(), this.errors);
+    await tab.page.goto(address);
+    return tab;
+  }
+
+  // signIn opens the console of "acme", "globex" or "hub" through a login link.
+  async signIn(name, { role = 'admin', path = '/' } = {}) {
+    const tab = await this.newTab(`${this.url}/console/${name}?${new URLSearchParams({ role, next: path })}`);
+    const signIn = tab.button('Sign in'), signOut = tab.button('Sign out');
+    await signIn.or(signOut).waitFor();
+    if (await signIn.count()) await tab.press(signIn);
+    await signOut.waitFor();
+    return tab;
+  }
+}
+
+// Tab is one user's browser tab. Its methods reach each control with the Tab key.
+class Tab {
+  // Patterns of console errors that the test causes on purpose, such as /403/.
+  expectedErrors = [];
+
+  constructor(page, errors) {
+    this.page = page;
+    const record = (text) => {
+      if (!this.expectedErrors.some((pattern) => pattern.test(text))) errors.push(`${page.url()}: ${text}`);
+    };
+    page.on('console', (message) => message.type() === 'error' && record(message.text()));
+    page.on('pageerror', (error) => record(error.message));
+    page.on('dialog', (dialog) => {
+      record(`a script opened a dialog: ${dialog.message()}`);
+      dialog.dismiss();
+    });
+  }
+
+  // These return locators. A name is a substring or a regular expression.
+  button(name) { return this.page.getByRole('button', { name }).first(); }
+  link(name) { return this.page.getByRole('link', { name }).first(); }
+  field(name) { return this.page.getByLabel(name).and(this.page.locator('input, select, textarea')).filter({ visible: true }).first(); }
+
+  // goto opens a path of the current site.
+  goto(path) { return this.page.goto(new URL(path, this.page.url()).href); }
+
+  // see waits until text is visible. It does not reload, so it also tests live updates.
+  async see(text) {
+    try {
+      await this.page.getByText(text).filter({ visible: true }).first().waitFor();
+    } catch {
+      assert.fail(`${text} is not on ${this.page.url()}:\n${await this.page.locator('body').innerText()}`);
+    }
+  }
+
+  // seeAfterReload is like see for a page that is not live.
+  seeAfterReload(text) {
+    return until(`${text} on ${this.page.url()}`, async () => {
+      if (await this.page.getByText(text).filter({ visible: true }).count()) return true;
+      await this.page.reload();
+    });
+  }
+
+  // focus presses Tab until a control, or the group of a radio button, has the focus.
+  async focus(control) {
+    try {
+      await control.waitFor();
+    } catch {
+      assert.fail(`${control} is not on ${this.page.url()}:\n${await this.page.locator('body').innerText()}`);
+    }
+    await this.page.waitForLoadState();
+    for (let presses = 0; presses < 400; presses++) {
+      const key = await control.evaluate((e) => {
+        const active = e.ownerDocument.activeElement;
+        if (e === active || e.type === 'radio' && active.name === e.name && active.form === e.form) return null;
+        return active.compareDocumentPosition(e) & Node.DOCUMENT_POSITION_PRECEDING ? 'Shift+Tab' : 'Tab';
+      });
+      if (!key) return;
+      await this.page.keyboard.press(key);
+    }
+    assert.fail(`the Tab key does not reach ${control} on ${this.page.url()}`);
+  }
+
+  // press activates a link, button or summary.
+  async press(control) {
+    await this.focus(control);
+    await this.page.keyboard.press('Enter');
+  }
+
+  // open is like press, and waits until another page has loaded.
+  async open(control) {
+    await this.focus(control);
+    await Promise.all([this.page.waitForEvent('load'), this.page.keyboard.press('Enter')]);
+  }
+
+  // confirm presses a button that asks for confirmation, confirms, and waits for the next page.
+  async confirm(control) {
+    await this.press(control);
+    await this.open(this.page.locator('#confirm-yes'));
+  }
+
+  // type replaces the text of a field.
+  async type(control, text) {
+    await this.focus(control);
+    await this.page.keyboard.press('ControlOrMeta+a');
+    await (text ? this.page.keyboard.insertText(text) : this.page.keyboard.press('Delete'));
+  }
+
+  // check sets a checkbox, or selects a radio button.
+  async check(control, checked = true) {
+    await this.focus(control);
+    for (let presses = 0; presses < 100 && !await control.evaluate((e) => e === document.activeElement); presses++) {
+      await this.page.keyboard.press('ArrowDown');
+    }
+    if (await control.isChecked() !== checked) await this.page.keyboard.press('Space');
+  }
+
+  // select chooses the first option whose label contains text.
+  async select(control, text) {
+    await this.focus(control);
+    const distance = await control.evaluate((e, text) => {
+      const options = [...e.options].filter((o) => !o.disabled);
+      const index = options.findIndex((o) => o.label === text), near = options.findIndex((o) => o.label.includes(text));
+      if (near < 0) throw new Error(`no option ${text} among ${options.map((o) => o.label)}`);
+      return (index < 0 ? near : index) - options.indexOf(e.selectedOptions[0]);
+    }, text);
+    await this.page.keyboard.press('Space'); // an open list reports only the final choice as a change
+    for (let i = 0; i < Math.abs(distance); i++) await this.page.keyboard.press(distance > 0 ? 'ArrowDown' : 'ArrowUp');
+    await this.page.keyboard.press('Enter');
+    await until(`the option ${text}`, () => control.evaluate((e, text) => e.selectedOptions[0].label.includes(text), text));
+  }
+
+  // inspect checks the screen, wide in light colors and narrow in dark ones: no serious or critical finding of
+  // axe, no horizontal scrolling, and no direction override in its text. name identifies its screenshots.
+  async inspect(name) {
+    const { page } = this, dir = process.env.SCREENSHOTS;
+    await page.waitForLoadState();
+    await page.evaluate(() => document.fonts.ready);
+    if (!await page.evaluate(() => 'axe' in window)) await page.evaluate(axe.source);
+    const problems = [];
+    for (const [width, colorScheme, checked] of [[360, 'light'], [360, 'dark', true], [1280, 'dark'], [1280, 'light', true]]) {
+      if (!checked && !dir) continue;
+      await page.setViewportSize({ width, height: 800 });
+      await page.emulateMedia({ colorScheme });
+      if (dir) await page.screenshot({ path: path.join(dir, `${name}-${width}-${colorScheme}.png`), fullPage: true, caret: 'initial' });
+      if (checked) problems.push(...(await page.evaluate(findProblems)).map((problem) => `${name} at ${width} px: ${problem}`));
+    }
+    assert.deepEqual(problems, []);
+  }
+}
+
+// findProblems runs in the browser.
+async function findProblems() {
+  const { violations } = await axe.run(document, { iframes: false, preload: false, resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } });
+  const problems = violations.filter((v) => ['serious', 'critical'].includes(v.impact))
+    .map((v) => `${v.id}: ${v.nodes[0].html.slice(0, 200)} ${v.nodes[0].failureSummary}`);
+  const { scrollWidth, clientWidth } = document.documentElement;
+  if (scrollWidth > clientWidth) {
+    const wide = [...document.body.querySelectorAll('*')].find((e) => e.getBoundingClientRect().right > clientWidth + 1 && !e.closest('.scroll'));
+    problems.push(`the page is ${scrollWidth} px wide because of ${wide?.outerHTML.slice(0, 200)}`);
+  }
+  if (/\p{Bidi_Control}/u.test(document.body.innerText)) problems.push('the text contains a direction-changing character');
+  return problems;
+}
