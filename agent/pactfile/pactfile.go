@@ -20,7 +20,7 @@ type file struct {
 		Name    crdt.Pact `yaml:"name,required" doc:"name of the pact: lower-case letters, digits and inner hyphens"`
 		Version uint32    `yaml:"version,required" doc:"version of the pact; starts at 1 and increases by 1 with each change"`
 	} `yaml:"metadata,required" doc:"identifies the pact"`
-	Members       []crdt.Site `yaml:"members,required" doc:"sites that share records under this pact; 2 to 64"`
+	Members       []crdt.Site `yaml:"members,required" doc:"sites that share records under this pact; 1 to 64"`
 	FormerMembers []crdt.Site `yaml:"former_members" doc:"sites that have left or were removed; the changes that they made as members stay valid"`
 	Encryption    string      `yaml:"encryption" as:"encryption" doc:"on (default): only the members can read values and attachments; off: the hub can read them too. It cannot change after the first version"`
 	Record        crdt.Type   `yaml:"record,required" doc:"first type of the shared records, such as ticket or contact"`

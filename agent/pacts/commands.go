@@ -119,6 +119,9 @@ func (s *Service) ProposePact(ctx context.Context, req *adminv1.ProposePactReque
 		return nil, err
 	}
 	d, active := r.chain.Draft(terms), r.chain.Active()
+	if req.BaseVersion != 0 && req.BaseVersion != active.Pact.Version {
+		return nil, r.stateError("has version %d now, and the change is based on version %d", active.Pact.Version, req.BaseVersion).WithHint("repeat the change in the current version")
+	}
 	same := *d.Pact
 	if same.Version = active.Pact.Version; bytes.Equal(same.Encode(), active.Document) {
 		return nil, adminrpc.Errorf(adminrpc.Refused, codeUnchanged, "the document has the same terms as version %d of pact %s", same.Version, r.name)
@@ -132,6 +135,19 @@ func (s *Service) ProposePact(ctx context.Context, req *adminv1.ProposePactReque
 		return nil, err
 	}
 	return &adminv1.ProposePactResponse{Proposal: r.proposalInfo(r.chain, v), Pact: s.replica(r.name).info(true)}, nil
+}
+
+// CheckPactBindings implements PactService.
+func (s *Service) CheckPactBindings(_ context.Context, req *adminv1.CheckPactBindingsRequest) (*adminv1.CheckPactBindingsResponse, error) {
+	terms, err := parseDocument(req.Document)
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.CheckPactBindingsResponse{}
+	if s.config.FindMisfits != nil {
+		resp.Misfits, err = s.config.FindMisfits(terms)
+	}
+	return resp, err
 }
 
 // findProposal returns the proposal whose hash starts with prefix.

@@ -190,9 +190,7 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 	}
 	if err := s.submit(ctx, o.name, inv.Entry); err != nil {
 		s.observe(o.name, func(r *replica) { r.deleteInvitation(inv.ID) })
-		taken := errors.Is(err, ledger.ErrSignature) || errors.Is(err, ledger.ErrStale) ||
-			wire.ReasonOf(err) == wire.ReasonPactNotMember || wire.ReasonOf(err) == wire.ReasonPactErased
-		if taken && s.replica(o.name).chain.Active() == nil {
+		if isNameTaken(err) && s.replica(o.name).chain.Active() == nil {
 			return nil, errNameTaken("the hub has another pact named %s", o.name)
 		}
 		return nil, refusal(err)

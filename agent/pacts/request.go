@@ -35,6 +35,12 @@ func errNameTaken(format string, name crdt.Pact) error {
 	return adminrpc.Errorf(adminrpc.Refused, codeNameTaken, format, name).WithHint("give the new pact another name with --name")
 }
 
+// isNameTaken reports whether the hub has refused the first entry of a pact because of another pact.
+func isNameTaken(err error) bool {
+	return errors.Is(err, ledger.ErrSignature) || errors.Is(err, ledger.ErrStale) || errors.Is(err, ledger.ErrFork) ||
+		wire.ReasonOf(err) == wire.ReasonPactNotMember || wire.ReasonOf(err) == wire.ReasonPactErased
+}
+
 // stateError returns the error for a command that does not fit the pact. The message continues
 // "pact NAME ".
 func (r *replica) stateError(format string, args ...any) *adminrpc.Error {

@@ -47,6 +47,8 @@ type Config struct {
 	Hub      Hub
 	// EraseData deletes the agent's local data of a pact that is no longer active.
 	EraseData func(context.Context, crdt.Pact) error
+	// FindMisfits returns the systems whose binding files do not fit the terms. Nil means none.
+	FindMisfits func(terms *pact.Pact) ([]*adminv1.BindingMisfit, error)
 	// IsStandby reports whether another copy of this agent may be the active one. Nil means never.
 	IsStandby func() bool
 	// Log discards if it is nil, and Now defaults to time.Now.

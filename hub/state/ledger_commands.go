@@ -98,6 +98,8 @@ func (r Registry) applyEntries(old *LedgerState, c *command.AppendLedger, nowMil
 		}
 		switch first := after.Active(); {
 		case before.Active() != nil:
+		case first != nil && len(first.Pact.Members) == 1 && len(before.Invitations) > 0:
+			return nil, refuse(ReasonNotMember, "the name %s belongs to a pact with an open invitation", c.Pact)
 		case first == nil && len(before.Invitations) == 0:
 			next.invitedIn = r.Epoch
 		case first != nil && before.InvitationOf(first) == nil:

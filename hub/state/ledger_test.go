@@ -212,6 +212,21 @@ func TestHostileReseedOfHealthyHub(t *testing.T) {
 	}
 }
 
+func TestPactWithoutPartnerCannotTakeAnOfferedName(t *testing.T) {
+	for name, want := range map[crdt.Pact]state.Reason{"offered": state.ReasonNotMember, "free": ""} {
+		l := newEmptyLog()
+		e, _ := invite("offered", 1, math.MaxInt64)
+		l.addTo(t, "offered", "", "acme", e)
+		own := pairPact(name)
+		own.Members, own.Deletes = []crdt.Site{"acme"}, nil
+		first, err := ledger.Found(own, [32]byte{1}, 1, keysOf("acme"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.addTo(t, name, want, "acme", first)
+	}
+}
+
 func TestInvitationsExpire(t *testing.T) {
 	l := newEmptyLog()
 	late, _ := invite(tickets, 1, now)

@@ -128,7 +128,7 @@ func (l *Ledger) activeHash() Hash {
 	return Hash{}
 }
 
-// Ended reports whether the active version has only one member.
+// Ended reports whether the active version has ended the pact.
 func (l *Ledger) Ended() bool { return l.Active() != nil && l.Active().Pact.Ended() }
 
 // HasListed reports whether any version has listed key. Its agent has then signed that version, and
@@ -238,7 +238,7 @@ func (l *Ledger) applyErasure(s Statement) (*Ledger, error) {
 	switch {
 	case !l.Ended():
 		return nil, fmt.Errorf("%w: the pact is still in use", ErrNotEnded)
-	case !l.Versions[len(l.Versions)-2].Lists(s.Signer): // the first version has two members
+	case !l.Versions[len(l.Versions)-2].Lists(s.Signer): // the first version has no former members
 		return nil, fmt.Errorf("%w: %s was not in the pact when it ended", ErrSignature, s.Signer.Name())
 	case l.Erasure != nil:
 		return l, nil

@@ -35,8 +35,9 @@ func (p *Pact) WasMember(site crdt.Site) bool {
 	return p.IsMember(site) || slices.Contains(p.Former, site)
 }
 
-// Ended reports whether only one member is left. An ended pact has no further versions.
-func (p *Pact) Ended() bool { return len(p.Members) < 2 }
+// Ended reports whether members have left, and at most one remains. An ended pact has no further
+// versions. A pact that has never had a second member syncs the systems of one site.
+func (p *Pact) Ended() bool { return len(p.Members) < 2 && len(p.Former) > 0 }
 
 // MayRead reports whether site, which must be a member, may read the field.
 func (f *Field) MayRead(site crdt.Site) bool {

@@ -362,7 +362,7 @@ func TestProblems(t *testing.T) {
 	}{
 		{"/metadata/name", func(p *pact.Pact) { p.Name = "Ops" }},
 		{"/metadata/version", func(p *pact.Pact) { p.Version = 0 }},
-		{"/members", func(p *pact.Pact) { p.Members = p.Members[:1] }},
+		{"/members", func(p *pact.Pact) { p.Members = nil }},
 		{"/members", func(p *pact.Pact) { p.Members = []crdt.Site{"acme", "acme", "globex"} }},
 		{"/members", func(p *pact.Pact) { p.Members = make([]crdt.Site, pact.MembersMax+1) }},
 		{"/record", func(p *pact.Pact) { p.Record = "a.b" }},

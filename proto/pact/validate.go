@@ -63,8 +63,9 @@ func (p *Pact) Problems() []Problem {
 	if p.Version == 0 {
 		c.add("/metadata/version", "versions begin at 1")
 	}
-	if len(p.Members) == 0 || len(p.Members)+len(p.Former) < 2 || len(p.Members) > MembersMax {
-		c.add("/members", "%d members; a pact has 2 to %d", len(p.Members), MembersMax)
+	// No member remains after a site has left a pact that never had another.
+	if len(p.Members) == 0 && len(p.Former) != 1 || len(p.Members) > MembersMax {
+		c.add("/members", "%d members; a pact has 1 to %d", len(p.Members), MembersMax)
 	}
 	for _, site := range slices.Concat(p.Members, p.Former) {
 		if _, err := crdt.ParseSite(string(site)); err != nil {

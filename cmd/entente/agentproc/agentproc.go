@@ -79,9 +79,10 @@ func Open(opts Options) (*Process, error) {
 	p := &Process{File: loaded.Config.File, Runtime: opts.Runtime, Initial: loaded, Audit: audit.New(dir, log, time.Now)}
 	p.Pacts, err = pacts.Open(pacts.Config{
 		Dir: dir, Identity: loaded.Credentials.Identity(), Log: log,
-		Hub:       pacts.NewHub(func() ([]string, uplink.Dialer) { return p.Supervisor.Hub() }),
-		IsStandby: func() bool { return !p.Supervisor.IsActive() },
-		EraseData: func(ctx context.Context, name crdt.Pact) error { return p.Supervisor.ErasePact(ctx, name) },
+		Hub:         pacts.NewHub(func() ([]string, uplink.Dialer) { return p.Supervisor.Hub() }),
+		IsStandby:   func() bool { return !p.Supervisor.IsActive() },
+		EraseData:   func(ctx context.Context, name crdt.Pact) error { return p.Supervisor.ErasePact(ctx, name) },
+		FindMisfits: p.findMisfits,
 	})
 	if err != nil {
 		return nil, err

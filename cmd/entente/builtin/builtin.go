@@ -49,7 +49,7 @@ func Names() []string {
 
 // Pact returns the file of the built-in pact builtinName, under the given name and
 // for the given members, and the loaded pact. It fails for an unknown built-in
-// pact, an invalid name, or fewer than two distinct members.
+// pact, an invalid name, or missing or repeated members.
 func Pact(builtinName string, name crdt.Pact, members ...crdt.Site) ([]byte, *pact.Pact, error) {
 	body, err := pactBodies.ReadFile("pacts/" + builtinName + ".yaml")
 	if err != nil {

@@ -1,5 +1,5 @@
 apiVersion: entente/v1
 kind: Pact
 metadata: {name: ops}
-members: [acme]
+members: []
 fields: {}

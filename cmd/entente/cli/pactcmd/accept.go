@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/pactview"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -90,7 +91,7 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 		return err
 	}
 	inv := preview.Invitation
-	terms, err := decode(inv.Document)
+	terms, err := pactview.Decode(inv.Document)
 	if err != nil {
 		return err
 	}
@@ -104,9 +105,9 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 	}
 	w := s.previewOutput()
 	fmt.Fprintf(w, "%s invites %s to pact %s (invitation hash %s), with the members %s.\n\n",
-		agentName(inv.Inviter.GetSigner()), inv.Site, inv.Pact, short(inv.Hash), joinSites(terms.Members))
+		pactview.AgentName(inv.Inviter.GetSigner()), inv.Site, inv.Pact, short(inv.Hash), pactview.Join(terms.Members))
 	if inviter := inv.Inviter.GetSigner(); inviter.GetSite() == inv.Site {
-		fmt.Fprintf(w, "WARNING: %s can sign in the name of your site. Accept only if your own site runs that agent and made this code.\n\n", agentName(inviter))
+		fmt.Fprintf(w, "WARNING: %s can sign in the name of your site. Accept only if your own site runs that agent and made this code.\n\n", pactview.AgentName(inviter))
 	}
 	if err := writeSharing(w, terms, crdt.Site(inv.Site)); err != nil {
 		return err
@@ -118,7 +119,7 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 		return err
 	}
 	fmt.Fprintln(w)
-	s.warnOfMisfits(w, terms)
+	s.warnOfMisfits(w, inv.Document)
 	warnOfDuplicates(w, pacts, inv.Pact)
 	binding.Warn(s.cmd)
 	if f.dryRun {
@@ -182,9 +183,7 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 		return err
 	}
 	d.write(s.previewOutput())
-	if _, err := s.writeConsequences(s.previewOutput(), info.Active, proposal); err != nil {
-		return err
-	}
+	s.writeConsequences(s.previewOutput(), info.Active, proposal)
 	if f.dryRun {
 		return render.Done(s.cmd, "preview only: nothing was changed", s.command("pact accept", name, "--confirm", short(proposal.Hash)), d)
 	}
@@ -216,7 +215,7 @@ func checkNewAgents(active, proposal *adminv1.PactVersion, fingerprint string) e
 	}
 	for _, a := range added {
 		if a.Fingerprint != want.String() {
-			return adminrpc.Errorf(adminrpc.Refused, "invite.fingerprint", "version %d adds %s with the fingerprint %s, not the expected one", proposal.Number, agentName(a), a.Fingerprint).
+			return adminrpc.Errorf(adminrpc.Refused, "invite.fingerprint", "version %d adds %s with the fingerprint %s, not the expected one", proposal.Number, pactview.AgentName(a), a.Fingerprint).
 				WithHint("do not accept; compare the fingerprint with that site again")
 		}
 	}
@@ -238,8 +237,8 @@ func selectProposal(info *adminv1.PactInfo, prefix, usage string, eligible func(
 	switch {
 	case len(found) > 1:
 		return nil, render.Usagef("pact %s has %d open proposals; compare them with entente pact diff, and choose one with %s", info.Name, len(found), usage)
-	case len(found) == 0 && checkHub(info) != nil:
-		return nil, checkHub(info)
+	case len(found) == 0 && pactview.CheckHub(info) != nil:
+		return nil, pactview.CheckHub(info)
 	case len(found) == 0 && prefix != "":
 		return nil, render.Usagef("pact %s has no proposal %s; it may have taken effect or been replaced; see entente pact show", info.Name, prefix)
 	case len(found) == 0:

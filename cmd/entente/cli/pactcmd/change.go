@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/pactview"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -34,7 +35,7 @@ func newPropose() *cobra.Command {
 		if err := s.checkCurrent(args[0], terms, before); err != nil {
 			return err
 		}
-		req.Document = terms.Encode()
+		req.Document, req.BaseVersion = terms.Encode(), before.Active.GetNumber()
 		preview, err := s.ProposePact(s.ctx, &adminv1.ProposePactRequest{Document: req.Document, Reason: req.Reason, DryRun: true})
 		if err != nil {
 			return err
@@ -45,10 +46,7 @@ func newPropose() *cobra.Command {
 		}
 		d.heading = fmt.Sprintf("%s, compared with version %d", args[0], d.From) // the hash changes with the time of signing
 		d.write(s.previewOutput())
-		disruptive, err := s.writeConsequences(s.previewOutput(), before.Active, preview.Proposal)
-		if err != nil {
-			return err
-		}
+		disruptive := s.writeConsequences(s.previewOutput(), before.Active, preview.Proposal)
 		if req.DryRun {
 			return render.Done(s.cmd, "preview only: nothing was proposed", "", preview)
 		}
@@ -133,7 +131,7 @@ func (s *session) leave(req *adminv1.LeavePactRequest) error {
 		return err
 	}
 	question, next := "Leave pact "+info.Name+"? To return, you need a new invitation.", ""
-	if len(info.Active.GetMembers()) == 2 {
+	if pactview.EndsWithout(info, 1) {
 		question, next = "Leave pact "+info.Name+"? That ends it permanently.", s.command("pact erase", info.Name)
 	}
 	undelivered, err := s.confirmStop(info.Name, question)
@@ -164,10 +162,8 @@ func (s *session) outboxNote(name string) string {
 	if err != nil { // this must not keep a site from leaving
 		return "\nany edits in the outbox will not be delivered; they cannot be counted: " + render.OneLine(err.Error())
 	}
-	for _, p := range status.GetPacts() {
-		if p.Pact == name && p.Outbox > 0 {
-			return "\nthe outbox has " + render.Count(int(p.Outbox), "edit") + " that will not be delivered"
-		}
+	if n := pactview.Outbox(status, name); n > 0 {
+		return "\nthe outbox has " + render.Count(n, "edit") + " that will not be delivered"
 	}
 	return ""
 }
@@ -193,9 +189,9 @@ func newRemove() *cobra.Command {
 			}
 			req.Sites, req.Agent = nil, args[1]
 		}
-		question := fmt.Sprintf("Remove %s from pact %s?", joinSites(args[1:]), before.Name)
+		question := fmt.Sprintf("Remove %s from pact %s?", pactview.Join(args[1:]), before.Name)
 		var undelivered string
-		if len(before.Active.GetMembers())-len(req.Sites) == 1 {
+		if len(req.Sites) > 0 && pactview.EndsWithout(before, len(req.Sites)) {
 			undelivered, err = s.confirmStop(before.Name, question+" That ends it permanently.")
 		} else {
 			err = render.Confirm(s.cmd, question)

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/pactview"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -88,7 +89,7 @@ func (f *inviteFlags) run(s *session, args []string) error {
 		}
 		resp.Code, code = "", "(in "+f.save.Path+")"
 	}
-	offered, err := decode(inv.Document)
+	offered, err := pactview.Decode(inv.Document)
 	if err != nil {
 		return err
 	}
@@ -106,9 +107,12 @@ func (f *inviteFlags) run(s *session, args []string) error {
 	} else if !slices.ContainsFunc(pacts, func(p *adminv1.PactInfo) bool {
 		return p.Name == inv.Pact && slices.Contains(p.Active.GetMembers(), inv.Site)
 	}) {
-		writeNewMember(&warning, inv.Site)
+		fmt.Fprintln(&warning, pactview.NewMember(inv.Site))
 	}
-	note = strings.TrimSpace(note + "\n" + warning.String() + strings.Join(warnings, "\n"))
+	for _, text := range warnings {
+		fmt.Fprintln(&warning, "WARNING:", text)
+	}
+	note = strings.TrimSpace(note + "\n" + warning.String())
 	return render.Show(s.cmd, render.Result{OK: true, Summary: strings.TrimSpace(summary + "\n" + note), Result: resp}, func(w io.Writer) error {
 		fmt.Fprintf(w, "%s, which shares:\n\n", summary)
 		if err := writeSharing(w, offered, crdt.Site(self.Site)); err != nil {
@@ -172,7 +176,7 @@ func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, 
 	existing := slices.IndexFunc(pacts, func(p *adminv1.PactInfo) bool { return p.Name == f.pact || f.pact == "" })
 	if existing >= 0 && f.name == "" {
 		f.request.Pact = pacts[existing].Name
-		return termsOf(pacts[existing].Active)
+		return pactview.Terms(pacts[existing].Active)
 	}
 	switch source := cmp.Or(f.pact, builtin.Ticket); {
 	case isFile(source):
@@ -229,12 +233,12 @@ func (s *session) cancel(req *adminv1.CancelInvitationRequest) error {
 			return adminrpc.Errorf(adminrpc.Refused, n.Code, "%s", n.Message)
 		}
 	}
-	if info.GetUploadPending() || checkHub(info) != nil {
+	if info.GetUploadPending() || pactview.CheckHub(info) != nil {
 		summary += fmt.Sprintf("\nthe hub does not have this change yet, so if %s has accepted already, the other members can still admit it; entente status then reports that", inv.Site)
 	}
 	for _, a := range info.GetActive().GetAgents() {
 		if a.Site == inv.Site && a.Revoked {
-			summary += fmt.Sprintf("\nagent %s stays revoked and gets no new keys; if its keys are safe, run: %s", agentName(a), s.command("pact trust", inv.Pact, a.Fingerprint))
+			summary += fmt.Sprintf("\nagent %s stays revoked and gets no new keys; if its keys are safe, run: %s", pactview.AgentName(a), s.command("pact trust", inv.Pact, a.Fingerprint))
 		}
 	}
 	return render.Done(s.cmd, summary, "", inv)

@@ -7,7 +7,6 @@ package pactcmd
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -119,22 +118,6 @@ func loadFile(file string) (*pact.Pact, error) {
 	p, findings := pactfile.Load(file, src)
 	if p == nil {
 		return nil, render.UsageError(yamlfile.Err(findings))
-	}
-	return p, nil
-}
-
-// termsOf decodes a version's document. It returns nil if v is nil.
-func termsOf(v *adminv1.PactVersion) (*pact.Pact, error) {
-	if v == nil {
-		return nil, nil
-	}
-	return decode(v.Document)
-}
-
-func decode(document []byte) (*pact.Pact, error) {
-	p, err := pact.Decode(document)
-	if err != nil {
-		return nil, fmt.Errorf("%w; use the same version of this program as the agent", err)
 	}
 	return p, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/pactview"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -38,7 +39,7 @@ func newList() *cobra.Command {
 			if err := writeList(w, pacts); err != nil {
 				return err
 			}
-			_, err := fmt.Fprintf(w, "this agent is %s, with the fingerprint %s\n", agentName(self), self.Fingerprint)
+			_, err := fmt.Fprintf(w, "this agent is %s, with the fingerprint %s\n", pactview.AgentName(self), self.Fingerprint)
 			return err
 		})
 	}, "name")
@@ -60,7 +61,7 @@ func writeList(w io.Writer, pacts []*adminv1.PactInfo) error {
 		var open []string
 		for _, v := range p.Proposals {
 			if v.Rejection == nil {
-				open = append(open, fmt.Sprintf("version %d waits for %s", v.Number, joinSites(v.Missing)))
+				open = append(open, fmt.Sprintf("version %d waits for %s", v.Number, pactview.Join(v.Missing)))
 			}
 		}
 		for _, inv := range p.Invitations {
@@ -70,12 +71,12 @@ func writeList(w io.Writer, pacts []*adminv1.PactInfo) error {
 		if p.Active != nil {
 			version = fmt.Sprint(p.Active.Number)
 		}
-		state := stateName(p.State)
-		if isOutdated(p) {
+		state := pactview.StateName(p.State)
+		if pactview.IsOutdated(p) {
 			state = "unknown (this agent is revoked)"
 		}
-		unreachable = cmp.Or(unreachable, checkHub(p))
-		table.Row(p.Name, state, version, render.OrDash(joinSites(p.Active.GetMembers())), render.OrDash(strings.Join(open, "; ")))
+		unreachable = cmp.Or(unreachable, pactview.CheckHub(p))
+		table.Row(p.Name, state, version, render.OrDash(pactview.Join(p.Active.GetMembers())), render.OrDash(strings.Join(open, "; ")))
 	}
 	err := table.Flush()
 	if err == nil && unreachable != nil {
@@ -102,9 +103,9 @@ func newShow() *cobra.Command {
 			return render.Show(s.cmd, info, func(w io.Writer) error { return s.writePact(w, info, self) })
 		}
 		if info.Active == nil {
-			return render.Usagef("%s, so it has no version yet", describeState(info))
+			return render.Usagef("%s, so it has no version yet", pactview.DescribeState(info))
 		}
-		terms, err := termsOf(info.Active)
+		terms, err := pactview.Terms(info.Active)
 		if err != nil {
 			return err
 		}
@@ -116,7 +117,7 @@ func newShow() *cobra.Command {
 }
 
 func (s *session) writePact(w io.Writer, info *adminv1.PactInfo, self *adminv1.PactAgent) error {
-	fmt.Fprintln(w, describeState(info)+uploadNote(info))
+	fmt.Fprintln(w, pactview.DescribeState(info)+uploadNote(info))
 	if info.Active != nil {
 		if err := writeActive(w, info, self); err != nil {
 			return err
@@ -126,7 +127,7 @@ func (s *session) writePact(w io.Writer, info *adminv1.PactInfo, self *adminv1.P
 		fmt.Fprintln(w)
 	}
 	for _, inv := range info.Invitations {
-		fmt.Fprintf(w, "invitation %s: %s has invited %s, until %s\n", short(inv.Id), agentName(inv.Inviter.GetSigner()), inv.Site, dateTime(inv.ExpiresAt))
+		fmt.Fprintf(w, "invitation %s: %s has invited %s, until %s\n", short(inv.Id), pactview.AgentName(inv.Inviter.GetSigner()), inv.Site, dateTime(inv.ExpiresAt))
 	}
 	for _, v := range info.Proposals {
 		fmt.Fprintf(w, "proposal: %s\n  %s\n", describeVersion(info.Active, v), describeProgress(v))
@@ -141,11 +142,11 @@ func (s *session) writePact(w io.Writer, info *adminv1.PactInfo, self *adminv1.P
 }
 
 func writeActive(w io.Writer, info *adminv1.PactInfo, self *adminv1.PactAgent) error {
-	terms, err := termsOf(info.Active)
+	terms, err := pactview.Terms(info.Active)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "version %d (%s) has the members %s\n\n", info.Active.Number, short(info.Active.Hash), joinSites(info.Active.Members))
+	fmt.Fprintf(w, "version %d (%s) has the members %s\n\n", info.Active.Number, short(info.Active.Hash), pactview.Join(info.Active.Members))
 	if err := writeSharing(w, terms, crdt.Site(self.Site)); err != nil {
 		return err
 	}
@@ -162,9 +163,9 @@ func writeActive(w io.Writer, info *adminv1.PactInfo, self *adminv1.PactAgent) e
 	for _, v := range info.History {
 		var signers []string
 		for _, signature := range v.Signatures {
-			signers = append(signers, agentName(signature.Signer))
+			signers = append(signers, pactview.AgentName(signature.Signer))
 		}
-		table.Row(v.Number, dateTime(v.ProposedAt), proposer(prev, v), strings.Join(signers, ", "), v.Comment)
+		table.Row(v.Number, dateTime(v.ProposedAt), pactview.Proposer(prev, v), strings.Join(signers, ", "), v.Comment)
 		prev = v
 	}
 	return table.Flush()
@@ -201,14 +202,14 @@ func (s *session) diffFile(file string) error {
 	if err != nil {
 		return err
 	}
-	active, err := termsOf(info.Active)
+	active, err := pactview.Terms(info.Active)
 	if err != nil {
 		return err
 	}
 	from := info.Active.GetNumber()
-	d := difference{Pact: info.Name, From: from, To: from + 1, heading: fmt.Sprintf("%s, compared with version %d", file, from), Changes: pactfile.Diff(active, terms)}
+	d := difference{pactview.Difference{Pact: info.Name, From: from, To: from + 1, Changes: pactfile.Diff(active, terms)}, fmt.Sprintf("%s, compared with version %d", file, from)}
 	terms.Version = d.To
-	if d.Warnings, err = warningsFor(info.History, terms); err != nil {
+	if d.Warnings, err = pactview.Warnings(info.History, terms); err != nil {
 		return err
 	}
 	return render.Show(s.cmd, []difference{d}, func(w io.Writer) error {
@@ -240,7 +241,7 @@ func (s *session) diffVersion(info *adminv1.PactInfo, number string) error {
 
 func (s *session) diffProposals(info *adminv1.PactInfo) error {
 	open := slices.DeleteFunc(slices.Clone(info.Proposals), func(v *adminv1.PactVersion) bool { return v.Rejection != nil })
-	if err := checkHub(info); err != nil && len(open) == 0 {
+	if err := pactview.CheckHub(info); err != nil && len(open) == 0 {
 		return err
 	}
 	differences := make([]difference, len(open))

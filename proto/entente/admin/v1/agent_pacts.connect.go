@@ -67,6 +67,11 @@ const (
 	// PactServiceRestoreTrustProcedure is the fully-qualified name of the PactService's RestoreTrust
 	// RPC.
 	PactServiceRestoreTrustProcedure = "/entente.admin.v1.PactService/RestoreTrust"
+	// PactServiceCreatePactProcedure is the fully-qualified name of the PactService's CreatePact RPC.
+	PactServiceCreatePactProcedure = "/entente.admin.v1.PactService/CreatePact"
+	// PactServiceCheckPactBindingsProcedure is the fully-qualified name of the PactService's
+	// CheckPactBindings RPC.
+	PactServiceCheckPactBindingsProcedure = "/entente.admin.v1.PactService/CheckPactBindings"
 	// PactServiceErasePactProcedure is the fully-qualified name of the PactService's ErasePact RPC.
 	PactServiceErasePactProcedure = "/entente.admin.v1.PactService/ErasePact"
 )
@@ -99,6 +104,11 @@ type PactServiceClient interface {
 	RotatePactKeys(context.Context, *RotatePactKeysRequest) (*RotatePactKeysResponse, error)
 	// RestoreTrust undoes a mistaken revocation: the agent gets this agent's keys again.
 	RestoreTrust(context.Context, *RestoreTrustRequest) (*RestoreTrustResponse, error)
+	// CreatePact creates a pact whose only member is this site, to sync its own systems.
+	// Partners can be invited later.
+	CreatePact(context.Context, *CreatePactRequest) (*CreatePactResponse, error)
+	// CheckPactBindings returns the systems that would stop under the given terms.
+	CheckPactBindings(context.Context, *CheckPactBindingsRequest) (*CheckPactBindingsResponse, error)
 	// ErasePact deletes the data of a pact in which this agent no longer takes part.
 	ErasePact(context.Context, *ErasePactRequest) (*ErasePactResponse, error)
 }
@@ -195,6 +205,19 @@ func NewPactServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithSchema(pactServiceMethods.ByName("RestoreTrust")),
 			connect.WithClientOptions(opts...),
 		),
+		createPact: connect.NewClient[CreatePactRequest, CreatePactResponse](
+			httpClient,
+			baseURL+PactServiceCreatePactProcedure,
+			connect.WithSchema(pactServiceMethods.ByName("CreatePact")),
+			connect.WithClientOptions(opts...),
+		),
+		checkPactBindings: connect.NewClient[CheckPactBindingsRequest, CheckPactBindingsResponse](
+			httpClient,
+			baseURL+PactServiceCheckPactBindingsProcedure,
+			connect.WithSchema(pactServiceMethods.ByName("CheckPactBindings")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 		erasePact: connect.NewClient[ErasePactRequest, ErasePactResponse](
 			httpClient,
 			baseURL+PactServiceErasePactProcedure,
@@ -219,6 +242,8 @@ type pactServiceClient struct {
 	removeFromPact    *connect.Client[RemoveFromPactRequest, RemoveFromPactResponse]
 	rotatePactKeys    *connect.Client[RotatePactKeysRequest, RotatePactKeysResponse]
 	restoreTrust      *connect.Client[RestoreTrustRequest, RestoreTrustResponse]
+	createPact        *connect.Client[CreatePactRequest, CreatePactResponse]
+	checkPactBindings *connect.Client[CheckPactBindingsRequest, CheckPactBindingsResponse]
 	erasePact         *connect.Client[ErasePactRequest, ErasePactResponse]
 }
 
@@ -339,6 +364,24 @@ func (c *pactServiceClient) RestoreTrust(ctx context.Context, req *RestoreTrustR
 	return nil, err
 }
 
+// CreatePact calls entente.admin.v1.PactService.CreatePact.
+func (c *pactServiceClient) CreatePact(ctx context.Context, req *CreatePactRequest) (*CreatePactResponse, error) {
+	response, err := c.createPact.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// CheckPactBindings calls entente.admin.v1.PactService.CheckPactBindings.
+func (c *pactServiceClient) CheckPactBindings(ctx context.Context, req *CheckPactBindingsRequest) (*CheckPactBindingsResponse, error) {
+	response, err := c.checkPactBindings.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // ErasePact calls entente.admin.v1.PactService.ErasePact.
 func (c *pactServiceClient) ErasePact(ctx context.Context, req *ErasePactRequest) (*ErasePactResponse, error) {
 	response, err := c.erasePact.CallUnary(ctx, connect.NewRequest(req))
@@ -376,6 +419,11 @@ type PactServiceHandler interface {
 	RotatePactKeys(context.Context, *RotatePactKeysRequest) (*RotatePactKeysResponse, error)
 	// RestoreTrust undoes a mistaken revocation: the agent gets this agent's keys again.
 	RestoreTrust(context.Context, *RestoreTrustRequest) (*RestoreTrustResponse, error)
+	// CreatePact creates a pact whose only member is this site, to sync its own systems.
+	// Partners can be invited later.
+	CreatePact(context.Context, *CreatePactRequest) (*CreatePactResponse, error)
+	// CheckPactBindings returns the systems that would stop under the given terms.
+	CheckPactBindings(context.Context, *CheckPactBindingsRequest) (*CheckPactBindingsResponse, error)
 	// ErasePact deletes the data of a pact in which this agent no longer takes part.
 	ErasePact(context.Context, *ErasePactRequest) (*ErasePactResponse, error)
 }
@@ -468,6 +516,19 @@ func NewPactServiceHandler(svc PactServiceHandler, opts ...connect.HandlerOption
 		connect.WithSchema(pactServiceMethods.ByName("RestoreTrust")),
 		connect.WithHandlerOptions(opts...),
 	)
+	pactServiceCreatePactHandler := connect.NewUnaryHandlerSimple(
+		PactServiceCreatePactProcedure,
+		svc.CreatePact,
+		connect.WithSchema(pactServiceMethods.ByName("CreatePact")),
+		connect.WithHandlerOptions(opts...),
+	)
+	pactServiceCheckPactBindingsHandler := connect.NewUnaryHandlerSimple(
+		PactServiceCheckPactBindingsProcedure,
+		svc.CheckPactBindings,
+		connect.WithSchema(pactServiceMethods.ByName("CheckPactBindings")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	pactServiceErasePactHandler := connect.NewUnaryHandlerSimple(
 		PactServiceErasePactProcedure,
 		svc.ErasePact,
@@ -502,6 +563,10 @@ func NewPactServiceHandler(svc PactServiceHandler, opts ...connect.HandlerOption
 			pactServiceRotatePactKeysHandler.ServeHTTP(w, r)
 		case PactServiceRestoreTrustProcedure:
 			pactServiceRestoreTrustHandler.ServeHTTP(w, r)
+		case PactServiceCreatePactProcedure:
+			pactServiceCreatePactHandler.ServeHTTP(w, r)
+		case PactServiceCheckPactBindingsProcedure:
+			pactServiceCheckPactBindingsHandler.ServeHTTP(w, r)
 		case PactServiceErasePactProcedure:
 			pactServiceErasePactHandler.ServeHTTP(w, r)
 		default:
@@ -563,6 +628,14 @@ func (UnimplementedPactServiceHandler) RotatePactKeys(context.Context, *RotatePa
 
 func (UnimplementedPactServiceHandler) RestoreTrust(context.Context, *RestoreTrustRequest) (*RestoreTrustResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.PactService.RestoreTrust is not implemented"))
+}
+
+func (UnimplementedPactServiceHandler) CreatePact(context.Context, *CreatePactRequest) (*CreatePactResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.PactService.CreatePact is not implemented"))
+}
+
+func (UnimplementedPactServiceHandler) CheckPactBindings(context.Context, *CheckPactBindingsRequest) (*CheckPactBindingsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.PactService.CheckPactBindings is not implemented"))
 }
 
 func (UnimplementedPactServiceHandler) ErasePact(context.Context, *ErasePactRequest) (*ErasePactResponse, error) {

@@ -34,7 +34,7 @@ const (
 	// This agent is in the pact, but lacks a key that it needs to sync.
 	PactState_PACT_STATE_WAITING_FOR_KEYS PactState = 3
 	PactState_PACT_STATE_ACTIVE           PactState = 4
-	// This site is the only member left.
+	// All other members have left or were removed.
 	PactState_PACT_STATE_ENDED PactState = 5
 	PactState_PACT_STATE_LEFT  PactState = 6
 	// This site or this agent was removed.
@@ -1471,7 +1471,9 @@ type ProposePactRequest struct {
 	// Only check the document and return the version that would be proposed.
 	DryRun bool `protobuf:"varint,2,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// Becomes the version's comment, which the members and the hub can read.
-	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// If set, the call fails unless this is the number of the active version.
+	BaseVersion   uint32 `protobuf:"varint,4,opt,name=base_version,json=baseVersion,proto3" json:"base_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1525,6 +1527,13 @@ func (x *ProposePactRequest) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *ProposePactRequest) GetBaseVersion() uint32 {
+	if x != nil {
+		return x.BaseVersion
+	}
+	return 0
 }
 
 type ProposePactResponse struct {
@@ -2323,11 +2332,250 @@ func (x *ErasePactResponse) GetPact() *PactInfo {
 	return nil
 }
 
+type CreatePactRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its only member must be this site.
+	Document      []byte `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"`
+	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreatePactRequest) Reset() {
+	*x = CreatePactRequest{}
+	mi := &file_entente_admin_v1_agent_pacts_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreatePactRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreatePactRequest) ProtoMessage() {}
+
+func (x *CreatePactRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_pacts_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreatePactRequest.ProtoReflect.Descriptor instead.
+func (*CreatePactRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_pacts_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *CreatePactRequest) GetDocument() []byte {
+	if x != nil {
+		return x.Document
+	}
+	return nil
+}
+
+func (x *CreatePactRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+type CreatePactResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pact          *PactInfo              `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreatePactResponse) Reset() {
+	*x = CreatePactResponse{}
+	mi := &file_entente_admin_v1_agent_pacts_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreatePactResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreatePactResponse) ProtoMessage() {}
+
+func (x *CreatePactResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_pacts_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreatePactResponse.ProtoReflect.Descriptor instead.
+func (*CreatePactResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_pacts_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *CreatePactResponse) GetPact() *PactInfo {
+	if x != nil {
+		return x.Pact
+	}
+	return nil
+}
+
+type CheckPactBindingsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Document      []byte                 `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckPactBindingsRequest) Reset() {
+	*x = CheckPactBindingsRequest{}
+	mi := &file_entente_admin_v1_agent_pacts_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckPactBindingsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckPactBindingsRequest) ProtoMessage() {}
+
+func (x *CheckPactBindingsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_pacts_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckPactBindingsRequest.ProtoReflect.Descriptor instead.
+func (*CheckPactBindingsRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_pacts_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *CheckPactBindingsRequest) GetDocument() []byte {
+	if x != nil {
+		return x.Document
+	}
+	return nil
+}
+
+type CheckPactBindingsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sorted by system.
+	Misfits       []*BindingMisfit `protobuf:"bytes,1,rep,name=misfits,proto3" json:"misfits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckPactBindingsResponse) Reset() {
+	*x = CheckPactBindingsResponse{}
+	mi := &file_entente_admin_v1_agent_pacts_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckPactBindingsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckPactBindingsResponse) ProtoMessage() {}
+
+func (x *CheckPactBindingsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_pacts_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckPactBindingsResponse.ProtoReflect.Descriptor instead.
+func (*CheckPactBindingsResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_pacts_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *CheckPactBindingsResponse) GetMisfits() []*BindingMisfit {
+	if x != nil {
+		return x.Misfits
+	}
+	return nil
+}
+
+// BindingMisfit is a system whose binding file does not fit a version of its pact.
+type BindingMisfit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	System        string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	Findings      []*ConfigFinding       `protobuf:"bytes,2,rep,name=findings,proto3" json:"findings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BindingMisfit) Reset() {
+	*x = BindingMisfit{}
+	mi := &file_entente_admin_v1_agent_pacts_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BindingMisfit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BindingMisfit) ProtoMessage() {}
+
+func (x *BindingMisfit) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_pacts_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BindingMisfit.ProtoReflect.Descriptor instead.
+func (*BindingMisfit) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_pacts_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *BindingMisfit) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *BindingMisfit) GetFindings() []*ConfigFinding {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
 var File_entente_admin_v1_agent_pacts_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd0\x03\n" +
+	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1centente/admin/v1/agent.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd0\x03\n" +
 	"\bPactInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.entente.admin.v1.PactStateR\x05state\x125\n" +
@@ -2436,11 +2684,12 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x04hash\x18\x03 \x01(\tR\x04hash\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\"J\n" +
 	"\x18AcceptInvitationResponse\x12.\n" +
-	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"a\n" +
+	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"\x84\x01\n" +
 	"\x12ProposePactRequest\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\fR\bdocument\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x80\x01\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12!\n" +
+	"\fbase_version\x18\x04 \x01(\rR\vbaseVersion\"\x80\x01\n" +
 	"\x13ProposePactResponse\x129\n" +
 	"\bproposal\x18\x01 \x01(\v2\x1d.entente.admin.v1.PactVersionR\bproposal\x12.\n" +
 	"\x04pact\x18\x02 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"W\n" +
@@ -2486,7 +2735,19 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x05local\x18\x03 \x01(\bR\x05local\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\"C\n" +
 	"\x11ErasePactResponse\x12.\n" +
-	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact*\x9e\x02\n" +
+	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"G\n" +
+	"\x11CreatePactRequest\x12\x1a\n" +
+	"\bdocument\x18\x01 \x01(\fR\bdocument\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"D\n" +
+	"\x12CreatePactResponse\x12.\n" +
+	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"6\n" +
+	"\x18CheckPactBindingsRequest\x12\x1a\n" +
+	"\bdocument\x18\x01 \x01(\fR\bdocument\"V\n" +
+	"\x19CheckPactBindingsResponse\x129\n" +
+	"\amisfits\x18\x01 \x03(\v2\x1f.entente.admin.v1.BindingMisfitR\amisfits\"d\n" +
+	"\rBindingMisfit\x12\x16\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x12;\n" +
+	"\bfindings\x18\x02 \x03(\v2\x1f.entente.admin.v1.ConfigFindingR\bfindings*\x9e\x02\n" +
 	"\tPactState\x12\x1a\n" +
 	"\x16PACT_STATE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12PACT_STATE_INVITED\x10\x01\x12\x16\n" +
@@ -2499,8 +2760,7 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x11PACT_STATE_ERASED\x10\b\x12\x19\n" +
 	"\x15PACT_STATE_NOT_LISTED\x10\t\x12\x18\n" +
 	"\x14PACT_STATE_SUSPENDED\x10\n" +
-	"2\xec\n" +
-	"\n" +
+	"2\xb8\f\n" +
 	"\vPactService\x12Y\n" +
 	"\tListPacts\x12\".entente.admin.v1.ListPactsRequest\x1a#.entente.admin.v1.ListPactsResponse\"\x03\x90\x02\x01\x12S\n" +
 	"\aGetPact\x12 .entente.admin.v1.GetPactRequest\x1a!.entente.admin.v1.GetPactResponse\"\x03\x90\x02\x01\x12i\n" +
@@ -2514,7 +2774,10 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\tLeavePact\x12\".entente.admin.v1.LeavePactRequest\x1a#.entente.admin.v1.LeavePactResponse\x12c\n" +
 	"\x0eRemoveFromPact\x12'.entente.admin.v1.RemoveFromPactRequest\x1a(.entente.admin.v1.RemoveFromPactResponse\x12c\n" +
 	"\x0eRotatePactKeys\x12'.entente.admin.v1.RotatePactKeysRequest\x1a(.entente.admin.v1.RotatePactKeysResponse\x12]\n" +
-	"\fRestoreTrust\x12%.entente.admin.v1.RestoreTrustRequest\x1a&.entente.admin.v1.RestoreTrustResponse\x12T\n" +
+	"\fRestoreTrust\x12%.entente.admin.v1.RestoreTrustRequest\x1a&.entente.admin.v1.RestoreTrustResponse\x12W\n" +
+	"\n" +
+	"CreatePact\x12#.entente.admin.v1.CreatePactRequest\x1a$.entente.admin.v1.CreatePactResponse\x12q\n" +
+	"\x11CheckPactBindings\x12*.entente.admin.v1.CheckPactBindingsRequest\x1a+.entente.admin.v1.CheckPactBindingsResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\tErasePact\x12\".entente.admin.v1.ErasePactRequest\x1a#.entente.admin.v1.ErasePactResponseB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
@@ -2530,7 +2793,7 @@ func file_entente_admin_v1_agent_pacts_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_pacts_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_admin_v1_agent_pacts_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_entente_admin_v1_agent_pacts_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_entente_admin_v1_agent_pacts_proto_goTypes = []any{
 	(PactState)(0),                    // 0: entente.admin.v1.PactState
 	(*PactInfo)(nil),                  // 1: entente.admin.v1.PactInfo
@@ -2569,8 +2832,14 @@ var file_entente_admin_v1_agent_pacts_proto_goTypes = []any{
 	(*RestoreTrustResponse)(nil),      // 34: entente.admin.v1.RestoreTrustResponse
 	(*ErasePactRequest)(nil),          // 35: entente.admin.v1.ErasePactRequest
 	(*ErasePactResponse)(nil),         // 36: entente.admin.v1.ErasePactResponse
-	(*timestamppb.Timestamp)(nil),     // 37: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),       // 38: google.protobuf.Duration
+	(*CreatePactRequest)(nil),         // 37: entente.admin.v1.CreatePactRequest
+	(*CreatePactResponse)(nil),        // 38: entente.admin.v1.CreatePactResponse
+	(*CheckPactBindingsRequest)(nil),  // 39: entente.admin.v1.CheckPactBindingsRequest
+	(*CheckPactBindingsResponse)(nil), // 40: entente.admin.v1.CheckPactBindingsResponse
+	(*BindingMisfit)(nil),             // 41: entente.admin.v1.BindingMisfit
+	(*timestamppb.Timestamp)(nil),     // 42: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),       // 43: google.protobuf.Duration
+	(*ConfigFinding)(nil),             // 44: entente.admin.v1.ConfigFinding
 }
 var file_entente_admin_v1_agent_pacts_proto_depIdxs = []int32{
 	0,  // 0: entente.admin.v1.PactInfo.state:type_name -> entente.admin.v1.PactState
@@ -2581,21 +2850,21 @@ var file_entente_admin_v1_agent_pacts_proto_depIdxs = []int32{
 	7,  // 5: entente.admin.v1.PactInfo.keys:type_name -> entente.admin.v1.PactKey
 	8,  // 6: entente.admin.v1.PactInfo.notices:type_name -> entente.admin.v1.PactNotice
 	3,  // 7: entente.admin.v1.PactVersion.agents:type_name -> entente.admin.v1.PactAgent
-	37, // 8: entente.admin.v1.PactVersion.proposed_at:type_name -> google.protobuf.Timestamp
+	42, // 8: entente.admin.v1.PactVersion.proposed_at:type_name -> google.protobuf.Timestamp
 	4,  // 9: entente.admin.v1.PactVersion.signatures:type_name -> entente.admin.v1.PactSignature
 	5,  // 10: entente.admin.v1.PactVersion.rejection:type_name -> entente.admin.v1.PactRejection
 	3,  // 11: entente.admin.v1.PactSignature.signer:type_name -> entente.admin.v1.PactAgent
-	37, // 12: entente.admin.v1.PactSignature.at:type_name -> google.protobuf.Timestamp
+	42, // 12: entente.admin.v1.PactSignature.at:type_name -> google.protobuf.Timestamp
 	4,  // 13: entente.admin.v1.PactRejection.signature:type_name -> entente.admin.v1.PactSignature
 	4,  // 14: entente.admin.v1.PactInvitation.inviter:type_name -> entente.admin.v1.PactSignature
-	37, // 15: entente.admin.v1.PactInvitation.expires_at:type_name -> google.protobuf.Timestamp
+	42, // 15: entente.admin.v1.PactInvitation.expires_at:type_name -> google.protobuf.Timestamp
 	3,  // 16: entente.admin.v1.PactInvitation.agents:type_name -> entente.admin.v1.PactAgent
-	37, // 17: entente.admin.v1.PactKey.created_at:type_name -> google.protobuf.Timestamp
+	42, // 17: entente.admin.v1.PactKey.created_at:type_name -> google.protobuf.Timestamp
 	1,  // 18: entente.admin.v1.ListPactsResponse.pacts:type_name -> entente.admin.v1.PactInfo
 	3,  // 19: entente.admin.v1.ListPactsResponse.self:type_name -> entente.admin.v1.PactAgent
 	1,  // 20: entente.admin.v1.GetPactResponse.pact:type_name -> entente.admin.v1.PactInfo
 	3,  // 21: entente.admin.v1.GetPactResponse.self:type_name -> entente.admin.v1.PactAgent
-	38, // 22: entente.admin.v1.CreateInvitationRequest.ttl:type_name -> google.protobuf.Duration
+	43, // 22: entente.admin.v1.CreateInvitationRequest.ttl:type_name -> google.protobuf.Duration
 	6,  // 23: entente.admin.v1.CreateInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
 	6,  // 24: entente.admin.v1.CancelInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
 	6,  // 25: entente.admin.v1.PreviewInvitationResponse.invitation:type_name -> entente.admin.v1.PactInvitation
@@ -2611,39 +2880,46 @@ var file_entente_admin_v1_agent_pacts_proto_depIdxs = []int32{
 	1,  // 35: entente.admin.v1.RotatePactKeysResponse.pact:type_name -> entente.admin.v1.PactInfo
 	1,  // 36: entente.admin.v1.RestoreTrustResponse.pact:type_name -> entente.admin.v1.PactInfo
 	1,  // 37: entente.admin.v1.ErasePactResponse.pact:type_name -> entente.admin.v1.PactInfo
-	9,  // 38: entente.admin.v1.PactService.ListPacts:input_type -> entente.admin.v1.ListPactsRequest
-	11, // 39: entente.admin.v1.PactService.GetPact:input_type -> entente.admin.v1.GetPactRequest
-	13, // 40: entente.admin.v1.PactService.CreateInvitation:input_type -> entente.admin.v1.CreateInvitationRequest
-	15, // 41: entente.admin.v1.PactService.CancelInvitation:input_type -> entente.admin.v1.CancelInvitationRequest
-	17, // 42: entente.admin.v1.PactService.PreviewInvitation:input_type -> entente.admin.v1.PreviewInvitationRequest
-	19, // 43: entente.admin.v1.PactService.AcceptInvitation:input_type -> entente.admin.v1.AcceptInvitationRequest
-	21, // 44: entente.admin.v1.PactService.ProposePact:input_type -> entente.admin.v1.ProposePactRequest
-	23, // 45: entente.admin.v1.PactService.AcceptProposal:input_type -> entente.admin.v1.AcceptProposalRequest
-	25, // 46: entente.admin.v1.PactService.RejectProposal:input_type -> entente.admin.v1.RejectProposalRequest
-	27, // 47: entente.admin.v1.PactService.LeavePact:input_type -> entente.admin.v1.LeavePactRequest
-	29, // 48: entente.admin.v1.PactService.RemoveFromPact:input_type -> entente.admin.v1.RemoveFromPactRequest
-	31, // 49: entente.admin.v1.PactService.RotatePactKeys:input_type -> entente.admin.v1.RotatePactKeysRequest
-	33, // 50: entente.admin.v1.PactService.RestoreTrust:input_type -> entente.admin.v1.RestoreTrustRequest
-	35, // 51: entente.admin.v1.PactService.ErasePact:input_type -> entente.admin.v1.ErasePactRequest
-	10, // 52: entente.admin.v1.PactService.ListPacts:output_type -> entente.admin.v1.ListPactsResponse
-	12, // 53: entente.admin.v1.PactService.GetPact:output_type -> entente.admin.v1.GetPactResponse
-	14, // 54: entente.admin.v1.PactService.CreateInvitation:output_type -> entente.admin.v1.CreateInvitationResponse
-	16, // 55: entente.admin.v1.PactService.CancelInvitation:output_type -> entente.admin.v1.CancelInvitationResponse
-	18, // 56: entente.admin.v1.PactService.PreviewInvitation:output_type -> entente.admin.v1.PreviewInvitationResponse
-	20, // 57: entente.admin.v1.PactService.AcceptInvitation:output_type -> entente.admin.v1.AcceptInvitationResponse
-	22, // 58: entente.admin.v1.PactService.ProposePact:output_type -> entente.admin.v1.ProposePactResponse
-	24, // 59: entente.admin.v1.PactService.AcceptProposal:output_type -> entente.admin.v1.AcceptProposalResponse
-	26, // 60: entente.admin.v1.PactService.RejectProposal:output_type -> entente.admin.v1.RejectProposalResponse
-	28, // 61: entente.admin.v1.PactService.LeavePact:output_type -> entente.admin.v1.LeavePactResponse
-	30, // 62: entente.admin.v1.PactService.RemoveFromPact:output_type -> entente.admin.v1.RemoveFromPactResponse
-	32, // 63: entente.admin.v1.PactService.RotatePactKeys:output_type -> entente.admin.v1.RotatePactKeysResponse
-	34, // 64: entente.admin.v1.PactService.RestoreTrust:output_type -> entente.admin.v1.RestoreTrustResponse
-	36, // 65: entente.admin.v1.PactService.ErasePact:output_type -> entente.admin.v1.ErasePactResponse
-	52, // [52:66] is the sub-list for method output_type
-	38, // [38:52] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	1,  // 38: entente.admin.v1.CreatePactResponse.pact:type_name -> entente.admin.v1.PactInfo
+	41, // 39: entente.admin.v1.CheckPactBindingsResponse.misfits:type_name -> entente.admin.v1.BindingMisfit
+	44, // 40: entente.admin.v1.BindingMisfit.findings:type_name -> entente.admin.v1.ConfigFinding
+	9,  // 41: entente.admin.v1.PactService.ListPacts:input_type -> entente.admin.v1.ListPactsRequest
+	11, // 42: entente.admin.v1.PactService.GetPact:input_type -> entente.admin.v1.GetPactRequest
+	13, // 43: entente.admin.v1.PactService.CreateInvitation:input_type -> entente.admin.v1.CreateInvitationRequest
+	15, // 44: entente.admin.v1.PactService.CancelInvitation:input_type -> entente.admin.v1.CancelInvitationRequest
+	17, // 45: entente.admin.v1.PactService.PreviewInvitation:input_type -> entente.admin.v1.PreviewInvitationRequest
+	19, // 46: entente.admin.v1.PactService.AcceptInvitation:input_type -> entente.admin.v1.AcceptInvitationRequest
+	21, // 47: entente.admin.v1.PactService.ProposePact:input_type -> entente.admin.v1.ProposePactRequest
+	23, // 48: entente.admin.v1.PactService.AcceptProposal:input_type -> entente.admin.v1.AcceptProposalRequest
+	25, // 49: entente.admin.v1.PactService.RejectProposal:input_type -> entente.admin.v1.RejectProposalRequest
+	27, // 50: entente.admin.v1.PactService.LeavePact:input_type -> entente.admin.v1.LeavePactRequest
+	29, // 51: entente.admin.v1.PactService.RemoveFromPact:input_type -> entente.admin.v1.RemoveFromPactRequest
+	31, // 52: entente.admin.v1.PactService.RotatePactKeys:input_type -> entente.admin.v1.RotatePactKeysRequest
+	33, // 53: entente.admin.v1.PactService.RestoreTrust:input_type -> entente.admin.v1.RestoreTrustRequest
+	37, // 54: entente.admin.v1.PactService.CreatePact:input_type -> entente.admin.v1.CreatePactRequest
+	39, // 55: entente.admin.v1.PactService.CheckPactBindings:input_type -> entente.admin.v1.CheckPactBindingsRequest
+	35, // 56: entente.admin.v1.PactService.ErasePact:input_type -> entente.admin.v1.ErasePactRequest
+	10, // 57: entente.admin.v1.PactService.ListPacts:output_type -> entente.admin.v1.ListPactsResponse
+	12, // 58: entente.admin.v1.PactService.GetPact:output_type -> entente.admin.v1.GetPactResponse
+	14, // 59: entente.admin.v1.PactService.CreateInvitation:output_type -> entente.admin.v1.CreateInvitationResponse
+	16, // 60: entente.admin.v1.PactService.CancelInvitation:output_type -> entente.admin.v1.CancelInvitationResponse
+	18, // 61: entente.admin.v1.PactService.PreviewInvitation:output_type -> entente.admin.v1.PreviewInvitationResponse
+	20, // 62: entente.admin.v1.PactService.AcceptInvitation:output_type -> entente.admin.v1.AcceptInvitationResponse
+	22, // 63: entente.admin.v1.PactService.ProposePact:output_type -> entente.admin.v1.ProposePactResponse
+	24, // 64: entente.admin.v1.PactService.AcceptProposal:output_type -> entente.admin.v1.AcceptProposalResponse
+	26, // 65: entente.admin.v1.PactService.RejectProposal:output_type -> entente.admin.v1.RejectProposalResponse
+	28, // 66: entente.admin.v1.PactService.LeavePact:output_type -> entente.admin.v1.LeavePactResponse
+	30, // 67: entente.admin.v1.PactService.RemoveFromPact:output_type -> entente.admin.v1.RemoveFromPactResponse
+	32, // 68: entente.admin.v1.PactService.RotatePactKeys:output_type -> entente.admin.v1.RotatePactKeysResponse
+	34, // 69: entente.admin.v1.PactService.RestoreTrust:output_type -> entente.admin.v1.RestoreTrustResponse
+	38, // 70: entente.admin.v1.PactService.CreatePact:output_type -> entente.admin.v1.CreatePactResponse
+	40, // 71: entente.admin.v1.PactService.CheckPactBindings:output_type -> entente.admin.v1.CheckPactBindingsResponse
+	36, // 72: entente.admin.v1.PactService.ErasePact:output_type -> entente.admin.v1.ErasePactResponse
+	57, // [57:73] is the sub-list for method output_type
+	41, // [41:57] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_pacts_proto_init() }
@@ -2651,13 +2927,14 @@ func file_entente_admin_v1_agent_pacts_proto_init() {
 	if File_entente_admin_v1_agent_pacts_proto != nil {
 		return
 	}
+	file_entente_admin_v1_agent_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_pacts_proto_rawDesc), len(file_entente_admin_v1_agent_pacts_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   36,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,7 +1,7 @@
 apiVersion: entente/v1
 kind: Pact
 metadata: {name: drafts, version: 1}
-members: [acme]
+members: []
 record: ticket
 fields:
   title: {type: text}

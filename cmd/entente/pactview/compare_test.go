@@ -1,4 +1,4 @@
-package pactcmd
+package pactview
 
 import (
 	"slices"
@@ -49,14 +49,12 @@ func TestWarnings(t *testing.T) {
 			change(&p)
 			history = append(history, &adminv1.PactVersion{Number: p.Version, Document: p.Encode()})
 		}
-		d, err := differenceOf(history, history[len(history)-2], history[len(history)-1])
+		d, err := Compare(history, history[len(history)-2], history[len(history)-1])
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		var out strings.Builder
-		d.write(&out)
-		if got := out.String(); !strings.Contains(got, tc.want) || strings.Count(got, "WARNING") != min(len(tc.want), 1) {
-			t.Errorf("%s: got\n%swant the warning %q", name, got, tc.want)
+		if got := strings.Join(d.Warnings, "\n"); !strings.Contains(got, tc.want) || len(d.Warnings) != min(len(tc.want), 1) {
+			t.Errorf("%s: got\n%s\nwant the warning %q", name, got, tc.want)
 		}
 	}
 }

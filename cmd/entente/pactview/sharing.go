@@ -1,0 +1,101 @@
+package pactview
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Direction is the way in which a field's values flow, from the point of view of one site.
+type Direction string
+
+// Directions.
+const (
+	Both      Direction = "send and receive"
+	Send      Direction = "send"
+	Receive   Direction = "receive"
+	NotShared Direction = "not shared"
+	Internal  Direction = "between your systems" // the pact has no other member
+)
+
+// Field describes one shared field, or one part of its items.
+type Field struct {
+	// Name is "FIELD", or "TYPE.FIELD" in a related record type. A part has the suffix ".PART".
+	Name       string
+	Definition *pact.Field
+	Direction  Direction
+	// Writers and Readers name the current members, or are "all members".
+	Writers, Readers string
+}
+
+// Fields returns the fields of all record types of p, from the point of view of site.
+func Fields(p *pact.Pact, site crdt.Site) (fields []Field) {
+	for _, t := range p.RecordTypes() {
+		for i := range t.Fields {
+			f := &t.Fields[i]
+			whole := Field{string(p.ScopeName(t.Name, f)), f, direction(p, f, site), membersAmong(p, f.Writers), membersAmong(p, f.Readers)}
+			fields = append(fields, whole)
+			for j := range f.Parts {
+				part := whole
+				part.Name, part.Definition = whole.Name+"."+string(f.Parts[j].Name), &f.Parts[j]
+				fields = append(fields, part)
+			}
+		}
+	}
+	return fields
+}
+
+// Unencrypted is the warning about a pact without encryption, which Rules leaves out.
+const Unencrypted = "encryption is off, so the hub's operator can read all shared data."
+
+// Rules returns sentences about linking, deleting, merging and encryption in p.
+func Rules(p *pact.Pact) (rules []string) {
+	var keys []string
+	for _, t := range p.RecordTypes() {
+		if len(t.Key) > 0 {
+			keys = append(keys, fmt.Sprintf("%s (%s)", t.Name, Join(t.Key)))
+		}
+	}
+	if len(keys) > 0 {
+		rules = append(rules, "Existing records with the same key are linked: "+Join(keys)+".")
+	}
+	if len(p.Deletes) == 0 {
+		rules = append(rules, "Deleting a record deletes nothing at other sites.")
+	} else {
+		rules = append(rules, "Deletes by "+Join(p.Deletes)+" are sent to all members; each binding decides whether to apply them.")
+	}
+	if len(p.Merges) > 0 {
+		rules = append(rules, "Duplicate records can be merged by "+Join(p.Merges)+".")
+	}
+	if !p.Unencrypted {
+		rules = append(rules, "Values are encrypted end to end; the hub cannot read them.")
+	}
+	return rules
+}
+
+func direction(p *pact.Pact, f *pact.Field, site crdt.Site) Direction {
+	others := func(may func(crdt.Site) bool) bool {
+		return slices.ContainsFunc(p.Members, func(m crdt.Site) bool { return m != site && may(m) })
+	}
+	switch sends, receives := f.MayWrite(site) && others(f.MayRead), f.MayRead(site) && others(f.MayWrite); {
+	case len(p.Members) == 1 && !p.Ended():
+		return Internal
+	case sends && receives:
+		return Both
+	case sends:
+		return Send
+	case receives:
+		return Receive
+	}
+	return NotShared
+}
+
+// membersAmong names the current members in a list of writers or readers, which is empty for all.
+func membersAmong(p *pact.Pact, sites []crdt.Site) string {
+	if len(sites) == 0 {
+		return "all members"
+	}
+	return Join(slices.DeleteFunc(slices.Clone(sites), func(site crdt.Site) bool { return !p.IsMember(site) }))
+}
