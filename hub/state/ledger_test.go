@@ -212,19 +212,18 @@ func TestHostileReseedOfHealthyHub(t *testing.T) {
 	}
 }
 
-func TestPactWithoutPartnerCannotTakeAnOfferedName(t *testing.T) {
-	for name, want := range map[crdt.Pact]state.Reason{"offered": state.ReasonNotMember, "free": ""} {
-		l := newEmptyLog()
-		e, _ := invite("offered", 1, math.MaxInt64)
-		l.addTo(t, "offered", "", "acme", e)
-		own := pairPact(name)
-		own.Members, own.Deletes = []crdt.Site{"acme"}, nil
-		first, err := ledger.Found(own, [32]byte{1}, 1, keysOf("acme"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		l.addTo(t, name, want, "acme", first)
-	}
+func TestPactWithoutPartner(t *testing.T) {
+	own := &pact.Pact{Name: tickets, Version: 1, Members: []crdt.Site{"initech"}, Record: "ticket", Fields: []pact.Field{{Name: "title", Type: pact.TypeText}}}
+	first, err := ledger.Found(own, [32]byte{1}, now, keysOf("initech"))
+	check(t, err)
+	l := newEmptyLog()
+	l.add(t, "", "initech", first)
+	l.add(t, "", "initech", l.leave("initech"))
+
+	l = newEmptyLog()
+	invitation, _ := invite(tickets, 1, now+1000)
+	l.add(t, "", "acme", invitation)
+	l.add(t, state.ReasonNotMember, "initech", first) // it would take the name from the invitation
 }
 
 func TestInvitationsExpire(t *testing.T) {

@@ -69,31 +69,52 @@ func Pact(builtinName string, name crdt.Pact, members ...crdt.Site) ([]byte, *pa
 	return text, p, nil
 }
 
-// Identify returns the name of the built-in pact that p is based on, or "". p may
-// have any name and members, and additional fields.
+// Describe returns the title of a built-in pact, and a sentence about what it syncs.
+func Describe(builtinName string) (title, summary string) {
+	d := map[string][2]string{
+		Ticket:    {"Tickets", "Issues and service requests with status, priority, assignee, comments and attachments."},
+		"contact": {"Contacts", "People, companies, leads and campaigns, with consent to marketing e-mail."},
+		"catalog": {"Products and stock", "Products, variants, prices, and the stock at each location."},
+		"order":   {"Orders", "Orders with their lines, customers, payments and refunds."},
+		"event":   {"Calendar events", "Events with their times, places and descriptions."},
+	}[builtinName]
+	return d[0], d[1]
+}
+
+// Identify returns the name of the built-in pact that p is based on, or "". p may have any name,
+// members and writers. It may add fields or leave out optional ones, but not both.
 func Identify(p *pact.Pact) string {
 	for _, name := range Names() {
 		_, original, err := Pact(name, p.Name, p.Members...)
-		if err == nil && includes(p, original) {
+		if err == nil && isBasedOn(p, original) {
 			return name
 		}
 	}
 	return ""
 }
 
-// includes reports whether p has every record type and field of original, with the same type,
-// target, values and writers.
-func includes(p, original *pact.Pact) bool {
+// isBasedOn reports whether p has every record type of original, and the fields that both have are
+// of the same type, target and values.
+func isBasedOn(p, original *pact.Pact) bool {
+	var adds, omits bool
 	for _, t := range original.RecordTypes() {
 		own, _ := p.RecordType(t.Name)
+		common := 0
 		for _, want := range t.Fields {
-			got, ok := own.Field(want.Name)
-			if !ok || got.Type != want.Type || got.To != want.To || !slices.Equal(got.Values, want.Values) || !slices.Equal(got.Writers, want.Writers) {
+			switch got, ok := own.Field(want.Name); {
+			case !ok && !want.Required:
+			case !ok || got.Type != want.Type || got.To != want.To || !slices.Equal(got.Values, want.Values):
 				return false
+			default:
+				common++
 			}
 		}
+		if common == 0 {
+			return false
+		}
+		adds, omits = adds || common < len(own.Fields), omits || common < len(t.Fields)
 	}
-	return p.Record == original.Record
+	return p.Record == original.Record && (!adds || !omits)
 }
 
 // Supported returns the built-in pacts for which a connector has a ready binding.
@@ -146,7 +167,8 @@ const ticketDefaults = `notes: {links: true, edits: true}  # users see the partn
 `
 
 // Binding returns the complete file of the target's ready bindings for p, without the fields that
-// its site may not read. The only error is [ErrNoBinding], wrapped.
+// p lacks or its site may not read. A field that the site alone writes is only sent, and one that it
+// may not write is only received. The only error is [ErrNoBinding], wrapped.
 //
 // If the pact has several record types, the file has one YAML document for each that the
 // system has, and its [Suffix] is appended to the names of each binding and system; see binding.LoadAll.
@@ -213,23 +235,55 @@ func document(p *pact.Pact, builtinName string, t Target, ready connectors.Ready
 			text = append(text, ticketDefaults...)
 		}
 	}
-	for _, f := range p.Fields {
-		if !f.MayRead(t.Site) {
-			body = withoutRule(body, f.Name)
+	_, original, _ := Pact(builtinName, p.Name, p.Members...) // Identify has loaded it
+	for _, want := range original.ViewFor(p.Record).Fields {
+		switch f, ok := p.Field(want.Name); {
+		case !ok || !f.MayRead(t.Site):
+			body = replaceRule(body, want.Name, func(string) string { return "" })
+		case len(f.Writers) > 0 && !strings.Contains(body, "_only: true"): // read_only and write_only set the direction
+			body = replaceRule(body, f.Name, func(rule string) string { return withDirection(rule, f, t.Site) })
 		}
 	}
 	return append(text, body...)
 }
 
-// withoutRule removes a field's rule and the comments above it from the body of a ready binding. If
-// there is such a rule, it also removes the test cases, which come last and may use it.
-func withoutRule(body string, field crdt.Field) string {
+// replaceRule replaces a field's rule, with the comments above it, in the body of a ready binding. If
+// there is such a rule, it also removes the test cases, which come last and may depend on it.
+func replaceRule(body string, field crdt.Field, replace func(string) string) string {
 	rule := regexp.MustCompile(`(?m)^(  #.*\n)*  ` + regexp.QuoteMeta(string(field)) + `:.*\n(   .*\n)*`)
-	if !rule.MatchString(body) {
+	start := strings.Index("\n"+body, "\nfields:\n")
+	if start < 0 || !rule.MatchString(body[start:]) {
 		return body
 	}
 	if i := strings.Index(body, "\ntests:\n"); i >= 0 {
 		body = body[:i+1]
 	}
-	return rule.ReplaceAllString(body, "")
+	return body[:start] + rule.ReplaceAllStringFunc(body[start:], replace)
+}
+
+// ruleStart matches the first line of a rule: its key, its value, and a comment.
+var ruleStart = regexp.MustCompile(`(?m)^(  \w+:) ?(.*?)( +#.*)?$`)
+
+// viaKey matches the key of a rule that only a written field may have.
+var viaKey = regexp.MustCompile(`(?m)^    via:.*\n(     .*\n)*`)
+
+// withDirection adds the direction that site has for f, whose writers are limited, to its rule.
+func withDirection(rule string, f *pact.Field, site crdt.Site) string {
+	direction := "direction: both"
+	if !f.MayWrite(site) {
+		direction = "direction: receive"
+	} else if len(f.Writers) == 1 {
+		direction, rule = "direction: send", viaKey.ReplaceAllString(rule, "")
+	}
+	return ruleStart.ReplaceAllStringFunc(rule, func(line string) string {
+		m := ruleStart.FindStringSubmatch(line)
+		switch key, value, comment := m[1], m[2], m[3]; {
+		case value == "":
+			return line + "\n    " + direction
+		case value[0] == '{':
+			return key + " {" + direction + ", " + value[1:] + comment
+		default:
+			return key + " {" + direction + ", field: " + value + "}" + comment
+		}
+	})
 }

@@ -157,9 +157,11 @@ func TestIdentify(t *testing.T) {
 	for _, c := range []struct{ name, old, replacement, want string }{
 		{"other members", "globex", "initech", builtin.Ticket},
 		{"additional field", "fields:\n", "fields:\n  due: {type: date}\n", builtin.Ticket},
-		{"missing field", "  labels: {type: set<text>}\n", "", ""},
+		{"missing field", "  labels: {type: set<text>}\n", "", builtin.Ticket},
+		{"missing required field", "  title: {type: text, required: true}\n", "", ""},
+		{"renamed field", "labels:", "tags:", ""},
 		{"other values", "in_progress", "started", ""},
-		{"one writer", "set<text>", "set<text>, writer: acme", ""},
+		{"one writer", "set<text>", "set<text>, writer: acme", builtin.Ticket},
 	} {
 		p, findings := pactfile.Load("pact.yaml", []byte(strings.Replace(string(original), c.old, c.replacement, 1)))
 		if p == nil {
@@ -200,6 +202,51 @@ func TestReadyBindingOmitsUnreadableFields(t *testing.T) {
 			}
 			if !slices.Equal(unmapped["acme"], unmapped["initech"]) {
 				t.Errorf("%s, with %s limited: other fields are unmapped too: %v", name, hidden, unmapped)
+			}
+		}
+	}
+}
+
+func TestEveryPactIsDescribed(t *testing.T) {
+	for _, name := range builtin.Names() {
+		if title, summary := builtin.Describe(name); title == "" || summary == "" {
+			t.Errorf("%s has no description", name)
+		}
+	}
+}
+
+// Ready bindings also load for a pact that is one-way, or has only some of the fields.
+func TestNarrowedPacts(t *testing.T) {
+	specs, err := all.Specs()
+	check(t, err)
+	narrowings := map[string]func([]pact.Field) []pact.Field{
+		"few fields": func(fields []pact.Field) []pact.Field {
+			first := fields[0].Name
+			return slices.DeleteFunc(fields, func(f pact.Field) bool { return !f.Required && f.Name != first && f.Name != "title" })
+		},
+	}
+	for _, writer := range []crdt.Site{"acme", "globex"} {
+		narrowings["written by "+string(writer)] = func(fields []pact.Field) []pact.Field {
+			for i := range fields {
+				fields[i].Writers = []crdt.Site{writer}
+			}
+			return fields
+		}
+	}
+	for _, spec := range specs {
+		for _, name := range builtin.Supported(spec) {
+			for narrowing, narrow := range narrowings {
+				_, p, err := builtin.Pact(name, "ours", "acme", "globex")
+				check(t, err)
+				p.Fields = narrow(p.Fields)
+				for i := range p.Related {
+					p.Related[i].Fields = narrow(p.Related[i].Fields)
+				}
+				text, err := builtin.Binding(p, builtin.Target{Site: "acme", Name: "acme-main", Connection: "main", Spec: spec, Options: spec.Options})
+				check(t, err)
+				if _, findings := binding.LoadAll("main.yaml", text, p); len(yamlfile.Errors(findings)) > 0 {
+					t.Errorf("%s, %s, %s: %v", spec.Name, name, narrowing, yamlfile.Errors(findings))
+				}
 			}
 		}
 	}

@@ -36,7 +36,8 @@ func Decode(document []byte) (*pact.Pact, error) {
 // AgentName returns "SITE/AGENT".
 func AgentName(a *adminv1.PactAgent) string { return a.GetSite() + "/" + a.GetAgent() }
 
-func joinSites[S ~string](sites []S) string {
+// Join separates names with commas.
+func Join[S ~string](sites []S) string {
 	var names []string
 	for _, site := range sites {
 		names = append(names, string(site))
