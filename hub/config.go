@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -70,6 +71,8 @@ type Config struct {
 	CA []byte
 	// AdminSocket is the path of the admin socket, or "" for none.
 	AdminSocket string
+	// AdminServices adds handlers to the admin API. It may be nil.
+	AdminServices func(*http.ServeMux)
 
 	// WebhookRelay receives webhooks for agents; nil means that it is disabled.
 	WebhookRelay *WebhookRelay

@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -62,6 +63,7 @@ type Hub struct {
 	metrics  *metrics.Metrics
 	sources  metrics.Sources
 	admin    net.Listener // nil without an admin socket
+	api      *http.ServeMux
 
 	draining    atomic.Bool
 	cancel      context.CancelFunc
@@ -257,10 +259,13 @@ func (h *Hub) start(ctx context.Context) {
 		}
 	})
 	h.tasks.Go(func() { h.cluster.Run(ctx) })
+	h.api = admin.Handler(h.self, h.cluster, agents, h.cluster.Pacts(), h.cluster, h.replica, h.backups)
+	if h.cfg.AdminServices != nil {
+		h.cfg.AdminServices(h.api)
+	}
 	if h.admin != nil {
 		h.tasks.Go(func() {
-			api := admin.Handler(h.self, h.cluster, agents, h.cluster.Pacts(), h.cluster, h.replica, h.backups)
-			if err := adminrpc.Serve(ctx, h.admin, adminrpc.WithDiagnostics(api, h.Handler())); err != nil {
+			if err := adminrpc.Serve(ctx, h.admin, adminrpc.WithDiagnostics(h.api, h.Handler())); err != nil {
 				h.cfg.Log.Error("stopped serving the admin socket", "error", err)
 			}
 		})
@@ -270,6 +275,9 @@ func (h *Hub) start(ctx context.Context) {
 		h.backups.Run(ctx)
 	}()
 }
+
+// AdminHandler returns the handler of the admin API, for calls within the process.
+func (h *Hub) AdminHandler() http.Handler { return h.api }
 
 // State returns the merged state. The caller must not change it.
 func (h *Hub) State() *state.Machine { return h.replica.State() }

@@ -32,7 +32,7 @@ func Listen(path string) (net.Listener, error) { return adminrpc.Listen(path, pr
 // Handler serves the admin API of a node.
 func Handler(self identity.Node, members adminv1.MemberServiceHandler, agents adminv1.EnrollmentServiceHandler,
 	pacts adminv1.HubPactServiceHandler, nodes adminv1.NodeStatusServiceHandler, r *replica.Replica, backups *backup.Runner,
-) http.Handler {
+) *http.ServeMux {
 	mux := adminrpc.NewMux()
 	mux.Handle(adminv1.NewMemberServiceHandler(members, adminrpc.HandlerOptions()))
 	mux.Handle(adminv1.NewEnrollmentServiceHandler(agents, adminrpc.HandlerOptions()))

@@ -18,14 +18,17 @@ type Client struct {
 	adminv1.HubStateServiceClient
 	adminv1.HubPactServiceClient
 	adminv1.NodeStatusServiceClient
+	adminv1.ConsoleServiceClient
 }
 
 // NewClient returns a client for the socket at path. It connects on each call.
-func NewClient(path string) *Client {
-	c := adminrpc.NewClient(path, process)
+func NewClient(path string) *Client { return Bind(adminrpc.NewClient(path, process)) }
+
+// Bind returns a client for the node that c calls.
+func Bind(c *adminrpc.Client) *Client {
 	return &Client{
 		adminrpc.Bind(c, adminv1.NewMemberServiceClient), adminrpc.Bind(c, adminv1.NewEnrollmentServiceClient), adminrpc.Bind(c, adminv1.NewHubStateServiceClient),
-		adminrpc.Bind(c, adminv1.NewHubPactServiceClient), adminrpc.Bind(c, adminv1.NewNodeStatusServiceClient),
+		adminrpc.Bind(c, adminv1.NewHubPactServiceClient), adminrpc.Bind(c, adminv1.NewNodeStatusServiceClient), adminrpc.Bind(c, adminv1.NewConsoleServiceClient),
 	}
 }
 

@@ -205,7 +205,7 @@ func (s *Service) GetPlan(_ context.Context, req *adminv1.GetPlanRequest) (*admi
 }
 
 // CancelPlan cancels a plan if it is still running.
-func (s *Service) CancelPlan(_ context.Context, req *adminv1.CancelPlanRequest) (*adminv1.CancelPlanResponse, error) {
+func (s *Service) CancelPlan(ctx context.Context, req *adminv1.CancelPlanRequest) (*adminv1.CancelPlanResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r, err := s.findRun(req.Id)
@@ -213,6 +213,7 @@ func (s *Service) CancelPlan(_ context.Context, req *adminv1.CancelPlanRequest) 
 		return nil, err
 	}
 	r.cancel()
+	s.env.Audit(ctx, "plan canceled", "", "system", r.system.Name, "plan", req.Id)
 	return &adminv1.CancelPlanResponse{}, nil
 }
 

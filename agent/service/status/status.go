@@ -293,7 +293,8 @@ func jobProgress(tx store.Tx, system string, paused bool) (*adminv1.JobProgress,
 }
 
 // PollSystems retries rejected credentials and polls every system now.
-func (s *Service) PollSystems(context.Context, *adminv1.PollSystemsRequest) (*adminv1.PollSystemsResponse, error) {
+func (s *Service) PollSystems(ctx context.Context, _ *adminv1.PollSystemsRequest) (*adminv1.PollSystemsResponse, error) {
+	s.Env.Audit(ctx, "poll requested", "")
 	for _, c := range s.Connections {
 		c.Gate.ProbeNow()
 	}

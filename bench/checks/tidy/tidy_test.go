@@ -4,12 +4,15 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
 
 	"github.com/entente-sync/entente/bench/checks/tidy"
 	"github.com/entente-sync/entente/proto/wire"
 )
+
+var loadRepository = sync.OnceValues(func() (*tidy.Tree, error) { return tidy.Load(os.DirFS("../../..")) })
 
 // rules returns all checks by name.
 func rules() map[string]func(*tidy.Tree) ([]tidy.Finding, error) {
@@ -32,7 +35,7 @@ func rules() map[string]func(*tidy.Tree) ([]tidy.Finding, error) {
 }
 
 func TestRepository(t *testing.T) {
-	tree, err := tidy.Load(os.DirFS("../../.."))
+	tree, err := loadRepository()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +57,7 @@ func TestRepository(t *testing.T) {
 
 // A rule that names a missing package would silently check nothing.
 func TestRulesNameRealPackages(t *testing.T) {
-	tree, err := tidy.Load(os.DirFS("../../.."))
+	tree, err := loadRepository()
 	if err != nil {
 		t.Fatal(err)
 	}

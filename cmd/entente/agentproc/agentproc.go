@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/cmd/entente/console/access"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -41,6 +42,8 @@ type Process struct {
 	Supervisor *agent.Supervisor
 	Pacts      *pacts.Service
 	Audit      *audit.Log
+
+	console *access.Server
 }
 
 // ListenError is the error of [Open] if a port, a directory or the admin socket cannot be used.
@@ -77,6 +80,8 @@ func Open(opts Options) (*Process, error) {
 		return nil, err
 	}
 	p := &Process{File: loaded.Config.File, Runtime: opts.Runtime, Initial: loaded, Audit: audit.New(dir, log, time.Now)}
+	loaded.Console.Config.Command = "entente agent console"
+	p.console = access.New(loaded.Console.Config, p.Audit.Record, log)
 	p.Pacts, err = pacts.Open(pacts.Config{
 		Dir: dir, Identity: loaded.Credentials.Identity(), Log: log,
 		Hub:         pacts.NewHub(func() ([]string, uplink.Dialer) { return p.Supervisor.Hub() }),

@@ -8,12 +8,14 @@ import (
 // mountServices adds the admin services that outlive a reload, such as those that edit the agent's
 // files. All fields of p are set when it is called.
 func (p *Process) mountServices(mux *http.ServeMux) {
+	p.console.Handle(mux)
 	p.Pacts.Handle(mux)
 }
 
 // tasks returns the functions that run as long as the process. p.Supervisor is set when they start.
 func (p *Process) tasks() []func(context.Context) error {
 	return []func(context.Context) error{
+		p.runConsole,
 		p.Pacts.Run,
 	}
 }

@@ -63,6 +63,8 @@ type agentFile struct {
 	MemberStoredBytes int64 `yaml:"member_stored_bytes" doc:"bytes to store for each other member of a pact; default and maximum: about twice the pact's limit; see docs/operate/storage-limits.md"`
 
 	Notifications *notificationsFile `yaml:"notifications" doc:"where to notify administrators of holds, brakes, alarms and paused connections; see docs/guides/notifications.md"`
+
+	Console *consoleFile `yaml:"console" doc:"the web console; default: off until entente agent console starts it on loopback; see docs/console/access.md"`
 }
 
 // AgentSchema returns the JSON Schema of an agent's file, including the options of
@@ -100,6 +102,7 @@ type Agent struct {
 	ChainWarnings map[string][]string
 	// MetricsListener is set by Listen, unless Metrics is "".
 	MetricsListener net.Listener
+	Console         Console
 
 	doc *yamlfile.Document
 }
@@ -180,6 +183,7 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	bindings := r.bindings(in, pacts)
 	webhooks := in.Webhooks.load(r)
 	notifications := in.notifications(r)
+	console := in.Console.load(r)
 	failoverConfig := in.Failover.load(r)
 	systems, connections, envs := r.systems(in, bindings, rt)
 	defer func() {
@@ -199,6 +203,7 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 		Recovery: creds.Recovery, CertificateExpiry: creds.Expiry, Webhooks: webhooks, File: file, MemberStoredBytes: in.MemberStoredBytes, Alone: in.Failover.Alone,
 	}}
 	out.doc, out.Failover, out.ChainWarnings = r.doc, failoverConfig, chainWarnings(in, systems, rt)
+	out.Console = console
 	if err := out.Config.Validate(); err != nil {
 		r.doc.Fail("config.agent", "", "", "%v", err)
 	}

@@ -45,6 +45,8 @@ type hubFile struct {
 
 	WebSocketTLS *serverTLSFile    `yaml:"websocket_tls" doc:"public certificate for WebSockets on listen.websocket and listen.agents"`
 	WebhookRelay *webhookRelayFile `yaml:"webhook_relay" doc:"receive webhooks on behalf of agents; see docs/guides/webhooks.md"`
+
+	Console *consoleFile `yaml:"console" doc:"the read-only web console, in which admins are viewers too; default: off until entente hub console starts it on loopback; see docs/console/access.md"`
 }
 
 type peerFile struct {
@@ -70,6 +72,7 @@ type Hub struct {
 	WebhookRelay string
 	// MetricsListener is set by Listen, unless Metrics is "".
 	MetricsListener net.Listener
+	Console         Console
 
 	doc       *yamlfile.Document
 	backupDir string // "" unless backups go to a directory
@@ -97,6 +100,7 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	out.Config.Peers = loadPeers(r, "/peers", in.Peers)
 	out.WebhookRelay, out.Config.WebhookRelay = in.WebhookRelay.load(r)
 	out.WebSocket, out.Config.WebSocketTLS = in.Listen.WebSocket, in.WebSocketTLS.load(r, "/websocket_tls")
+	out.Console = in.Console.load(r)
 	out.doc = r.doc
 	if !strings.HasPrefix(in.Backup.To, schemeS3) {
 		out.backupDir = r.path(in.Backup.To)

@@ -78,6 +78,7 @@ func (in *agentFile) fixedKeys(r *reader) []fixedKey {
 		{"/failover", fmt.Sprintln(in.Failover.Enabled, in.Failover.Timeout, in.Failover.Copy)},
 		{"/admin", socket},
 		{"/metrics", in.Metrics},
+		{"/console", in.Console.fingerprint()},
 	}
 }
 

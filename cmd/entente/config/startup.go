@@ -20,7 +20,7 @@ import (
 // Listen checks that the node knows the format of its data, can write to its directories and can create
 // its admin socket, and opens its ports. It changes no data.
 //
-// The hub closes the listeners in h.Config, and the caller
+// The hub closes the listeners in h.Config, the console its own, and the caller
 // h.MetricsListener. After an error, which lists every problem with its setting, none is open.
 func (h *Hub) Listen() error {
 	s := startup{doc: h.doc}
@@ -40,6 +40,7 @@ func (h *Hub) Listen() error {
 	if h.WebhookRelay != "" {
 		c.WebhookRelay.Listener = s.listen("/webhook_relay/listen", h.WebhookRelay)
 	}
+	h.Console.Config.Listener = s.listen("/console/listen", h.Console.Address)
 	h.MetricsListener = s.listen("/metrics", h.Metrics)
 	return s.finish()
 }
@@ -57,6 +58,7 @@ func (a *Agent) Listen() error {
 		s.checkSocket(c.AdminSocket, "agent")
 	}
 	c.Webhooks.Listener = s.listen("/webhooks/listen", c.Webhooks.Listen)
+	a.Console.Config.Listener = s.listen("/console/listen", a.Console.Address)
 	a.MetricsListener = s.listen("/metrics", a.Metrics)
 	return s.finish()
 }

@@ -3,6 +3,7 @@ package hubcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
@@ -24,7 +25,7 @@ distributes them to agents.
 
 Most commands call a running node through its admin socket. They use hub.yaml in the current
 directory, unless you select a node with -f, --socket or --context.`,
-		newInit(), newRun(), newJoin(), newToken(), newAgents(), newRevoke(), newMembers(), newRemove(), newReplace(), newTransfer(),
+		newInit(), newRun(), newConsole(), newJoin(), newToken(), newAgents(), newRevoke(), newMembers(), newRemove(), newReplace(), newTransfer(),
 		newPacts(), newErase(), newDigest(), newBackup(), newRecover())
 }
 
@@ -59,6 +60,8 @@ that its state differs from the other nodes', it prints the cause and exits.`,
 			fatal := make(chan error, 1)
 			loaded.Config.SoftwareVersion = cmdutil.Software()
 			loaded.Config.OnFatal = func(err error) { fatal <- err }
+			server := newConsoleServer(loaded.Console.Config, log)
+			loaded.Config.AdminServices = server.Handle
 			h, err := hub.Open(c.Context(), loaded.Config)
 			if err != nil {
 				return err
@@ -68,9 +71,11 @@ that its state differs from the other nodes', it prints the cause and exits.`,
 			return cmdutil.RunWithMetrics(c.Context(), loaded.MetricsListener, h.Handler(), cmdutil.LogShutdown(log, "hub node", func(ctx context.Context) error {
 				cmdutil.NotifyStarted(log)
 				go logWhenReady(ctx, log, h)
+				consoleDone := make(chan error, 1)
+				go func() { consoleDone <- runConsole(ctx, server, h, log) }()
 				select {
-				case <-ctx.Done():
-					return h.Close()
+				case err := <-consoleDone: // ctx has ended, and no page reads the node's state any more
+					return errors.Join(err, h.Close())
 				case err := <-fatal: // no Close: after a fatal error, nothing more may be written
 					return fmt.Errorf("the node stopped itself: %w", err)
 				}

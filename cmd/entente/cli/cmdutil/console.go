@@ -1,0 +1,29 @@
+package cmdutil
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// ConsoleHelp ends the help of the commands that print a login link.
+const ConsoleHelp = "The link works once, for 10 minutes. If the configuration has no console key, the console starts on a\n" +
+	"free loopback port and runs until the process stops. See docs/console/access.md."
+
+// PrintLoginLink creates a login link and prints it. Standard output has only the link.
+func PrintLoginLink(c *cobra.Command, console adminv1.ConsoleServiceClient, req *adminv1.CreateLoginLinkRequest) error {
+	resp, err := console.CreateLoginLink(c.Context(), req)
+	if err != nil {
+		return err
+	}
+	return render.Show(c, resp, func(w io.Writer) error {
+		fmt.Fprintf(c.ErrOrStderr(), "Open this link in a browser. It works once, until %s.\n", resp.ExpireTime.AsTime().Local().Format(time.TimeOnly))
+		_, err := fmt.Fprintln(w, resp.Url)
+		return err
+	})
+}

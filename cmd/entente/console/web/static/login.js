@@ -1,0 +1,17 @@
+// Moves the token of a login link from the address bar into the form. The token is in the fragment,
+// which reaches no server or proxy. The user submits the form, because mail scanners run scripts.
+'use strict';
+
+function takeLoginToken() {
+  if (!/^#[A-Z2-7]+$/.test(location.hash)) return;
+  const form = document.getElementById('login'), button = form.querySelector('button');
+  form.elements.link.value = location.hash;
+  history.replaceState(null, '', location.pathname + location.search);
+  for (const e of document.querySelectorAll('[data-without-link], [data-form-error], #flash')) e.hidden = true;
+  document.querySelector('[data-with-link]').hidden = false;
+  button.classList.add('primary');
+  button.focus();
+}
+
+addEventListener('hashchange', takeLoginToken);
+takeLoginToken();
