@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -113,6 +114,35 @@ func TestDeleteWhileTheCreateIsInDoubtKeepsALaterEdit(t *testing.T) {
 	w.runUntilIdle()
 	acme.want("part", "b")
 	acme.wantAlerts(1, holds.CodeDeletedElsewhere, "later edit")
+}
+
+// The outbox is not trimmed while the feed is behind, so it still has ops that later edits have replaced.
+func TestDeleteAppliesWhileTheFeedIsBehind(t *testing.T) {
+	w, acme, globex := newSQLShops(t, 1, map[string]string{"part": "fields: {name: name}"})
+	w.runUntilIdle()
+	var feed inbox.Feed
+	acme.view(func(tx store.Tx) (err error) { feed, err = inbox.GetFeed(tx, "ops"); return err })
+	acme.add("part", "a")
+	acme.share("part")
+	for globex.feed() || globex.work() {
+	}
+	key := globex.records("part")[0].Key
+	globex.set("part", key, "name", "b")
+	globex.share("part")
+	w.must(globex.tables["part"].Delete(key))
+	for range 10 { // the delete waits for a later listing
+		w.now += 30_000
+		globex.step(event.Woken{NowMillis: globex.clock()})
+		globex.share("part")
+	}
+
+	batch := w.hub.feed("ops", feed.Cursor(), 1000, acme.clock())
+	batch.Head++
+	acme.step(batch)
+	for acme.work() {
+	}
+	acme.wantNoHolds()
+	acme.want("part")
 }
 
 func TestLookupIgnoresTheDeletedCopyOfARestoredRecord(t *testing.T) {

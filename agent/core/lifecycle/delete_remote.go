@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -147,14 +148,21 @@ func hasEditUnseenByDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, 
 }
 
 // hasLosingLocalEdit reports whether a local edit lost a conflict that is still open, or is in the
-// outbox and superseded by another version.
+// outbox, ahead of the feed, and superseded by another version.
 func hasLosingLocalEdit(t *txn.Txn, rc *record.Context) (bool, error) {
-	pending, err := t.PendingOpsOf(rc.Key(""))
+	feed, err := inbox.GetFeed(t.Tx, rc.Pact.Name)
 	if err != nil {
 		return false, err
 	}
-	for i := range pending {
-		if r, err := t.DesiredRegister(pending[i].Key); err != nil || !r.Op.Key.Field.Reserved() && r.Op.ID() != pending[i].ID() {
+	pending, err := outbox.PendingOf(t.Tx, rc.Key(""))
+	if err != nil {
+		return false, err
+	}
+	for _, e := range pending {
+		if e.Acked && e.Offset <= feed.Offset {
+			continue // not trimmed yet; if it lost, the feed has delivered the conflict
+		}
+		if r, err := t.DesiredRegister(e.Op.Key); err != nil || !r.Op.Key.Field.Reserved() && r.Op.ID() != e.Op.ID() {
 			return true, err
 		}
 	}
