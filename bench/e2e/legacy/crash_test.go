@@ -115,26 +115,22 @@ func (w *world) operate(h *history, random *rand.Rand) map[string]int {
 	}
 }
 
-// racedDelete returns the label of a held row if the other site deleted it while users of s changed it or
-// referred to it. Otherwise it returns "". d is a dump of s.
+// racedDelete returns the label of a held row if the other site deleted it without having seen all that users of s
+// wrote to it, or while they referred to it. Otherwise it returns "". d is a dump of s.
 func (h *history) racedDelete(s *site, d dump, held hold) string {
 	for label, r := range d {
-		seen, deleted := h.deleted[s.other][label]
-		if r.table != held.System || r.id != held.Key || !deleted {
+		if r.table != held.System || r.id != held.Key || !h.deleted[s.other][label] {
 			continue
 		}
-		_, linesEdited := h.last[s][cell{label, "lines"}]
-		referrerUnseen := h.referrer[s.other][label] == null && r.values["referrer_id"] != null
-		if held.Code == "record.deleted_elsewhere" && (seen != r.values["by_"+s.name] || linesEdited || referrerUnseen) {
-			return label
-		}
 		for c, last := range h.last[s] {
-			// The deleting user may have seen the mark of an edit whose value lost a conflict.
+			// A value may not have arrived, also that of an insert: a reference is written after its target.
+			inRow := c.label == label || h.last[s][cell{c.label, "order_id"}].value == label
+			unseen := inRow && !h.seen[s.other][sighting{c, last.value}]
+			// The last value may have been seen after an earlier one lost a conflict.
 			theirs, both := h.last[s.other][c]
-			if held.Code == "record.deleted_elsewhere" && strings.Contains(held.Message, "lost a conflict") && c.label == label && both && !last.insert && !theirs.insert {
-				return label
-			}
-			if held.Code == "record.referenced" && last.value == label && d[c.label].values[c.column] == label {
+			lost := strings.Contains(held.Message, "lost a conflict") && c.label == label && both && !last.insert && !theirs.insert
+			refers := last.value == label && d[c.label].values[c.column] == label
+			if held.Code == "record.deleted_elsewhere" && (unseen || lost) || held.Code == "record.referenced" && refers {
 				return label
 			}
 		}
@@ -145,11 +141,7 @@ func (h *history) racedDelete(s *site, d dump, held hold) string {
 // verify compares a dump with the history, so that two databases that lost the same change do not pass. A row
 // must exist once unless it was deleted, and each value must be the last that one of the sites wrote.
 func (h *history) verify(w *world, d dump) (list []string) {
-	isDeleted := func(label string) bool {
-		_, old := h.deleted[w.old][label]
-		_, current := h.deleted[w.new][label]
-		return old || current
-	}
+	isDeleted := func(label string) bool { return h.deleted[w.old][label] || h.deleted[w.new][label] }
 	for label, table := range h.tableOf {
 		deleted := isDeleted(label)
 		for _, s := range w.sites() { // a line goes with its order

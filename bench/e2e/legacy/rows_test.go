@@ -56,6 +56,24 @@ type row struct {
 // dump has all rows of a database by label. A duplicate has further characters after its label.
 type dump map[string]row
 
+// selectList returns the expressions for the id, the label and the columns of a table with the alias t.
+func (s *site) selectList(t table) string {
+	list := []string{"t.id", "t." + t.label}
+	for _, c := range t.columns {
+		switch {
+		case c.target != "":
+			list = append(list, fmt.Sprintf("(SELECT %s FROM %s r WHERE r.id = t.%s)", tables[c.target].label, c.target, c.name))
+		case !s.postgres:
+			list = append(list, "CAST("+c.name+" AS char)")
+		case c.kind == "time":
+			list = append(list, "to_char("+c.name+", 'YYYY-MM-DD HH24:MI:SS.MS')")
+		default:
+			list = append(list, c.name+"::text")
+		}
+	}
+	return strings.Join(list, ", ")
+}
+
 func (s *site) dump() dump {
 	s.t.Helper()
 	tx, err := s.db.BeginTx(s.t.Context(), &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true})
@@ -63,20 +81,7 @@ func (s *site) dump() dump {
 	defer func() { must(s.t, tx.Rollback()) }()
 	d := dump{}
 	for _, t := range tables {
-		list := []string{"t.id", "t." + t.label}
-		for _, c := range t.columns {
-			switch {
-			case c.target != "":
-				list = append(list, fmt.Sprintf("(SELECT %s FROM %s r WHERE r.id = t.%s)", tables[c.target].label, c.target, c.name))
-			case !s.postgres:
-				list = append(list, "CAST("+c.name+" AS char)")
-			case c.kind == "time":
-				list = append(list, "to_char("+c.name+", 'YYYY-MM-DD HH24:MI:SS.MS')")
-			default:
-				list = append(list, c.name+"::text")
-			}
-		}
-		rows, err := query(tx, "SELECT %s FROM %s t", strings.Join(list, ", "), t.name)
+		rows, err := query(tx, "SELECT %s FROM %s t", s.selectList(t), t.name)
 		must(s.t, err)
 		for _, texts := range rows {
 			r, label := row{t.name, texts[0], map[string]string{}}, texts[1]

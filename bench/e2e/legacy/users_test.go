@@ -25,6 +25,11 @@ const (
 
 type cell struct{ label, column string }
 
+type sighting struct {
+	cell
+	value string
+}
+
 type write struct {
 	value  string
 	serial int64 // taken while the row is locked
@@ -39,18 +44,17 @@ type history struct {
 	tableOf map[string]string           // by label, for every inserted row
 	last    map[*site]map[cell]write    // the last value that a site's users wrote
 	stock   map[string]int              // by SKU
-	deleted map[*site]map[string]string // by label: the other site's mark in the row when it was deleted
-	// referrer has, by label, the referrer in a customer's row when it was deleted. It may arrive after the row.
-	referrer map[*site]map[string]string
-	counts   map[string]int // transactions by kind
+	deleted map[*site]map[string]bool   // by label
+	seen    map[*site]map[sighting]bool // the values in the rows that a site's users have changed or deleted
+	counts  map[string]int              // transactions by kind
 }
 
 func newHistory(w *world) *history {
 	return &history{
 		tableOf: map[string]string{}, stock: map[string]int{}, counts: map[string]int{},
-		last:     map[*site]map[cell]write{w.old: {}, w.new: {}},
-		referrer: map[*site]map[string]string{w.old: {}, w.new: {}},
-		deleted:  map[*site]map[string]string{w.old: {}, w.new: {}},
+		last:    map[*site]map[cell]write{w.old: {}, w.new: {}},
+		seen:    map[*site]map[sighting]bool{w.old: {}, w.new: {}},
+		deleted: map[*site]map[string]bool{w.old: {}, w.new: {}},
 	}
 }
 
@@ -194,9 +198,21 @@ func (x *transaction) insert(table, label string, values map[string]string) {
 	x.onCommit = append(x.onCommit, func() { x.tableOf[label] = table })
 }
 
+// lock locks a row, notes its values as seen, and returns its id.
+func (x *transaction) lock(table, label string) string {
+	id := x.one("SELECT id FROM %s FOR UPDATE", where(table, label))
+	rows := x.query("SELECT %s FROM %s t WHERE t.id = %s", x.site.selectList(tables[table]), table, id)
+	x.onCommit = append(x.onCommit, func() {
+		for i, c := range tables[table].columns {
+			x.seen[x.site][sighting{cell{label, c.name}, rows[0][2+i]}] = true
+		}
+	})
+	return id
+}
+
 // update changes a row. Except in a line, it also sets the site's mark to a new value.
 func (x *transaction) update(table, label string, values map[string]string) {
-	id := x.one("SELECT id FROM %s FOR UPDATE", where(table, label))
+	id := x.lock(table, label)
 	// A customer refers to an older one or to itself. Rows that are deleted together with a cycle among them need a person.
 	if referrer, ok := values["referrer_id"]; ok && serialOf(referrer) > serialOf(label) {
 		values["referrer_id"] = label
@@ -219,14 +235,7 @@ func (x *transaction) remove(table, label string) {
 	if label == houseCustomer || label == houseProduct {
 		x.err = errGone
 	}
-	id, mark := x.one("SELECT id FROM %s FOR UPDATE", where(table, label)), ""
-	if table != "order_lines" {
-		mark = x.one("SELECT by_%s FROM %s", x.site.other.name, where(table, label))
-	}
-	if table == "customers" {
-		referrer := x.one("SELECT r.email FROM customers c LEFT JOIN customers r ON r.id = c.referrer_id WHERE c.id = %s", id)
-		x.onCommit = append(x.onCommit, func() { x.referrer[x.site][label] = referrer })
-	}
+	id := x.lock(table, label)
 	for _, t := range tables {
 		for _, c := range t.columns {
 			if c.target != table {
@@ -242,7 +251,7 @@ func (x *transaction) remove(table, label string) {
 		}
 	}
 	x.query("DELETE FROM %s WHERE id = %s", table, id)
-	x.onCommit = append(x.onCommit, func() { x.deleted[x.site][label] = mark })
+	x.onCommit = append(x.onCommit, func() { x.deleted[x.site][label] = true })
 }
 
 // sell inserts an order with its lines, and often its customer and a product too.
