@@ -270,6 +270,21 @@ func TestReloadsLoseAndDuplicateNothingWhileEditsFlow(t *testing.T) {
 	if status := s.waitUntilIdle(uint32(len(want))); status.Holds != 0 || status.Pacts[0].Conflicts != 0 || status.Incarnation != incarnation {
 		t.Errorf("status = %v", status)
 	}
+	eventually(t, "the hourly counts to match the counters of all agents", func() bool {
+		status, _ := s.Status(t.Context())
+		resp, _ := s.GetActivity(t.Context(), &adminv1.GetActivityRequest{})
+		var sent uint64
+		for _, system := range resp.GetSystems() {
+			for _, hour := range system.Hours {
+				if system.System == "desk" {
+					sent += hour.Sent
+				}
+			}
+		}
+		return sent >= uint64(len(want)) && slices.ContainsFunc(status.GetSystems(), func(system *adminv1.SystemStatus) bool {
+			return system.System == "desk" && system.Sent == sent && system.SentFields > 0 && system.ReceivedFields > 0
+		})
+	})
 	metrics := s.metrics()
 	if line := fmt.Sprintf(`entente_agent_events_total{kind="shared",system="desk"} %d`, len(want)); !strings.Contains(metrics, line) {
 		t.Errorf("the metrics lack %s:\n%s", line, metrics)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/backup"
@@ -15,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/wire"
 )
 
 // A follower's admin socket pages lists, forwards changes to the leader, returns the
@@ -47,6 +49,16 @@ func TestAdminSocketOfFollower(t *testing.T) {
 	}
 	if token, err := enroll.ParseToken(created.Token); err != nil || token.Hub != c.ID() || token.Node != "n4" {
 		t.Errorf("parsed %v, %v", token, err)
+	}
+	if _, err := wire.ReportPresence(ctx, c.Dial(c.Leader(), acme), map[crdt.Pact]bool{"tickets": true}); err != nil {
+		t.Fatal(err)
+	}
+	node, err := client.GetNodeStatus(ctx, &adminv1.GetNodeStatusRequest{Node: "n1"})
+	if s := node.GetStatus(); err != nil || s.Node != "n1" || s.StoredBytes == 0 || s.RootExpireTime == nil || len(s.Contacts) != 1 || s.Contacts[0].Site != "acme" {
+		t.Errorf("status of the leader: %v, %v; want its size, the root's expiry and a contact of acme", node, err)
+	}
+	if _, err := client.GetNodeStatus(ctx, &adminv1.GetNodeStatusRequest{Node: "n9"}); adminrpc.CodeOf(err) != adminrpc.CodeInvalid {
+		t.Errorf("status of an unknown node: %v, want %s", err, adminrpc.CodeInvalid)
 	}
 	stream, err := client.OpenBackup(ctx)
 	if err != nil {

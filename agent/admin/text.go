@@ -2,6 +2,7 @@ package admin
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
@@ -32,6 +33,33 @@ func ValueText(v *adminv1.FieldValue) string {
 		return v.Text + " in total"
 	}
 	return v.GetText()
+}
+
+// NotificationText describes the e-mails that a system may send during a job. It includes untrusted
+// text from the other site.
+func NotificationText(n *adminv1.NotificationWarning) string {
+	var parts []string
+	var total uint32
+	for i, count := range []uint32{n.Records, n.Comments, n.Worklogs, n.Attachments} {
+		part := fmt.Sprintf("%d %s", count, []string{"record", "comment", "worklog", "file"}[i])
+		if count > 1 {
+			part += "s"
+		}
+		if total += count; count > 0 {
+			parts = append(parts, part)
+		}
+	}
+	// The total is an estimate, because reaching a status may take several transitions, each of
+	// which is a write.
+	writes := fmt.Sprintf("each of about %d writes (%s)", total, strings.Join(parts, ", "))
+	if total == 1 {
+		writes = "1 write (" + parts[0] + ")"
+	}
+	cause := n.Site + "/" + n.System + " cannot suppress notifications, so"
+	if n.System == "" {
+		cause = n.Site + " has not connected yet; unless its system can suppress notifications,"
+	}
+	return strings.TrimSpace(fmt.Sprintf("%s its users may get an e-mail for %s. %s", cause, writes, n.Advice))
 }
 
 // BrakeText describes a kind of brake to users.

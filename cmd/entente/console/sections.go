@@ -2,12 +2,15 @@ package console
 
 import (
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/backfills"
+	"github.com/entente-sync/entente/cmd/entente/console/overview"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 )
 
 // sections returns the Register function of each section of an agent's console.
 func sections() []func(*web.Site, *admin.API) {
 	return []func(*web.Site, *admin.API){
-		// one on each line
+		overview.Register,
+		backfills.Register,
 	}
 }

@@ -83,23 +83,6 @@ func direction(outgoing bool) string {
 // writeWarnings prints the warnings about systems that may e-mail their users.
 func writeWarnings(w io.Writer, warnings []*adminv1.NotificationWarning) {
 	for _, n := range warnings {
-		var parts []string
-		var total uint32
-		for i, count := range []uint32{n.Records, n.Comments, n.Worklogs, n.Attachments} {
-			if total += count; count > 0 {
-				parts = append(parts, render.Count(int(count), []string{"record", "comment", "worklog", "file"}[i]))
-			}
-		}
-		// The total is an estimate, because reaching a status may take several transitions, each of
-		// which is a write.
-		writes := fmt.Sprintf("each of about %d writes (%s)", total, strings.Join(parts, ", "))
-		if total == 1 {
-			writes = "1 write (" + parts[0] + ")"
-		}
-		cause := n.Site + "/" + n.System + " cannot suppress notifications, so"
-		if n.System == "" {
-			cause = n.Site + " has not connected yet; unless its system can suppress notifications,"
-		}
-		fmt.Fprintf(w, "warning: %s its users may get an e-mail for %s.%s\n", render.OneLine(cause), writes, prefixed(" ", n.Advice))
+		fmt.Fprintln(w, "warning:", render.OneLine(admin.NotificationText(n)))
 	}
 }

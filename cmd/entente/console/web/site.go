@@ -101,6 +101,9 @@ func NewSite(config Config) *Site {
 	return s
 }
 
+// Now returns the time of the site's clock.
+func (s *Site) Now() time.Time { return s.config.Now() }
+
 // Handle registers a handler for signed-in users, with a pattern of http.ServeMux. Viewers may only
 // use GET and HEAD.
 func (s *Site) Handle(pattern string, h Handler) {
