@@ -5,6 +5,7 @@ package agentproc
 
 import (
 	"context"
+	"net"
 	"os/user"
 	"time"
 
@@ -26,6 +27,8 @@ type Options struct {
 	TakeOver bool
 	// Paused starts all systems paused.
 	Paused bool
+	// WebhookListener, if set, is already bound to the address in webhooks.listen.
+	WebhookListener net.Listener
 	// Tasks start once the store is open and the admin socket listens. An error stops the agent.
 	Tasks []func(context.Context) error
 }
@@ -62,7 +65,7 @@ func Open(opts Options) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	loaded.Config.TakeOver = opts.TakeOver
+	loaded.Config.TakeOver, loaded.Config.Webhooks.Listener = opts.TakeOver, opts.WebhookListener
 	if opts.Paused {
 		loaded.Config.PausedBy = CurrentUser()
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/cmd/entente/dev"
 	"github.com/entente-sync/entente/connectors/all/simulators"
 )
@@ -56,8 +57,9 @@ func newDev() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a demo: a hub, two agents and two simulated systems",
-		Long: "Run a hub and two companies, Acme and Globex, in this process, on loopback. Each has an agent and a system\n" +
-			"with a web page. Acme's system is called the tracker, and Globex's the desk.\n" +
+		Long: "Run a hub and two companies, Acme and Globex, in this process, on loopback. Each has a system, and an agent\n" +
+			"with its console. Acme's system is called the tracker, and Globex's the desk. The command prints the address of\n" +
+			"a start page with both systems, links to the consoles and a guided tour.\n" +
 			"By default, both are small in-memory demo systems. With --systems, they are simulators of the vendors' APIs,\n" +
 			"synced through the built-in pacts that both support: ticket, contact, or catalog and order.\n" +
 			"Nothing is written outside a temporary directory, which is removed at the end. Only one demo runs at a\n" +
@@ -66,6 +68,10 @@ func newDev() *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			log, err := logs.Logger(c.ErrOrStderr())
 			if err != nil {
+				return err
+			}
+			// Overrides for a real agent, such as its data directory, must not apply to the demo's.
+			if err := config.ClearEnv(); err != nil {
 				return err
 			}
 			f.config.Log, f.config.Software = log, cmdutil.Software()
@@ -79,11 +85,14 @@ func newDev() *cobra.Command {
 	flags.StringSliceVar(&f.systems, "systems", nil, "simulators for Acme and Globex: two of "+strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")+"; the second may be slack")
 	flags.StringVar(&f.config.Dir, "dir", "", "empty directory for the state, kept afterward (default: a temporary one)")
 	flags.DurationVar(&f.config.Poll, "poll", 250*time.Millisecond, "time between polls of a system")
+	flags.BoolVar(&f.config.Unpaired, "unpaired", false, "start without connections, pact and bindings, to try the console's setup wizard")
+	flags.IntVar(&f.config.Ports.Page, "port", 0, "port of the start page (default: any free port)")
 	flags.IntVar(&f.config.Ports.Tracker, "tracker-port", 0, "port of the tracker, Acme's system (default: any free port)")
 	flags.IntVar(&f.config.Ports.Desk, "desk-port", 0, "port of the desk, Globex's system (default: any free port)")
 	flags.IntVar(&f.config.Ports.Hub, "hub-port", 0, "port of the hub (default: any free port)")
 	flags.IntVar(&f.config.Ports.Metrics, "metrics-port", 0, "port of /metrics (default: any free port)")
 	flags.BoolVar(&f.check, "once", false, "run a self-check, print a JSON report, and exit with 0 or 1")
+	c.MarkFlagsMutuallyExclusive("unpaired", "once")
 	logs.Add(c, "error")
 	c.AddCommand(newDevSystem())
 	return c
@@ -98,7 +107,7 @@ func runDev(c *cobra.Command, f *devFlags) error {
 	group, ctx := errgroup.WithContext(c.Context())
 	group.Go(func() error { return d.Run(ctx) })
 	group.Go(func() error {
-		if !d.WaitForAgents(ctx) { // the suggested commands must work immediately
+		if !d.WaitForAgents(ctx) { // the start page must work immediately
 			return nil
 		}
 		return d.Describe(c.OutOrStdout())

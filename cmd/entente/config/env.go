@@ -42,6 +42,18 @@ func getenv(name string) string {
 	return text
 }
 
+// ClearEnv removes all ENTENTE_* variables from the environment of this process.
+func ClearEnv() error {
+	for _, pair := range os.Environ() {
+		if name, _, _ := strings.Cut(pair, "="); strings.HasPrefix(name, envPrefix) {
+			if err := os.Unsetenv(name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // applyEnv overrides values at and below the path at. t is the type that they will be decoded into.
 func (r *reader) applyEnv(at string, t reflect.Type) {
 	if r.doc.Root().Shape() != yamlfile.Mapping {

@@ -45,7 +45,7 @@ func (h *Hub) Listen() error {
 	return s.finish()
 }
 
-// Listen is like [Hub.Listen] for an agent.
+// Listen is like [Hub.Listen] for an agent. It keeps a webhook listener that the caller has set.
 func (a *Agent) Listen() error {
 	s := startup{doc: a.doc}
 	c := &a.Config
@@ -57,8 +57,10 @@ func (a *Agent) Listen() error {
 	} else if s.checkDir("/dir", c.Dir, "store", "pacts", "spool") {
 		s.checkSocket(c.AdminSocket, "agent")
 	}
-	c.Webhooks.Listener = s.listen("/webhooks/listen", c.Webhooks.Listen)
 	a.Console.Config.Listener = s.listen("/console/listen", a.Console.Address)
+	if c.Webhooks.Listener == nil {
+		c.Webhooks.Listener = s.listen("/webhooks/listen", c.Webhooks.Listen)
+	}
 	a.MetricsListener = s.listen("/metrics", a.Metrics)
 	return s.finish()
 }

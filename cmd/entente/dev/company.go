@@ -19,6 +19,7 @@ type company struct {
 	name        string // display name
 	system      string
 	bindingFile string // file name of the binding
+	started     string // the status of a ticket in progress
 	vocabulary  sandbox.Vocabulary
 	translation translation
 	users       []string
@@ -55,7 +56,7 @@ func (t translation) toPact(fields map[string]string) map[string]string {
 func acme() company {
 	return company{
 		site: "acme", name: "Acme", system: "tracker", bindingFile: "acme.yaml", vocabulary: sandbox.Tracker(),
-		users: []string{ana, ben}, seeds: acmeSeeds(),
+		users: []string{ana, ben}, seeds: acmeSeeds(), started: "In Progress",
 		translation: translation{
 			fields: map[string]string{
 				"title": "title", "description": "description", "status": "status",
@@ -75,7 +76,7 @@ func acme() company {
 func globex() company {
 	return company{
 		site: "globex", name: "Globex", system: "desk", bindingFile: "globex.yaml", vocabulary: sandbox.Desk(),
-		users: []string{kim, gil}, seeds: globexSeeds(),
+		users: []string{kim, gil}, seeds: globexSeeds(), started: "pending",
 		translation: translation{
 			fields: map[string]string{
 				"title": "subject", "description": "details", "status": "status",

@@ -19,8 +19,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -75,14 +73,11 @@ func (p *crmPair) must(errs ...error) {
 func (p *crmPair) start(sides ...int) {
 	for _, side := range sides {
 		s := p.sides[side]
-		p.mux, p.agentMetrics = http.NewServeMux(), prometheus.NewRegistry()      // both reject a second registration
-		settings, _ := options.Parse(s.spec.Options, s.server.Definition.Options) // OpenRecordPair has validated them
-		p.must(p.openAgent(agentSetup{site: s.site, spec: s.spec, bindings: s.bindings, env: connectors.Env{
-			URL: s.url, Options: settings, Auth: s.server.Definition.SyncAuth, RatePerSecond: pairRate,
-		}}))
+		p.mux, p.agentMetrics = http.NewServeMux(), prometheus.NewRegistry() // both reject a second registration
+		p.must(p.openAgent(s.site, connectionOf(s.server.Definition, s.url)))
 		ctx, cancel := context.WithCancel(context.Background())
-		supervisor, done := p.agents[len(p.agents)-1], make(chan error, 1)
-		go func() { done <- supervisor.Run(ctx) }()
+		process, done := p.agents[len(p.agents)-1], make(chan error, 1)
+		go func() { done <- process.Run(ctx) }()
 		p.stops[side] = sync.OnceFunc(func() {
 			cancel()
 			if err := <-done; err != nil {

@@ -4,10 +4,8 @@ import (
 	"embed"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/pactfile"
@@ -25,31 +23,18 @@ const (
 	pactFile = "pact.yaml"
 )
 
-// copyFiles copies the embedded files to dir, so that users can read them.
-func copyFiles(dir string) error {
-	return fs.WalkDir(files, filesDir, func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		content, err := files.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		return os.WriteFile(filepath.Join(dir, entry.Name()), content, 0o600)
-	})
-}
-
-func loadPact() (*pact.Pact, error) {
+// loadPact returns the text of the embedded pact, and the pact.
+func loadPact() ([]byte, *pact.Pact, error) {
 	src, err := files.ReadFile(path.Join(filesDir, pactFile))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	p, findings := pactfile.Load(pactFile, src)
-	return p, asError(findings)
+	return src, p, asError(findings)
 }
 
-// loadBinding loads an embedded binding and runs its tests.
-func loadBinding(name string, p *pact.Pact) (*binding.Binding, error) {
+// readBinding returns the text of an embedded binding, after running its tests.
+func readBinding(name string, p *pact.Pact) ([]byte, error) {
 	src, err := files.ReadFile(path.Join(filesDir, name))
 	if err != nil {
 		return nil, err
@@ -58,7 +43,7 @@ func loadBinding(name string, p *pact.Pact) (*binding.Binding, error) {
 	if b != nil {
 		findings = append(findings, b.TestFindings()...)
 	}
-	return b, asError(findings)
+	return src, asError(findings)
 }
 
 func asError(findings []yamlfile.Finding) error {

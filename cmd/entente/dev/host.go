@@ -1,6 +1,7 @@
 // Package dev implements "entente dev": a hub and two companies, each with an agent and a
 // system, in one process. The systems are sandboxes in a [SandboxDemo] and vendor simulators in a
 // [Pair], [RecordPair] or [OneWay].
+// Each agent runs from its own files in the state directory, and package tour serves the start page.
 // All traffic uses the real protocols over loopback, with certificates from a
 // temporary CA. The pact is founded with an invitation, and all values are encrypted and signed.
 package dev
@@ -24,12 +25,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/driver/webhook"
-	"github.com/entente-sync/entente/cmd/entente/config"
-	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/cmd/entente/agentproc"
+	"github.com/entente-sync/entente/cmd/entente/dev/tour"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -49,7 +47,9 @@ type Config struct {
 	Sockets string
 	Ports   Ports
 	// Poll is the polling interval of the ticket systems. The default is 250ms.
-	Poll     time.Duration
+	Poll time.Duration
+	// Unpaired starts the agents without a connection, a pact or a binding. Check then fails.
+	Unpaired bool
 	Software string
 	Log      *slog.Logger
 
@@ -58,8 +58,8 @@ type Config struct {
 }
 
 // Ports are on loopback; 0 selects a free one. Tracker is the port of Acme's
-// system, and Desk that of Globex's.
-type Ports struct{ Tracker, Desk, Hub, Metrics int }
+// system, and Desk that of Globex's. Page is that of the start page.
+type Ports struct{ Page, Tracker, Desk, Hub, Metrics int }
 
 func (p Ports) system(side int) int { return []int{p.Tracker, p.Desk}[side] }
 
@@ -72,6 +72,7 @@ var sites = [2]crdt.Site{"acme", "globex"}
 // host runs the hub, agents and HTTP servers of a demo.
 type host struct {
 	Dir        string
+	URL        string // of the start page
 	Metrics    string // URL
 	Hub        *hub.Hub
 	HubAddress string // host:port
@@ -80,9 +81,9 @@ type host struct {
 	pacts    []*pact.Pact
 	ca       *authority.Authority
 	members  map[crdt.Site]*member
-	agents   []*agent.Supervisor
-	started  bool                // Run was called, so the agents close their connections
-	objects  []connectors.Object // the first of each agent, in the same order
+	agents   []*agentproc.Process
+	started  bool        // Run was called, so the agents close their connections
+	page     tour.Config // collects the sides for serveTour
 	registry *prometheus.Registry
 	// agentMetrics is apart from registry, because its metrics have the additional label process.
 	agentMetrics *prometheus.Registry
@@ -122,8 +123,15 @@ func openHost(ctx context.Context, cfg Config, pacts ...*pact.Pact) (h *host, er
 	if err := h.openHub(ctx); err != nil {
 		return h, err
 	}
-	if err := h.foundPacts(ctx); err != nil {
-		return h, err
+	for _, site := range sites {
+		if h.members[site], err = h.newMember(site); err != nil {
+			return h, err
+		}
+	}
+	if !cfg.Unpaired {
+		if err := h.foundPacts(ctx); err != nil {
+			return h, err
+		}
 	}
 	h.mux.Handle("GET /metrics", promhttp.HandlerFor(prometheus.Gatherers{h.registry, h.agentMetrics}, promhttp.HandlerOpts{}))
 	if h.Metrics, err = h.serve(cfg.Ports.Metrics, h.mux); err != nil {
@@ -161,6 +169,9 @@ func (h *host) socket(site crdt.Site) string {
 	return filepath.Join(h.cfg.Sockets, string(site)+".sock")
 }
 
+// hubSocket has no .sock extension, by which the command line finds the agents of a demo.
+func (h *host) hubSocket() string { return filepath.Join(h.cfg.Sockets, "hub") }
+
 // listen listens on loopback only, because the web pages need no password.
 func listen(port int) (net.Listener, error) {
 	return net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -172,6 +183,11 @@ func (h *host) serve(port int, handler http.Handler) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	h.serveOn(listener, handler)
+	return "http://" + listener.Addr().String(), nil
+}
+
+func (h *host) serveOn(listener net.Listener, handler http.Handler) {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
 	go func() {
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
@@ -179,7 +195,6 @@ func (h *host) serve(port int, handler http.Handler) (string, error) {
 		}
 	}()
 	h.onClose(server.Close)
-	return "http://" + listener.Addr().String(), nil
 }
 
 // fail makes Run return err, unless it is failing already.
@@ -209,7 +224,7 @@ func (h *host) openHub(ctx context.Context) error {
 	}
 	h.HubAddress = listener.Addr().String()
 	h.Hub, err = hub.Open(ctx, hub.Config{
-		Dir: filepath.Join(h.Dir, "hub"), TLS: secure, AgentListener: listener,
+		Dir: filepath.Join(h.Dir, "hub"), TLS: secure, AgentListener: listener, AdminSocket: h.hubSocket(),
 		Log: h.cfg.Log.With("part", "hub"), Metrics: h.registry,
 		OnFatal: func(err error) { h.fail(fmt.Errorf("hub: %w", err)) },
 		Timing:  hub.Timing{HeartbeatTimeout: 300 * time.Millisecond, DrainTimeout: time.Second},
@@ -233,92 +248,6 @@ func (h *host) waitForHub(ctx context.Context) error {
 	if err := await(ctx, h.Hub.Readyz); err != nil {
 		return fmt.Errorf("the hub is not ready: %w", err)
 	}
-	return nil
-}
-
-// agentSetup describes an agent with one connection.
-type agentSetup struct {
-	site     crdt.Site
-	spec     connectors.Spec
-	env      connectors.Env // without Name, Log and Metrics
-	bindings []*binding.Binding
-}
-
-// openAgent opens an agent. Run starts it.
-func (h *host) openAgent(s agentSetup) error {
-	m, env := h.members[s.site], s.env
-	env.Name, env.Log = s.bindings[0].Connection(), m.log
-	env.Metrics = prometheus.WrapRegistererWith(prometheus.Labels{"process": string(s.site)}, h.agentMetrics)
-	conn, err := s.spec.Open(env)
-	if err != nil {
-		return err
-	}
-	h.onClose(func() error {
-		if h.started {
-			return nil
-		}
-		return conn.Close()
-	})
-	cfg := agent.Config{
-		Site: s.site, Name: m.creds.Agent.Name, Dir: m.dir, Recovery: m.creds.Recovery, Hub: []string{h.HubAddress}, Dial: m.dial,
-		AdminSocket: h.socket(s.site), Software: h.cfg.Software, Log: env.Log, Metrics: siteRegistry{env.Metrics, h.agentMetrics}, CertificateExpiry: m.creds.Expiry,
-		Connections: []agent.Connection{{Name: env.Name, Connection: conn, Secret: env.Auth.Secret}},
-	}
-	for _, b := range s.bindings {
-		scope, invalid := config.ParseScope(s.spec, b.System(), b.Object(), b.Scope())
-		if len(invalid) > 0 {
-			return invalid[0]
-		}
-		object, err := conn.Object(scope)
-		if err != nil {
-			return err
-		}
-		cfg.Systems = append(cfg.Systems, agent.System{
-			Name: b.System(), Connection: env.Name, Object: object, Header: &b.Header, Poll: h.cfg.Poll,
-			AmbiguousWait: time.Second, // the systems run in this process, without a gateway
-		})
-	}
-	if err := h.enableWebhooks(&cfg); err != nil {
-		return err
-	}
-	var supervisor *agent.Supervisor
-	service, err := h.openPacts(m, func(ctx context.Context, name crdt.Pact) error { return supervisor.ErasePact(ctx, name) })
-	if err != nil {
-		return err
-	}
-	supervisor = agent.NewSupervisor(agent.SupervisorConfig{
-		Setup: agent.Setup{Config: cfg}, Pacts: service, Services: service.Handle, Tasks: []func(context.Context) error{service.Run},
-	})
-	h.mux.Handle("/"+string(s.site)+"/", http.StripPrefix("/"+string(s.site), supervisor))
-	h.agents, h.objects = append(h.agents, supervisor), append(h.objects, cfg.Systems[0].Object)
-	return nil
-}
-
-// siteRegistry registers metrics with a site's label, and gathers those of all agents.
-type siteRegistry struct {
-	prometheus.Registerer
-	prometheus.Gatherer
-}
-
-// enableWebhooks lets an agent receive and register webhooks, if its connector can.
-func (h *host) enableWebhooks(cfg *agent.Config) error {
-	if _, ok := cfg.Systems[0].Object.(connectors.WebhookRegistrar); !ok {
-		return nil
-	}
-	secret, err := randomToken()
-	if err != nil {
-		return err
-	}
-	listener, err := listen(0)
-	if err != nil {
-		return err
-	}
-	h.onClose(func() error {
-		_ = listener.Close() // an agent that ran has closed it already
-		return nil
-	})
-	cfg.Webhooks = webhook.Server{Listener: listener, PublicURL: "http://" + listener.Addr().String()}
-	cfg.Connections[0].Webhook = &webhook.Settings{Secret: connectors.NewSecret(secret), Register: true}
 	return nil
 }
 

@@ -34,7 +34,7 @@ type member struct {
 
 // newMember creates the keys and the certificate of a site's agent.
 func (h *host) newMember(site crdt.Site) (*member, error) {
-	m := &member{site: site, dir: filepath.Join(h.Dir, string(site)), log: h.cfg.Log.With("part", "agent", "site", site)}
+	m := &member{site: site, dir: filepath.Join(h.Dir, string(site), dataDir), log: h.cfg.Log.With("part", "agent", "site", site)}
 	var err error
 	if m.creds, err = credentials.Issue(m.dir, h.ca, identity.Agent{Site: site, Name: "main"}, credentials.NewRecovery()); err != nil {
 		return nil, err
@@ -43,10 +43,10 @@ func (h *host) newMember(site crdt.Site) (*member, error) {
 	return m, nil
 }
 
-// openPacts opens the pacts in a member's data directory. erase is pacts.Config.EraseData.
-func (h *host) openPacts(m *member, erase func(context.Context, crdt.Pact) error) (*pacts.Service, error) {
+// openPacts opens the pacts in a member's data directory.
+func (h *host) openPacts(m *member) (*pacts.Service, error) {
 	return pacts.Open(pacts.Config{
-		Dir: m.dir, Identity: m.creds.Identity(), Log: m.log, EraseData: erase,
+		Dir: m.dir, Identity: m.creds.Identity(), Log: m.log,
 		Hub: pacts.NewHub(func() ([]string, uplink.Dialer) { return []string{h.HubAddress}, m.dial }),
 	})
 }
@@ -62,16 +62,12 @@ func (h *host) foundPacts(ctx context.Context) (err error) {
 	}()
 	var services []*pacts.Service
 	for _, site := range sites {
-		m, err := h.newMember(site)
-		if err != nil {
-			return err
-		}
-		service, err := h.openPacts(m, nil)
+		service, err := h.openPacts(h.members[site])
 		if err != nil {
 			return err
 		}
 		running.Go(func() error { return service.Run(ctx) })
-		h.members[site], services = m, append(services, service)
+		services = append(services, service)
 	}
 	for _, p := range h.pacts {
 		invitation, err := services[0].CreateInvitation(ctx, &adminv1.CreateInvitationRequest{Site: string(sites[1]), Document: p.Encode()})

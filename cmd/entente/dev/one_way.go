@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -46,7 +45,13 @@ func OpenOneWay(ctx context.Context, cfg Config, names [2]string) (*OneWay, erro
 		return nil, err
 	}
 	o := &OneWay{host: p.host, source: p.sides[0], sink: p.sides[1]}
+	o.page.Gap, o.page.Globex.ReadOnly = nil, true
 	if err := o.seed(); err != nil {
+		return nil, errors.Join(err, o.Close())
+	}
+	err = o.serveTour(false, "Create a ticket at Acme. Globex's channel lists its message.",
+		"Edit the ticket, or add a comment. Open the message to see the replies in its thread.")
+	if err != nil {
 		return nil, errors.Join(err, o.Close())
 	}
 	return o, nil
@@ -80,24 +85,6 @@ func (o *OneWay) edit(t *expectedThread, field, text string) (err error) {
 	o.source.server.Use(func(tracker simkit.Tracker) {
 		err = tracker.Edit(t.key, fieldMap{field: o.source.terms.Local(field, text)})
 	})
-	return err
-}
-
-// Describe prints what is running and what to try.
-func (o *OneWay) Describe(out io.Writer) error {
-	_, err := fmt.Fprintf(out, `Acme's tickets are posted to Globex's channel. The hub and both agents are real. The two systems are
-simulators in this process, not the vendors' products.
-
-  %-7s %s%s  (%s simulator)
-  %-7s %s%[3]s  (%[7]s simulator)
-  files   %s
-
-Things to try:
-  1. Create a ticket on the first page. The second page lists its message.
-  2. Edit the ticket, or add a comment. Open the message to see the replies in its thread.
-
-Press Ctrl-C to stop.
-`, o.source.site, o.source.url, simkit.PagePath, o.source.server.Definition.Name, o.sink.site, o.sink.url, o.sink.server.Definition.Name, o.Dir)
 	return err
 }
 

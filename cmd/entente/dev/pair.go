@@ -1,28 +1,24 @@
 package dev
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/cmd/entente/dev/tour"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/crdt"
 )
-
-// pairRate is the agents' limit in calls per second. A Pair turns the simulators'
-// rate limits off, because it polls far more often than an agent normally does.
-const pairRate = 200
 
 // Pair is two companies that each use a vendor simulator. They sync through the
 // built-in ticket pact and the connectors' ready bindings. Open it with OpenPair,
@@ -52,6 +48,9 @@ func OpenPair(ctx context.Context, cfg Config, names [2]string) (*Pair, error) {
 		return nil, err
 	}
 	if err := p.seed(); err != nil {
+		return nil, errors.Join(err, p.Close())
+	}
+	if err := p.serveTour(true, p.hints()...); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
 	return p, nil
@@ -101,6 +100,12 @@ func (h *host) openSimulators(sides [2]*pairSide) error {
 	return nil
 }
 
+// The ready bindings map every value of their simulators. The demo removes one, to show a hold.
+const (
+	jiraPriorities        = "    map: {low: [Low, Lowest],"
+	jiraPrioritiesWithGap = "    # The demo starts without a mapping for Lowest, so that its tour can show a hold.\n    map: {low: Low,"
+)
+
 func (h *host) openSimulator(s *pairSide, port int) (err error) {
 	d := s.server.Definition
 	h.onClose(func() error {
@@ -127,8 +132,11 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 		if err != nil {
 			return err
 		}
-		file = filepath.Join(h.Dir, file)
-		if err := os.WriteFile(file, text, 0o600); err != nil {
+		if h.page.Gap == nil && bytes.Contains(text, []byte(jiraPriorities)) {
+			text = bytes.Replace(text, []byte(jiraPriorities), []byte(jiraPrioritiesWithGap), 1)
+			h.setGap(s.site, file, "Lowest", "Low", "low")
+		}
+		if err := h.writeBinding(s.site, file, text); err != nil {
 			return err
 		}
 		for _, document := range yamlfile.Split(text) {
@@ -139,9 +147,16 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 			s.bindings = append(s.bindings, b)
 		}
 	}
-	return h.openAgent(agentSetup{site: s.site, spec: s.spec, bindings: s.bindings, env: connectors.Env{
-		URL: s.url, Options: settings, Auth: d.SyncAuth, RatePerSecond: pairRate,
-	}})
+	side := &tour.Side{Product: s.spec.Title, Connection: connectionOf(d, s.url), UserToken: d.UserAuth.Secret.Reveal()}
+	if builtin.Identify(h.pacts[0]) == builtin.Ticket {
+		side.Use, side.Page, side.TicketPage = s.server.Use, s.url+simkit.PagePath, s.url+simkit.PagePath+"?key="
+		if side.Started = s.terms.Local("status", "in_progress"); side.Started == s.terms.Local("status", "open") {
+			side.Started = s.terms.Local("status", "done")
+		}
+	} else {
+		side.Edit, side.Page = s.server.Edit, s.url+simkit.RecordsPath
+	}
+	return h.openSide(s.site, side)
 }
 
 // seed creates the tickets that the initial sync copies.
@@ -177,36 +192,17 @@ func (s *pairSide) binds(field string) bool {
 	return !slices.Contains(s.bindings[0].UnmappedFields(), crdt.Field(field))
 }
 
-// Describe prints what is running and what to try.
-func (p *Pair) Describe(out io.Writer) error {
-	t := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprint(t, "Two companies are syncing tickets. The hub and both agents are real. The ticket systems are\n"+
-		"simulators in this process, not the vendors' products.\n\n")
-	for _, s := range p.sides {
-		fmt.Fprintf(t, "  %s\t%s%s  (%s simulator)\n", s.site, s.url, simkit.PagePath, s.server.Definition.Name)
-	}
-	fmt.Fprintf(t, "  hub\t%s (TLS)\n  metrics\t%s\n  files\t%s (%s, %s.yaml, %s.yaml)\n\n", p.HubAddress, p.Metrics, p.Dir, pactFile, sites[0], sites[1])
-
-	var synced, unsynced []string
+// hints returns the notes for the start page.
+func (p *Pair) hints() []string {
+	var unsynced []string
 	for _, f := range p.pacts[0].Fields {
-		if name := string(f.Name); p.sides[0].binds(name) && p.sides[1].binds(name) {
-			synced = append(synced, name)
-		} else {
+		if name := string(f.Name); !p.sides[0].binds(name) || !p.sides[1].binds(name) {
 			unsynced = append(unsynced, name)
 		}
 	}
-	fmt.Fprintf(t, "Synced: %s.\n", strings.Join(synced, ", "))
+	hints := []string{"Change a ticket's title on one side and its status on the other. Both edits survive.", "Add a comment on each side, on a ticket's full page."}
 	if len(unsynced) > 0 {
-		fmt.Fprintf(t, "Not synced, because a system has no default mapping: %s.\n", strings.Join(unsynced, ", "))
+		hints = append(hints, "Not synced, because a system has no default mapping: "+strings.Join(unsynced, ", ")+".")
 	}
-	fmt.Fprintf(t, `
-Things to try:
-  1. Open both pages. Create a ticket on one, and reload the other.
-  2. Change a ticket's title on one page and its status on the other. Both edits survive.
-  3. Set a status to %q at %s, and it becomes %q at %s. Add a comment on each side.
-  4. In another terminal, run "entente status" and "entente holds".
-
-Press Ctrl-C to stop.
-`, p.sides[0].terms.Local("status", "done"), sites[0], p.sides[1].terms.Local("status", "done"), sites[1])
-	return t.Flush()
+	return hints
 }

@@ -178,10 +178,11 @@ func (c *pairCheck) addInternalComments(ctx context.Context) (string, error) {
 func (c *pairCheck) checkLinks(ctx context.Context) (string, error) {
 	capable := 0
 	for side, s := range c.sides {
+		object := c.agents[side].Initial.Config.Systems[0].Object
 		// A native link may need a URL, which the sandbox's tickets do not have.
-		_, native := c.objects[side].(connectors.Linker)
+		_, native := object.(connectors.Linker)
 		native = native && c.sides[1-side].spec.Name != "sandbox"
-		if !native && !c.objects[side].Capabilities().Collections[connectors.Comments].Internal {
+		if !native && !object.Capabilities().Collections[connectors.Comments].Internal {
 			continue
 		}
 		capable++

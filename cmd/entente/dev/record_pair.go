@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/connectors/all/simulators"
@@ -73,6 +71,9 @@ func OpenRecordPair(ctx context.Context, cfg Config, names [2]string) (p *Record
 	if err = errors.Join(err, p.openSimulators(p.sides), p.seed()); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
+	if err := p.serveTour(false, p.hints()...); err != nil {
+		return nil, errors.Join(err, p.Close())
+	}
 	return p, nil
 }
 
@@ -94,22 +95,15 @@ func (p *RecordPair) seed() error {
 	)
 }
 
-// Describe prints what is running and what to try.
-func (p *RecordPair) Describe(out io.Writer) error {
-	t := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprint(t, "Two companies are syncing records. The hub and both agents are real. The systems are\n"+
-		"simulators in this process, not the vendors' products.\n\n")
-	for _, s := range p.sides {
-		fmt.Fprintf(t, "  %s\t%s%s  (%s simulator)\n", s.site, s.url, simkit.RecordsPath, s.server.Definition.Name)
-	}
-	fmt.Fprintf(t, "  hub\t%s (TLS)\n  metrics\t%s\n  files\t%s (pacts and bindings)\n\n", p.HubAddress, p.Metrics, p.Dir)
+// hints returns the things to try.
+func (p *RecordPair) hints() []string {
 	var synced []string
 	for _, typ := range p.sides[0].recordTypes() {
 		if p.syncs(typ.String()) {
 			synced = append(synced, typ.String())
 		}
 	}
-	fmt.Fprintf(t, "Synced: %s.\n\nThings to try:\n  - Open both pages. Create or edit a record on one, and reload the other.\n", strings.Join(synced, ", "))
+	hints := []string{"Open both simulators. Create or edit a record in one, and reload the other. Synced: " + strings.Join(synced, ", ") + "."}
 	for _, hint := range [][2]string{
 		{typeContact, `Change a contact's e-mail address: it stays the same person. Set consent to "unsubscribed".`},
 		{typeVariant, "Change the price of a variant."},
@@ -117,9 +111,8 @@ func (p *RecordPair) Describe(out io.Writer) error {
 		{typeOrder, "Create an order: it arrives with its customer and lines, and lowers the stock once."},
 	} {
 		if p.syncs(hint[0]) {
-			fmt.Fprintf(t, "  - %s\n", hint[1])
+			hints = append(hints, hint[1])
 		}
 	}
-	fmt.Fprint(t, "  - In another terminal, run \"entente status\" and \"entente holds\".\n\nPress Ctrl-C to stop.\n")
-	return t.Flush()
+	return hints
 }

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/cmd/entente/dev/tour"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/sandbox"
 )
 
@@ -32,7 +35,7 @@ func (s *Side) Admin() *admin.API { return admin.NewClient(s.Socket) }
 
 // Open starts the hub and two sandboxes with initial tickets. Run starts the agents.
 func Open(ctx context.Context, cfg Config) (*SandboxDemo, error) {
-	p, err := loadPact()
+	text, p, err := loadPact()
 	if err != nil {
 		return nil, err
 	}
@@ -44,19 +47,23 @@ func Open(ctx context.Context, cfg Config) (*SandboxDemo, error) {
 		return nil, err
 	}
 	demo := &SandboxDemo{host: h}
-	if err := copyFiles(demo.Dir); err != nil {
+	if err := os.WriteFile(filepath.Join(demo.Dir, pactFile), text, 0o600); err != nil {
 		return nil, errors.Join(err, demo.Close())
 	}
 	for i, c := range []company{acme(), globex()} {
-		if err := demo.openSide(c, cfg.Ports.system(i)); err != nil {
+		if err := demo.openSandbox(c, cfg.Ports.system(i)); err != nil {
 			return nil, errors.Join(fmt.Errorf("%s: %w", c.name, err), demo.Close())
 		}
+	}
+	demo.setGap(sites[0], acme().bindingFile, "Urgent", "High", "high")
+	if err := demo.serveTour(true, "Write a comment on a ticket's full page, then one marked internal. Only the first one is synced."); err != nil {
+		return nil, errors.Join(err, demo.Close())
 	}
 	return demo, nil
 }
 
-// openSide starts one company's sandbox and opens its agent.
-func (demo *SandboxDemo) openSide(c company, port int) error {
+// openSandbox starts one company's sandbox and opens its agent.
+func (demo *SandboxDemo) openSandbox(c company, port int) error {
 	s := &Side{company: c, Socket: demo.socket(c.site)}
 	account, err := randomToken()
 	if err != nil {
@@ -75,12 +82,20 @@ func (demo *SandboxDemo) openSide(c company, port int) error {
 	if s.URL, err = demo.serve(port, s.Sandbox); err != nil {
 		return err
 	}
-	bound, err := loadBinding(s.bindingFile, demo.pacts[0])
+	text, err := readBinding(s.bindingFile, demo.pacts[0])
 	if err != nil {
 		return err
 	}
+	if err := demo.writeBinding(s.site, s.bindingFile, text); err != nil {
+		return err
+	}
 	demo.Sides = append(demo.Sides, s)
-	return demo.openAgent(agentSetup{site: s.site, spec: sandbox.Spec(), bindings: []*binding.Binding{bound}, env: connectors.Env{
-		URL: s.URL, Auth: connectors.Auth{Method: connectors.AuthToken, Secret: connectors.NewSecret(account)},
-	}})
+	return demo.openSide(s.site, &tour.Side{
+		Product: "Sandbox " + c.system, Page: s.URL + "/", TicketPage: s.URL + "/tickets/", UserToken: s.Token, Started: c.started,
+		Use: func(f func(simkit.Tracker)) { f(sandboxTracker{s}) },
+		Connection: tour.Connection{
+			Name: c.system, Connector: sandbox.Spec().Name, URL: s.URL, Method: string(connectors.AuthToken), Secret: account,
+			Options: map[string]string{"vocabulary": c.vocabulary.Name},
+		},
+	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/cmd/entente/dev/tour"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/all/simulators"
@@ -27,6 +28,19 @@ func lookupSimulator(name string) (simkit.Definition, connectors.Spec, error) {
 	}
 	specs, err := all.Specs()
 	return d, specs[d.Connector], err
+}
+
+// connectionOf returns the settings with which an agent reaches a simulator at a URL.
+func connectionOf(d simkit.Definition, url string) tour.Connection {
+	a := d.SyncAuth
+	c := tour.Connection{
+		Name: d.Connector, Connector: d.Connector, URL: url, Options: d.Options, Scope: d.Scope,
+		Method: string(a.Method), Username: a.Username, ClientID: a.ClientID, Secret: a.Secret.Reveal(),
+	}
+	if a.ClientID != "" {
+		c.TokenURL = url + a.OAuth.TokenURL // otherwise the agent would ask the real vendor for a token
+	}
+	return c
 }
 
 // Simulator is one vendor simulator by itself, for agents in other processes. It
@@ -72,14 +86,6 @@ func (s *Simulator) Run(ctx context.Context) error {
 func (s *Simulator) Describe(out io.Writer) error {
 	d := s.server.Definition
 	tokenFile := d.Connector + ".token"
-	auth := map[string]string{"method": string(d.SyncAuth.Method), "secret_file": tokenFile}
-	if d.SyncAuth.Username != "" {
-		auth["username"] = d.SyncAuth.Username
-	}
-	if d.SyncAuth.ClientID != "" {
-		// Without token_url, the agent would ask the real vendor for a token.
-		auth["client_id"], auth["token_url"] = d.SyncAuth.ClientID, s.URL()+d.SyncAuth.OAuth.TokenURL
-	}
 	options := ""
 	if len(d.Options) > 0 {
 		options = "      options: " + yamlfile.FormatMapping(d.Options) + "\n"
@@ -129,7 +135,7 @@ Offer a pact to a partner's site, which also writes your binding:
 %[11]s
 Press Ctrl-C to stop.
 `, s.spec.Title, s.URL(), page, describeAuth(d.SyncAuth), describeAuth(d.UserAuth),
-		d.SyncAuth.Secret.Reveal(), tokenFile, d.Connector, yamlfile.FormatMapping(auth), options, invites.String())
+		d.SyncAuth.Secret.Reveal(), tokenFile, d.Connector, formatAuth(connectionOf(d, s.URL()), tokenFile), options, invites.String())
 	return err
 }
 

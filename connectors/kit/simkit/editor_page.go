@@ -90,7 +90,7 @@ func (s *Server) showEditorPage(w http.ResponseWriter, r *http.Request, e Editor
 	_ = editorPageTemplate.Execute(w, data) // the client may be gone
 }
 
-// submitRow creates a record, or edits the one named by "key". As in submitPage, a field that equals
+// submitRow creates a record, or edits the one named by "key". As in FormFields, a field that equals
 // "was.FIELD" is left alone.
 func submitRow(w http.ResponseWriter, r *http.Request, e Editor, t RecordType) {
 	key, fields := connectors.Key(r.PostFormValue("key")), map[string]value.Value{}

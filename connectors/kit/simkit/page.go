@@ -63,19 +63,24 @@ func (s *Server) showPage(w http.ResponseWriter, r *http.Request) {
 	_ = pageTemplate.Execute(w, data) // the client may be gone
 }
 
-// submitPage creates a ticket, or edits the one named by "key" and adds "comment"
-// to it, as an internal note if "internal" is set. A field is left alone if it equals
-// "was.FIELD", the value that the form was loaded with, so that a stale form does
-// not undo a synced edit.
-func (s *Server) submitPage(w http.ResponseWriter, r *http.Request) {
-	key := connectors.Key(r.PostFormValue("key"))
+// FormFields returns the fields for Tracker.Edit in a posted form. It omits a field that equals
+// "was.FIELD", the value that the form was loaded with, so that a stale form does not undo a synced edit.
+func FormFields(r *http.Request) map[string]string {
 	fields := map[string]string{}
 	for _, name := range []string{"title", "description", "labels", "status", "priority", "assignee", "group"} {
-		unchanged := r.PostForm.Has("was."+name) && r.PostForm.Get("was."+name) == r.PostForm.Get(name)
+		text := r.PostFormValue(name)
+		unchanged := r.PostForm.Has("was."+name) && r.PostForm.Get("was."+name) == text
 		if r.PostForm.Has(name) && !unchanged {
-			fields[name] = r.PostForm.Get(name)
+			fields[name] = text
 		}
 	}
+	return fields
+}
+
+// submitPage creates a ticket, or edits the one named by "key" and adds "comment"
+// to it, as an internal note if "internal" is set.
+func (s *Server) submitPage(w http.ResponseWriter, r *http.Request) {
+	key, fields := connectors.Key(r.PostFormValue("key")), FormFields(r)
 	var err error
 	s.Use(func(t Tracker) {
 		switch {

@@ -1,0 +1,82 @@
+package tour
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
+)
+
+// tickets returns the side's tickets, oldest first.
+func (s *Side) tickets() (all []simkit.Ticket) {
+	if s.Use != nil {
+		s.Use(func(t simkit.Tracker) { all = t.Tickets() })
+	}
+	return all
+}
+
+// ticket returns one ticket, or one without a key if there is none.
+func (s *Side) ticket(key connectors.Key) simkit.Ticket {
+	for _, t := range s.tickets() {
+		if t.Key == key {
+			return t
+		}
+	}
+	return simkit.Ticket{}
+}
+
+// save edits a ticket as a user, or creates one if key is "". It returns the ticket's key.
+func (s *Side) save(ctx context.Context, key connectors.Key, fields map[string]string, comment string) (_ connectors.Key, err error) {
+	s.Use(func(t simkit.Tracker) {
+		if key == "" {
+			key, err = t.Create(fields)
+		} else if len(fields) > 0 {
+			err = t.Edit(key, fields)
+		}
+		if err == nil && comment != "" {
+			err = t.Comment(key, comment)
+		}
+	})
+	// A connection from the setup wizard polls only once a minute while nothing changes.
+	_ = s.api.Poll(ctx) // the next regular poll finds the edit too
+	return key, err
+}
+
+// withTickets calls h with the side that the path names.
+func (s *server) withTickets(h func(http.ResponseWriter, *http.Request, *Side)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if side := s.side(r.PathValue("site")); side != nil && side.Use != nil {
+			h(w, r, side)
+		} else {
+			http.NotFound(w, r)
+		}
+	}
+}
+
+// ticketJSON returns a ticket's key, number, comments and fields as one object.
+func ticketJSON(t simkit.Ticket) map[string]any {
+	comments := []string{}
+	for _, c := range t.Comments {
+		comments = append(comments, c.Text)
+	}
+	out := map[string]any{"key": t.Key, "number": t.Number, "comments": comments}
+	for name, text := range t.Fields {
+		out[name] = text
+	}
+	return out
+}
+
+func listTickets(w http.ResponseWriter, _ *http.Request, side *Side) {
+	all := []map[string]any{}
+	for _, t := range side.tickets() {
+		all = append(all, ticketJSON(t))
+	}
+	simkit.WriteJSON(w, http.StatusOK, all)
+}
+
+// saveTicket takes the form of simkit.FormFields, "key" and "comment".
+func (s *server) saveTicket(w http.ResponseWriter, r *http.Request, side *Side) {
+	key, err := side.save(r.Context(), connectors.Key(r.PostFormValue("key")), simkit.FormFields(r), r.PostFormValue("comment"))
+	s.respond(w, r, ticketJSON(side.ticket(key)), err)
+}
