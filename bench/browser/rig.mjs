@@ -94,6 +94,31 @@ class Demo {
     await signOut.waitFor();
     return tab;
   }
+
+  // post sends a form to the tour's server, and returns its JSON response.
+  async post(path, fields = {}) {
+    const response = await fetch(this.url + path, { method: 'POST', headers: { Accept: 'application/json' }, body: new URLSearchParams(fields) });
+    const text = await response.text();
+    assert.ok(response.ok, `POST ${path}: ${text}`);
+    return JSON.parse(text);
+  }
+
+  // These act as a user of the system of "acme" or "globex". A ticket is
+  // {key, number, title, description, status, priority, assignee, labels, comments}, in the system's own terms.
+  // fields may also have a comment.
+  createTicket(site, fields) { return this.post(`/systems/${site}/tickets`, fields); }
+  editTicket(site, key, fields) { return this.post(`/systems/${site}/tickets`, { key, ...fields }); }
+  async tickets(site) { return (await fetch(`${this.url}/systems/${site}/tickets.json`)).json(); }
+
+  // awaitTicket waits until a ticket has all the given fields, and returns it.
+  awaitTicket(site, fields) {
+    const matches = (ticket) => Object.entries(fields).every(([name, value]) => ticket[name] === value);
+    return until(`${JSON.stringify(fields)} at ${site}`, async () => (await this.tickets(site)).find(matches));
+  }
+
+  // step carries out a step of the tour (create, edit, conflict, restore, hold or fix) and waits for its effect.
+  // It returns the tour's ticket as {acme, globex}, after creating it if necessary.
+  step(name) { return this.post(`/steps/${name}`); }
 }
 
 // Tab is one user's browser tab. Its methods reach each control with the Tab key.

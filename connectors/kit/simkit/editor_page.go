@@ -2,9 +2,7 @@ package simkit
 
 import (
 	"cmp"
-	_ "embed" // for the page template
 	"fmt"
-	"html/template"
 	"net/http"
 	"net/url"
 	"slices"
@@ -16,11 +14,6 @@ import (
 // RecordsPath is where a simulator with an Editor serves its web page. The query selects the record
 // type: ?type=catalog.variant. RecordsPath+".json" returns the rows, with fields as in [FormatField].
 const RecordsPath = PagePath + "records"
-
-//go:embed editor_page.html
-var editorPageSource string
-
-var editorPageTemplate = template.Must(template.New("page").Parse(editorPageSource))
 
 type editorPageData struct {
 	Name     string
@@ -87,7 +80,7 @@ func (s *Server) showEditorPage(w http.ResponseWriter, r *http.Request, e Editor
 		data.Examples[name] = syntaxOf(name).example
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_ = editorPageTemplate.Execute(w, data) // the client may be gone
+	_ = templates.ExecuteTemplate(w, "editor_page.html", data) // the client may be gone
 }
 
 // submitRow creates a record, or edits the one named by "key". As in FormFields, a field that equals

@@ -1,7 +1,7 @@
 package simkit
 
 import (
-	_ "embed" // for the page template
+	"embed"
 	"errors"
 	"html/template"
 	"net/http"
@@ -13,10 +13,10 @@ import (
 // PagePath is where a simulator serves its web page.
 const PagePath = "/_sim/"
 
-//go:embed page.html
-var pageSource string
+//go:embed *.html
+var templateFiles embed.FS
 
-var pageTemplate = template.Must(template.New("page").Parse(pageSource))
+var templates = template.Must(template.ParseFS(templateFiles, "*.html"))
 
 // maxPageTickets limits the list on the page.
 const maxPageTickets = 200
@@ -60,7 +60,7 @@ func (s *Server) showPage(w http.ResponseWriter, r *http.Request) {
 	}
 	data.Tickets = data.Tickets[:min(len(data.Tickets), maxPageTickets)]
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_ = pageTemplate.Execute(w, data) // the client may be gone
+	_ = templates.ExecuteTemplate(w, "page.html", data) // the client may be gone
 }
 
 // FormFields returns the fields for Tracker.Edit in a posted form. It omits a field that equals

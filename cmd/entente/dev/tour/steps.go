@@ -24,9 +24,9 @@ const (
 	reason      = "tour of the demo"
 )
 
-// step is one step of the tour. page.html has its text.
+// step is one step of the tour. steps.html has its text.
 type step struct {
-	name string
+	name, label string
 	// isDone inspects the systems and the agents. It is false if an agent does not answer.
 	isDone func(*server, context.Context) bool
 	// run carries out the step for the user, and waits for its effect.
@@ -38,13 +38,13 @@ func (s *server) steps() []step {
 		return nil
 	}
 	all := []step{
-		{"create", (*server).hasArrived, (*server).create},
-		{"edit", (*server).hasEditFromGlobex, (*server).editAtGlobex},
-		{"conflict", (*server).hasConflict, (*server).causeConflict},
-		{"restore", (*server).hasResolvedConflict, (*server).restore},
+		{"create", "Create", (*server).hasArrived, (*server).create},
+		{"edit", "Edit", (*server).hasEditFromGlobex, (*server).editAtGlobex},
+		{"conflict", "Conflict", (*server).hasConflict, (*server).causeConflict},
+		{"restore", "Restore", (*server).hasResolvedConflict, (*server).restore},
 	}
 	if s.Gap != nil {
-		all = append(all, step{"hold", (*server).hasHold, (*server).causeHold}, step{"fix", (*server).hasFixedHold, (*server).fix})
+		all = append(all, step{"hold", "Hold", (*server).hasHold, (*server).causeHold}, step{"fix", "Fix", (*server).hasFixedHold, (*server).fix})
 	}
 	return all
 }
@@ -84,7 +84,7 @@ func (s *server) runStep(w http.ResponseWriter, r *http.Request) {
 	err := steps[i].run(s, ctx)
 	s.progress(ctx)
 	pair := s.pair(ctx)
-	s.respond(w, r, map[string]any{s.Acme.Site: ticketJSON(pair[0]), s.Globex.Site: ticketJSON(pair[1])}, err)
+	respond(w, r, map[string]any{s.Acme.Site: ticketJSON(pair[0]), s.Globex.Site: ticketJSON(pair[1])}, err)
 }
 
 // await waits until done returns true. what completes "gave up waiting for".

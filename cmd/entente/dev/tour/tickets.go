@@ -2,7 +2,9 @@ package tour
 
 import (
 	"context"
+	"errors"
 	"net/http"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
@@ -28,6 +30,9 @@ func (s *Side) ticket(key connectors.Key) simkit.Ticket {
 
 // save edits a ticket as a user, or creates one if key is "". It returns the ticket's key.
 func (s *Side) save(ctx context.Context, key connectors.Key, fields map[string]string, comment string) (_ connectors.Key, err error) {
+	if title, ok := fields["title"]; (ok || key == "") && strings.TrimSpace(title) == "" {
+		return "", errors.New("nothing was saved, because a ticket needs a title")
+	}
 	s.Use(func(t simkit.Tracker) {
 		if key == "" {
 			key, err = t.Create(fields)
@@ -76,7 +81,7 @@ func listTickets(w http.ResponseWriter, _ *http.Request, side *Side) {
 }
 
 // saveTicket takes the form of simkit.FormFields, "key" and "comment".
-func (s *server) saveTicket(w http.ResponseWriter, r *http.Request, side *Side) {
+func saveTicket(w http.ResponseWriter, r *http.Request, side *Side) {
 	key, err := side.save(r.Context(), connectors.Key(r.PostFormValue("key")), simkit.FormFields(r), r.PostFormValue("comment"))
-	s.respond(w, r, ticketJSON(side.ticket(key)), err)
+	respond(w, r, ticketJSON(side.ticket(key)), err)
 }

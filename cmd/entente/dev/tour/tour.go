@@ -8,6 +8,7 @@
 //	GET  /console/{acme|globex|hub}    redirects to a new login link; query: role=viewer, next=/PATH
 //	GET  /systems/SITE/tickets.json    the tickets, oldest first
 //	POST /systems/SITE/tickets         creates a ticket as a user, or edits the one named by "key"
+//	POST /systems/SITE/pause           pauses the agent's systems if "paused" is true, and otherwise resumes them
 //	POST /steps/NAME                   carries out a step of the tour, and waits for its effect
 //
 // The server needs no password, so it answers only on a loopback name and not to other web sites.
@@ -21,6 +22,7 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -138,9 +140,10 @@ func New(c Config) http.Handler {
 	mux.HandleFunc("GET /info.json", func(w http.ResponseWriter, _ *http.Request) { simkit.WriteJSON(w, http.StatusOK, s.Config) })
 	mux.HandleFunc("GET /console/{site}", s.openConsole)
 	mux.HandleFunc("GET /systems/{site}/tickets.json", s.withTickets(listTickets))
-	mux.HandleFunc("POST /systems/{site}/tickets", s.withTickets(s.saveTicket))
+	mux.HandleFunc("POST /systems/{site}/tickets", s.withTickets(saveTicket))
 	mux.HandleFunc("POST /steps/{name}", s.runStep)
-	s.handlePage(mux)
+	mux.HandleFunc("POST /systems/{site}/pause", s.pause)
+	mux.Handle("/", s.newSite())
 	return guard(mux)
 }
 
@@ -159,11 +162,7 @@ func guard(next http.Handler) http.Handler {
 			http.Error(w, "Open the address that entente dev printed.", http.StatusForbidden)
 			return
 		}
-		h := w.Header()
-		h.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "+
-			"form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
-		h.Set("X-Content-Type-Options", "nosniff")
-		h.Set("Cache-Control", "no-store")
+		w.Header().Set("Cache-Control", "no-store")
 		next.ServeHTTP(w, r)
 	})
 }
@@ -203,15 +202,24 @@ func (s *server) openConsole(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, link.Url, http.StatusSeeOther)
 }
 
+func (s *server) pause(w http.ResponseWriter, r *http.Request) {
+	side := s.side(r.PathValue("site"))
+	if side == nil {
+		http.NotFound(w, r)
+		return
+	}
+	respond(w, r, struct{}{}, side.setPaused(r.Context(), r.PostFormValue("paused") == "true"))
+}
+
 // respond ends a POST. A test gets result or the error as JSON, and a browser the start page.
-func (s *server) respond(w http.ResponseWriter, r *http.Request, result any, err error) {
+func respond(w http.ResponseWriter, r *http.Request, result any, err error) {
 	switch wantsJSON := strings.Contains(r.Header.Get("Accept"), "application/json"); {
 	case wantsJSON && err != nil:
 		simkit.WriteJSON(w, http.StatusUnprocessableEntity, map[string]string{"error": err.Error()})
 	case wantsJSON:
 		simkit.WriteJSON(w, http.StatusOK, result)
 	case err != nil:
-		s.render(w, r, err)
+		web.RedirectError("/", err).ServeHTTP(w, r)
 	default:
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 	}
