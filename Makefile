@@ -42,8 +42,8 @@ docs-serve: ## serve the documentation site on localhost:8000, and rebuild it on
 	.ci/setup-deploy docs
 	$(MKDOCS) serve --no-strict --livereload
 
-run: ## sync a Jira simulator with a ServiceNow simulator, in one process
-	go run ./cmd/entente dev --systems jira,servicenow
+run: ## sync a Jira simulator with a ServiceNow simulator, in one process, with a tour
+	@go run ./cmd/entente dev --systems jira,servicenow
 
 run-real: ## sync a real Redmine with a real Request Tracker (Debian, root)
 	.ci/setup-real

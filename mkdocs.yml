@@ -141,6 +141,7 @@ nav:
       - Zendesk: connectors/zendesk.md
   - Console:
       - console/index.md
+      - console/demo.md
   - Operate:
       - Deploy:
           - Install: operate/install.md

@@ -27,9 +27,13 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/agentproc"
+	"github.com/entente-sync/entente/cmd/entente/console"
+	"github.com/entente-sync/entente/cmd/entente/console/access"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/dev/tour"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub"
+	hubadmin "github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
@@ -77,14 +81,15 @@ type host struct {
 	Hub        *hub.Hub
 	HubAddress string // host:port
 
-	cfg      Config
-	pacts    []*pact.Pact
-	ca       *authority.Authority
-	members  map[crdt.Site]*member
-	agents   []*agentproc.Process
-	started  bool        // Run was called, so the agents close their connections
-	page     tour.Config // collects the sides for serveTour
-	registry *prometheus.Registry
+	cfg        Config
+	pacts      []*pact.Pact
+	ca         *authority.Authority
+	members    map[crdt.Site]*member
+	hubConsole *access.Server
+	agents     []*agentproc.Process
+	started    bool        // Run was called, so the agents close their connections
+	page       tour.Config // collects the sides for serveTour
+	registry   *prometheus.Registry
 	// agentMetrics is apart from registry, because its metrics have the additional label process.
 	agentMetrics *prometheus.Registry
 	mux          *http.ServeMux
@@ -223,8 +228,9 @@ func (h *host) openHub(ctx context.Context) error {
 		return fmt.Errorf("hub: %w", err)
 	}
 	h.HubAddress = listener.Addr().String()
+	h.hubConsole = access.New(access.Config{ViewersOnly: true, Command: "entente hub console"}, func(string, string, string, ...any) {}, h.cfg.Log)
 	h.Hub, err = hub.Open(ctx, hub.Config{
-		Dir: filepath.Join(h.Dir, "hub"), TLS: secure, AgentListener: listener, AdminSocket: h.hubSocket(),
+		Dir: filepath.Join(h.Dir, "hub"), TLS: secure, AgentListener: listener, AdminSocket: h.hubSocket(), AdminServices: h.hubConsole.Handle,
 		Log: h.cfg.Log.With("part", "hub"), Metrics: h.registry,
 		OnFatal: func(err error) { h.fail(fmt.Errorf("hub: %w", err)) },
 		Timing:  hub.Timing{HeartbeatTimeout: 300 * time.Millisecond, DrainTimeout: time.Second},
@@ -258,6 +264,11 @@ func (h *host) Run(ctx context.Context) error {
 	for _, a := range h.agents {
 		group.Go(func() error { return a.Run(ctx) })
 	}
+	group.Go(func() error {
+		return h.hubConsole.Run(ctx, func() *web.Site {
+			return console.ForHub(hubadmin.Bind(adminrpc.NewLocalClient(h.Hub.AdminHandler())), h.cfg.Log)
+		})
+	})
 	group.Go(func() error {
 		select {
 		case <-ctx.Done():

@@ -57,10 +57,10 @@ func (d *demo) awaitNone(list string) { d.terminal.Await("entente "+list+" ls --
 func (d *demo) runHoldsAndBrakes() {
 	d.page.Run(page.Hooks{
 		"the demo has synced": func() {
-			banner := d.terminal.Process("entente dev").Output()
-			d.pair = newPair(d.t, d.page, find(d.t, banner, `tracker (http\S+)`), find(d.t, banner, `desk (http\S+)`))
-			d.globex = " --socket " + find(d.t, banner, `\S+globex\.sock`)
-			d.page.Set("ADMIN_SOCKET", find(d.t, banner, `\S+acme\.sock`))
+			acme, globex := d.page.DemoSides(d.terminal.Process("entente dev"))
+			d.pair = newPair(d.t, d.page, acme.Connection.URL, globex.Connection.URL)
+			d.globex = " --socket " + globex.Socket
+			d.page.Set("ADMIN_SOCKET", acme.Socket)
 			d.terminal.Await("entente status", `(?m)(connected .* 20 +0 +0 +0$(?s:.*)){2}`)
 		},
 		"two tickets become urgent": func() {

@@ -3,7 +3,6 @@
 package tutorials_test
 
 import (
-	"regexp"
 	"testing"
 
 	"github.com/entente-sync/entente/bench/e2e/docs/page"
@@ -17,8 +16,8 @@ func TestQuickstart(t *testing.T) {
 	p.Run(page.Hooks{
 		"try the demo": func() {
 			demo := p.Terminal("demo").Process("entente dev")
-			urls := regexp.MustCompile(`(http://\S+)/_sim/`).FindAllStringSubmatch(demo.Output(), 2)
-			acme, globex := p.SystemAt(urls[0][1]), p.SystemAt(urls[1][1])
+			first, second := p.DemoSides(demo)
+			acme, globex := p.SystemAt(first.Connection.URL), p.SystemAt(second.Connection.URL)
 			acme.Create(page.Fields{"title": "Export is slow"})
 			globex.Edit(globex.Await("Export is slow"), page.Fields{"title": "Export is very slow"})
 			acme.Await("Export is very slow")
