@@ -142,6 +142,7 @@ nav:
   - Console:
       - console/index.md
       - console/demo.md
+      - console/access.md
   - Operate:
       - Deploy:
           - Install: operate/install.md

@@ -75,8 +75,9 @@ func TestAgentChartConfig(t *testing.T) {
 	// The pods are replaced only for a setting that the agent cannot reload.
 	for flag, wantRestart := range map[string]bool{
 		"config.connections.jira.poll=1m,bindings.people=kind: People": false,
-		"failover.timeout=30s": true,
-		"replicas=1":           false,
+		"failover.timeout=30s":                 true,
+		"config.console.listen=127.0.0.1:7490": true,
+		"replicas=1":                           false,
 	} {
 		changed := renderWholeAgent(t, "--set", flag).Find(t, "StatefulSet", "").Get("spec", "template")
 		if restart := !reflect.DeepEqual(pod, changed); restart != wantRestart {

@@ -60,9 +60,9 @@ func useReferences(node any) {
 			switch _, isText := value.(string); {
 			case isText && (key == "description" || key == "title"):
 				delete(node, key)
-			case strings.HasSuffix(key, "_file") || key == "client_key":
+			case strings.HasSuffix(key, "_file") || key == "client_key" || key == "key" && node["cert"] != nil:
 				node[key] = map[string]string{"$ref": "#/definitions/secretFile"}
-			case key == "ca" || key == "websocket_ca" || key == "client_cert":
+			case key == "ca" || key == "websocket_ca" || key == "client_cert" || key == "cert":
 				node[key] = map[string]string{"$ref": "#/definitions/certificateFile"}
 			default:
 				useReferences(value)

@@ -26,7 +26,7 @@ func TestHubChartSchema(t *testing.T) {
 	var file struct{ Properties map[string]any }
 	must(json.Unmarshal(text, &file))
 	sections := map[string]any{}
-	for _, key := range []string{"limits", "timing", "storage", "websocket_tls"} {
+	for _, key := range []string{"limits", "timing", "storage", "websocket_tls", "console"} {
 		sections[key] = file.Properties[key]
 	}
 

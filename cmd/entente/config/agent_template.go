@@ -121,6 +121,8 @@ func (t *AgentTemplate) Text() []byte {
 		w.line(0, "connections:", "")
 		t.Connection.write(&w)
 	}
+	w.WriteString("\n# A fixed address for the web console. To sign in, with or without it, run: entente agent console\n" +
+		"# console: {listen: \"127.0.0.1:7490\"}\n")
 	w.WriteString("\n# The address of /metrics for Prometheus, /healthz and /readyz. It has no authentication.\n")
 	if t.Metrics == "" {
 		w.line(0, "# metrics: 127.0.0.1:9444", "")

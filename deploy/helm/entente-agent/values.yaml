@@ -16,8 +16,9 @@ credentials:
 
 # The keys of agent.yaml; see docs/reference/configuration.md. hub.addresses and one connection are
 # required. The chart sets metadata, dir, credentials, admin, metrics, bindings, webhooks and
-# failover. A change needs no restart, unless it adds or removes a reference.
+# failover. A change needs no restart, unless it changes console, or adds or removes a reference.
 config: {}
+#  console: {listen: "127.0.0.1:7490"}    # for kubectl port-forward; see docs/console/access.md
 #  hub:
 #    addresses: [hub.example:7443]
 #  connections:

@@ -20,7 +20,7 @@ spec:
         {{- merge (include "entente-agent.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
         # The agent reloads the other settings and the bindings by itself.
-        checksum/fixed-config: {{ include "entente-agent.fixedConfig" . | sha256sum }}
+        checksum/fixed-config: {{ print (include "entente-agent.fixedConfig" .) (toJson .Values.config.console) | sha256sum }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
