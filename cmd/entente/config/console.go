@@ -102,6 +102,13 @@ func parseSecureURL(text string) (*url.URL, bool) {
 		(u.Scheme == "https" || u.Scheme == "http" && access.IsLoopback(u.Hostname()))
 }
 
+// setDefaults fills in unset values. in may be nil.
+func (in *consoleFile) setDefaults() {
+	if in != nil && in.OIDC != nil {
+		in.OIDC.GroupsClaim = cmp.Or(in.OIDC.GroupsClaim, access.DefaultGroupsClaim)
+	}
+}
+
 // fingerprint returns a text that changes with each setting. in may be nil.
 func (in *consoleFile) fingerprint() string {
 	if in == nil {

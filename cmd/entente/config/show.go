@@ -55,6 +55,7 @@ func MetricsAddress(path string) (string, error) {
 
 // setDefaults fills in unset values.
 func (in *agentFile) setDefaults() {
+	in.Console.setDefaults()
 	in.Admin = cmp.Or(in.Admin, AdminSocket(in.Dir))
 	in.JournalDays = cmp.Or(in.JournalDays, int(agent.DefaultJournalRetention/(24*time.Hour)))
 	in.Failover.Timeout = cmp.Or(in.Failover.Timeout, failover.DefaultTimeout)
@@ -68,6 +69,7 @@ func (in *agentFile) setDefaults() {
 }
 
 func (in *hubFile) setDefaults(r *reader) {
+	in.Console.setDefaults()
 	c := hub.Config{Limits: in.Limits.load(r), Timing: in.Timing.load(r), Sizes: in.Storage.load(r)}
 	if in.Listen.Nodes != "" {
 		c.NodeListener = &net.TCPListener{} // selects the longer timeouts of a multi-node hub
