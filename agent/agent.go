@@ -47,22 +47,23 @@ import (
 
 // Agent is one site's sync process. It can be run only once.
 type Agent struct {
-	config    Config
-	store     *store.Badger
-	engine    *engine.Engine
-	uplink    *uplink.Loop
-	presence  *presence.Loop
-	wakeTimer *wakeTimer
-	transfers *transfer.Service // nil if no pact has attachments
-	webhooks  *webhook.Service
-	systems   map[string]*system
-	stopped   []stoppedSystem            // the configured systems that do not run
-	unloaded  map[string]*unloadedSystem // the stopped systems whose connector has not started
-	gates     map[string]*authgate.Gate  // by connection
-	status    *status.Service
-	metrics   *monitor.Metrics
-	activity  *activity.Counts
-	api       *admin.API
+	config     Config
+	store      *store.Badger
+	engine     *engine.Engine
+	uplink     *uplink.Loop
+	presence   *presence.Loop
+	wakeTimer  *wakeTimer
+	transfers  *transfer.Service // nil if no pact has attachments
+	webhooks   *webhook.Service
+	systems    map[string]*system
+	configured []System                   // config.Systems, including the stopped ones
+	stopped    []stoppedSystem            // the configured systems that do not run
+	unloaded   map[string]*unloadedSystem // the stopped systems whose connector has not started
+	gates      map[string]*authgate.Gate  // by connection
+	status     *status.Service
+	metrics    *monitor.Metrics
+	activity   *activity.Counts
+	api        *admin.API
 
 	keyring     atomic.Pointer[keyring.Keyring]
 	configureMu sync.Mutex // keeps a stale core configuration from replacing a newer one

@@ -32,9 +32,9 @@ const (
 	codeWaiting   = "binding.waiting"
 )
 
-// loadBinding returns the active binding of a system: the one that an operator applied last through
-// the admin API, unless the binding file has changed since then. A new or changed file is stored as
-// the next version. If the system cannot run, loadBinding returns the reason instead.
+// loadBinding returns the active binding of a system: that of its file, which is stored as the next
+// version if it is new. Only an agent without files can have another, which an operator has
+// applied. If the system cannot run, loadBinding returns the reason instead.
 func (a *Agent) loadBinding(tx store.Tx, s *system) (b *binding.Binding, stopped string, err error) {
 	h, pacts := s.config.header(), a.config.Pacts
 	if !h.HasPact(pacts) {

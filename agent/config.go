@@ -119,6 +119,12 @@ type Config struct {
 	awaitKeys func(context.Context) error
 	// rebuild asks the supervisor to replace the agent. It does not block, and may be nil.
 	rebuild func()
+	// terms is PactSource.Terms. It may be nil.
+	terms func(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
+	// hasStandby reports whether another copy may take over. It may be nil.
+	hasStandby func() bool
+	// saved is shared by the agents of one Setup.
+	saved *savedBindings
 	// tenure is the lock under which the agent runs. It is nil without failover.
 	tenure *failover.Tenure
 
@@ -301,6 +307,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.Metrics == nil {
 		c.Metrics = prometheus.NewRegistry()
+	}
+	if c.saved == nil {
+		c.saved = newSavedBindings()
 	}
 	if c.Now == nil {
 		c.Now = time.Now

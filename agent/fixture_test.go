@@ -303,13 +303,15 @@ func supervise(t *testing.T, s *Supervisor) *runningAgent {
 // fixedPacts is a PactSource without keys that never changes.
 type fixedPacts []*pact.Pact
 
-func (p fixedPacts) Active() ([]*pact.Pact, *keyring.Keyring) { return p, nil }
-func (fixedPacts) Changed() <-chan struct{}                   { return nil }
-func (fixedPacts) Synced() <-chan struct{}                    { return closedChannel() }
-func (fixedPacts) IsOver(crdt.Pact) bool                      { return false }
-func (p fixedPacts) Count() monitor.PactCounts                { return monitor.PactCounts{Active: len(p)} }
-func (fixedPacts) Problems() []string                         { return nil }
-func (fixedPacts) Notices() []string                          { return nil }
+func (p fixedPacts) Active() ([]*pact.Pact, *keyring.Keyring)         { return p, nil }
+func (fixedPacts) Changed() <-chan struct{}                           { return nil }
+func (fixedPacts) Synced() <-chan struct{}                            { return closedChannel() }
+func (fixedPacts) Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) { return nil, nil }
+
+func (fixedPacts) IsOver(crdt.Pact) bool       { return false }
+func (p fixedPacts) Count() monitor.PactCounts { return monitor.PactCounts{Active: len(p)} }
+func (fixedPacts) Problems() []string          { return nil }
+func (fixedPacts) Notices() []string           { return nil }
 
 // waitFor returns the first status that satisfies ok.
 func (a *runningAgent) waitFor(condition string, ok func(*adminv1.AgentStatus) bool) (status *adminv1.AgentStatus) {

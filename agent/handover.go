@@ -341,8 +341,12 @@ type pairBindingService struct {
 
 func (s pairBindingService) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) (*adminv1.StartPlanResponse, error) {
 	if req.Apply && !s.pair.isAlone() {
-		return nil, adminrpc.Errorf(adminrpc.Refused, codeApplyRefused, "with failover, a binding cannot be applied, because a takeover would undo it").
-			WithHint("check it with entente binding plan, then replace the binding file on both copies")
+		return nil, errApplyWithStandby()
 	}
 	return s.BindingServiceClient.StartPlan(ctx, req)
+}
+
+func errApplyWithStandby() error {
+	return adminrpc.Errorf(adminrpc.Refused, codeApplyRefused, "with failover, a binding cannot be applied, because a takeover would undo it").
+		WithHint("check it with entente binding plan, then replace the binding file on both copies")
 }

@@ -50,7 +50,7 @@ func (s *Supervisor) checkFiles(ctx context.Context) {
 		return
 	}
 	previous := s.watch.changes
-	s.watch = fileWatch{s.config.Loader.Changes(), s.watch.checks + 1}
+	s.watch = fileWatch{s.setup.Config.saved.omit(s.config.Loader.Changes()), s.watch.checks + 1}
 	retry := s.rejected.Load() != nil && s.watch.checks >= retryChecks
 	if maps.Equal(s.watch.changes, previous) && (len(previous) > 0 || retry) {
 		_ = s.reload(ctx, audit.ByAgent) // the log and the status show the error

@@ -115,8 +115,11 @@ func (s *site) Active() ([]*pact.Pact, *keyring.Keyring) {
 	return s.pacts, s.keys
 }
 
-func (s *site) Changed() <-chan struct{}  { return s.changed }
-func (s *site) Synced() <-chan struct{}   { return closedChannel() }
+func (s *site) Changed() <-chan struct{} { return s.changed }
+func (s *site) Synced() <-chan struct{}  { return closedChannel() }
+
+func (*site) Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) { return nil, nil }
+
 func (s *site) IsOver(crdt.Pact) bool     { return s.over.Load() }
 func (s *site) Count() monitor.PactCounts { return monitor.PactCounts{} }
 func (s *site) Problems() []string        { return nil }

@@ -12,14 +12,13 @@ import (
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/bindings"
 	"github.com/entente-sync/entente/agent/service/conflicts"
+	"github.com/entente-sync/entente/agent/service/editor"
 	"github.com/entente-sync/entente/agent/service/history"
 	"github.com/entente-sync/entente/agent/service/holds"
 	"github.com/entente-sync/entente/agent/service/jobs"
 	"github.com/entente-sync/entente/agent/service/records"
 	"github.com/entente-sync/entente/agent/service/status"
 	"github.com/entente-sync/entente/agent/service/undo"
-	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/revision"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -60,7 +59,7 @@ func (a *Agent) buildServices() {
 		HistoryServiceClient:  history.New(env, a.uplink, c.JournalRetention),
 		HoldServiceClient:     holds.New(env),
 		JobServiceClient:      jobs.New(env, a.uplink),
-		MappingServiceClient:  adminv1.UnimplementedMappingServiceHandler{},
+		MappingServiceClient:  editor.New(env, serviceHooks{a}),
 		RecordServiceClient:   records.New(env, serviceHooks{a}),
 		UndoServiceClient:     undo.New(env, a.uplink),
 	}
@@ -100,7 +99,7 @@ func (fixedConfig) ReloadConfig(context.Context, *adminv1.ReloadConfigRequest) (
 		WithHint("change its bindings with entente binding apply")
 }
 
-// serviceHooks implements bindings.Agent and records.Agent.
+// serviceHooks implements bindings.Agent, editor.Agent and records.Agent.
 type serviceHooks struct{ *Agent }
 
 func (h serviceHooks) Go(task func(context.Context) error) { h.spawn(task) }
@@ -118,20 +117,4 @@ func (h serviceHooks) BindingWithSchema(system string) *binding.Binding {
 
 func (h serviceHooks) RefreshNotes(system string, record crdt.RecordID) error {
 	return h.systems[system].Notes.Refresh(record)
-}
-
-func (h serviceHooks) Activate(b *binding.Binding, by, reason, planHash string) (number uint64, err error) {
-	s, version := h.systems[b.System()], h.newVersion(b)
-	version.By, version.Reason, version.Plan = by, reason, planHash
-	err = h.store.Update(func(tx store.Tx) (err error) {
-		number, err = revision.Put(tx, s.Name, version, s.config.header().Revision())
-		return err
-	})
-	if err != nil {
-		return 0, err
-	}
-	s.binding.Store(b)
-	s.Notes.Rescan()
-	h.reconfigure()
-	return number, h.startRebind(s.Name, by)
 }

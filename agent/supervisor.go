@@ -44,6 +44,9 @@ type PactSource interface {
 	Synced() <-chan struct{}
 	// IsOver reports whether a pact has ended, or the agent has left it or was removed.
 	IsOver(crdt.Pact) bool
+	// Terms returns the version of a pact that a new binding is written for, which may be only
+	// proposed, and its agents. It returns nil if there is none.
+	Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
 	// Notices returns lines for the agent's status, such as a proposal that needs an answer.
 	Notices() []string
 	// Problems returns the lines that keep the agent from being ready.
@@ -99,7 +102,7 @@ type Supervisor struct {
 	gate    *gate
 	pair    *pair // nil without failover
 	calls   chan call
-	loaded  chan struct{}          // has a value if the object of a stopped system has been loaded
+	loaded  chan struct{}          // has a value if a stopped system has got its object or a new binding
 	done    chan struct{}          // closed when no more calls are served
 	keyed   chan struct{}          // closed when the agent has the keys from after PactSource.Synced
 	current atomic.Pointer[Config] // that of setup
@@ -152,6 +155,9 @@ func (s *Supervisor) process() monitor.Process {
 }
 
 func (s *Supervisor) setSetup(setup Setup, webhooks *sharedListener) {
+	if setup.Config.saved == nil {
+		setup.Config.saved = newSavedBindings()
+	}
 	s.setup, s.webhooks = setup, webhooks
 	s.current.Store(&setup.Config)
 }
@@ -323,7 +329,7 @@ func (s *Supervisor) runAgents(ctx context.Context) (err error) {
 			}
 		case <-s.loaded:
 			if s.stopAgent() == nil && s.start(ctx) == nil {
-				c.Log.Info("a connector has started; the agent continues with its systems")
+				c.Log.Info("a stopped system can start; the agent continues with it")
 			}
 		case call := <-s.calls:
 			call.done <- call.do(ctx)
@@ -350,6 +356,7 @@ func (s *Supervisor) agentConfig() Config {
 	c.Log, c.Metrics, c.PausedBy, c.TakeOver = first.Log, first.Metrics, first.PausedBy, first.TakeOver && s.agent == nil
 	c.AdminSocket, c.notices, c.isOver, c.awaitKeys = "", s.notices, s.config.Pacts.IsOver, s.awaitKeys
 	c.problems, c.metrics = s.config.Pacts.Problems, s.metrics
+	c.Systems, c.terms = c.saved.apply(c.Systems), s.config.Pacts.Terms
 	c.rebuild = func() {
 		select {
 		case s.loaded <- struct{}{}:
@@ -358,6 +365,7 @@ func (s *Supervisor) agentConfig() Config {
 	}
 	if s.pair != nil {
 		c.tenure, c.TakeOver = s.pair.tenure.Load(), s.takingOver
+		c.hasStandby = func() bool { return !s.pair.isAlone() }
 	}
 	c.setDefaults()
 	return c

@@ -66,6 +66,7 @@ func (s *system) failing() (polls, writes bool) {
 func (a *Agent) loadSystems() error {
 	a.systems, a.gates = map[string]*system{}, map[string]*authgate.Gate{}
 	a.loadObjects()
+	a.configured = slices.Clone(a.config.Systems)
 	if err := a.store.Update(a.selectSystems); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -127,4 +128,22 @@ func (h *Header) Object() string { return h.system.Object }
 // Finding returns a finding at a path of the binding's file, such as "/system/scope".
 func (h *Header) Finding(code, path, suggestion, message string) Finding {
 	return h.doc.Finding(code, path, suggestion, "%s", message)
+}
+
+// Differs returns the name of a part in which h and other select different records, such as "scope",
+// or "" if they differ only in their rules. p is the pact of other.
+func (h *Header) Differs(other *Header, p *pact.Pact) string {
+	switch {
+	case h.System() != other.System():
+		return "system"
+	case h.Pact() != other.Pact():
+		return "pact"
+	case h.RecordIn(p) != other.RecordIn(p):
+		return "record type"
+	case h.Connector() != other.Connector():
+		return "connector"
+	case !maps.Equal(h.scope, other.scope), h.Connection() != other.Connection(), h.Object() != other.Object():
+		return "scope"
+	}
+	return ""
 }

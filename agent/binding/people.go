@@ -1,6 +1,7 @@
 package binding
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -146,4 +147,23 @@ func namedPeople(n yamlfile.Node, path string, read func(path string) ([]byte, e
 		return nil
 	}
 	return people
+}
+
+// Unbundle reverses Bundle for the people files that the binding original names: where src has the
+// table of such a file inline, it gets the path instead.
+func Unbundle(src, original []byte, read func(path string) ([]byte, error)) []byte {
+	doc, _ := yamlfile.Parse("", original)
+	if doc == nil {
+		return src
+	}
+	fields, _ := doc.Root().Get("fields")
+	for _, e := range fields.Entries() {
+		n, _ := e.Value.Get("people")
+		if path, ok := n.Text(); ok {
+			if people := namedPeople(n, path, read); people != nil {
+				src = bytes.Replace(src, []byte("people: "+inlinePeople(people)), []byte("people: "+n.Raw()), 1)
+			}
+		}
+	}
+	return src
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -75,6 +76,26 @@ func (s *System) RecordKey(id crdt.RecordID) crdt.Key { return recordKey(s.Pact,
 func (s *System) IsPaused(tx store.Tx) (bool, error) {
 	_, paused, err := pauses.Get(tx, s.Name)
 	return paused, err
+}
+
+// HasStarted reports whether the system syncs or has synced. One that has been paused from the
+// beginning has not.
+func (s *System) HasStarted(tx store.Tx) (bool, error) {
+	paused, err := s.IsPaused(tx)
+	if err != nil || !paused {
+		return !paused, err
+	}
+	linked, inactive, err := shadow.Count(tx, s.Name)
+	return linked+inactive > 0, err
+}
+
+// InvalidBinding returns the error for a binding with findings.
+func InvalidBinding(file string, findings []binding.Finding) error {
+	e := adminrpc.Errorf(adminrpc.Invalid, "plan.invalid", "%s is not a valid binding", file).WithHint("fix the file and try again")
+	for _, f := range findings {
+		e.Message += "\n" + f.Error()
+	}
+	return e
 }
 
 func recordKey(p *pact.Pact, id crdt.RecordID) crdt.Key {

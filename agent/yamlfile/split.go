@@ -41,3 +41,27 @@ func Split(src []byte) [][]byte {
 	}
 	return docs
 }
+
+// Span returns the offsets of the text of document i of [Split] in src. The text lacks the "---"
+// before it, but begins with a comment that follows on that line.
+func Span(src []byte, i int) (start, end int) {
+	if len(Split(src)) == 1 {
+		return 0, len(src)
+	}
+	hasContent := false
+	for line := range bytes.Lines(src) {
+		switch {
+		case !separator.Match(line):
+			hasContent = hasContent || !noContent.Match(line)
+		case hasContent && i == 0:
+			return start, end
+		case hasContent:
+			i, hasContent, start = i-1, false, end+len(line)
+			if bytes.ContainsRune(line, '#') {
+				start = end + len("---")
+			}
+		}
+		end += len(line)
+	}
+	return start, end
+}

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/bindingfile"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/revision"
@@ -30,9 +31,14 @@ type Agent interface {
 	Go(task func(context.Context) error)
 	// LoadSchema reloads the fields of a system.
 	LoadSchema(ctx context.Context, system string) error
-	// Activate stores b as the next version of its system's binding, makes it the active
-	// one and starts a rebind. It returns the version's number.
-	Activate(b *binding.Binding, by, reason, planHash string) (uint64, error)
+	// OpenFile reads the binding file of a system.
+	OpenFile(system string) (*bindingfile.File, error)
+	// Save writes a file, stores its binding as the next version, activates it and starts a
+	// rebind. It returns the version's number. An error with a code has changed nothing.
+	Save(ctx context.Context, file *bindingfile.File, reason, planHash string) (uint64, error)
+	// Apply is like Save for a binding that is not in its file yet. It refuses to overwrite changes
+	// that the agent has not loaded.
+	Apply(ctx context.Context, b *binding.Binding, reason, planHash string) (uint64, error)
 	// Problems returns the reasons why the agent is not ready.
 	Problems() []*adminv1.AgentProblem
 }
@@ -85,7 +91,11 @@ func (s *Service) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) 
 	if err := service.CheckLimits(req); err != nil {
 		return nil, err
 	}
-	candidate, system, err := s.loadCandidate(req)
+	draft, err := s.openDraft(req)
+	if err != nil {
+		return nil, err
+	}
+	candidate, system, err := s.loadCandidate(req, draft)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +104,7 @@ func (s *Service) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) 
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := &run{req: req, system: system, active: system.Binding(), candidate: candidate, sequence: 1}
+	r := &run{req: req, system: system, active: system.Binding(), candidate: candidate, draft: draft, sequence: 1}
 	if len(s.runs) > 0 {
 		last := s.runs[len(s.runs)-1]
 		if last.plan.State == adminv1.Plan_STATE_RUNNING {
@@ -119,22 +129,37 @@ func (s *Service) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) 
 	return &adminv1.StartPlanResponse{Plan: proto.CloneOf(r.plan)}, nil
 }
 
+// openDraft returns the binding file with the draft of a request in it, or nil if the request has none.
+func (s *Service) openDraft(req *adminv1.StartPlanRequest) (*bindingfile.File, error) {
+	if req.FileHash == "" {
+		return nil, nil
+	}
+	file, err := s.agent.OpenFile(req.System)
+	if err != nil {
+		return nil, err
+	}
+	if file.Hash() != req.FileHash {
+		return nil, file.Changed()
+	}
+	return file, file.SetSource(req.Source)
+}
+
 // loadCandidate parses the binding that a request names, and checks that it can replace
 // the active one while the agent runs.
-func (s *Service) loadCandidate(req *adminv1.StartPlanRequest) (*binding.Binding, *service.System, error) {
-	file, source, err := s.candidateSource(req)
+func (s *Service) loadCandidate(req *adminv1.StartPlanRequest, draft *bindingfile.File) (*binding.Binding, *service.System, error) {
+	file, source, err := s.candidateSource(req, draft)
 	if err != nil {
 		return nil, nil, err
 	}
 	candidate, findings := binding.Load(file, source, s.env.Pacts...)
 	if candidate == nil {
-		return nil, nil, invalidBinding(file, findings)
+		return nil, nil, service.InvalidBinding(file, findings)
 	}
 	system := s.env.System(candidate.System())
 	if system == nil {
 		return nil, nil, unknownSystem(candidate.System())
 	}
-	if part := unplannablePart(system.Binding(), candidate); part != "" {
+	if part := candidate.Differs(&system.Binding().Header, system.Pact); part != "" {
 		return nil, nil, adminrpc.Errorf(adminrpc.Refused, "plan.unplannable", "a change of the %s of a binding cannot be planned", part).
 			WithHint("change the agent's own binding file, which the agent reloads")
 	}
@@ -144,17 +169,27 @@ func (s *Service) loadCandidate(req *adminv1.StartPlanRequest) (*binding.Binding
 	}
 	_, findings = candidate.Targets(others)
 	if findings = slices.Concat(findings, candidate.CheckWrites(system.Capabilities()), candidate.CheckReaders(s.env.Site)); len(findings) > 0 {
-		return nil, nil, invalidBinding(file, findings)
+		return nil, nil, service.InvalidBinding(file, findings)
 	}
 	return candidate, system, nil
 }
 
-func (s *Service) candidateSource(req *adminv1.StartPlanRequest) (file string, source []byte, err error) {
+func (s *Service) candidateSource(req *adminv1.StartPlanRequest, draft *bindingfile.File) (file string, source []byte, err error) {
 	switch system := s.env.System(req.System); {
 	case req.System == "":
 		return req.File, []byte(req.Source), nil
 	case system == nil:
 		return "", nil, unknownSystem(req.System)
+	case draft != nil:
+		h, findings := draft.Header()
+		if h == nil {
+			return "", nil, service.InvalidBinding(draft.Path, findings)
+		}
+		if h.System() != req.System {
+			return "", nil, adminrpc.Invalidf("the draft is for system %s, not %s", h.System(), req.System)
+		}
+		file, source = h.Source()
+		return file, source, nil
 	case req.Version == 0:
 		file, source = system.Binding().Source()
 		return file, source, nil
@@ -164,29 +199,6 @@ func (s *Service) candidateSource(req *adminv1.StartPlanRequest) (file string, s
 		err = adminrpc.Errorf(adminrpc.NotFound, "plan.version", "the binding of %s has no version %d", req.System, req.Version).WithHint("entente binding ls")
 	}
 	return v.GetFile(), v.GetSource(), err
-}
-
-// unplannablePart returns the name of a differing part that only the binding file can change, or "".
-func unplannablePart(active, candidate *binding.Binding) string {
-	switch {
-	case active.Pact() != candidate.Pact():
-		return "pact"
-	case active.Record() != candidate.Record():
-		return "record type"
-	case active.Connector() != candidate.Connector():
-		return "connector"
-	case fmt.Sprint(active.Scope()) != fmt.Sprint(candidate.Scope()), active.Connection() != candidate.Connection(), active.Object() != candidate.Object():
-		return "scope"
-	}
-	return ""
-}
-
-func invalidBinding(file string, findings []binding.Finding) error {
-	e := adminrpc.Errorf(adminrpc.Invalid, "plan.invalid", "%s is not a valid binding", file).WithHint("fix the file and try again")
-	for _, f := range findings {
-		e.Message += "\n" + f.Error()
-	}
-	return e
 }
 
 func unknownSystem(name string) error {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/bindingfile"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/plan"
 	"github.com/entente-sync/entente/agent/store"
@@ -22,6 +23,7 @@ type run struct {
 	req               *adminv1.StartPlanRequest
 	system            *service.System
 	active, candidate *binding.Binding
+	draft             *bindingfile.File // the file with the candidate in it, if that is a draft
 	cancel            context.CancelFunc
 	plan              *adminv1.Plan // guarded by Service.mu
 }
@@ -58,12 +60,20 @@ func (s *Service) execute(ctx context.Context, r *run) error {
 	case r.req.Hash != "" && r.req.Hash != hash, r.system.Binding() != r.active:
 		return fail(adminv1.Plan_STATE_STALE, "")
 	}
-	version, err := s.agent.Activate(r.candidate, service.Operator(ctx), r.req.Reason, hash)
+	var version uint64
+	if r.draft != nil {
+		version, err = s.agent.Save(ctx, r.draft, r.req.Reason, hash)
+	} else {
+		version, err = s.agent.Apply(ctx, r.candidate, r.req.Reason, hash)
+	}
+	if adminrpc.CodeOf(err) != "" {
+		return fail(adminv1.Plan_STATE_FAILED, err.Error())
+	}
 	if err != nil {
 		return err
 	}
 	s.env.Audit(ctx, "binding applied", r.req.Reason, "system", r.system.Name, "version", version,
-		"from", service.Revision(r.active.Revision()), "to", service.Revision(r.candidate.Revision()), "plan", hash)
+		"from", service.Revision(r.active.Revision()), "to", service.Revision(r.system.Binding().Revision()), "plan", hash)
 	s.update(r, func(p *adminv1.Plan) { p.State, p.Version = adminv1.Plan_STATE_APPLIED, uint32(version) })
 	return nil
 }
