@@ -38,6 +38,10 @@ func TestConflictsArePaged(t *testing.T) {
 	if err != nil || len(all) != total || len(distinct) != total {
 		t.Errorf("got %d conflicts, %d distinct, %v; want %d", len(all), len(distinct), err, total)
 	}
+	groups, err := a.ConflictGroups(t.Context())
+	if err != nil || len(groups) != 1 || groups[0].Field != "title" || groups[0].Conflicts != total || groups[0].Since.AsTime().UnixMilli() != 2000 {
+		t.Errorf("groups = %v, %v", groups, err)
+	}
 	if all, err := a.Conflicts(t.Context(), &adminv1.ListConflictsRequest{Record: last.String()}); err != nil || len(all) != 1 {
 		t.Errorf("got %d conflicts of the last record, %v", len(all), err)
 	}

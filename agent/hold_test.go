@@ -7,6 +7,11 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	coreholds "github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -85,4 +90,63 @@ func TestRetryOfUnreadableLinksNeedsRecord(t *testing.T) {
 	if _, err := a.ResolveHolds(t.Context(), retryHolds(&adminv1.HoldFilter{Record: key})); err != nil {
 		t.Errorf("retry of one record: %v", err)
 	}
+}
+
+// With -v, the log has the time of each call.
+func TestManyHolds(t *testing.T) {
+	total := 10_000
+	if testing.Short() {
+		total = 1200 // more than a page, and than a batch of resolutions
+	}
+	a := start(t, newConfig(t, &hub{}, newDesk()))
+	a.waitUntilIdle(0)
+	for from := 0; from < total; from += 200 {
+		err := a.agent.store.Update(func(tx store.Tx) (err error) {
+			step := txn.New(tx, &model.Config{}, 1000)
+			for i := from; i < from+200 && err == nil; i++ {
+				err = coreholds.Open(step, coreholds.Hold{
+					System: "desk", Record: crdt.RecordID{1, byte(i >> 8), byte(i)}, Field: "title", Code: "system.invalid", Outgoing: i%4 == 0,
+				})
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	timed := func(name string, call func() (any, error)) {
+		t.Helper()
+		began := time.Now()
+		if _, err := call(); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		t.Log(name, time.Since(began))
+	}
+	resolve := func(action adminv1.HoldAction, filter *adminv1.HoldFilter, want int) {
+		t.Helper()
+		timed(action.String(), func() (any, error) {
+			resp, err := a.ResolveAllHolds(t.Context(), &adminv1.ResolveHoldsRequest{Action: action, Filter: filter})
+			if err == nil && int(resp.Resolved) != want {
+				t.Errorf("%v resolved %d holds, want %d", action, resp.Resolved, want)
+			}
+			return resp, err
+		})
+	}
+	resolve(adminv1.HoldAction_HOLD_ACTION_ACK, &adminv1.HoldFilter{Outgoing: new(false)}, total/4*3)
+	timed("groups", func() (any, error) {
+		groups, err := a.HoldGroups(t.Context())
+		if len(groups) != 2 || int(groups[0].Resolved) != total/4*3 || int(groups[1].Waiting) != total/4 || len(groups[1].Actions) != 3 {
+			t.Errorf("groups = %v", groups)
+		}
+		return groups, err
+	})
+	timed("brakes", func() (any, error) { return a.Brakes(t.Context()) })
+	timed("status", func() (any, error) { return a.Status(t.Context()) })
+	var page *adminv1.ListHoldsResponse
+	timed("page", func() (_ any, err error) {
+		page, err = a.ListHolds(t.Context(), &adminv1.ListHoldsRequest{Filter: &adminv1.HoldFilter{Outgoing: new(true)}})
+		return page, err
+	})
+	resolve(adminv1.HoldAction_HOLD_ACTION_RETRY, &adminv1.HoldFilter{Ids: []string{page.Holds[0].Id, page.Holds[7].Id}}, 2)
+	resolve(adminv1.HoldAction_HOLD_ACTION_RETRY, nil, total-2)
 }

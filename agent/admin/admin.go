@@ -158,6 +158,18 @@ func (a *API) HoldGroups(ctx context.Context) ([]*adminv1.HoldGroup, error) {
 	return listAll(ctx, a.ListHoldGroups, &adminv1.ListHoldGroupsRequest{}, (*adminv1.ListHoldGroupsResponse).GetGroups)
 }
 
+// ResolveAllHolds repeats req for every page of holds and sums the responses. It does not modify req.
+func (a *API) ResolveAllHolds(ctx context.Context, req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsResponse, error) {
+	pages, err := listAll(ctx, a.ResolveHolds, req, func(page *adminv1.ResolveHoldsResponse) []*adminv1.ResolveHoldsResponse {
+		return []*adminv1.ResolveHoldsResponse{page}
+	})
+	total := &adminv1.ResolveHoldsResponse{}
+	for _, page := range pages {
+		total.Matched, total.Resolved, total.Refused = total.Matched+page.Matched, total.Resolved+page.Resolved, total.Refused+page.Refused
+	}
+	return total, err
+}
+
 // AuditEvents returns all audit events that match req.
 func (a *API) AuditEvents(ctx context.Context, req *adminv1.ListAuditEventsRequest) ([]*adminv1.AuditEvent, error) {
 	return listAll(ctx, a.ListAuditEvents, req, (*adminv1.ListAuditEventsResponse).GetEvents)
@@ -171,6 +183,11 @@ func (a *API) Brakes(ctx context.Context) ([]*adminv1.Brake, error) {
 // Conflicts returns all conflicts that match req.
 func (a *API) Conflicts(ctx context.Context, req *adminv1.ListConflictsRequest) ([]*adminv1.Conflict, error) {
 	return listAll(ctx, a.ListConflicts, req, (*adminv1.ListConflictsResponse).GetConflicts)
+}
+
+// ConflictGroups returns all conflict groups.
+func (a *API) ConflictGroups(ctx context.Context) ([]*adminv1.ConflictGroup, error) {
+	return listAll(ctx, a.ListConflictGroups, &adminv1.ListConflictGroupsRequest{}, (*adminv1.ListConflictGroupsResponse).GetGroups)
 }
 
 // Jobs returns the latest job of every system.

@@ -62,6 +62,11 @@ func NotificationText(n *adminv1.NotificationWarning) string {
 	return strings.TrimSpace(fmt.Sprintf("%s its users may get an e-mail for %s. %s", cause, writes, n.Advice))
 }
 
+// CanKeep reports whether this site may close a conflict with KeepConflict.
+func CanKeep(c *adminv1.Conflict) bool {
+	return c.State == adminv1.Conflict_STATE_OPEN && c.Obstacle == "" && (c.DecidingSite == "" || c.DecidingSite == c.Site)
+}
+
 // BrakeText describes a kind of brake to users.
 type BrakeText struct {
 	// Changes names the changes that the brake stops.

@@ -182,3 +182,23 @@ func TestHoldsAreGroupedByCause(t *testing.T) {
 		t.Errorf("%+v", groups)
 	}
 }
+
+func TestRetriedHoldKeepsItsAge(t *testing.T) {
+	w, acme, _, a, _ := newSharedTicket(t, nil)
+	acme.edit(a, "status", "escalated")
+	w.runUntilIdle()
+	before := acme.holds()["status"]
+	w.now += 60_000
+	acme.step(event.ReleaseHoldCommand{NowMillis: acme.clock(), System: "desk", Record: before.Record, Field: "status"})
+	w.runUntilIdle()
+	if after := acme.holds()["status"]; after != before {
+		t.Errorf("after the retry the hold is %+v, want %+v", after, before)
+	}
+	acme.edit(a, "status", "new")
+	w.runUntilIdle()
+	acme.edit(a, "status", "escalated")
+	w.runUntilIdle()
+	if again := acme.holds()["status"]; again.SinceMillis <= before.SinceMillis {
+		t.Errorf("a new hold has the time of an old one: %+v", again)
+	}
+}

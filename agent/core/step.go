@@ -215,5 +215,8 @@ func handleWoken(t *txn.Txn) error {
 	if err := links.AdvanceRefRewrite(t); err != nil {
 		return err
 	}
+	if err := holds.PruneRetried(t); err != nil {
+		return err
+	}
 	return journal.Prune(t.Tx, t.Now-t.Config.JournalRetentionOrDefault().Milliseconds(), maxJournalPrune)
 }

@@ -125,7 +125,7 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *model.Problem) {
 		if allNull(current) {
 			return r.Default, nil
 		}
-		return value.Null(), r.unmapped(fmt.Sprintf("no mapping for %s %s", r.Field.Name, Labels(current)))
+		return value.Null(), r.unmappedLocal(fmt.Sprintf("no mapping for %s %s", r.Field.Name, Labels(current)), current)
 	case allNull(current) && !r.Default.IsNull():
 		return r.Default, nil
 	case r.People != nil && current[0].Kind() == value.KindText:
@@ -145,7 +145,7 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *model.Problem) {
 	}
 	v, p := coerce(r.Field.Type, r.dateOf(current[0]))
 	if p != nil && p.Code == CodeUnmapped {
-		return v, r.unmapped(p.Message)
+		return v, r.unmappedLocal(p.Message, current)
 	}
 	if p != nil {
 		return v, p
@@ -167,6 +167,16 @@ func (r *Rule) unmapped(message string) *model.Problem {
 	}
 	if !r.KeepUnmapped {
 		p.Suggestion = "add it to the binding, or set unmapped: keep"
+	}
+	return p
+}
+
+// unmappedLocal is like unmapped, and names the local value so that an operator can add its row.
+func (r *Rule) unmappedLocal(message string, current []value.Value) *model.Problem {
+	const bytesMax = 200
+	p := r.unmapped(message)
+	if text := LabelText(current[0]); p != nil && len(current) == 1 && !r.IsPart && len(text) <= bytesMax {
+		p.Value = text
 	}
 	return p
 }

@@ -79,12 +79,10 @@ type Contents struct {
 // ContentsOf returns the contents of a brake, with at most sample holds in Sample.
 func ContentsOf(tx store.Tx, system string, kind model.BrakeKind, sample int) (out Contents, err error) {
 	sum := sha256.New()
-	err = holds.Each(tx, system, nil, func(h holds.Hold) error {
-		if h.Code != kind.Code() {
+	code := kind.Code()
+	err = holds.EachResolved(tx, system, func(h holds.Hold, r *holds.Resolution) error {
+		if h.Code != code || r != nil && r.Skip {
 			return nil
-		}
-		if discarded, err := holds.IsSkipped(tx, &h); err != nil || discarded {
-			return err
 		}
 		if out.Count++; out.Count <= sample {
 			out.Sample = append(out.Sample, h)

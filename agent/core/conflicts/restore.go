@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -17,8 +18,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// HandleRestore emits the losing value of a conflict as a new edit, and reports the result to the
-// operator.
+// HandleRestore emits the losing value of a conflict as a new edit, or keeps the current one. It
+// reports the result to the operator.
 func HandleRestore(t *txn.Txn, e event.RestoreCommand) error {
 	result, err := restoreLosingEdit(t, e)
 	if err != nil {
@@ -44,17 +45,21 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 		return effect.CommandResult{}, err
 	case !found:
 		return refuse(effect.RefusedNoConflict, "this field has no conflict that the given op lost")
-	case c.State == crdt.ConflictResolved && c.Current.Op.ID() == c.Resolver.ID && haveEqualValues(t, &c.Current.Op, &c.Loser):
+	case c.State == crdt.ConflictResolved && !e.Keep && c.Current.Op.ID() == c.Resolver.ID && haveEqualValues(t, &c.Current.Op, &c.Loser):
 		return effect.CommandResult{AlreadyDone: true, Op: c.Resolver.ID}, nil
 	case c.State == crdt.ConflictResolved:
 		return refuse(effect.RefusedResolved, "the conflict is already resolved by a later edit: "+c.Resolver.ID.String())
+	case !e.Current.IsZero() && e.Current != c.Current.Op.ID() && !c.Restoring:
+		return refuse(effect.RefusedChanged, "the field has been edited since its values were shown")
+	case e.Keep:
+		return keepCurrent(t, p, &c)
 	}
 	val, refusal, err := openLoser(t, p, &c.Loser)
 	if err != nil || refusal.Code != "" {
 		return effect.CommandResult{Refusal: refusal}, err
 	}
 	if c.Restoring {
-		return pendingRestoreResult(t, key, e.Op)
+		return pendingRestoreResult(t, &c.Loser)
 	}
 	feed, err := inbox.GetFeed(t.Tx, e.Pact)
 	if err != nil {
@@ -63,7 +68,7 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 	// The op names the loser as its predecessor, so it can cover the current version only by its
 	// origin. A version has an origin only once it has appeared in the feed.
 	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
-		return refuse(effect.RefusedBusy, "the field's current version has not been synced with the hub yet; try again shortly")
+		return refuse(effect.RefusedBusy, unsyncedMessage)
 	}
 	op, ok, err := ops.Emit(t, ops.Spec{
 		Key: key, Value: val, System: systems[0], When: history.EditTime{Class: crdt.EvidenceCommit},
@@ -79,16 +84,88 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 	return effect.CommandResult{Op: op.ID}, queue.EnqueueInOtherSystems(t, "", p, e.Record)
 }
 
-// pendingRestoreResult returns the result for a restore whose op is in the outbox already.
-func pendingRestoreResult(t *txn.Txn, key crdt.Key, loser crdt.OpID) (effect.CommandResult, error) {
-	pending, err := outbox.Pending(t.Tx, key)
-	result := effect.CommandResult{AlreadyDone: true}
+const (
+	unsyncedMessage  = "the field's current version has not been synced with the hub yet; try again shortly"
+	resolvingMessage = "the conflict is already being resolved"
+)
+
+// pendingRestoreResult returns the result for a restore if an op that closes the conflict is in the
+// outbox already.
+func pendingRestoreResult(t *txn.Txn, loser *crdt.Op) (effect.CommandResult, error) {
+	pending, err := outbox.Pending(t.Tx, loser.Key)
+	result := effect.Refuse(effect.RefusedResolved, resolvingMessage)
 	for i := range pending {
-		if pending[i].Op.Base.Pred == loser {
-			result.Op = pending[i].Op.ID()
+		if op := &pending[i].Op; op.Base.Pred == loser.ID() && haveEqualValues(t, op, loser) {
+			result = effect.CommandResult{AlreadyDone: true, Op: op.ID()}
 		}
 	}
 	return result, err
+}
+
+// keepCurrent closes an open conflict at every site without changing the field's value.
+func keepCurrent(t *txn.Txn, p *pact.Pact, c *Conflict) (effect.CommandResult, error) {
+	key := c.Loser.Key
+	if refusal, err := CheckWritable(t, p, key); err != nil || refusal.Code != "" {
+		return effect.CommandResult{Refusal: refusal}, err
+	}
+	feed, err := inbox.GetFeed(t.Tx, key.Pact)
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	_, readable := txn.ReadableValue(t, p, &c.Current)
+	switch site := DecidingSite(p, key.Field, c.Loser.Author.Site); {
+	case site != "" && site != t.Config.Site:
+		return effect.Refuse(effect.RefusedOtherDecides, "the pact leaves this decision to site "+string(site)+", whose edit lost"), nil
+	case c.Restoring:
+		return effect.Refuse(effect.RefusedResolved, resolvingMessage), nil
+	case !feed.CaughtUp || c.Current.Origin.IsZero():
+		return effect.RefuseForNow(effect.RefusedBusy, unsyncedMessage), nil
+	case !readable:
+		return effect.Refuse(effect.RefusedUnreadable, "this agent cannot read the current value"), nil
+	}
+	rc, defended, err := systemForKeep(t, p, c)
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	if rc == nil {
+		return effect.Refuse(effect.RefusedNotLinked, "the record has no local copy at this site"), nil
+	}
+	if err := restateWinner(t, rc, c, defended); err != nil {
+		return effect.CommandResult{}, err
+	}
+	return effect.CommandResult{}, queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Shadow.Key))
+}
+
+// systemForKeep returns the linked system that defends one of the conflict's two edits, or else any
+// linked system, or nil.
+func systemForKeep(t *txn.Txn, p *pact.Pact, c *Conflict) (rc *record.Context, defended *defendedEdit, err error) {
+	key := c.Loser.Key
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err != nil {
+			return nil, nil, err
+		}
+		if sh == nil {
+			continue
+		}
+		edit, err := loadDefendedEdit(t, system, key.Record, key.Field)
+		if err != nil {
+			return nil, nil, err
+		}
+		if rc == nil || edit.Op == c.Loser.ID() || edit.Op == c.Current.Op.ID() {
+			rc, defended = &record.Context{System: system, Sys: t.Config.Systems[system], Pact: p, Shadow: sh}, edit
+		}
+	}
+	return rc, defended, nil
+}
+
+// DecidingSite returns the site that must decide a conflict which losingSite lost in a field of p,
+// or "" if the field's policy needs no decision.
+func DecidingSite(p *pact.Pact, f crdt.Field, losingSite crdt.Site) crdt.Site {
+	if field, ok := p.Field(f); ok && (field.Conflict == pact.PolicyAsk || field.Conflict == pact.PolicyMerge) {
+		return losingSite
+	}
+	return ""
 }
 
 // haveEqualValues reports whether both ops can be opened and have the same value.
@@ -111,14 +188,13 @@ func openLoser(t *txn.Txn, p *pact.Pact, loser *crdt.Op) (value.Value, effect.Re
 	return v, refusal, err
 }
 
-// CheckRestoredValue returns a Refusal unless this site may write the earlier value v to the field
-// now.
-func CheckRestoredValue(t *txn.Txn, p *pact.Pact, key crdt.Key, v value.Value) (effect.Refusal, error) {
+// CheckWritable returns a Refusal unless key is a field of a live record that this site may write.
+func CheckWritable(t *txn.Txn, p *pact.Pact, key crdt.Key) (effect.Refusal, error) {
 	refuse := func(code, message string) (effect.Refusal, error) {
 		return effect.Refusal{Code: code, Message: message}, nil
 	}
 	field, ok := p.FieldForRegister(key.Field)
-	if !ok {
+	if !ok || key.Type != p.Record {
 		return refuse(effect.RefusedNotRestorable, "this is not the value of a field; compare the record at both sites")
 	}
 	if !field.MayWrite(t.Config.Site) {
@@ -131,6 +207,19 @@ func CheckRestoredValue(t *txn.Txn, p *pact.Pact, key crdt.Key, v value.Value) (
 	if l, err := crdt.DecodeLifecycle(lifecycle.Op.Value); err != nil || l.Deleted {
 		return refuse(effect.RefusedDeleted, "the record is deleted in the pact")
 	}
+	return effect.Refusal{}, nil
+}
+
+// CheckRestoredValue returns a Refusal unless this site may write the earlier value v to the field
+// now.
+func CheckRestoredValue(t *txn.Txn, p *pact.Pact, key crdt.Key, v value.Value) (effect.Refusal, error) {
+	refuse := func(code, message string) (effect.Refusal, error) {
+		return effect.Refusal{Code: code, Message: message}, nil
+	}
+	if refusal, err := CheckWritable(t, p, key); err != nil || refusal.Code != "" {
+		return refusal, err
+	}
+	field, _ := p.FieldForRegister(key.Field)
 	current, err := t.DesiredRegister(key)
 	if err != nil {
 		return effect.Refusal{}, err

@@ -44,6 +44,8 @@ func RefuseUnknownSystem() CommandResult {
 const (
 	RefusedNoConflict    = "conflict.unknown"
 	RefusedResolved      = "conflict.resolved"
+	RefusedChanged       = "conflict.changed"
+	RefusedOtherDecides  = "conflict.other_site"
 	RefusedNotRestorable = "conflict.not_restorable"
 	RefusedBusy          = "conflict.busy"
 	RefusedDeleted       = "conflict.deleted"

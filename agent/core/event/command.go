@@ -36,6 +36,10 @@ type RestoreCommand struct {
 	Record    crdt.RecordID
 	Field     crdt.Field
 	Op        crdt.OpID // the edit that lost
+	// Current, unless zero, is the version that the operator has seen. Any other refuses the command.
+	Current crdt.OpID
+	// Keep closes the conflict with the current value instead of the loser's.
+	Keep bool
 }
 
 // Now implements Event.

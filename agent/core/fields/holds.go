@@ -15,7 +15,7 @@ import (
 
 // holdOutgoing holds a local edit that cannot be sent.
 func holdOutgoing(t *txn.Txn, rc *record.Context, f crdt.Field, p *model.Problem) error {
-	return record.HoldLocalEdit(t, rc, f, p.Code, p.Message, p.Keep)
+	return record.HoldProblem(t, rc, f, p)
 }
 
 // holdIncoming holds a version that cannot be written.

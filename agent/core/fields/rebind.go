@@ -52,7 +52,7 @@ func closeMappingHold(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	if _, braked := holds.BrakeKindOf(&h); braked {
 		return nil
 	}
-	return holds.Close(t, rc.System, rc.Shadow.ID, f)
+	return holds.CloseForRetry(t, &h)
 }
 
 // remapField maps a field's shadow with the new binding, and emits an edit if the result differs
@@ -87,7 +87,7 @@ func remapField(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	if problem != nil {
 		return holds.Open(t, holds.Hold{ // with the version, since there is no local edit to revert
 			System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: problem.Code, Message: problem.Message,
-			Outgoing: true, Quiet: problem.Keep, Version: sh.Version.ID,
+			Outgoing: true, Quiet: problem.Keep, Version: sh.Version.ID, Value: problem.Value,
 		})
 	}
 	if val.Equal(wanted) || isTruncationOf(t, rc, f, wanted, observed) {

@@ -74,11 +74,7 @@ func Groups(tx store.Tx) ([]Group, error) {
 	}
 	index := map[group]int{}
 	var out []Group
-	err := Each(tx, "", nil, func(h Hold) error {
-		res, resolved, err := ResolutionOf(tx, &h)
-		if err != nil {
-			return err
-		}
+	err := EachResolved(tx, "", func(h Hold, res *Resolution) error {
 		g := group{h.System, h.PactField(), h.Code, h.Outgoing}
 		i, ok := index[g]
 		if !ok {
@@ -93,7 +89,7 @@ func Groups(tx store.Tx) ([]Group, error) {
 		c.Holds++
 		if h.Quiet {
 			c.Quiet++
-		} else if resolved {
+		} else if res != nil {
 			c.Resolved++
 			if res.Skip {
 				c.Skipped++

@@ -5,7 +5,7 @@
 // operator may acknowledge or skip a hold, which stores a [Resolution]. A hold alerts unless it is
 // quiet or resolved.
 //
-// The package owns the tables Holds, Resolutions and AlertCounts.
+// The package owns the tables Holds, Resolutions, AlertCounts and RetriedHolds.
 package holds
 
 import (
@@ -48,6 +48,10 @@ type Hold struct {
 	Quiet bool
 	// Version is the held incoming version, or this agent's op that the hub refused.
 	Version crdt.OpID
+	// Value is the local value that has no mapping, or ""; see model.Problem.
+	Value string
+	// Rival is the other local record with the same natural key, for CodeDuplicateKey.
+	Rival connectors.Key
 }
 
 // List returns up to maxList holds of a system, or of all systems if system is "".
@@ -81,6 +85,12 @@ func (h *Hold) KeepsDeletedRecord() bool {
 	return h.Code == CodeDeletedElsewhere || h.Code == CodeReferenced
 }
 
+// IsSkippable reports whether an operator may discard the held change.
+func (h *Hold) IsSkippable() bool {
+	_, braked := BrakeKindOf(h)
+	return h.Field != "" || braked || h.KeepsDeletedRecord()
+}
+
 // PactField returns the name of the held field in the pact. It differs from h.Field for an element
 // of a set and for a part of a counter.
 func (h *Hold) PactField() crdt.Field {
@@ -110,7 +120,7 @@ func Get(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) (Ho
 }
 
 // Open opens a hold, replacing any on the same field. The opening time is kept if the code is
-// unchanged.
+// unchanged, also across [CloseForRetry].
 func Open(t *txn.Txn, h Hold) error {
 	old, ok, err := Load(t, h.System, h.Record, h.Field)
 	if err != nil {
@@ -125,7 +135,9 @@ func Open(t *txn.Txn, h Hold) error {
 			return err
 		}
 	}
-	h.SinceMillis = t.Now
+	if h.SinceMillis, err = openingTime(t, &h); err != nil {
+		return err
+	}
 	var reopened bool
 	if ok && (old.Code != h.Code || old.Version != h.Version) {
 		if reopened, err = resolutionRow(h.System, h.Record, h.Field).Remove(t.Tx); err != nil {
@@ -256,6 +268,7 @@ func encodeHold(h Hold) *agentv1.Hold {
 	return &agentv1.Hold{
 		System: h.System, Record: h.Record[:], Field: string(h.Field), Key: string(h.Key), Number: h.Number, Code: h.Code,
 		Message: h.Message, SinceMillis: h.SinceMillis, Outgoing: h.Outgoing, Quiet: h.Quiet, Version: table.EncodeOpID(h.Version),
+		Value: h.Value, Rival: string(h.Rival),
 	}
 }
 
@@ -263,5 +276,6 @@ func decodeHold(d *table.Decoder, m *agentv1.Hold) Hold {
 	return Hold{
 		System: m.System, Record: d.ID(m.Record), Field: crdt.Field(m.Field), Key: connectors.Key(m.Key), Number: m.Number, Code: m.Code,
 		Message: m.Message, SinceMillis: m.SinceMillis, Outgoing: m.Outgoing, Quiet: m.Quiet, Version: d.OpID(m.Version),
+		Value: m.Value, Rival: connectors.Key(m.Rival),
 	}
 }

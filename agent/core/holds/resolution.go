@@ -1,6 +1,8 @@
 package holds
 
 import (
+	"bytes"
+
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -23,6 +25,39 @@ type Resolution struct {
 func ResolutionOf(tx store.Tx, h *Hold) (r Resolution, ok bool, err error) {
 	r, ok, err = resolutionRow(h.System, h.Record, h.Field).Get(tx)
 	return r, ok && r.Code == h.Code && r.Version == h.Version, err
+}
+
+// resolutionBatch is the number of resolutions that EachResolved reads at once.
+const resolutionBatch = 512
+
+// EachResolved is like [Each] from the start, and also passes each hold's resolution, or nil. Both
+// tables have the same order, so it reads them side by side instead of looking up each resolution.
+func EachResolved(tx store.Tx, system string, fn func(Hold, *Resolution) error) error {
+	batch, more := map[string]Resolution{}, true
+	var last []byte // the key of the batch's last row
+	return Each(tx, system, nil, func(h Hold) error {
+		if !more && len(batch) == 0 {
+			return fn(h, nil)
+		}
+		key := resolutionRow(h.System, h.Record, h.Field).Key
+		if more && bytes.Compare(key, last) > 0 {
+			clear(batch)
+			err := resolutions.Range().From(key).Scan(tx, func(k table.Key, r Resolution) error {
+				if batch[string(k)], last = r, bytes.Clone(k); len(batch) == resolutionBatch {
+					return store.ErrStop
+				}
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+			more = len(batch) == resolutionBatch
+		}
+		if r, ok := batch[string(key)]; ok && r.Code == h.Code && r.Version == h.Version {
+			return fn(h, &r)
+		}
+		return fn(h, nil)
+	})
 }
 
 // IsSkipped reports whether an operator discarded the held change.

@@ -11,7 +11,7 @@ func TestRowsRoundTrip(t *testing.T) {
 	op := crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 3}, Seq: 9}
 	tabletest.Check(t, holdTable, Hold{
 		System: "tracker", Record: crdt.RecordID{1}, Field: "title", Key: "12", Number: "INC12", Code: "code", Message: "message",
-		SinceMillis: 1, Outgoing: true, Quiet: true, Version: op,
+		SinceMillis: 1, Outgoing: true, Quiet: true, Version: op, Value: "Urgent", Rival: "13",
 	})
 	tabletest.Check(t, resolutions, Resolution{Skip: true, AtMillis: 1, By: "ana", Reason: "reason", Code: "code", Version: op})
 }

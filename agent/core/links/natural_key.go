@@ -277,7 +277,7 @@ func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, lif
 			return false, err
 		} else if sh != nil && all[i] != id {
 			return true, holds.Open(t, holds.Hold{
-				System: rc.System, Record: id, Code: holds.CodeDuplicateKey, Version: life,
+				System: rc.System, Record: id, Code: holds.CodeDuplicateKey, Version: life, Rival: sh.Key,
 				Message: "not created: local record " + cmp.Or(sh.Number, string(sh.Key)) + " has the same natural key, but is linked to another shared record",
 			})
 		}

@@ -53,6 +53,8 @@ type Binding interface {
 type Problem struct {
 	Code    string // stable, such as "value.unmapped"
 	Message string // for operators; contains no secret, but may contain the local value
+	// Value is the local value that has no mapping, if it is a single one of at most 200 bytes.
+	Value string
 	// Suggestion is advice for the author of the binding, or "".
 	Suggestion string
 	// Keep means that the field keeps its local value and no operator needs to act: its hold is

@@ -36,7 +36,7 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 		t.AddEffect(effect.CommandResult{AlreadyDone: true})
 		return nil
 	}
-	if _, braked := holds.BrakeKindOf(&h); e.Skip && h.Field == "" && !braked && !h.KeepsDeletedRecord() {
+	if e.Skip && !h.IsSkippable() {
 		t.AddEffect(effect.Refuse(effect.RefusedWholeRecord, "the hold of a whole record cannot be skipped; fix the cause and retry it, or acknowledge it"))
 		return nil
 	}
@@ -93,7 +93,7 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	if links.IsAbsence(h.Field) { // only the other site can end it
 		return links.UpdateAbsenceHold(t, e.System, e.Record, e.Field)
 	}
-	if err := holds.Close(t, e.System, e.Record, e.Field); err != nil {
+	if err := holds.CloseForRetry(t, &h); err != nil {
 		return err
 	}
 	if err := resetBackoffOfHold(t, &h); err != nil {

@@ -58,7 +58,7 @@ func linkByNaturalKey(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 	}
 	return holds.Open(t, holds.Hold{
 		System: rc.System, Record: t.RecordID(rc.System, rc.Rec.Key), Key: rc.Rec.Key, Number: rc.Rec.Number,
-		Code: holds.CodeDuplicateKey, Outgoing: true, Message: message,
+		Code: holds.CodeDuplicateKey, Outgoing: true, Message: message, Rival: sh.Key,
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -18,12 +19,17 @@ func (rc *Context) OutgoingHold(code, message string) holds.Hold {
 
 // HoldLocalEdit opens the hold of a local edit. It also blocks incoming writes to the field.
 func HoldLocalEdit(t *txn.Txn, rc *Context, f crdt.Field, code, message string, quiet bool) error {
+	return HoldProblem(t, rc, f, &model.Problem{Code: code, Message: message, Keep: quiet})
+}
+
+// HoldProblem is like [HoldLocalEdit], for an edit that the binding cannot convert.
+func HoldProblem(t *txn.Txn, rc *Context, f crdt.Field, p *model.Problem) error {
 	if _, known := rc.Shadow.Fields[f]; !known && f.IsPart() { // without a shadow, the hold would outlive the element
 		rc.Shadow.Fields[f] = shadow.Field{}
 		t.MarkShadowDirty(rc.System, rc.Shadow)
 	}
-	h := rc.OutgoingHold(code, message)
-	h.Field, h.Quiet = f, quiet
+	h := rc.OutgoingHold(p.Code, p.Message)
+	h.Field, h.Quiet, h.Value = f, p.Keep, p.Value
 	return holds.Open(t, h)
 }
 

@@ -4,11 +4,14 @@ package conflicts
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
 	coreconflicts "github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -17,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/pact"
+	"google.golang.org/protobuf/proto"
 )
 
 // Service implements adminv1.ConflictServiceHandler.
@@ -58,18 +62,82 @@ func (s *Service) ListConflicts(ctx context.Context, req *adminv1.ListConflictsR
 }
 
 func sortKey(c *coreconflicts.Conflict) string {
-	key := c.Loser.Key
-	return string(key.Pact) + " " + string(key.Type) + " " + key.Record.String() + " " + string(key.Field) + " " + c.Loser.ID().String()
+	return fieldSortKey(c.Loser.Key) + c.Loser.ID().String()
 }
 
-// matches applies the filters of req. The name of a set or collection matches all of its registers.
-func (s *Service) matches(req *adminv1.ListConflictsRequest, c *coreconflicts.Conflict) bool {
-	key, field := c.Loser.Key, crdt.Field(req.Field)
-	if f, ok := s.env.Pact(key.Pact).FieldForKey(key); ok && !f.MayRead(s.env.Site) {
-		return false
+func fieldSortKey(key crdt.Key) string {
+	return string(key.Pact) + " " + string(key.Type) + " " + key.Record.String() + " " + string(key.Field) + " "
+}
+
+// ListConflictGroups counts the open conflicts by field.
+func (s *Service) ListConflictGroups(_ context.Context, req *adminv1.ListConflictGroupsRequest) (*adminv1.ListConflictGroupsResponse, error) {
+	var all []*adminv1.ConflictGroup
+	for _, p := range s.env.Pacts {
+		open, err := service.Read(s.env, func(tx store.Tx) ([]inbox.OpenConflict, error) { return inbox.ListConflicts(tx, p.Name) })
+		if err != nil {
+			return nil, err
+		}
+		groups := map[crdt.Field]*adminv1.ConflictGroup{}
+		for _, c := range open {
+			if !s.isVisible(c.Loser, "") {
+				continue
+			}
+			field := p.FieldOf(c.Loser)
+			g := groups[field]
+			if g == nil {
+				g = &adminv1.ConflictGroup{Pact: string(p.Name), Field: string(field), ByDecidingSite: map[string]uint32{}}
+				groups[field], all = g, append(all, g)
+			}
+			if g.Conflicts++; g.Since == nil || c.SinceMillis < service.Millis(g.Since) {
+				g.Since = service.Time(c.SinceMillis)
+			}
+			if site := coreconflicts.DecidingSite(p.ViewFor(c.Loser.Type), c.Loser.Field, c.LosingSite); site != "" {
+				g.ByDecidingSite[string(site)]++
+			}
+		}
 	}
-	return (req.IncludeResolved || c.State == crdt.ConflictOpen) &&
-		(field == "" || field == key.Field || field == s.env.Pact(key.Pact).FieldOf(key))
+	page, next, err := adminrpc.Paginate(req, all, func(g *adminv1.ConflictGroup) string { return g.Pact + " " + g.Field })
+	return &adminv1.ListConflictGroupsResponse{Groups: page, NextPageToken: next}, err
+}
+
+// matches applies the filters of req.
+func (s *Service) matches(req *adminv1.ListConflictsRequest, c *coreconflicts.Conflict) bool {
+	return (req.IncludeResolved || c.State == crdt.ConflictOpen) && s.isVisible(c.Loser.Key, crdt.Field(req.Field))
+}
+
+// isVisible reports whether this site may read a register, and field is empty or its name. The name
+// of a set or collection matches all of its registers.
+func (s *Service) isVisible(key crdt.Key, field crdt.Field) bool {
+	f, ok := s.env.Pact(key.Pact).FieldForKey(key)
+	return (!ok || f.MayRead(s.env.Site)) && (field == "" || field == key.Field || ok && field == f.Name)
+}
+
+// scanOpenPage calls add for the open conflicts of a pact that a page of the given size needs after
+// a position, and one more. Decoding all would be too slow.
+func (s *Service) scanOpenPage(tx store.Tx, p crdt.Pact, field crdt.Field, size int, after string, add func(crdt.Register) error) error {
+	open, err := inbox.ListConflicts(tx, p)
+	if err != nil {
+		return err
+	}
+	byField := map[string][]crdt.Key{}
+	for _, c := range open {
+		if at := fieldSortKey(c.Loser); (at > after || strings.HasPrefix(after, at)) && s.isVisible(c.Loser, field) {
+			byField[at] = append(byField[at], c.Key)
+		}
+	}
+	sorted := slices.Sorted(maps.Keys(byField))
+	for _, at := range sorted[:min(len(sorted), size+2)] { // the first may have nothing after the position
+		for _, key := range byField[at] {
+			r, err := inbox.Register(tx, key)
+			if err != nil {
+				return err
+			}
+			if err := add(r); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // ofPacts returns the matching conflicts of all records, and at least those of the
@@ -104,7 +172,7 @@ func (s *Service) ofPacts(ctx context.Context, tx store.Tx, req *adminv1.ListCon
 		if req.IncludeResolved { // only open conflicts are indexed
 			err = inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
 		} else {
-			err = inbox.ScanConflicts(tx, p.Name, add)
+			err = s.scanOpenPage(tx, p.Name, crdt.Field(req.Field), size, after, add)
 		}
 		if err != nil {
 			return nil, err
@@ -158,13 +226,17 @@ func Describe(env *service.Env, tx store.Tx, c *coreconflicts.Conflict) (out *ad
 		Site: string(env.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
 		Loser: env.OpVersion(p, &c.Loser), Winner: version(c.Winner.ID, c.Winner.Stamp), Current: env.OpVersion(p, &c.Current.Op),
 	}
-	switch field, known := p.Field(key.Field); {
+	switch {
 	case c.State == crdt.ConflictResolved:
 		out.State, out.Resolver = adminv1.Conflict_STATE_RESOLVED, version(c.Resolver.ID, c.Resolver.Stamp)
 	case c.Restoring:
 		out.State = adminv1.Conflict_STATE_RESTORING
-	case known && (field.Conflict == pact.PolicyAsk || field.Conflict == pact.PolicyMerge):
-		out.DecidingSite = out.Loser.Site
+	default:
+		refusal, err := coreconflicts.CheckWritable(txn.New(tx, env.Engine.Core(), env.Now().UnixMilli()), p, key)
+		if err != nil {
+			return nil, err
+		}
+		out.DecidingSite, out.Obstacle = string(coreconflicts.DecidingSite(p, key.Field, c.Loser.Author.Site)), refusal.Message
 	}
 	if err := env.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value, out.Resolver.GetValue()); err != nil {
 		return nil, err
@@ -225,31 +297,9 @@ func earliestMillis(stamp crdt.Stamp, e crdt.Evidence) int64 {
 
 // RestoreConflict emits the losing value again, as a new edit.
 func (s *Service) RestoreConflict(ctx context.Context, req *adminv1.RestoreConflictRequest) (*adminv1.RestoreConflictResponse, error) {
-	if err := service.CheckLimits(req); err != nil {
-		return nil, err
-	}
-	op, err := crdt.ParseOpID(req.Op)
-	if err != nil {
-		return nil, adminrpc.Invalidf("%v", err)
-	}
-	field, err := crdt.ParseField(req.Field)
-	if err != nil {
-		return nil, adminrpc.Invalidf("%v", err)
-	}
-	key, err := s.env.FindRecord(ctx, req.Record, req.Pact)
+	key, result, err := s.resolve(ctx, req, false)
 	if err != nil {
 		return nil, err
-	}
-	result, err := s.env.Command(func(now int64) event.Event {
-		return event.RestoreCommand{NowMillis: now, Pact: key.Pact, Type: key.Type, Record: key.Record, Field: field, Op: op}
-	})
-	switch {
-	case err != nil:
-		return nil, err
-	case result.Refusal.Code == pact.ReasonWriter:
-		return nil, service.RefusalError(result.Refusal, "ask a site that may write the field to restore the value")
-	case result.Refusal.Code != "":
-		return nil, service.RefusalError(result.Refusal, "entente conflicts show "+key.Record.String())
 	}
 	resp := &adminv1.RestoreConflictResponse{
 		Pact: string(key.Pact), Record: key.Record.String(), Field: req.Field, Op: result.Op.String(), AlreadyDone: result.AlreadyDone,
@@ -257,4 +307,64 @@ func (s *Service) RestoreConflict(ctx context.Context, req *adminv1.RestoreConfl
 	s.env.Audit(ctx, "conflicting value restored", req.Reason,
 		"pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op, "op", resp.Op, "already_done", resp.AlreadyDone)
 	return resp, nil
+}
+
+// KeepConflict closes a conflict by emitting the current value again.
+func (s *Service) KeepConflict(ctx context.Context, req *adminv1.KeepConflictRequest) (*adminv1.KeepConflictResponse, error) {
+	key, _, err := s.resolve(ctx, req, true)
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.KeepConflictResponse{Pact: string(key.Pact), Record: key.Record.String(), Field: req.Field}
+	s.env.Audit(ctx, "current value kept", req.Reason, "pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op)
+	return resp, nil
+}
+
+// resolveRequest is a RestoreConflictRequest or a KeepConflictRequest.
+type resolveRequest interface {
+	proto.Message
+	GetPact() string
+	GetRecord() string
+	GetField() string
+	GetOp() string
+	GetCurrentOp() string
+}
+
+func (s *Service) resolve(ctx context.Context, req resolveRequest, keep bool) (key crdt.Key, result effect.CommandResult, err error) {
+	if err := service.CheckLimits(req); err != nil {
+		return key, result, err
+	}
+	cmd, err := parseCommand(req)
+	if err != nil {
+		return key, result, adminrpc.Invalidf("%v", err)
+	}
+	if key, err = s.env.FindRecord(ctx, req.GetRecord(), req.GetPact()); err != nil {
+		return key, result, err
+	}
+	result, err = s.env.Command(func(now int64) event.Event {
+		cmd.NowMillis, cmd.Pact, cmd.Type, cmd.Record, cmd.Keep = now, key.Pact, key.Type, key.Record, keep
+		return cmd
+	})
+	switch {
+	case err != nil:
+		return key, result, err
+	case result.Refusal.Code == pact.ReasonWriter:
+		return key, result, service.RefusalError(result.Refusal, "ask a site that may write the field to resolve the conflict")
+	case result.Refusal.Code != "":
+		return key, result, service.RefusalError(result.Refusal, "entente conflicts show "+key.Record.String())
+	}
+	return key, result, nil
+}
+
+func parseCommand(req resolveRequest) (cmd event.RestoreCommand, err error) {
+	if cmd.Op, err = crdt.ParseOpID(req.GetOp()); err != nil {
+		return cmd, err
+	}
+	if req.GetCurrentOp() != "" {
+		if cmd.Current, err = crdt.ParseOpID(req.GetCurrentOp()); err != nil {
+			return cmd, err
+		}
+	}
+	cmd.Field, err = crdt.ParseField(req.GetField())
+	return cmd, err
 }

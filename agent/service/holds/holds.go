@@ -10,13 +10,15 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	coreholds "github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"golang.org/x/sync/errgroup"
 )
 
 // Service implements adminv1.HoldServiceHandler.
@@ -34,17 +36,17 @@ func Describe(env *service.Env, tx store.Tx, h *coreholds.Hold) (*adminv1.Hold, 
 	out := &adminv1.Hold{
 		Site: string(env.Site), System: h.System, Record: h.Record.String(), Key: string(h.Key), Number: number, Field: string(h.Field),
 		Code: h.Code, Message: h.Message, Since: service.Time(h.SinceMillis), Quiet: h.Quiet, Outgoing: h.Outgoing,
+		Id: holdID(h), Value: h.Value, RivalKey: string(h.Rival),
+	}
+	if h.Rival != "" {
+		if out.RivalNumber, err = coreholds.LocalNumber(tx, &coreholds.Hold{System: h.System, Key: h.Rival}); err != nil {
+			return nil, err
+		}
 	}
 	if system := env.System(h.System); system != nil { // nil if it was removed from the configuration
 		out.Pact = string(system.Pact.Name)
-		if _, isElement := h.Field.ElementOf(); isElement {
-			r, err := inbox.Register(tx, system.RecordKey(h.Record).Sibling(h.Field))
-			if err != nil {
-				return nil, err
-			}
-			if v, err := env.Keyring().Open(&r.Op); err == nil {
-				out.Element = v.AsText()
-			}
+		if err := addValue(env, tx, system, h, out); err != nil {
+			return nil, err
 		}
 	}
 	r, resolved, err := coreholds.ResolutionOf(tx, h)
@@ -58,6 +60,57 @@ func Describe(env *service.Env, tx store.Tx, h *coreholds.Hold) (*adminv1.Hold, 
 		}
 	}
 	return out, nil
+}
+
+// maxValueBytes limits Hold.Value.
+const maxValueBytes = 200
+
+// addValue sets the element or the received value of a field's hold.
+func addValue(env *service.Env, tx store.Tx, system *service.System, h *coreholds.Hold, out *adminv1.Hold) error {
+	_, isElement := h.Field.ElementOf()
+	field, isField := system.Pact.Field(h.Field)
+	if !isElement && (!isField || h.Outgoing || len(field.Refs()) > 0) {
+		return nil
+	}
+	r, _, err := txn.Desired(tx, system.RecordKey(h.Record).Sibling(h.Field))
+	if err != nil {
+		return err
+	}
+	switch v, unreadable := env.Keyring().Open(&r.Op); {
+	case r.IsZero() || unreadable != nil || v.IsNull():
+	case isElement:
+		out.Element = v.AsText()
+	case r.Op.ID() == h.Version && len(service.Value(v).Text) <= maxValueBytes:
+		out.Value = service.Value(v).Text
+	}
+	return nil
+}
+
+func holdID(h *coreholds.Hold) string { return h.Record.String() + "/" + string(h.Field) }
+
+// actionsFor returns the actions that have an effect on a hold.
+func actionsFor(h *coreholds.Hold) (actions []adminv1.HoldAction) {
+	if h.Code != coreholds.CodeCounterNegative && !links.IsAbsence(h.Field) { // these only report a state
+		if !h.IsDropReport() && !coreholds.IsConflict(h) {
+			actions = append(actions, adminv1.HoldAction_HOLD_ACTION_RETRY)
+		}
+		if h.IsSkippable() {
+			actions = append(actions, adminv1.HoldAction_HOLD_ACTION_SKIP)
+		}
+	}
+	return append(actions, adminv1.HoldAction_HOLD_ACTION_ACK)
+}
+
+// mayDuplicate reports whether a retry of h may create a second copy of its record.
+func mayDuplicate(h coreholds.Hold) bool { return h.Code == coreholds.CodeLinkUnreadable && h.Outgoing }
+
+func (s *Service) fieldType(h *coreholds.Hold) string {
+	if system := s.env.System(h.System); system != nil {
+		if field, ok := system.Pact.Field(h.PactField()); ok {
+			return string(field.Type)
+		}
+	}
+	return ""
 }
 
 func (s *Service) describeAll(tx store.Tx, holds []coreholds.Hold) (out []*adminv1.Hold, err error) {
@@ -87,6 +140,7 @@ func (s *Service) ListHoldGroups(_ context.Context, req *adminv1.ListHoldGroupsR
 			all = append(all, &adminv1.HoldGroup{
 				Site: oldest.Site, System: g.System, Pact: oldest.Pact, Code: g.Code, Field: string(g.Field), Outgoing: g.Outgoing,
 				Holds: uint32(g.Holds), Waiting: uint32(g.Holds - g.Quiet - g.Resolved), Oldest: oldest,
+				Resolved: uint32(g.Resolved), Actions: actionsFor(&g.Example), RetrySelectedOnly: mayDuplicate(g.Example), FieldType: s.fieldType(&g.Example),
 			})
 		}
 		return nil
@@ -159,6 +213,9 @@ func (s *Service) page(tx store.Tx, req adminrpc.PageRequest, filter *adminv1.Ho
 	if err != nil {
 		return nil, "", err
 	}
+	if len(filter.GetIds()) > adminrpc.MaxPageSize {
+		return nil, "", adminrpc.Invalidf("the filter has %d IDs and the limit is %d", len(filter.Ids), adminrpc.MaxPageSize)
+	}
 	var after []byte
 	if position != "" {
 		after = []byte(position)
@@ -187,15 +244,27 @@ func (s *Service) matches(tx store.Tx, f *adminv1.HoldFilter, h *coreholds.Hold)
 	switch {
 	case f.GetCode() != "" && f.GetCode() != h.Code, field != "" && field != h.Field && field != h.PactField(), system != "" && system != h.System:
 		return false, nil
+	case f != nil && f.Outgoing != nil && *f.Outgoing != h.Outgoing, f.GetWholeRecord() && h.Field != "",
+		len(f.GetIds()) > 0 && !slices.Contains(f.Ids, holdID(h)):
+		return false, nil
 	case f.GetRecord() == "", name == h.Record.String(), name == string(h.Key) && name != "":
 		return true, nil
+	case len(name) == 2*len(h.Record) && isRecordID(name): // saves two reads for each hold
+		return false, nil
 	}
 	number, err := coreholds.LocalNumber(tx, h)
 	number = service.NormalizeNumber(cmp.Or(number, string(h.Key)))
 	return number != "" && number == service.NormalizeNumber(name), err
 }
 
-const codeUnreadableLink = "link.unreadable"
+func isRecordID(name string) bool {
+	_, err := crdt.ParseRecordID(name)
+	return err == nil
+}
+
+// concurrentSteps is the number of holds that are resolved at once. The engine commits concurrent
+// steps together, so a page does not wait for the disk once for each hold.
+const concurrentSteps = 64
 
 // ResolveHolds retries, skips or acknowledges one page of holds, each in its own step.
 func (s *Service) ResolveHolds(ctx context.Context, req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsResponse, error) {
@@ -214,14 +283,13 @@ func (s *Service) ResolveHolds(ctx context.Context, req *adminv1.ResolveHoldsReq
 		holds, resp.NextPageToken, err = s.page(tx, req, req.Filter)
 		return holds, err
 	})
-	mayDuplicate := func(h coreholds.Hold) bool { return h.Code == codeUnreadableLink && h.Outgoing }
 	switch {
 	case err != nil:
 		return nil, err
 	case len(holds) == 0 && req.PageToken == "":
 		return nil, adminrpc.Errorf(adminrpc.NotFound, "hold.unknown", "no hold matches; it may have been resolved already").WithHint("entente holds ls")
-	case retry && req.Filter.GetRecord() == "" && slices.ContainsFunc(holds, mayDuplicate):
-		return nil, adminrpc.Errorf(adminrpc.Refused, codeUnreadableLink, "these records may already exist at the partner, and a retry would duplicate them").
+	case retry && req.Filter.GetRecord() == "" && len(req.Filter.GetIds()) == 0 && slices.ContainsFunc(holds, mayDuplicate):
+		return nil, adminrpc.Errorf(adminrpc.Refused, coreholds.CodeLinkUnreadable, "these records may already exist at the partner, and a retry would duplicate them").
 			WithHint("set the agent up again with entente agent init --recovery-key-file, or use --record to retry each record that you know is new")
 	}
 	resp.Matched = uint32(len(holds))
@@ -229,11 +297,11 @@ func (s *Service) ResolveHolds(ctx context.Context, req *adminv1.ResolveHoldsReq
 		return resp, nil
 	}
 	var lastRefusal effect.Refusal
-	for i := range holds {
-		refusal, err := s.resolve(ctx, &holds[i], req)
-		if err != nil {
-			return nil, err
-		}
+	refusals, err := s.resolveAll(ctx, holds, req)
+	if err != nil {
+		return nil, err
+	}
+	for _, refusal := range refusals {
 		if refusal.Code != "" {
 			lastRefusal = refusal
 			resp.Refused++
@@ -250,6 +318,25 @@ func (s *Service) ResolveHolds(ctx context.Context, req *adminv1.ResolveHoldsReq
 	}
 	return nil, adminrpc.Errorf(adminrpc.Refused, "hold.not_skippable", "holds of whole records cannot be skipped").
 		WithHint("fix the cause and retry the holds, or acknowledge them to stop the alerts")
+}
+
+func (s *Service) resolveAll(ctx context.Context, holds []coreholds.Hold, req *adminv1.ResolveHoldsRequest) ([]effect.Refusal, error) {
+	var steps errgroup.Group
+	steps.SetLimit(concurrentSteps)
+	refusals := make([]effect.Refusal, len(holds))
+	for i := range holds {
+		resolve := func() (err error) {
+			refusals[i], err = s.resolve(ctx, &holds[i], req)
+			return err
+		}
+		if !holds[i].IsMerged() {
+			steps.Go(resolve)
+		} else if err := resolve(); err != nil { // it calls the system, which must not get a burst
+			_ = steps.Wait() // one error is enough
+			return nil, err
+		}
+	}
+	return refusals, steps.Wait()
 }
 
 func (s *Service) resolve(ctx context.Context, h *coreholds.Hold, req *adminv1.ResolveHoldsRequest) (effect.Refusal, error) {

@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // ScanConflicts calls fn for each open conflict record of a pact, ordered by type, record and
@@ -16,6 +17,27 @@ func ScanConflicts(tx store.Tx, pact crdt.Pact, fn func(crdt.Register) error) er
 		}
 		return fn(r)
 	})
+}
+
+// OpenConflict summarizes an open conflict record.
+type OpenConflict struct {
+	Key         crdt.Key // of the conflict record
+	Loser       crdt.Key // of the edit that lost
+	LosingSite  crdt.Site
+	SinceMillis int64 // the time of the winning edit
+}
+
+// ListConflicts returns the open conflict records of a pact, except malformed ones. It reads only
+// the index, and so is much faster than [ScanConflicts].
+func ListConflicts(tx store.Tx, pact crdt.Pact) (all []OpenConflict, err error) {
+	err = table.OpenConflicts.Range(string(pact)).Scan(tx, func(k table.Key, row *agentv1.OpenConflict) error {
+		key := crdt.Key{Pact: pact, Type: crdt.Type(k.Text(1)), Record: k.ID(2), Field: crdt.Field(k.Text(3))}
+		if field, ok := key.Field.ConflictOf(); ok && row.LosingSite != "" {
+			all = append(all, OpenConflict{key, key.Sibling(field), crdt.Site(row.LosingSite), row.SinceMillis})
+		}
+		return nil
+	})
+	return all, err
 }
 
 // ConflictsOf returns the open conflict records of key's record, ordered by field.

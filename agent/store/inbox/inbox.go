@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // Feed is the agent's position in one pact's feed. The zero Feed has never connected to a hub.
@@ -144,10 +145,14 @@ func PutCounted(tx store.Tx, r *crdt.Register, usage *Usage) (changed bool, err 
 // as open.
 func indexConflict(tx store.Tx, r *crdt.Register) error {
 	row := table.OpenConflicts.At(keyParts(r.Op.Key)...)
-	if l, err := crdt.DecodeConflict(&r.Op); err == nil && l.State == crdt.ConflictResolved {
+	c, malformed := crdt.DecodeConflict(&r.Op)
+	switch {
+	case malformed != nil:
+		return row.Put(tx, &agentv1.OpenConflict{})
+	case c.State == crdt.ConflictResolved:
 		return row.Delete(tx)
 	}
-	return row.Put(tx, nil)
+	return row.Put(tx, &agentv1.OpenConflict{LosingSite: string(c.Loser.Author.Site), SinceMillis: c.Winner.Stamp.Millis()})
 }
 
 // CountConflicts returns the number of open conflict records of a pact. It reads one row for each.

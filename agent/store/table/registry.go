@@ -15,7 +15,7 @@ var (
 	Registers     = define[agentv1.Register]('f', "registers", pact, text("type"), record, field)
 	Buckets       = define[agentv1.Bucket]('(', "buckets", pact, number("bucket"))
 	Usages        = define[agentv1.Usage]('=', "usages", pact)
-	OpenConflicts = define[agentv1.Marker]('x', "open conflicts", pact, text("type"), record, field)
+	OpenConflicts = define[agentv1.OpenConflict]('x', "open conflicts", pact, text("type"), record, field)
 	Children      = define[agentv1.Marker]('k', "children", pact, id("parent"), id("child"))
 	NaturalKeys   = define[agentv1.Marker]('N', "natural keys", pact, id("natural ID"), record)
 	SharedNumbers = define[agentv1.Marker]('.', "shared numbers", pact, text("number"), text("type"), record)
@@ -68,9 +68,10 @@ var (
 	Tombstones   = define[agentv1.Tombstone]('t', "tombstones", system, localKey)
 
 	// agent/core/holds
-	Holds       = define[agentv1.Hold]('h', "holds", system, record, field)
-	Resolutions = define[agentv1.Resolution]('y', "resolutions", system, record, field)
-	AlertCounts = define[agentv1.AlertCount]('?', "alert counts", system, text("code"))
+	Holds        = define[agentv1.Hold]('h', "holds", system, record, field)
+	Resolutions  = define[agentv1.Resolution]('y', "resolutions", system, record, field)
+	AlertCounts  = define[agentv1.AlertCount]('?', "alert counts", system, text("code"))
+	RetriedHolds = define[agentv1.RetriedHold](';', "retried holds", system, record, field)
 
 	// agent/core/brakes
 	Brakes      = define[agentv1.Brake]('z', "brakes", system, text("kind"))

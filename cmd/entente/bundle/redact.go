@@ -36,7 +36,7 @@ var allowedText = map[protoreflect.Name][]protoreflect.Name{
 	"WebhookStatus":       {"rejected"},
 	"WebhookRegistration": {"system"},
 	"Pause":               {"site", "system", "pact"},
-	"HoldGroup":           {"site", "system", "pact", "code", "field"},
+	"HoldGroup":           {"site", "system", "pact", "code", "field", "field_type"},
 	"Brake":               {"site", "system", "pact", "kind"},
 	"PactInfo":            {"name"},
 	"PactVersion":         {"hash", "members", "proposer", "missing"},

@@ -16,7 +16,7 @@ import (
 
 func newConflicts() *cobra.Command {
 	c := newConflictsList("conflicts", "Review concurrent edits and restore overwritten values")
-	c.AddCommand(newConflictsList("ls", "List open conflicts"), newConflictsShow(), newConflictsRestore())
+	c.AddCommand(newConflictsList("ls", "List open conflicts"), newConflictsShow(), newConflictsKeep(), newConflictsRestore())
 	return c
 }
 
@@ -113,8 +113,8 @@ func writeConflict(w io.Writer, agent *client, c *adminv1.Conflict) {
 	case open:
 		fmt.Fprintln(w, "  to restore the losing value:", agent.command("conflicts restore", record, c.Field, "--op", c.Loser.GetOp()))
 	}
-	if c.DecidingSite != "" && c.DecidingSite == c.Site {
-		fmt.Fprintln(w, "  to accept the current value:", agent.command("holds skip", "--record", record, "--field", c.Field))
+	if admin.CanKeep(c) {
+		fmt.Fprintln(w, "  to accept the current value:", agent.command("conflicts keep", record, c.Field, "--op", c.Loser.GetOp()))
 	}
 }
 
@@ -152,6 +152,36 @@ func newConflictsRestore() *cobra.Command {
 				summary = fmt.Sprintf("%s of record %s was already restored (op %s)", resp.Field, req.Record, resp.Op)
 			}
 			return render.Done(c, summary, agent.command("conflicts show", req.Record), resp)
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	addPactFlag(c, &req.Pact)
+	c.Flags().StringVar(&req.Op, "op", "", "ID of the losing edit, from the OP column of entente conflicts ls")
+	cmdutil.RequireFlag(c, "op")
+	return c
+}
+
+func newConflictsKeep() *cobra.Command {
+	var agents selector
+	req := &adminv1.KeepConflictRequest{}
+	c := &cobra.Command{
+		Use:   "keep RECORD FIELD --op OP",
+		Short: "Close a conflict and keep the current value",
+		Long: "Close a conflict at all sites without changing the field. The losing value can no longer be restored.\n" +
+			recordHelp,
+		Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Record, req.Field = args[0], args[1]
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			resp, err := agent.KeepConflict(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			return render.Done(c, fmt.Sprintf("kept the current %s of record %s", resp.Field, req.Record), agent.command("conflicts ls"), resp)
 		},
 	}
 	agents.addFlags(c)

@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -142,7 +141,7 @@ func newResolveHolds(action adminv1.HoldAction, pastTense, short, long string) *
 			if err != nil {
 				return err
 			}
-			total, err := resolveAllPages(c.Context(), agent, req)
+			total, err := agent.ResolveAllHolds(c.Context(), req)
 			if err != nil {
 				return err
 			}
@@ -167,20 +166,4 @@ func newResolveHolds(action adminv1.HoldAction, pastTense, short, long string) *
 	c.Flags().BoolVar(&all, "all", false, "select all holds of the agent")
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "count the selected holds without changing them")
 	return c
-}
-
-// resolveAllPages repeats req for every page of holds and sums the responses.
-func resolveAllPages(ctx context.Context, agent *client, req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsResponse, error) {
-	total := &adminv1.ResolveHoldsResponse{}
-	req.PageSize = adminrpc.MaxPageSize
-	for {
-		page, err := agent.ResolveHolds(ctx, req)
-		if err != nil {
-			return nil, err
-		}
-		total.Matched, total.Resolved, total.Refused = total.Matched+page.Matched, total.Resolved+page.Resolved, total.Refused+page.Refused
-		if req.PageToken = page.NextPageToken; req.PageToken == "" {
-			return total, nil
-		}
-	}
 }

@@ -39,6 +39,12 @@ const (
 	// ConflictServiceListConflictsProcedure is the fully-qualified name of the ConflictService's
 	// ListConflicts RPC.
 	ConflictServiceListConflictsProcedure = "/entente.admin.v1.ConflictService/ListConflicts"
+	// ConflictServiceListConflictGroupsProcedure is the fully-qualified name of the ConflictService's
+	// ListConflictGroups RPC.
+	ConflictServiceListConflictGroupsProcedure = "/entente.admin.v1.ConflictService/ListConflictGroups"
+	// ConflictServiceKeepConflictProcedure is the fully-qualified name of the ConflictService's
+	// KeepConflict RPC.
+	ConflictServiceKeepConflictProcedure = "/entente.admin.v1.ConflictService/KeepConflict"
 	// ConflictServiceRestoreConflictProcedure is the fully-qualified name of the ConflictService's
 	// RestoreConflict RPC.
 	ConflictServiceRestoreConflictProcedure = "/entente.admin.v1.ConflictService/RestoreConflict"
@@ -63,6 +69,10 @@ const (
 // ConflictServiceClient is a client for the entente.admin.v1.ConflictService service.
 type ConflictServiceClient interface {
 	ListConflicts(context.Context, *ListConflictsRequest) (*ListConflictsResponse, error)
+	// ListConflictGroups counts the open conflicts by field.
+	ListConflictGroups(context.Context, *ListConflictGroupsRequest) (*ListConflictGroupsResponse, error)
+	// KeepConflict closes a conflict at every site, and leaves the field's value as it is.
+	KeepConflict(context.Context, *KeepConflictRequest) (*KeepConflictResponse, error)
 	// RestoreConflict writes the losing value again, as a new edit. It is idempotent.
 	RestoreConflict(context.Context, *RestoreConflictRequest) (*RestoreConflictResponse, error)
 }
@@ -85,6 +95,19 @@ func NewConflictServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
+		listConflictGroups: connect.NewClient[ListConflictGroupsRequest, ListConflictGroupsResponse](
+			httpClient,
+			baseURL+ConflictServiceListConflictGroupsProcedure,
+			connect.WithSchema(conflictServiceMethods.ByName("ListConflictGroups")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
+		keepConflict: connect.NewClient[KeepConflictRequest, KeepConflictResponse](
+			httpClient,
+			baseURL+ConflictServiceKeepConflictProcedure,
+			connect.WithSchema(conflictServiceMethods.ByName("KeepConflict")),
+			connect.WithClientOptions(opts...),
+		),
 		restoreConflict: connect.NewClient[RestoreConflictRequest, RestoreConflictResponse](
 			httpClient,
 			baseURL+ConflictServiceRestoreConflictProcedure,
@@ -96,13 +119,33 @@ func NewConflictServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 
 // conflictServiceClient implements ConflictServiceClient.
 type conflictServiceClient struct {
-	listConflicts   *connect.Client[ListConflictsRequest, ListConflictsResponse]
-	restoreConflict *connect.Client[RestoreConflictRequest, RestoreConflictResponse]
+	listConflicts      *connect.Client[ListConflictsRequest, ListConflictsResponse]
+	listConflictGroups *connect.Client[ListConflictGroupsRequest, ListConflictGroupsResponse]
+	keepConflict       *connect.Client[KeepConflictRequest, KeepConflictResponse]
+	restoreConflict    *connect.Client[RestoreConflictRequest, RestoreConflictResponse]
 }
 
 // ListConflicts calls entente.admin.v1.ConflictService.ListConflicts.
 func (c *conflictServiceClient) ListConflicts(ctx context.Context, req *ListConflictsRequest) (*ListConflictsResponse, error) {
 	response, err := c.listConflicts.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// ListConflictGroups calls entente.admin.v1.ConflictService.ListConflictGroups.
+func (c *conflictServiceClient) ListConflictGroups(ctx context.Context, req *ListConflictGroupsRequest) (*ListConflictGroupsResponse, error) {
+	response, err := c.listConflictGroups.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// KeepConflict calls entente.admin.v1.ConflictService.KeepConflict.
+func (c *conflictServiceClient) KeepConflict(ctx context.Context, req *KeepConflictRequest) (*KeepConflictResponse, error) {
+	response, err := c.keepConflict.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -121,6 +164,10 @@ func (c *conflictServiceClient) RestoreConflict(ctx context.Context, req *Restor
 // ConflictServiceHandler is an implementation of the entente.admin.v1.ConflictService service.
 type ConflictServiceHandler interface {
 	ListConflicts(context.Context, *ListConflictsRequest) (*ListConflictsResponse, error)
+	// ListConflictGroups counts the open conflicts by field.
+	ListConflictGroups(context.Context, *ListConflictGroupsRequest) (*ListConflictGroupsResponse, error)
+	// KeepConflict closes a conflict at every site, and leaves the field's value as it is.
+	KeepConflict(context.Context, *KeepConflictRequest) (*KeepConflictResponse, error)
 	// RestoreConflict writes the losing value again, as a new edit. It is idempotent.
 	RestoreConflict(context.Context, *RestoreConflictRequest) (*RestoreConflictResponse, error)
 }
@@ -139,6 +186,19 @@ func NewConflictServiceHandler(svc ConflictServiceHandler, opts ...connect.Handl
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
+	conflictServiceListConflictGroupsHandler := connect.NewUnaryHandlerSimple(
+		ConflictServiceListConflictGroupsProcedure,
+		svc.ListConflictGroups,
+		connect.WithSchema(conflictServiceMethods.ByName("ListConflictGroups")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
+	conflictServiceKeepConflictHandler := connect.NewUnaryHandlerSimple(
+		ConflictServiceKeepConflictProcedure,
+		svc.KeepConflict,
+		connect.WithSchema(conflictServiceMethods.ByName("KeepConflict")),
+		connect.WithHandlerOptions(opts...),
+	)
 	conflictServiceRestoreConflictHandler := connect.NewUnaryHandlerSimple(
 		ConflictServiceRestoreConflictProcedure,
 		svc.RestoreConflict,
@@ -149,6 +209,10 @@ func NewConflictServiceHandler(svc ConflictServiceHandler, opts ...connect.Handl
 		switch r.URL.Path {
 		case ConflictServiceListConflictsProcedure:
 			conflictServiceListConflictsHandler.ServeHTTP(w, r)
+		case ConflictServiceListConflictGroupsProcedure:
+			conflictServiceListConflictGroupsHandler.ServeHTTP(w, r)
+		case ConflictServiceKeepConflictProcedure:
+			conflictServiceKeepConflictHandler.ServeHTTP(w, r)
 		case ConflictServiceRestoreConflictProcedure:
 			conflictServiceRestoreConflictHandler.ServeHTTP(w, r)
 		default:
@@ -162,6 +226,14 @@ type UnimplementedConflictServiceHandler struct{}
 
 func (UnimplementedConflictServiceHandler) ListConflicts(context.Context, *ListConflictsRequest) (*ListConflictsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.ConflictService.ListConflicts is not implemented"))
+}
+
+func (UnimplementedConflictServiceHandler) ListConflictGroups(context.Context, *ListConflictGroupsRequest) (*ListConflictGroupsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.ConflictService.ListConflictGroups is not implemented"))
+}
+
+func (UnimplementedConflictServiceHandler) KeepConflict(context.Context, *KeepConflictRequest) (*KeepConflictResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.ConflictService.KeepConflict is not implemented"))
 }
 
 func (UnimplementedConflictServiceHandler) RestoreConflict(context.Context, *RestoreConflictRequest) (*RestoreConflictResponse, error) {

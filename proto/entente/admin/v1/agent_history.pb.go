@@ -314,7 +314,7 @@ func (x TraceRecordResponse_History) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TraceRecordResponse_History.Descriptor instead.
 func (TraceRecordResponse_History) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{22, 0}
 }
 
 type ExplainFieldResponse_Shape int32
@@ -369,7 +369,7 @@ func (x ExplainFieldResponse_Shape) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ExplainFieldResponse_Shape.Descriptor instead.
 func (ExplainFieldResponse_Shape) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{24, 0}
 }
 
 // The result of comparing the last observed value with the current version.
@@ -426,7 +426,7 @@ func (x FieldInSystem_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FieldInSystem_State.Descriptor instead.
 func (FieldInSystem_State) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{20, 0}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{25, 0}
 }
 
 // LocalRecord identifies the copy of a shared record in one of the agent's systems.
@@ -1118,7 +1118,9 @@ type Conflict struct {
 	OrderUncertain bool `protobuf:"varint,12,opt,name=order_uncertain,json=orderUncertain,proto3" json:"order_uncertain,omitempty"`
 	// True if the field is a consent that is now unsubscribed and the loser is not. The
 	// agent refuses to restore such a loser.
-	Overruled     bool `protobuf:"varint,13,opt,name=overruled,proto3" json:"overruled,omitempty"`
+	Overruled bool `protobuf:"varint,13,opt,name=overruled,proto3" json:"overruled,omitempty"`
+	// Why this site can neither keep nor restore a value of the open conflict. Empty if it can.
+	Obstacle      string `protobuf:"bytes,14,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1244,6 +1246,341 @@ func (x *Conflict) GetOverruled() bool {
 	return false
 }
 
+func (x *Conflict) GetObstacle() string {
+	if x != nil {
+		return x.Obstacle
+	}
+	return ""
+}
+
+// ConflictGroup counts the open conflicts of one field.
+type ConflictGroup struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Pact      string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
+	Field     string                 `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
+	Conflicts uint32                 `protobuf:"varint,3,opt,name=conflicts,proto3" json:"conflicts,omitempty"`
+	// The number of these that each site must decide; see Conflict.deciding_site.
+	ByDecidingSite map[string]uint32 `protobuf:"bytes,4,rep,name=by_deciding_site,json=byDecidingSite,proto3" json:"by_deciding_site,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The time of the oldest winning edit.
+	Since         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConflictGroup) Reset() {
+	*x = ConflictGroup{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConflictGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConflictGroup) ProtoMessage() {}
+
+func (x *ConflictGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConflictGroup.ProtoReflect.Descriptor instead.
+func (*ConflictGroup) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ConflictGroup) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+func (x *ConflictGroup) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *ConflictGroup) GetConflicts() uint32 {
+	if x != nil {
+		return x.Conflicts
+	}
+	return 0
+}
+
+func (x *ConflictGroup) GetByDecidingSite() map[string]uint32 {
+	if x != nil {
+		return x.ByDecidingSite
+	}
+	return nil
+}
+
+func (x *ConflictGroup) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+type ListConflictGroupsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	PageSize      int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListConflictGroupsRequest) Reset() {
+	*x = ListConflictGroupsRequest{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListConflictGroupsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListConflictGroupsRequest) ProtoMessage() {}
+
+func (x *ListConflictGroupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListConflictGroupsRequest.ProtoReflect.Descriptor instead.
+func (*ListConflictGroupsRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ListConflictGroupsRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListConflictGroupsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+type ListConflictGroupsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Groups        []*ConflictGroup       `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
+	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListConflictGroupsResponse) Reset() {
+	*x = ListConflictGroupsResponse{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListConflictGroupsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListConflictGroupsResponse) ProtoMessage() {}
+
+func (x *ListConflictGroupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListConflictGroupsResponse.ProtoReflect.Descriptor instead.
+func (*ListConflictGroupsResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ListConflictGroupsResponse) GetGroups() []*ConflictGroup {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *ListConflictGroupsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+// KeepConflictRequest has the fields of RestoreConflictRequest.
+type KeepConflictRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pact          string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
+	Record        string                 `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
+	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
+	Op            string                 `protobuf:"bytes,4,opt,name=op,proto3" json:"op,omitempty"`
+	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	CurrentOp     string                 `protobuf:"bytes,6,opt,name=current_op,json=currentOp,proto3" json:"current_op,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeepConflictRequest) Reset() {
+	*x = KeepConflictRequest{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeepConflictRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeepConflictRequest) ProtoMessage() {}
+
+func (x *KeepConflictRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeepConflictRequest.ProtoReflect.Descriptor instead.
+func (*KeepConflictRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *KeepConflictRequest) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+func (x *KeepConflictRequest) GetRecord() string {
+	if x != nil {
+		return x.Record
+	}
+	return ""
+}
+
+func (x *KeepConflictRequest) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *KeepConflictRequest) GetOp() string {
+	if x != nil {
+		return x.Op
+	}
+	return ""
+}
+
+func (x *KeepConflictRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *KeepConflictRequest) GetCurrentOp() string {
+	if x != nil {
+		return x.CurrentOp
+	}
+	return ""
+}
+
+type KeepConflictResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pact          string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
+	Record        string                 `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
+	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeepConflictResponse) Reset() {
+	*x = KeepConflictResponse{}
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeepConflictResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeepConflictResponse) ProtoMessage() {}
+
+func (x *KeepConflictResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeepConflictResponse.ProtoReflect.Descriptor instead.
+func (*KeepConflictResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *KeepConflictResponse) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+func (x *KeepConflictResponse) GetRecord() string {
+	if x != nil {
+		return x.Record
+	}
+	return ""
+}
+
+func (x *KeepConflictResponse) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
 type ListConflictsRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	PageSize  int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -1259,7 +1596,7 @@ type ListConflictsRequest struct {
 
 func (x *ListConflictsRequest) Reset() {
 	*x = ListConflictsRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1271,7 +1608,7 @@ func (x *ListConflictsRequest) String() string {
 func (*ListConflictsRequest) ProtoMessage() {}
 
 func (x *ListConflictsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1284,7 +1621,7 @@ func (x *ListConflictsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConflictsRequest.ProtoReflect.Descriptor instead.
 func (*ListConflictsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{10}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListConflictsRequest) GetPageSize() int32 {
@@ -1339,7 +1676,7 @@ type ListConflictsResponse struct {
 
 func (x *ListConflictsResponse) Reset() {
 	*x = ListConflictsResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1688,7 @@ func (x *ListConflictsResponse) String() string {
 func (*ListConflictsResponse) ProtoMessage() {}
 
 func (x *ListConflictsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1701,7 @@ func (x *ListConflictsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConflictsResponse.ProtoReflect.Descriptor instead.
 func (*ListConflictsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{11}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListConflictsResponse) GetConflicts() []*Conflict {
@@ -1387,15 +1724,17 @@ type RestoreConflictRequest struct {
 	Record string                 `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
 	Field  string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
 	// The op of the losing version.
-	Op            string `protobuf:"bytes,4,opt,name=op,proto3" json:"op,omitempty"`
-	Reason        string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	Op     string `protobuf:"bytes,4,opt,name=op,proto3" json:"op,omitempty"`
+	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	// If set, the call fails with conflict.changed unless this is the op of Conflict.current.
+	CurrentOp     string `protobuf:"bytes,6,opt,name=current_op,json=currentOp,proto3" json:"current_op,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreConflictRequest) Reset() {
 	*x = RestoreConflictRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1407,7 +1746,7 @@ func (x *RestoreConflictRequest) String() string {
 func (*RestoreConflictRequest) ProtoMessage() {}
 
 func (x *RestoreConflictRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1420,7 +1759,7 @@ func (x *RestoreConflictRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreConflictRequest.ProtoReflect.Descriptor instead.
 func (*RestoreConflictRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{12}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RestoreConflictRequest) GetPact() string {
@@ -1458,6 +1797,13 @@ func (x *RestoreConflictRequest) GetReason() string {
 	return ""
 }
 
+func (x *RestoreConflictRequest) GetCurrentOp() string {
+	if x != nil {
+		return x.CurrentOp
+	}
+	return ""
+}
+
 type RestoreConflictResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Pact   string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
@@ -1473,7 +1819,7 @@ type RestoreConflictResponse struct {
 
 func (x *RestoreConflictResponse) Reset() {
 	*x = RestoreConflictResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1485,7 +1831,7 @@ func (x *RestoreConflictResponse) String() string {
 func (*RestoreConflictResponse) ProtoMessage() {}
 
 func (x *RestoreConflictResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1498,7 +1844,7 @@ func (x *RestoreConflictResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreConflictResponse.ProtoReflect.Descriptor instead.
 func (*RestoreConflictResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{13}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RestoreConflictResponse) GetPact() string {
@@ -1571,7 +1917,7 @@ type TraceEvent struct {
 
 func (x *TraceEvent) Reset() {
 	*x = TraceEvent{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1929,7 @@ func (x *TraceEvent) String() string {
 func (*TraceEvent) ProtoMessage() {}
 
 func (x *TraceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1942,7 @@ func (x *TraceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceEvent.ProtoReflect.Descriptor instead.
 func (*TraceEvent) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{14}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TraceEvent) GetAt() *timestamppb.Timestamp {
@@ -1719,7 +2065,7 @@ type PastField struct {
 
 func (x *PastField) Reset() {
 	*x = PastField{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +2077,7 @@ func (x *PastField) String() string {
 func (*PastField) ProtoMessage() {}
 
 func (x *PastField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +2090,7 @@ func (x *PastField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastField.ProtoReflect.Descriptor instead.
 func (*PastField) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{15}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PastField) GetField() string {
@@ -1790,7 +2136,7 @@ type TraceRecordRequest struct {
 
 func (x *TraceRecordRequest) Reset() {
 	*x = TraceRecordRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1802,7 +2148,7 @@ func (x *TraceRecordRequest) String() string {
 func (*TraceRecordRequest) ProtoMessage() {}
 
 func (x *TraceRecordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1815,7 +2161,7 @@ func (x *TraceRecordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRecordRequest.ProtoReflect.Descriptor instead.
 func (*TraceRecordRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{16}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TraceRecordRequest) GetPact() string {
@@ -1872,7 +2218,7 @@ type TraceRecordResponse struct {
 
 func (x *TraceRecordResponse) Reset() {
 	*x = TraceRecordResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1884,7 +2230,7 @@ func (x *TraceRecordResponse) String() string {
 func (*TraceRecordResponse) ProtoMessage() {}
 
 func (x *TraceRecordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1897,7 +2243,7 @@ func (x *TraceRecordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRecordResponse.ProtoReflect.Descriptor instead.
 func (*TraceRecordResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{17}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TraceRecordResponse) GetSite() string {
@@ -1974,7 +2320,7 @@ type ExplainFieldRequest struct {
 
 func (x *ExplainFieldRequest) Reset() {
 	*x = ExplainFieldRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1986,7 +2332,7 @@ func (x *ExplainFieldRequest) String() string {
 func (*ExplainFieldRequest) ProtoMessage() {}
 
 func (x *ExplainFieldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1999,7 +2345,7 @@ func (x *ExplainFieldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainFieldRequest.ProtoReflect.Descriptor instead.
 func (*ExplainFieldRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{18}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ExplainFieldRequest) GetPact() string {
@@ -2047,7 +2393,7 @@ type ExplainFieldResponse struct {
 
 func (x *ExplainFieldResponse) Reset() {
 	*x = ExplainFieldResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2059,7 +2405,7 @@ func (x *ExplainFieldResponse) String() string {
 func (*ExplainFieldResponse) ProtoMessage() {}
 
 func (x *ExplainFieldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2072,7 +2418,7 @@ func (x *ExplainFieldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainFieldResponse.ProtoReflect.Descriptor instead.
 func (*ExplainFieldResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{19}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ExplainFieldResponse) GetSite() string {
@@ -2176,7 +2522,7 @@ type FieldInSystem struct {
 
 func (x *FieldInSystem) Reset() {
 	*x = FieldInSystem{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2188,7 +2534,7 @@ func (x *FieldInSystem) String() string {
 func (*FieldInSystem) ProtoMessage() {}
 
 func (x *FieldInSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2201,7 +2547,7 @@ func (x *FieldInSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldInSystem.ProtoReflect.Descriptor instead.
 func (*FieldInSystem) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{20}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FieldInSystem) GetSystem() string {
@@ -2276,7 +2622,7 @@ type UndoEditsRequest struct {
 
 func (x *UndoEditsRequest) Reset() {
 	*x = UndoEditsRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2288,7 +2634,7 @@ func (x *UndoEditsRequest) String() string {
 func (*UndoEditsRequest) ProtoMessage() {}
 
 func (x *UndoEditsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2301,7 +2647,7 @@ func (x *UndoEditsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoEditsRequest.ProtoReflect.Descriptor instead.
 func (*UndoEditsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{21}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UndoEditsRequest) GetPact() string {
@@ -2411,7 +2757,7 @@ type UndoEditsResponse struct {
 
 func (x *UndoEditsResponse) Reset() {
 	*x = UndoEditsResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2423,7 +2769,7 @@ func (x *UndoEditsResponse) String() string {
 func (*UndoEditsResponse) ProtoMessage() {}
 
 func (x *UndoEditsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2436,7 +2782,7 @@ func (x *UndoEditsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoEditsResponse.ProtoReflect.Descriptor instead.
 func (*UndoEditsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{22}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *UndoEditsResponse) GetSite() string {
@@ -2500,7 +2846,7 @@ type UndoField struct {
 
 func (x *UndoField) Reset() {
 	*x = UndoField{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2512,7 +2858,7 @@ func (x *UndoField) String() string {
 func (*UndoField) ProtoMessage() {}
 
 func (x *UndoField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2525,7 +2871,7 @@ func (x *UndoField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoField.ProtoReflect.Descriptor instead.
 func (*UndoField) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UndoField) GetRecord() string {
@@ -2595,7 +2941,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2607,7 +2953,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2620,7 +2966,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{24}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Undo) GetSite() string {
@@ -2689,7 +3035,7 @@ type ListUndosRequest struct {
 
 func (x *ListUndosRequest) Reset() {
 	*x = ListUndosRequest{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2701,7 +3047,7 @@ func (x *ListUndosRequest) String() string {
 func (*ListUndosRequest) ProtoMessage() {}
 
 func (x *ListUndosRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2714,7 +3060,7 @@ func (x *ListUndosRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUndosRequest.ProtoReflect.Descriptor instead.
 func (*ListUndosRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{25}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListUndosRequest) GetPageSize() int32 {
@@ -2741,7 +3087,7 @@ type ListUndosResponse struct {
 
 func (x *ListUndosResponse) Reset() {
 	*x = ListUndosResponse{}
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2753,7 +3099,7 @@ func (x *ListUndosResponse) String() string {
 func (*ListUndosResponse) ProtoMessage() {}
 
 func (x *ListUndosResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_history_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2766,7 +3112,7 @@ func (x *ListUndosResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUndosResponse.ProtoReflect.Descriptor instead.
 func (*ListUndosResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{26}
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListUndosResponse) GetUndos() []*Undo {
@@ -2854,7 +3200,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x05agent\x18\x03 \x01(\tR\x05agent\x12*\n" +
 	"\x02at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x12\n" +
 	"\x04user\x18\x05 \x01(\tR\x04user\x122\n" +
-	"\x05value\x18\x06 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x05value\"\x85\x05\n" +
+	"\x05value\x18\x06 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x05value\"\xa1\x05\n" +
 	"\bConflict\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x16\n" +
@@ -2869,13 +3215,42 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	" \x01(\v2\x1e.entente.admin.v1.FieldVersionR\acurrent\x12:\n" +
 	"\bresolver\x18\v \x01(\v2\x1e.entente.admin.v1.FieldVersionR\bresolver\x12'\n" +
 	"\x0forder_uncertain\x18\f \x01(\bR\x0eorderUncertain\x12\x1c\n" +
-	"\toverruled\x18\r \x01(\bR\toverruled\"W\n" +
+	"\toverruled\x18\r \x01(\bR\toverruled\x12\x1a\n" +
+	"\bobstacle\x18\x0e \x01(\tR\bobstacle\"W\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
 	"STATE_OPEN\x10\x01\x12\x13\n" +
 	"\x0fSTATE_RESTORING\x10\x02\x12\x12\n" +
-	"\x0eSTATE_RESOLVED\x10\x03\"\xbf\x01\n" +
+	"\x0eSTATE_RESOLVED\x10\x03\"\xab\x02\n" +
+	"\rConflictGroup\x12\x12\n" +
+	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x14\n" +
+	"\x05field\x18\x02 \x01(\tR\x05field\x12\x1c\n" +
+	"\tconflicts\x18\x03 \x01(\rR\tconflicts\x12]\n" +
+	"\x10by_deciding_site\x18\x04 \x03(\v23.entente.admin.v1.ConflictGroup.ByDecidingSiteEntryR\x0ebyDecidingSite\x120\n" +
+	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x1aA\n" +
+	"\x13ByDecidingSiteEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"W\n" +
+	"\x19ListConflictGroupsRequest\x12\x1b\n" +
+	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\"}\n" +
+	"\x1aListConflictGroupsResponse\x127\n" +
+	"\x06groups\x18\x01 \x03(\v2\x1f.entente.admin.v1.ConflictGroupR\x06groups\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x9e\x01\n" +
+	"\x13KeepConflictRequest\x12\x12\n" +
+	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
+	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
+	"\x05field\x18\x03 \x01(\tR\x05field\x12\x0e\n" +
+	"\x02op\x18\x04 \x01(\tR\x02op\x12\x16\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1d\n" +
+	"\n" +
+	"current_op\x18\x06 \x01(\tR\tcurrentOp\"X\n" +
+	"\x14KeepConflictResponse\x12\x12\n" +
+	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
+	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
+	"\x05field\x18\x03 \x01(\tR\x05field\"\xbf\x01\n" +
 	"\x14ListConflictsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -2886,13 +3261,15 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x10include_resolved\x18\x06 \x01(\bR\x0fincludeResolved\"y\n" +
 	"\x15ListConflictsResponse\x128\n" +
 	"\tconflicts\x18\x01 \x03(\v2\x1a.entente.admin.v1.ConflictR\tconflicts\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x82\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa1\x01\n" +
 	"\x16RestoreConflictRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12\x0e\n" +
 	"\x02op\x18\x04 \x01(\tR\x02op\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\"\x8e\x01\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1d\n" +
+	"\n" +
+	"current_op\x18\x06 \x01(\tR\tcurrentOp\"\x8e\x01\n" +
 	"\x17RestoreConflictResponse\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
@@ -3035,9 +3412,11 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x14CHANGE_STATE_PLANNED\x10\x01\x12\x16\n" +
 	"\x12CHANGE_STATE_STALE\x10\x02\x12\x18\n" +
 	"\x14CHANGE_STATE_REFUSED\x10\x03\x12\x15\n" +
-	"\x11CHANGE_STATE_DONE\x10\x042\xe0\x01\n" +
+	"\x11CHANGE_STATE_DONE\x10\x042\xb5\x03\n" +
 	"\x0fConflictService\x12e\n" +
-	"\rListConflicts\x12&.entente.admin.v1.ListConflictsRequest\x1a'.entente.admin.v1.ListConflictsResponse\"\x03\x90\x02\x01\x12f\n" +
+	"\rListConflicts\x12&.entente.admin.v1.ListConflictsRequest\x1a'.entente.admin.v1.ListConflictsResponse\"\x03\x90\x02\x01\x12t\n" +
+	"\x12ListConflictGroups\x12+.entente.admin.v1.ListConflictGroupsRequest\x1a,.entente.admin.v1.ListConflictGroupsResponse\"\x03\x90\x02\x01\x12]\n" +
+	"\fKeepConflict\x12%.entente.admin.v1.KeepConflictRequest\x1a&.entente.admin.v1.KeepConflictResponse\x12f\n" +
 	"\x0fRestoreConflict\x12(.entente.admin.v1.RestoreConflictRequest\x1a).entente.admin.v1.RestoreConflictResponse2\x9d\x03\n" +
 	"\x0eHistoryService\x12_\n" +
 	"\vListRecords\x12$.entente.admin.v1.ListRecordsRequest\x1a%.entente.admin.v1.ListRecordsResponse\"\x03\x90\x02\x01\x12e\n" +
@@ -3061,56 +3440,62 @@ func file_entente_admin_v1_agent_history_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_history_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_entente_admin_v1_agent_history_proto_goTypes = []any{
-	(ChangeState)(0),                 // 0: entente.admin.v1.ChangeState
-	(SystemCopy_State)(0),            // 1: entente.admin.v1.SystemCopy.State
-	(FieldValue_Kind)(0),             // 2: entente.admin.v1.FieldValue.Kind
-	(Conflict_State)(0),              // 3: entente.admin.v1.Conflict.State
-	(TraceRecordResponse_History)(0), // 4: entente.admin.v1.TraceRecordResponse.History
-	(ExplainFieldResponse_Shape)(0),  // 5: entente.admin.v1.ExplainFieldResponse.Shape
-	(FieldInSystem_State)(0),         // 6: entente.admin.v1.FieldInSystem.State
-	(*LocalRecord)(nil),              // 7: entente.admin.v1.LocalRecord
-	(*SharedRecord)(nil),             // 8: entente.admin.v1.SharedRecord
-	(*SystemCopy)(nil),               // 9: entente.admin.v1.SystemCopy
-	(*ListRecordsRequest)(nil),       // 10: entente.admin.v1.ListRecordsRequest
-	(*ListRecordsResponse)(nil),      // 11: entente.admin.v1.ListRecordsResponse
-	(*ExplainRecordRequest)(nil),     // 12: entente.admin.v1.ExplainRecordRequest
-	(*ExplainRecordResponse)(nil),    // 13: entente.admin.v1.ExplainRecordResponse
-	(*FieldValue)(nil),               // 14: entente.admin.v1.FieldValue
-	(*FieldVersion)(nil),             // 15: entente.admin.v1.FieldVersion
-	(*Conflict)(nil),                 // 16: entente.admin.v1.Conflict
-	(*ListConflictsRequest)(nil),     // 17: entente.admin.v1.ListConflictsRequest
-	(*ListConflictsResponse)(nil),    // 18: entente.admin.v1.ListConflictsResponse
-	(*RestoreConflictRequest)(nil),   // 19: entente.admin.v1.RestoreConflictRequest
-	(*RestoreConflictResponse)(nil),  // 20: entente.admin.v1.RestoreConflictResponse
-	(*TraceEvent)(nil),               // 21: entente.admin.v1.TraceEvent
-	(*PastField)(nil),                // 22: entente.admin.v1.PastField
-	(*TraceRecordRequest)(nil),       // 23: entente.admin.v1.TraceRecordRequest
-	(*TraceRecordResponse)(nil),      // 24: entente.admin.v1.TraceRecordResponse
-	(*ExplainFieldRequest)(nil),      // 25: entente.admin.v1.ExplainFieldRequest
-	(*ExplainFieldResponse)(nil),     // 26: entente.admin.v1.ExplainFieldResponse
-	(*FieldInSystem)(nil),            // 27: entente.admin.v1.FieldInSystem
-	(*UndoEditsRequest)(nil),         // 28: entente.admin.v1.UndoEditsRequest
-	(*UndoEditsResponse)(nil),        // 29: entente.admin.v1.UndoEditsResponse
-	(*UndoField)(nil),                // 30: entente.admin.v1.UndoField
-	(*Undo)(nil),                     // 31: entente.admin.v1.Undo
-	(*ListUndosRequest)(nil),         // 32: entente.admin.v1.ListUndosRequest
-	(*ListUndosResponse)(nil),        // 33: entente.admin.v1.ListUndosResponse
-	(*timestamppb.Timestamp)(nil),    // 34: google.protobuf.Timestamp
-	(*Hold)(nil),                     // 35: entente.admin.v1.Hold
-	(*durationpb.Duration)(nil),      // 36: google.protobuf.Duration
+	(ChangeState)(0),                   // 0: entente.admin.v1.ChangeState
+	(SystemCopy_State)(0),              // 1: entente.admin.v1.SystemCopy.State
+	(FieldValue_Kind)(0),               // 2: entente.admin.v1.FieldValue.Kind
+	(Conflict_State)(0),                // 3: entente.admin.v1.Conflict.State
+	(TraceRecordResponse_History)(0),   // 4: entente.admin.v1.TraceRecordResponse.History
+	(ExplainFieldResponse_Shape)(0),    // 5: entente.admin.v1.ExplainFieldResponse.Shape
+	(FieldInSystem_State)(0),           // 6: entente.admin.v1.FieldInSystem.State
+	(*LocalRecord)(nil),                // 7: entente.admin.v1.LocalRecord
+	(*SharedRecord)(nil),               // 8: entente.admin.v1.SharedRecord
+	(*SystemCopy)(nil),                 // 9: entente.admin.v1.SystemCopy
+	(*ListRecordsRequest)(nil),         // 10: entente.admin.v1.ListRecordsRequest
+	(*ListRecordsResponse)(nil),        // 11: entente.admin.v1.ListRecordsResponse
+	(*ExplainRecordRequest)(nil),       // 12: entente.admin.v1.ExplainRecordRequest
+	(*ExplainRecordResponse)(nil),      // 13: entente.admin.v1.ExplainRecordResponse
+	(*FieldValue)(nil),                 // 14: entente.admin.v1.FieldValue
+	(*FieldVersion)(nil),               // 15: entente.admin.v1.FieldVersion
+	(*Conflict)(nil),                   // 16: entente.admin.v1.Conflict
+	(*ConflictGroup)(nil),              // 17: entente.admin.v1.ConflictGroup
+	(*ListConflictGroupsRequest)(nil),  // 18: entente.admin.v1.ListConflictGroupsRequest
+	(*ListConflictGroupsResponse)(nil), // 19: entente.admin.v1.ListConflictGroupsResponse
+	(*KeepConflictRequest)(nil),        // 20: entente.admin.v1.KeepConflictRequest
+	(*KeepConflictResponse)(nil),       // 21: entente.admin.v1.KeepConflictResponse
+	(*ListConflictsRequest)(nil),       // 22: entente.admin.v1.ListConflictsRequest
+	(*ListConflictsResponse)(nil),      // 23: entente.admin.v1.ListConflictsResponse
+	(*RestoreConflictRequest)(nil),     // 24: entente.admin.v1.RestoreConflictRequest
+	(*RestoreConflictResponse)(nil),    // 25: entente.admin.v1.RestoreConflictResponse
+	(*TraceEvent)(nil),                 // 26: entente.admin.v1.TraceEvent
+	(*PastField)(nil),                  // 27: entente.admin.v1.PastField
+	(*TraceRecordRequest)(nil),         // 28: entente.admin.v1.TraceRecordRequest
+	(*TraceRecordResponse)(nil),        // 29: entente.admin.v1.TraceRecordResponse
+	(*ExplainFieldRequest)(nil),        // 30: entente.admin.v1.ExplainFieldRequest
+	(*ExplainFieldResponse)(nil),       // 31: entente.admin.v1.ExplainFieldResponse
+	(*FieldInSystem)(nil),              // 32: entente.admin.v1.FieldInSystem
+	(*UndoEditsRequest)(nil),           // 33: entente.admin.v1.UndoEditsRequest
+	(*UndoEditsResponse)(nil),          // 34: entente.admin.v1.UndoEditsResponse
+	(*UndoField)(nil),                  // 35: entente.admin.v1.UndoField
+	(*Undo)(nil),                       // 36: entente.admin.v1.Undo
+	(*ListUndosRequest)(nil),           // 37: entente.admin.v1.ListUndosRequest
+	(*ListUndosResponse)(nil),          // 38: entente.admin.v1.ListUndosResponse
+	nil,                                // 39: entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
+	(*timestamppb.Timestamp)(nil),      // 40: google.protobuf.Timestamp
+	(*Hold)(nil),                       // 41: entente.admin.v1.Hold
+	(*durationpb.Duration)(nil),        // 42: google.protobuf.Duration
 }
 var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
 	9,  // 0: entente.admin.v1.SharedRecord.copies:type_name -> entente.admin.v1.SystemCopy
-	34, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
-	35, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
+	40, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
+	41, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
 	1,  // 3: entente.admin.v1.SystemCopy.state:type_name -> entente.admin.v1.SystemCopy.State
 	8,  // 4: entente.admin.v1.ListRecordsResponse.records:type_name -> entente.admin.v1.SharedRecord
 	8,  // 5: entente.admin.v1.ExplainRecordResponse.record:type_name -> entente.admin.v1.SharedRecord
-	26, // 6: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
+	31, // 6: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
 	2,  // 7: entente.admin.v1.FieldValue.kind:type_name -> entente.admin.v1.FieldValue.Kind
-	34, // 8: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
+	40, // 8: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
 	14, // 9: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
 	7,  // 10: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
 	3,  // 11: entente.admin.v1.Conflict.state:type_name -> entente.admin.v1.Conflict.State
@@ -3118,59 +3503,66 @@ var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
 	15, // 13: entente.admin.v1.Conflict.winner:type_name -> entente.admin.v1.FieldVersion
 	15, // 14: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
 	15, // 15: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
-	16, // 16: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	34, // 17: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
-	15, // 18: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
-	36, // 19: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
-	34, // 20: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
-	15, // 21: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
-	34, // 22: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
-	34, // 23: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
-	7,  // 24: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	21, // 25: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
-	22, // 26: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
-	36, // 27: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
-	4,  // 28: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
-	7,  // 29: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	5,  // 30: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
-	21, // 31: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
-	21, // 32: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
-	16, // 33: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	27, // 34: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
-	6,  // 35: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
-	35, // 36: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
-	21, // 37: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
-	21, // 38: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
-	34, // 39: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
-	34, // 40: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
-	0,  // 41: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
-	30, // 42: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
-	7,  // 43: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
-	15, // 44: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
-	14, // 45: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
-	34, // 46: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
-	31, // 47: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
-	17, // 48: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
-	19, // 49: entente.admin.v1.ConflictService.RestoreConflict:input_type -> entente.admin.v1.RestoreConflictRequest
-	10, // 50: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
-	12, // 51: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
-	23, // 52: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
-	25, // 53: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
-	28, // 54: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
-	32, // 55: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
-	18, // 56: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
-	20, // 57: entente.admin.v1.ConflictService.RestoreConflict:output_type -> entente.admin.v1.RestoreConflictResponse
-	11, // 58: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
-	13, // 59: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
-	24, // 60: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
-	26, // 61: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
-	29, // 62: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
-	33, // 63: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
-	56, // [56:64] is the sub-list for method output_type
-	48, // [48:56] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	39, // 16: entente.admin.v1.ConflictGroup.by_deciding_site:type_name -> entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
+	40, // 17: entente.admin.v1.ConflictGroup.since:type_name -> google.protobuf.Timestamp
+	17, // 18: entente.admin.v1.ListConflictGroupsResponse.groups:type_name -> entente.admin.v1.ConflictGroup
+	16, // 19: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	40, // 20: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
+	15, // 21: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
+	42, // 22: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
+	40, // 23: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
+	15, // 24: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
+	40, // 25: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
+	40, // 26: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
+	7,  // 27: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	26, // 28: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
+	27, // 29: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
+	42, // 30: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
+	4,  // 31: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
+	7,  // 32: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	5,  // 33: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
+	26, // 34: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
+	26, // 35: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
+	16, // 36: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	32, // 37: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
+	6,  // 38: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
+	41, // 39: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
+	26, // 40: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
+	26, // 41: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
+	40, // 42: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
+	40, // 43: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
+	0,  // 44: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
+	35, // 45: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
+	7,  // 46: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
+	15, // 47: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
+	14, // 48: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
+	40, // 49: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
+	36, // 50: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
+	22, // 51: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
+	18, // 52: entente.admin.v1.ConflictService.ListConflictGroups:input_type -> entente.admin.v1.ListConflictGroupsRequest
+	20, // 53: entente.admin.v1.ConflictService.KeepConflict:input_type -> entente.admin.v1.KeepConflictRequest
+	24, // 54: entente.admin.v1.ConflictService.RestoreConflict:input_type -> entente.admin.v1.RestoreConflictRequest
+	10, // 55: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
+	12, // 56: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
+	28, // 57: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
+	30, // 58: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
+	33, // 59: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
+	37, // 60: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
+	23, // 61: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
+	19, // 62: entente.admin.v1.ConflictService.ListConflictGroups:output_type -> entente.admin.v1.ListConflictGroupsResponse
+	21, // 63: entente.admin.v1.ConflictService.KeepConflict:output_type -> entente.admin.v1.KeepConflictResponse
+	25, // 64: entente.admin.v1.ConflictService.RestoreConflict:output_type -> entente.admin.v1.RestoreConflictResponse
+	11, // 65: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
+	13, // 66: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
+	29, // 67: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
+	31, // 68: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
+	34, // 69: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
+	38, // 70: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
+	61, // [61:71] is the sub-list for method output_type
+	51, // [51:61] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_history_proto_init() }
@@ -3179,14 +3571,14 @@ func file_entente_admin_v1_agent_history_proto_init() {
 		return
 	}
 	file_entente_admin_v1_agent_holds_proto_init()
-	file_entente_admin_v1_agent_history_proto_msgTypes[19].OneofWrappers = []any{}
+	file_entente_admin_v1_agent_history_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_history_proto_rawDesc), len(file_entente_admin_v1_agent_history_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   27,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

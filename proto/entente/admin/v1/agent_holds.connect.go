@@ -40,6 +40,9 @@ const (
 	// HoldServiceResolveHoldsProcedure is the fully-qualified name of the HoldService's ResolveHolds
 	// RPC.
 	HoldServiceResolveHoldsProcedure = "/entente.admin.v1.HoldService/ResolveHolds"
+	// HoldServiceSearchPeopleProcedure is the fully-qualified name of the HoldService's SearchPeople
+	// RPC.
+	HoldServiceSearchPeopleProcedure = "/entente.admin.v1.HoldService/SearchPeople"
 	// HoldServiceListBrakesProcedure is the fully-qualified name of the HoldService's ListBrakes RPC.
 	HoldServiceListBrakesProcedure = "/entente.admin.v1.HoldService/ListBrakes"
 	// HoldServiceGetBrakeProcedure is the fully-qualified name of the HoldService's GetBrake RPC.
@@ -56,6 +59,9 @@ type HoldServiceClient interface {
 	ListHoldGroups(context.Context, *ListHoldGroupsRequest) (*ListHoldGroupsResponse, error)
 	// ResolveHolds applies an action to one page of the matching holds.
 	ResolveHolds(context.Context, *ResolveHoldsRequest) (*ResolveHoldsResponse, error)
+	// SearchPeople returns users of a system, to choose one for a person who has no mapping. Connectors
+	// cannot list users, so it finds those in the person fields of the first 300 records in scope.
+	SearchPeople(context.Context, *SearchPeopleRequest) (*SearchPeopleResponse, error)
 	// ListBrakes returns the brakes that are engaged or still have holds.
 	ListBrakes(context.Context, *ListBrakesRequest) (*ListBrakesResponse, error)
 	GetBrake(context.Context, *GetBrakeRequest) (*GetBrakeResponse, error)
@@ -94,6 +100,13 @@ func NewHoldServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithSchema(holdServiceMethods.ByName("ResolveHolds")),
 			connect.WithClientOptions(opts...),
 		),
+		searchPeople: connect.NewClient[SearchPeopleRequest, SearchPeopleResponse](
+			httpClient,
+			baseURL+HoldServiceSearchPeopleProcedure,
+			connect.WithSchema(holdServiceMethods.ByName("SearchPeople")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 		listBrakes: connect.NewClient[ListBrakesRequest, ListBrakesResponse](
 			httpClient,
 			baseURL+HoldServiceListBrakesProcedure,
@@ -122,6 +135,7 @@ type holdServiceClient struct {
 	listHolds      *connect.Client[ListHoldsRequest, ListHoldsResponse]
 	listHoldGroups *connect.Client[ListHoldGroupsRequest, ListHoldGroupsResponse]
 	resolveHolds   *connect.Client[ResolveHoldsRequest, ResolveHoldsResponse]
+	searchPeople   *connect.Client[SearchPeopleRequest, SearchPeopleResponse]
 	listBrakes     *connect.Client[ListBrakesRequest, ListBrakesResponse]
 	getBrake       *connect.Client[GetBrakeRequest, GetBrakeResponse]
 	resolveBrake   *connect.Client[ResolveBrakeRequest, ResolveBrakeResponse]
@@ -148,6 +162,15 @@ func (c *holdServiceClient) ListHoldGroups(ctx context.Context, req *ListHoldGro
 // ResolveHolds calls entente.admin.v1.HoldService.ResolveHolds.
 func (c *holdServiceClient) ResolveHolds(ctx context.Context, req *ResolveHoldsRequest) (*ResolveHoldsResponse, error) {
 	response, err := c.resolveHolds.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// SearchPeople calls entente.admin.v1.HoldService.SearchPeople.
+func (c *holdServiceClient) SearchPeople(ctx context.Context, req *SearchPeopleRequest) (*SearchPeopleResponse, error) {
+	response, err := c.searchPeople.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -188,6 +211,9 @@ type HoldServiceHandler interface {
 	ListHoldGroups(context.Context, *ListHoldGroupsRequest) (*ListHoldGroupsResponse, error)
 	// ResolveHolds applies an action to one page of the matching holds.
 	ResolveHolds(context.Context, *ResolveHoldsRequest) (*ResolveHoldsResponse, error)
+	// SearchPeople returns users of a system, to choose one for a person who has no mapping. Connectors
+	// cannot list users, so it finds those in the person fields of the first 300 records in scope.
+	SearchPeople(context.Context, *SearchPeopleRequest) (*SearchPeopleResponse, error)
 	// ListBrakes returns the brakes that are engaged or still have holds.
 	ListBrakes(context.Context, *ListBrakesRequest) (*ListBrakesResponse, error)
 	GetBrake(context.Context, *GetBrakeRequest) (*GetBrakeResponse, error)
@@ -222,6 +248,13 @@ func NewHoldServiceHandler(svc HoldServiceHandler, opts ...connect.HandlerOption
 		connect.WithSchema(holdServiceMethods.ByName("ResolveHolds")),
 		connect.WithHandlerOptions(opts...),
 	)
+	holdServiceSearchPeopleHandler := connect.NewUnaryHandlerSimple(
+		HoldServiceSearchPeopleProcedure,
+		svc.SearchPeople,
+		connect.WithSchema(holdServiceMethods.ByName("SearchPeople")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	holdServiceListBrakesHandler := connect.NewUnaryHandlerSimple(
 		HoldServiceListBrakesProcedure,
 		svc.ListBrakes,
@@ -250,6 +283,8 @@ func NewHoldServiceHandler(svc HoldServiceHandler, opts ...connect.HandlerOption
 			holdServiceListHoldGroupsHandler.ServeHTTP(w, r)
 		case HoldServiceResolveHoldsProcedure:
 			holdServiceResolveHoldsHandler.ServeHTTP(w, r)
+		case HoldServiceSearchPeopleProcedure:
+			holdServiceSearchPeopleHandler.ServeHTTP(w, r)
 		case HoldServiceListBrakesProcedure:
 			holdServiceListBrakesHandler.ServeHTTP(w, r)
 		case HoldServiceGetBrakeProcedure:
@@ -275,6 +310,10 @@ func (UnimplementedHoldServiceHandler) ListHoldGroups(context.Context, *ListHold
 
 func (UnimplementedHoldServiceHandler) ResolveHolds(context.Context, *ResolveHoldsRequest) (*ResolveHoldsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HoldService.ResolveHolds is not implemented"))
+}
+
+func (UnimplementedHoldServiceHandler) SearchPeople(context.Context, *SearchPeopleRequest) (*SearchPeopleResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HoldService.SearchPeople is not implemented"))
 }
 
 func (UnimplementedHoldServiceHandler) ListBrakes(context.Context, *ListBrakesRequest) (*ListBrakesResponse, error) {

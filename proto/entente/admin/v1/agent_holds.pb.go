@@ -151,7 +151,16 @@ type Hold struct {
 	// False if a version from another system is held.
 	Outgoing bool `protobuf:"varint,13,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
 	// Set if an operator has acknowledged or skipped the hold.
-	Resolution    *HoldResolution `protobuf:"bytes,14,opt,name=resolution,proto3" json:"resolution,omitempty"`
+	Resolution *HoldResolution `protobuf:"bytes,14,opt,name=resolution,proto3" json:"resolution,omitempty"`
+	// Identifies the hold within its system, for HoldFilter.ids.
+	Id string `protobuf:"bytes,15,opt,name=id,proto3" json:"id,omitempty"`
+	// The held value if it is known and at most 200 bytes long: the received value of a field, in the
+	// pact's terms, or the local value that has no mapping.
+	Value string `protobuf:"bytes,16,opt,name=value,proto3" json:"value,omitempty"`
+	// For key.duplicate, the other local record with the same natural key: its key, and its number
+	// if it has one.
+	RivalKey      string `protobuf:"bytes,17,opt,name=rival_key,json=rivalKey,proto3" json:"rival_key,omitempty"`
+	RivalNumber   string `protobuf:"bytes,18,opt,name=rival_number,json=rivalNumber,proto3" json:"rival_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -284,6 +293,34 @@ func (x *Hold) GetResolution() *HoldResolution {
 	return nil
 }
 
+func (x *Hold) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Hold) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *Hold) GetRivalKey() string {
+	if x != nil {
+		return x.RivalKey
+	}
+	return ""
+}
+
+func (x *Hold) GetRivalNumber() string {
+	if x != nil {
+		return x.RivalNumber
+	}
+	return ""
+}
+
 type HoldResolution struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Action        HoldAction             `protobuf:"varint,1,opt,name=action,proto3,enum=entente.admin.v1.HoldAction" json:"action,omitempty"`
@@ -354,11 +391,17 @@ func (x *HoldResolution) GetReason() string {
 
 // HoldFilter selects holds. An empty field matches every hold.
 type HoldFilter struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	System        string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	Code          string                 `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
-	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
-	Record        string                 `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	Code   string                 `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
+	Field  string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
+	Record string                 `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`
+	// See Hold.outgoing.
+	Outgoing *bool `protobuf:"varint,5,opt,name=outgoing,proto3,oneof" json:"outgoing,omitempty"`
+	// Only the holds that have no field.
+	WholeRecord bool `protobuf:"varint,6,opt,name=whole_record,json=wholeRecord,proto3" json:"whole_record,omitempty"`
+	// Values of Hold.id, at most 1,000.
+	Ids           []string `protobuf:"bytes,7,rep,name=ids,proto3" json:"ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -419,6 +462,27 @@ func (x *HoldFilter) GetRecord() string {
 		return x.Record
 	}
 	return ""
+}
+
+func (x *HoldFilter) GetOutgoing() bool {
+	if x != nil && x.Outgoing != nil {
+		return *x.Outgoing
+	}
+	return false
+}
+
+func (x *HoldFilter) GetWholeRecord() bool {
+	if x != nil {
+		return x.WholeRecord
+	}
+	return false
+}
+
+func (x *HoldFilter) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
 }
 
 type ListHoldsRequest struct {
@@ -544,8 +608,16 @@ type HoldGroup struct {
 	Outgoing bool                   `protobuf:"varint,6,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
 	Holds    uint32                 `protobuf:"varint,7,opt,name=holds,proto3" json:"holds,omitempty"`
 	// The number of holds that are neither quiet nor resolved.
-	Waiting       uint32 `protobuf:"varint,8,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	Oldest        *Hold  `protobuf:"bytes,9,opt,name=oldest,proto3" json:"oldest,omitempty"`
+	Waiting uint32 `protobuf:"varint,8,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Oldest  *Hold  `protobuf:"bytes,9,opt,name=oldest,proto3" json:"oldest,omitempty"`
+	// The number of holds that an operator has acknowledged or skipped.
+	Resolved uint32 `protobuf:"varint,10,opt,name=resolved,proto3" json:"resolved,omitempty"`
+	// The actions that have an effect on these holds.
+	Actions []HoldAction `protobuf:"varint,11,rep,packed,name=actions,proto3,enum=entente.admin.v1.HoldAction" json:"actions,omitempty"`
+	// True if a retry may create duplicates, so that its filter must have a record or ids.
+	RetrySelectedOnly bool `protobuf:"varint,12,opt,name=retry_selected_only,json=retrySelectedOnly,proto3" json:"retry_selected_only,omitempty"`
+	// The type of the field in the pact, such as "enum" or "person". Empty if there is no such field.
+	FieldType     string `protobuf:"bytes,13,opt,name=field_type,json=fieldType,proto3" json:"field_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -641,6 +713,34 @@ func (x *HoldGroup) GetOldest() *Hold {
 		return x.Oldest
 	}
 	return nil
+}
+
+func (x *HoldGroup) GetResolved() uint32 {
+	if x != nil {
+		return x.Resolved
+	}
+	return 0
+}
+
+func (x *HoldGroup) GetActions() []HoldAction {
+	if x != nil {
+		return x.Actions
+	}
+	return nil
+}
+
+func (x *HoldGroup) GetRetrySelectedOnly() bool {
+	if x != nil {
+		return x.RetrySelectedOnly
+	}
+	return false
+}
+
+func (x *HoldGroup) GetFieldType() string {
+	if x != nil {
+		return x.FieldType
+	}
+	return ""
 }
 
 type ListHoldGroupsRequest struct {
@@ -1336,11 +1436,164 @@ func (x *ResolveBrakeResponse) GetResolved() uint32 {
 	return 0
 }
 
+type SearchPeopleRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
+	// A part of a name, an email address or an ID, in any case. Empty matches all users.
+	Query         string `protobuf:"bytes,2,opt,name=query,proto3" json:"query,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchPeopleRequest) Reset() {
+	*x = SearchPeopleRequest{}
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchPeopleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchPeopleRequest) ProtoMessage() {}
+
+func (x *SearchPeopleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchPeopleRequest.ProtoReflect.Descriptor instead.
+func (*SearchPeopleRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *SearchPeopleRequest) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *SearchPeopleRequest) GetQuery() string {
+	if x != nil {
+		return x.Query
+	}
+	return ""
+}
+
+type SearchPeopleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sorted by ref.
+	Users         []*SystemUser `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchPeopleResponse) Reset() {
+	*x = SearchPeopleResponse{}
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchPeopleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchPeopleResponse) ProtoMessage() {}
+
+func (x *SearchPeopleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchPeopleResponse.ProtoReflect.Descriptor instead.
+func (*SearchPeopleResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *SearchPeopleResponse) GetUsers() []*SystemUser {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+// SystemUser is a user of one of the agent's systems.
+type SystemUser struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The user's value in a person field: the email address, or the ID if the system hides the address.
+	Ref string `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	// May be empty.
+	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SystemUser) Reset() {
+	*x = SystemUser{}
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SystemUser) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SystemUser) ProtoMessage() {}
+
+func (x *SystemUser) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_holds_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SystemUser.ProtoReflect.Descriptor instead.
+func (*SystemUser) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_holds_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *SystemUser) GetRef() string {
+	if x != nil {
+		return x.Ref
+	}
+	return ""
+}
+
+func (x *SystemUser) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 var File_entente_admin_v1_agent_holds_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_holds.proto\x12\x10entente.admin.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8c\x03\n" +
+	"\"entente/admin/v1/agent_holds.proto\x12\x10entente.admin.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf2\x03\n" +
 	"\x04Hold\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x12\n" +
@@ -1358,18 +1611,26 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\boutgoing\x18\r \x01(\bR\boutgoing\x12@\n" +
 	"\n" +
 	"resolution\x18\x0e \x01(\v2 .entente.admin.v1.HoldResolutionR\n" +
-	"resolution\"\x9a\x01\n" +
+	"resolution\x12\x0e\n" +
+	"\x02id\x18\x0f \x01(\tR\x02id\x12\x14\n" +
+	"\x05value\x18\x10 \x01(\tR\x05value\x12\x1b\n" +
+	"\trival_key\x18\x11 \x01(\tR\brivalKey\x12!\n" +
+	"\frival_number\x18\x12 \x01(\tR\vrivalNumber\"\x9a\x01\n" +
 	"\x0eHoldResolution\x124\n" +
 	"\x06action\x18\x01 \x01(\x0e2\x1c.entente.admin.v1.HoldActionR\x06action\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"f\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xc9\x01\n" +
 	"\n" +
 	"HoldFilter\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12\x16\n" +
-	"\x06record\x18\x04 \x01(\tR\x06record\"\x84\x01\n" +
+	"\x06record\x18\x04 \x01(\tR\x06record\x12\x1f\n" +
+	"\boutgoing\x18\x05 \x01(\bH\x00R\boutgoing\x88\x01\x01\x12!\n" +
+	"\fwhole_record\x18\x06 \x01(\bR\vwholeRecord\x12\x10\n" +
+	"\x03ids\x18\a \x03(\tR\x03idsB\v\n" +
+	"\t_outgoing\"\x84\x01\n" +
 	"\x10ListHoldsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -1377,7 +1638,7 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\x06filter\x18\x03 \x01(\v2\x1c.entente.admin.v1.HoldFilterR\x06filter\"i\n" +
 	"\x11ListHoldsResponse\x12,\n" +
 	"\x05holds\x18\x01 \x03(\v2\x16.entente.admin.v1.HoldR\x05holds\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xf1\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x94\x03\n" +
 	"\tHoldGroup\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x12\n" +
@@ -1387,7 +1648,13 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\boutgoing\x18\x06 \x01(\bR\boutgoing\x12\x14\n" +
 	"\x05holds\x18\a \x01(\rR\x05holds\x12\x18\n" +
 	"\awaiting\x18\b \x01(\rR\awaiting\x12.\n" +
-	"\x06oldest\x18\t \x01(\v2\x16.entente.admin.v1.HoldR\x06oldest\"S\n" +
+	"\x06oldest\x18\t \x01(\v2\x16.entente.admin.v1.HoldR\x06oldest\x12\x1a\n" +
+	"\bresolved\x18\n" +
+	" \x01(\rR\bresolved\x126\n" +
+	"\aactions\x18\v \x03(\x0e2\x1c.entente.admin.v1.HoldActionR\aactions\x12.\n" +
+	"\x13retry_selected_only\x18\f \x01(\bR\x11retrySelectedOnly\x12\x1d\n" +
+	"\n" +
+	"field_type\x18\r \x01(\tR\tfieldType\"S\n" +
 	"\x15ListHoldGroupsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -1441,17 +1708,27 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\x0eACTION_RELEASE\x10\x01\x12\x12\n" +
 	"\x0eACTION_DISCARD\x10\x02\"2\n" +
 	"\x14ResolveBrakeResponse\x12\x1a\n" +
-	"\bresolved\x18\x01 \x01(\rR\bresolved*k\n" +
+	"\bresolved\x18\x01 \x01(\rR\bresolved\"C\n" +
+	"\x13SearchPeopleRequest\x12\x16\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
+	"\x05query\x18\x02 \x01(\tR\x05query\"J\n" +
+	"\x14SearchPeopleResponse\x122\n" +
+	"\x05users\x18\x01 \x03(\v2\x1c.entente.admin.v1.SystemUserR\x05users\"2\n" +
+	"\n" +
+	"SystemUser\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name*k\n" +
 	"\n" +
 	"HoldAction\x12\x1b\n" +
 	"\x17HOLD_ACTION_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11HOLD_ACTION_RETRY\x10\x01\x12\x14\n" +
 	"\x10HOLD_ACTION_SKIP\x10\x02\x12\x13\n" +
-	"\x0fHOLD_ACTION_ACK\x10\x032\xc6\x04\n" +
+	"\x0fHOLD_ACTION_ACK\x10\x032\xaa\x05\n" +
 	"\vHoldService\x12Y\n" +
 	"\tListHolds\x12\".entente.admin.v1.ListHoldsRequest\x1a#.entente.admin.v1.ListHoldsResponse\"\x03\x90\x02\x01\x12h\n" +
 	"\x0eListHoldGroups\x12'.entente.admin.v1.ListHoldGroupsRequest\x1a(.entente.admin.v1.ListHoldGroupsResponse\"\x03\x90\x02\x01\x12]\n" +
-	"\fResolveHolds\x12%.entente.admin.v1.ResolveHoldsRequest\x1a&.entente.admin.v1.ResolveHoldsResponse\x12\\\n" +
+	"\fResolveHolds\x12%.entente.admin.v1.ResolveHoldsRequest\x1a&.entente.admin.v1.ResolveHoldsResponse\x12b\n" +
+	"\fSearchPeople\x12%.entente.admin.v1.SearchPeopleRequest\x1a&.entente.admin.v1.SearchPeopleResponse\"\x03\x90\x02\x01\x12\\\n" +
 	"\n" +
 	"ListBrakes\x12#.entente.admin.v1.ListBrakesRequest\x1a$.entente.admin.v1.ListBrakesResponse\"\x03\x90\x02\x01\x12V\n" +
 	"\bGetBrake\x12!.entente.admin.v1.GetBrakeRequest\x1a\".entente.admin.v1.GetBrakeResponse\"\x03\x90\x02\x01\x12]\n" +
@@ -1470,7 +1747,7 @@ func file_entente_admin_v1_agent_holds_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_holds_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_entente_admin_v1_agent_holds_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_entente_admin_v1_agent_holds_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_entente_admin_v1_agent_holds_proto_goTypes = []any{
 	(HoldAction)(0),                 // 0: entente.admin.v1.HoldAction
 	(ResolveBrakeRequest_Action)(0), // 1: entente.admin.v1.ResolveBrakeRequest.Action
@@ -1491,41 +1768,48 @@ var file_entente_admin_v1_agent_holds_proto_goTypes = []any{
 	(*GetBrakeResponse)(nil),        // 16: entente.admin.v1.GetBrakeResponse
 	(*ResolveBrakeRequest)(nil),     // 17: entente.admin.v1.ResolveBrakeRequest
 	(*ResolveBrakeResponse)(nil),    // 18: entente.admin.v1.ResolveBrakeResponse
-	(*timestamppb.Timestamp)(nil),   // 19: google.protobuf.Timestamp
+	(*SearchPeopleRequest)(nil),     // 19: entente.admin.v1.SearchPeopleRequest
+	(*SearchPeopleResponse)(nil),    // 20: entente.admin.v1.SearchPeopleResponse
+	(*SystemUser)(nil),              // 21: entente.admin.v1.SystemUser
+	(*timestamppb.Timestamp)(nil),   // 22: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_holds_proto_depIdxs = []int32{
-	19, // 0: entente.admin.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	22, // 0: entente.admin.v1.Hold.since:type_name -> google.protobuf.Timestamp
 	3,  // 1: entente.admin.v1.Hold.resolution:type_name -> entente.admin.v1.HoldResolution
 	0,  // 2: entente.admin.v1.HoldResolution.action:type_name -> entente.admin.v1.HoldAction
-	19, // 3: entente.admin.v1.HoldResolution.at:type_name -> google.protobuf.Timestamp
+	22, // 3: entente.admin.v1.HoldResolution.at:type_name -> google.protobuf.Timestamp
 	4,  // 4: entente.admin.v1.ListHoldsRequest.filter:type_name -> entente.admin.v1.HoldFilter
 	2,  // 5: entente.admin.v1.ListHoldsResponse.holds:type_name -> entente.admin.v1.Hold
 	2,  // 6: entente.admin.v1.HoldGroup.oldest:type_name -> entente.admin.v1.Hold
-	7,  // 7: entente.admin.v1.ListHoldGroupsResponse.groups:type_name -> entente.admin.v1.HoldGroup
-	4,  // 8: entente.admin.v1.ResolveHoldsRequest.filter:type_name -> entente.admin.v1.HoldFilter
-	0,  // 9: entente.admin.v1.ResolveHoldsRequest.action:type_name -> entente.admin.v1.HoldAction
-	19, // 10: entente.admin.v1.Brake.since:type_name -> google.protobuf.Timestamp
-	12, // 11: entente.admin.v1.ListBrakesResponse.brakes:type_name -> entente.admin.v1.Brake
-	12, // 12: entente.admin.v1.GetBrakeResponse.brake:type_name -> entente.admin.v1.Brake
-	2,  // 13: entente.admin.v1.GetBrakeResponse.sample:type_name -> entente.admin.v1.Hold
-	1,  // 14: entente.admin.v1.ResolveBrakeRequest.action:type_name -> entente.admin.v1.ResolveBrakeRequest.Action
-	5,  // 15: entente.admin.v1.HoldService.ListHolds:input_type -> entente.admin.v1.ListHoldsRequest
-	8,  // 16: entente.admin.v1.HoldService.ListHoldGroups:input_type -> entente.admin.v1.ListHoldGroupsRequest
-	10, // 17: entente.admin.v1.HoldService.ResolveHolds:input_type -> entente.admin.v1.ResolveHoldsRequest
-	13, // 18: entente.admin.v1.HoldService.ListBrakes:input_type -> entente.admin.v1.ListBrakesRequest
-	15, // 19: entente.admin.v1.HoldService.GetBrake:input_type -> entente.admin.v1.GetBrakeRequest
-	17, // 20: entente.admin.v1.HoldService.ResolveBrake:input_type -> entente.admin.v1.ResolveBrakeRequest
-	6,  // 21: entente.admin.v1.HoldService.ListHolds:output_type -> entente.admin.v1.ListHoldsResponse
-	9,  // 22: entente.admin.v1.HoldService.ListHoldGroups:output_type -> entente.admin.v1.ListHoldGroupsResponse
-	11, // 23: entente.admin.v1.HoldService.ResolveHolds:output_type -> entente.admin.v1.ResolveHoldsResponse
-	14, // 24: entente.admin.v1.HoldService.ListBrakes:output_type -> entente.admin.v1.ListBrakesResponse
-	16, // 25: entente.admin.v1.HoldService.GetBrake:output_type -> entente.admin.v1.GetBrakeResponse
-	18, // 26: entente.admin.v1.HoldService.ResolveBrake:output_type -> entente.admin.v1.ResolveBrakeResponse
-	21, // [21:27] is the sub-list for method output_type
-	15, // [15:21] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	0,  // 7: entente.admin.v1.HoldGroup.actions:type_name -> entente.admin.v1.HoldAction
+	7,  // 8: entente.admin.v1.ListHoldGroupsResponse.groups:type_name -> entente.admin.v1.HoldGroup
+	4,  // 9: entente.admin.v1.ResolveHoldsRequest.filter:type_name -> entente.admin.v1.HoldFilter
+	0,  // 10: entente.admin.v1.ResolveHoldsRequest.action:type_name -> entente.admin.v1.HoldAction
+	22, // 11: entente.admin.v1.Brake.since:type_name -> google.protobuf.Timestamp
+	12, // 12: entente.admin.v1.ListBrakesResponse.brakes:type_name -> entente.admin.v1.Brake
+	12, // 13: entente.admin.v1.GetBrakeResponse.brake:type_name -> entente.admin.v1.Brake
+	2,  // 14: entente.admin.v1.GetBrakeResponse.sample:type_name -> entente.admin.v1.Hold
+	1,  // 15: entente.admin.v1.ResolveBrakeRequest.action:type_name -> entente.admin.v1.ResolveBrakeRequest.Action
+	21, // 16: entente.admin.v1.SearchPeopleResponse.users:type_name -> entente.admin.v1.SystemUser
+	5,  // 17: entente.admin.v1.HoldService.ListHolds:input_type -> entente.admin.v1.ListHoldsRequest
+	8,  // 18: entente.admin.v1.HoldService.ListHoldGroups:input_type -> entente.admin.v1.ListHoldGroupsRequest
+	10, // 19: entente.admin.v1.HoldService.ResolveHolds:input_type -> entente.admin.v1.ResolveHoldsRequest
+	19, // 20: entente.admin.v1.HoldService.SearchPeople:input_type -> entente.admin.v1.SearchPeopleRequest
+	13, // 21: entente.admin.v1.HoldService.ListBrakes:input_type -> entente.admin.v1.ListBrakesRequest
+	15, // 22: entente.admin.v1.HoldService.GetBrake:input_type -> entente.admin.v1.GetBrakeRequest
+	17, // 23: entente.admin.v1.HoldService.ResolveBrake:input_type -> entente.admin.v1.ResolveBrakeRequest
+	6,  // 24: entente.admin.v1.HoldService.ListHolds:output_type -> entente.admin.v1.ListHoldsResponse
+	9,  // 25: entente.admin.v1.HoldService.ListHoldGroups:output_type -> entente.admin.v1.ListHoldGroupsResponse
+	11, // 26: entente.admin.v1.HoldService.ResolveHolds:output_type -> entente.admin.v1.ResolveHoldsResponse
+	20, // 27: entente.admin.v1.HoldService.SearchPeople:output_type -> entente.admin.v1.SearchPeopleResponse
+	14, // 28: entente.admin.v1.HoldService.ListBrakes:output_type -> entente.admin.v1.ListBrakesResponse
+	16, // 29: entente.admin.v1.HoldService.GetBrake:output_type -> entente.admin.v1.GetBrakeResponse
+	18, // 30: entente.admin.v1.HoldService.ResolveBrake:output_type -> entente.admin.v1.ResolveBrakeResponse
+	24, // [24:31] is the sub-list for method output_type
+	17, // [17:24] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_holds_proto_init() }
@@ -1533,13 +1817,14 @@ func file_entente_admin_v1_agent_holds_proto_init() {
 	if File_entente_admin_v1_agent_holds_proto != nil {
 		return
 	}
+	file_entente_admin_v1_agent_holds_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_holds_proto_rawDesc), len(file_entente_admin_v1_agent_holds_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   17,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

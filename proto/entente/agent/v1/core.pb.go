@@ -411,6 +411,8 @@ type Hold struct {
 	Outgoing      bool                   `protobuf:"varint,9,opt,name=outgoing" json:"outgoing,omitempty"` // a local edit is held, rather than an incoming version
 	Quiet         bool                   `protobuf:"varint,10,opt,name=quiet" json:"quiet,omitempty"`      // the hold does not alert
 	Version       *OpID                  `protobuf:"bytes,11,opt,name=version" json:"version,omitempty"`   // the held incoming version, or the op that the hub refused
+	Value         string                 `protobuf:"bytes,12,opt,name=value" json:"value,omitempty"`       // the local value that has no mapping
+	Rival         string                 `protobuf:"bytes,13,opt,name=rival" json:"rival,omitempty"`       // the local key of the record that has the same natural key
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -522,6 +524,142 @@ func (x *Hold) GetVersion() *OpID {
 	return nil
 }
 
+func (x *Hold) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *Hold) GetRival() string {
+	if x != nil {
+		return x.Rival
+	}
+	return ""
+}
+
+// RetriedHold is a hold that was closed for a retry.
+type RetriedHold struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          string                 `protobuf:"bytes,1,opt,name=code" json:"code,omitempty"`
+	Version       *OpID                  `protobuf:"bytes,2,opt,name=version" json:"version,omitempty"` // zero for an outgoing hold
+	SinceMillis   int64                  `protobuf:"varint,3,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"`
+	RetriedMillis int64                  `protobuf:"varint,4,opt,name=retried_millis,json=retriedMillis" json:"retried_millis,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetriedHold) Reset() {
+	*x = RetriedHold{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetriedHold) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetriedHold) ProtoMessage() {}
+
+func (x *RetriedHold) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetriedHold.ProtoReflect.Descriptor instead.
+func (*RetriedHold) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RetriedHold) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *RetriedHold) GetVersion() *OpID {
+	if x != nil {
+		return x.Version
+	}
+	return nil
+}
+
+func (x *RetriedHold) GetSinceMillis() int64 {
+	if x != nil {
+		return x.SinceMillis
+	}
+	return 0
+}
+
+func (x *RetriedHold) GetRetriedMillis() int64 {
+	if x != nil {
+		return x.RetriedMillis
+	}
+	return 0
+}
+
+// OpenConflict summarizes an open conflict record. It is empty if that record is malformed.
+type OpenConflict struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	LosingSite    string                 `protobuf:"bytes,1,opt,name=losing_site,json=losingSite" json:"losing_site,omitempty"`
+	SinceMillis   int64                  `protobuf:"varint,2,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // the time of the winning edit
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenConflict) Reset() {
+	*x = OpenConflict{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenConflict) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenConflict) ProtoMessage() {}
+
+func (x *OpenConflict) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenConflict.ProtoReflect.Descriptor instead.
+func (*OpenConflict) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *OpenConflict) GetLosingSite() string {
+	if x != nil {
+		return x.LosingSite
+	}
+	return ""
+}
+
+func (x *OpenConflict) GetSinceMillis() int64 {
+	if x != nil {
+		return x.SinceMillis
+	}
+	return 0
+}
+
 // Resolution is an operator's decision on a hold with the given code and version.
 type Resolution struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -537,7 +675,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -549,7 +687,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -562,7 +700,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Resolution) GetSkip() bool {
@@ -617,7 +755,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -629,7 +767,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -642,7 +780,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{6}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AlertCount) GetHolds() int64 {
@@ -666,7 +804,7 @@ type Brake struct {
 
 func (x *Brake) Reset() {
 	*x = Brake{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -678,7 +816,7 @@ func (x *Brake) String() string {
 func (*Brake) ProtoMessage() {}
 
 func (x *Brake) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -691,7 +829,7 @@ func (x *Brake) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Brake.ProtoReflect.Descriptor instead.
 func (*Brake) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{7}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Brake) GetEngaged() bool {
@@ -740,7 +878,7 @@ type BrakePass struct {
 
 func (x *BrakePass) Reset() {
 	*x = BrakePass{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -752,7 +890,7 @@ func (x *BrakePass) String() string {
 func (*BrakePass) ProtoMessage() {}
 
 func (x *BrakePass) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -765,7 +903,7 @@ func (x *BrakePass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrakePass.ProtoReflect.Descriptor instead.
 func (*BrakePass) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *BrakePass) GetKind() string {
@@ -812,7 +950,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -824,7 +962,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -837,7 +975,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -1000,7 +1138,7 @@ type IntentField struct {
 
 func (x *IntentField) Reset() {
 	*x = IntentField{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1012,7 +1150,7 @@ func (x *IntentField) String() string {
 func (*IntentField) ProtoMessage() {}
 
 func (x *IntentField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1025,7 +1163,7 @@ func (x *IntentField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentField.ProtoReflect.Descriptor instead.
 func (*IntentField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *IntentField) GetName() string {
@@ -1072,7 +1210,7 @@ type EntryInput struct {
 
 func (x *EntryInput) Reset() {
 	*x = EntryInput{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1084,7 +1222,7 @@ func (x *EntryInput) String() string {
 func (*EntryInput) ProtoMessage() {}
 
 func (x *EntryInput) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1097,7 +1235,7 @@ func (x *EntryInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryInput.ProtoReflect.Descriptor instead.
 func (*EntryInput) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *EntryInput) GetKey() string {
@@ -1160,7 +1298,7 @@ type IntentRef struct {
 
 func (x *IntentRef) Reset() {
 	*x = IntentRef{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1172,7 +1310,7 @@ func (x *IntentRef) String() string {
 func (*IntentRef) ProtoMessage() {}
 
 func (x *IntentRef) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1185,7 +1323,7 @@ func (x *IntentRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentRef.ProtoReflect.Descriptor instead.
 func (*IntentRef) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *IntentRef) GetSystem() string {
@@ -1213,7 +1351,7 @@ type BackfillTimes struct {
 
 func (x *BackfillTimes) Reset() {
 	*x = BackfillTimes{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1225,7 +1363,7 @@ func (x *BackfillTimes) String() string {
 func (*BackfillTimes) ProtoMessage() {}
 
 func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1238,7 +1376,7 @@ func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillTimes.ProtoReflect.Descriptor instead.
 func (*BackfillTimes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BackfillTimes) GetConnectedMillis() int64 {
@@ -1267,7 +1405,7 @@ type Duplicate struct {
 
 func (x *Duplicate) Reset() {
 	*x = Duplicate{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1279,7 +1417,7 @@ func (x *Duplicate) String() string {
 func (*Duplicate) ProtoMessage() {}
 
 func (x *Duplicate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1292,7 +1430,7 @@ func (x *Duplicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Duplicate.ProtoReflect.Descriptor instead.
 func (*Duplicate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Duplicate) GetCreate() *Intent {
@@ -1329,7 +1467,7 @@ type DefendedEdit struct {
 
 func (x *DefendedEdit) Reset() {
 	*x = DefendedEdit{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1479,7 @@ func (x *DefendedEdit) String() string {
 func (*DefendedEdit) ProtoMessage() {}
 
 func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1492,7 @@ func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefendedEdit.ProtoReflect.Descriptor instead.
 func (*DefendedEdit) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DefendedEdit) GetOp() *OpID {
@@ -1397,7 +1535,7 @@ type Ancestor struct {
 
 func (x *Ancestor) Reset() {
 	*x = Ancestor{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1409,7 +1547,7 @@ func (x *Ancestor) String() string {
 func (*Ancestor) ProtoMessage() {}
 
 func (x *Ancestor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1422,7 +1560,7 @@ func (x *Ancestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ancestor.ProtoReflect.Descriptor instead.
 func (*Ancestor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Ancestor) GetOp() *OpID {
@@ -1456,7 +1594,7 @@ type RefRewrite struct {
 
 func (x *RefRewrite) Reset() {
 	*x = RefRewrite{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1468,7 +1606,7 @@ func (x *RefRewrite) String() string {
 func (*RefRewrite) ProtoMessage() {}
 
 func (x *RefRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1481,7 +1619,7 @@ func (x *RefRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefRewrite.ProtoReflect.Descriptor instead.
 func (*RefRewrite) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RefRewrite) GetFrom() string {
@@ -1502,7 +1640,7 @@ type FileSum struct {
 
 func (x *FileSum) Reset() {
 	*x = FileSum{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1514,7 +1652,7 @@ func (x *FileSum) String() string {
 func (*FileSum) ProtoMessage() {}
 
 func (x *FileSum) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1527,7 +1665,7 @@ func (x *FileSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSum.ProtoReflect.Descriptor instead.
 func (*FileSum) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FileSum) GetSha256() []byte {
@@ -1574,7 +1712,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1586,7 +1724,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1599,7 +1737,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Job) GetKind() uint32 {
@@ -1765,7 +1903,7 @@ type JobCounts struct {
 
 func (x *JobCounts) Reset() {
 	*x = JobCounts{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1777,7 +1915,7 @@ func (x *JobCounts) String() string {
 func (*JobCounts) ProtoMessage() {}
 
 func (x *JobCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1790,7 +1928,7 @@ func (x *JobCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCounts.ProtoReflect.Descriptor instead.
 func (*JobCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JobCounts) GetShared() uint64 {
@@ -1855,7 +1993,7 @@ type WriteCounts struct {
 
 func (x *WriteCounts) Reset() {
 	*x = WriteCounts{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1867,7 +2005,7 @@ func (x *WriteCounts) String() string {
 func (*WriteCounts) ProtoMessage() {}
 
 func (x *WriteCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +2018,7 @@ func (x *WriteCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteCounts.ProtoReflect.Descriptor instead.
 func (*WriteCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WriteCounts) GetRecords() uint64 {
@@ -1925,7 +2063,7 @@ type JobItem struct {
 
 func (x *JobItem) Reset() {
 	*x = JobItem{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1937,7 +2075,7 @@ func (x *JobItem) String() string {
 func (*JobItem) ProtoMessage() {}
 
 func (x *JobItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1950,7 +2088,7 @@ func (x *JobItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobItem.ProtoReflect.Descriptor instead.
 func (*JobItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JobItem) GetIssued() bool {
@@ -2008,7 +2146,7 @@ type Sweep struct {
 
 func (x *Sweep) Reset() {
 	*x = Sweep{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2020,7 +2158,7 @@ func (x *Sweep) String() string {
 func (*Sweep) ProtoMessage() {}
 
 func (x *Sweep) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2033,7 +2171,7 @@ func (x *Sweep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sweep.ProtoReflect.Descriptor instead.
 func (*Sweep) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Sweep) GetDueMillis() int64 {
@@ -2113,7 +2251,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2125,7 +2263,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2138,7 +2276,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -2188,7 +2326,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2200,7 +2338,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2213,7 +2351,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -2255,7 +2393,7 @@ type HeadState struct {
 
 func (x *HeadState) Reset() {
 	*x = HeadState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2267,7 +2405,7 @@ func (x *HeadState) String() string {
 func (*HeadState) ProtoMessage() {}
 
 func (x *HeadState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2280,7 +2418,7 @@ func (x *HeadState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeadState.ProtoReflect.Descriptor instead.
 func (*HeadState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HeadState) GetDelivered() []uint64 {
@@ -2363,7 +2501,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2375,7 +2513,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2388,7 +2526,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PartnerHead) GetMatchedMillis() int64 {
@@ -2458,7 +2596,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2470,7 +2608,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2483,7 +2621,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -2545,7 +2683,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\amissing\x18\b \x01(\bR\amissing\x12\x1a\n" +
 	"\brevision\x18\t \x01(\tR\brevision\"(\n" +
 	"\tTombstone\x12\x1b\n" +
-	"\tat_millis\x18\x01 \x01(\x03R\batMillis\"\xab\x02\n" +
+	"\tat_millis\x18\x01 \x01(\x03R\batMillis\"\xd7\x02\n" +
 	"\x04Hold\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\fR\x06record\x12\x14\n" +
@@ -2558,7 +2696,18 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\boutgoing\x18\t \x01(\bR\boutgoing\x12\x14\n" +
 	"\x05quiet\x18\n" +
 	" \x01(\bR\x05quiet\x120\n" +
-	"\aversion\x18\v \x01(\v2\x16.entente.agent.v1.OpIDR\aversion\"\xab\x01\n" +
+	"\aversion\x18\v \x01(\v2\x16.entente.agent.v1.OpIDR\aversion\x12\x14\n" +
+	"\x05value\x18\f \x01(\tR\x05value\x12\x14\n" +
+	"\x05rival\x18\r \x01(\tR\x05rival\"\x9d\x01\n" +
+	"\vRetriedHold\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x120\n" +
+	"\aversion\x18\x02 \x01(\v2\x16.entente.agent.v1.OpIDR\aversion\x12!\n" +
+	"\fsince_millis\x18\x03 \x01(\x03R\vsinceMillis\x12%\n" +
+	"\x0eretried_millis\x18\x04 \x01(\x03R\rretriedMillis\"R\n" +
+	"\fOpenConflict\x12\x1f\n" +
+	"\vlosing_site\x18\x01 \x01(\tR\n" +
+	"losingSite\x12!\n" +
+	"\fsince_millis\x18\x02 \x01(\x03R\vsinceMillis\"\xab\x01\n" +
 	"\n" +
 	"Resolution\x12\x12\n" +
 	"\x04skip\x18\x01 \x01(\bR\x04skip\x12\x1b\n" +
@@ -2748,67 +2897,70 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),      // 0: entente.agent.v1.Identity
 	(*SystemState)(nil),   // 1: entente.agent.v1.SystemState
 	(*WorkState)(nil),     // 2: entente.agent.v1.WorkState
 	(*Tombstone)(nil),     // 3: entente.agent.v1.Tombstone
 	(*Hold)(nil),          // 4: entente.agent.v1.Hold
-	(*Resolution)(nil),    // 5: entente.agent.v1.Resolution
-	(*AlertCount)(nil),    // 6: entente.agent.v1.AlertCount
-	(*Brake)(nil),         // 7: entente.agent.v1.Brake
-	(*BrakePass)(nil),     // 8: entente.agent.v1.BrakePass
-	(*Intent)(nil),        // 9: entente.agent.v1.Intent
-	(*IntentField)(nil),   // 10: entente.agent.v1.IntentField
-	(*EntryInput)(nil),    // 11: entente.agent.v1.EntryInput
-	(*IntentRef)(nil),     // 12: entente.agent.v1.IntentRef
-	(*BackfillTimes)(nil), // 13: entente.agent.v1.BackfillTimes
-	(*Duplicate)(nil),     // 14: entente.agent.v1.Duplicate
-	(*DefendedEdit)(nil),  // 15: entente.agent.v1.DefendedEdit
-	(*Ancestor)(nil),      // 16: entente.agent.v1.Ancestor
-	(*RefRewrite)(nil),    // 17: entente.agent.v1.RefRewrite
-	(*FileSum)(nil),       // 18: entente.agent.v1.FileSum
-	(*Job)(nil),           // 19: entente.agent.v1.Job
-	(*JobCounts)(nil),     // 20: entente.agent.v1.JobCounts
-	(*WriteCounts)(nil),   // 21: entente.agent.v1.WriteCounts
-	(*JobItem)(nil),       // 22: entente.agent.v1.JobItem
-	(*Sweep)(nil),         // 23: entente.agent.v1.Sweep
-	(*Pause)(nil),         // 24: entente.agent.v1.Pause
-	(*SyncLoop)(nil),      // 25: entente.agent.v1.SyncLoop
-	(*HeadState)(nil),     // 26: entente.agent.v1.HeadState
-	(*PartnerHead)(nil),   // 27: entente.agent.v1.PartnerHead
-	(*LostOp)(nil),        // 28: entente.agent.v1.LostOp
-	(*OpID)(nil),          // 29: entente.agent.v1.OpID
-	(*LocalValue)(nil),    // 30: entente.agent.v1.LocalValue
-	(*Version)(nil),       // 31: entente.agent.v1.Version
-	(*Base)(nil),          // 32: entente.agent.v1.Base
-	(*Position)(nil),      // 33: entente.agent.v1.Position
+	(*RetriedHold)(nil),   // 5: entente.agent.v1.RetriedHold
+	(*OpenConflict)(nil),  // 6: entente.agent.v1.OpenConflict
+	(*Resolution)(nil),    // 7: entente.agent.v1.Resolution
+	(*AlertCount)(nil),    // 8: entente.agent.v1.AlertCount
+	(*Brake)(nil),         // 9: entente.agent.v1.Brake
+	(*BrakePass)(nil),     // 10: entente.agent.v1.BrakePass
+	(*Intent)(nil),        // 11: entente.agent.v1.Intent
+	(*IntentField)(nil),   // 12: entente.agent.v1.IntentField
+	(*EntryInput)(nil),    // 13: entente.agent.v1.EntryInput
+	(*IntentRef)(nil),     // 14: entente.agent.v1.IntentRef
+	(*BackfillTimes)(nil), // 15: entente.agent.v1.BackfillTimes
+	(*Duplicate)(nil),     // 16: entente.agent.v1.Duplicate
+	(*DefendedEdit)(nil),  // 17: entente.agent.v1.DefendedEdit
+	(*Ancestor)(nil),      // 18: entente.agent.v1.Ancestor
+	(*RefRewrite)(nil),    // 19: entente.agent.v1.RefRewrite
+	(*FileSum)(nil),       // 20: entente.agent.v1.FileSum
+	(*Job)(nil),           // 21: entente.agent.v1.Job
+	(*JobCounts)(nil),     // 22: entente.agent.v1.JobCounts
+	(*WriteCounts)(nil),   // 23: entente.agent.v1.WriteCounts
+	(*JobItem)(nil),       // 24: entente.agent.v1.JobItem
+	(*Sweep)(nil),         // 25: entente.agent.v1.Sweep
+	(*Pause)(nil),         // 26: entente.agent.v1.Pause
+	(*SyncLoop)(nil),      // 27: entente.agent.v1.SyncLoop
+	(*HeadState)(nil),     // 28: entente.agent.v1.HeadState
+	(*PartnerHead)(nil),   // 29: entente.agent.v1.PartnerHead
+	(*LostOp)(nil),        // 30: entente.agent.v1.LostOp
+	(*OpID)(nil),          // 31: entente.agent.v1.OpID
+	(*LocalValue)(nil),    // 32: entente.agent.v1.LocalValue
+	(*Version)(nil),       // 33: entente.agent.v1.Version
+	(*Base)(nil),          // 34: entente.agent.v1.Base
+	(*Position)(nil),      // 35: entente.agent.v1.Position
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
-	29, // 0: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
-	29, // 1: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
-	29, // 2: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
-	10, // 3: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
-	11, // 4: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
-	29, // 5: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	30, // 6: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
-	30, // 7: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
-	31, // 8: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
-	9,  // 9: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	29, // 10: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	32, // 11: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	16, // 12: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	29, // 13: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	33, // 14: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	20, // 15: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
-	21, // 16: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
-	29, // 17: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	18, // [18:18] is the sub-list for method output_type
-	18, // [18:18] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	31, // 0: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	31, // 1: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
+	31, // 2: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
+	31, // 3: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
+	12, // 4: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
+	13, // 5: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
+	31, // 6: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
+	32, // 7: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
+	32, // 8: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
+	33, // 9: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
+	11, // 10: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
+	31, // 11: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	34, // 12: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	18, // 13: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	31, // 14: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	35, // 15: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	22, // 16: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
+	23, // 17: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
+	31, // 18: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }
@@ -2823,7 +2975,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
