@@ -345,3 +345,37 @@ func TestLosingTextIsNoMergeBase(t *testing.T) {
 	}
 	acme.wantField(a, "description", "Urgent\n"+threeLines+"\nCall Eve")
 }
+
+func TestKeepClosesConflict(t *testing.T) {
+	for _, test := range []struct {
+		policy  pact.Policy
+		keeper  int // 0 is the site whose edit lost
+		refusal string
+	}{{pact.PolicyNewest, 0, ""}, {pact.PolicyNewest, 1, ""}, {pact.PolicyAsk, 0, ""}, {pact.PolicyAsk, 1, effect.RefusedOtherDecides}} {
+		t.Run(fmt.Sprint(test.policy, test.keeper), func(t *testing.T) {
+			w, acme, globex, a, b := newPolicyWorld(t, test.policy)
+			editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
+			w.runUntilIdle()
+			keeper := []*site{acme, globex}[test.keeper]
+			c := keeper.openConflicts()[0]
+			keep := event.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID(), Current: c.Current.Op.ID(), Keep: true}
+			if result := keeper.runRestoreCommand(keep); result.Refusal.Code != test.refusal {
+				t.Fatalf("keep = %+v, want the refusal %q", result, test.refusal)
+			}
+			if test.refusal != "" {
+				return
+			}
+			if result := keeper.restore(&c); result.Refusal.Code != effect.RefusedResolved {
+				t.Errorf("restore after keep = %+v", result)
+			}
+			w.runUntilIdle()
+			acme.wantField(a, "title", "theirs")
+			globex.wantField(b, "title", "theirs")
+			for _, s := range w.sites {
+				if open := s.openConflictValues(); len(open) > 0 || len(s.holds()) > 0 {
+					t.Errorf("%s: open conflicts %q, holds %+v", s.name, open, s.holds())
+				}
+			}
+		})
+	}
+}

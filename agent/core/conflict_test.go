@@ -187,6 +187,7 @@ func TestRestoreIsRefused(t *testing.T) {
 			pactField(p, "title").MaxLength = 2
 			s.cfg.Pacts["ops"] = p
 		},
+		"conflict.changed": func(_ *site, _ connectors.Key, e *event.RestoreCommand) { e.Current = e.Op },
 		"conflict.busy": func(s *site, a connectors.Key, _ *event.RestoreCommand) {
 			s.edit(a, "title", "newest")
 			s.observe(a)
