@@ -143,6 +143,7 @@ nav:
       - console/index.md
       - console/demo.md
       - console/access.md
+      - Inbox: console/inbox.md
   - Operate:
       - Deploy:
           - Install: operate/install.md

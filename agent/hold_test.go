@@ -11,9 +11,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 func retryHolds(filter *adminv1.HoldFilter) *adminv1.ResolveHoldsRequest {
@@ -149,4 +151,20 @@ func TestManyHolds(t *testing.T) {
 	})
 	resolve(adminv1.HoldAction_HOLD_ACTION_RETRY, &adminv1.HoldFilter{Ids: []string{page.Holds[0].Id, page.Holds[7].Id}}, 2)
 	resolve(adminv1.HoldAction_HOLD_ACTION_RETRY, nil, total-2)
+}
+
+func TestSearchPeople(t *testing.T) {
+	desk := newDesk()
+	c := newConfig(t, &hub{}, desk)
+	c.Pacts[0].Fields = append(c.Pacts[0].Fields, pact.Field{Name: "assignee", Type: pact.TypePerson})
+	c.Systems[0].Binding = loadBinding(t, bindingText+"  assignee: {field: assignee, match_by: email}\n", c.Pacts[0])
+	for _, user := range []string{"bo@acme.example", "ana@acme.example", "ana@acme.example"} {
+		desk.Create("ana", map[string]value.Value{"title": value.Text("printer"), "assignee": value.Text(user)}, time.Time{})
+	}
+	a := start(t, c)
+	for query, want := range map[string]int{"": 2, " ANA": 1, "cy": 0} {
+		if resp, err := a.SearchPeople(t.Context(), &adminv1.SearchPeopleRequest{System: "desk", Query: query}); err != nil || len(resp.Users) != want {
+			t.Errorf("search for %q = %v, %v; want %d users", query, resp, err, want)
+		}
+	}
 }

@@ -22,9 +22,13 @@ type Brake struct {
 }
 
 // List returns the brakes of the given systems that are engaged or have holds. It reads every
-// hold.
+// hold, unless no brake has ever stopped a change.
 func List(tx store.Tx, systems []string) ([]Brake, error) {
-	groups, err := holds.Groups(tx)
+	var groups []holds.Group
+	braked, err := holds.HasEverAlerted(tx, model.BrakePrefix)
+	if braked {
+		groups, err = holds.Groups(tx)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -34,6 +34,15 @@ func CountAlertingByCode(tx store.Tx) (map[string]uint32, error) {
 	})
 }
 
+// HasEverAlerted reports whether any system has had an alerting hold whose code starts with prefix.
+func HasEverAlerted(tx store.Tx, prefix string) (found bool, err error) {
+	err = table.AlertCounts.Range().Keys(tx, func(key table.Key) error {
+		found = found || strings.HasPrefix(key.Text(1), prefix)
+		return nil
+	})
+	return found, err
+}
+
 // adjustAlertCount adds n to the count for h if h is alerting. Callers pass -1 before they change
 // the hold or its resolution, and 1 afterwards.
 func adjustAlertCount(t *txn.Txn, h *Hold, n int64) error {

@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/backfills"
 	"github.com/entente-sync/entente/cmd/entente/console/overview"
+	"github.com/entente-sync/entente/cmd/entente/console/inbox"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 )
 
@@ -12,5 +13,7 @@ func sections() []func(*web.Site, *admin.API) {
 	return []func(*web.Site, *admin.API){
 		overview.Register,
 		backfills.Register,
+		// one on each line
+		inbox.Register,
 	}
 }
