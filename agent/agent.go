@@ -45,6 +45,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
+const reasonStartedPaused = "the agent was started paused"
+
 // Agent is one site's sync process. It can be run only once.
 type Agent struct {
 	config     Config
@@ -235,8 +237,10 @@ func (a *Agent) Run(ctx context.Context) error {
 		return err
 	}
 	for _, s := range a.config.Systems {
-		if by := a.config.PausedBy; by != "" && !a.known[s.Name] {
-			opened.Pauses = append(opened.Pauses, event.PauseCommand{System: s.Name, By: by, Reason: "the agent was started paused"})
+		if s.AwaitStart {
+			opened.Pauses = append(opened.Pauses, event.PauseCommand{System: s.Name, By: pausedBySetup, Reason: admin.ReasonAwaitStart})
+		} else if by := a.config.PausedBy; by != "" && !a.known[s.Name] {
+			opened.Pauses = append(opened.Pauses, event.PauseCommand{System: s.Name, By: by, Reason: reasonStartedPaused})
 		}
 	}
 	running, stop := context.WithCancelCause(context.WithoutCancel(ctx))
@@ -277,6 +281,9 @@ func (a *Agent) start(opened event.Opened) error {
 		return fmt.Errorf("mark the recovery key as used: %w", err)
 	}
 	for _, c := range a.config.Systems {
+		if err := a.endSetupPause(&c); err != nil {
+			return err
+		}
 		a.known[c.Name] = true
 		if err := a.catchUp(a.systems[c.Name]); err != nil {
 			return err

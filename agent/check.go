@@ -40,6 +40,8 @@ type CheckResult struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Findings are mismatches between the binding and the system's current fields.
 	Findings []binding.Finding `json:"findings,omitempty"`
+	// Err is the error of the system, if it caused the failure.
+	Err error `json:"-"`
 	// PactMismatch means that a hub node accepted the certificate, but does not serve a pact as
 	// this site has it.
 	PactMismatch bool `json:"-"`
@@ -65,7 +67,7 @@ func Check(ctx context.Context, c *Config) []CheckResult {
 		all.Go(func() { out[len(c.Systems)+i] = checkNode(ctx, c, address) })
 	}
 	for i, conn := range unbound {
-		all.Go(func() { out[len(c.Systems)+len(c.Hub)+i] = checkConnection(ctx, conn) })
+		all.Go(func() { out[len(c.Systems)+len(c.Hub)+i] = CheckConnection(ctx, conn) })
 	}
 	all.Wait()
 	return out
@@ -78,9 +80,9 @@ func (c *Config) UnboundConnections() []Connection {
 	})
 }
 
-// checkConnection checks a connection by itself if its connector can, and otherwise with the default
+// CheckConnection checks a connection by itself if its connector can, and otherwise with the default
 // scope, if there is one.
-func checkConnection(ctx context.Context, conn Connection) CheckResult {
+func CheckConnection(ctx context.Context, conn Connection) CheckResult {
 	out := CheckResult{Subject: "connection " + conn.Name}
 	checker, direct := conn.Connection.(connectors.Checker)
 	if !direct && conn.Connection != nil {
@@ -252,7 +254,7 @@ func capabilityNotes(site crdt.Site, s *System) []string {
 
 // withError returns the result with err as its message, and the next step for err's class.
 func (out CheckResult) withError(err error) CheckResult {
-	out.Message = err.Error()
+	out.Err, out.Message = err, err.Error()
 	var e *connectors.Error
 	if !errors.As(err, &e) {
 		return out

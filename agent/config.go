@@ -174,6 +174,9 @@ type System struct {
 	// BackfillBefore excludes old records: one that was last changed before this time is shared
 	// only by a backfill.
 	BackfillBefore time.Time
+	// AwaitStart keeps the system paused, with admin.ReasonAwaitStart, until a configuration without
+	// it is loaded. Its binding need not fit the pact yet.
+	AwaitStart bool
 }
 
 // capabilities returns the capabilities that the core plans with. For a write-only system, they are

@@ -167,7 +167,7 @@ func (s *Supervisor) dropConnectionMetrics(connections []Connection) {
 }
 
 // checkBindings rejects the new and changed bindings of next that do not fit their pact, and those
-// that would stop a running system. A new binding may wait for its pact.
+// that would stop a running system. A new binding may wait for its pact, or for the end of its setup.
 func (s *Supervisor) checkBindings(next *Setup) error {
 	pacts, _ := s.config.Pacts.Active()
 	var all []yamlfile.Finding
@@ -183,7 +183,7 @@ func (s *Supervisor) checkBindings(next *Setup) error {
 		if s.agent != nil && s.agent.systems[system.Name] != nil {
 			running = s.agent.systems[system.Name].System.System
 		}
-		if unchanged || running == nil && !h.HasPact(pacts) {
+		if unchanged || running == nil && (system.AwaitStart || !h.HasPact(pacts)) {
 			continue
 		}
 		b, findings := system.fileBinding(next.Config.Site, pacts)

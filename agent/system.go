@@ -83,7 +83,7 @@ func (a *Agent) loadSystems() error {
 		s.Gate, s.Poll, s.IdlePoll = a.gates[c.Connection], c.Poll, c.IdlePoll
 		s.System.System = &service.System{
 			Name: c.Name, Connection: c.Connection, Pact: a.config.pact(c.header().Pact()).ViewFor(s.binding.Load().Record()),
-			Object: c.Object, Capabilities: c.capabilities, Binding: s.binding.Load,
+			Object: c.Object, Capabilities: c.capabilities, Binding: s.binding.Load, AwaitStart: c.AwaitStart,
 		}
 		var readable bool
 		if s.Source, readable = c.Object.(connectors.Source); !readable {

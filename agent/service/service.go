@@ -67,6 +67,8 @@ type System struct {
 	Capabilities func() connectors.Capabilities
 	// Binding returns the active binding.
 	Binding func() *binding.Binding
+	// AwaitStart means that the system is paused until its setup is finished.
+	AwaitStart bool
 }
 
 // RecordKey returns the key of a record in the system's pact.

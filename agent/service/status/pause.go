@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/hubsync"
@@ -51,6 +52,11 @@ func (s *Service) sendToSystems(ctx context.Context, name, action, reason string
 	systems := s.Env.SystemsNamed(name)
 	if len(systems) == 0 {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, "pause.unknown", "the agent has no system, binding or pact %q", name).WithHint("use a name from: entente status")
+	}
+	systems = slices.DeleteFunc(slices.Clone(systems), func(system *service.System) bool { return system.AwaitStart })
+	if len(systems) == 0 {
+		return nil, adminrpc.Errorf(adminrpc.Refused, "setup.unfinished", "the system cannot be paused or resumed before its setup is finished").
+			WithHint("start it in the console, or remove its await_start from the agent's file")
 	}
 	for _, system := range systems {
 		if _, err := s.Env.Command(func(now int64) event.Event { return build(now, system.Name) }); err != nil {

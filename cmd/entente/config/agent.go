@@ -54,7 +54,8 @@ type agentFile struct {
 	Metrics     string                    `yaml:"metrics" doc:"HOST:PORT for /metrics, /healthz, /readyz and /activez; default none"`
 	Webhooks    *webhooksFile             `yaml:"webhooks" doc:"listener for the webhooks of the connections; default none"`
 	Bindings    []string                  `yaml:"bindings" doc:"paths of binding files, or of directories whose *.yaml files are bindings"`
-	Connections map[string]connectionFile `yaml:"connections,required" doc:"accounts on business systems, by name; several bindings may share one"`
+	Connections map[string]connectionFile `yaml:"connections" doc:"accounts on business systems, by name; several bindings may share one"`
+	Systems     map[string]systemFile     `yaml:"systems" doc:"settings of single systems, by the system name of their binding; the console's setup writes them"`
 
 	Failover failoverFile `yaml:"failover" doc:"run two copies of the agent as active and standby; see docs/operate/standby.md"`
 
@@ -242,6 +243,7 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 				continue
 			}
 			if s, ok := r.system(c, b); ok {
+				in.Systems[system].apply(r, &s)
 				systems = append(systems, s)
 			}
 		}

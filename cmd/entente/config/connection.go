@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io/fs"
 	"net/url"
-	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -114,7 +113,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	}
 	c := &connection{file: in, spec: spec, env: connectors.Env{
 		Name: name, URL: in.URL, Dir: r.dir, Options: r.connectorOptions(at, spec), Auth: in.Auth.load(r, at+"/auth", spec),
-		Network: in.network(r, at), State: auth.NewDirState(filepath.Join(r.path(dir), "connections", name)),
+		Network: in.network(r, at), State: auth.NewDirState(ConnectionState(r.path(dir), name)),
 		RatePerSecond: in.Rate, Timeout: in.Timeout, Log: rt.Log, Metrics: rt.Metrics,
 	}}
 	if len(r.doc.Findings()) > before {

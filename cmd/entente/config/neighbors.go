@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,37 +21,38 @@ type Neighbors struct {
 	Agent crdt.AgentName
 	// Bindings are the agent's readable bindings, sorted by system name.
 	Bindings []*binding.Header
-	// PactAgents are the agents of all members in the pact's active version, if the agent has one.
+	// PactAgents are the agents of all members in the pact, if the agent has it.
 	PactAgents []*adminv1.PactAgent
 }
 
 // Neighbors reads the neighbors of a new binding for a pact. It ignores invalid bindings, and takes
 // an agent without usable credentials to have no pacts.
-func (s *System) Neighbors(ctx context.Context, name crdt.Pact) (Neighbors, error) {
-	r, err := parseAgent(s.agentFile)
+func (s *System) Neighbors(name crdt.Pact) (Neighbors, error) {
+	files, err := ReadAgentFiles(s.agentFile)
 	if err != nil {
 		return Neighbors{}, err
 	}
-	var in agentFile
-	for at, value := range map[string]any{"/metadata": &in.Metadata, "/dir": &in.Dir, "/credentials": &in.Credentials, "/bindings": &in.Bindings} {
-		if n, ok := r.doc.Get(at); ok {
-			n.Decode(value)
-		}
+	out := Neighbors{Agent: files.Agent, Bindings: files.Bindings}
+	service, err := openPacts(s.agentFile)
+	if service != nil {
+		_, out.PactAgents = service.Terms(name)
 	}
-	out, bindings := Neighbors{Agent: in.Metadata.Name}, r.bindings(&in, nil)
-	for _, system := range sortedKeys(bindings) {
-		out.Bindings = append(out.Bindings, bindings[system].Header)
+	return out, err
+}
+
+// openPacts reads the pacts of the agent whose file is at path. The result is nil if the agent has no
+// usable credentials.
+func openPacts(path string) (*pacts.Service, error) {
+	r, err := parseAgent(path)
+	if err != nil {
+		return nil, err
 	}
-	if creds, err := in.loadCredentials(r); err == nil {
-		service, err := pacts.Open(pacts.Config{Dir: r.path(in.Dir), Identity: creds.Identity()})
-		if err != nil {
-			return out, err
-		}
-		if resp, err := service.GetPact(ctx, &adminv1.GetPactRequest{Pact: string(name)}); err == nil { // otherwise the pact is new
-			out.PactAgents = resp.Pact.GetActive().GetAgents()
-		}
+	in := r.decodeKeys()
+	creds, err := in.loadCredentials(r)
+	if err != nil {
+		return nil, nil //nolint:nilerr // bindings can be written before the agent has joined a hub
 	}
-	return out, nil
+	return pacts.Open(pacts.Config{Dir: r.path(in.Dir), Identity: creds.Identity()})
 }
 
 // Coverage names the local records that a binding syncs, and its pact.

@@ -189,7 +189,8 @@ func (r *reader) openNamedConnection(name string, rt Runtime) *connection {
 	return r.openConnection(name, in, path, rt)
 }
 
-// Pact loads a pact. name is either the path of a file or the name of an active pact of the agent.
+// Pact loads a pact. name is either the path of a file or the name of a pact of the agent, which
+// may be active, proposed or offered in an invitation.
 func (s *System) Pact(name string) (*pact.Pact, error) {
 	if filepath.Ext(name) != "" {
 		src, err := os.ReadFile(name)
@@ -202,17 +203,20 @@ func (s *System) Pact(name string) (*pact.Pact, error) {
 		}
 		return p, nil
 	}
-	pacts, err := ActivePacts(s.agentFile)
+	service, err := openPacts(s.agentFile)
 	if err != nil {
 		return nil, err
 	}
 	var known []string
-	for _, p := range pacts {
-		if string(p.Name) == name {
+	if service != nil {
+		if p, _ := service.Terms(crdt.Pact(name)); p != nil && name != "" {
 			return p, nil
 		}
-		known = append(known, string(p.Name))
+		active, _ := service.Active()
+		for _, p := range active {
+			known = append(known, string(p.Name))
+		}
 	}
-	return nil, fmt.Errorf("%w: the agent has no active pact %q; %s", ErrInvalid, name,
+	return nil, fmt.Errorf("%w: the agent has no active or proposed pact %q; %s", ErrInvalid, name,
 		cmp.Or(yamlfile.DidYouMean(name, known), "no pact is active yet, so name a pact file"))
 }

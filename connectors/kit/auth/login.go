@@ -42,21 +42,94 @@ type LoginOptions struct {
 // (RFC 7636) and stores the result in env.State, where a running agent finds it.
 // It waits for the user until ctx is done. A failed login keeps the previous one.
 func Login(ctx context.Context, env connectors.Env, opts LoginOptions) error {
-	if env.Auth.Method != connectors.AuthAuthorizationCode {
-		return fmt.Errorf("connection %s needs no login: its auth.method is not %s", env.Name, connectors.AuthAuthorizationCode)
+	redirect, err := url.Parse(cmp.Or(opts.RedirectURL, DefaultRedirectURL))
+	if err != nil {
+		return errRelativeRedirect
 	}
-	if env.State == nil {
-		return fmt.Errorf("connection %s has no storage for a login", env.Name)
+	login, err := BeginLogin(env, redirect)
+	if err != nil {
+		return err
 	}
-	server, err := newServer(env.WithDefaults())
+	results := make(chan callback, 1)
+	if opts.Paste == nil {
+		stop, err := listen(ctx, redirect, login.State, results)
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
+	opts.Show(login.URL())
+	if opts.Paste != nil {
+		go func() { results <- readPasted(opts.Paste, login.State) }()
+	}
+	select {
+	case result := <-results:
+		return login.finish(ctx, result)
+	case <-ctx.Done():
+		return fmt.Errorf("the login was not completed: %w", ctx.Err())
+	}
+}
+
+// PendingLogin is a [Login] whose caller receives the redirect itself.
+type PendingLogin struct {
+	// State is the state parameter, which identifies the login in the redirect.
+	State string
+
+	env               connectors.Env
+	authURL, redirect *url.URL
+	verifier          string
+}
+
+var errRelativeRedirect = errors.New("the redirect URL must be an absolute URL")
+
+// BeginLogin validates the settings for a login. It does no I/O.
+func BeginLogin(env connectors.Env, redirect *url.URL) (*PendingLogin, error) {
+	switch {
+	case env.Auth.Method != connectors.AuthAuthorizationCode:
+		return nil, fmt.Errorf("connection %s needs no login: its auth.method is not %s", env.Name, connectors.AuthAuthorizationCode)
+	case env.State == nil:
+		return nil, fmt.Errorf("connection %s has no storage for a login", env.Name)
+	case !redirect.IsAbs():
+		return nil, errRelativeRedirect
+	}
+	if _, err := newServer(env.WithDefaults()); err != nil {
+		return nil, err
+	}
+	authURL, err := endpointURL(env, "auth.auth_url", env.Auth.OAuth.AuthURL)
+	if err != nil {
+		return nil, err
+	}
+	return &PendingLogin{State: rand.Text(), env: env, authURL: authURL, redirect: redirect, verifier: oauth2.GenerateVerifier()}, nil
+}
+
+// URL returns the page on which the user signs in.
+func (l *PendingLogin) URL() string {
+	config := oauth2.Config{
+		ClientID: l.env.Auth.ClientID, Scopes: l.env.Auth.OAuth.Scopes,
+		Endpoint: oauth2.Endpoint{AuthURL: l.authURL.String()}, RedirectURL: l.redirect.String(),
+	}
+	extra := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(l.verifier)}
+	if audience := l.env.Auth.OAuth.Audience; audience != "" {
+		extra = append(extra, oauth2.SetAuthURLParam("audience", audience))
+	}
+	return config.AuthCodeURL(l.State, extra...)
+}
+
+// Finish exchanges the code in the query of the redirect, and stores the result in the connection's State.
+func (l *PendingLogin) Finish(ctx context.Context, query url.Values) error {
+	return l.finish(ctx, parseCallback(query, l.State))
+}
+
+func (l *PendingLogin) finish(ctx context.Context, result callback) error {
+	if result.err != nil {
+		return result.err
+	}
+	server, err := newServer(l.env.WithDefaults())
 	if err != nil {
 		return err
 	}
 	defer server.client.CloseIdleConnections()
-	params, err := authorize(ctx, env, opts)
-	if err != nil {
-		return err
-	}
+	params := url.Values{"code": {result.code}, "code_verifier": {l.verifier}, "redirect_uri": {l.redirect.String()}}
 	token, err := server.requestAsClient(ctx, "authorization_code", params)
 	if err != nil {
 		return server.classify(err, "check auth.client_id and auth.secret_file, and log in again")
@@ -69,51 +142,18 @@ func Login(ctx context.Context, env connectors.Env, opts LoginOptions) error {
 		}
 		login.AccessToken = token.AccessToken
 	}
-	if err := storeGrant(env, loginKey, login); err != nil {
+	if err := storeGrant(l.env, loginKey, login); err != nil {
 		return fmt.Errorf("store the login: %w", err)
 	}
 	return nil
 }
 
-// authorize asks the user for consent and returns the parameters of the token request.
-func authorize(ctx context.Context, env connectors.Env, opts LoginOptions) (url.Values, error) {
-	authURL, err := endpointURL(env, "auth.auth_url", env.Auth.OAuth.AuthURL)
-	if err != nil {
-		return nil, err
+// Logout deletes the stored login of a connection, if it has one.
+func Logout(state connectors.State) error {
+	if err := state.Set(loginKey, nil); err != nil {
+		return err
 	}
-	redirect, err := url.Parse(cmp.Or(opts.RedirectURL, DefaultRedirectURL))
-	if err != nil || !redirect.IsAbs() {
-		return nil, errors.New("the redirect URL must be an absolute URL")
-	}
-	state, verifier := rand.Text(), oauth2.GenerateVerifier()
-	results := make(chan callback, 1)
-	if opts.Paste == nil {
-		stop, err := listen(ctx, redirect, state, results)
-		if err != nil {
-			return nil, err
-		}
-		defer stop()
-	}
-
-	config := oauth2.Config{
-		ClientID: env.Auth.ClientID, Scopes: env.Auth.OAuth.Scopes,
-		Endpoint: oauth2.Endpoint{AuthURL: authURL.String()}, RedirectURL: redirect.String(),
-	}
-	extra := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(verifier)}
-	if audience := env.Auth.OAuth.Audience; audience != "" {
-		extra = append(extra, oauth2.SetAuthURLParam("audience", audience))
-	}
-	opts.Show(config.AuthCodeURL(state, extra...))
-	if opts.Paste != nil {
-		go func() { results <- readPasted(opts.Paste, state) }()
-	}
-
-	select {
-	case result := <-results:
-		return url.Values{"code": {result.code}, "code_verifier": {verifier}, "redirect_uri": {config.RedirectURL}}, result.err
-	case <-ctx.Done():
-		return nil, fmt.Errorf("the login was not completed: %w", ctx.Err())
-	}
+	return state.Set(rotatedKey, nil)
 }
 
 // callback is the outcome of the redirect.

@@ -116,6 +116,19 @@ func NewDB(env connectors.Env, pool *sql.DB, d Dialect) *DB {
 // Close closes the pool.
 func (db *DB) Close() error { return db.pool.Close() }
 
+// TableNames returns the first column of a query's rows, as the keys of a map with empty values.
+func (db *DB) TableNames(ctx context.Context, query string) (map[string]string, error) {
+	rows, err := db.Query(ctx, query)
+	if err != nil {
+		return nil, db.Classify(err)
+	}
+	names := map[string]string{}
+	for _, r := range rows {
+		names[r.Text(0)] = ""
+	}
+	return names, nil
+}
+
 // Classify returns a new Error for a call that had no effect. It never wraps the database's error,
 // which may contain row values.
 func (db *DB) Classify(err error) *connectors.Error { return db.failure(err).Err }

@@ -70,6 +70,7 @@ func newAgentInit() *cobra.Command {
 		Long: `Join a hub with a token from its operator ("entente hub token create --site SITE"). This creates the
 agent's keys on this machine, gets a certificate that renews itself, writes a commented agent.yaml and
 prints the recovery key. With --connector and --url, the file includes a connection to that system.
+Without them, connect your system in a browser: run the agent, and then "entente agent console".
 
 An existing config file keeps its settings; the connection is added if it has none. Existing keys are
 replaced only with --rejoin or --rekey. After a disk loss, pass --recovery-key-file. If the command
@@ -395,7 +396,7 @@ func (f *initFlags) report(c *cobra.Command, r initResult) error {
 	case r.SecretFile != "":
 		lines = append(lines, fmt.Sprintf("Before the next step, put the %s of your %s account into %s.", content, f.connection.Spec.Title, r.SecretFile))
 	case f.isNew && f.connector == "":
-		lines = append(lines, "Before the next step, add a connection to your system: run this command again with --connector and --url, or edit "+f.file+".")
+		lines = append(lines, "Once the agent runs, connect your system in a browser with: entente agent console"+selector)
 	}
 	if f.template.Connection != nil && f.connection.NeedsLogin() {
 		next = "entente agent login " + f.connector + selector

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,10 +20,10 @@ import (
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/agent/yamlfile"
-	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/cmd/entente/draft"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/crdt"
@@ -35,38 +34,51 @@ import (
 // systemTimeout limits a command's direct calls to a system.
 const systemTimeout = 30 * time.Second
 
-// openSystem opens one system of an agent's file, for commands that work without a running agent.
-func openSystem(file string, part config.Part) (*config.System, error) {
+// runtimeFor returns what the commands that work without a running agent need to open the agent's file.
+func runtimeFor(file string) (config.Runtime, error) {
 	specs, err := all.Specs()
 	if err != nil {
-		return nil, err
+		return config.Runtime{}, err
 	}
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) && file == cmdutil.AgentFile {
-		return nil, render.Usagef("there is no %s in this directory; select the agent's configuration with --agent", file)
+		return config.Runtime{}, render.Usagef("there is no %s in this directory; select the agent's configuration with --agent", file)
 	}
-	s, err := config.OpenSystem(file, part, config.Runtime{
-		Specs: specs, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(), Software: cmdutil.Software(),
-	})
+	return config.Runtime{Specs: specs, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(), Software: cmdutil.Software()}, nil
+}
+
+// openSystem opens one system of an agent's file.
+func openSystem(file string, part config.Part) (*config.System, error) {
+	rt, err := runtimeFor(file)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), systemTimeout)
-	defer cancel()
-	if s.Object, err = connectors.Load(ctx, s.Object); err != nil {
-		_ = s.Close() // the first error explains more
-		return nil, render.EnvironmentError(err)
-	}
-	return s, nil
+	s, err := draft.OpenSystem(context.Background(), file, part, rt)
+	return s, withExitCode(err)
 }
 
-// openPart is like openSystem for a part that the user named with --from.
-func openPart(file string, part config.Part) (*config.System, error) {
-	s, err := openSystem(file, part)
-	if missing, ok := errors.AsType[*config.MissingScopeError](err); ok {
-		return nil, render.Usagef("--from needs the %s too; write --from %s", missing.Key, missing.Usage())
-	}
-	return s, err
+// discoverFields is draft.Discover with an exit code.
+func discoverFields(ctx context.Context, s *config.System) (connectors.Schema, error) {
+	schema, err := draft.Discover(ctx, s)
+	return schema, withExitCode(err)
 }
+
+// withExitCode adds the exit code and the flag to an error of package draft, which may be nil.
+func withExitCode(err error) error {
+	if _, ok := errors.AsType[*draft.SystemError](err); ok {
+		return render.EnvironmentError(err)
+	}
+	e, ok := errors.AsType[*draft.OptionError](err)
+	switch {
+	case !ok:
+		return err
+	case e.Option == "":
+		return render.UsageError(err)
+	}
+	return render.Usagef("--%s: %w", e.Option, err)
+}
+
+// MatchUsage describes the flag --match of the commands that write a binding.
+const MatchUsage = `share only the records that match this CEL expression, such as '"partner" in it.labels'; false shares none of your own`
 
 // ScopeUsage describes the flag --scope.
 const ScopeUsage = "further key of the binding's scope as `KEY=VALUE`, such as delimiter=';' or types/price=decimal; may be repeated"
@@ -90,8 +102,6 @@ type initFlags struct {
 	record, object                                           string
 	scope                                                    []string
 	force                                                    bool
-
-	tables []scaffold.Table // those of from, if it names a database
 }
 
 func newBindingInit() *cobra.Command {
@@ -117,7 +127,7 @@ func newBindingInit() *cobra.Command {
 	c.Flags().StringVar(&f.record, "record", "", "bind only this record type of the pact (default: all that the connector has a ready binding for, or else the first)")
 	c.Flags().StringVar(&f.object, "object", "", "type of the local records, for a binding that is matched by name (default: the connector's first)")
 	c.Flags().StringVar(&f.match, "match", "", MatchUsage)
-	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of an active pact of the agent")
+	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of an active or proposed pact of the agent")
 	c.Flags().StringVar(&f.newPact, "new-pact", "", "also generate a pact and write it to this file")
 	c.Flags().StringVar(&f.partner, "partner", "partner", "with --new-pact, the name of the partner's site")
 	c.Flags().StringVarP(&f.file, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
@@ -130,22 +140,34 @@ func newBindingInit() *cobra.Command {
 
 // initResult is the structured output of "binding init".
 type initResult struct {
-	File string `json:"file"`
-	Pact string `json:"pact"` // path of the pact file, or name of an active pact
-	// Ready means that the binding is the connector's ready binding for a built-in pact.
-	Ready bool `json:"ready,omitempty"`
-	scaffold.Binding
-
-	// guessed has the pact's record types if there are several, and nothing but their order selected the first.
-	guessed []string
+	draft.Result
+	Pact string `json:"pact"` // path of the pact file, or name of a pact of the agent
 }
 
-// recordTypes returns the names of the record types of p, beginning with the default.
-func recordTypes(p *pact.Pact) (names []string) {
-	for _, view := range p.Views() {
-		names = append(names, string(view.Record))
+// open opens the system that the flags name.
+func (f *initFlags) open(ctx context.Context) (*draft.Source, error) {
+	scope, err := parseScope(f.scope)
+	if err != nil {
+		return nil, err
 	}
-	return names
+	rt, err := runtimeFor(f.agent)
+	if err != nil {
+		return nil, err
+	}
+	part := config.ParsePart(f.from)
+	part.Object, part.Scope = f.object, scope
+	s, err := draft.Open(ctx, draft.Options{AgentFile: f.agent, Runtime: rt, Part: part, System: f.system, Record: f.record, Match: f.match, File: f.file})
+	if missing, ok := errors.AsType[*config.MissingScopeError](err); ok {
+		return nil, render.Usagef("--from needs the %s too; write --from %s", missing.Key, missing.Usage())
+	}
+	return s, withExitCode(err)
+}
+
+// generate generates the binding for p, and sets f.file.
+func (f *initFlags) generate(ctx context.Context, s *draft.Source, p *pact.Pact, invited []*adminv1.PactAgent) (initResult, error) {
+	out, err := s.Generate(ctx, p, invited)
+	f.file = out.File
+	return initResult{out, f.pact}, withExitCode(err)
 }
 
 func (f *initFlags) run(c *cobra.Command) error {
@@ -157,27 +179,18 @@ func (f *initFlags) run(c *cobra.Command) error {
 		return err
 	}
 	defer s.Close()
-	subject, schemaErr := f.describe(c.Context(), s)
-	// A write-only system has no fields to match, but may have a ready binding.
-	if _, readable := s.Object.(connectors.Source); schemaErr != nil && (readable || f.newPact != "") {
-		return schemaErr
-	}
-	p, proposed, err := f.loadPact(s, &subject)
+	p, proposed, err := f.loadPact(s)
 	if err != nil {
 		return err
 	}
 	if !p.IsMember(s.Site) {
 		return render.Usagef("site %s is not a member of pact %s", s.Site, p.Name)
 	}
-	neighbors, err := f.place(c.Context(), s, &subject, p, nil)
+	out, err := f.generate(c.Context(), s, p, nil)
 	if err != nil {
 		return err
 	}
-	out, err := f.generate(c.Context(), s, &subject, schemaErr, p)
-	if err != nil {
-		return err
-	}
-	if printWarnings(c, chainWarnings(s.Spec, out.Text, neighbors)) && f.file != "-" {
+	if printWarnings(c, out.Warnings) && f.file != "-" {
 		if err := render.Confirm(c, "Write the binding?"); err != nil {
 			return err
 		}
@@ -206,80 +219,7 @@ func (f *initFlags) run(c *cobra.Command) error {
 			next += " " + render.Quote(out.Pact)
 		}
 	}
-	return render.Done(c, f.summary(&out, isListed(f.file, s.Bindings)), next, &out)
-}
-
-// describe returns the system to bind. If its fields cannot be listed, it returns the system without
-// them, and the error.
-func (f *initFlags) describe(ctx context.Context, s *config.System) (scaffold.System, error) {
-	schema, err := discoverFields(ctx, s)
-	subject := scaffold.System{
-		Site: s.Site, Name: cmp.Or(f.system, s.Name), Connection: s.Name, Connector: s.Spec.Name, Object: f.object,
-		Scope: s.Scope, Schema: schema, Capabilities: s.Object.Capabilities(),
-	}
-	return subject, err
-}
-
-// place sets the defaults of the system's name and of f.file, and returns the agent's other
-// bindings. invited are the agents of a pact that this agent is joining.
-func (f *initFlags) place(ctx context.Context, s *config.System, subject *scaffold.System, p *pact.Pact, invited []*adminv1.PactAgent) ([]*binding.Header, error) {
-	if _, ok := p.RecordType(crdt.Type(f.record)); !ok && f.record != "" {
-		return nil, render.Usagef("--record: pact %s has no record type %q; choose from %s", p.Name, f.record, strings.Join(recordTypes(p), ", "))
-	}
-	n, err := s.Neighbors(ctx, p.Name)
-	if err != nil {
-		return nil, err
-	}
-	if invited != nil {
-		n.PactAgents = invited
-	}
-	if f.system == "" {
-		subject.Name = defaultSystemName(s, &n, p)
-		if f.record != "" {
-			subject.Name += builtin.Suffix(p.ViewFor(crdt.Type(f.record)))
-		}
-	}
-	if f.file == "" {
-		name := subject.BindingName()
-		if f.record == "" && len(p.Related) > 0 {
-			name += "-" + string(p.Name)
-		}
-		f.file = bindingPath(f.agent, s.Bindings, name+".yaml")
-	}
-	replaced, _ := os.Stat(f.file) // SameFile is false for nil
-	kept := slices.DeleteFunc(n.Bindings, func(b *binding.Header) bool {
-		info, _ := os.Stat(b.File())
-		return os.SameFile(replaced, info)
-	})
-	return kept, nil
-}
-
-// chainWarnings returns warnings about other pacts that sync the same records as a binding in text.
-func chainWarnings(spec connectors.Spec, text []byte, neighbors []*binding.Header) (warnings []string) {
-	for _, document := range yamlfile.Split(text) {
-		if h, _ := binding.LoadHeader("", document, binding.Sources{}); h != nil {
-			warnings = append(warnings, config.CoverageOf(h).ChainWarnings(spec, neighbors)...)
-		}
-	}
-	slices.Sort(warnings)
-	return slices.Compact(warnings)
-}
-
-// defaultSystemName returns CONNECTION, or CONNECTION-AGENT if the site has another agent in the
-// pact, because a site's systems in a pact need distinct names. A name that a binding of the pact
-// has already is kept, because its links are stored under it. The result lacks builtin.Suffix.
-func defaultSystemName(s *config.System, n *config.Neighbors, p *pact.Pact) string {
-	qualified := s.Name + "-" + string(n.Agent)
-	for _, b := range n.Bindings {
-		name := strings.TrimSuffix(b.System(), builtin.Suffix(p.ViewFor(b.RecordIn(p))))
-		if b.Pact() == p.Name && (name == s.Name || name == qualified) {
-			return name
-		}
-	}
-	if slices.ContainsFunc(n.PactAgents, func(a *adminv1.PactAgent) bool { return a.Site == string(s.Site) && a.Agent != string(n.Agent) }) {
-		return qualified
-	}
-	return s.Name
+	return render.Done(c, f.summary(&out, draft.IsListed(f.file, s.Bindings)), next, &out)
 }
 
 // printWarnings prints warnings to standard error, and reports whether there were any.
@@ -290,115 +230,12 @@ func printWarnings(c *cobra.Command, warnings []string) bool {
 	return len(warnings) > 0
 }
 
-// generate returns the ready binding for p, or else one that matches fields by name and type. The
-// latter fails with schemaErr, if that is not nil.
-func (f *initFlags) generate(ctx context.Context, s *config.System, subject *scaffold.System, schemaErr error, p *pact.Pact) (initResult, error) {
-	out := initResult{File: f.file, Pact: f.pact}
-	if len(f.tables) > 0 {
-		var err error
-		if out.Binding, err = f.bindTables(subject, p); err != nil {
-			return out, err
-		}
-	} else if out.Binding, out.Ready = f.readyBinding(ctx, s, subject, p); !out.Ready {
-		if schemaErr != nil {
-			return out, schemaErr
-		}
-		if f.record == "" && f.system == "" {
-			subject.Name += builtin.Suffix(p)
-		}
-		out.Binding = scaffold.New(subject, p.ViewFor(crdt.Type(f.record)))
-	}
-	if !out.Ready && f.record == "" && len(p.Related) > 0 && !slices.ContainsFunc(f.tables, func(t scaffold.Table) bool {
-		_, named := p.RecordType(cmp.Or(t.Record, t.DefaultRecord()))
-		return named
-	}) {
-		out.guessed = recordTypes(p)
-	}
-	if err := addMatch(&out.Binding, f.match, subject.Schema, p); err != nil {
-		return out, err
-	}
-	for i := range out.Findings {
-		out.Findings[i].File = f.file
-	}
-	return out, nil
-}
-
 // summary describes a written binding and what the user must review.
 func (f *initFlags) summary(out *initResult, listed bool) string {
 	if out.Ready {
 		return f.readySummary(out, listed)
 	}
 	return matchSummary(out)
-}
-
-// bindingPath returns the listed binding with the given file name, or else a path in the first
-// listed directory, or next to the agent's file.
-func bindingPath(agentFile string, listed []string, name string) string {
-	for _, path := range listed {
-		if filepath.Base(path) == name {
-			return path
-		}
-	}
-	if i := slices.IndexFunc(listed, config.IsBindingDir); i >= 0 {
-		return filepath.Join(listed[i], name)
-	}
-	return filepath.Join(filepath.Dir(agentFile), name)
-}
-
-// isListed reports whether one of the listed paths names the existing file or its directory.
-func isListed(file string, listed []string) bool {
-	written, _ := os.Stat(file) // SameFile is false for nil
-	dir, _ := os.Stat(filepath.Dir(file))
-	return slices.ContainsFunc(listed, func(path string) bool {
-		info, _ := os.Stat(path)
-		return os.SameFile(written, info) || filepath.Ext(file) == ".yaml" && os.SameFile(dir, info)
-	})
-}
-
-// readyBinding returns the connector's ready binding for p, if there is one. Its Findings are the
-// differences between the binding and the system's fields.
-func (f *initFlags) readyBinding(ctx context.Context, s *config.System, subject *scaffold.System, p *pact.Pact) (scaffold.Binding, bool) {
-	text, err := builtin.Binding(p, builtin.Target{
-		Site: s.Site, Name: subject.BindingName(), Connection: s.Name, System: subject.Name, Spec: s.Spec, Options: s.Env.Options, Scope: s.Scope,
-		Record: crdt.Type(f.record),
-	})
-	if err != nil {
-		return scaffold.Binding{}, false
-	}
-	bindings, findings := binding.LoadAll(f.file, text, p)
-	out := scaffold.Binding{Text: text, Findings: findings}
-	for _, b := range bindings {
-		out.Findings = append(out.Findings, f.checkReady(ctx, b, subject)...)
-		for _, field := range p.ViewFor(b.Record()).Fields {
-			m := scaffold.Match{Field: field.Name, Certain: !slices.Contains(b.UnmappedFields(), field.Name)}
-			if len(p.Related) > 0 {
-				m.Field = crdt.Field(b.Record()) + "." + m.Field
-			}
-			out.Matches = append(out.Matches, m)
-		}
-	}
-	return out, true
-}
-
-// checkReady compares a ready binding with the fields of its object. subject is the object that was
-// described already.
-func (f *initFlags) checkReady(ctx context.Context, b *binding.Binding, subject *scaffold.System) []binding.Finding {
-	if len(subject.Schema.Fields) == 0 {
-		return nil
-	}
-	if b.Object() == subject.Object && maps.Equal(b.Scope(), subject.Scope) {
-		return b.CheckSchema(subject.Schema)
-	}
-	var schema connectors.Schema
-	s, err := openSystem(f.agent, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()})
-	if err == nil {
-		defer s.Close()
-		schema, err = discoverFields(ctx, s)
-	}
-	if err != nil {
-		return []binding.Finding{b.Finding("binding.system", "/system", "remove this binding if you do not need its records", err.Error())}
-	}
-	return b.CheckSchema(schema)
 }
 
 func (f *initFlags) readySummary(out *initResult, listed bool) string {
@@ -424,30 +261,9 @@ func (f *initFlags) readySummary(out *initResult, listed bool) string {
 	return strings.TrimSpace(summary.String())
 }
 
-// discoverFields lists a system's fields. It fails if the connector cannot, or if there are none.
-func discoverFields(ctx context.Context, s *config.System) (connectors.Schema, error) {
-	d, ok := s.Object.(connectors.Discoverer)
-	if !ok {
-		return connectors.Schema{}, render.Usagef("%s cannot list its fields; write the binding by hand", s.Spec.Name)
-	}
-	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
-	defer cancel()
-	schema, err := d.Discover(ctx)
-	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Hint != "" {
-		err = fmt.Errorf("%w; %s", err, e.Hint)
-	}
-	if err != nil {
-		return schema, render.EnvironmentError(err)
-	}
-	if len(schema.Fields) == 0 {
-		return schema, render.EnvironmentError(fmt.Errorf("%s returned no fields for this account", s.Name))
-	}
-	return schema, nil
-}
-
 // loadPact returns the pact to bind and sets f.pact to its path. With --new-pact, it
 // generates the pact and also returns its text.
-func (f *initFlags) loadPact(s *config.System, subject *scaffold.System) (p *pact.Pact, proposed []byte, err error) {
+func (f *initFlags) loadPact(s *draft.Source) (p *pact.Pact, proposed []byte, err error) {
 	if f.newPact == "" {
 		p, err = s.Pact(f.pact)
 		return p, nil, err
@@ -457,10 +273,8 @@ func (f *initFlags) loadPact(s *config.System, subject *scaffold.System) (p *pac
 	if err != nil {
 		return nil, nil, render.Usagef("--new-pact: the file name must be a valid pact name: %w", err)
 	}
-	if len(f.tables) > 0 {
-		proposed = scaffold.NewTablesPact(name, f.tables, s.Site, crdt.Site(f.partner))
-	} else {
-		proposed = scaffold.NewPact(name, subject, crdt.Site(f.partner))
+	if proposed, err = s.NewPact(name, crdt.Site(f.partner)); err != nil {
+		return nil, nil, withExitCode(err)
 	}
 	p, findings := pactfile.Load(f.pact, proposed)
 	if p == nil {
@@ -514,9 +328,9 @@ func matchSummary(out *initResult) string {
 		fmt.Fprintf(&unresolved, "\n! the system requires %q in new records; set it under on_create", name)
 	}
 	summary := fmt.Sprintf("%s binds %d of %s%s", out.File, certain, render.Count(len(out.Matches), "field"), unresolved.String())
-	if len(out.guessed) > 0 {
+	if len(out.Guessed) > 0 {
 		summary += fmt.Sprintf("\nits record type is %s, the pact's first; for another, delete the file and run entente binding init with --record %s",
-			out.guessed[0], strings.Join(out.guessed[1:], " or "))
+			out.Guessed[0], strings.Join(out.Guessed[1:], " or "))
 	}
 	if unresolved.Len() > 0 {
 		summary += "\nreview the lines marked " + scaffold.UnsureMarker + " before you continue"
@@ -530,11 +344,10 @@ const draftSuffix = ".draft"
 // NewBinding is a first binding that has not been written yet. A running agent would use it at once,
 // so one that cannot work with the system is written as a draft.
 type NewBinding struct {
-	result   initResult
-	flags    initFlags
-	listed   []string
-	sends    []string
-	warnings []string
+	result initResult
+	flags  initFlags
+	listed []string
+	sends  []string
 }
 
 // BindingOptions are the flags of "binding init" that other commands have too.
@@ -582,12 +395,7 @@ func PrepareBinding(ctx context.Context, agentFile string, o *BindingOptions, p 
 	}
 	defer s.Close()
 	b.listed = s.Bindings
-	subject, schemaErr := b.flags.describe(ctx, s)
-	if _, readable := s.Object.(connectors.Source); schemaErr != nil && readable {
-		return nil, schemaErr
-	}
-	neighbors, err := b.flags.place(ctx, s, &subject, p, invited)
-	if err != nil {
+	if b.result, err = b.flags.generate(ctx, s, p, invited); err != nil {
 		return nil, err
 	}
 	if _, err := os.Stat(b.flags.file); err == nil {
@@ -597,10 +405,6 @@ func PrepareBinding(ctx context.Context, agentFile string, o *BindingOptions, p 
 		return nil, render.Usagef("--from: %w; nothing was signed. Leave out --from, and once the pact is active, print the binding with %s -f -",
 			err, o.InitCommand(string(p.Name)))
 	}
-	if b.result, err = b.flags.generate(ctx, s, &subject, schemaErr, p); err != nil {
-		return nil, err
-	}
-	b.warnings = chainWarnings(s.Spec, b.result.Text, neighbors)
 	compiled, _ := binding.LoadAll(b.flags.file, b.result.Text, p) // Write reports the findings
 	b.sends = describeAllSends(compiled, o.Match, p, s.Site)
 	return b, nil
@@ -611,7 +415,9 @@ func (b *NewBinding) Sends() []string { return b.sends }
 
 // Warn prints a warning for each other pact that syncs the same records, and reports whether there
 // is one. b may be nil.
-func (b *NewBinding) Warn(c *cobra.Command) bool { return b != nil && printWarnings(c, b.warnings) }
+func (b *NewBinding) Warn(c *cobra.Command) bool {
+	return b != nil && printWarnings(c, b.result.Warnings)
+}
 
 // IsDraft reports whether the user must edit and rename the file before the agent loads it.
 func (b *NewBinding) IsDraft() bool {
@@ -632,5 +438,5 @@ func (b *NewBinding) Write() (summary string, err error) {
 	if err := writeNewFiles(map[string][]byte{out.File: out.Text}, false); err != nil {
 		return "", err
 	}
-	return b.flags.summary(&out, b.IsDraft() || isListed(out.File, b.listed)) + remark, nil
+	return b.flags.summary(&out, b.IsDraft() || draft.IsListed(out.File, b.listed)) + remark, nil
 }

@@ -1,4 +1,4 @@
-package authoring
+package draft
 
 import (
 	"bytes"
@@ -8,13 +8,9 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/yamlfile"
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/pact"
 )
-
-// MatchUsage describes the flag --match of the commands that write a binding.
-const MatchUsage = `share only the records that match this CEL expression, such as '"partner" in it.labels'; false shares none of your own`
 
 // addMatch adds the key match to a generated binding, unless expression is empty. It fails if the
 // expression is invalid or does not fit the system's fields.
@@ -23,7 +19,7 @@ func addMatch(b *scaffold.Binding, expression string, schema connectors.Schema, 
 		return nil
 	}
 	if len(yamlfile.Split(b.Text)) > 1 || bytes.Contains(b.Text, []byte("\nmatch:")) {
-		return render.Usagef("--match does not apply to a file with several bindings, or to a ready binding that has a match; " +
+		return optionErrorf("", "--match does not apply to a file with several bindings, or to a ready binding that has a match; "+
 			"print it with entente binding init -f -, and edit match in each binding")
 	}
 	at := bytes.Index(b.Text, []byte("\nfields:")) + 1
@@ -40,7 +36,7 @@ func addMatch(b *scaffold.Binding, expression string, schema connectors.Schema, 
 	}
 	for _, f := range yamlfile.Errors(findings) {
 		if f.Line == line {
-			return render.Usagef("--match: %s: %s", f.Code, f.Message)
+			return optionErrorf("match", "%s: %s", f.Code, f.Message)
 		}
 	}
 	return nil

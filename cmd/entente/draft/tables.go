@@ -1,4 +1,4 @@
-package authoring
+package draft
 
 import (
 	"cmp"
@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/builtin"
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt"
@@ -35,66 +34,61 @@ func parseTables(list string) (all []tableArgument) {
 	return all
 }
 
-// open opens the system that f.from names. If that is a database, open returns the first table and
-// sets f.tables.
-func (f *initFlags) open(ctx context.Context) (*config.System, error) {
-	scope, err := parseScope(f.scope)
-	if err != nil {
-		return nil, err
-	}
-	part := config.ParsePart(f.from)
-	part.Object, part.Scope = f.object, scope
+// open opens the system that the options name. If that is a database, open returns the first table and
+// sets d.tables.
+func (d *Source) open(ctx context.Context) (*config.System, error) {
+	part := d.opts.Part
 	arguments, first := parseTables(part.Name), part
 	first.Name = arguments[0].table
-	s, err := openPart(f.agent, first)
+	s, err := d.openSystem(ctx, first)
 	if err != nil {
-		return openPart(f.agent, part)
+		return d.openSystem(ctx, part)
 	}
 	if _, isTable := s.Object.(sqlkit.Describer); !isTable {
 		_ = s.Close() // it has done no I/O
-		return openPart(f.agent, part)
+		return d.openSystem(ctx, part)
 	}
 	for _, a := range arguments {
-		t, err := f.describeTable(ctx, part.Connection, maps.Clone(scope), a)
+		t, err := d.describeTable(ctx, part.Connection, maps.Collect(maps.All(part.Scope)), a)
 		if err != nil {
 			_ = s.Close()
 			return nil, err
 		}
-		f.tables = append(f.tables, t)
+		d.tables = append(d.tables, t)
 	}
 	return s, nil
 }
 
 // describeTable finds the parent column of each child table, and describes the table with its children.
 // It adds both to scope.
-func (f *initFlags) describeTable(ctx context.Context, connection string, scope map[string]string, a tableArgument) (scaffold.Table, error) {
+func (d *Source) describeTable(ctx context.Context, connection string, scope map[string]string, a tableArgument) (scaffold.Table, error) {
 	scope["table"] = cmp.Or(a.table, scope["table"])
-	t, err := f.loadTable(ctx, connection, scope)
+	t, err := d.loadTable(ctx, connection, scope)
 	if err != nil {
 		return t, err
 	}
 	for _, name := range a.children {
-		child, err := f.loadTable(ctx, connection, map[string]string{"table": name})
+		child, err := d.loadTable(ctx, connection, map[string]string{"table": name})
 		if err != nil {
 			return t, err
 		}
 		parents := slices.DeleteFunc(slices.Clone(child.Layout.Columns), func(c *sqlkit.Column) bool { return !t.Is(c.References) })
 		if len(parents) != 1 {
-			return t, render.Usagef("--from: child table %s needs exactly one foreign key to %s, but has %d; leave it out, and add it to scope.children by hand",
+			return t, optionErrorf("from", "child table %s needs exactly one foreign key to %s, but has %d; leave it out, and add it to scope.children by hand",
 				name, a.table, len(parents))
 		}
 		prefix := "children/" + t.ChildField(name)
 		scope[prefix+"/table"], scope[prefix+"/parent"] = name, parents[0].Name
 	}
 	if len(a.children) > 0 {
-		t, err = f.loadTable(ctx, connection, scope)
+		t, err = d.loadTable(ctx, connection, scope)
 	}
 	t.Record = crdt.Type(a.record)
 	return t, err
 }
 
-func (f *initFlags) loadTable(ctx context.Context, connection string, scope map[string]string) (scaffold.Table, error) {
-	s, err := openSystem(f.agent, config.Part{Connection: connection, Scope: scope})
+func (d *Source) loadTable(ctx context.Context, connection string, scope map[string]string) (scaffold.Table, error) {
+	s, err := d.openSystem(ctx, config.Part{Connection: connection, Scope: scope})
 	if err != nil {
 		return scaffold.Table{}, err
 	}
@@ -103,14 +97,14 @@ func (f *initFlags) loadTable(ctx context.Context, connection string, scope map[
 	defer cancel()
 	layout, err := s.Object.(sqlkit.Describer).Describe(ctx)
 	if err != nil {
-		return scaffold.Table{}, render.EnvironmentError(err)
+		return scaffold.Table{}, &SystemError{err}
 	}
 	return scaffold.Table{Scope: scope, Layout: layout, Capabilities: s.Object.Capabilities()}, nil
 }
 
 // recordOf returns the record type of p that a table is bound to.
-func (f *initFlags) recordOf(t *scaffold.Table, p *pact.Pact) (crdt.Type, error) {
-	named := cmp.Or(t.Record, crdt.Type(f.record))
+func (d *Source) recordOf(t *scaffold.Table, p *pact.Pact) (crdt.Type, error) {
+	named := cmp.Or(t.Record, crdt.Type(d.opts.Record))
 	var known []string
 	for _, view := range p.Views() {
 		if view.Record == cmp.Or(named, t.DefaultRecord()) {
@@ -118,29 +112,29 @@ func (f *initFlags) recordOf(t *scaffold.Table, p *pact.Pact) (crdt.Type, error)
 		}
 		known = append(known, string(view.Record))
 	}
-	if named == "" && len(f.tables) == 1 {
+	if named == "" && len(d.tables) == 1 {
 		return p.Record, nil
 	}
-	return "", render.Usagef("--from: pact %s has no record type %s; write TYPE=%s with one of %s",
+	return "", optionErrorf("from", "pact %s has no record type %s; write TYPE=%s with one of %s",
 		p.Name, cmp.Or(named, t.DefaultRecord()), t.Scope["table"], strings.Join(known, ", "))
 }
 
-// bindTables returns a file with one binding for each of f.tables. subject has what they share.
-func (f *initFlags) bindTables(subject *scaffold.System, p *pact.Pact) (out scaffold.Binding, err error) {
+// bindTables returns a file with one binding for each of d.tables. subject has what they share.
+func (d *Source) bindTables(subject *scaffold.System, p *pact.Pact) (out scaffold.Binding, err error) {
 	var bound []crdt.Type
-	for i := range f.tables {
-		t, s := &f.tables[i], *subject
-		record, err := f.recordOf(t, p)
+	for i := range d.tables {
+		t, s := &d.tables[i], *subject
+		record, err := d.recordOf(t, p)
 		if err != nil {
 			return out, err
 		}
 		if slices.Contains(bound, record) {
-			return out, render.Usagef("--from: two tables have the record type %s", record)
+			return out, optionErrorf("from", "two tables have the record type %s", record)
 		}
 		bound = append(bound, record)
 		view := p.ViewFor(record)
 		s.Scope, s.Schema, s.Capabilities = t.Scope, t.Layout.Schema(), t.Capabilities
-		if len(f.tables) > 1 || f.record == "" && f.system == "" {
+		if len(d.tables) > 1 || d.opts.Record == "" && d.opts.System == "" {
 			s.Name += builtin.Suffix(view)
 		}
 		if i > 0 {
@@ -148,7 +142,7 @@ func (f *initFlags) bindTables(subject *scaffold.System, p *pact.Pact) (out scaf
 		}
 		b, offset := scaffold.New(&s, view), strings.Count(string(out.Text), "\n")
 		for _, m := range b.Matches {
-			if len(f.tables) > 1 {
+			if len(d.tables) > 1 {
 				m.Field = crdt.Field(record) + "." + m.Field
 			}
 			out.Matches = append(out.Matches, m)

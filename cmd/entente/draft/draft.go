@@ -1,0 +1,157 @@
+// Package draft generates the first binding of a system, for "entente binding init" and for the
+// console's setup. It uses the connector's ready binding for a built-in pact, and otherwise matches
+// fields by name and type. It reads the system, and writes nothing.
+//
+// Call [Open], [Source.Generate] and Close.
+package draft
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// systemTimeout limits each call to a system.
+const systemTimeout = 30 * time.Second
+
+// Options selects the system to bind.
+type Options struct {
+	AgentFile string
+	Runtime   config.Runtime
+	// For a database, Part.Name lists tables as [TYPE=]TABLE[+CHILD], separated by commas.
+	Part config.Part
+	// These are optional: the system's name, the only record type to bind, the binding's match
+	// expression, and the path of its file.
+	System, Record, Match, File string
+}
+
+// OptionError is a mistake in the [Options].
+type OptionError struct {
+	// Option is "from" for Options.Part, "record", "match", or "" if the message names it.
+	Option  string
+	Message string
+}
+
+func (e *OptionError) Error() string { return e.Message }
+
+func optionErrorf(option, format string, args ...any) error {
+	return &OptionError{option, fmt.Sprintf(format, args...)}
+}
+
+// SystemError is a failed call to the system.
+type SystemError struct{ Err error }
+
+func (e *SystemError) Error() string { return e.Err.Error() }
+
+// Unwrap returns e.Err.
+func (e *SystemError) Unwrap() error { return e.Err }
+
+// Source is a system whose fields have been read. The caller closes it.
+type Source struct {
+	*config.System
+
+	opts      Options
+	subject   scaffold.System
+	schemaErr error            // why a write-only system has no fields
+	tables    []scaffold.Table // if the system is a database
+	file      string           // set by place
+}
+
+// Open opens a system and reads its fields. Errors in the agent's file wrap config.ErrInvalid.
+func Open(ctx context.Context, opts Options) (*Source, error) {
+	d := &Source{opts: opts}
+	s, err := d.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	schema, err := Discover(ctx, s)
+	// A write-only system has no fields to match, but may have a ready binding.
+	if _, readable := s.Object.(connectors.Source); err != nil && readable {
+		_ = s.Close() // the first error explains more
+		return nil, err
+	}
+	d.System, d.schemaErr, d.subject = s, err, scaffold.System{
+		Site: s.Site, Name: cmp.Or(opts.System, s.Name), Connection: s.Name, Connector: s.Spec.Name, Object: opts.Part.Object,
+		Scope: s.Scope, Schema: schema, Capabilities: s.Object.Capabilities(),
+	}
+	return d, nil
+}
+
+// OpenSystem is like config.OpenSystem, but also loads an object that is connectors.Deferred.
+func OpenSystem(ctx context.Context, agentFile string, part config.Part, rt config.Runtime) (*config.System, error) {
+	s, err := config.OpenSystem(agentFile, part, rt)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
+	defer cancel()
+	if s.Object, err = connectors.Load(ctx, s.Object); err != nil {
+		_ = s.Close() // the first error explains more
+		return nil, &SystemError{err}
+	}
+	return s, nil
+}
+
+func (d *Source) openSystem(ctx context.Context, part config.Part) (*config.System, error) {
+	return OpenSystem(ctx, d.opts.AgentFile, part, d.opts.Runtime)
+}
+
+// NewPact returns the file of a pact with a partner that has the system's fields.
+func (d *Source) NewPact(name crdt.Pact, partner crdt.Site) ([]byte, error) {
+	switch {
+	case d.schemaErr != nil:
+		return nil, d.schemaErr
+	case len(d.tables) > 0:
+		return scaffold.NewTablesPact(name, d.tables, d.Site, partner), nil
+	}
+	return scaffold.NewPact(name, &d.subject, partner), nil
+}
+
+// Result is a generated binding file, which has one binding for each record type.
+type Result struct {
+	// File is Options.File, or else a path where the agent's file expects bindings.
+	File string `json:"file"`
+	// Ready means that the binding is the connector's ready binding for a built-in pact.
+	Ready bool `json:"ready,omitempty"`
+	scaffold.Binding
+
+	// Guessed has the pact's record types if there are several, and nothing but their order selected the first.
+	Guessed []string `json:"-"`
+	// Warnings name other pacts that sync the same records.
+	Warnings []string `json:"-"`
+}
+
+// Generate returns the binding file for p. invited are the agents that an invitation to p lists, or
+// nil unless this agent is about to accept one.
+func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.PactAgent) (Result, error) {
+	subject := d.subject
+	d.file = d.opts.File
+	neighbors, err := d.place(d.System, &subject, p, invited)
+	if err != nil {
+		return Result{}, err
+	}
+	out, err := d.generate(ctx, d.System, &subject, d.schemaErr, p)
+	out.Warnings = chainWarnings(d.Spec, out.Text, neighbors)
+	return out, err
+}
+
+// IsListed reports whether one of the listed paths names the existing file or its directory.
+func IsListed(file string, listed []string) bool {
+	written, _ := os.Stat(file) // SameFile is false for nil
+	dir, _ := os.Stat(filepath.Dir(file))
+	return slices.ContainsFunc(listed, func(path string) bool {
+		info, _ := os.Stat(path)
+		return os.SameFile(written, info) || filepath.Ext(file) == ".yaml" && os.SameFile(dir, info)
+	})
+}

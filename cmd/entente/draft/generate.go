@@ -1,0 +1,207 @@
+package draft
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// recordTypes returns the names of the record types of p, beginning with the default.
+func recordTypes(p *pact.Pact) (names []string) {
+	for _, view := range p.Views() {
+		names = append(names, string(view.Record))
+	}
+	return names
+}
+
+// place sets the defaults of the system's name and of d.file, and returns the agent's other
+// bindings. invited are the agents of a pact that this agent is joining.
+func (d *Source) place(s *config.System, subject *scaffold.System, p *pact.Pact, invited []*adminv1.PactAgent) ([]*binding.Header, error) {
+	if _, ok := p.RecordType(crdt.Type(d.opts.Record)); !ok && d.opts.Record != "" {
+		return nil, optionErrorf("record", "pact %s has no record type %q; choose from %s", p.Name, d.opts.Record, strings.Join(recordTypes(p), ", "))
+	}
+	n, err := s.Neighbors(p.Name)
+	if err != nil {
+		return nil, err
+	}
+	if invited != nil {
+		n.PactAgents = invited
+	}
+	if d.opts.System == "" {
+		subject.Name = defaultSystemName(s, &n, p)
+		if d.opts.Record != "" {
+			subject.Name += builtin.Suffix(p.ViewFor(crdt.Type(d.opts.Record)))
+		}
+	}
+	if d.file == "" {
+		name := subject.BindingName()
+		if d.opts.Record == "" && len(p.Related) > 0 {
+			name += "-" + string(p.Name)
+		}
+		d.file = bindingPath(d.opts.AgentFile, s.Bindings, name+".yaml")
+	}
+	replaced, _ := os.Stat(d.file) // SameFile is false for nil
+	kept := slices.DeleteFunc(n.Bindings, func(b *binding.Header) bool {
+		info, _ := os.Stat(b.File())
+		return os.SameFile(replaced, info)
+	})
+	return kept, nil
+}
+
+// chainWarnings returns warnings about other pacts that sync the same records as a binding in text.
+func chainWarnings(spec connectors.Spec, text []byte, neighbors []*binding.Header) (warnings []string) {
+	for _, document := range yamlfile.Split(text) {
+		if h, _ := binding.LoadHeader("", document, binding.Sources{}); h != nil {
+			warnings = append(warnings, config.CoverageOf(h).ChainWarnings(spec, neighbors)...)
+		}
+	}
+	slices.Sort(warnings)
+	return slices.Compact(warnings)
+}
+
+// defaultSystemName returns CONNECTION, or CONNECTION-AGENT if the site has another agent in the
+// pact, because a site's systems in a pact need distinct names. A name that a binding of the pact
+// has already is kept, because its links are stored under it. The result lacks builtin.Suffix.
+func defaultSystemName(s *config.System, n *config.Neighbors, p *pact.Pact) string {
+	qualified := s.Name + "-" + string(n.Agent)
+	for _, b := range n.Bindings {
+		name := strings.TrimSuffix(b.System(), builtin.Suffix(p.ViewFor(b.RecordIn(p))))
+		if b.Pact() == p.Name && (name == s.Name || name == qualified) {
+			return name
+		}
+	}
+	if slices.ContainsFunc(n.PactAgents, func(a *adminv1.PactAgent) bool { return a.Site == string(s.Site) && a.Agent != string(n.Agent) }) {
+		return qualified
+	}
+	return s.Name
+}
+
+// generate returns the ready binding for p, or else one that matches fields by name and type. The
+// latter fails with schemaErr, if that is not nil.
+func (d *Source) generate(ctx context.Context, s *config.System, subject *scaffold.System, schemaErr error, p *pact.Pact) (Result, error) {
+	out := Result{File: d.file}
+	if len(d.tables) > 0 {
+		var err error
+		if out.Binding, err = d.bindTables(subject, p); err != nil {
+			return out, err
+		}
+	} else if out.Binding, out.Ready = d.readyBinding(ctx, s, subject, p); !out.Ready {
+		if schemaErr != nil {
+			return out, schemaErr
+		}
+		if d.opts.Record == "" && d.opts.System == "" {
+			subject.Name += builtin.Suffix(p)
+		}
+		out.Binding = scaffold.New(subject, p.ViewFor(crdt.Type(d.opts.Record)))
+	}
+	if !out.Ready && d.opts.Record == "" && len(p.Related) > 0 && !slices.ContainsFunc(d.tables, func(t scaffold.Table) bool {
+		_, named := p.RecordType(cmp.Or(t.Record, t.DefaultRecord()))
+		return named
+	}) {
+		out.Guessed = recordTypes(p)
+	}
+	if err := addMatch(&out.Binding, d.opts.Match, subject.Schema, p); err != nil {
+		return out, err
+	}
+	for i := range out.Findings {
+		out.Findings[i].File = d.file
+	}
+	return out, nil
+}
+
+// bindingPath returns the listed binding with the given file name, or else a path in the first
+// listed directory, or next to the agent's file.
+func bindingPath(agentFile string, listed []string, name string) string {
+	for _, path := range listed {
+		if filepath.Base(path) == name {
+			return path
+		}
+	}
+	if i := slices.IndexFunc(listed, config.IsBindingDir); i >= 0 {
+		return filepath.Join(listed[i], name)
+	}
+	return filepath.Join(filepath.Dir(agentFile), name)
+}
+
+// readyBinding returns the connector's ready binding for p, if there is one. Its Findings are the
+// differences between the binding and the system's fields.
+func (d *Source) readyBinding(ctx context.Context, s *config.System, subject *scaffold.System, p *pact.Pact) (scaffold.Binding, bool) {
+	text, err := builtin.Binding(p, builtin.Target{
+		Site: s.Site, Name: subject.BindingName(), Connection: s.Name, System: subject.Name, Spec: s.Spec, Options: s.Env.Options, Scope: s.Scope,
+		Record: crdt.Type(d.opts.Record),
+	})
+	if err != nil {
+		return scaffold.Binding{}, false
+	}
+	bindings, findings := binding.LoadAll(d.file, text, p)
+	out := scaffold.Binding{Text: text, Findings: findings}
+	for _, b := range bindings {
+		out.Findings = append(out.Findings, d.checkReady(ctx, b, subject)...)
+		for _, field := range p.ViewFor(b.Record()).Fields {
+			m := scaffold.Match{Field: field.Name, Certain: !slices.Contains(b.UnmappedFields(), field.Name)}
+			if len(p.Related) > 0 {
+				m.Field = crdt.Field(b.Record()) + "." + m.Field
+			}
+			out.Matches = append(out.Matches, m)
+		}
+	}
+	return out, true
+}
+
+// checkReady compares a ready binding with the fields of its object. subject is the object that was
+// described already.
+func (d *Source) checkReady(ctx context.Context, b *binding.Binding, subject *scaffold.System) []binding.Finding {
+	if len(subject.Schema.Fields) == 0 {
+		return nil
+	}
+	if b.Object() == subject.Object && maps.Equal(b.Scope(), subject.Scope) {
+		return b.CheckSchema(subject.Schema)
+	}
+	var schema connectors.Schema
+	s, err := d.openSystem(ctx, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()})
+	if err == nil {
+		defer s.Close()
+		schema, err = Discover(ctx, s)
+	}
+	if err != nil {
+		return []binding.Finding{b.Finding("binding.system", "/system", "remove this binding if you do not need its records", err.Error())}
+	}
+	return b.CheckSchema(schema)
+}
+
+// Discover lists a system's fields. It fails if the connector cannot, or if there are none.
+func Discover(ctx context.Context, s *config.System) (connectors.Schema, error) {
+	d, ok := s.Object.(connectors.Discoverer)
+	if !ok {
+		return connectors.Schema{}, optionErrorf("", "%s cannot list its fields; write the binding by hand", s.Spec.Name)
+	}
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
+	defer cancel()
+	schema, err := d.Discover(ctx)
+	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Hint != "" {
+		err = fmt.Errorf("%w; %s", err, e.Hint)
+	}
+	if err != nil {
+		return schema, &SystemError{err}
+	}
+	if len(schema.Fields) == 0 {
+		return schema, &SystemError{fmt.Errorf("%s returned no fields for this account", s.Name)}
+	}
+	return schema, nil
+}

@@ -1,0 +1,38 @@
+package jira
+
+import (
+	"context"
+	"net/url"
+	"strconv"
+)
+
+// maxProjects limits the projects that ListScopes returns.
+const maxProjects = 1000
+
+type projectSummary struct{ Key, Name string }
+
+// ListScopes returns the names of the projects that the account can browse, by key.
+func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {
+	const op = "list projects"
+	var all []projectSummary
+	if !c.cloud {
+		if err := c.get(ctx, op, "project", nil, &all); err != nil {
+			return nil, err
+		}
+	}
+	for more := c.cloud; more && len(all) < maxProjects; {
+		var page struct {
+			Values []projectSummary
+			IsLast bool
+		}
+		if err := c.get(ctx, op, "project/search", url.Values{"startAt": {strconv.Itoa(len(all))}, "maxResults": {"100"}}, &page); err != nil {
+			return nil, err
+		}
+		all, more = append(all, page.Values...), !page.IsLast && len(page.Values) > 0
+	}
+	names := map[string]string{}
+	for _, p := range all {
+		names[p.Key] = p.Name
+	}
+	return names, nil
+}

@@ -1,0 +1,20 @@
+package postgres
+
+import (
+	"context"
+	"strings"
+)
+
+// ListScopes returns the tables that the user can read, as keys.
+func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {
+	rows, err := c.query(ctx, `SELECT table_schema, table_name FROM information_schema.tables
+		WHERE table_type = 'BASE TABLE' AND table_schema NOT IN ('pg_catalog', 'information_schema', $1)`, c.options.Schema)
+	if err != nil {
+		return nil, c.classify(err)
+	}
+	tables := map[string]string{}
+	for _, r := range rows {
+		tables[strings.TrimPrefix(r.text(0)+"."+r.text(1), "public.")] = ""
+	}
+	return tables, nil
+}

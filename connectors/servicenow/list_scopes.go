@@ -1,0 +1,21 @@
+package servicenow
+
+import "context"
+
+// Check implements connectors.Checker. It verifies the address and the credentials.
+func (c *connection) Check(ctx context.Context) error {
+	c.self.Invalidate()
+	_, err := c.selfName(ctx)
+	return err
+}
+
+// ListScopes returns the labels of the tables that extend task, by name. Other tables can be synced
+// too, but an instance has thousands.
+func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {
+	rows, err := c.getRows(ctx, query{table: "sys_db_object", where: []string{"super_class.name=task"}, fields: []string{"name", "label"}})
+	labels := map[string]string{}
+	for _, r := range rows {
+		labels[r["name"]] = r["label"]
+	}
+	return labels, err
+}
