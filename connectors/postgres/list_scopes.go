@@ -10,7 +10,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 	rows, err := c.query(ctx, `SELECT table_schema, table_name FROM information_schema.tables
 		WHERE table_type = 'BASE TABLE' AND table_schema NOT IN ('pg_catalog', 'information_schema', $1)`, c.options.Schema)
 	if err != nil {
-		return nil, c.classify(err)
+		return nil, classify(err)
 	}
 	tables := map[string]string{}
 	for _, r := range rows {

@@ -1,0 +1,197 @@
+package setup
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// pendingSetup has the bindings of one file that wait for StartSetup.
+type pendingSetup struct {
+	info    *adminv1.PendingSetup
+	headers []*binding.Header
+}
+
+func (p *pendingSetup) file() string { return p.headers[0].File() }
+
+// revision covers the texts of the bindings, as they were read.
+func (p *pendingSetup) revision() string {
+	var all []byte
+	for _, h := range p.headers {
+		_, text := h.Source()
+		all = append(all, text...)
+	}
+	return revisionOf(all)
+}
+
+func (s *Service) describeSetup(headers []*binding.Header) *adminv1.PendingSetup {
+	first := headers[0]
+	info := &adminv1.PendingSetup{Connection: first.Connection(), Pact: string(first.Pact())}
+	var scopes []string
+	for _, h := range headers {
+		info.Systems = append(info.Systems, h.System())
+		if settings := describeOptions("", s.config.Runtime.Specs[h.Connector()].Scope); len(settings) > 0 && h.Scope()[settings[0].Key] != "" {
+			scopes = append(scopes, h.Scope()[settings[0].Key])
+		}
+	}
+	info.Scope = strings.Join(slices.Compact(scopes), ", ")
+	return info
+}
+
+func (s *Service) pendingSetups(files *config.AgentFiles) (all []*pendingSetup) {
+	for _, h := range files.Bindings {
+		if !files.AwaitStart[h.System()] {
+			continue
+		}
+		i := slices.IndexFunc(all, func(p *pendingSetup) bool { return p.file() == h.File() && p.headers[0].Pact() == h.Pact() })
+		if i < 0 {
+			i, all = len(all), append(all, &pendingSetup{})
+		}
+		all[i].headers = append(all[i].headers, h)
+	}
+	for _, p := range all {
+		p.info = s.describeSetup(p.headers)
+	}
+	return all
+}
+
+func (s *Service) findSetup(files *config.AgentFiles, system string) (*pendingSetup, error) {
+	for _, p := range s.pendingSetups(files) {
+		if slices.Contains(p.info.Systems, system) {
+			return p, nil
+		}
+	}
+	return nil, adminrpc.Errorf(adminrpc.NotFound, codeUnknown, "no system named %q waits to be started", system).
+		WithHint("its setup may be finished already; see the overview")
+}
+
+// ListSetups implements SetupService.
+func (s *Service) ListSetups(context.Context, *adminv1.ListSetupsRequest) (*adminv1.ListSetupsResponse, error) {
+	files, err := s.read()
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.ListSetupsResponse{}
+	for _, p := range s.pendingSetups(files) {
+		resp.Setups = append(resp.Setups, p.info)
+	}
+	return resp, nil
+}
+
+// compile returns the binding of h, or else its errors. Its references must lead to other bindings of
+// the agent.
+func compile(files *config.AgentFiles, h *binding.Header, p *pact.Pact) (*binding.Binding, []yamlfile.Finding) {
+	load := func(h *binding.Header) (*binding.Binding, []yamlfile.Finding) {
+		file, text := h.Source()
+		return binding.LoadFrom(file, text, binding.Sources{Pacts: []*pact.Pact{p}, Read: func(path string) ([]byte, error) {
+			return os.ReadFile(filepath.Join(filepath.Dir(file), path))
+		}})
+	}
+	b, findings := load(h)
+	if b == nil {
+		return nil, yamlfile.Errors(findings)
+	}
+	var all []*binding.Binding
+	for _, other := range files.Bindings {
+		if other.Pact() != p.Name {
+			continue
+		}
+		if compiled, _ := load(other); compiled != nil {
+			all = append(all, compiled)
+		}
+	}
+	_, findings = b.Targets(all)
+	if findings = yamlfile.Errors(append(findings, b.CheckReaders(files.Site)...)); len(findings) > 0 {
+		return nil, findings
+	}
+	return b, nil
+}
+
+func (s *Service) isActive(ctx context.Context, name string) bool {
+	resp, err := s.config.Pacts.GetPact(ctx, &adminv1.GetPactRequest{Pact: name})
+	return err == nil && resp.Pact.State == adminv1.PactState_PACT_STATE_ACTIVE
+}
+
+// StartSetup implements SetupService.
+func (s *Service) StartSetup(ctx context.Context, req *adminv1.StartSetupRequest) (*adminv1.StartSetupResponse, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	files, err := s.readForChange()
+	if err != nil {
+		return nil, err
+	}
+	pending, err := s.findSetup(files, req.System)
+	if err != nil {
+		return nil, err
+	}
+	if req.Revision != pending.revision() {
+		return nil, errChanged(pending.file())
+	}
+	p, err := s.terms(pending.headers[0].Pact())
+	if err != nil {
+		return nil, err
+	}
+	var changes []yamlfile.KeyValue
+	for _, h := range pending.headers {
+		if b, findings := compile(files, h, p); b == nil {
+			return nil, adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the mapping of %s has an error: %s", h.System(), describeFinding(findings[0])).
+				WithHint("correct it, and start again")
+		}
+		var before any
+		if !req.Existing {
+			before = s.config.Now().UTC().Format(time.RFC3339)
+		} else if _, inherited := lookup(files.Document, h.Connection(), "backfill_before"); inherited {
+			before = time.Unix(0, 0).UTC().Format(time.RFC3339)
+		}
+		changes = append(changes,
+			yamlfile.KeyValue{Path: []string{"systems", h.System(), "backfill_before"}, Value: before},
+			yamlfile.KeyValue{Path: []string{"systems", h.System(), "await_start"}})
+	}
+	if _, err := s.edit(ctx, files.Source, changes...); err != nil {
+		return nil, err
+	}
+	info := pending.info
+	s.config.Audit.RecordCaller(ctx, "setup started", "", "system", strings.Join(info.Systems, ", "), "pact", info.Pact, "existing records", req.Existing)
+	return &adminv1.StartSetupResponse{Setup: info, Running: s.isActive(ctx, info.Pact)}, nil
+}
+
+// DiscardSetup implements SetupService.
+func (s *Service) DiscardSetup(ctx context.Context, req *adminv1.DiscardSetupRequest) (*adminv1.DiscardSetupResponse, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	files, err := s.readForChange()
+	if err != nil {
+		return nil, err
+	}
+	pending, err := s.findSetup(files, req.System)
+	if err != nil {
+		return nil, err
+	}
+	list, _ := files.Document.Get("/bindings")
+	if slices.ContainsFunc(files.Bindings, func(h *binding.Header) bool { return h.File() == pending.file() && !slices.Contains(pending.headers, h) }) ||
+		slices.ContainsFunc(list.Items(), func(n yamlfile.Node) bool { return filepath.Base(n.Raw()) == filepath.Base(pending.file()) }) {
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeInUse, "%s has other systems too, or the agent's file names it, so it was not deleted", pending.file()).
+			WithHint("ask the person who runs the agent to remove the binding")
+	}
+	// The file goes first, because its systems would start without their keys.
+	if err := os.Remove(pending.file()); err != nil {
+		return nil, writeError(err)
+	}
+	s.config.Audit.RecordCaller(ctx, "setup discarded", "", "system", strings.Join(pending.info.Systems, ", "), "file", pending.file())
+	var changes []yamlfile.KeyValue
+	for _, system := range pending.info.Systems {
+		changes = append(changes, yamlfile.KeyValue{Path: []string{"systems", system}})
+	}
+	_, err = s.edit(ctx, files.Source, changes...)
+	return &adminv1.DiscardSetupResponse{}, err
+}
