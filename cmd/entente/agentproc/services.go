@@ -3,6 +3,9 @@ package agentproc
 import (
 	"context"
 	"net/http"
+	"time"
+
+	"github.com/entente-sync/entente/cmd/entente/setup"
 )
 
 // mountServices adds the admin services that outlive a reload, such as those that edit the agent's
@@ -10,6 +13,7 @@ import (
 func (p *Process) mountServices(mux *http.ServeMux) {
 	p.console.Handle(mux)
 	p.Pacts.Handle(mux)
+	setup.New(setup.Config{File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Reload: p.Supervisor.Reload, Audit: p.Audit, Now: time.Now}).Handle(mux)
 }
 
 // tasks returns the functions that run as long as the process. p.Supervisor is set when they start.
