@@ -3,8 +3,10 @@ package console
 import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/backfills"
-	"github.com/entente-sync/entente/cmd/entente/console/overview"
+	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/inbox"
+	"github.com/entente-sync/entente/cmd/entente/console/overview"
+	"github.com/entente-sync/entente/cmd/entente/console/setup"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 )
 
@@ -13,6 +15,8 @@ func sections() []func(*web.Site, *admin.API) {
 	return []func(*web.Site, *admin.API){
 		overview.Register,
 		backfills.Register,
+		setup.Register,
+		connections.Register,
 		// one on each line
 		inbox.Register,
 	}
