@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/inbox"
 	"github.com/entente-sync/entente/cmd/entente/console/overview"
 	"github.com/entente-sync/entente/cmd/entente/console/setup"
+	"github.com/entente-sync/entente/cmd/entente/console/partners"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 )
 
@@ -19,5 +20,6 @@ func sections() []func(*web.Site, *admin.API) {
 		connections.Register,
 		// one on each line
 		inbox.Register,
+		partners.Register,
 	}
 }

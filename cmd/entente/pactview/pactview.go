@@ -139,3 +139,25 @@ func Outbox(status *adminv1.AgentStatus, name string) int {
 	}
 	return 0
 }
+
+// OwnSiteWarning returns the warning about an invitation from an agent of the invited site, or "".
+func OwnSiteWarning(inv *adminv1.PactInvitation) string {
+	if inviter := inv.Inviter.GetSigner(); inviter.GetSite() == inv.Site {
+		return AgentName(inviter) + " can sign in the name of your site. Accept only if your own site runs that agent and made this code."
+	}
+	return ""
+}
+
+// CheckCanceled examines a pact, which may be nil, after an invitation was canceled. It returns a
+// warning if the hub lacks the cancellation, and an error if the invited site has joined first.
+func CheckCanceled(info *adminv1.PactInfo, inv *adminv1.PactInvitation) (warning string, err error) {
+	for _, n := range info.GetNotices() {
+		if n.Code == "pact.no_consent" && strings.HasPrefix(n.Subject, inv.Id) {
+			return "", adminrpc.Errorf(adminrpc.Refused, n.Code, "%s", n.Message)
+		}
+	}
+	if info.GetUploadPending() || CheckHub(info) != nil {
+		return "the hub does not have this change yet, so if " + inv.Site + " has accepted already, the other members can still admit it", nil
+	}
+	return "", nil
+}

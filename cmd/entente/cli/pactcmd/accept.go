@@ -106,8 +106,8 @@ func (f *acceptFlags) acceptInvitation(s *session, code string) error {
 	w := s.previewOutput()
 	fmt.Fprintf(w, "%s invites %s to pact %s (invitation hash %s), with the members %s.\n\n",
 		pactview.AgentName(inv.Inviter.GetSigner()), inv.Site, inv.Pact, short(inv.Hash), pactview.Join(terms.Members))
-	if inviter := inv.Inviter.GetSigner(); inviter.GetSite() == inv.Site {
-		fmt.Fprintf(w, "WARNING: %s can sign in the name of your site. Accept only if your own site runs that agent and made this code.\n\n", pactview.AgentName(inviter))
+	if warning := pactview.OwnSiteWarning(inv); warning != "" {
+		fmt.Fprintf(w, "WARNING: %s\n\n", warning)
 	}
 	if err := writeSharing(w, terms, crdt.Site(inv.Site)); err != nil {
 		return err

@@ -228,13 +228,12 @@ func (s *session) cancel(req *adminv1.CancelInvitationRequest) error {
 	}
 	summary := fmt.Sprintf("canceled the invitation of %s to pact %s", inv.Site, inv.Pact)
 	info, _, _ := s.get(inv.Pact) // nil if the pact consisted only of the invitation
-	for _, n := range info.GetNotices() {
-		if n.Code == "pact.no_consent" && strings.HasPrefix(n.Subject, inv.Id) { // the last member was faster
-			return adminrpc.Errorf(adminrpc.Refused, n.Code, "%s", n.Message)
-		}
+	warning, err := pactview.CheckCanceled(info, inv)
+	if err != nil {
+		return err
 	}
-	if info.GetUploadPending() || pactview.CheckHub(info) != nil {
-		summary += fmt.Sprintf("\nthe hub does not have this change yet, so if %s has accepted already, the other members can still admit it; entente status then reports that", inv.Site)
+	if warning != "" {
+		summary += "\n" + warning + "; entente status then reports that"
 	}
 	for _, a := range info.GetActive().GetAgents() {
 		if a.Site == inv.Site && a.Revoked {
