@@ -142,6 +142,7 @@ nav:
   - Console:
       - console/index.md
       - console/demo.md
+      - console/partners.md
       - console/access.md
       - Inbox: console/inbox.md
   - Operate:

@@ -135,11 +135,19 @@ func (p *pages) askPause(r *http.Request) (web.Response, error) {
 	if name == "" {
 		return web.Redirect("/", ""), nil
 	}
-	return p.pausePage(name), nil
+	return p.pausePage(r, name), nil
 }
 
-func (p *pages) pausePage(name string) *web.Page {
-	return p.views.Page("pause.html", "Pause "+name, name)
+func (p *pages) pausePage(r *http.Request, name string) *web.Page {
+	return p.views.Page("pause.html", "Pause "+name, map[string]string{"Name": name, "Back": returnPath(r)})
+}
+
+// returnPath returns the page in the parameter "back", or else the overview.
+func returnPath(r *http.Request) string {
+	if path := r.URL.Query().Get("back"); web.IsLocalPath(path) {
+		return path
+	}
+	return "/"
 }
 
 func (p *pages) pause(r *http.Request) (web.Response, error) {
@@ -158,9 +166,9 @@ func (p *pages) pause(r *http.Request) (web.Response, error) {
 		form.SetError(err)
 	}
 	if !form.Valid() {
-		return p.pausePage(req.Name).WithForm(form), nil
+		return p.pausePage(r, req.Name).WithForm(form), nil
 	}
-	return web.Redirect("/", "Paused "+req.Name+"."), nil
+	return web.Redirect(returnPath(r), "Paused "+req.Name+"."), nil
 }
 
 func (p *pages) resume(r *http.Request) (web.Response, error) {
@@ -169,7 +177,7 @@ func (p *pages) resume(r *http.Request) (web.Response, error) {
 		return nil, web.NotFoundf("the request names nothing to resume")
 	}
 	if _, err := p.api.ResumeSystems(r.Context(), &adminv1.ResumeSystemsRequest{Name: name}); err != nil {
-		return web.RedirectError("/", err), nil
+		return web.RedirectError(returnPath(r), err), nil
 	}
-	return web.Redirect("/", "Resumed "+name+". The changes that were made meanwhile sync now."), nil
+	return web.Redirect(returnPath(r), "Resumed "+name+". The changes that were made meanwhile sync now."), nil
 }

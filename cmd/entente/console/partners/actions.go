@@ -4,37 +4,11 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"time"
-
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/pactview"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
-
-func (p *pages) pause(r *http.Request, c current) (web.Response, error) {
-	form, posted := submitted(r)
-	req := &adminv1.PauseSystemsRequest{Name: c.Name, Reason: form.Get("reason"), Notice: form.Get("notice")}
-	if length := form.Get("length"); length != "" {
-		d, err := time.ParseDuration(length)
-		if req.Until = timestamppb.New(time.Now().Add(d)); err != nil {
-			form.Fail("length", "choose one of the options")
-		}
-	}
-	if posted && form.Valid() {
-		_, err := p.api.PauseSystems(r.Context(), req)
-		if form.SetError(withoutCommand(err)); err == nil {
-			return c.done("Syncing is paused. Changes are kept, and sync when you resume.", nil)
-		}
-	}
-	return p.views.Page("pause.html", "Pause "+c.Name, c).WithForm(form), nil
-}
-
-func (p *pages) resume(r *http.Request, c current) (web.Response, error) {
-	_, err := p.api.ResumeSystems(r.Context(), &adminv1.ResumeSystemsRequest{Name: c.Name, Reason: web.ReadForm(r).Get("reason")})
-	return c.done("Syncing has resumed.", err)
-}
 
 func (p *pages) rotate(r *http.Request, c current) (web.Response, error) {
 	resp, err := p.api.RotatePactKeys(r.Context(), &adminv1.RotatePactKeysRequest{Pact: c.Name})

@@ -38,14 +38,12 @@ func Register(site *web.Site, api *admin.API) {
 	site.Handle("GET /partners/{pact}/versions/{number}", p.withPact(p.showVersion))
 	site.Handle("GET /partners/{pact}/proposals/{hash}", p.withPact(p.reviewProposal))
 	site.Handle("POST /partners/{pact}/proposals/{hash}", p.withPact(p.reviewProposal))
-	site.Handle("POST /partners/{pact}/resume", p.withPact(p.resume))
 	site.Handle("POST /partners/{pact}/rotate", p.withPact(p.rotate))
 	site.Handle("POST /partners/{pact}/invitations/{id}/cancel", p.withPact(p.cancelInvitation))
 	site.Handle("POST /partners/{pact}/invitations/{id}/renew", p.withPact(p.renewInvitation))
 	for path, h := range map[string]web.Handler{
 		"/partners/{pact}/change": p.withPact(p.change),
 		"/partners/{pact}/invite": p.withPact(p.inviteFurther),
-		"/partners/{pact}/pause":  p.withPact(p.pause),
 		"/partners/{pact}/remove": p.withPact(p.remove),
 		"/partners/{pact}/leave":  p.withPact(p.leave),
 		"/setup/pact/fields":      p.chooseFields,
