@@ -145,6 +145,8 @@ nav:
       - console/partners.md
       - console/access.md
       - Inbox: console/inbox.md
+      - Records: console/records.md
+      - Audit log: console/audit.md
   - Operate:
       - Deploy:
           - Install: operate/install.md

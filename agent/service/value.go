@@ -21,7 +21,7 @@ func Value(v value.Value) *adminv1.FieldValue {
 	if v.Kind() == value.KindText {
 		return &adminv1.FieldValue{Text: v.AsText()}
 	}
-	return &adminv1.FieldValue{Text: format(v)}
+	return &adminv1.FieldValue{Text: format(v), Empty: v.IsNull()}
 }
 
 // format is like v.String, but shows references as record IDs and money as "12.5 USD", also inside

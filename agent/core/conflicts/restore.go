@@ -71,7 +71,7 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 		return refuse(effect.RefusedBusy, unsyncedMessage)
 	}
 	op, ok, err := ops.Emit(t, ops.Spec{
-		Key: key, Value: val, System: systems[0], When: history.EditTime{Class: crdt.EvidenceCommit},
+		Key: key, Value: val, System: systems[0], When: history.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
 		Base: crdt.Base{Pred: e.Op, Origin: c.Current.Origin}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil {

@@ -46,6 +46,11 @@ func (s *Service) ExplainRecord(ctx context.Context, req *adminv1.ExplainRecordR
 		return nil, err
 	}
 	return service.Read(s.env, func(tx store.Tx) (*adminv1.ExplainRecordResponse, error) {
+		if record, ok, err := s.recordOf(tx, s.env.Pact(key.Pact), key.Record); err != nil {
+			return nil, err
+		} else if ok { // the name may be the ID of a comment
+			key = record
+		}
 		summaries, err := s.summarize(tx, []crdt.Key{key})
 		if err != nil {
 			return nil, err
@@ -143,6 +148,15 @@ func (s *Service) addRegister(tx store.Tx, t *timeline, op *crdt.Op, resp *admin
 	e := opEvent(journal.Edited, op.Stamp.Millis(), op)
 	if i := slices.IndexFunc(t.events, func(e event) bool { return e.Op == op.ID() && e.By != "" }); i >= 0 {
 		e.By = t.events[i].By
+	}
+	for i := range t.events {
+		switch line := &t.events[i]; {
+		case line.Op != op.ID():
+		case line.Kind == journal.Edited:
+			e.System, e.Code = line.System, line.Code
+		case line.Kind == journal.Undone:
+			e.Kind, e.Note = line.Kind, line.Note
+		}
 	}
 	current := t.describe(&e)
 	if current.Part == "" {

@@ -201,7 +201,7 @@ func (t *timeline) describe(e *event) *adminv1.TraceEvent {
 	field := t.pact.FieldOf(e.key)
 	out := &adminv1.TraceEvent{
 		At: service.Time(e.AtMillis), Kind: string(e.Kind), System: e.System, Field: string(field), Part: t.partName(e.key),
-		Write: e.Intent, Code: e.Code, Note: e.Note, By: e.By,
+		Write: e.Intent, Code: e.Code, Note: e.Note, By: e.By, Lifecycle: e.key.Field == crdt.FieldLifecycle,
 	}
 	if op, ok := t.ops[e.Op]; ok {
 		out.Version, out.By = t.env.OpVersion(t.pact, &op), cmp.Or(e.By, t.env.EntryAuthor(t.pact, &op))

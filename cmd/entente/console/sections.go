@@ -8,6 +8,8 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/overview"
 	"github.com/entente-sync/entente/cmd/entente/console/setup"
 	"github.com/entente-sync/entente/cmd/entente/console/partners"
+	"github.com/entente-sync/entente/cmd/entente/console/audit"
+	"github.com/entente-sync/entente/cmd/entente/console/records"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 )
 
@@ -21,5 +23,7 @@ func sections() []func(*web.Site, *admin.API) {
 		// one on each line
 		inbox.Register,
 		partners.Register,
+		audit.Register,
+		records.Register,
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/recordtext"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -91,7 +92,7 @@ func (l *linker) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	summary, state := linkSummary(&l.req, resp), resp.State
+	summary, state := recordtext.LinkSummary(&l.req, resp), resp.State
 	if resp.AlreadyDone {
 		state = adminv1.ChangeState_CHANGE_STATE_DONE
 	}
@@ -106,23 +107,4 @@ func (l *linker) run(c *cobra.Command, args []string) error {
 		fmt.Fprintf(t, "%s: %s\n", resp.Site, summary)
 		return t.Flush()
 	})
-}
-
-func linkSummary(req *adminv1.ChangeLinkRequest, resp *adminv1.ChangeLinkResponse) string {
-	subject, verb, state := fmt.Sprintf("records %s and %s", req.Record, req.Other), "are", "merged"
-	switch resp.Action {
-	case adminv1.LinkAction_LINK_ACTION_LINK:
-		subject, verb, state = "record "+req.Record, "is", fmt.Sprintf("linked to %s in %s", req.Other, resp.System)
-	case adminv1.LinkAction_LINK_ACTION_UNLINK:
-		subject, verb, state = "record "+req.Record, "is", "unlinked from "+resp.System
-	case adminv1.LinkAction_LINK_ACTION_UNMERGE:
-		state = "separate"
-	}
-	switch {
-	case resp.AlreadyDone:
-		return fmt.Sprintf("%s %s already %s", subject, verb, state)
-	case resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
-		return fmt.Sprintf("%s %s now %s", subject, verb, state)
-	}
-	return fmt.Sprintf("%s would be %s, which changes %s", subject, state, render.Count(len(resp.Changes), "field"))
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/recordtext"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -39,7 +40,7 @@ func newSync() *cobra.Command {
 			if resp.State == adminv1.SyncRecordResponse_STATE_SHARED || resp.State == adminv1.SyncRecordResponse_STATE_REFRESHED {
 				exitCode = render.ExitDone
 			}
-			summary := syncSummary(resp)
+			summary := recordtext.SyncSummary(resp) + prefixed("; ", syncAdvice(resp))
 			return report(c, summary, resp, exitCode, func(w io.Writer) error {
 				fmt.Fprintln(w, render.OneLine(summary))
 				for _, r := range resp.Copies {
@@ -59,28 +60,13 @@ func newSync() *cobra.Command {
 	return c
 }
 
-func syncSummary(r *adminv1.SyncRecordResponse) string {
-	record := r.LocalRecord.System + ": " + cmp.Or(r.LocalRecord.Number, r.LocalRecord.Key)
-	cause := map[adminv1.SyncRecordResponse_Cause]string{
-		adminv1.SyncRecordResponse_CAUSE_HUB_UNREACHABLE: "the hub is unreachable; the agent continues when it is back",
-		adminv1.SyncRecordResponse_CAUSE_IN_PROGRESS:     "the agent is still working on it; see entente status",
-		adminv1.SyncRecordResponse_CAUSE_PAUSED:          "the system is paused; run entente agent resume, then try again",
-		adminv1.SyncRecordResponse_CAUSE_RESTRICTED:      "it is restricted in its system; lift the restriction, or set share_restricted in " + r.BindingFile,
-		adminv1.SyncRecordResponse_CAUSE_UNLINKED:        "it was unlinked or excluded; run entente record link to link it",
-		adminv1.SyncRecordResponse_CAUSE_MATCH_FAILED:    "the match in " + r.BindingFile + " fails for it: " + r.MatchError,
-		adminv1.SyncRecordResponse_CAUSE_NO_MATCH:        "it does not satisfy the match in " + r.BindingFile + "; change the record or the match",
-		adminv1.SyncRecordResponse_CAUSE_NO_FIELDS:       r.BindingFile + " sends no field",
-		adminv1.SyncRecordResponse_CAUSE_HELD:            "it is held; see entente holds",
-		adminv1.SyncRecordResponse_CAUSE_DELETED:         "it was deleted here or at another site; see entente record trace",
-		adminv1.SyncRecordResponse_CAUSE_OUT_OF_SCOPE:    "it no longer satisfies the binding's match, or is restricted",
+// syncAdvice returns the next step for a record that was not synced, or "".
+func syncAdvice(r *adminv1.SyncRecordResponse) string {
+	return map[adminv1.SyncRecordResponse_Cause]string{
+		adminv1.SyncRecordResponse_CAUSE_IN_PROGRESS: "see entente status",
+		adminv1.SyncRecordResponse_CAUSE_PAUSED:      "run entente agent resume, then try again",
+		adminv1.SyncRecordResponse_CAUSE_UNLINKED:    "run entente record link to link it",
+		adminv1.SyncRecordResponse_CAUSE_HELD:        "see entente holds",
+		adminv1.SyncRecordResponse_CAUSE_DELETED:     "see entente record trace",
 	}[r.Cause]
-	switch r.State {
-	case adminv1.SyncRecordResponse_STATE_SHARED:
-		return record + " is now shared in pact " + r.Pact
-	case adminv1.SyncRecordResponse_STATE_REFRESHED:
-		return record + " was refreshed in pact " + r.Pact
-	case adminv1.SyncRecordResponse_STATE_PENDING:
-		return record + " is not synced yet: " + cause
-	}
-	return record + " is not shared: " + cause
 }

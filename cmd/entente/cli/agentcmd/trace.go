@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/recordtext"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -110,7 +111,7 @@ func eventDetails(e *adminv1.TraceEvent) string {
 	add("op ", e.Version.GetOp())
 	add("by ", e.By)
 	if e.Evidence != "" {
-		add("edited ", fmt.Sprintf("%s (%s%s)", dateTime(e.Version.GetAt()), e.Evidence, uncertainty(e)))
+		add("edited ", fmt.Sprintf("%s (%s%s)", dateTime(e.Version.GetAt()), e.Evidence, recordtext.Uncertainty(e)))
 	}
 	if e.Kind == string(journal.Conflicted) {
 		add("against ", e.Base)
@@ -134,13 +135,6 @@ func codeAndNote(e *adminv1.TraceEvent) string {
 		return e.Note
 	}
 	return e.Code + prefixed(": ", e.Note)
-}
-
-func uncertainty(e *adminv1.TraceEvent) string {
-	if d := e.Uncertainty.AsDuration(); d > 0 {
-		return fmt.Sprintf(", or up to %s earlier", d)
-	}
-	return ""
 }
 
 func writePastFields(t render.Table, fields []*adminv1.PastField, at *timestamppb.Timestamp) {

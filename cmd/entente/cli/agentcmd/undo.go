@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/recordtext"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -32,16 +33,16 @@ func newUndo() *cobra.Command {
 				return err
 			}
 			hash := resp.Hash
-			if countReverts(resp) == 0 {
+			if recordtext.CountReverts(resp) == 0 {
 				hash = ""
 			}
-			return reportChange(c, undoSummary(resp), resp, resp.State, hash, func(w io.Writer) error {
+			return reportChange(c, recordtext.UndoSummary(resp), resp, resp.State, hash, func(w io.Writer) error {
 				t := render.NewTable(w, "RECORD ID", "LOCAL RECORD", "FIELD", "AUTHOR", "EDITED", "CURRENT VALUE", "REVERT TO", "SKIP REASON")
 				for _, f := range resp.Fields {
 					t.Row(f.Record, localNames(f.LocalRecords), f.Field, author(f.Current, ""), dateTime(f.Current.At),
 						cell(f.Current.Value), cell(f.Previous), render.OrDash(f.Code))
 				}
-				fmt.Fprintf(t, "%s: %s\n", resp.Site, undoSummary(resp))
+				fmt.Fprintf(t, "%s: %s\n", resp.Site, recordtext.UndoSummary(resp))
 				if resp.Number != 0 {
 					fmt.Fprintln(t, "to revert this undo:", agent.command("record undo", "--id", fmt.Sprint(resp.Number)))
 				}
@@ -63,25 +64,6 @@ func newUndo() *cobra.Command {
 	c.Flags().StringVar(&req.Field, "field", "", "only edits of this field")
 	c.AddCommand(newUndoList())
 	return c
-}
-
-// countReverts counts the fields that are not skipped.
-func countReverts(resp *adminv1.UndoEditsResponse) (n int) {
-	for _, f := range resp.Fields {
-		if f.Code == "" {
-			n++
-		}
-	}
-	return n
-}
-
-func undoSummary(resp *adminv1.UndoEditsResponse) string {
-	reverted := countReverts(resp)
-	format := "would revert %s and skip %d"
-	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
-		format = "reverted %s and skipped %d"
-	}
-	return fmt.Sprintf(format, render.Count(reverted, "field"), len(resp.Fields)-reverted)
 }
 
 func newUndoList() *cobra.Command {

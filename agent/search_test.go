@@ -1,0 +1,86 @@
+package agent
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/crdttest"
+	"github.com/entente-sync/entente/crdt/value"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func TestRecordsAreFoundByEitherSidesNumber(t *testing.T) {
+	h, desk := &hub{}, newDesk()
+	for _, title := range []string{"printer", "monitor", "cable"} {
+		desk.Create("ana", titled(title), time.Time{})
+	}
+	a := start(t, newConfig(t, h, desk))
+	a.waitUntilIdle(3)
+	list := func(req *adminv1.ListRecordsRequest) (titles []string) {
+		t.Helper()
+		for req.PageSize = 2; ; {
+			resp, err := a.ListRecords(t.Context(), req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, r := range resp.Records {
+				titles = append(titles, r.Title)
+			}
+			if req.PageToken = resp.NextPageToken; req.PageToken == "" {
+				return titles
+			}
+		}
+	}
+	explain := func() *adminv1.ExplainRecordResponse {
+		t.Helper()
+		resp, err := a.ExplainRecord(t.Context(), &adminv1.ExplainRecordRequest{Record: "t-2"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return resp
+	}
+	record := explain()
+	if e := record.Fields[0].Current; e.Version.Value.Text != "monitor" || e.System != "desk" {
+		t.Errorf("the title is %v", e)
+	}
+	id, _ := crdt.ParseRecordID(record.Record.Record)
+	for i, number := range []string{"OLD-1", "INC-7"} {
+		op := crdttest.Op(crdt.StampOf(int64(1000+i), 0), "globex", crdt.Seq(i+1), "")
+		op.Key = crdt.Key{Pact: "tickets", Type: "ticket", Record: id, Field: crdt.NumberField("globex", "snow")}
+		op.Value = crdt.Plain(value.List(value.Text(number), value.Text("javascript:alert(1)")))
+		head := h.append(op)
+		a.waitFor("the partner's number", func(s *adminv1.AgentStatus) bool { return s.Pacts[0].Cursor >= uint64(head) })
+	}
+	if copies := explain().Record.Copies; len(copies) != 2 || copies[0].Number != "T-2" || copies[1].Number != "INC-7" || copies[1].Url != "" {
+		t.Errorf("copies = %v", copies)
+	}
+	for query, found := range map[string]bool{
+		"t-2": true, "inc-7": true, id.String(): true, "https://snow.example/browse/INC-7/": true, "https://desk.example/show?id=T-2": true,
+		"OLD-1": false, "INC": false,
+	} {
+		if got := list(&adminv1.ListRecordsRequest{Query: query}); found != slices.Equal(got, []string{"monitor"}) || !found && got != nil {
+			t.Errorf("searching for %s gives %q", query, got)
+		}
+	}
+	eventually(t, "each record once in the recent list", func() bool {
+		return slices.Equal(slices.Sorted(slices.Values(list(&adminv1.ListRecordsRequest{}))), []string{"cable", "monitor", "printer"})
+	})
+
+	unlink := &adminv1.ChangeLinkRequest{Action: adminv1.LinkAction_LINK_ACTION_UNLINK, Record: "T-2"}
+	for range 2 { // the preview, then the change
+		resp, err := a.ChangeLink(t.Context(), unlink)
+		if err != nil {
+			t.Fatal(err)
+		}
+		unlink.Hash = resp.Hash
+	}
+	if got := list(&adminv1.ListRecordsRequest{Query: "T-2"}); !slices.Equal(got, []string{"monitor"}) {
+		t.Errorf("after the unlink, searching for the former number gives %q", got)
+	}
+	check, err := a.CheckRecord(t.Context(), &adminv1.CheckRecordRequest{Record: "T-2"})
+	if err != nil || check.UnlinkedFrom != id.String() || check.Result.Cause != adminv1.SyncRecordResponse_CAUSE_UNLINKED {
+		t.Errorf("CheckRecord = %v, %v", check, err)
+	}
+}
