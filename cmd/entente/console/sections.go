@@ -2,6 +2,7 @@ package console
 
 import (
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/audit"
 	"github.com/entente-sync/entente/cmd/entente/console/backfills"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/inbox"
@@ -25,5 +26,7 @@ func sections() []func(*web.Site, *admin.API) {
 		partners.Register,
 		audit.Register,
 		records.Register,
+		audit.Register,
+		// one on each line
 	}
 }

@@ -958,8 +958,10 @@ type FieldValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A reference to another record is "SYSTEM:NUMBER" if the record is linked here,
 	// and otherwise the record's ID.
-	Text          string          `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
-	Kind          FieldValue_Kind `protobuf:"varint,2,opt,name=kind,proto3,enum=entente.admin.v1.FieldValue_Kind" json:"kind,omitempty"`
+	Text string          `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	Kind FieldValue_Kind `protobuf:"varint,2,opt,name=kind,proto3,enum=entente.admin.v1.FieldValue_Kind" json:"kind,omitempty"`
+	// True if the field has no value. The text is "null" then.
+	Empty         bool `protobuf:"varint,3,opt,name=empty,proto3" json:"empty,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1006,6 +1008,13 @@ func (x *FieldValue) GetKind() FieldValue_Kind {
 		return x.Kind
 	}
 	return FieldValue_KIND_UNSPECIFIED
+}
+
+func (x *FieldValue) GetEmpty() bool {
+	if x != nil {
+		return x.Empty
+	}
+	return false
 }
 
 // FieldVersion is one version of a field.
@@ -1908,9 +1917,11 @@ type TraceEvent struct {
 	// earlier binding is named FILE@VERSION.
 	Rule string `protobuf:"bytes,12,opt,name=rule,proto3" json:"rule,omitempty"`
 	// The sequence number of the write to the system.
-	Write         uint64 `protobuf:"varint,13,opt,name=write,proto3" json:"write,omitempty"`
-	Code          string `protobuf:"bytes,14,opt,name=code,proto3" json:"code,omitempty"`
-	Note          string `protobuf:"bytes,15,opt,name=note,proto3" json:"note,omitempty"`
+	Write uint64 `protobuf:"varint,13,opt,name=write,proto3" json:"write,omitempty"`
+	Code  string `protobuf:"bytes,14,opt,name=code,proto3" json:"code,omitempty"`
+	Note  string `protobuf:"bytes,15,opt,name=note,proto3" json:"note,omitempty"`
+	// True if the version marks a record or an entry as live or deleted.
+	Lifecycle     bool `protobuf:"varint,16,opt,name=lifecycle,proto3" json:"lifecycle,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2048,6 +2059,13 @@ func (x *TraceEvent) GetNote() string {
 		return x.Note
 	}
 	return ""
+}
+
+func (x *TraceEvent) GetLifecycle() bool {
+	if x != nil {
+		return x.Lifecycle
+	}
+	return false
 }
 
 // PastField is the version of a field at an earlier time.
@@ -3184,11 +3202,12 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x126\n" +
 	"\x06record\x18\x02 \x01(\v2\x1e.entente.admin.v1.SharedRecordR\x06record\x12>\n" +
 	"\x06fields\x18\x03 \x03(\v2&.entente.admin.v1.ExplainFieldResponseR\x06fields\x12#\n" +
-	"\rkeeps_history\x18\x04 \x01(\bR\fkeepsHistory\"\xb1\x01\n" +
+	"\rkeeps_history\x18\x04 \x01(\bR\fkeepsHistory\"\xc7\x01\n" +
 	"\n" +
 	"FieldValue\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x125\n" +
-	"\x04kind\x18\x02 \x01(\x0e2!.entente.admin.v1.FieldValue.KindR\x04kind\"X\n" +
+	"\x04kind\x18\x02 \x01(\x0e2!.entente.admin.v1.FieldValue.KindR\x04kind\x12\x14\n" +
+	"\x05empty\x18\x03 \x01(\bR\x05empty\"X\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fKIND_DELETED\x10\x01\x12\x10\n" +
@@ -3275,7 +3294,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12\x0e\n" +
 	"\x02op\x18\x04 \x01(\tR\x02op\x12!\n" +
-	"\falready_done\x18\x05 \x01(\bR\valreadyDone\"\xb1\x03\n" +
+	"\falready_done\x18\x05 \x01(\bR\valreadyDone\"\xcf\x03\n" +
 	"\n" +
 	"TraceEvent\x12*\n" +
 	"\x02at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x12\n" +
@@ -3293,7 +3312,8 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x04rule\x18\f \x01(\tR\x04rule\x12\x14\n" +
 	"\x05write\x18\r \x01(\x04R\x05write\x12\x12\n" +
 	"\x04code\x18\x0e \x01(\tR\x04code\x12\x12\n" +
-	"\x04note\x18\x0f \x01(\tR\x04note\"\xa1\x01\n" +
+	"\x04note\x18\x0f \x01(\tR\x04note\x12\x1c\n" +
+	"\tlifecycle\x18\x10 \x01(\bR\tlifecycle\"\xa1\x01\n" +
 	"\tPastField\x12\x14\n" +
 	"\x05field\x18\x01 \x01(\tR\x05field\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\tR\x04part\x120\n" +
