@@ -7,10 +7,9 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/inbox"
 	"github.com/entente-sync/entente/cmd/entente/console/overview"
-	"github.com/entente-sync/entente/cmd/entente/console/setup"
 	"github.com/entente-sync/entente/cmd/entente/console/partners"
-	"github.com/entente-sync/entente/cmd/entente/console/audit"
 	"github.com/entente-sync/entente/cmd/entente/console/records"
+	"github.com/entente-sync/entente/cmd/entente/console/setup"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 )
 
@@ -26,7 +25,6 @@ func sections() []func(*web.Site, *admin.API) {
 		partners.Register,
 		audit.Register,
 		records.Register,
-		audit.Register,
 		// one on each line
 	}
 }
