@@ -6,6 +6,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/backfills"
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/inbox"
+	"github.com/entente-sync/entente/cmd/entente/console/mapping"
 	"github.com/entente-sync/entente/cmd/entente/console/overview"
 	"github.com/entente-sync/entente/cmd/entente/console/partners"
 	"github.com/entente-sync/entente/cmd/entente/console/records"
@@ -17,6 +18,7 @@ import (
 func sections() []func(*web.Site, *admin.API) {
 	return []func(*web.Site, *admin.API){
 		overview.Register,
+		mapping.Register,
 		backfills.Register,
 		setup.Register,
 		connections.Register,

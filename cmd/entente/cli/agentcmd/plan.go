@@ -15,7 +15,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -289,19 +288,8 @@ func describeHolds(outcome *adminv1.PlanOutcome) (text string) {
 	return text
 }
 
-var actionTexts = map[journal.Kind]string{
-	"":                     "ignored",
-	journal.Shared:         "newly shared",
-	journal.Edited:         "sent to the other sites",
-	journal.Writing:        "written to this system",
-	journal.Created:        "created in this system",
-	journal.Refused:        "rejected by this system",
-	journal.LeftScope:      "no longer shared",
-	journal.ReenteredScope: "shared again",
-}
-
 func describeAction(a *adminv1.PlanAction) string {
-	return cmp.Or(actionTexts[journal.Kind(a.Kind)], a.Kind) + prefixed(": ", a.Code)
+	return admin.PlanActionText(a) + prefixed(": ", a.Code)
 }
 
 func describeExamples(examples []*adminv1.PlanExample, total uint32) string {

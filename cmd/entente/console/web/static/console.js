@@ -4,6 +4,8 @@
 //   data-open="ID"       on a button: open that dialog; data-close closes the enclosing one
 //   data-copy="ID"       on a button: copy that element's value or text
 //   data-check-all="N"   on a checkbox: set all checkboxes of its form that are named N
+//   data-draft           on a form with an id: post it after each edit and for each button named "action",
+//                        and merge the answer into it; a text with data-lazy is posted when complete
 //   data-live            on the body, set by Page.Live: update the elements with data-refresh
 'use strict';
 
@@ -76,6 +78,49 @@ async function refreshWhileLive() {
     if (!document.hidden) await refresh();
   }
 }
+
+// draft is the state of the page's form with data-draft. An answer is dropped if the user has edited the form
+// since its request, because it would undo that edit. Actions are repeated until an answer is merged.
+const draft = { edits: 0, actions: [], timer: 0 };
+
+async function postDraft(form) {
+  clearTimeout(draft.timer);
+  const edits = ++draft.edits, body = new URLSearchParams(new FormData(form));
+  for (const action of draft.actions) body.append('action', action);
+  form.toggleAttribute('data-pending', true);
+  let status = 0, update;
+  try {
+    // The buttons named "action" hide the form's property of that name.
+    const response = await fetch(form.getAttribute('action'), { method: 'POST', body, headers: { 'X-Live': '1' } });
+    status = response.status;
+    update = new DOMParser().parseFromString(await response.text(), 'text/html').getElementById(form.id);
+  } catch { /* reported below */ }
+  if (edits !== draft.edits) return;
+  draft.actions = [];
+  if (!update) return showConnectionProblem(status === 401 ? connectionProblem(401) : 'The last change could not be checked. Your input is kept; try again.');
+  showConnectionProblem('');
+  const typing = document.activeElement.matches('input[type=text], textarea');
+  Idiomorph.morph(form, update, { ignoreActiveValue: typing, callbacks: { beforeAttributeUpdated: (name) => name !== 'open' } });
+}
+
+for (const type of ['input', 'change']) {
+  document.addEventListener(type, ({ target }) => {
+    if (!target.form?.hasAttribute('data-draft')) return;
+    const onChange = target.matches('select, [data-lazy]');
+    if (type === 'change' && !onChange) return;
+    draft.edits++;
+    clearTimeout(draft.timer);
+    target.form.toggleAttribute('data-pending', true);
+    if (type === 'change' || !onChange) draft.timer = setTimeout(postDraft, onChange ? 0 : 300, target.form);
+  });
+}
+
+document.addEventListener('submit', (event) => {
+  if (!event.target.hasAttribute('data-draft') || event.submitter?.name !== 'action') return;
+  event.preventDefault();
+  draft.actions.push(event.submitter.value);
+  postDraft(event.target);
+});
 
 let confirmedForm = null;
 

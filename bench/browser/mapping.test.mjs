@@ -1,0 +1,101 @@
+// An administrator changes a mapping: a value table, the trigger, a preview, a review, and a rollback.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import test from 'node:test';
+import { hostile, startDemo, until } from './rig.mjs';
+
+test('edit, review, apply and roll back a mapping', async (t) => {
+  const demo = await startDemo(t);
+  const directory = path.join(path.dirname(demo.info.acme.file), 'bindings');
+  const file = path.join(directory, fs.readdirSync(directory)[0]);
+  const read = () => fs.readFileSync(file, 'utf8');
+  const original = read();
+  const ticket = await demo.createTicket('acme', { title: hostile, priority: 'Urgent' });
+  await demo.awaitTicket('globex', { title: hostile });
+
+  const tab = await demo.signIn('acme', { path: '/mappings' });
+  const settled = () => tab.page.locator('#editor:not([data-pending])').waitFor();
+  const preview = (text) => tab.page.locator('#preview').getByText(text).first().waitFor();
+  await tab.inspect('mappings');
+  await tab.open(tab.link(/^tracker$/));
+
+  // The preview follows the value table.
+  await tab.type(tab.field('Record number'), ticket.number);
+  await tab.page.keyboard.press('Enter');
+  await preview(/Not sent: .*Urgent/);
+  await tab.press(tab.button('Values of Priority'));
+  await tab.see('If a value is not mapped');
+  await tab.inspect('mapping-editor');
+  await tab.select(tab.field('Send Urgent as'), 'High');
+  await preview(/^high$/);
+  await tab.press(tab.button('Receiving'));
+  await tab.select(tab.field('Incoming Priority'), 'Low');
+  await tab.page.locator('#preview .value').getByText('Low').waitFor();
+
+  // A field that is no longer synced gets a suggestion.
+  await tab.select(tab.field('Your field for Description'), 'Not synced');
+  await tab.see('Suggested:');
+
+  // The trigger is built from conditions, and is the same as an expression.
+  await tab.select(tab.field('Add a condition'), 'Title');
+  await tab.type(tab.field('Condition 1: value'), 'Internal');
+  await preview(`${ticket.number} is not shared`);
+  await tab.select(tab.field('Condition 1: comparison'), 'is not');
+  await preview(`${ticket.number} is shared`);
+  await settled();
+  await tab.inspect('mapping-trigger');
+  await tab.press(tab.button('Accept the suggestion for Description'));
+  await settled();
+  await tab.press(tab.button('Use an expression'));
+  const expression = tab.field('Trigger expression');
+  assert.equal(await expression.inputValue(), 'it.title != "Internal"');
+  await tab.type(expression, 'it.titel != "Internal"');
+  await tab.see(/did you mean "title"/i);
+  assert.equal(await expression.getAttribute('aria-invalid'), 'true');
+  await tab.inspect('mapping-error');
+  await tab.type(expression, 'it.title != "Internal"');
+  await tab.see('Unsaved changes');
+
+  await tab.press(tab.button('YAML'));
+  assert.match(await tab.field('The same draft as YAML').inputValue(), /high: \[High, Urgent\]/);
+  await tab.inspect('mapping-yaml');
+  assert.equal(read(), original, 'a draft changes no file');
+
+  await tab.open(tab.button('Review changes'));
+  await tab.see('Sent to the other sites');
+  await tab.see(ticket.number);
+  await tab.inspect('mapping-review');
+  await tab.type(tab.field('Reason'), 'Urgent is high');
+  await tab.press(tab.button('Apply changes'));
+  await tab.see('Version 2 is active');
+  const applied = read();
+  assert.match(applied, /match: 'it.title != "Internal"'/);
+  assert.match(applied, /high: \[High, Urgent\]/);
+  assert.deepEqual(applied.match(/#.*/g), original.match(/#.*/g), 'the comments are kept');
+  await until('the priority to sync', async () => (await demo.awaitTicket('globex', { title: hostile })).priority === '2');
+
+  await tab.open(tab.link('History'));
+  await tab.see('Urgent is high');
+  await tab.inspect('mapping-history');
+  await tab.open(tab.link('Version 1'));
+  await tab.open(tab.button('Roll back to version 1'));
+  await tab.press(tab.button(/^Roll back$/));
+  await tab.see('Version 3 is active');
+  assert.equal(read(), original, 'a rollback restores the file');
+
+  // A link from the inbox opens a value. A file that changes meanwhile is not overwritten.
+  await tab.goto('/mappings/tracker?field=priority&value=Urgent');
+  await tab.select(tab.field('Send Urgent as'), 'Low');
+  await tab.see('Unsaved changes');
+  fs.appendFileSync(file, '# edited by hand\n');
+  await tab.open(tab.button('Review changes'));
+  await tab.see('changed elsewhere');
+  assert.equal(await tab.field('Send Urgent as').inputValue(), 'low', 'the draft is kept');
+  await tab.inspect('mapping-outdated');
+  assert.equal(read(), original + '# edited by hand\n');
+
+  const viewer = await demo.signIn('acme', { role: 'viewer', path: '/mappings/tracker?field=priority' });
+  assert.ok(await viewer.field('Send Urgent as').isDisabled());
+  assert.equal(await viewer.button('Review changes').count(), 0);
+});
