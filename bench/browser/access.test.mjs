@@ -32,7 +32,7 @@ async function crawl() {
 const changes = (targets) => Object.entries(targets).filter(([target]) => !queries.some((query) => query.test(target)));
 
 test('access to the console', async (t) => {
-  const demo = await startDemo(t);
+  const demo = await startDemo(t, '--systems', 'jira,servicenow');
   const admin = await demo.signIn('acme'), origin = new URL(admin.page.url()).origin;
   const newLink = async () => (await fetch(`${demo.url}/console/acme?role=admin`, { redirect: 'manual' })).headers.get('Location');
 
@@ -79,13 +79,15 @@ test('access to the console', async (t) => {
   });
 
   await t.test('a viewer can change nothing', async () => {
-    const viewer = await demo.signIn('acme', { role: 'viewer' });
+    for (const step of ['conflict', 'hold']) await demo.step(step); // their pages have forms
+    const { site } = demo.info.gap;
+    const admin = await demo.signIn(site), viewer = await demo.signIn(site, { role: 'viewer' });
     const offered = await admin.page.evaluate(crawl), visible = await viewer.page.evaluate(crawl);
     assert.deepEqual([...offered.failures, ...visible.failures], [], 'links to error pages');
     assert.ok(visible.pages >= 10 && changes(offered.targets).length >= 5, `the crawl found too little: ${JSON.stringify(offered)}`);
     assert.deepEqual(changes(visible.targets), [], 'forms that a viewer is offered');
     for (const [target] of changes(offered.targets)) {
-      const response = await viewer.page.request.post(origin + target, { form: {}, maxRedirects: 0 });
+      const response = await viewer.page.request.post(new URL(target, viewer.page.url()).href, { form: {}, maxRedirects: 0 });
       assert.equal(response.status(), 403, target);
       assert.match(await response.text(), /Viewers cannot make changes/, target);
     }

@@ -159,7 +159,7 @@ func guard(next http.Handler) http.Handler {
 		isOwn := slices.Contains([]string{"", "none", "same-origin"}, r.Header.Get("Sec-Fetch-Site"))
 		isLink := r.Method == http.MethodGet && r.URL.Path == "/" && r.Header.Get("Sec-Fetch-Dest") == "document"
 		if host != "127.0.0.1" && host != "localhost" || !isOwn && !isLink {
-			http.Error(w, "Open the address that entente dev printed.", http.StatusForbidden)
+			http.Error(w, "Open the address in the output of the demo.", http.StatusForbidden)
 			return
 		}
 		w.Header().Set("Cache-Control", "no-store")
