@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { startDemo } from './rig.mjs';
 
 // The targets of forms that change nothing, which viewers may submit.
-const queries = [/^\/logout$/];
+const queries = [/^\/logout$/, /^\/connections\/[^/]+\/test$/, /^\/mappings\/[^/]+$/];
 
 // crawl runs in the browser. It visits one page of each kind, and returns the targets of the enabled POST controls.
 async function crawl() {

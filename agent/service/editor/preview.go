@@ -35,13 +35,17 @@ type cachedRecords struct {
 	at       time.Time
 }
 
-// PreviewDraft maps one record with a draft. It writes nothing.
+// PreviewDraft maps one record with a draft. It writes nothing. A read-only caller gets only the
+// values that the saved binding shares, because a draft can select any field of any record.
 func (s *Service) PreviewDraft(ctx context.Context, req *adminv1.PreviewDraftRequest) (*adminv1.PreviewDraftResponse, error) {
 	d, err := s.open(ctx, req.System)
 	if err != nil {
 		return nil, err
 	}
-	d.source = req.Source
+	readOnly := adminrpc.CallerFrom(ctx).ReadOnly
+	if !readOnly {
+		d.source = req.Source
+	}
 	b, findings := s.check(d)
 	if b == nil {
 		return nil, service.InvalidBinding(d.file.Path, yamlfile.Errors(findings))
@@ -74,6 +78,9 @@ func (s *Service) PreviewDraft(ctx context.Context, req *adminv1.PreviewDraftReq
 		record = records.examples[0]
 	}
 	d.preview(resp, b, b.WithNumberAndURL(record), req.Received)
+	if readOnly && (resp.Restricted || !resp.Matches) {
+		resp.Fields, resp.TriggerError = nil, ""
+	}
 	return resp, nil
 }
 
