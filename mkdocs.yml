@@ -147,6 +147,9 @@ nav:
       - Inbox: console/inbox.md
       - Records: console/records.md
       - Audit log: console/audit.md
+      - Overview: console/overview.md
+      - Backfills: console/backfills.md
+      - Hub page: console/hub.md
   - Operate:
       - Deploy:
           - Install: operate/install.md
