@@ -154,7 +154,7 @@ func (v *view) addProblems() {
 		v.add(web.ToneBad, "The leader, %s, does not respond. This page shows the last state that node %s has.", v.Hub.Leader, v.Hub.Node)
 	}
 	if slices.ContainsFunc(v.Nodes, func(n node) bool { return n.Status.GetDisputed() }) {
-		v.add(web.ToneBad, "The nodes' states differ and no majority agrees, so the hub accepts no changes. See the runbook for a disputed hub.")
+		v.add(web.ToneBad, "The nodes' states differ and no majority agrees, so the hub accepts no changes. Follow the hub's runbook.")
 	}
 	for _, n := range v.Nodes {
 		v.addNodeProblems(n)
