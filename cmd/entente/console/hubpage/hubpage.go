@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -24,7 +25,7 @@ var files embed.FS
 type API interface {
 	Members(context.Context) (*adminv1.ListMembersResponse, error)
 	GetNodeStatus(context.Context, *adminv1.GetNodeStatusRequest) (*adminv1.GetNodeStatusResponse, error)
-	ListEnrollments(context.Context, *adminv1.ListEnrollmentsRequest) (*adminv1.ListEnrollmentsResponse, error)
+	Enrollments(context.Context) (*adminv1.ListEnrollmentsResponse, error)
 	ListHubPacts(context.Context, *adminv1.ListHubPactsRequest) (*adminv1.ListHubPactsResponse, error)
 }
 
@@ -46,7 +47,7 @@ func load(r *http.Request, api API, now time.Time) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	agents, err := api.ListEnrollments(ctx, &adminv1.ListEnrollmentsRequest{PageSize: pageSize, PageToken: query.Get("agents")})
+	agents, err := api.Enrollments(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +55,7 @@ func load(r *http.Request, api API, now time.Time) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &view{now: now, Hub: members, Pacts: pacts, NextAgents: agents.NextPageToken, Nodes: make([]node, len(members.Members))}
+	v := &view{now: now, Hub: members, Pacts: pacts, Nodes: make([]node, len(members.Members))}
 	var calls sync.WaitGroup
 	for i, m := range members.Members {
 		v.Nodes[i].Member = m
@@ -70,5 +71,7 @@ func load(r *http.Request, api API, now time.Time) (*view, error) {
 	v.addAgents(agents.Enrollments)
 	v.mergeBackups()
 	v.addProblems()
-	return v, nil
+	page := &adminv1.ListEnrollmentsRequest{PageSize: pageSize, PageToken: query.Get("agents")}
+	v.Agents, v.NextAgents, err = adminrpc.Paginate(page, v.Agents, func(a agent) string { return a.Site + "/" + a.Agent })
+	return v, err
 }

@@ -55,14 +55,14 @@ func (f *fake) GetNodeStatus(_ context.Context, req *adminv1.GetNodeStatusReques
 	return &adminv1.GetNodeStatusResponse{Status: f.nodes[req.Node]}, nil
 }
 
-func (*fake) ListEnrollments(context.Context, *adminv1.ListEnrollmentsRequest) (*adminv1.ListEnrollmentsResponse, error) {
-	return &adminv1.ListEnrollmentsResponse{NextPageToken: "more", Enrollments: []*adminv1.Enrollment{
-		{Site: "acme", Agent: "main", EnrollTime: at(0)}, {Site: "globex", Agent: "main", EnrollTime: at(0)}, {Site: "hooli", RevokeTime: at(0)}, {Site: "initech", Agent: "main"},
+func (*fake) Enrollments(context.Context) (*adminv1.ListEnrollmentsResponse, error) {
+	return &adminv1.ListEnrollmentsResponse{Enrollments: []*adminv1.Enrollment{
+		{Site: "acme", Agent: "main", EnrollTime: at(0)}, {Site: "hooli", RevokeTime: at(0)}, {Site: "initech", Agent: "main"},
 	}}, nil
 }
 
 func (*fake) ListHubPacts(context.Context, *adminv1.ListHubPactsRequest) (*adminv1.ListHubPactsResponse, error) {
-	return &adminv1.ListHubPactsResponse{Pacts: []*adminv1.HubPact{
+	return &adminv1.ListHubPactsResponse{NextPageToken: "more", Pacts: []*adminv1.HubPact{
 		{Pact: "tickets", Members: []string{"acme", "globex"}, State: adminv1.HubPactState_HUB_PACT_STATE_ACTIVE, StoredBytes: 1.2e6},
 	}}, nil
 }
@@ -70,7 +70,7 @@ func (*fake) ListHubPacts(context.Context, *adminv1.ListHubPactsRequest) (*admin
 func TestPageCombinesAllNodes(t *testing.T) {
 	_, c := serve(t)
 	c.Get("/").Want("The hub is healthy", "Nodes that may fail1", "12 entries behind", "5.0 MB used, 2.0 GB free", "in 100 days",
-		"acme main Online just now 9 seconds", "globex main Offline 60 minutes ago Not subscribed", "All agents Revoked", "Not joined yet", "/?agents=more",
+		"acme main Online just now 9 seconds", "globex main Offline 60 minutes ago Not subscribed", "All agents Revoked", "Not joined yet", "/?pacts=more",
 		"acme, globex", "1.2 MB", "Last success3 hours ago", "2 since the nodes started", "Every 6 hours", "The newest 7", "data-live").WantNot("outdated")
 }
 

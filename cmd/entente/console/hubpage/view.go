@@ -2,6 +2,7 @@ package hubpage
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -100,13 +101,21 @@ func (v *view) addAgents(enrollments []*adminv1.Enrollment) {
 			lags[f.Site] = max(lags[f.Site], f.Behind.AsDuration())
 		}
 	}
+	// An agent whose certificate was issued without a token has no enrollment.
+	unenrolled := maps.Clone(contacts)
+	for _, e := range enrollments {
+		delete(unenrolled, [2]string{e.Site, e.Agent})
+	}
+	for key := range unenrolled {
+		enrollments = append(enrollments, &adminv1.Enrollment{Site: key[0], Agent: key[1]})
+	}
 	for _, e := range enrollments {
 		a := agent{Enrollment: e, LastContact: contacts[[2]string{e.Site, e.Agent}]}
 		a.Lag, a.Subscribed = lags[e.Site]
 		switch {
 		case e.RevokeTime != nil:
 			a.Tone, a.State, a.Subscribed = web.TonePause, "Revoked", false
-		case e.EnrollTime == nil:
+		case e.EnrollTime == nil && a.LastContact == nil:
 			a.Tone, a.State, a.Subscribed = web.ToneWait, "Not joined yet", false
 		case !v.HasLeader(): // agents report only to a leader
 			a.Tone, a.State = web.ToneWait, "Unknown"

@@ -1,0 +1,101 @@
+// The overview, backfills and the hub page, and the banners for an unreachable system, hub or agent.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import test from 'node:test';
+import { hostile, startDemo, until } from './rig.mjs';
+
+// Nothing listens on this port, which is reserved for a protocol that is no longer used.
+const closed = '127.0.0.1:1';
+
+test('overview, backfills and hub page', async (t) => {
+  const demo = await startDemo(t, '--systems', 'jira,servicenow');
+  const acme = await demo.signIn('acme');
+  const pact = await acme.page.locator('.pact-card h2').innerText();
+  const number = async (locator) => Number((await locator.innerText()).replace(/\D/g, ''));
+  const linked = () => number(acme.page.locator('dt:text("Linked records") + dd'));
+  let tickets;
+
+  await t.test('the overview shows an edit without a reload', async () => {
+    await demo.createTicket('globex', { title: 'Invoices show the wrong address' });
+    await demo.awaitTicket('acme', { title: 'Invoices show the wrong address' });
+    await until('all tickets to be linked', async () => {
+      tickets = (await demo.tickets('acme')).length;
+      return await linked() === tickets && (await demo.tickets('globex')).length === tickets;
+    });
+    await until('the chart to count the new ticket', async () => await number(acme.page.locator('.key.received')) > 0);
+    await acme.see('Everything is working');
+    await acme.inspect('overview');
+  });
+
+  await t.test('a dry run has a report', async () => {
+    await acme.open(acme.link('Backfills'));
+    await acme.open(acme.link('New backfill'));
+    await acme.type(acme.field('Only records that match'), 'it.nonsense ==');
+    await acme.open(acme.button('Start dry run'));
+    assert.equal(await acme.field('Only records that match').getAttribute('aria-invalid'), 'true');
+    await acme.inspect('backfill-form');
+    await acme.type(acme.field('Only records that match'), '');
+    await acme.open(acme.button('Start dry run'));
+    await acme.focus(acme.button('Start backfill'));
+    await acme.see(`${tickets} of ${tickets} records`);
+    await acme.inspect('backfill-report');
+    const [download] = await Promise.all([acme.page.waitForEvent('download'), acme.press(acme.link('Download report'))]);
+    assert.match(fs.readFileSync(await download.path(), 'utf8'), new RegExp(`,Unchanged,${tickets},`));
+  });
+
+  await t.test('a pause holds up a backfill, and the partner sees it', async (t) => {
+    const globex = await demo.signIn('globex', { role: 'viewer' });
+    t.after(() => globex.page.close());
+    await acme.open(acme.link('Overview'));
+    await acme.open(acme.link(`Pause ${pact}`));
+    await acme.type(acme.field('Message to your partners'), hostile);
+    await acme.inspect('overview-pause');
+    await acme.open(acme.button('Pause syncing'));
+    await acme.see('was paused by');
+
+    await acme.open(acme.link('Backfills'));
+    await acme.confirm(acme.button('Start backfill'));
+    await acme.see(/Waiting because .* is paused/);
+    await acme.inspect('backfill-waiting');
+    await acme.open(acme.button('Pause'));
+    await acme.open(acme.button('Resume'));
+
+    await globex.see('acme has paused syncing');
+    await globex.see('<script>alert(1)</script>');
+    assert.equal(await globex.link('Pause').count(), 0);
+    await globex.inspect('overview-partner-paused');
+
+    await acme.open(acme.link('Resume it in the overview'));
+    await acme.open(acme.button(`Resume ${pact}`));
+    await acme.open(acme.link('Backfills'));
+    await acme.see('Finished');
+  });
+
+  await t.test('the hub page has sites and pacts, but no record data', async (t) => {
+    const hub = await demo.signIn('hub', { role: 'viewer' });
+    t.after(() => hub.page.close());
+    await hub.see('The hub is healthy');
+    await hub.page.getByRole('row', { name: /globex.*Online/ }).waitFor();
+    await hub.page.getByRole('row', { name: new RegExp(`${pact}.*Active.*acme, globex`) }).waitFor();
+    assert.doesNotMatch(await hub.page.content(), /Invoices/);
+    await hub.inspect('hub');
+  });
+
+  await t.test('outages show a banner and keep the data', async () => {
+    const { file, connection } = demo.info.acme, settings = fs.readFileSync(file, 'utf8');
+    await acme.open(acme.link('Overview'));
+    fs.writeFileSync(file, settings.replace(new URL(connection.url).host, closed).replace(demo.info.hub.address, closed));
+    await acme.page.locator('#banners').getByText('The hub is unreachable').waitFor();
+    await acme.page.locator('#problems').getByText(/^(?!The hub).* is unreachable/).waitFor();
+    assert.equal(await linked(), tickets);
+    await acme.inspect('overview-outage');
+
+    fs.writeFileSync(file, settings.replace(new URL(connection.url).host, closed));
+    await acme.page.locator('#banners').getByText(/^(?!The hub).* is unreachable/).waitFor();
+
+    acme.expectedErrors.push(/net::ERR_/);
+    demo.process.kill('SIGKILL');
+    await acme.see('This page cannot be updated');
+    assert.equal(await linked(), tickets);
+  });
+});
