@@ -61,7 +61,7 @@ func runningJob() *adminv1.Job {
 func TestProgressAndReasonsForWaiting(t *testing.T) {
 	j := runningJob()
 	f, c := serve(t, j)
-	c.Get("/backfills").Want("Running", "1,500 of 100,000 records", "12.5 a second", "3 hours left", `max="100000" value="1500"`, "data-live")
+	c.Get("/backfills").Want("Running", "1,500 of 100,000 records", "12.5 records a second", "3 hours left", `max="100000" value="1500"`, "data-live")
 	c.Viewer().Get("/backfills").WantNot("/backfills/state", "/backfills/new")
 	c.Get("/backfills?system=other").Want("No backfills yet")
 	for code, want := range map[string]string{

@@ -76,7 +76,7 @@ func (s *snapshot) cards(problems []problem) (all []card) {
 }
 
 func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []problem) card {
-	c := card{Name: p.Pact, Partners: partnersOf(p), Lag: p.Lag.AsDuration(), Waiting: p.Outbox}
+	c := card{Name: p.Pact, Partners: s.partnersOf(p), Lag: p.Lag.AsDuration(), Waiting: p.Outbox}
 	if s.status.DiskFull {
 		return card{Name: p.Pact, Tone: web.ToneBad, State: "Interrupted", Note: "The figures return when the disk has space again."}
 	}
@@ -151,7 +151,10 @@ func (s *snapshot) describeSystem(status *adminv1.SystemStatus) system {
 }
 
 // partnersOf returns the partners about which the hub has reported.
-func partnersOf(p *adminv1.PactStatus) (all []partner) {
+func (s *snapshot) partnersOf(p *adminv1.PactStatus) (all []partner) {
+	if !s.status.Hub.GetConnected() { // the last report may be outdated
+		return nil
+	}
 	for _, status := range p.Partners {
 		one := partner{Site: status.Site, State: "Online", Tone: web.ToneOK}
 		paused := slices.IndexFunc(p.PartnerPauses, func(pause *adminv1.Pause) bool { return pause.Site == status.Site })

@@ -96,6 +96,9 @@ func (p *pages) load(ctx context.Context) (*snapshot, error) {
 	setups, setupsErr := p.api.ListSetups(ctx, &adminv1.ListSetupsRequest{})
 	activity, activityErr := p.api.GetActivity(ctx, &adminv1.GetActivityRequest{})
 	s.pacts, s.setups, s.activity = pacts, setups.GetSetups(), activity.GetSystems()
+	if slices.ContainsFunc(status.Notices, func(n *adminv1.AgentProblem) bool { return n.Kind == adminv1.AgentProblem_KIND_CONFIG_REJECTED }) {
+		setupsErr = nil // ListSetups reads the rejected files
+	}
 	s.incomplete = errors.Join(pactsErr, setupsErr, activityErr)
 	return s, nil
 }

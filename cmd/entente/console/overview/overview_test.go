@@ -109,7 +109,7 @@ func TestStates(t *testing.T) {
 		"hub": {
 			change: func(f *fake) {
 				f.report(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, "")
-				f.Pacts[0].Partners, f.Pacts[0].Lag = nil, durationpb.New(time.Hour)
+				f.Hub.Connected, f.Pacts[0].Lag = false, durationpb.New(time.Hour)
 			},
 			want: []string{"Syncing is interrupted", "1 thing needs", "1,200", "globex Unknown"}, banner: "The hub is unreachable",
 		},

@@ -290,7 +290,7 @@ func (l *problemList) addSystem(s *adminv1.SystemStatus) {
 	for _, kind := range s.ActiveBrakes {
 		l.add(problem{
 			urgency: delaying, pacts: []string{s.Pact}, Title: "A brake in " + name + " is holding " + cmp.Or(admin.DescribeBrake(kind).Changes, "changes"),
-			Text: "There were more than usual. They wait until you release or discard them.", Action: "Review brake", URL: inbox,
+			Text: "There were more than usual. They wait until you release or discard them.", Action: "Review brake", URL: web.URL("/inbox/brake", "system", name, "kind", kind),
 		})
 	}
 	if s.Holds > 0 {
@@ -340,7 +340,7 @@ func (l *problemList) addSync(p *adminv1.PactStatus) {
 }
 
 func (l *problemList) addPartners(p *adminv1.PactStatus) {
-	for _, partner := range partnersOf(p) {
+	for _, partner := range l.partnersOf(p) {
 		if partner.problem != "" {
 			l.add(problem{urgency: waiting, pacts: []string{p.Pact}, Title: partner.Site + " " + partner.problem, Text: partner.advice, Action: "View partner", URL: pactURL(p.Pact)})
 		}

@@ -1,0 +1,53 @@
+package console
+
+import (
+	"context"
+	"maps"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/entente-sync/entente/agent/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// frameAgent waits like a reloading agent if it has no status.
+type frameAgent struct {
+	adminv1.AgentServiceClient
+	adminv1.PactServiceClient
+	status *adminv1.AgentStatus
+}
+
+func (a frameAgent) GetAgentStatus(ctx context.Context, _ *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
+	if a.status == nil {
+		<-ctx.Done()
+	}
+	return &adminv1.GetAgentStatusResponse{Status: a.status}, ctx.Err()
+}
+
+func (frameAgent) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
+	return &adminv1.ListPactsResponse{Pacts: []*adminv1.PactInfo{{Proposals: []*adminv1.PactVersion{{NeedsAcceptance: true}, {}}}}}, nil
+}
+
+func TestFrameHasCountsAndBanners(t *testing.T) {
+	agent := frameAgent{status: &adminv1.AgentStatus{
+		Holds: 5, Pacts: []*adminv1.PactStatus{{Conflicts: 2}}, Connections: []*adminv1.ConnectionStatus{{AuthFailure: &adminv1.CallFailure{}}, {}},
+		Problems: []*adminv1.AgentProblem{{Kind: adminv1.AgentProblem_KIND_HUB_DISCONNECTED}},
+	}}
+	frame := agentFrame(&admin.API{AgentServiceClient: agent, PactServiceClient: agent})(t.Context())
+	if want := map[string]int{"/inbox": 7, "/partners": 1, "/connections": 1}; !maps.Equal(frame.Counts, want) {
+		t.Errorf("counts = %v, want %v", frame.Counts, want)
+	}
+	if len(frame.Banners) != 1 || !strings.Contains(frame.Banners[0].Text, "The hub is unreachable") {
+		t.Errorf("banners = %v", frame.Banners)
+	}
+}
+
+func TestFrameDoesNotWaitForAReload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		frame := agentFrame(&admin.API{AgentServiceClient: frameAgent{}})(t.Context())
+		if len(frame.Banners) != 1 || !strings.Contains(frame.Banners[0].Text, "applying a change") {
+			t.Errorf("banners = %v", frame.Banners)
+		}
+	})
+}
