@@ -10,12 +10,12 @@ import (
 	coreholds "github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 func retryHolds(filter *adminv1.HoldFilter) *adminv1.ResolveHoldsRequest {
@@ -156,7 +156,11 @@ func TestManyHolds(t *testing.T) {
 func TestSearchPeople(t *testing.T) {
 	desk := newDesk()
 	c := newConfig(t, &hub{}, desk)
-	c.Pacts[0].Fields = append(c.Pacts[0].Fields, pact.Field{Name: "assignee", Type: pact.TypePerson})
+	p, findings := pactfile.Load("pact.yaml", []byte(pactText+"  assignee: {type: person, share: [email]}\n"))
+	if len(findings) > 0 {
+		t.Fatal(findings)
+	}
+	c.Pacts[0] = p
 	c.Systems[0].Binding = loadBinding(t, bindingText+"  assignee: {field: assignee, match_by: email}\n", c.Pacts[0])
 	for _, user := range []string{"bo@acme.example", "ana@acme.example", "ana@acme.example"} {
 		desk.Create("ana", map[string]value.Value{"title": value.Text("printer"), "assignee": value.Text(user)}, time.Time{})
