@@ -286,7 +286,7 @@ func liveKeyOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, err
 // remote version, unless its target is about to be shared.
 func HoldUnmappableEdit(t *txn.Txn, rc *record.Context, f crdt.Field, p *model.Problem) error {
 	if p.Code != holds.CodeRefUnresolved || p.Transient || !rc.Sys.Binding.Receives(f) {
-		return record.HoldLocalEdit(t, rc, f, p.Code, p.Message, p.Keep)
+		return record.HoldProblem(t, rc, f, p)
 	}
 	want, err := t.DesiredRegister(rc.Key(f))
 	if err != nil {
