@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -458,3 +459,28 @@ func (s *site) changeRandomKey(i int) {
 }
 
 func newStore() store.Store { return store.NewMemory() }
+
+// An operator lets the second of two local records with one key sync instead of the first.
+func TestDuplicateReplacesItsRival(t *testing.T) {
+	w, acme, globex := newKeyedWorld(t, 1, nil)
+	one := acme.createRecord("k1", "one")
+	w.runUntilIdle()
+	two := acme.createRecord("k1", "two")
+	w.runUntilIdle()
+	if h := acme.holds()[wholeRecord]; h.Key != two || h.Rival != one {
+		t.Fatalf("hold = %+v", h)
+	}
+	id := acme.recordOf(one)
+	for _, command := range []func() effect.CommandResult{
+		func() effect.CommandResult { return acme.unlink(id, one) },
+		func() effect.CommandResult { return acme.link(id, two) },
+	} {
+		if result := command(); result.Refusal.Code != "" {
+			t.Fatal(result)
+		}
+		w.runUntilIdle()
+	}
+	if acme.recordOf(two) != id || len(acme.holds()) > 0 || len(acme.sys.Keys()) != 2 || len(globex.sys.Keys()) != 1 {
+		t.Errorf("holds %+v; the systems have %v and %v", acme.holds(), acme.sys.Keys(), globex.sys.Keys())
+	}
+}

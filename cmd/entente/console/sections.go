@@ -11,8 +11,6 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/partners"
 	"github.com/entente-sync/entente/cmd/entente/console/records"
 	"github.com/entente-sync/entente/cmd/entente/console/setup"
-	"github.com/entente-sync/entente/cmd/entente/console/inbox"
-	"github.com/entente-sync/entente/cmd/entente/console/overview"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 )
 

@@ -15,6 +15,14 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
+// valueText returns "" for a cleared field.
+func valueText(v *adminv1.FieldValue) string {
+	if v.GetEmpty() {
+		return ""
+	}
+	return admin.ValueText(v)
+}
+
 func conflictTitle(field string) string { return headline(field, "edited on both sides at once") }
 
 func conflictsURL(pact, field string) string {
@@ -51,8 +59,8 @@ func (p *pages) exportConflicts(r *http.Request) (web.Response, error) {
 	rows := [][]string{{"Pact", "Record", "Field", "Current value", "Current site", "Replaced value", "Replaced site", "Replaced edit's time", "Record ID"}}
 	for _, c := range all {
 		rows = append(rows, []string{
-			c.Pact, conflictName(c), fieldLabel(c.Field), admin.ValueText(c.Current.GetValue()), c.Current.GetSite(),
-			admin.ValueText(c.Loser.GetValue()), c.Loser.GetSite(), c.Loser.GetAt().AsTime().Format(time.RFC3339), c.Record,
+			c.Pact, conflictName(c), fieldLabel(c.Field), valueText(c.Current.GetValue()), c.Current.GetSite(),
+			valueText(c.Loser.GetValue()), c.Loser.GetSite(), c.Loser.GetAt().AsTime().Format(time.RFC3339), c.Record,
 		})
 	}
 	return web.CSV("conflicts.csv", rows), nil
@@ -88,9 +96,9 @@ func (p *pages) showConflict(r *http.Request) (web.Response, error) {
 	data := conflictData{Conflict: c, Back: conflictsURL(c.Pact, c.Field), Open: c.State == adminv1.Conflict_STATE_OPEN, CanKeep: admin.CanKeep(c)}
 	data.CanRestore = data.Open && c.Obstacle == "" && !c.Overruled
 	data.Kept.FieldVersion, data.Lost.FieldVersion = cmp.Or(c.Current, &adminv1.FieldVersion{}), c.Loser
-	data.Kept.Parts, data.Lost.Parts = diffWords(admin.ValueText(c.Current.GetValue()), admin.ValueText(c.Loser.Value))
+	data.Kept.Parts, data.Lost.Parts = diffWords(valueText(c.Current.GetValue()), valueText(c.Loser.Value))
 	data.Marked = len(data.Kept.Parts) > 1 || len(data.Lost.Parts) > 1
-	return p.views.Page("conflict.html", headline(c.Field, conflictName(c)), data), nil
+	return p.views.Page("conflict.html", "Conflict in "+conflictName(c)+": "+cmp.Or(fieldLabel(c.Field), "the whole record"), data), nil
 }
 
 func (p *pages) resolveConflict(r *http.Request) (web.Response, error) {

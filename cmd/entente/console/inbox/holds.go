@@ -214,7 +214,7 @@ func (p *pages) resolveHolds(r *http.Request) (web.Response, error) {
 
 // withoutCommand removes the hint of an error if it is a command for a terminal.
 func withoutCommand(err error) error {
-	if e, ok := errors.AsType[*adminrpc.Error](err); ok && strings.Contains(e.Hint, "entente ") {
+	if e, ok := errors.AsType[*adminrpc.Error](err); ok && (strings.Contains(e.Hint, "entente ") || strings.Contains(e.Hint, "--")) {
 		return &adminrpc.Error{Status: e.Status, Code: e.Code, Message: e.Message}
 	}
 	return err

@@ -35,7 +35,7 @@ type pages struct {
 func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
 		"holdName": holdName, "holdURL": holdURL, "holdState": holdState, "linkChoices": linkChoices, "fieldLabel": fieldLabel,
-		"conflictName": conflictName, "conflictURL": conflictURL, "valueText": admin.ValueText, "excerpt": excerpt,
+		"conflictName": conflictName, "conflictURL": conflictURL, "valueText": valueText, "excerpt": excerpt,
 	})}
 	site.Handle("GET /inbox", p.list)
 	site.Handle("GET /inbox/holds", p.showHolds)
