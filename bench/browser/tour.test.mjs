@@ -45,14 +45,14 @@ test('the tour notices what the user does, and does the rest on request', async 
   await tab.see('You have finished the tour');
   await demo.awaitTicket('globex', { key: atGlobex.key, priority: '4 - Low' });
 
+  await tab.goto(`${demo.info.acme.page}?key=${atAcme.key}`);
+  await tab.inspect('simulator');
+  await tab.goto(demo.url);
   await demo.createTicket('globex', { title: hostile });
   await tab.see('<script>alert(1)</script>');
   await tab.inspect('tour-end');
 
-  await tab.goto(`${demo.info.acme.page}?key=${atAcme.key}`);
-  await tab.inspect('simulator');
-
-  const [popup] = await Promise.all([tab.page.context().waitForEvent('page'), tab.goto(demo.url).then(() => tab.press(tab.link('Acme\'s console')))]);
+  const [popup] = await Promise.all([tab.page.context().waitForEvent('page'), tab.press(tab.link('Acme\'s console'))]);
   await popup.getByRole('button', { name: 'Sign in' }).waitFor();
   await (await demo.signIn('hub', { role: 'viewer' })).see('Viewer, read-only');
 });

@@ -200,7 +200,10 @@ func (p *Pair) hints() []string {
 			unsynced = append(unsynced, name)
 		}
 	}
-	hints := []string{"Change a ticket's title on one side and its status on the other. Both edits survive.", "Add a comment on each side, on a ticket's full page."}
+	hints := []string{
+		"Change a ticket's title on one side and its status on the other. Both edits survive.",
+		"Select a ticket's title to open it in its simulator, and add a comment.",
+	}
 	if len(unsynced) > 0 {
 		hints = append(hints, "Not synced, because a system has no default mapping: "+strings.Join(unsynced, ", ")+".")
 	}

@@ -56,7 +56,7 @@ func Open(ctx context.Context, cfg Config) (*SandboxDemo, error) {
 		}
 	}
 	demo.setGap(sites[0], acme().bindingFile, "Urgent", "High", "high")
-	if err := demo.serveTour(true, "Write a comment on a ticket's full page, then one marked internal. Only the first one is synced."); err != nil {
+	if err := demo.serveTour(true, "Open a ticket by its title. Add a comment, and then an internal one. Only the first is synced."); err != nil {
 		return nil, errors.Join(err, demo.Close())
 	}
 	return demo, nil

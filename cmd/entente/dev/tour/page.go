@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -159,11 +160,10 @@ func (c Connection) settings() []setting {
 		{"Token URL", c.TokenURL},
 		{"Token or password", c.Secret},
 	}
-	for _, key := range slices.Sorted(maps.Keys(c.Options)) {
-		all = append(all, setting{"Option " + key, c.Options[key]})
-	}
-	for _, key := range slices.Sorted(maps.Keys(c.Scope)) {
-		all = append(all, setting{"Scope " + key, c.Scope[key]})
+	for _, values := range []map[string]string{c.Options, c.Scope} {
+		for _, key := range slices.Sorted(maps.Keys(values)) {
+			all = append(all, setting{strings.ToUpper(key[:1]) + strings.ReplaceAll(key[1:], "_", " "), values[key]})
+		}
 	}
 	return slices.DeleteFunc(all, func(s setting) bool { return s.Value == "" })
 }
