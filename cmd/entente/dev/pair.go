@@ -134,7 +134,7 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 		}
 		if h.page.Gap == nil && bytes.Contains(text, []byte(jiraPriorities)) {
 			text = bytes.Replace(text, []byte(jiraPriorities), []byte(jiraPrioritiesWithGap), 1)
-			h.setGap(s.site, file, "Lowest", "Low", "low")
+			h.page.Gap = &tour.Gap{Site: string(s.site), Value: "Lowest", MapsTo: "low"}
 		}
 		if err := h.writeBinding(s.site, file, text); err != nil {
 			return err

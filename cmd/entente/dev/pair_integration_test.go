@@ -39,3 +39,10 @@ func TestWebhooksWithoutPolling(t *testing.T) {
 		})
 	}
 }
+
+func TestTourOfJiraAndServiceNow(t *testing.T) {
+	t.Parallel()
+	p := openPair(t, Config{}, "jira", "servicenow")
+	startPair(t, p)
+	checkTour(t, p.host)
+}

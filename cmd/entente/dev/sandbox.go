@@ -55,7 +55,7 @@ func Open(ctx context.Context, cfg Config) (*SandboxDemo, error) {
 			return nil, errors.Join(fmt.Errorf("%s: %w", c.name, err), demo.Close())
 		}
 	}
-	demo.setGap(sites[0], acme().bindingFile, "Urgent", "High", "high")
+	demo.page.Gap = &tour.Gap{Site: string(sites[0]), Value: "Urgent", MapsTo: "high"}
 	if err := demo.serveTour(true, "Open a ticket by its title. Add a comment, and then an internal one. Only the first is synced."); err != nil {
 		return nil, errors.Join(err, demo.Close())
 	}

@@ -1,16 +1,11 @@
 package dev
 
 import (
-	"bytes"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/cmd/entente/dev/tour"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // companyNames are the display names of sites.
@@ -43,23 +38,6 @@ func (h *host) serveTour(guided bool, hints ...string) error {
 	}
 	h.serveOn(listener, tour.New(c))
 	return nil
-}
-
-// setGap offers the tour a priority that a site's binding file does not map. It means the same as the
-// local value like, which the file maps to the pact's mapsTo.
-func (h *host) setGap(site crdt.Site, file, value, like, mapsTo string) {
-	path := filepath.Join(h.Dir, string(site), config.BindingsDir, file)
-	h.page.Gap = &tour.Gap{Site: string(site), Value: value, MapsTo: mapsTo, Fix: func() error {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		before, after, ok := bytes.Cut(text, fmt.Appendf(nil, "{%s: %s,", mapsTo, like))
-		if !ok {
-			return fmt.Errorf("the mapping of priorities was changed; map %s in the console", value)
-		}
-		return atomicfile.Rewrite(path, fmt.Appendf(nil, "%s{%s: [%s, %s],%s", before, mapsTo, like, value, after))
-	}}
 }
 
 // Describe prints the address of the start page.

@@ -55,16 +55,7 @@ func checkTour(t *testing.T, h *host) {
 
 func TestTour(t *testing.T) {
 	t.Parallel()
-	t.Run("sandboxes", func(t *testing.T) {
-		t.Parallel()
-		checkTour(t, startDemo(t, 0).host)
-	})
-	t.Run("jira,servicenow", func(t *testing.T) {
-		t.Parallel()
-		p := openPair(t, Config{}, "jira", "servicenow")
-		startPair(t, p)
-		checkTour(t, p.host)
-	})
+	checkTour(t, startDemo(t, 0).host)
 }
 
 func TestPageOfRecords(t *testing.T) {

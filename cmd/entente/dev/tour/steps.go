@@ -302,13 +302,18 @@ func (s *server) causeHold(ctx context.Context) error {
 }
 
 func (s *server) fix(ctx context.Context) error {
-	if !s.progress(ctx)["hold"] {
-		return errors.New("there is no hold; cause one first")
-	}
-	if err := s.Gap.Fix(); err != nil {
+	s.progress(ctx) // notices a hold that the user has caused
+	holds, err := s.unmapped(ctx)
+	if err != nil {
 		return err
 	}
-	if _, err := s.side(s.Gap.Site).api.ReloadConfig(ctx, &adminv1.ReloadConfigRequest{}); err != nil {
+	if len(holds) == 0 {
+		return errors.New("there is no hold; cause one first")
+	}
+	_, err = s.side(s.Gap.Site).api.AddValueMapping(ctx, &adminv1.AddValueMappingRequest{
+		System: holds[0].System, Field: holds[0].Field, Outgoing: true, Value: s.Gap.Value, Target: s.Gap.MapsTo, Reason: reason,
+	})
+	if err != nil {
 		return err
 	}
 	return await(ctx, "the hold to clear", func() bool { return s.hasFixedHold(ctx) })

@@ -109,8 +109,6 @@ type Gap struct {
 	Value string `json:"value"`
 	// MapsTo is the pact's value that suits Value.
 	MapsTo string `json:"maps_to"`
-	// Fix adds the mapping to the binding's file.
-	Fix func() error `json:"-"`
 }
 
 type server struct {
