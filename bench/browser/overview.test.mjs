@@ -77,6 +77,7 @@ test('overview, backfills and hub page', async (t) => {
     await hub.see('The hub is healthy');
     await hub.page.getByRole('row', { name: /globex.*Online/ }).waitFor();
     await hub.page.getByRole('row', { name: new RegExp(`${pact}.*Active.*acme, globex`) }).waitFor();
+    assert.doesNotMatch(await hub.page.locator('#hub-nodes').innerText(), /Unknown/);
     assert.doesNotMatch(await hub.page.content(), /Invoices/);
     await hub.inspect('hub');
   });

@@ -53,6 +53,8 @@ func (m *Manager) ListMembers(ctx context.Context, req *adminv1.ListMembersReque
 			if n.ExpiresMillis > 0 {
 				out.CertificateExpireTime = timestamppb.New(time.UnixMilli(n.ExpiresMillis))
 			}
+		} else if member.Node == m.cfg.Self.Name { // a node without a node port never announces itself
+			out.SoftwareVersion, out.CertificateExpireTime = m.cfg.SoftwareVersion, timestamppb.New(m.cfg.Certificate().NotAfter)
 		}
 		all = append(all, out)
 	}

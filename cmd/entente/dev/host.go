@@ -231,7 +231,7 @@ func (h *host) openHub(ctx context.Context) error {
 	h.hubConsole = access.New(access.Config{ViewersOnly: true, Command: "entente hub console"}, func(string, string, string, ...any) {}, h.cfg.Log)
 	h.Hub, err = hub.Open(ctx, hub.Config{
 		Dir: filepath.Join(h.Dir, "hub"), TLS: secure, AgentListener: listener, AdminSocket: h.hubSocket(), AdminServices: h.hubConsole.Handle,
-		Log: h.cfg.Log.With("part", "hub"), Metrics: h.registry,
+		SoftwareVersion: h.cfg.Software, Log: h.cfg.Log.With("part", "hub"), Metrics: h.registry,
 		OnFatal: func(err error) { h.fail(fmt.Errorf("hub: %w", err)) },
 		Timing:  hub.Timing{HeartbeatTimeout: 300 * time.Millisecond, DrainTimeout: time.Second},
 		Sizes:   hub.Sizes{Segment: 4 << 20, MemTable: 4 << 20, Reserve: 64 << 20, Ballast: -1},

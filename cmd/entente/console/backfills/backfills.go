@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -102,7 +103,11 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 	}
 	if form.Valid() {
 		if _, err := p.api.StartJob(r.Context(), req); adminrpc.CodeOf(err) == "job.filter" {
-			form.Fail("filter", web.ErrorText(err))
+			message, _, isSyntax := strings.Cut(web.ErrorText(err), "Syntax error") // the rest lists the parser's tokens
+			if isSyntax {
+				message += "the condition is incomplete or has a typing mistake"
+			}
+			form.Fail("filter", message)
 		} else if adminrpc.CodeOf(err) == "job.running" {
 			form.Fail("system", "this system has an unfinished job. Wait until it ends, or cancel it on the Backfills page")
 		} else {

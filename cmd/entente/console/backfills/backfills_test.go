@@ -101,6 +101,8 @@ func TestDryRunComesFirst(t *testing.T) {
 
 	f.err = adminrpc.Errorf(adminrpc.Invalid, "job.filter", "unknown field")
 	c.Post("/backfills/new", "system", "jira", "filter", "it.nope").Want("Unknown field.", `value="it.nope"`, `aria-invalid="true"`)
+	f.err = adminrpc.Errorf(adminrpc.Invalid, "job.filter", "column 3: Syntax error: expecting NUM_FLOAT")
+	c.Post("/backfills/new", "system", "jira", "filter", "it.").Want("Column 3: the condition is incomplete").WantNot("NUM_FLOAT")
 }
 
 func TestPauseResumeAndCancel(t *testing.T) {

@@ -206,7 +206,7 @@ type Member struct {
 	// The number of committed log entries that the node has not confirmed. Only the
 	// leader reports it.
 	Lag *uint64 `protobuf:"varint,4,opt,name=lag,proto3,oneof" json:"lag,omitempty"`
-	// The following four fields are unset until the node has announced itself.
+	// These four are unset until the node has announced itself, except the last two in its own view.
 	NodeAddress           string                 `protobuf:"bytes,5,opt,name=node_address,json=nodeAddress,proto3" json:"node_address,omitempty"`
 	AgentAddress          string                 `protobuf:"bytes,6,opt,name=agent_address,json=agentAddress,proto3" json:"agent_address,omitempty"`
 	SoftwareVersion       string                 `protobuf:"bytes,7,opt,name=software_version,json=softwareVersion,proto3" json:"software_version,omitempty"`
