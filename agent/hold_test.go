@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"flag"
 	"slices"
 	"strings"
 	"testing"
@@ -94,12 +95,12 @@ func TestRetryOfUnreadableLinksNeedsRecord(t *testing.T) {
 	}
 }
 
+// The default is more than a page, and more than a batch of resolutions.
+var manyHolds = flag.Int("holds", 1200, "the number of holds in TestManyHolds, a multiple of 200")
+
 // With -v, the log has the time of each call.
 func TestManyHolds(t *testing.T) {
-	total := 10_000
-	if testing.Short() {
-		total = 1200 // more than a page, and than a batch of resolutions
-	}
+	total := *manyHolds
 	a := start(t, newConfig(t, &hub{}, newDesk()))
 	a.waitUntilIdle(0)
 	for from := 0; from < total; from += 200 {

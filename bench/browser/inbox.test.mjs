@@ -69,10 +69,10 @@ test('the inbox resolves conflicts, holds and brakes', async (t) => {
     await tab.see('Retrying 1 hold');
     await open('Priority: a value has no mapping'); // the cause remains
     await open('Map “Urgent”');
+    await tab.inspect('inbox-fix');
     await tab.open(tab.button('Save and retry'));
     await tab.see('This field is required');
     await tab.select(tab.field('Shared value'), 'high');
-    await tab.inspect('inbox-fix');
     await tab.open(tab.button('Save and retry'));
     await tab.see('Mapped “Urgent”');
     assert.notEqual(globex.priority, '2');
