@@ -78,6 +78,9 @@ func (p *Process) signal(s syscall.Signal) error {
 	return nil
 }
 
+// PID returns the ID of the process.
+func (p *Process) PID() int { return p.cmd.Process.Pid }
+
 // Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 

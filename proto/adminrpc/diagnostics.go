@@ -1,6 +1,7 @@
 package adminrpc
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"net/http"
@@ -13,6 +14,8 @@ const (
 	PathMetrics    = "/metrics"               // the Prometheus text format
 	PathGoroutines = "/debug/pprof/goroutine" // text
 	PathHeap       = "/debug/pprof/heap"      // the format of go tool pprof
+	// PathCPU takes a POST, and responds with the CPU profile of the time until its body has ended.
+	PathCPU = "/debug/pprof/cpu"
 )
 
 // WithDiagnostics returns a handler that serves the process's profiles, passes PathMetrics to metrics,
@@ -28,7 +31,19 @@ func WithDiagnostics(api, metrics http.Handler) http.Handler {
 	mux.Handle("GET "+PathMetrics, metrics)
 	mux.Handle("GET "+PathGoroutines, profile("goroutine", 1)) // level 2 prints arguments, which may be parts of keys
 	mux.Handle("GET "+PathHeap, profile("heap", 0))
+	mux.Handle(NoTimeout("POST "+PathCPU, http.HandlerFunc(serveCPUProfile)))
 	return mux
+}
+
+func serveCPUProfile(w http.ResponseWriter, r *http.Request) {
+	var profile bytes.Buffer
+	if err := pprof.StartCPUProfile(&profile); err != nil {
+		http.Error(w, err.Error(), http.StatusConflict)
+		return
+	}
+	_, _ = io.Copy(io.Discard, r.Body) // this and WriteTo fail only if the client has disconnected
+	pprof.StopCPUProfile()
+	_, _ = profile.WriteTo(w)
 }
 
 // Get returns the content at one of the paths of [WithDiagnostics].

@@ -88,6 +88,12 @@ func Start(version int, settings ...string) (_ *Server, err error) {
 	return s, s.start()
 }
 
+// PID returns the ID of the server's main process.
+func (s *Server) PID() int { return s.process.Pid }
+
+// Program returns the path of one of the server's programs, such as "psql".
+func (s *Server) Program(name string) string { return filepath.Join(s.bin, name) }
+
 func (s *Server) data() string { return filepath.Join(s.dir, "data") }
 
 // findBinaries returns a directory of programs that the server's user can run.
@@ -106,7 +112,7 @@ func findBinaries(version int) (string, error) {
 }
 
 func (s *Server) command(name string, args ...string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(s.bin, name), args...)
+	cmd := exec.Command(s.Program(name), args...)
 	cmd.Dir, cmd.Env, cmd.SysProcAttr = s.dir, []string{"PATH=" + os.Getenv("PATH"), "TZ=GMT"}, &syscall.SysProcAttr{}
 	stopWithParent(cmd.SysProcAttr)
 	if os.Getuid() == 0 {

@@ -1,0 +1,252 @@
+//go:build long && linux
+
+package replication
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/connectors/postgres/pgtest"
+)
+
+var (
+	rows     = flag.Int("rows", 2000, "rows to insert and update")
+	rounds   = flag.Int("rounds", 1, "number of rounds; the report shows their medians")
+	edits    = flag.Int("edits", 20, "single edits to time")
+	load     = flag.Duration("pgbench", 2*time.Second, "how long pgbench writes to both sides; 0 skips it")
+	only     = flag.String("tools", "Entente,Bucardo,pglogical", "the tools to run")
+	profiles = flag.String("profile", "", "directory for CPU profiles of the agents and the hub")
+	jsonFile = flag.String("json", "", "write all figures to this file")
+)
+
+// tools start a two-way sync of the empty table items, which ends with the test.
+var tools = map[string]func(*round){"Entente": startEntente, "Bucardo": startBucardo, "pglogical": startPglogical}
+
+const schema = "CREATE TABLE items (id bigint PRIMARY KEY, a text, b text, c text, d text, e text)"
+
+// waitLimit bounds every wait.
+const waitLimit = 30 * time.Minute
+
+// round is one tool's run on new databases.
+type round struct {
+	*testing.T
+	tool           string
+	source, target *pgtest.Database
+	results        *report.Run
+	// processes has the ID of each process whose CPU time is reported, including its descendants'.
+	processes map[string]int
+	// idle reports whether the tool has no work left. It may be nil.
+	idle func() bool
+	// profile, if set, starts profiles of a phase, and returns the function that ends them.
+	profile func(phase string) func()
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func startServer(t *testing.T) *pgtest.Server {
+	t.Helper()
+	server, err := pgtest.Start(15, "fsync=on", "track_commit_timestamp=on", "shared_preload_libraries=pglogical", "max_worker_processes=20",
+		"output_plugin_libraries='pgoutput,pglogical_output'", "max_wal_size=8GB")
+	if errors.Is(err, pgtest.ErrNotInstalled) {
+		t.Skip(err)
+	}
+	must(t, err)
+	t.Cleanup(server.Close)
+	return server
+}
+
+// TestReplication runs the tools in interleaved rounds on the same two servers.
+func TestReplication(t *testing.T) {
+	results := &report.Run{Benchmark: "replication", Durability: "fsync on both servers, in both agents and at the hub", Settings: map[string]int{"rows": *rows}}
+	dir, err := new(report.Flags).Begin(results)
+	must(t, err)
+	must(t, os.Remove(dir))
+	source, target, names := startServer(t), startServer(t), strings.Split(*only, ",")
+	for i := range *rounds {
+		for _, name := range names {
+			t.Run(fmt.Sprintf("%s-%d", name, i+1), func(t *testing.T) {
+				r := &round{T: t, tool: name, results: results, processes: map[string]int{"source database": source.PID(), "target database": target.PID()}}
+				r.source, r.target = r.newDatabase(source), r.newDatabase(target)
+				if tools[name] == nil {
+					t.Fatalf("unknown tool; want one of %v", slices.Sorted(maps.Keys(tools)))
+				}
+				tools[name](r)
+				r.run()
+			})
+		}
+	}
+	fmt.Print(table(results, names))
+	if *jsonFile != "" {
+		must(t, results.WriteJSON(*jsonFile))
+	}
+}
+
+func (r *round) newDatabase(server *pgtest.Server) *pgtest.Database {
+	db, err := server.NewDatabase(r.Context(), schema, "items")
+	must(r, err)
+	r.Cleanup(func() {
+		db.Close()
+		// A slot that is left behind would keep WAL, and a decoder would burden the later rounds.
+		ctx, slots := context.WithoutCancel(r.Context()), " FROM pg_replication_slots WHERE database = '"+db.Name+"'"
+		r.await("the database to be dropped", func() bool {
+			return server.Exec(ctx, "SELECT pg_terminate_backend(active_pid)"+slots, "SELECT pg_drop_replication_slot(slot_name)"+slots,
+				"DROP DATABASE "+db.Name+" WITH (FORCE)", "CHECKPOINT") == nil
+		})
+	})
+	return db
+}
+
+func (r *round) run() {
+	r.bulk("inserts", "true", "INSERT INTO items SELECT n, 'name ' || n, 'user' || n || '@example.com', 'open', md5(n::text), 'a note of some length' "+
+		"FROM generate_series(1, $1::int) n")
+	r.bulk("updates", "c = 'closed'", "UPDATE items SET c = 'closed' WHERE id <= $1")
+	r.singleEdits()
+	r.concurrentEdits()
+	if *load > 0 {
+		r.pgbench()
+	}
+}
+
+// bulk measures the time from the commit of a statement at the source until all rows of the target
+// meet a condition. The CPU time includes the statement and the work that remains after that.
+func (r *round) bulk(phase, condition, statement string) {
+	if r.profile != nil {
+		defer r.profile(phase)()
+	}
+	before := cpuTimes(r.T, r.processes)
+	r.exec(r.source, statement, *rows)
+	start := time.Now()
+	r.await(phase, func() bool { return r.count(r.target, "SELECT count(*) FROM items WHERE "+condition) == *rows })
+	r.add(phase, "rows/s", float64(*rows)/time.Since(start).Seconds())
+	r.awaitIdle()
+	after, total := cpuTimes(r.T, r.processes), 0.0
+	for _, name := range slices.Sorted(maps.Keys(after)) {
+		perRow := (after[name] - before[name]) * 1e6 / float64(*rows)
+		r.add(phase+", CPU of "+name, "µs/row", perRow)
+		total += perRow
+	}
+	r.add(phase+", CPU in total", "µs/row", total)
+}
+
+// singleEdits measures the time from the commit of one edit until the target shows it.
+func (r *round) singleEdits() {
+	var latencies []time.Duration
+	for i := range *edits {
+		time.Sleep(time.Duration(20+i*37%100) * time.Millisecond) // not in step with any timer
+		value := fmt.Sprint("edit ", i)
+		r.exec(r.source, "UPDATE items SET e = $1 WHERE id = $2", value, 1+i%*rows)
+		start := time.Now()
+		r.await("one edit", func() bool {
+			return r.count(r.target, "SELECT count(*) FROM items WHERE e = $1 AND id = $2", value, 1+i%*rows) == 1
+		})
+		latencies = append(latencies, time.Since(start))
+	}
+	slices.Sort(latencies)
+	r.add("one edit", "ms", latencies[*edits/2].Seconds()*1e3)
+}
+
+// concurrentEdits changes different columns of 100 rows in two transactions that are open at once.
+func (r *round) concurrentEdits() {
+	r.awaitIdle()
+	tx, err := r.source.Admin.Begin(r.Context())
+	must(r, err)
+	_, err = tx.Exec(r.Context(), "UPDATE items SET a = 'source' WHERE id <= 100")
+	must(r, err)
+	r.exec(r.target, "UPDATE items SET b = 'target' WHERE id <= 100")
+	must(r, tx.Commit(r.Context()))
+	r.settle()
+	const kept = "SELECT count(*) FROM items WHERE a = 'source' AND b = 'target'"
+	both := min(r.count(r.source, kept), r.count(r.target, kept))
+	r.add("rows that keep two concurrent edits", "of 100", float64(both))
+	if r.tool == "Entente" && both != 100 {
+		r.Errorf("%d of 100 rows keep both edits", both)
+	}
+}
+
+func (r *round) add(name, unit string, value float64) {
+	r.Logf("%s: %s %s", name, report.Short(value), unit)
+	r.results.Add(r.tool+": "+name, unit, value)
+}
+
+func (r *round) exec(db *pgtest.Database, statement string, args ...any) {
+	r.Helper()
+	_, err := db.Admin.Exec(r.Context(), statement, args...)
+	must(r, err)
+}
+
+func (r *round) count(db *pgtest.Database, query string, args ...any) (n int) {
+	r.Helper()
+	must(r, db.Admin.QueryRow(r.Context(), query, args...).Scan(&n))
+	return n
+}
+
+// await polls at intervals of 2 % of the time so far, so that it takes little CPU from a long phase.
+func (r *round) await(what string, done func() bool) {
+	r.Helper()
+	for start := time.Now(); !done(); time.Sleep(max(time.Since(start)/50, 200*time.Microsecond)) {
+		if time.Since(start) > waitLimit {
+			r.Fatalf("timed out waiting for %s", what)
+		}
+	}
+}
+
+func (r *round) awaitIdle() {
+	if r.idle != nil {
+		r.await("the end of the remaining work", r.idle)
+	}
+}
+
+// settle waits until neither table has changed for three seconds. The tables may differ.
+func (r *round) settle() {
+	const query = "SELECT coalesce(sum(xmin::text::bigint), 0)::bigint FROM items"
+	for last := [2]int{}; ; time.Sleep(3 * time.Second) {
+		r.awaitIdle()
+		now := [2]int{r.count(r.source, query), r.count(r.target, query)}
+		if now == last {
+			return
+		}
+		last = now
+	}
+}
+
+// table formats the medians, and the ratio of the first tool to each other one.
+func table(results *report.Run, names []string) string {
+	header := append([]string{""}, names...)
+	for _, name := range names[1:] {
+		header = append(header, names[0]+"/"+name)
+	}
+	lines, seen := [][]string{header}, map[string]bool{}
+	for _, f := range results.Figures {
+		_, measure, _ := strings.Cut(f.Name, ": ")
+		if seen[measure] {
+			continue
+		}
+		seen[measure] = true
+		line, first := make([]string, len(header)), results.Figure(names[0]+": "+measure)
+		line[0] = measure
+		for i, name := range names {
+			if f := results.Figure(name + ": " + measure); f != nil {
+				line[1+i] = f.String() + " (" + f.FormatSpread() + ")"
+				if i > 0 && first != nil && f.Median != 0 {
+					line[len(names)+i] = fmt.Sprintf("%.3g", first.Median/f.Median)
+				}
+			}
+		}
+		lines = append(lines, line)
+	}
+	return fmt.Sprintf("\n%s.\n%d rows. Durability: %s.\n\n%s\n", results.Machine, *rows, results.Durability, report.Table(lines))
+}

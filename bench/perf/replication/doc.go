@@ -1,0 +1,3 @@
+// Package replication compares Entente with Bucardo and pglogical, which all sync a table in both
+// directions between two PostgreSQL servers. Run it with "make bench-sql".
+package replication
