@@ -144,6 +144,8 @@ nav:
       - console/demo.md
       - console/partners.md
       - console/access.md
+      - console/setup.md
+      - console/connections.md
       - Inbox: console/inbox.md
       - Records: console/records.md
       - Audit log: console/audit.md

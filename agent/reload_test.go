@@ -49,6 +49,7 @@ type site struct {
 	mu            sync.Mutex
 	files         map[string]string            // the bindings, by system
 	deferred      map[string]connectors.Object // take the place of the systems' own objects
+	awaiting      string                       // the system with AwaitStart
 	edits, loaded int                          // count the changes of files
 	pacts         []*pact.Pact
 	keys          *keyring.Keyring
@@ -95,7 +96,7 @@ func (s *site) Load() (Setup, error) {
 		if deferred := s.deferred[name]; deferred != nil {
 			object = deferred
 		}
-		c.Systems = append(c.Systems, System{Name: name, Object: object, Header: h, Poll: 5 * time.Millisecond, IdlePoll: 5 * time.Millisecond})
+		c.Systems = append(c.Systems, System{Name: name, Object: object, Header: h, Poll: 5 * time.Millisecond, IdlePoll: 5 * time.Millisecond, AwaitStart: name == s.awaiting})
 	}
 	return Setup{Config: c}, nil
 }

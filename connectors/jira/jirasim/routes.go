@@ -33,6 +33,7 @@ func (s *Site) registerRoutes() {
 		s.routeCloud()
 	} else {
 		s.route("GET,POST search", listing, searchDataCenter)
+		s.route("GET project", read, func(c *call) (any, error) { return each(c.projects, c.render().projectJSON), nil })
 		s.route("GET /secure/attachment/{id}/{name}", read, onAttachment(downloadAttachment))
 	}
 	s.server.Handle("/rest/", read, s.serve(noSuchResource))
