@@ -108,6 +108,9 @@ func (f *fixture) simulate(d simkit.Definition) (*simkit.Server, *adminv1.SaveCo
 	if d.SyncAuth.Username != "" {
 		settings["auth.username"] = d.SyncAuth.Username
 	}
+	if d.SyncAuth.ClientID != "" {
+		settings["auth.client_id"] = d.SyncAuth.ClientID
+	}
 	for key, value := range d.Options {
 		settings["options."+key] = value
 	}
@@ -302,14 +305,16 @@ func TestSetupWaitsUntilItIsStarted(t *testing.T) {
 	f, ctx := newFixture(t), t.Context()
 	f.connect(jirasim.Cloud()).Use(func(tracker simkit.Tracker) {
 		must(tracker.Create(map[string]string{"title": "Printer jams"}))
-		must(tracker.Create(map[string]string{"title": "Unmapped", "priority": "Lowest"}))
+		must(tracker.Create(map[string]string{"title": "Scanner hums"}))
 	})
 	create := func(project string) *adminv1.CreateSetupResponse {
 		return must(f.CreateSetup(ctx, &adminv1.CreateSetupRequest{Connection: "jira", Pact: "ticket", Scope: map[string]string{"project": project}}))
 	}
 	wantProblem(t, create("").Problems, "project", "required")
 	wantProblem(t, create("NOPE").Problems, "project", "Jira")
-	for _, step := range [][2]string{{jirasim.Project, "jira"}, {jirasim.Project, "jira"}, {jirasim.ServiceProject, "jira-2"}} {
+	scopes := must(f.ListScopes(ctx, &adminv1.ListScopesRequest{Connection: "jira"})).Scopes
+	other := scopes[slices.IndexFunc(scopes, func(s *adminv1.ScopeChoice) bool { return s.Value != jirasim.Project })].Value
+	for _, step := range [][2]string{{jirasim.Project, "jira"}, {jirasim.Project, "jira"}, {other, "jira-2"}} {
 		if resp := create(step[0]); !slices.Equal(resp.Setup.GetSystems(), step[1:]) {
 			t.Fatalf("project %s: got %v, want system %s", step[0], resp, step[1])
 		}

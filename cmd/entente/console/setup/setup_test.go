@@ -153,7 +153,7 @@ func TestPreview(t *testing.T) {
 	f.plan.State, f.plan.Outcome = adminv1.Plan_STATE_DONE, &adminv1.PlanOutcome{
 		Incoming: &adminv1.PlanTotals{Creates: 1200}, Warnings: []*adminv1.NotificationWarning{{Site: "globex", Advice: hostile}},
 	}
-	c.Get("/setup/dry-run?plan=1").Want("Created in jira 1,200")
+	c.Get("/setup/dry-run?plan=1").Want("Created in jira", "1,200")
 	f.plan.State, f.plan.Error = adminv1.Plan_STATE_FAILED, hostile
 	c.Get("/setup/dry-run?plan=1").Want("did not finish")
 }
