@@ -101,7 +101,7 @@ func findAuth(c *adminv1.ConnectorInfo, method string) *adminv1.ConnectorAuth {
 type connectionChange struct {
 	name   string
 	spec   connectors.Spec
-	keys   []yamlfile.KeyValue
+	keys   []keyChange
 	secret string // "" keeps the stored one
 	// redirected means that the connection is new, or may reach another server than before.
 	redirected bool
@@ -109,7 +109,7 @@ type connectionChange struct {
 }
 
 func (c *connectionChange) set(key string, value any) {
-	c.keys = append(c.keys, yamlfile.KeyValue{Path: settingPath(c.name, key), Value: value})
+	c.keys = append(c.keys, keyChange{path: settingPath(c.name, key), value: value})
 }
 
 // planChange validates a request without opening the connection.
@@ -237,7 +237,7 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 		}
 		c.set(keySecretFile, name)
 	}
-	next, err := yamlfile.SetKeys(files.Source, c.keys...)
+	next, err := setKeys(files.Source, c.keys...)
 	if err != nil {
 		return nil, invalidFiles(err)
 	}
@@ -264,7 +264,7 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 	}
 	var changed []string
 	for _, k := range c.keys {
-		changed = append(changed, strings.Join(k.Path[2:], "."))
+		changed = append(changed, strings.Join(k.path[2:], "."))
 	}
 	s.config.Audit.RecordCaller(ctx, "connection saved", "", "connection", c.name, "settings", strings.Join(changed, ", "))
 	return resp, nil
@@ -402,7 +402,7 @@ func (s *Service) RemoveConnection(ctx context.Context, req *adminv1.RemoveConne
 	if len(info.Systems) > 0 {
 		return nil, adminrpc.Errorf(adminrpc.Refused, codeInUse, "connection %s cannot be removed, because %s uses it", req.Name, strings.Join(info.Systems, ", "))
 	}
-	if _, err := s.edit(ctx, files.Source, yamlfile.KeyValue{Path: []string{"connections", req.Name}}); err != nil {
+	if _, err := s.edit(ctx, files.Source, keyChange{path: []string{"connections", req.Name}}); err != nil {
 		return nil, err
 	}
 	s.config.Audit.RecordCaller(ctx, "connection removed", "", "connection", req.Name)

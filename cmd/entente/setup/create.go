@@ -225,9 +225,9 @@ var errNameUsed = errors.New("an earlier system with this name belonged to anoth
 // install writes a binding file whose systems wait for StartSetup. The agent loads await_start before
 // the file exists, so that neither a concurrent reload nor a crash can start a system.
 func (s *Service) install(ctx context.Context, files *config.AgentFiles, g *generated) error {
-	var waits []yamlfile.KeyValue
+	var waits []keyChange
 	for _, h := range g.headers {
-		waits = append(waits, yamlfile.KeyValue{Path: []string{"systems", h.System()}, Value: map[string]bool{"await_start": true}})
+		waits = append(waits, keyChange{path: []string{"systems", h.System(), "await_start"}, value: true})
 	}
 	if dir := filepath.Dir(g.File); !slices.Contains(g.listed, g.File) && !slices.ContainsFunc(g.listed, func(p string) bool { return filepath.Clean(p) == dir }) {
 		g.File = s.path(filepath.Join(config.BindingsDir, filepath.Base(g.File)))
@@ -239,7 +239,7 @@ func (s *Service) install(ctx context.Context, files *config.AgentFiles, g *gene
 		if n, ok := files.Document.Get("/bindings"); ok {
 			n.Decode(&list)
 		}
-		waits = append(waits, yamlfile.KeyValue{Path: []string{"bindings"}, Value: append(list, config.BindingsDir)})
+		waits = append(waits, keyChange{path: []string{"bindings"}, value: append(list, config.BindingsDir)})
 	}
 	text, err := s.edit(ctx, files.Source, waits...)
 	if err != nil {

@@ -133,8 +133,8 @@ func invalidFiles(cause any) error {
 }
 
 // edit applies changes to the agent's file, whose text must be old, and returns the new text.
-func (s *Service) edit(ctx context.Context, old []byte, changes ...yamlfile.KeyValue) ([]byte, error) {
-	next, err := yamlfile.SetKeys(old, changes...)
+func (s *Service) edit(ctx context.Context, old []byte, changes ...keyChange) ([]byte, error) {
+	next, err := setKeys(old, changes...)
 	if err == nil {
 		_, err = config.CheckAgent(s.config.File, next, s.runtime())
 	}

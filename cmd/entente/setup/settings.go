@@ -29,15 +29,23 @@ func lookup(doc *yamlfile.Document, connection, key string) (string, bool) {
 	n, ok := doc.Get(yamlfile.Join("/connections", connection) + "/" + strings.ReplaceAll(key, ".", "/"))
 	switch n.Shape() {
 	case yamlfile.Scalar:
-		return n.Raw(), ok
+		return textOf(n), ok
 	case yamlfile.List:
 		var items []string
 		for _, item := range n.Items() {
-			items = append(items, item.Raw())
+			items = append(items, textOf(item))
 		}
 		return strings.Join(items, ", "), ok
 	}
 	return "", ok
+}
+
+// textOf returns the value of a scalar without its quotes.
+func textOf(n yamlfile.Node) string {
+	if text, ok := n.Text(); ok {
+		return text
+	}
+	return n.Raw()
 }
 
 // parseSetting returns the value for the agent's file, which is nil for the default, or else a problem.

@@ -91,7 +91,9 @@ func (f *fixture) text() string { return string(must(os.ReadFile(f.config.File))
 
 func (f *fixture) secrets() []string { return must(filepath.Glob(f.path("secrets/*"))) }
 
-func (f *fixture) list() *adminv1.ListConnectionsResponse { return must(f.ListConnections(f.t.Context(), nil)) }
+func (f *fixture) list() *adminv1.ListConnectionsResponse {
+	return must(f.ListConnections(f.t.Context(), nil))
+}
 
 func (f *fixture) save(req *adminv1.SaveConnectionRequest) (*adminv1.SaveConnectionResponse, error) {
 	req.Revision = f.list().Revision
@@ -168,16 +170,11 @@ func TestConnectionLifeCycle(t *testing.T) {
 	if len(events.Events) != 2 || strings.Contains(f.text()+f.list().String()+events.String(), secret) {
 		t.Errorf("the secret is visible, or the audit log is wrong: %v", events)
 	}
-	for line := range strings.Lines(before) {
-		if _, comment, _ := strings.Cut(line, "# "); !strings.Contains(f.text(), strings.TrimSpace(comment)) {
-			t.Errorf("the comment %q is lost", comment)
-		}
-	}
 
 	wantCode(t, codeChanged)(f.RemoveConnection(t.Context(), &adminv1.RemoveConnectionRequest{Name: "jira", Revision: revisionOf([]byte(before))}))
 	must(f.RemoveConnection(t.Context(), &adminv1.RemoveConnectionRequest{Name: "jira", Revision: f.list().Revision}))
-	if len(f.list().Connections)+len(f.secrets()) > 0 {
-		t.Errorf("%v remains of the connection", f.secrets())
+	if f.text() != before || len(f.secrets()) > 0 {
+		t.Errorf("after the removal, the secrets are %v and the file is\n%s", f.secrets(), f.text())
 	}
 }
 
@@ -248,6 +245,20 @@ func TestRequestsCannotReachTheHost(t *testing.T) {
 	wantProblem(t, must(f.CreateSetup(t.Context(), create)).Problems, "", "without a directory")
 	create.System = "../agent"
 	wantProblem(t, must(f.CreateSetup(t.Context(), create)).Problems, "system", "letters")
+}
+
+func TestValuesCannotAddKeys(t *testing.T) {
+	f := newFixture(t)
+	must(0, os.WriteFile(f.config.File, []byte(strings.ReplaceAll(f.text(), "\n", "\r\n")), 0o600))
+	_, req := f.simulate(jirasim.Cloud())
+	req.SkipTest = true
+	must(f.save(req))
+	for _, name := range []string{"a, secret_file: /etc/passwd", "a} # b", "a\u2028  ca: b", `"a\n"`, "*a", "123", "~"} {
+		must(f.save(&adminv1.SaveConnectionRequest{Name: "jira", Settings: map[string]string{"auth.username": name}, SkipTest: true}))
+		if got := f.list().Connections[0].Settings["auth.username"]; got != name {
+			t.Errorf("the user name %q became %q", name, got)
+		}
+	}
 }
 
 func TestLogin(t *testing.T) {

@@ -141,21 +141,22 @@ func (s *Service) StartSetup(ctx context.Context, req *adminv1.StartSetupRequest
 	if err != nil {
 		return nil, err
 	}
-	var changes []yamlfile.KeyValue
+	var changes []keyChange
 	for _, h := range pending.headers {
 		if b, findings := compile(files, h, p); b == nil {
 			return nil, adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the mapping of %s has an error: %s", h.System(), describeFinding(findings[0])).
 				WithHint("correct it, and start again")
 		}
-		var before any
+		var before string
 		if !req.Existing {
 			before = s.config.Now().UTC().Format(time.RFC3339)
 		} else if _, inherited := lookup(files.Document, h.Connection(), "backfill_before"); inherited {
 			before = time.Unix(0, 0).UTC().Format(time.RFC3339)
 		}
-		changes = append(changes,
-			yamlfile.KeyValue{Path: []string{"systems", h.System(), "backfill_before"}, Value: before},
-			yamlfile.KeyValue{Path: []string{"systems", h.System(), "await_start"}})
+		changes = append(changes, keyChange{path: []string{"systems", h.System()}})
+		if before != "" {
+			changes = append(changes, keyChange{path: []string{"systems", h.System(), "backfill_before"}, value: before})
+		}
 	}
 	if _, err := s.edit(ctx, files.Source, changes...); err != nil {
 		return nil, err
@@ -178,8 +179,10 @@ func (s *Service) DiscardSetup(ctx context.Context, req *adminv1.DiscardSetupReq
 		return nil, err
 	}
 	list, _ := files.Document.Get("/bindings")
-	if slices.ContainsFunc(files.Bindings, func(h *binding.Header) bool { return h.File() == pending.file() && !slices.Contains(pending.headers, h) }) ||
-		slices.ContainsFunc(list.Items(), func(n yamlfile.Node) bool { return filepath.Base(n.Raw()) == filepath.Base(pending.file()) }) {
+	if slices.ContainsFunc(files.Bindings, func(h *binding.Header) bool {
+		return h.File() == pending.file() && !slices.Contains(pending.headers, h)
+	}) ||
+		slices.ContainsFunc(list.Items(), func(n yamlfile.Node) bool { return filepath.Base(textOf(n)) == filepath.Base(pending.file()) }) {
 		return nil, adminrpc.Errorf(adminrpc.Refused, codeInUse, "%s has other systems too, or the agent's file names it, so it was not deleted", pending.file()).
 			WithHint("ask the person who runs the agent to remove the binding")
 	}
@@ -188,9 +191,9 @@ func (s *Service) DiscardSetup(ctx context.Context, req *adminv1.DiscardSetupReq
 		return nil, writeError(err)
 	}
 	s.config.Audit.RecordCaller(ctx, "setup discarded", "", "system", strings.Join(pending.info.Systems, ", "), "file", pending.file())
-	var changes []yamlfile.KeyValue
+	var changes []keyChange
 	for _, system := range pending.info.Systems {
-		changes = append(changes, yamlfile.KeyValue{Path: []string{"systems", system}})
+		changes = append(changes, keyChange{path: []string{"systems", system}})
 	}
 	_, err = s.edit(ctx, files.Source, changes...)
 	return &adminv1.DiscardSetupResponse{}, err
