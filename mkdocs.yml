@@ -146,6 +146,7 @@ nav:
       - console/access.md
       - console/setup.md
       - console/connections.md
+      - Mappings: console/mapping.md
       - Inbox: console/inbox.md
       - Records: console/records.md
       - Audit log: console/audit.md

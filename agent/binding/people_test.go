@@ -149,3 +149,19 @@ fields: {title: t}`, nil)
 		}
 	}
 }
+
+func TestUnbundleRestoresOnlyUnchangedPeopleFiles(t *testing.T) {
+	const original = "fields:\n  assignee: {field: assignee, people: 'people.yaml'}  # staff\n"
+	reader := func(name string) func(string) ([]byte, error) {
+		return func(string) ([]byte, error) {
+			return []byte("apiVersion: entente/v1\nkind: People\npeople: {ana@acme.example: " + name + "}\n"), nil
+		}
+	}
+	bundled, findings := binding.Bundle("b.yaml", []byte(original), reader("ana"))
+	if got := string(binding.Unbundle(bundled, []byte(original), reader("ana"))); got != original || len(findings) > 0 {
+		t.Errorf("got %q, %v", got, findings)
+	}
+	if got := binding.Unbundle(bundled, []byte(original), reader("other")); string(got) != string(bundled) {
+		t.Errorf("with a changed people file: got %q, want the table inline", got)
+	}
+}

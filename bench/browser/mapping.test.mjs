@@ -63,6 +63,7 @@ test('edit, review, apply and roll back a mapping', async (t) => {
   assert.equal(read(), original, 'a draft changes no file');
 
   await tab.open(tab.button('Review changes'));
+  await tab.see('Title is not “Internal”');
   await tab.see('Sent to the other sites');
   await tab.see(ticket.number);
   await tab.inspect('mapping-review');

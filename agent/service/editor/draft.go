@@ -93,9 +93,17 @@ func (d *draft) fileDiffers() bool {
 	return h == nil || h.Revision() != d.system.Header.Revision()
 }
 
-// fields returns the pact fields that this site may read.
+// fields returns the pact fields that this site may read, by rank and name.
 func (d *draft) fields() []pact.Field {
-	return slices.DeleteFunc(slices.Clone(d.pact.Fields), func(f pact.Field) bool { return !f.MayRead(d.site) })
+	all := slices.DeleteFunc(slices.Clone(d.pact.Fields), func(f pact.Field) bool { return !f.MayRead(d.site) })
+	slices.SortStableFunc(all, func(a, b pact.Field) int { return cmp.Compare(d.rank(a.Name), d.rank(b.Name)) })
+	return all
+}
+
+// rank orders the pact's fields as a ticket's page does: required ones, texts, enums, others, collections.
+func (d *draft) rank(name crdt.Field) int {
+	f, _ := d.pact.Field(name)
+	return slices.Index([]bool{f.Required || slices.Contains(d.pact.Key, name), f.Type == pact.TypeRichText, f.Type == pact.TypeEnum, !f.Type.IsCollection(), true}, true)
 }
 
 // localFields returns the system's fields, if they are known.
@@ -239,6 +247,9 @@ func (d *draft) bind(f *pact.Field, local string) error {
 	if local == "" {
 		return d.set("", "fields", field)
 	}
+	if rule := d.savedRule(field, local); rule != "" {
+		return d.set(rule, "fields", field)
+	}
 	m := scaffold.Pair(f, d.local(local))
 	if d.node("fields", field).Shape() != yamlfile.Mapping {
 		return d.set(m.Rule(d.site), "fields", field)
@@ -253,6 +264,25 @@ func (d *draft) bind(f *pact.Field, local string) error {
 		return err
 	}
 	return d.allowPartialTable(field)
+}
+
+// savedRule returns the rule in the file, as a value for set, if the draft returns to its local field.
+// A wrong choice in a list therefore loses no value table. Otherwise it returns "".
+func (d *draft) savedRule(field, local string) string {
+	saved := &draft{source: d.file.Source()}
+	if !slices.Equal(saved.locals(field), []string{local}) || slices.Contains(d.locals(field), local) {
+		return ""
+	}
+	_, rule, _ := strings.Cut(yamlfile.Extract(saved.source, "fields", field), ":")
+	first, block, isBlock := strings.Cut(rule, "\n")
+	if !isBlock {
+		return strings.TrimSpace(rule)
+	}
+	if first = strings.TrimSpace(first); first != "" && first[0] != '#' {
+		return ""
+	}
+	indent := block[:len(block)-len(strings.TrimLeft(block, " "))]
+	return strings.ReplaceAll("\n"+block, "\n"+indent, "\n")
 }
 
 func (d *draft) setKey(f *pact.Field, key, value string) error {

@@ -152,6 +152,15 @@ func TestEditsChangeOnlyTheirLines(t *testing.T) {
 	}
 }
 
+func TestReturningToALocalFieldRestoresItsRule(t *testing.T) {
+	bind := func(local string) *adminv1.DraftEdit {
+		return &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_LOCAL_FIELD, Field: "priority", Value: local}
+	}
+	if got := newFixture(t).edit(nil, bind("state"), bind("priority")).Source; got != document {
+		t.Errorf("got\n%s\nwant\n%s", got, document)
+	}
+}
+
 func TestConditionsSurviveARoundTrip(t *testing.T) {
 	f := newFixture(t)
 	record := map[string]value.Value{"title": value.Null(), "labels": value.Null(), "cost center": value.Int(7)}

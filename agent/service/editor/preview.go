@@ -137,7 +137,9 @@ func (d *draft) preview(resp *adminv1.PreviewDraftResponse, b *binding.Binding, 
 			received[f.Name] = value.Text(text)
 		}
 	}
-	for _, t := range b.Try(record.Fields, received) {
+	trials := b.Try(record.Fields, received)
+	slices.SortStableFunc(trials, func(a, b binding.Trial) int { return cmp.Compare(d.rank(a.Field), d.rank(b.Field)) })
+	for _, t := range trials {
 		out := &adminv1.FieldPreview{
 			Field: string(t.Field), Sends: t.Direction != mapping.Receive, Receives: t.Direction != mapping.Send,
 			Local: d.displayLocal(t.Local), Sent: display(t.Sent), Received: display(t.Received),

@@ -17,8 +17,8 @@ func newBindingList() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "ls [SYSTEM]",
 		Short: "List the versions of each system's binding",
-		Long: "List the versions of each system's binding: when each was applied, by whom and why. An applied version stays\n" +
-			"active until another is applied or the binding file in the agent's configuration changes.",
+		Long: "List the versions of each system's binding: when each was applied, by whom and why. A change of the binding file\n" +
+			"also makes a version.",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			versions, err := querySystem(c.Context(), &agents, args, (*admin.API).Bindings)
@@ -75,7 +75,7 @@ func newBindingRollback() *cobra.Command {
 		Short: "Return to an earlier version of a binding",
 		Long: "Activate the previous version of a system's binding, or the version given by --to, and show the effect on live\n" +
 			"data. To check the effect first, preview it with --dry-run, then rerun with --confirm and the hash that the preview\n" +
-			"prints. Nothing is rolled back if the effect has changed in between.",
+			"prints. Nothing is rolled back if the effect has changed in between. The agent's binding file is rewritten.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			p.req.System, p.req.Apply = args[0], !dryRun

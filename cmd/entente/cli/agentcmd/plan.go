@@ -55,7 +55,7 @@ func newApply() *cobra.Command {
 		Short: "Activate a binding change that you have planned",
 		Long: "Activate a changed binding. Preview it first with entente binding plan, then run this command with the hash that\n" +
 			"the preview prints. The agent plans the change again. If the result differs, nothing is applied and the new plan\n" +
-			"is shown. Otherwise all records are resynced with the new binding in the background.",
+			"is shown. Otherwise the agent writes it to its binding file, and resyncs all records in the background.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, args []string) error {
 			if p.req.Hash == "" { // the agent would apply the binding unconditionally

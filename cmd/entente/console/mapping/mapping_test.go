@@ -67,6 +67,9 @@ func (f *fake) EditDraft(_ context.Context, req *adminv1.EditDraftRequest) (*adm
 	if req.Source != nil {
 		resp.Source = *req.Source
 	}
+	if resp.Source == "my draft\n" {
+		resp.Rules[0].Send[0].To, resp.Trigger.Any, resp.Trigger.Expression = "very_high", true, "any"
+	}
 	return resp, nil
 }
 
@@ -154,7 +157,7 @@ func TestReview(t *testing.T) {
 	if post("step", "apply").Status != http.StatusBadRequest || c.Viewer().Post("/mappings/desk/review").Status != http.StatusForbidden || len(f.started) > 0 {
 		t.Fatalf("started %v without a current file, a review or an administrator", f.started)
 	}
-	post().Want("Added: + my draft", "1 of 2 records")
+	post().Want("Added: + my draft", "1 of 2 records", "as Not set Very high", "All records Tags include “", "” or ")
 	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_STALE, Hash: "impact", Paused: true, Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{
 		Action: &adminv1.PlanAction{Kind: "edited"}, Count: 1200,
 		Examples: []*adminv1.PlanExample{{Key: hostile, From: &adminv1.FieldValue{}, To: &adminv1.FieldValue{Text: hostile}}},

@@ -17,9 +17,11 @@ import (
 type review struct {
 	System string
 	// Draft is nil for a rollback to Version.
-	Draft         *editor
-	Version       uint32
-	Before, After string
+	Draft   *editor
+	Version uint32
+	// Comparison is nil in the answer to a poll, which needs only the plan.
+	Comparison    *comparison
+	before, after string
 	Reason        string
 	Applying      bool
 
@@ -80,6 +82,11 @@ func (p *pages) review(r *http.Request) (web.Response, error) {
 	if v.State == "failed" {
 		v.Problem = "Nothing was changed. " + v.Plan.Error
 	}
+	if r.Header.Get("HX-Request") == "" {
+		if v.Comparison, err = p.compare(ctx, v.System, v.before, v.after); err != nil {
+			return nil, err
+		}
+	}
 	return p.views.Page("review.html", "Review the change to "+v.System, v), nil
 }
 
@@ -89,20 +96,20 @@ func (p *pages) candidate(r *http.Request, v *review) (_ *adminv1.StartPlanReque
 		if v.Draft, err = p.load(r); err != nil {
 			return nil, err
 		}
-		v.Before, v.After = v.Draft.FileSource, v.Draft.Source
+		v.before, v.after = v.Draft.FileSource, v.Draft.Source
 		if !v.Draft.FileDiffers {
-			return &adminv1.StartPlanRequest{System: v.System, Source: v.After, FileHash: v.Draft.Hash}, nil
+			return &adminv1.StartPlanRequest{System: v.System, Source: v.after, FileHash: v.Draft.Hash}, nil
 		}
 	}
 	h, err := p.loadHistory(r, r.PostForm.Get("version"))
 	if err != nil {
 		return nil, err
 	}
-	v.Before = h.Active.GetSource()
+	v.before = h.Active.GetSource()
 	if v.Draft != nil {
-		return &adminv1.StartPlanRequest{System: v.System, Source: v.After, FileHash: v.Draft.Hash}, nil
+		return &adminv1.StartPlanRequest{System: v.System, Source: v.after, FileHash: v.Draft.Hash}, nil
 	}
-	v.Version, v.After = h.Selected.GetNumber(), h.Selected.GetSource()
+	v.Version, v.after = h.Selected.GetNumber(), h.Selected.GetSource()
 	return &adminv1.StartPlanRequest{System: v.System, Version: v.Version}, nil
 }
 
@@ -121,6 +128,7 @@ type history struct {
 	Versions []*adminv1.BindingVersion // newest first
 	// Previous is the version before Selected. Each may be nil.
 	Active, Selected, Previous *adminv1.BindingVersion
+	Comparison                 *comparison // of Previous and Selected
 }
 
 // loadHistory selects the version with the given number, or the active one if that is "".
@@ -152,6 +160,11 @@ func (p *pages) history(r *http.Request) (web.Response, error) {
 	h, err := p.loadHistory(r, r.URL.Query().Get("version"))
 	if err != nil {
 		return nil, err
+	}
+	if h.Previous != nil {
+		if h.Comparison, err = p.compare(r.Context(), h.System, h.Previous.Source, h.Selected.Source); err != nil {
+			return nil, err
+		}
 	}
 	return p.views.Page("history.html", "History of "+h.System, h), nil
 }
