@@ -31,7 +31,7 @@ test('partners change a pact, pause it and leave it', async (t) => {
 
   // This proposal would stop both systems. It is withdrawn while the partner reads it.
   await acme.open(acme.link('Propose a change'));
-  await acme.check(acme.field(/^priority/));
+  await acme.check(acme.field('priority'));
   await acme.open(acme.button('Review the change'));
   await acme.see('stops syncing until you');
   await acme.inspect('partners-review');
