@@ -137,3 +137,10 @@ func NewMember(site string) string {
 
 // RemovedMember returns the sentence about a version that removes site.
 func RemovedMember(site string) string { return "This version removes " + site + " from the pact." }
+
+// IsCurrent reports whether the terms of a pact file are based on the active version, if there is one.
+// Other terms may undo its changes.
+func IsCurrent(terms *pact.Pact, info *adminv1.PactInfo) bool {
+	active := info.Active.GetNumber()
+	return active == 0 || terms.Version == active || terms.Version == active+1
+}

@@ -54,9 +54,9 @@ func warnOfDuplicates(w io.Writer, pacts []*adminv1.PactInfo, name string) {
 // checkCurrent returns an error unless a pact file is based on the active version, whose changes it
 // would otherwise undo.
 func (s *session) checkCurrent(file string, terms *pact.Pact, info *adminv1.PactInfo) error {
-	if active := info.Active.GetNumber(); active > 0 && terms.Version != active && terms.Version != active+1 {
+	if !pactview.IsCurrent(terms, info) {
 		return render.Usagef("%s has version %d, but version %d of pact %s is active, so the file may undo other changes; get a current file with %s, and repeat your edits in it",
-			file, terms.Version, active, info.Name, s.command("pact show", info.Name, "--document"))
+			file, terms.Version, info.Active.Number, info.Name, s.command("pact show", info.Name, "--document"))
 	}
 	return nil
 }

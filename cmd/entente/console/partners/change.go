@@ -168,10 +168,13 @@ func (data *changePage) loadYAML(form *web.Form) *pact.Pact {
 	for _, f := range findings {
 		data.Findings = append(data.Findings, strings.TrimSpace(fmt.Sprintf("Line %d: %s %s", f.Line, web.Sentence(f.Message), web.Sentence(f.Suggestion))))
 	}
-	if terms == nil {
+	switch {
+	case terms == nil:
 		form.Fail("yaml", "the text has "+web.Count(len(findings), "error"))
-	} else if string(terms.Name) != data.Pact.Name {
+	case string(terms.Name) != data.Pact.Name:
 		form.Fail("yaml", "the name of a pact cannot change")
+	case !pactview.IsCurrent(terms, data.Pact.PactInfo):
+		form.Fail("yaml", fmt.Sprintf("the text is of version %d, so it may undo other changes; start from version %s", terms.Version, data.Base))
 	}
 	return terms
 }

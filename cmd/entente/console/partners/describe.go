@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/pactfile"
@@ -134,6 +135,9 @@ func (p *pages) checkBindings(ctx context.Context, r *review, document []byte) {
 	resp, err := p.api.CheckPactBindings(ctx, &adminv1.CheckPactBindingsRequest{Document: document})
 	if r.Misfits = resp.GetMisfits(); err != nil {
 		r.Warnings = append(r.Warnings, "Your mappings could not be checked against this version. "+web.ErrorText(withoutCommand(err)))
+	}
+	for _, m := range r.Misfits { // the page omits the lines, so repeated messages add nothing
+		m.Findings = slices.CompactFunc(m.Findings, func(a, b *adminv1.ConfigFinding) bool { return a.Message == b.Message })
 	}
 }
 

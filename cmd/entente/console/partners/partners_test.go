@@ -300,6 +300,7 @@ func TestProposeChange(t *testing.T) {
 	c.Get(path + "?as=yaml").Want("kind: Pact")
 	c.Post(path+"?as=yaml", "base", "1", "yaml", strings.Replace(file, "enum", "enom", 1)).Want("Line ", "enom", `aria-invalid="true"`)
 	c.Post(path+"?as=yaml", "base", "1", "yaml", strings.Replace(file, "name: ops", "name: other", 1), "step", "send").Want("cannot change")
+	c.Post(path+"?as=yaml", "base", "1", "yaml", strings.Replace(file, "version: 1", "version: 7", 1), "step", "send").Want("may undo other changes")
 	c.Post(path+"?as=yaml", "base", "1", "yaml", file).Want("Adds the field size")
 	if len(a.changes) > 0 {
 		t.Errorf("previews made the changes %v", a.changes)

@@ -105,9 +105,9 @@ func (s *summary) ownSide(status *adminv1.AgentStatus) side {
 			stopped, systems = system.System, append(systems, system.System)
 		}
 	}
-	switch own.Detail = strings.Join(systems, ", "); {
+	switch own.Detail = web.Count(len(systems), "system") + ": " + strings.Join(systems, ", "); {
 	case status == nil || status.DiskFull || status.Failover.GetStandby():
-		own.Status = state{web.ToneWait, "Unknown"}
+		own.Status, own.Detail = state{web.ToneWait, "Unknown"}, ""
 	case len(systems) == 0:
 		own.Status, own.Detail = state{web.ToneWarn, "No system"}, "Nothing syncs until you connect a system to this pact."
 		own.Link, own.LinkText = setupPath("", s.Name), "Connect a system"
