@@ -35,6 +35,9 @@ func NewPactInit() *cobra.Command {
 			if err != nil {
 				return render.UsageError(err)
 			}
+			if len(sites) < 2 {
+				return render.Usagef("invalid pact: members: an invitation needs two sites; list yours and the partner's")
+			}
 			if file == "-" {
 				_, err := c.OutOrStdout().Write(text)
 				return err
