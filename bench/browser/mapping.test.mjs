@@ -28,7 +28,7 @@ test('edit, review, apply and roll back a mapping', async (t) => {
   await tab.see('If a value is not mapped');
   await tab.inspect('mapping-editor');
   await tab.select(tab.field('Send Urgent as'), 'High');
-  await preview(/^high$/);
+  await preview(/^High$/);
   await tab.press(tab.button('Receiving'));
   await tab.select(tab.field('Incoming Priority'), 'Low');
   await tab.page.locator('#preview .value').getByText('Low').waitFor();

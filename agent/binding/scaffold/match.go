@@ -23,10 +23,11 @@ type Match struct {
 	// Required means that the field is required or is part of the natural key.
 	Required bool `json:"required,omitempty"`
 
-	field *pact.Field
-	local *connectors.FieldSchema // nil for a collection
-	table *table                  // nil if the rule has no table
-	parts []Match                 // the nested rules of items, or of an address in several local fields
+	field  *pact.Field
+	local  *connectors.FieldSchema // nil for a collection
+	table  *table                  // nil if the rule has no table
+	byKind bool                    // only the types of the fields are alike
+	parts  []Match                 // the nested rules of items, or of an address in several local fields
 }
 
 // The scores and penalties of a candidate.
@@ -52,6 +53,7 @@ type candidate struct {
 	score           int
 	reason          string
 	needsManualRule bool
+	byKind          bool
 }
 
 // matcher assigns fields greedily, in order of descending score.
@@ -100,7 +102,7 @@ func (m *matcher) decide(i int) {
 	if _, decided := m.found[best.field.Name]; decided || m.bound[best.local.Name] {
 		return
 	}
-	out := Match{Local: best.local.Name, Reason: best.reason, field: best.field, local: best.local, table: best.table}
+	out := Match{Local: best.local.Name, Reason: best.reason, field: best.field, local: best.local, table: best.table, byKind: best.byKind}
 	ambiguity := ""
 	if competitor, ok := m.proposed[best.local.Name]; ok {
 		ambiguity = "it could also be " + string(competitor)
@@ -151,6 +153,7 @@ func compare(p *pact.Pact, f *pact.Field, schema *connectors.Schema, j int) (can
 	}
 	fits := binding.Compatible(f.Type, local.Kind)
 	if out.score == 0 && fits && isDistinctive(f.Type) && isOnlyOfKind(p, f, schema, local) {
+		out.byKind = true
 		out.score, out.reason = scoreOnlyOfKind, fmt.Sprintf("it is the only %s field on both sides", local.Kind)
 	}
 	if out.score == 0 {

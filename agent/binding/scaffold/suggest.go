@@ -9,11 +9,12 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Suggest returns the best match in s for each of fields that has a candidate.
+// Suggest returns the best match in s for each of fields that has a candidate with a similar name
+// or similar options.
 func Suggest(s *System, fields []pact.Field) []Match {
 	p := &pact.Pact{Fields: fields}
 	all := append(matchFields(p, s.Schema), matchCollections(p, s.Capabilities)...)
-	return slices.DeleteFunc(all, func(m Match) bool { return m.Local == "" })
+	return slices.DeleteFunc(all, func(m Match) bool { return m.Local == "" || m.byKind })
 }
 
 // Pair returns the match of a pact field with a local field that the user has chosen.

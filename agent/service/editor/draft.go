@@ -263,7 +263,7 @@ func (d *draft) bind(f *pact.Field, local string) error {
 	if err := d.setInRule(field, m.Table(), "map"); err != nil {
 		return err
 	}
-	return d.allowPartialTable(field)
+	return d.allowPartialTable(f)
 }
 
 // savedRule returns the rule in the file, as a value for set, if the draft returns to its local field.
@@ -369,10 +369,11 @@ func (d *draft) describeRule(f *pact.Field) *adminv1.FieldRule {
 		PactValues: d.pactValues(f), Directions: d.directions(f), Keys: map[string]string{},
 		Source: yamlfile.Extract(d.source, "fields", field), Custom: d.isCustom(field), LocalFields: d.locals(field),
 	}
+	t := d.table(f)
 	for _, e := range d.node("fields", field).Entries() {
 		if slices.Contains(ruleKeys, e.Key) {
 			rule.Keys[e.Key] = strings.TrimSpace(scalarText(e.Value))
-		} else if e.Key != "field" && e.Key != "map" && e.Key != "match_by" {
+		} else if e.Key != "field" && (e.Key != "map" || t == nil) && e.Key != "match_by" {
 			rule.OtherKeys = append(rule.OtherKeys, e.Key)
 		}
 	}
@@ -384,7 +385,7 @@ func (d *draft) describeRule(f *pact.Field) *adminv1.FieldRule {
 			rule.CompatibleFields = append(rule.CompatibleFields, local.Name)
 		}
 	}
-	if t := d.table(f); t != nil {
+	if t != nil {
 		rule.Send, rule.Receive = t.describe(rule.PactValues)
 	}
 	return rule

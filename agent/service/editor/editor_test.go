@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,6 +31,7 @@ record: ticket
 delete: {grant: []}
 fields:
   title: {type: text}
+  tags: {type: set<text>}
   status: {type: enum, values: [open, closed]}
   priority: {type: enum, values: [low, high, top]}
   assignee: {type: person, share: [email]}
@@ -41,6 +43,7 @@ fields:
 	document = " # second\n" + head + `system: {name: desk}
 fields:
   title:   title   # short
+  tags: {field: labels, map: {to dev: todev}}
   priority:
     field: priority
     map: {low: Low, high: High}   # agreed in March
@@ -101,7 +104,9 @@ func (f *fixture) Save(_ context.Context, file *bindingfile.File, _, _ string) (
 	return 0, file.Write()
 }
 
-func (*fixture) Capabilities() connectors.Capabilities { return connectors.Capabilities{} }
+func (*fixture) Capabilities() connectors.Capabilities {
+	return connectors.Capabilities{Conditional: true}
+}
 
 func (*fixture) Discover(context.Context) (connectors.Schema, error) {
 	return connectors.Schema{Fields: []connectors.FieldSchema{
@@ -149,6 +154,14 @@ func TestEditsChangeOnlyTheirLines(t *testing.T) {
 	resp := f.edit(nil, &adminv1.DraftEdit{Kind: receive, Field: "priority", Key: "low", Value: "High"})
 	if resp.Source != document || len(resp.RejectedEdits) != 1 {
 		t.Errorf("a mapping that a table cannot express: got %v\n%s", resp.RejectedEdits, resp.Source)
+	}
+}
+
+func TestTheMapOfASetIsNotATable(t *testing.T) {
+	rules := newFixture(t).edit(nil).Rules
+	tags := rules[slices.IndexFunc(rules, func(r *adminv1.FieldRule) bool { return r.Field == "tags" })]
+	if len(tags.Send)+len(tags.Receive) > 0 || !slices.Equal(tags.OtherKeys, []string{"map"}) {
+		t.Errorf("got %v", tags)
 	}
 }
 
@@ -247,6 +260,7 @@ func TestAddValueMapping(t *testing.T) {
 		{"priority", "top", "Unknown", false, false},
 		{"priority", "top", "Urgent", false, true},
 		{"title", "a", "b", true, false},
+		{"tags", "a", "b", true, false},
 		{"assignee", "kim", "Kim@acme.example", true, true},
 		{"assignee", "kim@acme.example", "kim2", false, true},
 		{"assignee", "lee@acme.example", "ana", false, false},

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/service/lookup"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -162,6 +163,11 @@ func (d *draft) displayLocal(values map[string]value.Value) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		f, text := d.local(name), display(values[name])
+		if f.Format != "" && values[name].Kind() == value.KindText { // formats such as ADF are not for reading
+			if markdown, err := markup.Read(markup.Format(f.Format), values[name].AsText()); err == nil {
+				text = display(value.Text(markdown))
+			}
+		}
 		if text = cmp.Or(f.ValueLabels[text], text); len(values) > 1 {
 			text = cmp.Or(f.Label, name) + ": " + text
 		}
@@ -172,6 +178,13 @@ func (d *draft) displayLocal(values map[string]value.Value) string {
 
 func display(v value.Value) string {
 	text := []rune(mapping.StatusText(v))
+	if v.Kind() == value.KindList {
+		var items []string
+		for i := range v.Len() {
+			items = append(items, mapping.StatusText(v.At(i)))
+		}
+		text = []rune(strings.Join(items, ", "))
+	}
 	if len(text) > maxPreviewLength {
 		text = append(text[:maxPreviewLength], '…')
 	}

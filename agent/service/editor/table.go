@@ -49,7 +49,8 @@ func (d *draft) pactValues(f *pact.Field) (values []string) {
 // nil if the rule cannot have a table that edits can change.
 func (d *draft) table(f *pact.Field) *table {
 	field := string(f.Name)
-	if !d.has("fields", field) || d.isCustom(field) || d.has("fields", field, "read") || d.has("fields", field, "opt_out") {
+	// The map of a set only renames some elements, so it has no gaps to fill.
+	if f.Type.IsSet() || !d.has("fields", field) || d.isCustom(field) || d.has("fields", field, "read") || d.has("fields", field, "opt_out") {
 		return nil
 	}
 	local := d.local(d.locals(field)[0])
@@ -229,12 +230,13 @@ func (d *draft) mapValue(f *pact.Field, outgoing bool, from, to string) (err err
 	if len(changed) == 0 {
 		return nil
 	}
-	return d.allowPartialTable(string(f.Name))
+	return d.allowPartialTable(f)
 }
 
 // allowPartialTable states the default action for unmapped values, without which a table must be complete.
-func (d *draft) allowPartialTable(field string) error {
-	if d.has("fields", field, "unmapped") || !d.has("fields", field, "map") {
+func (d *draft) allowPartialTable(f *pact.Field) error {
+	field := string(f.Name)
+	if f.Type == pact.TypePerson || d.has("fields", field, "unmapped") || !d.has("fields", field, "map") {
 		return nil
 	}
 	return d.setInRule(field, "hold", "unmapped")

@@ -461,7 +461,7 @@ type EditDraftResponse struct {
 	// True if source is not valid YAML. The trigger and the rules are then empty.
 	Malformed bool     `protobuf:"varint,9,opt,name=malformed,proto3" json:"malformed,omitempty"`
 	Trigger   *Trigger `protobuf:"bytes,10,opt,name=trigger,proto3" json:"trigger,omitempty"`
-	// One for each pact field that this site may read, by name.
+	// One for each pact field that this site may read, the required ones first.
 	Rules       []*FieldRule  `protobuf:"bytes,11,rep,name=rules,proto3" json:"rules,omitempty"`
 	LocalFields []*LocalField `protobuf:"bytes,12,rep,name=local_fields,json=localFields,proto3" json:"local_fields,omitempty"`
 	// Why the system's fields could not be loaded. local_fields then has the last known ones.
