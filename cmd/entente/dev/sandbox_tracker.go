@@ -62,7 +62,12 @@ func (s sandboxTracker) Edit(key connectors.Key, fields map[string]string) error
 
 // Comment implements simkit.Tracker.
 func (s sandboxTracker) Comment(key connectors.Key, text string) error {
-	_, err := s.Sandbox.System().AddComment(s.users[0], key, text, false, time.Time{})
+	return s.CommentAs(s.users[0], key, text)
+}
+
+// CommentAs is like Comment for any author.
+func (s sandboxTracker) CommentAs(author string, key connectors.Key, text string) error {
+	_, err := s.Sandbox.System().AddComment(author, key, text, false, time.Time{})
 	return err
 }
 

@@ -41,7 +41,8 @@ type pages struct {
 func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
 		"recordName": recordName, "recordURL": recordURL, "recordState": recordState, "copyState": copyState, "isLocal": isLocal,
-		"host": host, "clip": clip, "valueText": valueText, "label": label, "meaning": meaning, "syncCause": recordtext.SyncCause,
+		"host": host, "clip": clip, "valueText": valueText, "label": label, "meaning": meaning,
+		"holdText": codes.ForHold, "syncCause": recordtext.SyncCause,
 	})}
 	site.Handle("GET /records", p.search)
 	site.Handle("GET /records/view", p.view)

@@ -184,7 +184,9 @@ func (p *pages) sync(r *http.Request) (web.Response, error) {
 
 func (p *pages) restore(r *http.Request) (web.Response, error) {
 	form := web.ReadForm(r)
-	req := &adminv1.RestoreConflictRequest{Pact: form.Get("pact"), Record: form.Get("record"), Field: form.Get("field"), Op: form.Get("op")}
+	req := &adminv1.RestoreConflictRequest{
+		Pact: form.Get("pact"), Record: form.Get("record"), Field: form.Get("field"), Op: form.Get("op"), CurrentOp: form.Get("current"),
+	}
 	back := recordURL(req.Pact, req.Record)
 	if _, err := p.api.RestoreConflict(r.Context(), req); err != nil {
 		return web.RedirectError(back, plain(err)), nil

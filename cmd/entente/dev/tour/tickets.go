@@ -48,6 +48,19 @@ func (s *Side) save(ctx context.Context, key connectors.Key, fields map[string]s
 	return key, err
 }
 
+// commentAs adds a comment by any author to an existing ticket, if the system allows that.
+func (s *Side) commentAs(author string, key connectors.Key, text string) error {
+	err := errors.New("nothing was saved, because only a sandbox accepts a comment's author")
+	s.Use(func(t simkit.Tracker) {
+		if t, ok := t.(interface {
+			CommentAs(author string, key connectors.Key, text string) error
+		}); ok {
+			err = t.CommentAs(author, key, text)
+		}
+	})
+	return err
+}
+
 // withTickets calls h with the side that the path names.
 func (s *server) withTickets(h func(http.ResponseWriter, *http.Request, *Side)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -80,8 +93,15 @@ func listTickets(w http.ResponseWriter, _ *http.Request, side *Side) {
 	simkit.WriteJSON(w, http.StatusOK, all)
 }
 
-// saveTicket takes the form of simkit.FormFields, "key" and "comment".
+// saveTicket takes the form of simkit.FormFields, "key", "comment" and the comment's "author".
 func saveTicket(w http.ResponseWriter, r *http.Request, side *Side) {
-	key, err := side.save(r.Context(), connectors.Key(r.PostFormValue("key")), simkit.FormFields(r), r.PostFormValue("comment"))
+	key, comment, author := connectors.Key(r.PostFormValue("key")), r.PostFormValue("comment"), r.PostFormValue("author")
+	var err error
+	if author != "" {
+		err, comment = side.commentAs(author, key, comment), ""
+	}
+	if err == nil {
+		key, err = side.save(r.Context(), key, simkit.FormFields(r), comment)
+	}
 	respond(w, r, ticketJSON(side.ticket(key)), err)
 }
