@@ -38,7 +38,7 @@ type pages struct {
 
 // Register adds the pages under /audit to site.
 func Register(site *web.Site, api *admin.API) {
-	p := &pages{api: api, views: site.Parse(files, template.FuncMap{"details": details})}
+	p := &pages{api: api, views: site.Parse(files, template.FuncMap{"details": details, "person": person})}
 	site.Handle("GET /audit", p.list)
 	site.Handle("GET /audit/export", p.export)
 }
@@ -134,4 +134,12 @@ func details(e *adminv1.AuditEvent, wantProminent bool) (list []detail) {
 		}
 	}
 	return list
+}
+
+// person splits "alice (socket)" into the name and the way in which the person was identified.
+func person(by string) detail {
+	if i := strings.LastIndex(by, " ("); i > 0 && strings.HasSuffix(by, ")") {
+		return detail{by[:i], by[i+2 : len(by)-1]}
+	}
+	return detail{Name: by}
 }

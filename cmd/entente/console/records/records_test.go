@@ -191,7 +191,7 @@ func TestTimeline(t *testing.T) {
 	c, _ := newClient(t)
 	page := c.Get("/records/timeline?record="+id).Want(
 		"From open to closed", "jira: written and read back", "PUT /issue 204", "0a1b2c3d", "Won, from acme", "waiting",
-		"jira: a write failed: no permission", "A hold was opened in jira", "time of the poll",
+		"jira: a write failed: no permission", "A hold was opened (jira)", "time of the poll",
 	).WantNot("internal")
 	if n := strings.Count(page.Body, `name="op"`); n != 1 {
 		t.Errorf("%d edits can be undone, want only the current status", n)

@@ -28,8 +28,10 @@ type entry struct {
 	Old             *adminv1.FieldValue
 	// Winner is the version against which the event's version lost a conflict.
 	Winner *adminv1.FieldVersion
+	// Lost means that the edit lost a conflict.
+	Lost   bool
 	Writes []*write
-	// Timing tells how exact the time of an edit is.
+	// Timing describes the source and the precision of an edit's time.
 	Timing string
 }
 
@@ -112,6 +114,8 @@ func buildTimeline(events []*adminv1.TraceEvent) []*entry {
 	for _, e := range events {
 		b.add(e)
 	}
+	// Events are ordered by when the agent saw them, but an edit is shown at the time that it was made.
+	slices.SortStableFunc(b.entries, func(a, b *entry) int { return a.At.AsTime().Compare(b.At.AsTime()) })
 	slices.Reverse(b.entries)
 	return b.entries
 }
@@ -166,7 +170,7 @@ func (b *timelineBuilder) addEdit(e *adminv1.TraceEvent) {
 	}
 	edit := &entry{
 		Event: e, At: cmp.Or(e.Version.At, e.At), Tone: web.ToneInfo, IsEdit: !deleted, Text: origin(adminv1.ExplainFieldResponse_SHAPE_SCALAR, e),
-		Timing: strings.TrimSpace(recordtext.TimeSource(e) + recordtext.Uncertainty(e)),
+		Timing: strings.TrimSpace(recordtext.TimeSource(e) + recordtext.Uncertainty(e)), Lost: b.losers[e.Version.Op],
 	}
 	place := [2]string{e.Field, e.Part}
 	if deleted {
@@ -177,7 +181,7 @@ func (b *timelineBuilder) addEdit(e *adminv1.TraceEvent) {
 		edit.Old = b.versions[e.Base].GetValue()
 	}
 	b.entries, b.edits[e.Version.Op] = append(b.entries, edit), edit
-	if !b.losers[e.Version.Op] {
+	if !edit.Lost {
 		b.latest[place] = edit
 	}
 }
@@ -208,7 +212,7 @@ func (b *timelineBuilder) addEvent(e *adminv1.TraceEvent) {
 		item.Note = cmp.Or(item.Note, meaning(e.Code))
 	}
 	if e.System != "" {
-		item.Text += " in " + e.System
+		item.Text += " (" + e.System + ")"
 	}
 	b.entries = append(b.entries, item)
 }

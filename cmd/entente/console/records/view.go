@@ -57,14 +57,20 @@ func (p *pages) view(r *http.Request) (web.Response, error) {
 		return nil, plain(err)
 	}
 	v := recordView{ExplainRecordResponse: resp, Holds: resp.Record.Holds[:min(len(resp.Record.Holds), maxHolds)]}
+	var unset []fieldRow
 	for _, f := range resp.Fields {
-		v.Rows = append(v.Rows, explain(f))
+		if row := explain(f); row.Since == nil && row.Notes == nil {
+			unset = append(unset, row)
+		} else {
+			v.Rows = append(v.Rows, row)
+		}
 		for _, c := range f.Conflicts {
 			if c.State == adminv1.Conflict_STATE_OPEN {
 				v.Conflicts = append(v.Conflicts, c)
 			}
 		}
 	}
+	v.Rows = append(v.Rows, unset...)
 	return p.views.Page("view.html", recordName(resp.Record), v).Live(), nil
 }
 
