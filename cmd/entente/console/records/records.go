@@ -69,7 +69,7 @@ func (p *pages) search(r *http.Request) (web.Response, error) {
 		Query   string
 		Systems []*adminv1.SystemStatus
 	}{ListRecordsResponse: list, Query: form.Get("q")}
-	if len(list.Records) == 0 {
+	if len(list.Records) == 0 || data.Query != "" {
 		status, err := p.api.Status(r.Context())
 		if err != nil {
 			return nil, err
