@@ -172,6 +172,9 @@ func (b *timelineBuilder) addEdit(e *adminv1.TraceEvent) {
 		Event: e, At: cmp.Or(e.Version.At, e.At), Tone: web.ToneInfo, IsEdit: !deleted, Text: origin(adminv1.ExplainFieldResponse_SHAPE_SCALAR, e),
 		Timing: strings.TrimSpace(recordtext.TimeSource(e) + recordtext.Uncertainty(e)), Lost: b.losers[e.Version.Op],
 	}
+	if e.Part != "" && e.Code == "" { // a comment, or an element of a set
+		edit.Text = "Changed " + author(e)
+	}
 	place := [2]string{e.Field, e.Part}
 	if deleted {
 		edit.Text = "Deleted " + author(e)
