@@ -126,16 +126,16 @@ func describeAuth(spec connectors.Spec, method connectors.AuthMethod) *adminv1.C
 	case connectors.AuthToken:
 		out.Title, out.SecretLabel = "API token", "API token"
 	case connectors.AuthBasic:
-		out.Title, out.SecretLabel = "User name and password or token", "Password or API token"
+		out.Title, out.SecretLabel = "User name and secret", "Password or API token"
 		add("username", "User name", "use an account that only Entente uses", "")
 	case connectors.AuthApp:
 		out.Title, out.SecretLabel, out.SecretIsKey = "Installed app", "Private key (PEM)", true
 		add("client_id", "App ID", "", "")
 	case connectors.AuthClientCredentials, connectors.AuthAuthorizationCode, connectors.AuthJWTBearer:
-		out.Title, out.SecretLabel = "OAuth client credentials", "Client secret"
+		out.Title, out.SecretLabel = "OAuth client", "Client secret"
 		add("client_id", "Client ID", "of the OAuth app that you have registered in "+spec.Title, "")
 		if method == connectors.AuthJWTBearer {
-			out.Title, out.SecretLabel, out.SecretIsKey = "OAuth with a private key", "Private key (PEM)", true
+			out.Title, out.SecretLabel, out.SecretIsKey = "OAuth with a key", "Private key (PEM)", true
 			add("username", "User name", "the account in whose name Entente acts", "")
 			out.Settings[1].Advanced = false
 		}

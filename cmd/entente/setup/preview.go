@@ -149,10 +149,8 @@ func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors
 		case !slices.Contains(out.Sends, field):
 		case t.SendHold != nil && !t.SendHold.Warning:
 			sample.Problems[field] = shorten(t.SendHold.Message)
-		case t.Sent.Kind() == value.KindText:
-			sample.Values[field] = shorten(t.Sent.AsText())
-		case t.Sent.Kind() != value.KindNull:
-			sample.Values[field] = shorten(t.Sent.String())
+		default:
+			sample.Values[field] = shorten(display(t.Sent))
 		}
 	}
 	if len(sample.Problems) > 0 {
@@ -163,6 +161,22 @@ func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors
 	} else if len(sample.Problems) > 0 && out.Held == 1 { // so that a count of held records has an example
 		out.Samples[maxSamples-1] = sample
 	}
+}
+
+func display(v value.Value) string {
+	switch v.Kind() {
+	case value.KindNull:
+		return ""
+	case value.KindText:
+		return v.AsText()
+	case value.KindList:
+		items := make([]string, v.Len())
+		for i := range items {
+			items[i] = display(v.At(i))
+		}
+		return strings.Join(items, ", ")
+	}
+	return v.String()
 }
 
 func shorten(text string) string {

@@ -402,7 +402,7 @@ func PrepareBinding(ctx context.Context, agentFile string, o *BindingOptions, p 
 		return nil, render.Usagef("%s exists; leave out --from to keep it, delete it if its pact has ended, or name a further system with --system", b.flags.file)
 	}
 	if err := checkBindingDir(b.flags.file); err != nil {
-		return nil, render.Usagef("--from: %w; nothing was signed. Leave out --from, and once the pact is active, print the binding with %s -f -",
+		return nil, render.Usagef("--from: %w; nothing was signed. Leave out --from, and afterward print the binding with %s -f -",
 			err, o.InitCommand(string(p.Name)))
 	}
 	compiled, _ := binding.LoadAll(b.flags.file, b.result.Text, p) // Write reports the findings

@@ -91,14 +91,14 @@ func (s *session) lacksBinding(name string) bool {
 // command.
 func (f *bindingFlags) install(s *session, b *authoring.NewBinding, pactName string) string {
 	if b == nil && s.lacksBinding(pactName) {
-		return "nothing syncs until the pact has a binding; once the pact is active, write one with " + f.initCommand(s, pactName)
+		return "nothing syncs until the pact has a binding; write one with " + f.initCommand(s, pactName)
 	}
 	if b == nil {
 		return ""
 	}
 	summary, err := b.Write()
 	if err != nil {
-		return fmt.Sprintf("the binding was not written: %v; once the pact is active, write it with %s", err, f.initCommand(s, pactName))
+		return fmt.Sprintf("the binding was not written: %v; write it with %s", err, f.initCommand(s, pactName))
 	}
 	resp, err := s.ReloadConfig(s.ctx, &adminv1.ReloadConfigRequest{})
 	if err != nil {

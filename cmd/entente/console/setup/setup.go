@@ -30,7 +30,7 @@ type pages struct {
 // Register adds the pages to a site.
 func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
-		"nextStep": connections.NextStep, "fieldsStep": fieldsStep, "columns": columns,
+		"nextStep": connections.NextStep, "fieldsStep": fieldsStep, "columns": columns, "notification": admin.NotificationText,
 		"initial": func(title string) string { return strings.ToUpper(string([]rune(title + " ")[0])) },
 	})}
 	site.Handle("GET /setup", p.index)

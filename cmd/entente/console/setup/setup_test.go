@@ -141,7 +141,7 @@ func TestPreview(t *testing.T) {
 	f.preview = &adminv1.SetupPreview{System: "jira", Sends: []string{"title"}, Read: 100, More: true, Warnings: []string{hostile}, Samples: []*adminv1.SetupSample{
 		{Number: hostile, Values: map[string]string{"title": hostile}, Problems: map[string]string{"priority": hostile}},
 	}}
-	c.Get("/setup/preview?system=jira").Want("Records sampled", "has not joined yet", "revision=r1").WantNot("dry run")
+	c.Get("/setup/preview?system=jira").Want("Records sampled", "has not joined yet", "revision=r1", "untimed=1").WantNot("dry run")
 	f.active = true
 	c.Get("/setup/preview?system=jira").Want("Run a full dry run")
 	c.Viewer().Get("/setup/preview?system=jira").WantNot("dry run", "revision=r1")
@@ -162,6 +162,7 @@ func TestStart(t *testing.T) {
 	c, f := newClient(t)
 	const path = "/setup/start?system=jira&revision=r1"
 	wantLocation(t, c.Get("/setup/start?system=jira"), "/setup/preview?system=jira")
+	c.Get(path + "&untimed=1").Want("All existing records").WantNot("Only from now on")
 	c.Post("/setup/start?system=jira&revision=r0", "existing", "yes").Want("The file has changed.", `value="yes" checked`)
 	wantLocation(t, c.Post(path, "existing", "yes"), "/")
 	f.active = true

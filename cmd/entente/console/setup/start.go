@@ -27,6 +27,8 @@ type previewData struct {
 	*adminv1.PreviewSetupResponse
 	// Blocked means that a mapping has an error.
 	Blocked bool
+	// Next is the address of the last step.
+	Next string
 }
 
 func (p *pages) preview(r *http.Request) (web.Response, error) {
@@ -35,7 +37,14 @@ func (p *pages) preview(r *http.Request) (web.Response, error) {
 		return nil, err
 	}
 	blocked := slices.ContainsFunc(resp.Previews, func(p *adminv1.SetupPreview) bool { return len(p.Errors) > 0 })
-	return p.views.Page("preview.html", "Preview", previewData{resp, blocked}), nil
+	untimed := ""
+	for _, preview := range resp.Previews {
+		if slices.ContainsFunc(preview.Samples, func(s *adminv1.SetupSample) bool { return s.Updated == nil }) {
+			untimed = "1"
+		}
+	}
+	next := web.URL("/setup/start", "system", resp.Setup.Systems[0], "revision", resp.Revision, "untimed", untimed)
+	return p.views.Page("preview.html", "Preview", previewData{resp, blocked, next}), nil
 }
 
 func (p *pages) startDryRun(r *http.Request) (web.Response, error) {
