@@ -111,12 +111,12 @@ func describeOptions(prefix string, prototype any) (all []*adminv1.ConnectorSett
 func describeAuth(spec connectors.Spec, method connectors.AuthMethod) *adminv1.ConnectorAuth {
 	out := &adminv1.ConnectorAuth{Method: cmp.Or(string(method), methodNone), Title: "No sign-in", Login: method == connectors.AuthAuthorizationCode}
 	add := func(key, label, help, vendorDefault string) {
-		required := config.RequiresAuthKey(method, key) && vendorDefault == ""
+		required := config.RequiresAuthKey(method, strings.TrimPrefix(key, "auth.")) && vendorDefault == ""
 		if vendorDefault != "" {
 			help = "default " + vendorDefault
 		}
-		setting := &adminv1.ConnectorSetting{Key: "auth." + key, Label: label, Help: help, Type: "text", Required: required, Advanced: !required}
-		if key == "scopes" {
+		setting := &adminv1.ConnectorSetting{Key: key, Label: label, Help: help, Type: "text", Required: required, Advanced: !required}
+		if key == "auth.scopes" {
 			setting.Type = "list"
 		}
 		out.Settings = append(out.Settings, setting)
@@ -127,25 +127,25 @@ func describeAuth(spec connectors.Spec, method connectors.AuthMethod) *adminv1.C
 		out.Title, out.SecretLabel = "API token", "API token"
 	case connectors.AuthBasic:
 		out.Title, out.SecretLabel = "User name and secret", "Password or API token"
-		add("username", "User name", "use an account that only Entente uses", "")
+		add("auth.username", "User name", "use an account that only Entente uses", "")
 	case connectors.AuthApp:
 		out.Title, out.SecretLabel, out.SecretIsKey = "Installed app", "Private key (PEM)", true
-		add("client_id", "App ID", "", "")
+		add("auth.client_id", "App ID", "", "")
 	case connectors.AuthClientCredentials, connectors.AuthAuthorizationCode, connectors.AuthJWTBearer:
 		out.Title, out.SecretLabel = "OAuth client", "Client secret"
-		add("client_id", "Client ID", "of the OAuth app that you have registered in "+spec.Title, "")
+		add("auth.client_id", "Client ID", "of the OAuth app that you have registered in "+spec.Title, "")
 		if method == connectors.AuthJWTBearer {
 			out.Title, out.SecretLabel, out.SecretIsKey = "OAuth with a key", "Private key (PEM)", true
-			add("username", "User name", "the account in whose name Entente acts", "")
+			add("auth.username", "User name", "the account in whose name Entente acts", "")
 			out.Settings[1].Advanced = false
 		}
 		if out.Login {
 			out.Title = "Sign in with " + spec.Title
-			add("auth_url", "Authorization URL", "", spec.OAuth.AuthURL)
+			add("auth.auth_url", "Authorization URL", "", spec.OAuth.AuthURL)
 		}
-		add("token_url", "Token URL", "", spec.OAuth.TokenURL)
-		add("scopes", "OAuth scopes", "", strings.Join(spec.OAuth.Scopes, ", "))
-		add("audience", "OAuth audience", "", spec.OAuth.Audience)
+		add("auth.token_url", "Token URL", "", spec.OAuth.TokenURL)
+		add("auth.scopes", "OAuth scopes", "", strings.Join(spec.OAuth.Scopes, ", "))
+		add("auth.audience", "OAuth audience", "", spec.OAuth.Audience)
 	}
 	return out
 }
