@@ -1,6 +1,6 @@
 # Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
-.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-hostile test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-encryption bench-markup bench-sql fuzz-markup peers verify
+.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-hostile test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-sql fuzz-markup peers verify
 
 # The number of seeds for make sim, and the number of rounds and the random seed for
 # make crash and make crash-agent.
@@ -145,6 +145,9 @@ bench-caldav: ## Radicale with Xandikos, beside vdirsyncer; ARGS="-events N", de
 
 bench-api: ## API calls per edit, per loaded record and per idle hour, on simulators; ARGS=--json
 	@go run ./bench/perf/api $(ARGS)
+
+bench-console: ## response time of each console page with 100,000 records and 10,000 holds; ARGS="-state DIR"
+	go run ./bench/perf/console -rounds 15 -markdown docs/performance.md $(ARGS)
 
 peers: ## run the hub's workload on etcd, NATS, Redis and PostgreSQL (Debian, root)
 	.ci/setup-peers

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // Process is a started process. It is safe for concurrent use.
@@ -80,6 +82,16 @@ func (p *Process) signal(s syscall.Signal) error {
 
 // PID returns the ID of the process.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
+
+// CPUTime returns the CPU time that all threads of the running process have used.
+func (p *Process) CPUTime() (time.Duration, error) {
+	var t unix.Timespec
+	clock := int32(^p.cmd.Process.Pid<<3 | 2) // as clock_getcpuclockid(3) computes it on Linux
+	if err := unix.ClockGettime(clock, &t); err != nil {
+		return 0, fmt.Errorf("read the CPU time: %w", err)
+	}
+	return time.Duration(t.Nano()), nil
+}
 
 // Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }

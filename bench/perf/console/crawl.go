@@ -1,0 +1,231 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/net/html"
+
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// page is one request and its measurements.
+type page struct {
+	name, note string
+	url        string
+	form       url.Values // nil for GET
+	// want is a text that the response must contain, so that an empty result is not measured by mistake.
+	want string
+
+	export              bool
+	bytes               int
+	wall, cpu           []time.Duration
+	firstWall, firstCPU time.Duration
+}
+
+// unlinkedPages returns the requests that no link leads to, because they come from forms.
+func unlinkedPages(st state) []*page {
+	middle, held := st.Records/2, st.firstHeld()
+	get := func(path, note, want string) *page { return &page{name: path, url: path, note: note, want: want} }
+	oldest := st.Created.Add(-time.Duration(st.Records) * time.Minute).UTC().Format(time.DateOnly)
+	return []*page{
+		get(fmt.Sprintf("/records?q=T-%d", middle), "", title(middle)),
+		get("/records?q=G-2", "the partner's number", winningTitle),
+		get("/records?q=T-0", "no match", "T-0"),
+		get("/records?q=checkout", "a word", "checkout"),
+		get(fmt.Sprintf("/records/view?record=T-%d", held), "with a hold", title(held)),
+		get("/records/view?record=G-2", "with a conflict", winningTitle),
+		get(fmt.Sprintf("/records/view?record=T-%d&system=tracker", st.Records+1), "braked", fmt.Sprint("T-", st.Records+1)),
+		get("/inbox?system=tracker", "", "tracker"),
+		get("/audit?by=nobody", "no match", "nobody"),
+		{name: "/audit?to=*", url: "/audit?to=" + oldest, note: "the oldest day", want: "user0@acme.example"},
+		{
+			name: "POST /mappings/tracker", url: "/mappings/tracker", note: "preview of a draft", want: title(middle),
+			form: url.Values{"source": {st.binding() + "# edited\n"}, "record": {fmt.Sprint("T-", middle)}},
+		},
+	}
+}
+
+// retryPage returns the request of the button "Retry all" for a group of outgoing holds.
+func retryPage(g *adminv1.HoldGroup) *page {
+	query := url.Values{"system": {g.System}, "code": {g.Code}, "field": {g.Field}, "direction": {"out"}}
+	return &page{url: "/inbox/holds?" + query.Encode(), form: url.Values{"all": {"retry"}}, want: "Retrying"}
+}
+
+// client is a signed-in administrator.
+type client struct {
+	http  *http.Client
+	base  string
+	agent *server
+}
+
+func signIn(ctx context.Context, agent *server) (*client, error) {
+	link, err := agent.api.CreateLoginLink(ctx, &adminv1.CreateLoginLinkRequest{
+		Role: adminv1.ConsoleRole_CONSOLE_ROLE_ADMIN, User: "benchmark",
+	})
+	if err != nil {
+		return nil, err
+	}
+	jar, err := cookiejar.New(nil)
+	if err != nil {
+		return nil, err
+	}
+	// Following the redirect would request the overview before it is measured.
+	c := &client{base: link.ConsoleUrl, agent: agent, http: &http.Client{
+		Jar: jar, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}}
+	resp, err := c.http.PostForm(c.base+"/login", url.Values{"link": {link.Url}})
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusSeeOther {
+		return nil, fmt.Errorf("sign in: %s", resp.Status)
+	}
+	c.http.CheckRedirect = nil
+	return c, nil
+}
+
+// response is a page's body, the time until its last byte, and the agent's CPU time meanwhile.
+type response struct {
+	body      []byte
+	url       *url.URL // after redirects
+	wall, cpu time.Duration
+}
+
+// fetch requests a page, and fails unless the status is 200 and the body contains p.want.
+func (c *client) fetch(ctx context.Context, p *page) (*response, error) {
+	method := http.MethodGet
+	if p.form != nil {
+		method = http.MethodPost
+	}
+	req, err := http.NewRequestWithContext(ctx, method, c.base+p.url, strings.NewReader(p.form.Encode()))
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	before, err := c.agent.process.CPUTime()
+	if err != nil {
+		return nil, err
+	}
+	began := time.Now()
+	resp, err := c.http.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return nil, err
+	}
+	wall := time.Since(began)
+	after, err := c.agent.process.CPUTime()
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode != http.StatusOK || resp.Request.URL.Path == "/login" || !bytes.Contains(body, []byte(p.want)) {
+		_, main, _ := strings.Cut(string(body), "<main")
+		return nil, fmt.Errorf("%s %s: %s from %s, want 200 and the text %q:\n%.3000s", method, p.url, resp.Status, resp.Request.URL.Path, p.want, main)
+	}
+	p.export, p.bytes = strings.HasPrefix(resp.Header.Get("Content-Type"), "text/csv"), len(body)
+	return &response{body, resp.Request.URL, wall, after - before}, nil
+}
+
+// crawl returns the given pages, one page of each kind that links lead to from them or from the
+// overview, and a deep page of each list.
+func (c *client) crawl(ctx context.Context, extra []*page, depth int) ([]*page, error) {
+	pages := append([]*page{{name: "/", url: "/"}}, extra...)
+	seen := map[string]bool{"/": true}
+	var deep []*page
+	for i := 0; i < len(pages); i++ {
+		p := pages[i]
+		resp, err := c.fetch(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		if p.export {
+			continue
+		}
+		links, next := findLinks(resp)
+		for _, link := range links {
+			if kind := kindOf(link); !seen[kind] {
+				seen[kind] = true
+				pages = append(pages, &page{name: kind, url: link.RequestURI()})
+			}
+		}
+		if next != nil {
+			last, err := c.followPages(ctx, p, next, depth)
+			if err != nil {
+				return nil, err
+			}
+			deep = append(deep, last)
+		}
+	}
+	pages = append(pages, deep...)
+	slices.SortStableFunc(pages, func(a, b *page) int {
+		return cmp.Compare(strings.TrimPrefix(a.name, "POST "), strings.TrimPrefix(b.name, "POST "))
+	})
+	return pages, nil
+}
+
+// followPages returns page number depth of a list, or its last page. next is the second page.
+func (c *client) followPages(ctx context.Context, first *page, next *url.URL, depth int) (last *page, err error) {
+	for n := 2; n <= depth && next != nil; n++ {
+		last = &page{name: first.name, note: fmt.Sprint("page ", n), url: next.RequestURI()}
+		resp, err := c.fetch(ctx, last)
+		if err != nil {
+			return nil, err
+		}
+		_, next = findLinks(resp)
+	}
+	return last, nil
+}
+
+// findLinks returns the links to other pages of the console, and the link to a list's next page.
+func findLinks(resp *response) (links []*url.URL, next *url.URL) {
+	for tokens := html.NewTokenizer(bytes.NewReader(resp.body)); tokens.Next() != html.ErrorToken; {
+		token := tokens.Token()
+		if token.Data != "a" {
+			continue
+		}
+		attrs := map[string]string{}
+		for _, a := range token.Attr {
+			attrs[a.Key] = a.Val
+		}
+		switch link, err := resp.url.Parse(attrs["href"]); {
+		case err != nil, attrs["href"] == "", attrs["href"][0] == '#', link.Host != resp.url.Host:
+		case attrs["rel"] == "next":
+			next = link
+		default:
+			links = append(links, link)
+		}
+	}
+	return links, next
+}
+
+// kindOf returns the same name for links that differ only in the record, value or field that they show.
+// The holds of each field are a kind of their own, because their numbers differ.
+func kindOf(link *url.URL) string {
+	var params []string
+	query := link.Query()
+	for _, key := range slices.Sorted(maps.Keys(query)) {
+		switch {
+		case key == "back", key == "direction", key == "system", key == "pact": // there is one system and one pact
+		case key == "tab", key == "field" && strings.HasPrefix(link.Path, "/inbox/holds"):
+			params = append(params, key+"="+query.Get(key))
+		default:
+			params = append(params, key+"=*")
+		}
+	}
+	return strings.TrimSuffix(link.Path+"?"+strings.Join(params, "&"), "?")
+}
