@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/bindingfile"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -73,7 +74,9 @@ func newFixture(t *testing.T) *fixture {
 	}
 	f.system = System{Object: f, Capabilities: f.Capabilities, Pact: p}
 	f.system.Header, _ = file.Header()
-	f.Service = New(&service.Env{Site: "acme", Now: time.Now, AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now)}, f)
+	f.Service = New(&service.Env{
+		Site: "acme", Store: store.NewMemory(), Now: time.Now, AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now),
+	}, f)
 	return f
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/lookup"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
@@ -115,7 +116,11 @@ func (s *Service) readRecords(ctx context.Context, system System, name string) (
 		}
 	}
 	if name != "" && name != cached.name {
-		if cached.named, err = lookup.Record(ctx, source, name, nil, fieldsOnly); err != nil {
+		known, err := s.linkedKeys(system, name)
+		if err != nil {
+			return cached, err
+		}
+		if cached.named, err = lookup.Record(ctx, source, name, known, fieldsOnly); err != nil {
 			return cached, err
 		}
 		cached.name = name
@@ -124,6 +129,18 @@ func (s *Service) readRecords(ctx context.Context, system System, name string) (
 	defer s.mu.Unlock()
 	s.records[system.Header.System()] = cached
 	return cached, nil
+}
+
+// linkedKeys returns the key of the linked record with the given number, if there is one. That saves
+// a search of a system that cannot look up numbers.
+func (s *Service) linkedKeys(system System, number string) ([]connectors.Key, error) {
+	return service.Read(s.env, func(tx store.Tx) ([]connectors.Key, error) {
+		sh, err := service.ShadowByNumber(tx, system.Header.System(), number)
+		if sh == nil {
+			return nil, err
+		}
+		return []connectors.Key{sh.Key}, err
+	})
 }
 
 func (d *draft) preview(resp *adminv1.PreviewDraftResponse, b *binding.Binding, record *connectors.Record, incoming map[string]string) {
