@@ -45,7 +45,7 @@ func unlinkedPages(st state) []*page {
 		get("/records?q=checkout", "a word", "checkout"),
 		get(fmt.Sprintf("/records/view?record=T-%d", held), "with a hold", title(held)),
 		get("/records/view?record=G-2", "with a conflict", winningTitle),
-		get(fmt.Sprintf("/records/view?record=T-%d&system=tracker", st.Records+1), "braked", fmt.Sprint("T-", st.Records+1)),
+		get(fmt.Sprintf("/records/view?record=%d&system=tracker", st.Records+1), "held by the brake", fmt.Sprint("T-", st.Records+1)),
 		get("/inbox?system=tracker", "", "tracker"),
 		get("/audit?by=nobody", "no match", "nobody"),
 		{name: "/audit?to=*", url: "/audit?to=" + oldest, note: "the oldest day", want: "user0@acme.example"},
