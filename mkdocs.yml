@@ -141,17 +141,17 @@ nav:
       - Zendesk: connectors/zendesk.md
   - Console:
       - console/index.md
-      - console/demo.md
-      - console/partners.md
-      - console/access.md
-      - console/setup.md
-      - console/connections.md
-      - Mappings: console/mapping.md
+      - Demo: console/demo.md
+      - Access: console/access.md
+      - Setup: console/setup.md
+      - Overview: console/overview.md
       - Inbox: console/inbox.md
       - Records: console/records.md
-      - Audit log: console/audit.md
-      - Overview: console/overview.md
+      - Mappings: console/mapping.md
       - Backfills: console/backfills.md
+      - Partners: console/partners.md
+      - Connections: console/connections.md
+      - Audit log: console/audit.md
       - Hub page: console/hub.md
   - Operate:
       - Deploy:

@@ -245,6 +245,7 @@ class Tab {
       if (!checked && !dir) continue;
       await page.setViewportSize({ width, height: 800 });
       await page.emulateMedia({ colorScheme });
+      if (dir) await page.evaluate(() => scrollTo(0, 0));
       if (dir) await page.screenshot({ path: path.join(dir, `${name}-${width}-${colorScheme}.png`), fullPage: true, caret: 'initial' });
       if (checked) problems.push(...(await page.evaluate(findProblems)).map((problem) => `${name} at ${width} px: ${problem}`));
     }

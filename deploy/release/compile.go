@@ -92,6 +92,25 @@ func thirdPartyNotices(p platform) ([]byte, error) {
 			text = fmt.Appendf(text, "\n======== %s: %s\n\n%s", name, e.Name(), license)
 		}
 	}
+	return appendConsoleLicenses(text)
+}
+
+// appendConsoleLicenses appends the licenses of the scripts, icons and font that the console embeds.
+func appendConsoleLicenses(text []byte) ([]byte, error) {
+	const dir = "cmd/entente/console/web/static/vendor"
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		if name, ok := strings.CutSuffix(e.Name(), ".LICENSE"); ok {
+			license, err := os.ReadFile(filepath.Join(dir, e.Name()))
+			if err != nil {
+				return nil, err
+			}
+			text = fmt.Appendf(text, "\n======== %s, in the web console\n\n%s", name, license)
+		}
+	}
 	return text, nil
 }
 

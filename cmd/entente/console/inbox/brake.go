@@ -54,7 +54,7 @@ func (p *pages) resolveBrake(r *http.Request) (web.Response, error) {
 	case adminrpc.CodeOf(err) == "brake.plan_stale":
 		return web.RedirectWith(submitted(r), web.ToneWarn, "The stopped changes are no longer those that you saw, so nothing was done. Review them again."), nil
 	case err != nil:
-		return web.RedirectError(submitted(r), withoutCommand(err)), nil
+		return web.RedirectError(submitted(r), err), nil
 	}
 	return web.Redirect(inboxPath, done+web.Count(resp.Resolved, "change")+"."), nil
 }

@@ -121,7 +121,7 @@ func (p *pages) resolveConflict(r *http.Request) (web.Response, error) {
 	case adminrpc.CodeOf(err) == "conflict.changed":
 		return web.RedirectWith(submitted(r), web.ToneWarn, "The field was edited again while this page was open, so nothing was done. Compare the new value."), nil
 	case err != nil:
-		return web.RedirectError(submitted(r), withoutCommand(err)), nil
+		return web.RedirectError(submitted(r), err), nil
 	}
 	return web.Redirect(conflictsURL(pact, field), message), nil
 }

@@ -96,7 +96,7 @@ func (p *pages) fix(r *http.Request) (web.Response, error) {
 	}
 	if form.Valid() {
 		if _, err := p.api.AddValueMapping(r.Context(), req); err != nil {
-			form.Fail("target", web.ErrorText(withoutCommand(err)))
+			form.Fail("target", web.ErrorText(err))
 		}
 	}
 	if !form.Valid() {
@@ -104,7 +104,7 @@ func (p *pages) fix(r *http.Request) (web.Response, error) {
 	}
 	message := fmt.Sprintf("Mapped “%s” to “%s”.", req.Value, req.Target)
 	if err := p.retryValue(r, filter, req.Value); err != nil {
-		return web.RedirectWith(inboxPath, web.ToneWarn, message+" The records could not be retried yet. "+web.ErrorText(withoutCommand(err))), nil
+		return web.RedirectWith(inboxPath, web.ToneWarn, message+" The records could not be retried yet. "+web.ErrorText(err)), nil
 	}
 	return web.Redirect(inboxPath, message+" The records with this value are syncing now."), nil
 }

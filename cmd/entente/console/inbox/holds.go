@@ -2,18 +2,15 @@ package inbox
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -200,7 +197,7 @@ func (p *pages) resolveHolds(r *http.Request) (web.Response, error) {
 	}
 	resp, err := p.api.ResolveAllHolds(r.Context(), req)
 	if err != nil {
-		return web.RedirectError(submitted(r), withoutCommand(err)), nil
+		return web.RedirectError(submitted(r), err), nil
 	}
 	message, target := fmt.Sprintf(actions[i].done, web.Count(resp.Resolved, "hold")), inboxPath
 	if resp.Resolved < g.Holds {
@@ -210,14 +207,6 @@ func (p *pages) resolveHolds(r *http.Request) (web.Response, error) {
 		return web.RedirectWith(target, web.ToneWarn, message+" Left unchanged: "+web.Number(resp.Refused)+"."), nil
 	}
 	return web.Redirect(target, message), nil
-}
-
-// withoutCommand removes the hint of an error if it is a command for a terminal.
-func withoutCommand(err error) error {
-	if e, ok := errors.AsType[*adminrpc.Error](err); ok && (strings.Contains(e.Hint, "entente ") || strings.Contains(e.Hint, "--")) {
-		return &adminrpc.Error{Status: e.Status, Code: e.Code, Message: e.Message}
-	}
-	return err
 }
 
 func (p *pages) exportHolds(r *http.Request) (web.Response, error) {

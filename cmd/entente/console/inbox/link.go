@@ -64,9 +64,9 @@ func (p *pages) showLink(r *http.Request) (web.Response, error) {
 	}
 	if !isLink || req.Other != "" {
 		if data.Preview, err = p.api.ChangeLink(r.Context(), req); err != nil && isLink {
-			form.Fail("other", web.ErrorText(withoutCommand(err)))
+			form.Fail("other", web.ErrorText(err))
 		} else {
-			form.SetError(withoutCommand(err))
+			form.SetError(err)
 		}
 	}
 	return p.views.Page("link.html", data.Action+" "+cmp.Or(name, "a record"), data).WithForm(form), nil
@@ -82,7 +82,7 @@ func (p *pages) link(r *http.Request) (web.Response, error) {
 	resp, err := p.api.ChangeLink(r.Context(), req)
 	switch then := r.URL.Query().Get("then"); {
 	case err != nil:
-		return web.RedirectError(submitted(r), withoutCommand(err)), nil
+		return web.RedirectError(submitted(r), err), nil
 	case resp.State != adminv1.ChangeState_CHANGE_STATE_DONE && !resp.AlreadyDone:
 		return web.RedirectWith(submitted(r), web.ToneWarn, "The records have changed since the preview, so nothing was done. Check the new preview."), nil
 	case then != "":

@@ -43,7 +43,7 @@ func (p *pages) leave(r *http.Request, c current) (web.Response, error) {
 	form, posted := submitted(r)
 	if posted {
 		resp, err := p.api.LeavePact(r.Context(), &adminv1.LeavePactRequest{Pact: c.Name, Reason: form.Get("reason")})
-		if form.SetError(withoutCommand(err)); err == nil {
+		if form.SetError(err); err == nil {
 			return web.Redirect("/partners", "You have left pact "+c.Name+"."+uploadNote(resp.Pact)), nil
 		}
 	}
@@ -74,7 +74,7 @@ func (p *pages) remove(r *http.Request, c current) (web.Response, error) {
 	}
 	if posted {
 		resp, err := p.api.RemoveFromPact(r.Context(), &adminv1.RemoveFromPactRequest{Pact: c.Name, Sites: []string{site}, Reason: form.Get("reason")})
-		if form.SetError(withoutCommand(err)); err == nil {
+		if form.SetError(err); err == nil {
 			return c.done(outcome(resp.Pact, resp.Proposal, "You have proposed the removal as version %d."), nil)
 		}
 	}

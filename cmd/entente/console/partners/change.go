@@ -47,12 +47,12 @@ func (p *pages) reviewProposal(r *http.Request, c current) (web.Response, error)
 	switch form.Get("answer") {
 	case "accept":
 		resp, err := p.api.AcceptProposal(r.Context(), &adminv1.AcceptProposalRequest{Pact: c.Name, Hash: v.Hash, Reason: form.Get("reason")})
-		if form.SetError(withoutCommand(err)); err == nil {
+		if form.SetError(err); err == nil {
 			return c.done(outcome(resp.Pact, v, "You have accepted version %d."), nil)
 		}
 	case "reject":
 		_, err := p.api.RejectProposal(r.Context(), &adminv1.RejectProposalRequest{Pact: c.Name, Hash: v.Hash, Reason: form.Get("reason")})
-		if form.SetError(withoutCommand(err)); err == nil {
+		if form.SetError(err); err == nil {
 			return c.done("The proposal is closed. The pact stays as it is.", nil)
 		}
 	}
@@ -127,7 +127,7 @@ func (p *pages) change(r *http.Request, c current) (web.Response, error) {
 	case adminrpc.CodeOf(err) == "pact.unchanged":
 		form.SetError(adminrpc.Invalidf("you have not changed anything"))
 	case err != nil:
-		form.SetError(withoutCommand(err))
+		form.SetError(err)
 	case !req.DryRun:
 		return c.done(outcome(resp.Pact, resp.Proposal, "You have proposed version %d."), nil)
 	default:

@@ -134,7 +134,7 @@ func (p *pages) reviewNext(ctx context.Context, c current, next *adminv1.PactVer
 func (p *pages) checkBindings(ctx context.Context, r *review, document []byte) {
 	resp, err := p.api.CheckPactBindings(ctx, &adminv1.CheckPactBindingsRequest{Document: document})
 	if r.Misfits = resp.GetMisfits(); err != nil {
-		r.Warnings = append(r.Warnings, "Your mappings could not be checked against this version. "+web.ErrorText(withoutCommand(err)))
+		r.Warnings = append(r.Warnings, "Your mappings could not be checked against this version. "+web.ErrorText(err))
 	}
 	for _, m := range r.Misfits { // the page omits the lines, so repeated messages add nothing
 		m.Findings = slices.CompactFunc(m.Findings, func(a, b *adminv1.ConfigFinding) bool { return a.Message == b.Message })

@@ -72,7 +72,7 @@ func (p *pages) inviteFurther(r *http.Request, c current) (web.Response, error) 
 	if req := invitationRequest(form, site); r.Method == http.MethodPost && form.Valid() {
 		req.Pact = c.Name
 		resp, err := p.api.CreateInvitation(r.Context(), req)
-		if form.SetError(withoutCommand(err)); err == nil {
+		if form.SetError(err); err == nil {
 			return p.codePage(resp, c.Self, false)
 		}
 	}
@@ -140,13 +140,13 @@ func (p *pages) acceptInvitation(r *http.Request) (web.Response, error) {
 	}
 	preview, err := p.api.PreviewInvitation(ctx, &adminv1.PreviewInvitationRequest{Code: form.Get("code")})
 	if err != nil {
-		form.Fail("code", web.ErrorText(withoutCommand(err)))
+		form.Fail("code", web.ErrorText(err))
 		return ask, nil
 	}
 	inv := preview.Invitation
 	if hash := form.Get("hash"); form.Get("answer") == "accept" && hash != "" {
 		_, err := p.api.AcceptInvitation(ctx, &adminv1.AcceptInvitationRequest{Code: form.Get("code"), Hash: hash})
-		if form.SetError(withoutCommand(err)); err == nil {
+		if form.SetError(err); err == nil {
 			return web.Redirect(setupPath(connection, inv.Pact), "You have accepted the invitation of "+inv.Inviter.GetSigner().GetSite()+" to pact "+inv.Pact+"."), nil
 		}
 	}

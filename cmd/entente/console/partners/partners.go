@@ -7,11 +7,9 @@ package partners
 
 import (
 	"embed"
-	"errors"
 	"html/template"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -76,7 +74,7 @@ func (p *pages) withPact(h func(*http.Request, current) (web.Response, error)) w
 	return func(r *http.Request) (web.Response, error) {
 		resp, err := p.api.GetPact(r.Context(), &adminv1.GetPactRequest{Pact: r.PathValue("pact")})
 		if err != nil {
-			return nil, withoutCommand(err)
+			return nil, err
 		}
 		return h(r, current{resp.Pact, resp.Self})
 	}
@@ -104,7 +102,7 @@ func (c current) checkChangeable() error {
 // done returns to the pact's page with a message, or with err if that is not nil.
 func (c current) done(message string, err error) (web.Response, error) {
 	if err != nil {
-		return web.RedirectError(pactPath(c.Name), withoutCommand(err)), nil
+		return web.RedirectError(pactPath(c.Name), err), nil
 	}
 	return web.Redirect(pactPath(c.Name), message), nil
 }
@@ -117,19 +115,6 @@ func setupPath(connection, pact string) string {
 		return web.URL("/setup", "pact", pact)
 	}
 	return web.URL("/setup/scope", "connection", connection, "pact", pact)
-}
-
-// withoutCommand replaces a hint that refers to the command line.
-func withoutCommand(err error) error {
-	e, ok := errors.AsType[*adminrpc.Error](err)
-	if !ok || !strings.Contains(e.Hint, "entente ") && !strings.Contains(e.Hint, "--") {
-		return err
-	}
-	plain := *e
-	if plain.Hint = ""; e.Status == adminrpc.Unavailable {
-		plain.Hint = "check on the Partners page whether the change has arrived, and try again"
-	}
-	return &plain
 }
 
 // submitted returns the request's form, and whether it was posted. The form of a GET is empty.

@@ -137,7 +137,7 @@ func (p *pages) chooseFields(r *http.Request) (web.Response, error) {
 		if adminrpc.CodeOf(err) == "pact.name_taken" {
 			form.Fail("name", "this name is taken at the hub; choose another")
 		} else {
-			form.SetError(withoutCommand(err))
+			form.SetError(err)
 		}
 	}
 	data := map[string]any{

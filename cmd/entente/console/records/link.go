@@ -29,7 +29,7 @@ func (p *pages) linkPage(r *http.Request, form *web.Form) (web.Response, error) 
 	if id := form.Get("record"); id != "" {
 		resp, err := p.api.ExplainRecord(r.Context(), &adminv1.ExplainRecordRequest{Pact: form.Get("pact"), Record: id})
 		if err != nil {
-			return nil, plain(err)
+			return nil, err
 		}
 		shared = resp.Record
 	}
@@ -42,7 +42,7 @@ func (p *pages) link(r *http.Request) (web.Response, error) {
 	local := form.Required("local")
 	shared, err := p.findShared(r, form)
 	if err != nil {
-		return nil, plain(err)
+		return nil, err
 	}
 	if !form.Valid() {
 		return p.linkPage(r, form)
@@ -55,7 +55,7 @@ func (p *pages) link(r *http.Request) (web.Response, error) {
 	case adminrpc.CodeOf(err) == "link.unknown_local":
 		form.Fail("local", "the synced part of "+form.Get("system")+" has no record with this number")
 	case err != nil:
-		form.SetError(plain(err))
+		form.SetError(err)
 	case resp.AlreadyDone || resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
 		summary := recordtext.LinkSummary(&adminv1.ChangeLinkRequest{Record: recordName(shared), Other: local}, resp)
 		return web.Redirect(recordURL(shared.Pact, shared.Record), web.Sentence(summary)), nil
@@ -95,7 +95,7 @@ func (p *pages) unlink(r *http.Request) (web.Response, error) {
 	pact, id, system := form.Get("pact"), form.Get("record"), form.Get("system")
 	record, err := p.api.ExplainRecord(r.Context(), &adminv1.ExplainRecordRequest{Pact: pact, Record: id})
 	if err != nil {
-		return nil, plain(err)
+		return nil, err
 	}
 	req := &adminv1.ChangeLinkRequest{
 		Action: adminv1.LinkAction_LINK_ACTION_UNLINK, Pact: pact, Record: id, System: system, Hash: form.Get("hash"), Reason: form.Get("reason"),
@@ -113,7 +113,7 @@ func (p *pages) unlink(r *http.Request) (web.Response, error) {
 	}
 	resp, err := p.api.ChangeLink(r.Context(), req)
 	if err != nil {
-		return web.RedirectError(recordURL(pact, id), plain(err)), nil
+		return web.RedirectError(recordURL(pact, id), err), nil
 	}
 	if resp.State != adminv1.ChangeState_CHANGE_STATE_DONE {
 		preview := linkPreview{resp, record.Record, local, stale || resp.State == adminv1.ChangeState_CHANGE_STATE_STALE}

@@ -5,7 +5,6 @@ package records
 import (
 	"cmp"
 	"embed"
-	"errors"
 	"html/template"
 	"net/http"
 	"net/url"
@@ -16,7 +15,6 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/recordtext"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -62,7 +60,7 @@ func (p *pages) search(r *http.Request) (web.Response, error) {
 		PageSize: pageSize, PageToken: form.Get("page"), Query: form.Get("q"), Pact: form.Get("pact"),
 	})
 	if err != nil {
-		return nil, plain(err)
+		return nil, err
 	}
 	data := struct {
 		*adminv1.ListRecordsResponse
@@ -189,12 +187,3 @@ var meanings = sync.OnceValue(func() map[string]string {
 
 // meaning returns the explanation of an error code, or else the code.
 func meaning(code string) string { return cmp.Or(meanings()[code], code) }
-
-// plain removes a hint that is meant for the command line from an error of the admin API.
-func plain(err error) error {
-	e, ok := errors.AsType[*adminrpc.Error](err)
-	if !ok || !strings.Contains(e.Hint, "entente ") && !strings.Contains(e.Hint, "--") {
-		return err
-	}
-	return &adminrpc.Error{Status: e.Status, Code: e.Code, Message: e.Message}
-}

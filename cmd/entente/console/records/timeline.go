@@ -47,11 +47,11 @@ func (p *pages) timeline(r *http.Request) (web.Response, error) {
 	form := web.ReadForm(r)
 	record, err := p.api.ExplainRecord(r.Context(), &adminv1.ExplainRecordRequest{Pact: form.Get("pact"), Record: form.Get("record")})
 	if err != nil {
-		return nil, plain(err)
+		return nil, err
 	}
 	trace, err := p.api.TraceRecord(r.Context(), &adminv1.TraceRecordRequest{Pact: record.Record.Pact, Record: record.Record.Record, Field: form.Get("field")})
 	if err != nil {
-		return nil, plain(err)
+		return nil, err
 	}
 	data := struct {
 		*adminv1.ExplainRecordResponse

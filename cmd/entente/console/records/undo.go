@@ -69,12 +69,12 @@ func (p *pages) undo(r *http.Request) (web.Response, error) {
 	resp, err := p.api.UndoEdits(r.Context(), req)
 	switch {
 	case err != nil && req.Since == nil:
-		return web.RedirectError(back, plain(err)), nil
+		return web.RedirectError(back, err), nil
 	case adminrpc.CodeOf(err) == "record.unknown":
 		form.Fail("record", "no shared record has this number in your systems")
 		return p.undoPage(r, form)
 	case err != nil:
-		form.SetError(plain(err))
+		form.SetError(err)
 		return p.undoPage(r, form)
 	case resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
 		tone, message := web.ToneOK, web.Sentence(recordtext.UndoSummary(resp))

@@ -54,7 +54,7 @@ func (p *pages) view(r *http.Request) (web.Response, error) {
 	case code == codeUnknown, code == codeAmbiguous:
 		return web.Redirect(web.URL("/records", "q", name, "pact", req.Pact), ""), nil
 	case err != nil:
-		return nil, plain(err)
+		return nil, err
 	}
 	v := recordView{ExplainRecordResponse: resp, Holds: resp.Record.Holds[:min(len(resp.Record.Holds), maxHolds)]}
 	var unset []fieldRow
@@ -82,7 +82,7 @@ func (p *pages) viewUnshared(r *http.Request, system, name string) (web.Response
 		message := fmt.Sprintf("The synced part of %s has no record %s.", system, name)
 		return web.RedirectWith(web.URL("/records", "q", name), web.ToneInfo, message), nil
 	case err != nil: // not an error page, which would call the system again every few seconds
-		return web.RedirectError(web.URL("/records", "q", name), plain(err)), nil
+		return web.RedirectError(web.URL("/records", "q", name), err), nil
 	case resp.LinkedTo != "":
 		return web.Redirect(recordURL(resp.Result.Pact, resp.LinkedTo), ""), nil
 	}
@@ -173,7 +173,7 @@ func (p *pages) sync(r *http.Request) (web.Response, error) {
 	back := web.URL("/records/view", "record", req.Record, "system", req.System)
 	resp, err := p.api.SyncRecord(r.Context(), req)
 	if err != nil {
-		return web.RedirectError(back, plain(err)), nil
+		return web.RedirectError(back, err), nil
 	}
 	tone, message := web.ToneWarn, recordtext.SyncSummary(resp)+"."
 	switch {
@@ -195,7 +195,7 @@ func (p *pages) restore(r *http.Request) (web.Response, error) {
 	}
 	back := recordURL(req.Pact, req.Record)
 	if _, err := p.api.RestoreConflict(r.Context(), req); err != nil {
-		return web.RedirectError(back, plain(err)), nil
+		return web.RedirectError(back, err), nil
 	}
 	return web.Redirect(back, "Restored the value. It is sent to all sides as a new edit."), nil
 }

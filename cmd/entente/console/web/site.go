@@ -7,6 +7,7 @@ import (
 	"html/template"
 	"log/slog"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -185,9 +186,16 @@ func (s *Site) errorPage(status int, title string, e *adminrpc.Error) *Page {
 	return s.views.Page("error.html", title, e).WithStatus(status)
 }
 
+// asError returns err as the console shows it: without a hint that is meant for the command line.
 func asError(err error) *adminrpc.Error {
 	if e, ok := errors.AsType[*adminrpc.Error](err); ok {
-		return e
+		switch {
+		case !strings.Contains(e.Hint, "entente ") && !strings.Contains(e.Hint, "--"):
+			return e
+		case e.Status == adminrpc.Unavailable:
+			return e.WithHint("check whether the change has been made, and try again")
+		}
+		return e.WithHint("")
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		return &adminrpc.Error{Status: adminrpc.Unavailable, Message: "the request took too long", Hint: "check its result, and try again"}
