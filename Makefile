@@ -135,9 +135,9 @@ bench: ## benchmark merging, mapping, a hub and an agent; updates docs/performan
 bench-encryption: ## the cost of encryption and signatures for an agent, in 2 minutes; updates docs/performance.md
 	go run ./bench/perf/agent -cost -rounds 9 -records 2000 -singles 100 -markdown docs/performance.md $(AGENT_ARGS)
 
-bench-sql: ## rows/s and latency from PostgreSQL to PostgreSQL; ARGS="-rows N"
-	CI=true .ci/setup-postgres
-	go test -tags system -count=1 -v -timeout 30m -run '^TestBench$$' ./bench/perf/sql $(ARGS)
+bench-sql: ## PostgreSQL to PostgreSQL, beside Bucardo and pglogical (Debian, root); ARGS="-rows N"
+	CI=true .ci/setup-postgres peers
+	go test -tags long -count=1 -v -timeout 120m -run '^TestReplication$$' ./bench/perf/replication -rows 100000 -rounds 3 -pgbench 10s $(ARGS)
 
 bench-caldav: ## Radicale with Xandikos, beside vdirsyncer; ARGS="-events N", default 1000
 	CI=true .ci/setup-servers caldav

@@ -89,7 +89,7 @@ func TestReplication(t *testing.T) {
 			})
 		}
 	}
-	fmt.Print(table(results, names))
+	fmt.Print(table(results, names), "\n", verdicts(results))
 	if *jsonFile != "" {
 		must(t, results.WriteJSON(*jsonFile))
 	}
@@ -98,14 +98,17 @@ func TestReplication(t *testing.T) {
 func (r *round) newDatabase(server *pgtest.Server) *pgtest.Database {
 	db, err := server.NewDatabase(r.Context(), schema, "items")
 	must(r, err)
+	// Slots, decoders and the vacuuming of the tables would burden the later rounds. The database stays,
+	// because DROP DATABASE waits forever for the supervisor process of pglogical 2.4.2.
 	r.Cleanup(func() {
-		db.Close()
-		// A slot that is left behind would keep WAL, and a decoder would burden the later rounds.
+		defer db.Close()
 		ctx, slots := context.WithoutCancel(r.Context()), " FROM pg_replication_slots WHERE database = '"+db.Name+"'"
-		r.await("the database to be dropped", func() bool {
-			return server.Exec(ctx, "SELECT pg_terminate_backend(active_pid)"+slots, "SELECT pg_drop_replication_slot(slot_name)"+slots,
-				"DROP DATABASE "+db.Name+" WITH (FORCE)", "CHECKPOINT") == nil
+		r.await("the slots to be dropped", func() bool {
+			return server.Exec(ctx, "SELECT pg_terminate_backend(active_pid)"+slots, "SELECT pg_drop_replication_slot(slot_name)"+slots) == nil
 		})
+		_, err := db.Admin.Exec(ctx, "DROP EXTENSION IF EXISTS pglogical CASCADE; DROP SCHEMA IF EXISTS public, bucardo, entente CASCADE")
+		must(r, err)
+		must(r, server.Exec(ctx, "CHECKPOINT"))
 	})
 	return db
 }

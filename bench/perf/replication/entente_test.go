@@ -16,14 +16,17 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/prometheus/procfs"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/deploy/deploytest"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 const pact = `apiVersion: entente/v1
@@ -89,10 +92,8 @@ func startEntente(r *round) {
 	if *profiles != "" {
 		r.profile = func(phase string) func() { return r.startProfiles(servers, phase) }
 	}
-	r.Cleanup(func() {
-		r.reportResources("source agent", source)
-		r.reportResources("target agent", target)
-	})
+	r.watchResources("source agent", source)
+	r.watchResources("target agent", target)
 }
 
 func socket(s *deploytest.Server) string { return filepath.Join(s.Dir, "data", "admin.sock") }
@@ -107,14 +108,33 @@ func (r *round) isIdle(agent *deploytest.Server) bool {
 		!slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Outbox > 0 || p.Cursor != p.Head })
 }
 
-// reportResources adds an agent's memory, without mapped files, and the size of its files on disk.
-func (r *round) reportResources(name string, agent *deploytest.Server) {
+// watchResources reports an agent's memory, without mapped files, and the size of its files on disk
+// when the round ends.
+func (r *round) watchResources(name string, agent *deploytest.Server) {
 	process, err := procfs.NewProc(agent.PID())
 	must(r, err)
-	status, err := process.NewStatus()
-	must(r, err)
-	r.add("memory of "+name+" at the end", "MB", float64(status.RssAnon)/1e6)
-	var size int64
+	var last, peak uint64
+	var sampling errgroup.Group
+	sampling.Go(func() error {
+		for more := true; more; {
+			more = retry.Sleep(r.Context(), 100*time.Millisecond)
+			status, err := process.NewStatus()
+			if err != nil {
+				return err
+			}
+			last, peak = status.RssAnon, max(peak, status.RssAnon)
+		}
+		return nil
+	})
+	r.Cleanup(func() {
+		must(r, sampling.Wait())
+		r.add("memory of "+name+" at the end", "MB", float64(last)/1e6)
+		r.add("memory of "+name+" at its peak", "MB", float64(peak)/1e6)
+		r.add("disk of "+name, "B/row", float64(r.diskUsage(agent))/float64(*rows))
+	})
+}
+
+func (r *round) diskUsage(agent *deploytest.Server) (size int64) {
 	must(r, filepath.WalkDir(filepath.Join(agent.Dir, "data"), func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return nil // a compaction has removed it
@@ -124,7 +144,7 @@ func (r *round) reportResources(name string, agent *deploytest.Server) {
 		}
 		return nil
 	}))
-	r.add("disk of "+name, "B/row", float64(size)/float64(*rows))
+	return size
 }
 
 // startProfiles records the CPU profile of each server until the returned function is called.

@@ -33,7 +33,10 @@ func startBucardo(r *round) {
 	flags := []string{"--dbhost", host, "--dbport", port, "--dbuser", "postgres"}
 	bucardo := func(args ...string) { deploytest.Run(r.T, dir, "bucardo", slices.Concat(flags, args)...) }
 	r.Cleanup(func() {
-		must(r, server.Exec(context.WithoutCancel(r.Context()), "DROP DATABASE bucardo WITH (FORCE)"))
+		r.await("Bucardo's database to be renamed", func() bool { // see newDatabase for why it is not dropped
+			return server.Exec(context.WithoutCancel(r.Context()), "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'bucardo'",
+				"ALTER DATABASE bucardo RENAME TO bucardo_"+r.source.Name) == nil
+		})
 		must(r, os.RemoveAll(dir))
 	})
 	bucardo("set", "piddir="+dir, "reason_file="+filepath.Join(dir, "reason"), "log_conflict_file="+filepath.Join(dir, "conflicts"),

@@ -94,15 +94,15 @@ type pair struct {
 }
 
 // newPair starts the servers and the hub, but not the agents.
-func newPair(t *testing.T, settings ...string) *pair {
+func newPair(t *testing.T) *pair {
 	hub := hubtest.Start(t, 1, nil, nil)
-	p := &pair{T: t, acme: newSite(t, hub, "acme", 15, settings), globex: newSite(t, hub, "globex", 17, settings)}
+	p := &pair{T: t, acme: newSite(t, hub, "acme", 15), globex: newSite(t, hub, "globex", 17)}
 	p.sites = []*site{p.acme, p.globex}
 	return p
 }
 
-func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int, settings []string) *site {
-	server, err := pgtest.Start(version, append(settings, "track_commit_timestamp=on")...)
+func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int) *site {
+	server, err := pgtest.Start(version, "track_commit_timestamp=on")
 	if errors.Is(err, pgtest.ErrNotInstalled) {
 		t.Skip(err)
 	}

@@ -129,6 +129,24 @@ func TestPollingSite(t *testing.T) {
 	p.want("SELECT count(*) FROM customers WHERE seats = 8 AND active", 1)
 }
 
+func TestConcurrentEditsOfDifferentColumns(t *testing.T) {
+	t.Parallel()
+	p := newPair(t)
+	p.start()
+	p.acme.exec("INSERT INTO customers (name, tier, seats, balance, token) SELECT 'c' || n, 'pro', 0, n, gen_random_uuid() FROM generate_series(1, 100) n")
+	p.converge()
+
+	// Both transactions are open at once, so neither site has seen the other's edit.
+	tx, err := p.acme.db.Admin.Begin(t.Context())
+	must(t, err)
+	_, err = tx.Exec(t.Context(), "UPDATE customers SET seats = -1")
+	must(t, err)
+	p.globex.exec("UPDATE customers SET balance = -1")
+	must(t, tx.Commit(t.Context()))
+	p.converge()
+	p.want("SELECT count(*) FROM customers WHERE seats = -1 AND balance = -1", 100)
+}
+
 // want checks the result of a query on both sides.
 func (p *pair) want(sql string, want int) {
 	p.Helper()
