@@ -121,7 +121,7 @@ func (d *Document) Root() Node { return Node{doc: d, yaml: d.root} }
 func (d *Document) Get(path string) (Node, bool) {
 	n := d.Root()
 	for _, part := range strings.Split(path, "/")[1:] {
-		next, ok := n.Get(strings.NewReplacer("~1", "/", "~0", "~").Replace(part))
+		next, ok := n.Get(unescapeKey(part))
 		if i, err := strconv.Atoi(part); err == nil && i >= 0 && i < len(n.Items()) {
 			next, ok = n.Items()[i], true
 		}
@@ -179,7 +179,12 @@ func (d *Document) Finding(code, path, suggestion, format string, args ...any) F
 
 // Join appends one key to a path, escaped as in a JSON pointer.
 func Join(path, key string) string {
-	return path + "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
+	return path + "/" + strings.ReplaceAll(strings.ReplaceAll(key, "~", "~0"), "/", "~1")
+}
+
+// unescapeKey reverses the escaping of Join.
+func unescapeKey(part string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(part, "~1", "/"), "~0", "~")
 }
 
 // walk records the positions of n and its descendants, and rejects unsupported YAML features.

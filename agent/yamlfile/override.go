@@ -19,7 +19,7 @@ func (d *Document) Override(path, origin string, t reflect.Type, text string) {
 	at := d.root
 	parts := strings.Split(path, "/")[1:]
 	for i, part := range parts {
-		key := strings.NewReplacer("~1", "/", "~0", "~").Replace(part)
+		key := unescapeKey(part)
 		if at.Kind != yaml.MappingNode {
 			return // decoding reports the file's wrong shape
 		}
