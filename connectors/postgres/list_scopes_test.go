@@ -1,0 +1,19 @@
+//go:build system
+
+package postgres_test
+
+import (
+	"context"
+	"testing"
+)
+
+func TestListScopes(t *testing.T) {
+	onEachVersion(t, itemsSchema, func(f *fixture) {
+		scopes, err := f.conn.(interface {
+			ListScopes(context.Context) (map[string]string, error)
+		}).ListScopes(t.Context())
+		if _, ok := scopes["items"]; err != nil || !ok || len(scopes) != 1 {
+			f.Errorf("got %v, %v; want only the table items", scopes, err)
+		}
+	})
+}
