@@ -82,6 +82,9 @@ func (h serviceHooks) OpenFile(system string) (*bindingfile.File, error) {
 	return bindingfile.Open(h.configured[i].header().File(), system)
 }
 
+// HasStandby implements editor.Agent.
+func (h serviceHooks) HasStandby() bool { return h.config.hasStandby != nil && h.config.hasStandby() }
+
 // Apply implements bindings.Agent.
 func (h serviceHooks) Apply(ctx context.Context, b *binding.Binding, reason, planHash string) (uint64, error) {
 	s := h.systems[b.System()]
@@ -107,7 +110,7 @@ func (h serviceHooks) Apply(ctx context.Context, b *binding.Binding, reason, pla
 // crash in between, the agent loads it like any changed file.
 func (h serviceHooks) Save(ctx context.Context, file *bindingfile.File, reason, planHash string) (version uint64, err error) {
 	c := &h.config
-	if c.hasStandby != nil && c.hasStandby() {
+	if h.HasStandby() {
 		return 0, errApplyWithStandby()
 	}
 	header, findings := file.Header()

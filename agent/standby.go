@@ -51,6 +51,9 @@ func (a *Agent) watchLock(ctx context.Context) error {
 // IsActive reports whether this is the copy that may sync. Without failover, it always is.
 func (s *Supervisor) IsActive() bool { return s.pair == nil || s.pair.isActive() }
 
+// HasStandby reports whether this copy is a standby, or another copy may take over from it.
+func (s *Supervisor) HasStandby() bool { return s.pair != nil && !s.pair.isAlone() }
+
 func (s *Supervisor) roleMetrics() prometheus.Collector {
 	c := &s.config.Setup.Config
 	return monitor.RoleMetrics(string(c.Site), string(c.Name), func() monitor.Role {

@@ -365,7 +365,7 @@ func (s *Supervisor) agentConfig() Config {
 	}
 	if s.pair != nil {
 		c.tenure, c.TakeOver = s.pair.tenure.Load(), s.takingOver
-		c.hasStandby = func() bool { return !s.pair.isAlone() }
+		c.hasStandby = s.HasStandby
 	}
 	c.setDefaults()
 	return c

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -196,9 +197,35 @@ func (f *File) rewrite(path string, stored, content []byte) error {
 	if bytes.Equal(stored, content) {
 		return nil
 	}
-	if err := atomicfile.Rewrite(path, content); err != nil {
+	err := CheckWritable(path)
+	if err == nil {
+		err = atomicfile.Rewrite(path, content)
+	}
+	if err != nil {
 		return adminrpc.Errorf(adminrpc.Refused, "binding.file_unwritable", "cannot write %s, so nothing was changed: %v", path, err).
-			WithHint("let the agent write to that directory, or change the file where it is deployed from")
+			WithHint("let the agent write to the file and its directory, or change the file where it is deployed from")
 	}
 	return nil
+}
+
+// CheckWritable returns an error unless the agent may replace the configuration file at path. A file
+// whose owner has no write permission counts as locked, although a rename could replace it. The check
+// briefly creates a hidden file in the same directory.
+func CheckWritable(path string) error {
+	path, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if info.Mode().Perm()&0o200 == 0 {
+		return errors.New("the file is read-only")
+	}
+	probe, err := os.CreateTemp(filepath.Dir(path), ".probe-*")
+	if err != nil {
+		return err
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
 }

@@ -4,6 +4,8 @@
 # The setup services run once at each "up", and change nothing if their work is done. The image has
 # no shell, so they pass tokens through files. A new volume gets its owner from the image's
 # /var/lib/entente, so the first service that uses a volume must mount it there.
+#
+# The first "up" copies ./acme and ./globex to the agents' volumes, where the consoles can edit them.
 name: entente
 
 x-restricted: &restricted
@@ -40,7 +42,7 @@ x-hub: &hub
 x-agent: &agent
   <<: *server
   command: [agent, run]
-  environment: {ENTENTE_CONFIG: /etc/entente/agent/agent.yaml}
+  environment: {ENTENTE_CONFIG: /var/lib/entente/config/agent.yaml}
   healthcheck:
     <<: *health
     test: [CMD, /usr/bin/entente, agent, health, --live]
@@ -83,13 +85,14 @@ services:
 
   acme-init:
     <<: *setup
-    command: [agent, init, --file=/etc/entente/agent/agent.yaml, --token-file=/var/lib/entente/token, --save=/var/lib/entente/recovery.key, --if-needed]
+    command: [agent, init, --dir=/var/lib/entente/config, --copy-from=/etc/entente/agent, --token-file=/var/lib/entente/token, --save=/var/lib/entente/recovery.key, --if-needed]
     volumes: &acme-volumes ["acme:/var/lib/entente", "./acme:/etc/entente/agent:ro", "./demo-token:/etc/entente/demo-token:ro"]
     depends_on:
       acme-token: {condition: service_completed_successfully}
 
   acme:
     <<: *agent
+    ports: ["127.0.0.1:7811:7490"]
     volumes: *acme-volumes
     depends_on:
       acme-init: {condition: service_completed_successfully}
@@ -109,13 +112,14 @@ services:
 
   globex-init:
     <<: *setup
-    command: [agent, init, --file=/etc/entente/agent/agent.yaml, --token-file=/var/lib/entente/token, --save=/var/lib/entente/recovery.key, --if-needed]
+    command: [agent, init, --dir=/var/lib/entente/config, --copy-from=/etc/entente/agent, --token-file=/var/lib/entente/token, --save=/var/lib/entente/recovery.key, --if-needed]
     volumes: &globex-volumes ["globex:/var/lib/entente", "./globex:/etc/entente/agent:ro", "./demo-token:/etc/entente/demo-token:ro"]
     depends_on:
       globex-token: {condition: service_completed_successfully}
 
   globex:
     <<: *agent
+    ports: ["127.0.0.1:7812:7490"]
     volumes: *globex-volumes
     depends_on:
       globex-init: {condition: service_completed_successfully}
@@ -131,7 +135,7 @@ services:
 
   accept:
     <<: *setup
-    command: [pact, accept, --file=/etc/entente/agent/agent.yaml, --code-file=/var/lib/entente/invitation, --yes, --if-needed]
+    command: [pact, accept, --file=/var/lib/entente/config/agent.yaml, --code-file=/var/lib/entente/invitation, --yes, --if-needed]
     volumes: *globex-volumes
     depends_on:
       invite: {condition: service_completed_successfully}

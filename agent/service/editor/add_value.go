@@ -45,7 +45,7 @@ func (s *Service) GetValueChoices(ctx context.Context, req *adminv1.GetValueChoi
 	if err != nil {
 		return nil, err
 	}
-	resp := &adminv1.GetValueChoicesResponse{People: t == nil}
+	resp := &adminv1.GetValueChoicesResponse{People: t == nil, ReadOnly: s.whyReadOnly(d.system.Header)}
 	if t == nil {
 		return resp, nil
 	}

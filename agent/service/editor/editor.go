@@ -34,6 +34,8 @@ const (
 type Agent interface {
 	// ConfiguredSystems returns the running and the stopped systems.
 	ConfiguredSystems() []System
+	// HasStandby reports whether another copy may take over. Save then fails.
+	HasStandby() bool
 	// OpenFile reads the binding file of a system.
 	OpenFile(system string) (*bindingfile.File, error)
 	// Save writes a file and activates its binding. It returns the new version,
@@ -92,7 +94,7 @@ func (s *Service) summarize(system System) (*adminv1.Mapping, error) {
 	h, running := system.Header, s.env.System(system.Header.System())
 	m := &adminv1.Mapping{
 		System: h.System(), Connection: h.Connection(), Connector: h.Connector(), Pact: string(h.Pact()),
-		Scope: h.Scope(), File: h.File(), Stopped: running == nil,
+		Scope: h.Scope(), File: h.File(), Stopped: running == nil, ReadOnly: s.whyReadOnly(h),
 	}
 	if view := system.view(); view != nil {
 		_, source := h.Source()
@@ -115,6 +117,17 @@ func (s *Service) summarize(system System) (*adminv1.Mapping, error) {
 		m.NeedsPlan, err = running.HasStarted(tx)
 		return err
 	})
+}
+
+// whyReadOnly returns the reason why a binding cannot be saved, or "".
+func (s *Service) whyReadOnly(h *binding.Header) string {
+	switch {
+	case s.agent.HasStandby():
+		return "the agent has a standby, which would not get the change"
+	case bindingfile.CheckWritable(h.File()) != nil:
+		return "the agent cannot write " + h.File()
+	}
+	return ""
 }
 
 // view returns the system's record type in its pact, or nil.

@@ -61,6 +61,8 @@ type fixture struct {
 	t      *testing.T
 	dir    string
 	system System
+
+	standby bool
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -97,6 +99,8 @@ func (f *fixture) wantFile(name, want string) {
 }
 
 func (f *fixture) ConfiguredSystems() []System { return []System{f.system} }
+
+func (f *fixture) HasStandby() bool { return f.standby }
 
 func (f *fixture) OpenFile(system string) (*bindingfile.File, error) {
 	return bindingfile.Open(filepath.Join(f.dir, "all.yaml"), system)
@@ -281,4 +285,29 @@ func TestAddValueMapping(t *testing.T) {
 	if adminrpc.CodeOf(err) != bindingfile.CodeChanged {
 		t.Errorf("a file with changes that are not loaded: got %v", err)
 	}
+}
+
+func TestReadOnlyIsReportedBeforeAnEdit(t *testing.T) {
+	f := newFixture(t)
+	want := func(reason string) {
+		t.Helper()
+		choices, err := f.GetValueChoices(t.Context(), &adminv1.GetValueChoicesRequest{System: "desk", Field: "priority"})
+		if got := f.edit(nil).Mapping.ReadOnly; err != nil || got != reason || choices.ReadOnly != reason {
+			t.Errorf("got %q and %q (%v), want %q", got, choices.GetReadOnly(), err, reason)
+		}
+	}
+	want("")
+	f.standby = true
+	want("the agent has a standby, which would not get the change")
+	f.standby = false
+	path := filepath.Join(f.dir, "all.yaml")
+	if err := os.Chmod(path, 0o400); err != nil {
+		t.Fatal(err)
+	}
+	want("the agent cannot write " + path)
+	_, err := f.AddValueMapping(t.Context(), &adminv1.AddValueMappingRequest{System: "desk", Field: "priority", Outgoing: true, Value: "Urgent", Target: "top"})
+	if adminrpc.CodeOf(err) != "binding.file_unwritable" {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	f.wantFile("all.yaml", before+document+after)
 }

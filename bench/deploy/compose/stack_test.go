@@ -3,8 +3,10 @@
 package compose
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -44,6 +46,12 @@ func TestComposeStack(t *testing.T) {
 		}
 	}
 
+	for site, system := range map[string]string{"acme": "tracker", "globex": "desk"} {
+		link, err := e.exec(site, "/usr/bin/entente", "agent", "console")
+		e.must(err)
+		deploytest.CheckConsoleCanEdit(t, e.hostClient(), link, system)
+	}
+
 	e.stop("hub1")
 	e.submit(globex, "/tickets", url.Values{"as": {"kim@globex.example"}, "f-subject": {"Without one node"}})
 	e.await(acme, "/", "Without one node", 1)
@@ -60,6 +68,17 @@ func TestComposeStack(t *testing.T) {
 		e.await(acme, "/", title, 1)
 	}
 	e.await(prometheus, "/api/v1/targets", `"health":"up"`, 5)
+}
+
+// hostClient returns a client that reaches the published ports, as a browser on the host does.
+func (e *engine) hostClient() *http.Client {
+	client := e.network.Client()
+	transport := client.Transport.(*http.Transport)
+	dial := transport.DialContext
+	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		return dial(ctx, network, strings.TrimPrefix(e.url(strings.TrimPrefix(address, "127.0.0.1:")), "http://"))
+	}
+	return client
 }
 
 // request gets a page, or posts a form to it as a browser does.

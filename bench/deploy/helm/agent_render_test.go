@@ -15,6 +15,9 @@ import (
 	"github.com/entente-sync/entente/connectors/all"
 )
 
+// consoleValues enables the console's Service.
+const consoleValues = "console.service.enabled=true,config.console.listen=:7490,config.console.url=https://entente.acme.example,config.console.behind_proxy=true"
+
 // agentValues returns Helm's flags for the least values, followed by flags.
 func agentValues(t *testing.T, flags ...string) []string {
 	return append([]string{"-f", deploytest.Root(t, "bench/deploy/helm/testdata/agent.yaml")}, flags...)
@@ -86,6 +89,23 @@ func TestAgentChartConfig(t *testing.T) {
 	}
 }
 
+func TestAgentChartConsole(t *testing.T) {
+	t.Parallel()
+	objects := deploytest.RenderChart(t, agentChart, "agent", agentValues(t, "--set", consoleValues+",console.ingress.enabled=true")...)
+	ingress := objects.Find(t, "Ingress", "agent-console")
+	for _, c := range []struct{ got, want any }{
+		{ingress.Get("spec", "rules", 0, "host"), "entente.acme.example"},
+		{ingress.Get("spec", "rules", 0, "http", "paths", 0, "backend", "service", "name"), "agent-console"},
+		{objects.Find(t, "Service", "agent-console").Get("spec", "ports", 0), "map[name:console port:7490 targetPort:console]"},
+		{objects.Find(t, "StatefulSet", "").Get("spec", "template", "spec", "containers", 0, "ports", 1), "map[containerPort:7490 name:console]"},
+		{objects.Find(t, "NetworkPolicy", "").Get("spec", "ingress", 1, "ports", 0, "port"), "console"},
+	} {
+		if fmt.Sprint(c.got) != c.want {
+			t.Errorf("got %v, want %v", c.got, c.want)
+		}
+	}
+}
+
 // A user who starts without values is led from one required setting to the next.
 func TestAgentChartRequiredValues(t *testing.T) {
 	t.Parallel()
@@ -114,6 +134,9 @@ func TestAgentChartBadValues(t *testing.T) {
 		tracker + "auth.secret_file=hunter2":  {"/config/connections/tracker/auth/secret_file", "want object"},
 		tracker + "options.vocabulary=dsk":    {"/config/connections/tracker/options/vocabulary", "'desk'"},
 		tracker + "webhook.register=true":     {"tracker.webhook has no listener", "webhooks.enabled=true"},
+		"console.ingress.enabled=true":        {"console.ingress.enabled has no Service"},
+		"console.service.enabled=true":        {"console.service.enabled has no listener", "behind_proxy"},
+		consoleValues + ",replicas=2":         {"needs one replica", "port-forward"},
 		"bindings.jira=jira.yaml":             {"bindings.jira is not", "--set-file"},
 		"proxy.url=http://a:b@proxy":          {"proxy.url contains credentials", "extraEnv"},
 		"metrics.serviceMonitor.enabled=true": {"metrics.serviceMonitor.enabled needs the Prometheus Operator"},

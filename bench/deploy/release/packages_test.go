@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -143,6 +144,7 @@ func (m *machine) firstRun() {
 		t.Fatalf("the page starts %d services, want 2", len(stops))
 	}
 	m.sh("sudo -u entente-agent " + m.setting("entente-agent", "ExecReload"))
+	deploytest.CheckConsoleCanEdit(t, &http.Client{}, m.sh("sudo -u entente-agent entente agent console -f /etc/entente/agent/agent.yaml"))
 	m.sh("if sudo -u entente-hub ls /var/lib/entente/agent; then exit 1; fi")
 	stops[1]()
 	stops[0]()

@@ -13,7 +13,9 @@ import (
 func (p *Process) mountServices(mux *http.ServeMux) {
 	p.console.Handle(mux)
 	p.Pacts.Handle(mux)
-	setup.New(setup.Config{File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Reload: p.Supervisor.Reload, Audit: p.Audit, Now: time.Now}).Handle(mux)
+	setup.New(setup.Config{
+		File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Reload: p.Supervisor.Reload, HasStandby: p.Supervisor.HasStandby, Audit: p.Audit, Now: time.Now,
+	}).Handle(mux)
 }
 
 // tasks returns the functions that run as long as the process. p.Supervisor is set when they start.

@@ -36,7 +36,7 @@ func (s *Service) ListConnections(context.Context, *adminv1.ListConnectionsReque
 	if err != nil {
 		return nil, err
 	}
-	resp := &adminv1.ListConnectionsResponse{File: s.config.File, Revision: revisionOf(files.Source), ReadOnly: !s.isWritable()}
+	resp := &adminv1.ListConnectionsResponse{File: s.config.File, Revision: revisionOf(files.Source), ReadOnly: !s.isWritable(), HasStandby: s.config.HasStandby()}
 	all, _ := files.Document.Get("/connections")
 	for _, entry := range all.Entries() {
 		if info, err := s.describeConnection(files, entry.Key); err == nil { // the agent's status reports an unknown connector

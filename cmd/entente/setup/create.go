@@ -71,7 +71,7 @@ func (s *Service) terms(name crdt.Pact) (*pact.Pact, error) {
 func (s *Service) CreateSetup(ctx context.Context, req *adminv1.CreateSetupRequest) (*adminv1.CreateSetupResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	files, err := s.readForChange()
+	files, err := s.readForSetup()
 	if err != nil {
 		return nil, err
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent/audit"
+	"github.com/entente-sync/entente/agent/bindingfile"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/crdt"
@@ -42,6 +43,7 @@ const (
 	codeInvalid  = "setup.invalid"
 	codeLogin    = "setup.login"
 	codeReadOnly = "setup.read_only"
+	codeStandby  = "setup.standby"
 	codeSystem   = "setup.system"
 	codeUnknown  = "setup.unknown"
 )
@@ -60,8 +62,10 @@ type Config struct {
 	Pacts   Pacts
 	// Reload makes the agent load its files, as agent.Supervisor.Reload does.
 	Reload func(context.Context) (*adminv1.ReloadConfigResponse, error)
-	Audit  *audit.Log
-	Now    func() time.Time
+	// HasStandby is agent.Supervisor.HasStandby.
+	HasStandby func() bool
+	Audit      *audit.Log
+	Now        func() time.Time
 }
 
 // Service implements adminv1.SetupServiceHandler. It is safe for concurrent use.
@@ -107,18 +111,16 @@ func (s *Service) readForChange() (*config.AgentFiles, error) {
 	return s.read()
 }
 
-// isWritable reports whether atomicfile.Rewrite may replace the agent's file.
-func (s *Service) isWritable() bool {
-	path, err := filepath.EvalSymlinks(s.config.File)
-	if err != nil {
-		return false
+// readForSetup is like readForChange, and also fails if a takeover would undo the change.
+func (s *Service) readForSetup() (*config.AgentFiles, error) {
+	if s.config.HasStandby() {
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeStandby, "the agent has a standby, which would not get the new system, so nothing was changed").
+			WithHint("ask the person who runs the agent to add the binding to both copies")
 	}
-	if info, err := os.Stat(path); err != nil || info.Mode().Perm()&0o200 == 0 {
-		return false
-	}
-	probe, err := os.CreateTemp(filepath.Dir(path), ".probe-*")
-	return err == nil && errors.Join(probe.Close(), os.Remove(probe.Name())) == nil
+	return s.readForChange()
 }
+
+func (s *Service) isWritable() bool { return bindingfile.CheckWritable(s.config.File) == nil }
 
 func revisionOf(text []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(text)) }
 

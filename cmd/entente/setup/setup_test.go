@@ -66,6 +66,7 @@ func newFixture(t *testing.T) *fixture {
 	}
 	f.Service = New(Config{
 		File: file, Runtime: config.Runtime{Specs: specs, Log: log}, Pacts: f, Reload: f.load, Audit: audit.New(data, log, time.Now), Now: time.Now,
+		HasStandby: func() bool { return false },
 	})
 	return f
 }
@@ -190,6 +191,16 @@ func TestFileIsKeptIfTheChangeCannotBeMade(t *testing.T) {
 	wantCode(t, codeReadOnly)(f.save(req))
 	if f.text() != before || len(f.secrets()) > 0 || !f.list().ReadOnly {
 		t.Errorf("got the secrets %v and\n%s", f.secrets(), f.text())
+	}
+}
+
+func TestNoSetupWithStandby(t *testing.T) {
+	f := newFixture(t)
+	f.config.HasStandby = func() bool { return true }
+	wantCode(t, codeStandby)(f.CreateSetup(t.Context(), &adminv1.CreateSetupRequest{}))
+	wantCode(t, codeStandby)(f.StartSetup(t.Context(), &adminv1.StartSetupRequest{}))
+	if !f.list().HasStandby {
+		t.Error("the list of connections does not report the standby")
 	}
 }
 

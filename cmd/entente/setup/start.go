@@ -126,7 +126,7 @@ func (s *Service) isActive(ctx context.Context, name string) bool {
 func (s *Service) StartSetup(ctx context.Context, req *adminv1.StartSetupRequest) (*adminv1.StartSetupResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	files, err := s.readForChange()
+	files, err := s.readForSetup()
 	if err != nil {
 		return nil, err
 	}

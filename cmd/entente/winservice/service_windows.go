@@ -67,17 +67,16 @@ func grantAccess(name string, in Installation) error {
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.MakePrivateDir(in.DataDir); err != nil {
-		return err
-	}
-	const read = windows.FILE_GENERIC_READ | windows.FILE_GENERIC_EXECUTE
-	for _, dir := range in.Readable {
-		if err := grant(dir, sid, read); err != nil {
-			return fmt.Errorf("let the service read %s: %w", dir, err)
+	for _, dir := range in.PrivateDirs {
+		if err := atomicfile.MakePrivateDir(dir); err != nil {
+			return err
 		}
 	}
-	if err := grant(in.DataDir, sid, read|windows.FILE_GENERIC_WRITE|windows.DELETE); err != nil {
-		return fmt.Errorf("let the service change %s: %w", in.DataDir, err)
+	const modify = windows.FILE_GENERIC_READ | windows.FILE_GENERIC_EXECUTE | windows.FILE_GENERIC_WRITE | windows.DELETE
+	for _, dir := range append([]string{in.ConfigDir}, in.PrivateDirs...) {
+		if err := grant(dir, sid, modify); err != nil {
+			return fmt.Errorf("let the service change %s: %w", dir, err)
+		}
 	}
 	return nil
 }

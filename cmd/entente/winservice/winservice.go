@@ -14,8 +14,8 @@ var (
 type Installation struct {
 	// Args are the arguments with which the service manager starts this program.
 	Args []string
-	// DataDir is made private, and the service may change it.
-	DataDir string
-	// Readable are directories that the service may read.
-	Readable []string
+	// ConfigDir is the directory of the agent's file. The service may change it.
+	ConfigDir string
+	// PrivateDirs are created and made private, and the service may change them.
+	PrivateDirs []string
 }

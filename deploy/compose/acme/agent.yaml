@@ -5,12 +5,14 @@ dir: /var/lib/entente/agent
 hub:
   addresses: ["hub1:7443", "hub2:7443", "hub3:7443"]
 metrics: ":9444"
-bindings: [binding.yaml]
+# Plain HTTP, because compose.yaml publishes this port only on the host's loopback address.
+console: {listen: ":7490", url: "http://127.0.0.1:7811", behind_proxy: true}
+bindings: [bindings]
 connections:
   tracker:
     connector: sandbox
     url: http://acme-tracker:8080
-    auth: {method: token, secret_file: ../demo-token}
+    auth: {method: token, secret_file: /etc/entente/demo-token}
     allow_private: true
     poll: 1s
     idle_poll: 1s

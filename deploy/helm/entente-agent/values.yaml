@@ -87,6 +87,20 @@ webhooks:
     tlsSecret: ""
     annotations: {}
 
+# A Service and an Ingress for the console; see docs/console/access.md. They need one replica, and
+#   config.console: {listen: ":7490", url: "https://HOST", behind_proxy: true}
+console:
+  service:
+    enabled: false
+    annotations: {}
+  # Its host is that of config.console.url.
+  ingress:
+    enabled: false
+    className: ""
+    # The Secret with the host's certificate. The default is the controller's certificate.
+    tlsSecret: ""
+    annotations: {}
+
 # These three need the Prometheus Operator and Grafana's dashboard sidecar. Use labels to match
 # their selectors.
 metrics:
@@ -108,6 +122,7 @@ networkPolicy:
   # The peers that may connect to each port, as in a NetworkPolicy. An empty list allows all.
   metricsFrom: [{namespaceSelector: {}}]
   webhooksFrom: []
+  consoleFrom: []
   # Egress rules for the hub, the systems and the proxy. DNS is added. An empty list allows all.
   egress: []
 

@@ -33,9 +33,9 @@ import (
 
 // initFlags are the flags of "entente agent init".
 type initFlags struct {
-	tokenFile, recoveryFile, dir, file string
-	rejoin, rekey, replaceKeys         bool
-	save                               cmdutil.SaveFlag
+	tokenFile, recoveryFile, dir, file, copyFrom string
+	rejoin, rekey, replaceKeys                   bool
+	save                                         cmdutil.SaveFlag
 
 	// These go into the config file.
 	template   config.AgentTemplate
@@ -84,6 +84,7 @@ Other users of this machine can see arguments. To hide the token from them, use 
 	flags.StringVar(&f.tokenFile, "token-file", "", "file with the token, or - for standard input")
 	flags.StringVar(&f.dir, "dir", ".", "directory for "+cmdutil.AgentFile+", the data and the bindings")
 	flags.StringVarP(&f.file, "file", "f", "", "the agent's config file (default: "+cmdutil.AgentFile+" in --dir)")
+	flags.StringVar(&f.copyFrom, "copy-from", "", "directory with a prepared config file and bindings; it is copied unless the config file exists")
 	flags.StringVar(&f.recoveryFile, "recovery-key-file", "", "file with the recovery key of an agent whose disk was lost, or - for standard input")
 	flags.BoolVar(&f.rejoin, "rejoin", false, "replace only the TLS key of an existing agent; partners notice nothing")
 	flags.BoolVar(&f.rekey, "rekey", false, "after a theft, also replace the keys that partners know; the synced data stays")
@@ -129,7 +130,12 @@ func (f *initFlags) run(c *cobra.Command, args []string) error {
 		f.file = cmdutil.DefaultFile(cmdutil.AgentFile)
 	}
 	if _, err := os.Stat(f.file); err != nil {
-		if err := cmdutil.CheckDir("--dir", filepath.Dir(f.file)); err != nil {
+		if f.copyFrom != "" {
+			err = f.copyFiles()
+		} else {
+			err = cmdutil.CheckDir("--dir", filepath.Dir(f.file))
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -181,6 +187,29 @@ func (f *initFlags) run(c *cobra.Command, args []string) error {
 		result.RecoveryKey = ""
 	}
 	return f.report(c, result)
+}
+
+// copyFiles creates the config file's directory as a private copy of f.copyFrom. The directory appears
+// only when it is complete.
+func (f *initFlags) copyFiles() error {
+	dir := filepath.Dir(f.file)
+	if _, err := os.Stat(filepath.Join(f.copyFrom, filepath.Base(f.file))); err != nil {
+		return render.Usagef("--copy-from: %w", err)
+	}
+	if _, err := os.Lstat(dir); err == nil {
+		return render.Usagef("--copy-from: %s exists; choose a new directory with --dir", dir)
+	}
+	temp := dir + ".partial"
+	if err := os.RemoveAll(temp); err != nil {
+		return err
+	}
+	if err := atomicfile.MakePrivateDir(temp); err != nil {
+		return err
+	}
+	if err := os.CopyFS(temp, os.DirFS(f.copyFrom)); err != nil {
+		return fmt.Errorf("--copy-from: %w", err)
+	}
+	return atomicfile.Replace(temp, dir)
 }
 
 // joinOptions reads the token and the recovery key.

@@ -41,7 +41,7 @@ func newService() *cobra.Command {
 			"systemd unit entente-agent instead.",
 		newServiceCommand("install", "Register the agent as a service",
 			"Register the agent as a service that starts with Windows and restarts after a failure. It runs under its own\n"+
-				"account, which may read the directory of the agent's file and change the data directory. It logs to the\n"+
+				"account, which may change the data directory and the whole directory of the agent's file. It logs to the\n"+
 				"Application event log.", (*serviceFlags).install),
 		newServiceCommand("uninstall", "Stop and remove the service", "Stop and remove the service. The agent's files and data stay.", (*serviceFlags).uninstall),
 		newServiceCommand("start", "Start the service", "Start the service, and wait until the agent responds or has failed.", (*serviceFlags).start),
@@ -114,11 +114,16 @@ func (f *serviceFlags) install(c *cobra.Command) error {
 		return err
 	}
 	dir := filepath.Dir(loaded.Config.File)
-	in := winservice.Installation{
-		Args: []string{"agent", "run", "-f", loaded.Config.File, "--service", f.name}, DataDir: loaded.Config.Dir, Readable: []string{dir},
+	program, err := os.Executable()
+	if err != nil {
+		return err
 	}
-	if _, err := os.Stat(filepath.Join(dir, config.SecretsDir)); err == nil { // it does not inherit from dir
-		in.Readable = append(in.Readable, filepath.Join(dir, config.SecretsDir))
+	if inside, err := filepath.Rel(dir, program); err == nil && filepath.IsLocal(inside) {
+		return render.Usagef("the service could replace %s, because it may change all files in %s; move the program or the agent's files", program, dir)
+	}
+	in := winservice.Installation{
+		Args:      []string{"agent", "run", "-f", loaded.Config.File, "--service", f.name},
+		ConfigDir: dir, PrivateDirs: []string{loaded.Config.Dir, filepath.Join(dir, config.SecretsDir)},
 	}
 	if err := winservice.Install(f.name, in); err != nil {
 		return f.explain(err)

@@ -18,6 +18,8 @@ type fixData struct {
 	*adminv1.HoldGroup
 	Value, Back string
 	Target      web.Field
+	// ReadOnly is the reason why the mapping cannot be saved, or "".
+	ReadOnly string
 	// CanSearch means that the target is a user of the system. Found describes the search's result.
 	CanSearch bool
 	Found     string
@@ -39,6 +41,9 @@ func (p *pages) fixPage(r *http.Request, form *web.Form) (web.Response, error) {
 		return nil, err
 	}
 	data := fixData{HoldGroup: g, Value: r.URL.Query().Get("value"), Back: groupURL(g, ""), CanSearch: choices.People && !g.Outgoing}
+	if data.ReadOnly = choices.ReadOnly; data.ReadOnly != "" {
+		data.CanSearch = false
+	}
 	data.Target = targetField(g, choices)
 	if query := r.URL.Query(); data.CanSearch && query.Has("q") {
 		p.addUsers(r, query.Get("q"), &data)

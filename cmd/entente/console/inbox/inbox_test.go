@@ -131,8 +131,11 @@ func (f *fake) RestoreConflict(_ context.Context, req *adminv1.RestoreConflictRe
 }
 
 func (*fake) GetValueChoices(_ context.Context, req *adminv1.GetValueChoicesRequest) (*adminv1.GetValueChoicesResponse, error) {
-	if req.Field == "assignee" {
+	switch req.Field {
+	case "assignee":
 		return &adminv1.GetValueChoicesResponse{People: true}, nil
+	case "locked":
+		return &adminv1.GetValueChoicesResponse{People: true, ReadOnly: webtest.Hostile}, nil
 	}
 	return &adminv1.GetValueChoicesResponse{Choices: []*adminv1.ValueChoice{{Value: "high", Label: webtest.Hostile}}}, nil
 }
@@ -212,6 +215,12 @@ func TestFixAddsMappingAndRetries(t *testing.T) {
 	f.wantChanges(t,
 		&adminv1.AddValueMappingRequest{System: "desk", Field: "priority", Outgoing: true, Value: webtest.Hostile, Target: "high"},
 		&adminv1.ResolveHoldsRequest{Action: retry, Filter: &adminv1.HoldFilter{System: "desk", Code: g.Code, Field: "priority", Outgoing: new(true), Ids: []string{"a"}}})
+}
+
+func TestFixHasNoFormIfMappingIsReadOnly(t *testing.T) {
+	f, c := newFake(t)
+	g := f.addGroup("value.unmapped", "locked", 1, &adminv1.Hold{Value: "bo"}, retry)
+	c.Get(groupURL(g, "/fix", "value", "bo")).Want("cannot be changed here").WantNot("Save and retry", "Search users")
 }
 
 func TestUnknownPersonIsSearched(t *testing.T) {

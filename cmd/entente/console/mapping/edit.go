@@ -121,7 +121,7 @@ func (p *pages) load(r *http.Request) (*editor, error) {
 	form := web.ReadForm(r)
 	user, _ := web.UserFrom(r.Context())
 	req := &adminv1.EditDraftRequest{System: r.PathValue("system")}
-	e := &editor{Query: setupQuery(r), ReadOnly: !user.Admin, Record: form.Get("record"), received: map[string]string{}}
+	e := &editor{Query: setupQuery(r), Record: form.Get("record"), received: map[string]string{}}
 	if r.Method == http.MethodPost && form.Values.Has("source") {
 		req.Source, req.Edits, e.Hash = new(form.Values.Get("source")), readEdits(form), form.Get("hash")
 	}
@@ -142,6 +142,7 @@ func (p *pages) load(r *http.Request) (*editor, error) {
 	if e.EditDraftResponse, err = p.api.EditDraft(r.Context(), req); err != nil {
 		return nil, err
 	}
+	e.ReadOnly = !user.Admin || e.Mapping.ReadOnly != ""
 	if req.Source == nil {
 		e.Hash, e.Value = e.FileHash, form.Values.Get("value")
 	}

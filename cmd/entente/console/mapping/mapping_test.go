@@ -130,6 +130,14 @@ func TestPages(t *testing.T) {
 	c.Get("/mappings").Want("No mappings yet")
 }
 
+func TestReadOnlyMappingHasNoChanges(t *testing.T) {
+	c, f := serve(t)
+	f.mappings[0].ReadOnly = hostile
+	for _, path := range []string{"", "?tab=yaml", "?setup=1", "/history?version=1"} {
+		c.Get("/mappings/desk"+path).Want("cannot be changed here").WantNot(`id="submit"`, "Roll back", "Accept")
+	}
+}
+
 func TestOnlyChangedControlsAreEdits(t *testing.T) {
 	c, f := serve(t)
 	send, key := editName(adminv1.DraftEdit_KIND_SEND_VALUE, "priority", "a/b %"), editName(adminv1.DraftEdit_KIND_RULE_KEY, "title", "read")

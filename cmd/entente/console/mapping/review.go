@@ -129,6 +129,7 @@ type history struct {
 	// Previous is the version before Selected. Each may be nil.
 	Active, Selected, Previous *adminv1.BindingVersion
 	Comparison                 *comparison // of Previous and Selected
+	ReadOnly                   string      // as in adminv1.Mapping
 }
 
 // loadHistory selects the version with the given number, or the active one if that is "".
@@ -164,6 +165,15 @@ func (p *pages) history(r *http.Request) (web.Response, error) {
 	if h.Previous != nil {
 		if h.Comparison, err = p.compare(r.Context(), h.System, h.Previous.Source, h.Selected.Source); err != nil {
 			return nil, err
+		}
+	}
+	all, err := p.api.ListMappings(r.Context(), &adminv1.ListMappingsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range all.Mappings {
+		if m.System == h.System {
+			h.ReadOnly = m.ReadOnly
 		}
 	}
 	return p.views.Page("history.html", "History of "+h.System, h), nil

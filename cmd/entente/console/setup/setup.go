@@ -34,12 +34,12 @@ func Register(site *web.Site, api *admin.API) {
 		"initial": func(title string) string { return strings.ToUpper(string([]rune(title + " ")[0])) },
 	})}
 	site.Handle("GET /setup", p.index)
-	site.Handle("GET /setup/scope", p.scope)
+	site.Handle("GET /setup/scope", p.ifWritable(p.scope))
 	site.Handle("POST /setup/scope", p.scope)
 	site.Handle("GET /setup/preview", p.preview)
 	site.Handle("POST /setup/dry-run", p.startDryRun)
 	site.Handle("GET /setup/dry-run", p.dryRun)
-	site.Handle("GET /setup/start", p.start)
+	site.Handle("GET /setup/start", p.ifWritable(p.start))
 	site.Handle("POST /setup/start", p.start)
 	site.Handle("POST /setup/discard", p.discard)
 }
@@ -65,6 +65,21 @@ func (p *pages) index(r *http.Request) (web.Response, error) {
 		return nil, err
 	}
 	return p.views.Page("index.html", "Set up a sync", data), nil
+}
+
+// ifWritable returns a handler that shows a step's form only if the agent could save it. Otherwise it
+// leads to the first step, which has the reason.
+func (p *pages) ifWritable(step func(*http.Request) (web.Response, error)) func(*http.Request) (web.Response, error) {
+	return func(r *http.Request) (web.Response, error) {
+		list, err := p.api.ListConnections(r.Context(), &adminv1.ListConnectionsRequest{})
+		if err != nil {
+			return nil, err
+		}
+		if list.ReadOnly || list.HasStandby {
+			return web.Redirect("/setup", ""), nil
+		}
+		return step(r)
+	}
 }
 
 func (p *pages) discard(r *http.Request) (web.Response, error) {

@@ -28,6 +28,8 @@ type fake struct {
 	active  bool
 	listErr error
 	created *adminv1.CreateSetupRequest
+
+	readOnly, standby bool
 }
 
 func newClient(t *testing.T) (*webtest.Client, *fake) {
@@ -50,7 +52,10 @@ func (f *fake) GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPa
 }
 
 func (f *fake) ListConnections(context.Context, *adminv1.ListConnectionsRequest) (*adminv1.ListConnectionsResponse, error) {
-	return &adminv1.ListConnectionsResponse{Connections: []*adminv1.ConnectionInfo{{Name: "jira", Connector: "jira", Settings: map[string]string{"url": hostile}}}}, nil
+	return &adminv1.ListConnectionsResponse{
+		ReadOnly: f.readOnly, HasStandby: f.standby,
+		Connections: []*adminv1.ConnectionInfo{{Name: "jira", Connector: "jira", Settings: map[string]string{"url": hostile}}},
+	}, nil
 }
 
 func (f *fake) ListConnectors(context.Context, *adminv1.ListConnectorsRequest) (*adminv1.ListConnectorsResponse, error) {
@@ -121,6 +126,16 @@ func TestIndex(t *testing.T) {
 	c.Get("/setup?pact=ticket").Want("/setup/scope?connection=jira&amp;pact=ticket")
 	c.Viewer().Get("/setup").Want("Only an administrator").WantNot("Discard")
 	c.Post("/setup/discard", "system", "jira").Follow().Want("Discarded").WantNot("Continue where you left off")
+}
+
+func TestNoFormIfItCannotBeSaved(t *testing.T) {
+	c, f := newClient(t)
+	for _, reason := range []string{"cannot write", "has a standby"} {
+		f.readOnly, f.standby = reason == "cannot write", reason == "has a standby"
+		c.Get("/setup").Want(reason).WantNot("/setup/connect")
+		c.Get("/setup/scope?connection=jira&pact=ticket").Follow().Want(reason)
+		c.Get("/setup/start?system=jira").Follow().Want(reason)
+	}
 }
 
 func TestScope(t *testing.T) {

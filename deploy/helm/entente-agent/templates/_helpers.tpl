@@ -54,3 +54,7 @@ failover:
 {{- .publicURL | default (ternary (printf "https://%s" .ingress.host) "" .ingress.enabled) -}}
 {{- end -}}
 {{- end -}}
+
+{{- define "entente-agent.consolePort" -}}
+{{- dig "console" "listen" "" .Values.config | splitList ":" | last -}}
+{{- end -}}

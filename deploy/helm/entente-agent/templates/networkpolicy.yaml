@@ -21,6 +21,12 @@ spec:
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
     {{- end }}
+    {{- if $.Values.console.service.enabled }}
+    - ports: [{port: console, protocol: TCP}]
+      {{- with .consoleFrom }}
+      from: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
   egress:
     {{- with .egress }}
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]

@@ -71,6 +71,9 @@ spec:
             {{- if .Values.webhooks.enabled }}
             - {name: webhooks, containerPort: 8080}
             {{- end }}
+            {{- if .Values.console.service.enabled }}
+            - {name: console, containerPort: {{ include "entente-agent.consolePort" . }}}
+            {{- end }}
           startupProbe:
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 2

@@ -26,6 +26,18 @@
 {{- if and $v.webhooks.ingress.enabled (not $v.webhooks.ingress.host) -}}
   {{- fail "webhooks.ingress.host is not set; use the DNS name at which vendors reach the Ingress" -}}
 {{- end -}}
+{{- if and $v.console.ingress.enabled (not $v.console.service.enabled) -}}
+  {{- fail "console.ingress.enabled has no Service; set console.service.enabled=true" -}}
+{{- end -}}
+{{- if $v.console.service.enabled -}}
+  {{- $console := $v.config.console | default dict -}}
+  {{- if not (and (regexMatch "^:[0-9]+$" ($console.listen | default "")) $console.url (or $console.behind_proxy $console.tls)) -}}
+    {{- fail "console.service.enabled has no listener; set config.console to {listen: \":7490\", url: \"https://HOST\", behind_proxy: true}" -}}
+  {{- end -}}
+  {{- if gt (int $v.replicas) 1 -}}
+    {{- fail "console.service.enabled needs one replica, because each pod has its own sessions; with a standby, use kubectl port-forward" -}}
+  {{- end -}}
+{{- end -}}
 {{- if contains "@" $v.proxy.url -}}
   {{- fail "proxy.url contains credentials; remove it, and set HTTPS_PROXY from a Secret in extraEnv" -}}
 {{- end -}}

@@ -174,8 +174,10 @@ type Mapping struct {
 	// False if the system is stopped, or is paused and has never synced.
 	NeedsPlan bool `protobuf:"varint,11,opt,name=needs_plan,json=needsPlan,proto3" json:"needs_plan,omitempty"`
 	// The numbers of pact fields with a rule, and of all that this site may read.
-	MappedFields  uint32 `protobuf:"varint,12,opt,name=mapped_fields,json=mappedFields,proto3" json:"mapped_fields,omitempty"`
-	TotalFields   uint32 `protobuf:"varint,13,opt,name=total_fields,json=totalFields,proto3" json:"total_fields,omitempty"`
+	MappedFields uint32 `protobuf:"varint,12,opt,name=mapped_fields,json=mappedFields,proto3" json:"mapped_fields,omitempty"`
+	TotalFields  uint32 `protobuf:"varint,13,opt,name=total_fields,json=totalFields,proto3" json:"total_fields,omitempty"`
+	// Why changes cannot be saved, if so, such as "the agent has a standby".
+	ReadOnly      string `protobuf:"bytes,14,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -299,6 +301,13 @@ func (x *Mapping) GetTotalFields() uint32 {
 		return x.TotalFields
 	}
 	return 0
+}
+
+func (x *Mapping) GetReadOnly() string {
+	if x != nil {
+		return x.ReadOnly
+	}
+	return ""
 }
 
 type ListMappingsRequest struct {
@@ -1633,7 +1642,9 @@ type GetValueChoicesResponse struct {
 	// is free text.
 	Choices []*ValueChoice `protobuf:"bytes,2,rep,name=choices,proto3" json:"choices,omitempty"`
 	// The known values of the other side that have no mapping.
-	Unmapped      []*ValueChoice `protobuf:"bytes,3,rep,name=unmapped,proto3" json:"unmapped,omitempty"`
+	Unmapped []*ValueChoice `protobuf:"bytes,3,rep,name=unmapped,proto3" json:"unmapped,omitempty"`
+	// As in Mapping.
+	ReadOnly      string `protobuf:"bytes,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1687,6 +1698,13 @@ func (x *GetValueChoicesResponse) GetUnmapped() []*ValueChoice {
 		return x.Unmapped
 	}
 	return nil
+}
+
+func (x *GetValueChoicesResponse) GetReadOnly() string {
+	if x != nil {
+		return x.ReadOnly
+	}
+	return ""
 }
 
 type AddValueMappingRequest struct {
@@ -1824,7 +1842,7 @@ var File_entente_admin_v1_agent_mapping_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\n" +
-	"$entente/admin/v1/agent_mapping.proto\x12\x10entente.admin.v1\x1a\x1centente/admin/v1/agent.proto\"\xd1\x03\n" +
+	"$entente/admin/v1/agent_mapping.proto\x12\x10entente.admin.v1\x1a\x1centente/admin/v1/agent.proto\"\xee\x03\n" +
 	"\aMapping\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1e\n" +
 	"\n" +
@@ -1843,7 +1861,8 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\n" +
 	"needs_plan\x18\v \x01(\bR\tneedsPlan\x12#\n" +
 	"\rmapped_fields\x18\f \x01(\rR\fmappedFields\x12!\n" +
-	"\ftotal_fields\x18\r \x01(\rR\vtotalFields\x1a8\n" +
+	"\ftotal_fields\x18\r \x01(\rR\vtotalFields\x12\x1b\n" +
+	"\tread_only\x18\x0e \x01(\tR\breadOnly\x1a8\n" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -1993,11 +2012,12 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\x16GetValueChoicesRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x1a\n" +
-	"\boutgoing\x18\x03 \x01(\bR\boutgoing\"\xa5\x01\n" +
+	"\boutgoing\x18\x03 \x01(\bR\boutgoing\"\xc2\x01\n" +
 	"\x17GetValueChoicesResponse\x12\x16\n" +
 	"\x06people\x18\x01 \x01(\bR\x06people\x127\n" +
 	"\achoices\x18\x02 \x03(\v2\x1d.entente.admin.v1.ValueChoiceR\achoices\x129\n" +
-	"\bunmapped\x18\x03 \x03(\v2\x1d.entente.admin.v1.ValueChoiceR\bunmapped\"\xa8\x01\n" +
+	"\bunmapped\x18\x03 \x03(\v2\x1d.entente.admin.v1.ValueChoiceR\bunmapped\x12\x1b\n" +
+	"\tread_only\x18\x04 \x01(\tR\breadOnly\"\xa8\x01\n" +
 	"\x16AddValueMappingRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x1a\n" +

@@ -619,7 +619,10 @@ type ListConnectionsResponse struct {
 	File     string `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"`
 	Revision string `protobuf:"bytes,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	// True if the agent cannot write the file.
-	ReadOnly      bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
+	ReadOnly bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
+	// True if the agent has a standby, or is one. A connection then changes only in this copy,
+	// and CreateSetup and StartSetup are refused.
+	HasStandby    bool `protobuf:"varint,5,opt,name=has_standby,json=hasStandby,proto3" json:"has_standby,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -678,6 +681,13 @@ func (x *ListConnectionsResponse) GetRevision() string {
 func (x *ListConnectionsResponse) GetReadOnly() bool {
 	if x != nil {
 		return x.ReadOnly
+	}
+	return false
+}
+
+func (x *ListConnectionsResponse) GetHasStandby() bool {
+	if x != nil {
+		return x.HasStandby
 	}
 	return false
 }
@@ -2328,12 +2338,14 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x18\n" +
-	"\x16ListConnectionsRequest\"\xaa\x01\n" +
+	"\x16ListConnectionsRequest\"\xcb\x01\n" +
 	"\x17ListConnectionsResponse\x12B\n" +
 	"\vconnections\x18\x01 \x03(\v2 .entente.admin.v1.ConnectionInfoR\vconnections\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x1a\n" +
 	"\brevision\x18\x03 \x01(\tR\brevision\x12\x1b\n" +
-	"\tread_only\x18\x04 \x01(\bR\breadOnly\"<\n" +
+	"\tread_only\x18\x04 \x01(\bR\breadOnly\x12\x1f\n" +
+	"\vhas_standby\x18\x05 \x01(\bR\n" +
+	"hasStandby\"<\n" +
 	"\x0eSettingProblem\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"\xdf\x01\n" +
