@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
@@ -41,7 +43,11 @@ const (
 
 // Badger is a Store in a directory. Every Update is synced before it returns.
 type Badger struct {
-	db     *badger.DB
+	db *badger.DB
+	// commitMu makes a View's snapshot and viewStarts belong to the same commit.
+	commitMu   sync.RWMutex
+	viewStarts []scanStart // a copy of starts; replaced, never modified
+
 	update chan struct{} // held by the running update; guards the fields below
 	starts *scanStarts
 	cache  rowCache
@@ -92,7 +98,7 @@ func (s *Badger) open(dir string, space badgerdir.SpaceFunc) error {
 	if err != nil {
 		return err
 	}
-	s.db, s.starts, s.cache = db, &scanStarts{}, rowCache{}
+	s.db, s.starts, s.viewStarts, s.cache = db, &scanStarts{}, nil, rowCache{}
 	s.syncer = dirSyncer{dir: filepath.Join(dir, "db"), release: func() {}}
 	s.guard = badgerdir.Guard{Dir: s.syncer.dir, Space: space}
 	if err := errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(dir)); err != nil {
@@ -139,7 +145,7 @@ func (s *Badger) Update(fn func(Tx) error) error {
 	if err := s.reserve(tx); err != nil {
 		return err
 	}
-	if err := tx.commit(); err != nil {
+	if err := s.commit(tx); err != nil {
 		s.cache = rowCache{} // the state of the database is unknown
 		return err
 	}
@@ -150,6 +156,15 @@ func (s *Badger) Update(fn func(Tx) error) error {
 		s.failed = fmt.Errorf("agent store: sync directory: %w", err)
 	}
 	return s.failed
+}
+
+// commit commits tx, and passes the start keys on to later views. Badger makes a new snapshot wait
+// for a running commit anyway.
+func (s *Badger) commit(tx *badgerTx) error {
+	s.commitMu.Lock()
+	defer s.commitMu.Unlock()
+	s.viewStarts = slices.Concat(s.starts[:]...)
+	return tx.commit()
 }
 
 // logEntryBytes is an upper bound on the write-ahead log's overhead per row.
@@ -172,7 +187,9 @@ func (s *Badger) View(fn func(Tx) error) error {
 	if s.db.IsClosed() {
 		return ErrClosed
 	}
-	tx := &badgerTx{txn: s.db.NewTransaction(false)}
+	s.commitMu.RLock()
+	tx := &badgerTx{txn: s.db.NewTransaction(false), viewStarts: s.viewStarts}
+	s.commitMu.RUnlock()
 	defer tx.discard()
 	return fn(tx)
 }

@@ -25,6 +25,8 @@ type badgerTx struct {
 	iter   *badger.Iterator // created by the first scan and reused
 	starts *scanStarts      // nil in a read-only transaction
 	cache  *rowCache        // nil in a read-only transaction, whose snapshot may be older
+	// viewStarts are the start keys for the snapshot of a read-only transaction.
+	viewStarts []scanStart
 
 	writes map[string][]byte // nil values are deletions
 	order  []string          // keys of writes, sorted
@@ -219,6 +221,11 @@ func (t *badgerTx) scanCommitted(prefix, from string, fromStart bool, size int) 
 		opts.PrefetchValues = false // values are stored next to their keys
 		opts.AllVersions = true     // otherwise a seek skips deleted rows far beyond prefix
 		t.iter = t.txn.NewIterator(opts)
+	}
+	for _, at := range t.viewStarts {
+		if strings.HasPrefix(prefix, at.prefix) {
+			from = max(from, at.key)
+		}
 	}
 	fromStart = fromStart && t.starts != nil
 	skipTo, skipped := t.skipTo[prefix]

@@ -4,7 +4,8 @@ import "strings"
 
 // scanStarts caches the first live key of key prefixes that are used as queues. Deleted rows stay
 // in Badger until a compaction, and every scan would otherwise have to skip them. No committed row
-// with a prefix sorts before that prefix's start key. Only the running update may use the cache.
+// with a prefix sorts before that prefix's start key. Only the running update may use the cache;
+// a view gets a copy.
 type scanStarts [256][]scanStart // indexed by table, which is a key's first byte
 
 type scanStart struct{ prefix, key string }
