@@ -106,7 +106,9 @@ func (s *server) await(ctx context.Context, check func() error) error {
 	var last string
 	changed, printed := time.Now(), time.Now()
 	for {
+		began := time.Now()
 		err := check()
+		took := time.Since(began)
 		switch {
 		case err == nil:
 			return nil
@@ -125,7 +127,7 @@ func (s *server) await(ctx context.Context, check func() error) error {
 		case <-s.process.Done():
 			log, _ := os.ReadFile(filepath.Join(s.dir, s.role+".log")) // the exit is the error
 			return fmt.Errorf("the %s in %s has exited:\n%s", s.role, s.dir, log[max(0, len(log)-4000):])
-		case <-time.After(250 * time.Millisecond):
+		case <-time.After(max(100*time.Millisecond, 5*took)): // a slow check must not starve the server
 		}
 	}
 }
