@@ -210,7 +210,7 @@ func (a *Agent) reconfigure() {
 func (a *Agent) coreConfig(candidate *binding.Binding) *model.Config {
 	c := &a.config
 	out := &model.Config{
-		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalRetention, MemberStoredBytes: c.MemberStoredBytes,
+		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalRetention, JournalBytes: c.JournalBytes, MemberStoredBytes: c.MemberStoredBytes,
 		Systems: map[string]model.System{}, Pacts: map[crdt.Pact]*pact.Pact{},
 		Keyring: a.keyring.Load(), Draining: a.draining.Load(),
 		HeadInterval: c.HeadInterval, Failover: c.tenure != nil,

@@ -39,6 +39,7 @@ import (
 const (
 	DefaultJournalRetention = 30 * 24 * time.Hour
 	DefaultHeadInterval     = 30 * time.Second
+	DefaultJournalBytes     = 1 << 30
 	DefaultSpoolBytes       = 1 << 30
 	DefaultPoll             = poller.PollDefault
 	DefaultConcurrency      = 8
@@ -88,6 +89,8 @@ type Config struct {
 
 	// JournalRetention is how long the journal keeps its entries; 0 means 30 days.
 	JournalRetention time.Duration
+	// JournalBytes is the size above which the journal loses its oldest entries; 0 means 1 GiB.
+	JournalBytes int64
 	// HeadInterval is the least time between two heads of a pact; 0 means 30 seconds.
 	HeadInterval time.Duration
 

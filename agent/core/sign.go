@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/sign"
 )
@@ -20,11 +21,12 @@ func SignOps(tx store.Tx, cfg *model.Config, cache *sign.Cache) error {
 	if cfg.Keyring == nil {
 		return nil
 	}
+	rows := table.BufferOf(tx)
 	for _, name := range slices.Sorted(maps.Keys(cfg.Pacts)) {
-		err := outbox.SignNew(tx, name, func(ops []crdt.Op) error { return cfg.Keyring.Sign(name, ops, cache) })
+		err := outbox.SignNew(rows, name, func(ops []crdt.Op) error { return cfg.Keyring.Sign(name, ops, cache) })
 		if err != nil {
 			return fmt.Errorf("agent core: %w", err)
 		}
 	}
-	return nil
+	return rows.Flush()
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -46,7 +47,11 @@ const maxJournalPrune = 2048
 // must roll tx back. Step is deterministic: the same store, configuration and event give the same
 // writes and effects.
 func Step(tx store.Tx, cfg *model.Config, ev event.Event) ([]effect.Effect, error) {
-	effects, err := runStep(txn.New(tx, cfg, ev.Now()), ev)
+	rows := table.BufferOf(tx)
+	effects, err := runStep(txn.New(rows, cfg, ev.Now()), ev)
+	if err == nil {
+		err = rows.Flush()
+	}
 	if err != nil {
 		return nil, fmt.Errorf("agent core: %T: %w", ev, err)
 	}
@@ -218,5 +223,9 @@ func handleWoken(t *txn.Txn) error {
 	if err := holds.PruneRetried(t); err != nil {
 		return err
 	}
-	return journal.Prune(t.Tx, t.Now-t.Config.JournalRetentionOrDefault().Milliseconds(), maxJournalPrune)
+	more, err := journal.Prune(t.Tx, t.Now-t.Config.JournalRetentionOrDefault().Milliseconds(), t.Config.JournalBytesOrDefault(), maxJournalPrune)
+	if more {
+		t.AddEffect(effect.Wake{AtMillis: t.Now})
+	}
+	return err
 }

@@ -51,6 +51,7 @@ type Badger struct {
 	update chan struct{} // held by the running update; guards the fields below
 	starts *scanStarts
 	cache  rowCache
+	writes writeSet // empty between updates
 	syncer dirSyncer
 	guard  badgerdir.Guard
 	failed error // set when a directory sync fails, after which writes may not be durable
@@ -133,8 +134,9 @@ func (s *Badger) Update(fn func(Tx) error) error {
 	if s.db.IsClosed() {
 		return ErrClosed
 	}
-	tx := &badgerTx{txn: s.db.NewTransaction(true), writes: map[string][]byte{}, skipTo: map[string]string{}, starts: s.starts, cache: &s.cache}
+	tx := &badgerTx{txn: s.db.NewTransaction(true), writes: &s.writes, skipTo: map[string]string{}, starts: s.starts, cache: &s.cache}
 	defer tx.discard()
+	defer s.writes.reset()
 	if err := fn(tx); err != nil {
 		return err
 	}
@@ -149,7 +151,7 @@ func (s *Badger) Update(fn func(Tx) error) error {
 		s.cache = rowCache{} // the state of the database is unknown
 		return err
 	}
-	for key, value := range tx.writes {
+	for key, value := range tx.writes.rows {
 		s.cache.put(key, value)
 	}
 	if err := s.syncer.sync(s.db); err != nil {
@@ -172,11 +174,11 @@ const logEntryBytes = 64
 
 // reserve reserves disk space for the commit of tx.
 func (s *Badger) reserve(tx *badgerTx) error {
-	if len(tx.writes) == 0 {
+	if len(tx.writes.rows) == 0 {
 		return nil
 	}
 	bytes := logEntryBytes // the commit's end marker
-	for key, value := range tx.writes {
+	for key, value := range tx.writes.rows {
 		bytes += len(key) + len(value) + logEntryBytes
 	}
 	return s.guard.Reserve(s.syncer.durable, min(int64(bytes), memTableBytes/4)) // larger commits fail with ErrTooBig

@@ -18,8 +18,20 @@ var ErrDamaged = errors.New("agent store is damaged")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// badgerTx buffers the writes of one transaction on top of a database snapshot. It stores a
-// checksum of key and value with every row, because Badger does not detect all corruption.
+// storedRow is a checksum of a key and a value, followed by that value. Badger does not detect all
+// corruption. A nil storedRow is a row that does not exist.
+type storedRow []byte
+
+const checksumBytes = 4
+
+func (r storedRow) value() []byte {
+	if r == nil {
+		return nil
+	}
+	return r[checksumBytes:len(r):len(r)]
+}
+
+// badgerTx buffers the writes of one transaction on top of a database snapshot.
 type badgerTx struct {
 	txn    *badger.Txn
 	iter   *badger.Iterator // created by the first scan and reused
@@ -28,34 +40,33 @@ type badgerTx struct {
 	// viewStarts are the start keys for the snapshot of a read-only transaction.
 	viewStarts []scanStart
 
-	writes map[string][]byte // nil values are deletions
-	order  []string          // keys of writes, sorted
+	writes *writeSet // nil in a read-only transaction
 	// skipTo maps a scanned prefix to the key at which its next scan may start: this transaction
 	// has overwritten or deleted every stored row before that key.
 	skipTo map[string]string
 }
 
 func (t *badgerTx) Get(key []byte) ([]byte, bool, error) {
-	if v, ok := t.writes[string(key)]; ok {
-		return bytes.Clone(v), v != nil, nil
+	if t.writes == nil {
+		r, err := t.load(key)
+		return r.value(), r != nil, err
 	}
-	if t.cache == nil {
-		v, err := t.load(key)
-		return v, v != nil, err
+	r, known := t.writes.rows[string(key)]
+	if !known {
+		r, known = t.cache.get(key)
 	}
-	v, known := t.cache.get(key)
 	if !known {
 		var err error
-		if v, err = t.load(key); err != nil {
+		if r, err = t.load(key); err != nil {
 			return nil, false, err
 		}
-		t.cache.put(string(key), v)
+		t.cache.put(string(key), r)
 	}
-	return bytes.Clone(v), v != nil, nil
+	return r.value(), r != nil, nil
 }
 
-// load returns the committed value of key, or nil if there is none.
-func (t *badgerTx) load(key []byte) ([]byte, error) {
+// load returns the committed row of key.
+func (t *badgerTx) load(key []byte) (storedRow, error) {
 	if empty, err := t.knownEmpty(string(key)); err != nil || empty {
 		return nil, err
 	}
@@ -66,16 +77,17 @@ func (t *badgerTx) load(key []byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("agent store: get: %w", err)
 	}
-	return checkedValue(item)
+	return checkedRow(item)
 }
 
 func (t *badgerTx) Set(key, value []byte) error {
-	return t.write(key, append(make([]byte, 0, len(value)), value...))
+	var sum [checksumBytes]byte // set by commit
+	return t.write(key, bytes.Join([][]byte{sum[:], value}, nil))
 }
 
 func (t *badgerTx) Delete(key []byte) error { return t.write(key, nil) }
 
-func (t *badgerTx) write(key, value []byte) error {
+func (t *badgerTx) write(key []byte, r storedRow) error {
 	if t.starts == nil {
 		return ErrReadOnly
 	}
@@ -83,12 +95,8 @@ func (t *badgerTx) write(key, value []byte) error {
 		return errors.New("agent store: empty key")
 	}
 	name := string(key)
-	if _, known := t.writes[name]; !known {
-		i, _ := slices.BinarySearch(t.order, name)
-		t.order = slices.Insert(t.order, i, name)
-	}
-	t.writes[name] = value
-	if value != nil {
+	t.writes.put(name, r)
+	if r != nil {
 		t.starts.recordWrite(name)
 	}
 	return nil
@@ -96,17 +104,17 @@ func (t *badgerTx) write(key, value []byte) error {
 
 // commit writes the buffered changes to stable storage.
 func (t *badgerTx) commit() error {
-	for _, key := range t.order {
-		value := t.writes[key]
-		if old, known := t.cache.get([]byte(key)); known && (old == nil) == (value == nil) && bytes.Equal(old, value) {
+	for name, r := range t.writes.rows {
+		key := []byte(name)
+		if old, known := t.cache.get(key); known && (old == nil) == (r == nil) && bytes.Equal(old.value(), r.value()) {
 			continue // unchanged
 		}
 		var err error
-		if value == nil {
-			err = t.txn.Delete([]byte(key))
+		if r == nil {
+			err = t.txn.Delete(key)
 		} else {
-			row := binary.LittleEndian.AppendUint32(make([]byte, 0, 4+len(value)), checksum([]byte(key), value))
-			err = t.txn.Set([]byte(key), append(row, value...))
+			binary.LittleEndian.PutUint32(r, checksum(key, r.value()))
+			err = t.txn.Set(key, r)
 		}
 		if errors.Is(err, badger.ErrTxnTooBig) {
 			return ErrTooBig
@@ -187,11 +195,17 @@ func (t *badgerTx) collect(prefix, from string, size int) (rows []row, more bool
 	if more {
 		last = rows[size-1].key
 	}
-	i, _ := slices.BinarySearch(t.order, from)
-	for ; i < len(t.order) && strings.HasPrefix(t.order[i], prefix) && (!more || t.order[i] <= last); i++ {
-		if value := t.writes[t.order[i]]; value != nil {
-			rows = append(rows, row{t.order[i], bytes.Clone(value)})
+	written := 0
+	for key, r := range t.writes.scan(prefix, from) {
+		if more && key > last {
+			break
 		}
+		if written == size { // the rest belongs to the next chunk
+			rows, more = slices.DeleteFunc(rows, func(r row) bool { return r.key >= key }), true
+			break
+		}
+		rows = append(rows, row{key, r.value()})
+		written++
 	}
 	slices.SortFunc(rows, func(a, b row) int { return strings.Compare(a.key, b.key) })
 	return rows, more, nil
@@ -245,17 +259,17 @@ func (t *badgerTx) scanCommitted(prefix, from string, fromStart bool, size int) 
 			continue
 		}
 		start = min(start, key)
-		if _, newer := t.writes[key]; newer {
+		if t.writes.has(key) {
 			if fromStart && len(rows) == 0 {
 				t.skipTo[prefix] = key + "\x00"
 			}
 			continue
 		}
-		value, err := checkedValue(item)
+		r, err := checkedRow(item)
 		if err != nil {
 			return nil, err
 		}
-		rows = append(rows, row{key, value})
+		rows = append(rows, row{key, r.value()})
 	}
 	if fromStart && !skipped { // not after skipTo: the rows that it skips reappear if the update fails
 		t.starts.recordScan(prefix, min(start, t.firstWritten(prefix, start)), deleted)
@@ -266,24 +280,22 @@ func (t *badgerTx) scanCommitted(prefix, from string, fromStart bool, size int) 
 // firstWritten returns the first key with the prefix that this transaction has set, or fallback if
 // there is none.
 func (t *badgerTx) firstWritten(prefix, fallback string) string {
-	for i, _ := slices.BinarySearch(t.order, prefix); i < len(t.order) && strings.HasPrefix(t.order[i], prefix); i++ {
-		if t.writes[t.order[i]] != nil {
-			return t.order[i]
-		}
+	for key := range t.writes.scan(prefix, prefix) {
+		return key
 	}
 	return fallback
 }
 
-// checkedValue returns a copy of item's value after verifying its checksum.
-func checkedValue(item *badger.Item) ([]byte, error) {
+// checkedRow returns a copy of item's value after verifying its checksum.
+func checkedRow(item *badger.Item) (storedRow, error) {
 	raw, err := item.ValueCopy(nil)
 	if err != nil {
 		return nil, fmt.Errorf("agent store: read: %w", err)
 	}
-	if len(raw) < 4 || binary.LittleEndian.Uint32(raw) != checksum(item.Key(), raw[4:]) {
+	if len(raw) < checksumBytes || binary.LittleEndian.Uint32(raw) != checksum(item.Key(), raw[checksumBytes:]) {
 		return nil, fmt.Errorf("%w: row of %d bytes", ErrDamaged, len(raw))
 	}
-	return raw[4:], nil
+	return raw, nil
 }
 
 func checksum(key, value []byte) uint32 {

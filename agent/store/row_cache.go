@@ -4,8 +4,8 @@ package store
 // are of such rows, and Badger would search every level for them. Only the running update may use
 // the cache.
 type rowCache struct {
-	young, old map[string][]byte // two generations; a nil value means that the row does not exist
-	bytes      int               // size of young
+	young, old map[string]storedRow // two generations
+	bytes      int                  // size of young
 }
 
 // When the young generation is full, it replaces the old one.
@@ -14,7 +14,7 @@ const (
 	cacheRowBytes = 64      // overhead per row
 )
 
-func (r *rowCache) get(key []byte) (value []byte, known bool) {
+func (r *rowCache) get(key []byte) (value storedRow, known bool) {
 	if value, known = r.young[string(key)]; known {
 		return value, true
 	}
@@ -25,9 +25,9 @@ func (r *rowCache) get(key []byte) (value []byte, known bool) {
 }
 
 // put caches value, which must not be modified afterward.
-func (r *rowCache) put(key string, value []byte) {
+func (r *rowCache) put(key string, value storedRow) {
 	if r.bytes += len(key) + len(value) + cacheRowBytes; r.young == nil || r.bytes > cacheBytesMax {
-		r.young, r.old, r.bytes = make(map[string][]byte, len(r.young)), r.young, 0
+		r.young, r.old, r.bytes = make(map[string]storedRow, len(r.young)), r.young, 0
 	}
 	r.young[key] = value
 }

@@ -47,6 +47,8 @@ type Config struct {
 	BackoffMax time.Duration
 	// JournalRetention is how long journal lines are kept. The default is 30 days.
 	JournalRetention time.Duration
+	// JournalBytes is the size above which the oldest journal lines are deleted. The default is 1 GiB.
+	JournalBytes int64
 	// MemberStoredBytes lowers the result of MemberLimit, unless it is 0.
 	MemberStoredBytes int64
 	// HeadInterval is the time from a change of a pact's state to the head that reports it, and so
@@ -162,6 +164,9 @@ func (c *Config) MemberLimit(p *pact.Pact) int64 {
 	return limit
 }
 
+// JournalBytesOrDefault returns JournalBytes or its default.
+func (c *Config) JournalBytesOrDefault() int64 { return positiveOr(c.JournalBytes, 1<<30) }
+
 // JournalRetentionOrDefault returns JournalRetention or its default.
 func (c *Config) JournalRetentionOrDefault() time.Duration {
 	return positiveOr(c.JournalRetention, 30*24*time.Hour)
@@ -172,7 +177,7 @@ func (c *Config) SweepInterval(system string) time.Duration {
 	return positiveOr(c.Systems[system].SweepInterval, DefaultSweepInterval)
 }
 
-func positiveOr[T int | time.Duration](n, fallback T) T {
+func positiveOr[T int | int64 | time.Duration](n, fallback T) T {
 	if n > 0 {
 		return n
 	}

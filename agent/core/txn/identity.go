@@ -125,7 +125,7 @@ func (t *Txn) IsOwnAuthor(a crdt.Author) bool {
 	return a.Site == t.Config.Site && a.Agent == t.Config.Agent
 }
 
-var identityRow = table.Convert(table.Identity, encodeIdentity, decodeIdentity).At()
+var identityRow = table.Convert(table.Identity, encodeIdentity, decodeIdentity).Buffered().At()
 
 func encodeIdentity(id Identity) *agentv1.Identity {
 	return &agentv1.Identity{

@@ -250,7 +250,7 @@ func (t *Txn) DesiredRegister(key crdt.Key) (crdt.Register, error) {
 	}
 	ops, err := t.PendingOpsOf(key.Sibling(""))
 	for i := range ops {
-		if ops[i].Key.Field == key.Field {
+		if ops[i].Key.Field == key.Field && ops[i].Stamp >= r.Op.Stamp { // an older op is not worth hashing
 			pending := crdt.NewRegister(ops[i], crdt.Position{})
 			r = *crdt.Join(&r, &pending)
 		}

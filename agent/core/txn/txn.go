@@ -47,20 +47,13 @@ type Txn struct {
 
 	effects []effect.Effect
 	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
-	lines   []RecordLines
+	lines   []journal.RecordLines
 
 	preview bool      // made by NewDryRun
 	emitted []crdt.Op // collected only in a preview
 
 	spentBytes int
 	err        error // set by Fail
-}
-
-// RecordLines holds the journal lines that a step added for one record, in order.
-type RecordLines struct {
-	Pact   crdt.Pact
-	Record crdt.RecordID
-	Lines  []journal.Line
 }
 
 // New returns the state for a step at the time now, in Unix milliseconds. A caller that only reads
@@ -77,10 +70,8 @@ func (t *Txn) Finish() ([]effect.Effect, error) {
 	if err := t.flushShadows(); err != nil {
 		return nil, err
 	}
-	for _, r := range t.lines {
-		if err := journal.Add(t.Tx, r.Pact, r.Record, t.Now, r.Lines); err != nil {
-			return nil, err
-		}
+	if err := journal.AddAll(t.Tx, t.Now, t.lines); err != nil {
+		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.publish)) {
 		t.AddEffect(effect.Publish{Pact: name, Rewind: t.publish[name]})
@@ -114,17 +105,17 @@ func (t *Txn) AddJournalLine(name crdt.Pact, record crdt.RecordID, l journal.Lin
 	if name == "" || record.IsZero() {
 		return
 	}
-	for i := range t.lines {
+	for i := len(t.lines) - 1; i >= 0; i-- { // usually the last one
 		if r := &t.lines[i]; r.Record == record && r.Pact == name {
 			r.Lines = append(r.Lines, l)
 			return
 		}
 	}
-	t.lines = append(t.lines, RecordLines{Pact: name, Record: record, Lines: []journal.Line{l}})
+	t.lines = append(t.lines, journal.RecordLines{Pact: name, Record: record, Lines: []journal.Line{l}})
 }
 
 // JournalLines returns the journal lines that were added so far.
-func (t *Txn) JournalLines() []RecordLines { return t.lines }
+func (t *Txn) JournalLines() []journal.RecordLines { return t.lines }
 
 // SpendRow charges the rows of one op, link or hold to the step's write budget. Charge only work
 // that the next step need not repeat; otherwise that step would stop at the same place.

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
 )
 
 // txBytesMax is the amount of writes after which the next step goes into a new transaction. A
@@ -65,9 +66,10 @@ func (e *Engine) commitBatch(limit int) (n int, splittable bool, err error) {
 	defer e.startMillis.Store(0)
 	err = e.config.Store.Update(func(tx store.Tx) error {
 		writes := &countingTx{Tx: tx}
+		rows := table.BufferOf(writes) // the steps share their decoded rows
 		for n < limit && writes.bytes < txBytesMax && (n < len(e.pending) || writes.bytes < openBytesMax && e.dequeue()) {
 			n++
-			if err := e.run(writes, e.pending[n-1]); err != nil {
+			if err := e.run(rows, writes, e.pending[n-1]); err != nil {
 				splittable = true
 				return err
 			}
@@ -77,7 +79,7 @@ func (e *Engine) commitBatch(limit int) (n int, splittable bool, err error) {
 				return err
 			}
 		}
-		return core.SignOps(tx, e.config.Core, &e.signatures)
+		return core.SignOps(rows, e.config.Core, &e.signatures)
 	})
 	splittable = splittable || errors.Is(err, store.ErrTooBig)
 	if err != nil {
@@ -90,14 +92,14 @@ func (e *Engine) commitBatch(limit int) (n int, splittable bool, err error) {
 // commit: their results are later steps, which are lost if this one is. A repeated step has the
 // same effects, so its reads are not started again. In a large transaction reads do wait, because
 // the step may be replaced by a smaller one.
-func (e *Engine) run(tx *countingTx, c *call) (err error) {
+func (e *Engine) run(tx store.Tx, writes *countingTx, c *call) (err error) {
 	if c.event == nil {
 		c.event = c.build(e.config.Now().UnixMilli())
 	}
 	if c.effects, err = core.Step(tx, e.config.Core, c.event); err != nil {
 		return err
 	}
-	if c.readsStarted || tx.bytes >= txBytesMax {
+	if c.readsStarted || writes.bytes >= txBytesMax {
 		return nil
 	}
 	c.readsStarted = true

@@ -65,7 +65,23 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 const (
 	chunkEntriesMax = 256
 	chunkBytesMax   = 256 << 10
+	chunkRecordsMax = 128 // each rewrites a row of up to inbox.RecordBytesMax
 )
+
+// chunkLen returns how many of the entries go into the next event.
+func chunkLen(entries []wire.Entry) int {
+	bytes, records := 0, 0
+	for n := range entries {
+		op := &entries[n].Register.Op
+		if n == 0 || op.Key.Record != entries[n-1].Register.Op.Key.Record {
+			records++
+		}
+		if bytes += wire.OpBytes(op); n > 0 && (n == chunkEntriesMax || bytes > chunkBytesMax || records > chunkRecordsMax) {
+			return n
+		}
+	}
+	return len(entries)
+}
 
 // deliverFeedBatch passes a batch to the core in chunks. A batch without entries (a heartbeat) is
 // passed on too, because it has the cursor and the head, which is the feed's newest offset. It
@@ -73,11 +89,7 @@ const (
 func (l *Loop) deliverFeedBatch(pact crdt.Pact, batch *wire.FeedBatch) error {
 	rest := batch.Entries
 	for {
-		n, bytes := 0, 0
-		for n < len(rest) && n < chunkEntriesMax && (n == 0 || bytes+wire.OpBytes(&rest[n].Register.Op) <= chunkBytesMax) {
-			bytes += wire.OpBytes(&rest[n].Register.Op)
-			n++
-		}
+		n := chunkLen(rest)
 		ev := event.FeedBatch{Pact: pact, Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
 		awaited := l.addVerified(&ev, rest[:n])
 		if awaited != nil {

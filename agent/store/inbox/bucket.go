@@ -64,7 +64,7 @@ func updateBucket(tx store.Tx, old, r *crdt.Register) error {
 	return row.Put(tx, b)
 }
 
-var buckets = table.Convert(table.Buckets, encodeBucket, decodeBucket)
+var buckets = table.Convert(table.Buckets, encodeBucket, decodeBucket).Buffered()
 
 func bucketRow(pact crdt.Pact, index int) table.Row[Bucket] {
 	return buckets.At(string(pact), table.Number(uint64(index)))

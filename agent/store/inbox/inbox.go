@@ -100,11 +100,6 @@ func Pacts(tx store.Tx) (pacts []crdt.Pact, err error) {
 // PutFeed stores the position in a pact's feed.
 func PutFeed(tx store.Tx, pact crdt.Pact, f Feed) error { return feeds.At(string(pact)).Put(tx, f) }
 
-// Register returns the newest version of a register, or the zero Register if there is none.
-func Register(tx store.Tx, key crdt.Key) (crdt.Register, error) {
-	return registers.At(keyParts(key)...).Load(tx)
-}
-
 // Put merges r into the stored register with crdt.Join and reports whether the version changed.
 func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 	return PutCounted(tx, r, new(Usage))
@@ -112,7 +107,12 @@ func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 
 // PutCounted is like Put, and updates usage, which the caller must store.
 func PutCounted(tx store.Tx, r *crdt.Register, usage *Usage) (changed bool, err error) {
-	old, err := Register(tx, r.Op.Key)
+	row := recordRow(r.Op.Key)
+	rec, err := row.Load(tx)
+	if err != nil {
+		return false, err
+	}
+	old, err := rec.get(tx, r.Op.Key)
 	if err != nil {
 		return false, err
 	}
@@ -132,7 +132,10 @@ func PutCounted(tx store.Tx, r *crdt.Register, usage *Usage) (changed bool, err 
 			return false, err
 		}
 	}
-	err = registers.At(keyParts(r.Op.Key)...).Put(tx, *joined)
+	if err := rec.put(tx, *joined, !old.IsZero()); err != nil {
+		return false, err
+	}
+	err = row.Put(tx, rec)
 	conflictOf, _ := r.Op.Key.Field.ConflictOf()
 	concernsLifecycle := r.Op.Key.Field == crdt.FieldLifecycle || conflictOf == crdt.FieldLifecycle
 	if err == nil && changed && concernsLifecycle {
@@ -158,35 +161,6 @@ func indexConflict(tx store.Tx, r *crdt.Register) error {
 // CountConflicts returns the number of open conflict records of a pact. It reads one row for each.
 func CountConflicts(tx store.Tx, pact crdt.Pact) (int, error) {
 	return table.OpenConflicts.Range(string(pact)).Count(tx)
-}
-
-// OfRecord returns the registers of key's record, ordered by field.
-func OfRecord(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
-	return registers.Range(keyParts(key)[:3]...).List(tx)
-}
-
-// PartsOf returns the names of the registers of key's record that are set elements or counter
-// parts, in unspecified order.
-func PartsOf(tx store.Tx, key crdt.Key) (names []crdt.Field, err error) {
-	err = registers.Range(keyParts(key)[:3]...).Keys(tx, func(k table.Key) error {
-		if name := crdt.Field(k.Text(3)); name.IsPart() {
-			names = append(names, name)
-		}
-		return nil
-	})
-	return names, err
-}
-
-// Scan calls fn for each register of a pact, starting at the store key from (nil for the first),
-// until fn returns store.ErrStop. The key passed to fn can be used to resume.
-func Scan(tx store.Tx, pact crdt.Pact, from []byte, fn func(key []byte, r crdt.Register) error) error {
-	return registers.Range(string(pact)).From(from).Scan(tx, func(key table.Key, r crdt.Register) error { return fn(key, r) })
-}
-
-// Count returns the number of registers that Scan would visit. It reads all of them.
-func Count(tx store.Tx, pact crdt.Pact, from []byte) (uint64, error) {
-	n, err := registers.Range(string(pact)).From(from).Count(tx)
-	return uint64(n), err
 }
 
 // AddChild records that child belongs to parent.

@@ -8,8 +8,10 @@ import (
 	"github.com/entente-sync/entente/agent/store/table/tabletest"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 func register(stamp crdt.Stamp, origin crdt.Offset) crdt.Register {
@@ -114,7 +116,13 @@ func TestChildren(t *testing.T) {
 
 func TestRowsRoundTrip(t *testing.T) {
 	tabletest.Check(t, feeds, feed())
-	tabletest.Check(t, registers, register(5, 7))
+	r := register(5, 7)
+	s := stored{field: []byte("title"), op: r.Op.AppendCanonical(nil), origin: r.Origin}
+	tabletest.Check(t, spilled, s)
+	tabletest.Check(t, records, record{registers: []stored{s, s}, spilled: true})
+	tabletest.CheckSchema(t, records, record{registers: []stored{s}, spilled: true}, table.Records, &agentv1.RecordRegisters{
+		Registers: []*agentv1.Register{{Op: s.op, OriginEpoch: 1, OriginOffset: 7, Field: "title"}}, Spilled: true,
+	})
 }
 
 // A bucket depends only on the newest versions, not on their order or on the versions they replaced.

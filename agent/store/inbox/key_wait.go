@@ -44,7 +44,7 @@ var keyWaitCounts = table.Convert(table.KeyWaitCounts,
 	},
 	func(_ *table.Decoder, m *agentv1.KeyWaitCounts) KeyWaitCounts {
 		return KeyWaitCounts{All: m.All, CatchUp: m.CatchUp, NaturalKeys: m.NaturalKeys, Entries: m.Entries, CatchUpMillis: m.CatchUpMillis}
-	})
+	}).Buffered()
 
 // CountKeyWaits returns the counts of a pact's waits. It reads one row.
 func CountKeyWaits(tx store.Tx, pact crdt.Pact) (KeyWaitCounts, error) {

@@ -1,7 +1,6 @@
 package inbox
 
 import (
-	"crypto/sha256"
 	"reflect"
 
 	"github.com/entente-sync/entente/agent/store/table"
@@ -9,23 +8,11 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-var (
-	feeds     = table.Convert(table.Feeds, encodeFeed, decodeFeed)
-	registers = table.Convert(table.Registers, encodeRegister, decodeRegister)
-)
+var feeds = table.Convert(table.Feeds, encodeFeed, decodeFeed).Buffered()
 
 // keyParts returns the key parts of a register. The first three identify its record.
 func keyParts(key crdt.Key) []string {
 	return []string{string(key.Pact), string(key.Type), table.ID(key.Record), string(key.Field)}
-}
-
-func encodeRegister(r crdt.Register) *agentv1.Register {
-	return &agentv1.Register{Op: r.Op.AppendCanonical(nil), OriginEpoch: uint64(r.Origin.Epoch), OriginOffset: uint64(r.Origin.Offset)}
-}
-
-func decodeRegister(d *table.Decoder, m *agentv1.Register) crdt.Register {
-	origin := crdt.Position{Epoch: crdt.Epoch(m.OriginEpoch), Offset: crdt.Offset(m.OriginOffset)}
-	return crdt.Register{Op: d.Op(m.Op), Digest: sha256.Sum256(m.Op), Origin: origin} // Op.Digest would encode the op again
 }
 
 func encodeFeed(f Feed) *agentv1.Feed {

@@ -66,33 +66,92 @@ type Line struct {
 	Note     string // human-readable; never contains field values
 }
 
+// RecordLines holds lines of one record, in order.
+type RecordLines struct {
+	Pact   crdt.Pact
+	Record crdt.RecordID
+	Lines  []Line
+}
+
+// stepRecordsMax limits the records in one row of table.JournalTimes.
+const stepRecordsMax = 256
+
+var (
+	timelines = table.ConvertWire(table.JournalLines, encodeLines, decodeLines)
+	steps     = table.Convert(table.JournalTimes, encodeStep, decodeStep)
+	states    = table.JournalStates.Buffered()
+)
+
+// step is a row of the index by time.
+type step struct {
+	records []crdt.RecordID
+	bytes   int64 // of the lines that were added with it, and of the row itself
+}
+
 // Add appends lines that happened at atMillis to a record's timeline.
 func Add(tx store.Tx, pact crdt.Pact, record crdt.RecordID, atMillis int64, lines []Line) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	row := linesRow(pact, record, atMillis)
-	m, ok, err := row.Get(tx)
+	return AddAll(tx, atMillis, []RecordLines{{pact, record, lines}})
+}
+
+// AddAll is like Add for several records, which must differ. It is cheaper, because they share a
+// row of the index.
+func AddAll(tx store.Tx, atMillis int64, all []RecordLines) error {
+	for len(all) > 0 {
+		n := 1
+		for n < min(len(all), stepRecordsMax) && all[n].Pact == all[0].Pact {
+			n++
+		}
+		if err := addStep(tx, all[0].Pact, max(atMillis, 0), all[:n]); err != nil {
+			return err
+		}
+		all = all[n:]
+	}
+	return nil
+}
+
+func addStep(tx store.Tx, pact crdt.Pact, atMillis int64, all []RecordLines) error {
+	state, err := states.At(string(pact)).Load(tx)
 	if err != nil {
 		return err
 	}
-	if !ok {
-		if err := table.JournalTimes.At(timePart(atMillis), string(pact), table.ID(record)).Put(tx, nil); err != nil {
+	index := steps.At(timePart(atMillis), string(pact), table.Number(state.Steps))
+	s := step{records: make([]crdt.RecordID, len(all)), bytes: int64(len(index.Key))}
+	for i, r := range all {
+		row, lines := linesRow(pact, r.Record, atMillis), r.Lines
+		if atMillis <= state.NewestMillis { // otherwise the row cannot exist
+			old, err := row.Load(tx)
+			if err != nil {
+				return err
+			}
+			if len(old) > 0 {
+				lines = append(old, lines...) // counted twice, which errs on the safe side
+			}
+		}
+		size, err := row.Write(tx, lines[:min(len(lines), LinesMax)])
+		if err != nil {
 			return err
 		}
+		s.records[i] = r.Record
+		s.bytes += int64(len(row.Key) + size + len(r.Record))
 	}
-	m.Lines = append(m.Lines, table.Map(lines, encodeLine)...)
-	m.Lines = m.Lines[:min(len(m.Lines), LinesMax)]
-	return row.Put(tx, m)
+	if err := index.Put(tx, s); err != nil {
+		return err
+	}
+	state.Bytes, state.Steps, state.NewestMillis = state.Bytes+s.bytes, state.Steps+1, max(state.NewestMillis, atMillis)
+	return states.At(string(pact)).Put(tx, state)
 }
 
 // Scan calls fn for each line of a record from sinceMillis on, oldest first, until fn returns
 // store.ErrStop.
 func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, fn func(Line) error) error {
-	rows := table.JournalLines.Range(string(pact), table.ID(record)).From(linesRow(pact, record, sinceMillis).Key)
-	return rows.Scan(tx, func(key table.Key, m *agentv1.JournalLines) error {
-		for _, line := range m.Lines {
-			if err := fn(decodeLine(line, int64(key.Number(2)))); err != nil {
+	rows := timelines.Range(string(pact), table.ID(record)).From(linesRow(pact, record, sinceMillis).Key)
+	return rows.Scan(tx, func(key table.Key, lines []Line) error {
+		for _, line := range lines {
+			line.AtMillis = int64(key.Number(2))
+			if err := fn(line); err != nil {
 				return err
 			}
 		}
@@ -100,46 +159,50 @@ func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, 
 	})
 }
 
-// Prune deletes lines older than beforeMillis, oldest first. It deletes at most rowsMax rows, each
-// holding the lines of one record at one time.
-func Prune(tx store.Tx, beforeMillis int64, rowsMax int) error {
-	return table.JournalTimes.Range().Keys(tx, func(key table.Key) error {
-		at := int64(key.Number(0))
-		if at >= beforeMillis || rowsMax <= 0 {
+// Prune deletes the oldest lines while they are older than beforeMillis or the journal is larger than
+// bytesMax. It stops once it has deleted rowsMax rows, each holding the lines of one record at one
+// time, and then reports whether more are due.
+func Prune(tx store.Tx, beforeMillis, bytesMax int64, rowsMax int) (more bool, err error) {
+	var bytes int64
+	err = states.Range().Scan(tx, func(_ table.Key, state *agentv1.JournalState) error {
+		bytes += state.Bytes
+		return nil
+	})
+	if err != nil {
+		return false, err
+	}
+	err = steps.Range().Scan(tx, func(key table.Key, s step) error {
+		due := int64(key.Number(0)) < beforeMillis || bytes > bytesMax
+		if more = due && rowsMax <= 0; more || !due {
 			return store.ErrStop
 		}
-		rowsMax--
-		if err := tx.Delete(key); err != nil {
-			return err
-		}
-		return linesRow(crdt.Pact(key.Text(1)), key.ID(2), at).Delete(tx)
+		rowsMax, bytes = rowsMax-len(s.records), bytes-s.bytes
+		return deleteStep(tx, key, s)
 	})
+	return more, err
 }
 
-func linesRow(pact crdt.Pact, record crdt.RecordID, atMillis int64) table.Row[*agentv1.JournalLines] {
-	return table.JournalLines.At(string(pact), table.ID(record), timePart(atMillis))
+func deleteStep(tx store.Tx, key table.Key, s step) error {
+	pact := key.Text(1)
+	for _, record := range s.records {
+		if err := linesRow(crdt.Pact(pact), record, int64(key.Number(0))).Delete(tx); err != nil {
+			return err
+		}
+	}
+	if err := tx.Delete(key); err != nil {
+		return err
+	}
+	state, ok, err := states.At(pact).Get(tx)
+	if err != nil || !ok { // the pact is being erased
+		return err
+	}
+	state.Bytes -= s.bytes
+	return states.At(pact).Put(tx, state)
+}
+
+func linesRow(pact crdt.Pact, record crdt.RecordID, atMillis int64) table.Row[[]Line] {
+	return timelines.At(string(pact), table.ID(record), timePart(atMillis))
 }
 
 // timePart converts a time to a key part. Times before 1970 become 0.
 func timePart(millis int64) string { return table.Number(uint64(max(millis, 0))) }
-
-func encodeLine(l Line) *agentv1.JournalLine {
-	return &agentv1.JournalLine{
-		Kind: string(l.Kind), System: l.System, Field: string(l.Field),
-		Op: table.EncodeOpID(l.Op), Base: table.EncodeOpID(l.Base), Stamp: uint64(l.Stamp),
-		EvidenceClass: uint32(l.Evidence.Class), UncertaintyMillis: l.Evidence.UncertaintyMillis,
-		By: clip(l.By), Binding: l.Binding, Intent: l.Intent, Code: l.Code, Note: clip(l.Note),
-	}
-}
-
-func clip(text string) string { return text[:min(len(text), noteBytesMax)] }
-
-func decodeLine(m *agentv1.JournalLine, atMillis int64) Line {
-	var d table.Decoder // op IDs cannot be invalid
-	return Line{
-		AtMillis: atMillis, Kind: Kind(m.Kind), System: m.System, Field: crdt.Field(m.Field),
-		Op: d.OpID(m.Op), Base: d.OpID(m.Base), Stamp: crdt.Stamp(m.Stamp),
-		Evidence: crdt.Evidence{Class: crdt.EvidenceClass(m.EvidenceClass), UncertaintyMillis: m.UncertaintyMillis},
-		By:       m.By, Binding: m.Binding, Intent: m.Intent, Code: m.Code, Note: m.Note,
-	}
-}

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table/tabletest"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -26,11 +27,42 @@ func sample() []Line {
 }
 
 func TestRowsRoundTrip(t *testing.T) {
-	for _, want := range sample() {
-		if got := decodeLine(encodeLine(want), want.AtMillis); got != want {
-			t.Errorf("got %+v, want %+v", got, want)
+	lines := sample()
+	lines[0].AtMillis, lines[1].AtMillis = 0, 0 // the time is in the key
+	tabletest.Check(t, timelines, lines)
+	tabletest.Check(t, steps, step{records: []crdt.RecordID{{1}, {2}}, bytes: 3})
+}
+
+func TestPruneKeepsTheNewestLinesWithinTheSizeLimit(t *testing.T) {
+	const limit = 20_000
+	err := store.NewMemory().Update(func(tx store.Tx) error {
+		for at := range int64(100) {
+			if err := AddAll(tx, at, []RecordLines{{"p", crdt.RecordID{1}, sample()}, {"p", crdt.RecordID{2}, sample()}, {"q", crdt.RecordID{1}, sample()}}); err != nil {
+				return err
+			}
 		}
+		for more := true; more; {
+			var err error
+			if more, err = Prune(tx, 0, limit, 10); err != nil {
+				return err
+			}
+		}
+		size := 0
+		err := tx.Scan(nil, nil, func(key, value []byte) error { size += len(key) + len(value); return nil })
+		last, lastErr := LastMillis(tx, "q", crdt.RecordID{1})
+		if size < limit*9/10 || size > limit*21/20 || last != 99 {
+			t.Errorf("%d bytes are left, and the newest line has the time %d", size, last)
+		}
+		return errors.Join(err, lastErr)
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
+}
+
+func prune(tx store.Tx, beforeMillis int64, rowsMax int) error {
+	_, err := Prune(tx, beforeMillis, 1<<30, rowsMax)
+	return err
 }
 
 // The model is a slice of the lines that were added.
@@ -52,7 +84,7 @@ func TestJournalMatchesModel(t *testing.T) {
 			now += rapid.Int64Range(0, 3).Draw(t, "pause")
 			if rapid.IntRange(0, 4).Draw(t, "prune") == 0 {
 				before := now - rapid.Int64Range(0, 10).Draw(t, "keep")
-				update(func(tx store.Tx) error { return Prune(tx, before, 1000) })
+				update(func(tx store.Tx) error { return prune(tx, before, 1000) })
 				var kept []entry
 				for _, e := range all {
 					if e.line.AtMillis >= before {
@@ -105,13 +137,13 @@ func TestPruneDeletesLimitedRows(t *testing.T) {
 				return err
 			}
 		}
-		return Prune(tx, 8, 3)
+		return prune(tx, 8, 3)
 	})
-	if err != nil || count() != 14 {
-		t.Fatalf("%d rows are left (%v), want 7 and 7 index rows", count(), err)
+	if err != nil || count() != 15 {
+		t.Fatalf("%d rows are left (%v), want 7 and 7 index rows, and the state", count(), err)
 	}
-	if err := db.Update(func(tx store.Tx) error { return Prune(tx, 8, 100) }); err != nil || count() != 4 {
-		t.Fatalf("%d rows are left (%v), want 2 and 2 index rows", count(), err)
+	if err := db.Update(func(tx store.Tx) error { return prune(tx, 8, 100) }); err != nil || count() != 5 {
+		t.Fatalf("%d rows are left (%v), want 2 and 2 index rows, and the state", count(), err)
 	}
 }
 

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"slices"
 
@@ -10,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// windowRows is the number of rows that [ScanRecent] reads at once, unless more have the same time.
+// windowRows is the number of changes that [ScanRecent] reads at once, unless more have the same time.
 const windowRows = 256
 
 // Change identifies the lines of one record at one time.
@@ -20,30 +21,39 @@ type Change struct {
 	Record   crdt.RecordID
 }
 
+func compare(a, b Change) int {
+	return cmp.Or(cmp.Compare(a.AtMillis, b.AtMillis), cmp.Compare(a.Pact, b.Pact), bytes.Compare(a.Record[:], b.Record[:]))
+}
+
 // ScanRecent calls fn for the changes of all records, newest first, until fn returns store.ErrStop.
 // It starts with the change that precedes before. If before has no pact, it starts with the newest
 // change, and before.AtMillis is an estimate of that change's time.
 func ScanRecent(tx store.Tx, before Change, fn func(Change) error) error {
+	endMillis := max(before.AtMillis, 1)
 	var end table.Key
 	if before.Pact != "" {
-		end = table.JournalTimes.At(timePart(before.AtMillis), string(before.Pact), table.ID(before.Record)).Key
+		end = table.JournalTimes.At(timePart(before.AtMillis + 1)).Key
 	}
 	// The store scans only forward, so the index is read in windows of time. A window grows while it
 	// has few rows, and is halved while it has too many.
-	endMillis, width, narrowing := max(before.AtMillis, 1), int64(1000), false
+	width, narrowing := int64(1000), false
 	for endMillis > 0 {
 		startMillis := max(endMillis-width, 0)
 		start := table.JournalTimes.At(timePart(startMillis)).Key
 		var window []Change
 		tooMany := false
-		err := table.JournalTimes.Range().From(start).Keys(tx, func(key table.Key) error {
+		err := steps.Range().From(start).Scan(tx, func(key table.Key, s step) error {
 			if end != nil && bytes.Compare(key, end) >= 0 {
 				return store.ErrStop
 			}
-			if tooMany = len(window) == windowRows && width > 1; tooMany {
+			if tooMany = len(window) >= windowRows && width > 1; tooMany {
 				return store.ErrStop
 			}
-			window = append(window, Change{int64(key.Number(0)), crdt.Pact(key.Text(1)), key.ID(2)})
+			for _, record := range s.records {
+				if c := (Change{int64(key.Number(0)), crdt.Pact(key.Text(1)), record}); before.Pact == "" || compare(c, before) < 0 {
+					window = append(window, c)
+				}
+			}
 			return nil
 		})
 		if err != nil {
@@ -53,6 +63,8 @@ func ScanRecent(tx store.Tx, before Change, fn func(Change) error) error {
 			width, narrowing = width/2, true
 			continue
 		}
+		slices.SortFunc(window, compare)
+		window = slices.Compact(window)
 		for _, change := range slices.Backward(window) {
 			if err := fn(change); errors.Is(err, store.ErrStop) {
 				return nil

@@ -11,7 +11,7 @@ package outbox
 import (
 	"errors"
 	"fmt"
-	"math/bits"
+	"math"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -19,10 +19,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-// windowSize is the number of positions that one row of table.OutboxWindows covers. That table
-// finds a record's entries: each row is a bitmap of their positions.
-const windowSize = 64
 
 // State is the bookkeeping of one pact's outbox.
 type State struct {
@@ -36,6 +32,8 @@ type State struct {
 	Len uint64
 	// FirstUnsigned is the position at which SignNew continues.
 	FirstUnsigned uint64
+	// No entry precedes the position first, and no unacknowledged one precedes firstUnacked.
+	first, firstUnacked uint64
 }
 
 // Entry is one op in the outbox.
@@ -108,10 +106,7 @@ func Append(tx store.Tx, op crdt.Op, nowMillis int64, finish func(*crdt.Op) erro
 	e := Entry{Position: s.Next, Op: op, SinceMillis: nowMillis, After: s.Last}
 	s.Next, s.Last = s.Next+1, op.ID()
 	s.Len++
-	if err := putEntry(tx, &e); err != nil {
-		return op, err
-	}
-	if err := updateRecordIndex(tx, op.Key, e.Position, true); err != nil {
+	if err := addEntry(tx, &e); err != nil {
 		return op, err
 	}
 	return op, putState(tx, op.Key.Pact, s)
@@ -125,23 +120,20 @@ func SignNew(tx store.Tx, pact crdt.Pact, sign func([]crdt.Op) error) error {
 	if err != nil || first == s.Next {
 		return err
 	}
-	var added []Entry
-	var ops []crdt.Op
-	for at := first; at < s.Next; at++ {
-		e, ok, err := entryRow(pact, at).Get(tx)
-		if err != nil {
-			return err
-		}
-		if ok {
-			added, ops = append(added, e), append(ops, e.Op)
-		}
+	ops, positions := make([]crdt.Op, 0, s.Next-first), make([]uint64, 0, s.Next-first)
+	err = walk(tx, pact, first, s.Next, func(at *slot) error {
+		e, err := at.load(tx)
+		ops, positions = append(ops, e.Op), append(positions, e.Position)
+		return err
+	})
+	if err != nil {
+		return err
 	}
 	if err := sign(ops); err != nil {
 		return err
 	}
-	for i := range added {
-		added[i].Op.Value = ops[i].Value
-		if err := putEntry(tx, &added[i]); err != nil {
+	for i := range ops {
+		if err := update(tx, pact, positions[i], func(at *slot) error { return at.setValue(tx, ops[i].Value) }); err != nil {
 			return err
 		}
 	}
@@ -155,7 +147,7 @@ func Find(tx store.Tx, pact crdt.Pact, id crdt.OpID) (Entry, bool, error) {
 	if err != nil || !ok {
 		return Entry{}, false, err
 	}
-	e, ok, err := entryRow(pact, author.FirstPosition+uint64(id.Seq)-1).Get(tx) // an author's ops have consecutive positions
+	e, ok, err := getEntry(tx, pact, author.FirstPosition+uint64(id.Seq)-1) // an author's ops have consecutive positions
 	return e, ok && e.Op.ID() == id, err
 }
 
@@ -167,57 +159,43 @@ func Pending(tx store.Tx, key crdt.Key) ([]Entry, error) {
 
 // PendingOf returns the entries of key's record, oldest first. It ignores key.Field.
 func PendingOf(tx store.Tx, key crdt.Key) (out []Entry, err error) {
-	var state agentv1.OutboxLen
-	if err := states.At(string(key.Pact)).Peek(tx, &state); err != nil || state.Len == 0 {
+	if s, err := GetState(tx, key.Pact); err != nil || s.Len == 0 {
 		return nil, err
 	}
-	windows := table.OutboxWindows.Range(string(key.Pact), string(key.Type), table.ID(key.Record))
-	err = windows.Scan(tx, func(k table.Key, window *agentv1.OutboxWindow) error {
-		for set := window.Positions; set != 0; set &= set - 1 {
-			at := k.Number(3)*windowSize + uint64(bits.TrailingZeros64(set))
-			e, ok, err := entryRow(key.Pact, at).Get(tx)
-			if err != nil {
-				return err
-			}
-			if !ok {
-				return fmt.Errorf("%w: outbox entry %d is missing", table.ErrCorrupt, at)
-			}
-			out = append(out, e)
-		}
-		return nil
-	})
-	return out, err
-}
-
-// updateRecordIndex adds a position to the index of a record's entries, or removes it.
-func updateRecordIndex(tx store.Tx, key crdt.Key, at uint64, present bool) error {
-	row := table.OutboxWindows.At(string(key.Pact), string(key.Type), table.ID(key.Record), table.Number(at/windowSize))
-	window, err := row.Load(tx)
+	index, err := recordRow(key).Load(tx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if bit := uint64(1) << (at % windowSize); present {
-		window.Positions |= bit
-	} else {
-		window.Positions &^= bit
+	out = slices.Grow(out, len(index.Positions))
+	for _, at := range index.Positions {
+		e, ok, err := getEntry(tx, key.Pact, at)
+		if err != nil {
+			return nil, err
+		}
+		if !ok {
+			return nil, fmt.Errorf("%w: outbox entry %d is missing", table.ErrCorrupt, at)
+		}
+		out = append(out, e)
 	}
-	if window.Positions == 0 {
-		return row.Delete(tx)
-	}
-	return row.Put(tx, window)
+	return out, nil
 }
 
-// Unacked returns at most max unacknowledged entries, starting at position from (0 for the first).
-func Unacked(tx store.Tx, pact crdt.Pact, from uint64, max int) ([]Entry, error) {
-	var out []Entry
-	err := entries.Range(string(pact)).From(entryRow(pact, from).Key).Scan(tx, func(_ table.Key, e Entry) error {
-		if !e.Acked {
-			out = append(out, e)
+// Unacked returns at most limit unacknowledged entries, starting at position from (0 for the first).
+func Unacked(tx store.Tx, pact crdt.Pact, from uint64, limit int) ([]Entry, error) {
+	s, err := GetState(tx, pact)
+	if from = max(from, s.firstUnacked); err != nil || from >= s.Next {
+		return nil, err
+	}
+	out := make([]Entry, 0, min(uint64(limit), s.Next-from))
+	err = walk(tx, pact, from, s.Next, func(at *slot) error {
+		if at.Acked {
+			return nil
 		}
-		if len(out) >= max {
+		e, err := at.load(tx)
+		if out = append(out, e); err == nil && len(out) >= limit {
 			return store.ErrStop
 		}
-		return nil
+		return err
 	})
 	return out, err
 }
@@ -225,36 +203,73 @@ func Unacked(tx store.Tx, pact crdt.Pact, from uint64, max int) ([]Entry, error)
 // Ack records that the hub applied e's op and that the feed covers it at offset. It clears
 // Entry.Awaited.
 func Ack(tx store.Tx, e Entry, offset crdt.Offset) error {
-	e.Acked, e.Offset, e.Awaited = true, offset, false
-	return putEntry(tx, &e)
+	pact := e.Op.Key.Pact
+	err := update(tx, pact, e.Position, func(at *slot) error {
+		at.Acked, at.Offset, at.Awaited = true, offset, false
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	s, err := GetState(tx, pact)
+	if err != nil {
+		return err
+	}
+	return advance(tx, pact, s)
+}
+
+// advance moves the lower bounds in s up to the entries that they describe, and stores s.
+func advance(tx store.Tx, pact crdt.Pact, s State) error {
+	seek := func(bound *uint64, match func(*slot) bool) error {
+		from := *bound
+		*bound = s.Next
+		return walk(tx, pact, from, s.Next, func(at *slot) error {
+			if !match(at) {
+				return nil
+			}
+			*bound = at.Position
+			return store.ErrStop
+		})
+	}
+	err := errors.Join(seek(&s.first, func(*slot) bool { return true }), seek(&s.firstUnacked, func(at *slot) bool { return !at.Acked }))
+	if err != nil {
+		return err
+	}
+	return putState(tx, pact, s)
 }
 
 // MarkAwaited records that a write is waiting for the hub's result for e's op.
 func MarkAwaited(tx store.Tx, e Entry) error {
-	e.Awaited = true
-	return putEntry(tx, &e)
+	return update(tx, e.Op.Key.Pact, e.Position, func(at *slot) error {
+		at.Awaited = true
+		return nil
+	})
 }
 
 // Rebase sets the base that e's op gets if it is reissued.
 func Rebase(tx store.Tx, e Entry, base crdt.Base) error {
-	e.Rebase = &base
-	return putEntry(tx, &e)
+	return update(tx, e.Op.Key.Pact, e.Position, func(at *slot) error {
+		at.Rebase = &base
+		return nil
+	})
 }
 
 // Drop removes an entry.
-func Drop(tx store.Tx, e Entry) error {
-	s, err := GetState(tx, e.Op.Key.Pact)
+func Drop(tx store.Tx, e Entry) error { return dropAll(tx, e.Op.Key.Pact, []Entry{e}) }
+
+func dropAll(tx store.Tx, pact crdt.Pact, entries []Entry) error {
+	s, err := GetState(tx, pact)
 	if err != nil {
 		return err
 	}
-	s.Len--
-	if err := entryRow(e.Op.Key.Pact, e.Position).Delete(tx); err != nil {
-		return err
+	for i := range entries {
+		if existed, err := removeEntry(tx, &entries[i]); err != nil {
+			return err
+		} else if existed {
+			s.Len--
+		}
 	}
-	if err := updateRecordIndex(tx, e.Op.Key, e.Position, false); err != nil {
-		return err
-	}
-	return putState(tx, e.Op.Key.Pact, s)
+	return advance(tx, pact, s)
 }
 
 // dropMax limits the entries that one call of DropCovered removes.
@@ -264,73 +279,85 @@ const dropMax = 1024
 // now holds their outcome. It removes a limited number, returns them, and reports whether more may
 // remain.
 func DropCovered(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) (covered []Entry, more bool, err error) {
-	err = entries.Range(string(pact)).Scan(tx, func(_ table.Key, e Entry) error {
-		if !e.Acked || e.Offset > cursor || len(covered) >= dropMax {
-			return store.ErrStop
-		}
-		covered = append(covered, e)
-		return nil
-	})
+	s, err := GetState(tx, pact)
 	if err != nil {
 		return nil, false, err
 	}
-	for _, e := range covered {
-		if err := Drop(tx, e); err != nil {
-			return nil, false, err
+	err = walk(tx, pact, s.first, s.firstUnacked, func(at *slot) error {
+		if at.Offset > cursor || len(covered) >= dropMax {
+			return store.ErrStop
 		}
+		if covered == nil {
+			covered = make([]Entry, 0, min(s.firstUnacked-s.first, dropMax))
+		}
+		e, err := at.load(tx)
+		covered = append(covered, e)
+		return err
+	})
+	if err != nil || len(covered) == 0 {
+		return nil, false, err
 	}
-	return covered, len(covered) == dropMax, nil
+	return covered, len(covered) == dropMax, dropAll(tx, pact, covered)
 }
 
 // First returns the oldest entry, or the zero Entry if the outbox is empty.
-func First(tx store.Tx, pact crdt.Pact) (first Entry, err error) {
-	err = entries.Range(string(pact)).Scan(tx, func(_ table.Key, e Entry) error {
-		first = e
-		return store.ErrStop
-	})
-	return first, err
+func First(tx store.Tx, pact crdt.Pact) (Entry, error) {
+	all, err := list(tx, pact, 1)
+	if len(all) == 0 {
+		return Entry{}, err
+	}
+	return all[0], err
 }
 
 // Predecessor returns the op that precedes the outbox's first entry, or the last op if the outbox
 // is empty. The outcome of all ops up to it is known. It is zero if there is no such op.
-func Predecessor(tx store.Tx, pact crdt.Pact) (after crdt.OpID, err error) {
+func Predecessor(tx store.Tx, pact crdt.Pact) (crdt.OpID, error) {
 	s, err := GetState(tx, pact)
-	if err != nil {
-		return after, err
+	if err != nil || s.Len == 0 {
+		return s.Last, err
 	}
-	after = s.Last
-	err = entries.Range(string(pact)).Scan(tx, func(_ table.Key, e Entry) error {
-		after = e.After
-		return store.ErrStop
-	})
-	return after, err
+	first, err := First(tx, pact)
+	return first.After, err
 }
 
 // ResetAcks marks every entry as unacknowledged and chains each to the entry before it. A hub with
 // a new epoch may not know the refused ops that were between them.
 func ResetAcks(tx store.Tx, pact crdt.Pact) error {
-	all, err := List(tx, pact)
-	if err != nil {
-		return err
-	}
-	last, err := Predecessor(tx, pact)
-	if err != nil {
-		return err
-	}
-	for _, e := range all {
-		e.Acked, e.Offset, e.After = false, 0, last
-		if err := putEntry(tx, &e); err != nil {
-			return err
-		}
-		last = e.Op.ID()
-	}
 	s, err := GetState(tx, pact)
 	if err != nil {
 		return err
 	}
-	s.Last = last
+	if s.Last, err = Predecessor(tx, pact); err != nil {
+		return err
+	}
+	err = walk(tx, pact, s.first, s.Next, func(next *slot) error {
+		return update(tx, pact, next.Position, func(at *slot) error {
+			at.Acked, at.Offset, at.After = false, 0, s.Last
+			s.Last = at.Op.ID()
+			return nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	s.firstUnacked = s.first
 	return putState(tx, pact, s)
 }
 
 // List returns all entries in order.
-func List(tx store.Tx, pact crdt.Pact) ([]Entry, error) { return entries.Range(string(pact)).List(tx) }
+func List(tx store.Tx, pact crdt.Pact) ([]Entry, error) { return list(tx, pact, math.MaxInt) }
+
+func list(tx store.Tx, pact crdt.Pact, limit int) (out []Entry, err error) {
+	s, err := GetState(tx, pact)
+	if err != nil {
+		return nil, err
+	}
+	err = walk(tx, pact, s.first, s.Next, func(at *slot) error {
+		e, err := at.load(tx)
+		if out = append(out, e); err == nil && len(out) == limit {
+			return store.ErrStop
+		}
+		return err
+	})
+	return out, err
+}

@@ -1,7 +1,10 @@
 package outbox
 
 import (
+	"bytes"
 	"errors"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/store/table/tabletest"
@@ -9,8 +12,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 func op(field crdt.Field, incarnation uint64) crdt.Op {
@@ -37,19 +42,43 @@ func TestOutboxIsAQueue(t *testing.T) {
 		var last crdt.OpID
 		seq, incarnation := crdt.Seq(0), uint64(1)
 		err := s.Update(func(tx store.Tx) error {
+			if rapid.Bool().Draw(t, "buffered") {
+				tx = table.BufferOf(tx)
+			}
 			for range rapid.IntRange(1, 30).Draw(t, "steps") {
-				switch rapid.IntRange(0, 5).Draw(t, "what") {
+				switch rapid.IntRange(0, 7).Draw(t, "what") {
 				case 0:
 					incarnation++
 					seq = 0
 				case 1, 2:
 					field := rapid.SampledFrom([]crdt.Field{"title", "status"}).Draw(t, "field")
-					got, err := Append(tx, op(field, incarnation), 0, nil)
-					if seq++; err != nil || got.Seq != seq {
-						t.Fatalf("seq %d, want %d (%v)", got.Seq, seq, err)
+					o := op(field, incarnation)
+					o.Value = crdt.Plain(value.Text(strings.Repeat("x", rapid.SampledFrom([]int{1, inlineBytesMax}).Draw(t, "size"))))
+					for range rapid.SampledFrom([]int{1, 1, pageSize - 1}).Draw(t, "count") {
+						got, err := Append(tx, o, 0, nil)
+						if seq++; err != nil || got.Seq != seq {
+							t.Fatalf("seq %d, want %d (%v)", got.Seq, seq, err)
+						}
+						model = append(model, Entry{Op: got, After: last})
+						last = got.ID()
 					}
-					model = append(model, Entry{Op: got, After: last})
-					last = got.ID()
+				case 6:
+					for range min(len(model), rapid.SampledFrom([]int{1, 2 * pageSize}).Draw(t, "dropped")) {
+						i := min(len(model)-1, 1)
+						e, _, err := Find(tx, "ops", model[i].Op.ID())
+						if err := errors.Join(err, Drop(tx, e)); err != nil {
+							return err
+						}
+						model = slices.Delete(model, i, i+1)
+					}
+				case 7: // a scan of a buffer stores its rows first
+					rows := 0
+					if err := tx.Scan(nil, nil, func(_, _ []byte) error { rows++; return nil }); err != nil {
+						return err
+					}
+					if authors, err := table.OutboxAuthors.Range().Count(tx); err != nil || len(model) == 0 && rows > authors+1 {
+						t.Fatalf("an empty outbox has %d rows and %d authors (%v)", rows, authors, err)
+					}
 				case 3:
 					if len(model) == 0 {
 						continue
@@ -100,7 +129,7 @@ func compare(t *rapid.T, tx store.Tx, model []Entry) {
 	}
 	waiting, pending := 0, 0
 	for i, e := range all {
-		if e.Op.ID() != model[i].Op.ID() || e.After != model[i].After || e.Acked != model[i].Acked {
+		if e.Op.ID() != model[i].Op.ID() || e.After != model[i].After || e.Acked != model[i].Acked || !bytes.Equal(e.Op.Value, model[i].Op.Value) {
 			t.Fatalf("entry %d is %+v, want %+v", i, e, model[i])
 		}
 		if !e.Acked {
@@ -110,7 +139,7 @@ func compare(t *rapid.T, tx store.Tx, model []Entry) {
 			pending++
 		}
 	}
-	batch, err := Unacked(tx, "ops", 0, 100)
+	batch, err := Unacked(tx, "ops", 0, 1000)
 	if err != nil || len(batch) != waiting {
 		t.Fatalf("batch of %d, want %d (%v)", len(batch), waiting, err)
 	}
@@ -139,6 +168,10 @@ func TestOlderAuthorIsRefused(t *testing.T) {
 
 func TestRowsRoundTrip(t *testing.T) {
 	e := sample()
-	tabletest.Check(t, entries, e)
-	tabletest.Check(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1})
+	tabletest.Check(t, pages, page{{Entry: e, spilled: true}, {Entry: Entry{Op: e.Op}}, {Entry: Entry{Op: e.Op, After: previousID(&e.Op)}}})
+	tabletest.CheckSchema(t, pages, page{{Entry: e, spilled: true}}, table.OutboxPages, &agentv1.OutboxPage{Entries: []*agentv1.OutboxEntry{{
+		Position: 3, Op: e.Op.AppendCanonical(nil), SinceMillis: 4, After: table.EncodeOpID(e.After), Acked: true, Offset: 9,
+		Rebase: table.EncodeBase(*e.Rebase), Awaited: true, Spilled: true,
+	}}})
+	tabletest.Check(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1, first: 2, firstUnacked: 3})
 }

@@ -6,10 +6,12 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
+var linkCounts = table.LinkCounts.Buffered()
+
 // Count returns the number of linked records of a system, and how many of them are deleted locally
 // or out of scope. It reads a single row.
 func Count(tx store.Tx, system string) (linked, inactive int, err error) {
-	count, err := table.LinkCounts.At(system).Load(tx)
+	count, err := linkCounts.At(system).Load(tx)
 	return int(count.Linked), int(count.Inactive), err
 }
 
@@ -23,7 +25,7 @@ func setLink(tx store.Tx, system string, key connectors.Key, next *link) error {
 	if existed && next != nil && old == *next {
 		return nil
 	}
-	count, err := table.LinkCounts.At(system).Load(tx)
+	count, err := linkCounts.At(system).Load(tx)
 	if err != nil {
 		return err
 	}
@@ -45,5 +47,5 @@ func setLink(tx store.Tx, system string, key connectors.Key, next *link) error {
 	if err != nil {
 		return err
 	}
-	return table.LinkCounts.At(system).Put(tx, count)
+	return linkCounts.At(system).Put(tx, count)
 }

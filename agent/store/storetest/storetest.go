@@ -168,9 +168,16 @@ func checkCopies(t *testing.T, s store.Store) {
 		if string(v) != "v" || !ok || err != nil {
 			t.Fatalf("k = %q %v %v", v, ok, err)
 		}
-		v[0] = 'y'
-		if v, _, _ := tx.Get([]byte("k")); string(v) != "v" {
-			t.Errorf("a returned value was not a copy: %q", v)
+		return nil
+	}))
+	must(t, s.Update(func(tx store.Tx) error {
+		for _, next := range []string{"w", "x"} {
+			old, _, err := tx.Get([]byte("k"))
+			was := string(old)
+			must(t, errors.Join(err, tx.Set([]byte("k"), []byte(next))))
+			if string(old) != was {
+				t.Errorf("a returned value changed from %q to %q", was, old)
+			}
 		}
 		return nil
 	}))

@@ -64,7 +64,10 @@ func EncodeValues(values map[string]value.Value) []*agentv1.LocalValue {
 
 // Decoder converts the fields of a row to domain types. It keeps the first error, and the read of
 // the row then fails with that error. A nil message converts to the zero value.
-type Decoder struct{ err error }
+type Decoder struct {
+	err   error
+	names crdt.Interner
+}
 
 // Fail marks the row as corrupt.
 func (d *Decoder) Fail(reason string) {
@@ -103,9 +106,10 @@ func (d *Decoder) Base(m *agentv1.Base) crdt.Base {
 	return crdt.Base{Pred: d.OpID(m.GetPred()), Origin: d.Position(m.GetOrigin())}
 }
 
-// Op decodes the canonical bytes of an op. An op in a newer format gives [store.ErrNewer].
-func (d *Decoder) Op(b []byte) crdt.Op {
-	op, err := crdt.DecodeOp(b)
+// Op decodes the canonical bytes of an op. An op in a newer format gives [store.ErrNewer]. The op's
+// value aliases b.
+func (d *Decoder) Op(b []byte) (op crdt.Op) {
+	err := d.names.DecodeOp(&op, b)
 	if errors.Is(err, crdt.ErrNewer) {
 		d.err = fmt.Errorf("%w: %w", store.ErrNewer, err)
 	} else if err != nil {

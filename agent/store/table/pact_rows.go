@@ -28,7 +28,7 @@ func OperatorPrefixes() [][]byte {
 	return [][]byte{
 		Pauses.At().Key, Brakes.At().Key, BindingVersions.At().Key, ActiveBindings.At().Key, PactOrigins.At().Key, BoundSystems.At().Key,
 		Jobs.At().Key, JobItems.At().Key, SelectedRecords.At().Key, BackfillTimes.At().Key,
-		JournalLines.At().Key, JournalTimes.At().Key, Undos.At().Key,
+		JournalLines.At().Key, JournalTimes.At().Key, JournalStates.At().Key, Undos.At().Key,
 	}
 }
 

@@ -12,7 +12,8 @@ import (
 var (
 	// agent/store/inbox
 	Feeds         = define[agentv1.Feed]('F', "feeds", pact)
-	Registers     = define[agentv1.Register]('f', "registers", pact, text("type"), record, field)
+	Records       = define[agentv1.RecordRegisters]('@', "records", pact, text("type"), record)
+	Registers     = define[agentv1.Register]('f', "spilled registers", pact, text("type"), record, field)
 	Buckets       = define[agentv1.Bucket]('(', "buckets", pact, number("bucket"))
 	Usages        = define[agentv1.Usage]('=', "usages", pact)
 	OpenConflicts = define[agentv1.OpenConflict]('x', "open conflicts", pact, text("type"), record, field)
@@ -26,9 +27,10 @@ var (
 
 	// agent/store/outbox
 	OutboxStates  = define[agentv1.OutboxState]('O', "outbox states", pact)
-	OutboxEntries = define[agentv1.OutboxEntry]('o', "outbox entries", pact, number("position"))
+	OutboxPages   = define[agentv1.OutboxPage]('o', "outbox pages", pact, number("page"))
+	OutboxValues  = define[agentv1.OutboxValue]('_', "outbox values", pact, number("position"))
 	OutboxAuthors = define[agentv1.OutboxAuthor]('n', "outbox authors", pact, text("site"), text("agent"), number("incarnation"))
-	OutboxWindows = define[agentv1.OutboxWindow]('p', "outbox windows", pact, text("type"), record, number("window"))
+	OutboxRecords = define[agentv1.OutboxRecord]('p', "outbox records", pact, text("type"), record)
 
 	// agent/store/shadow
 	Shadows          = define[agentv1.Shadow]('r', "shadows", system, record)
@@ -43,8 +45,9 @@ var (
 	NaturalIDs       = defineRefs('g', "natural IDs of unlinked records", system, localKey)
 
 	// agent/store/journal
-	JournalLines = define[agentv1.JournalLines]('J', "journal lines", pact, record, number("time"))
-	JournalTimes = define[agentv1.Marker]('K', "journal times", number("time"), pact, record)
+	JournalLines  = define[agentv1.JournalLines]('J', "journal lines", pact, record, number("time"))
+	JournalTimes  = define[agentv1.JournalStep]('K', "journal times", number("time"), pact, number("step"))
+	JournalStates = define[agentv1.JournalState](':', "journal states", pact)
 
 	// agent/store/revision
 	BindingVersions = define[agentv1.BindingVersion]('v', "binding versions", system, number("number"))
@@ -168,7 +171,7 @@ func defineRefs(prefix byte, name string, key ...keyPart) *Table[crdt.RecordID] 
 func newTable[M proto.Message](l *layout, empty func() M) *Table[M] {
 	return &Table[M]{
 		layout:  l,
-		encode:  func(m M) proto.Message { return m },
+		encode:  func(e *Encoder, m M) { e.Merge(m) },
 		missing: empty,
 		decode: func(b []byte) (M, error) {
 			m := empty()

@@ -5,7 +5,8 @@
 //
 //	pause, ok, err := table.Pauses.At(system).Get(tx)
 //
-// An owner that needs typed IDs and values in its rows wraps the table with [Convert].
+// An owner that needs typed IDs and values in its rows wraps the table with [Convert], or with
+// [ConvertWire] if generated messages would be too slow. See also [Buffer].
 //
 // A stored row is a protobuf message preceded by its length as a varint. Without the length, a row
 // that is cut between two fields would still decode. Rows have no version of their own;
@@ -30,9 +31,10 @@ var ErrCorrupt = errors.New("agent store has a corrupt row")
 // Table is a table whose rows have type R.
 type Table[R any] struct {
 	*layout
-	encode  func(R) proto.Message
-	decode  func([]byte) (R, error)
-	missing func() R // the result for a row that does not exist
+	encode   func(*Encoder, R)
+	decode   func([]byte) (R, error)
+	missing  func() R // the result for a row that does not exist
+	buffered bool
 }
 
 // Convert returns a view of t whose rows have the domain type R. decode may keep the fields of its
@@ -45,7 +47,7 @@ func Convert[R any, M proto.Message](t *Table[M], encode func(R) M, decode func(
 	pool := sync.Pool{New: func() any { return &scratch{message: t.missing()} }}
 	return &Table[R]{
 		layout:  t.layout,
-		encode:  func(row R) proto.Message { return encode(row) },
+		encode:  func(e *Encoder, row R) { e.Merge(encode(row)) },
 		missing: func() (zero R) { return zero },
 		decode: func(b []byte) (row R, err error) {
 			s := pool.Get().(*scratch)
@@ -77,6 +79,13 @@ type Row[R any] struct {
 // Get reads the row. If it does not exist or there is an error, ok is false and row is an empty
 // message, or the zero R in a converted table.
 func (r Row[R]) Get(tx store.Tx) (row R, ok bool, err error) {
+	if b := r.bufferOf(tx); b != nil {
+		return r.getBuffered(b)
+	}
+	return r.read(tx)
+}
+
+func (r Row[R]) read(tx store.Tx) (row R, ok bool, err error) {
 	b, ok, err := tx.Get(r.Key)
 	if err != nil || !ok {
 		return r.table.missing(), false, err
@@ -110,18 +119,34 @@ func (r Row[R]) Exists(tx store.Tx) (bool, error) {
 
 // Put writes the row. A nil message is stored as an empty one.
 func (r Row[R]) Put(tx store.Tx, row R) error {
-	m := r.table.encode(row)
-	size := proto.Size(m)
-	b := protowire.AppendVarint(make([]byte, 0, protowire.SizeBytes(size)), uint64(size))
-	b, err := proto.MarshalOptions{Deterministic: true, UseCachedSize: true}.MarshalAppend(b, m)
-	if err != nil {
-		return r.table.wrap(err)
+	if b := r.bufferOf(tx); b != nil {
+		r.setBuffered(b, row, true)
+		return nil
 	}
-	return tx.Set(r.Key, b)
+	_, err := r.Write(tx, row)
+	return err
+}
+
+// Write is like Put, but encodes the row at once and returns its size in bytes.
+func (r Row[R]) Write(tx store.Tx, row R) (size int, err error) {
+	e := encoders.Get().(*Encoder)
+	defer encoders.Put(e)
+	e.b, e.err = e.b[:0], nil
+	r.table.encode(e, row)
+	if e.End(0); e.err != nil {
+		return 0, r.table.wrap(e.err)
+	}
+	return len(e.b), tx.Set(r.Key, e.b)
 }
 
 // Delete deletes the row, if it exists.
-func (r Row[R]) Delete(tx store.Tx) error { return tx.Delete(r.Key) }
+func (r Row[R]) Delete(tx store.Tx) error {
+	if b := r.bufferOf(tx); b != nil {
+		r.setBuffered(b, r.table.missing(), false)
+		return nil
+	}
+	return tx.Delete(r.Key)
+}
 
 // Remove deletes the row and reports whether it existed. Unlike Delete, it reads first, and so
 // writes nothing if the row is missing.
@@ -217,6 +242,10 @@ func unmarshal(b []byte, m proto.Message) error {
 	if n != len(b) {
 		return fmt.Errorf("%w: wrong length", ErrCorrupt)
 	}
+	return merge(body, m)
+}
+
+func merge(body []byte, m proto.Message) error {
 	if err := (proto.UnmarshalOptions{Merge: true, AllowPartial: true, DiscardUnknown: true}).Unmarshal(body, m); err != nil {
 		return fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}

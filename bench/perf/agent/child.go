@@ -109,7 +109,7 @@ func runChild(dir string) error {
 		return err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	go cmdutil.TuneMemory(ctx) // like "entente agent run"
+	go cmdutil.TuneAgentMemory(ctx) // like "entente agent run"
 	s.started, s.startCPU = time.Now(), processCPU()
 	ended := make(chan error, 1)
 	go func() { ended <- s.agent.Run(ctx) }()

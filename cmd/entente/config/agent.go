@@ -30,6 +30,9 @@ const KindAgent = "Agent"
 // maxJournalDays is the upper limit of journal_days.
 const maxJournalDays = 3650
 
+// minJournalBytes is the lower limit of journal_bytes.
+const minJournalBytes = 1 << 20
+
 // minSpoolBytes is the lower limit of spool_bytes.
 const minSpoolBytes = 1 << 20
 
@@ -48,14 +51,15 @@ type agentFile struct {
 		Proxy       *proxyFile `yaml:"proxy" doc:"HTTP proxy through which to reach the hub; default HTTPS_PROXY and NO_PROXY from the environment"`
 		WebSocketCA string     `yaml:"websocket_ca" doc:"PEM file with the CA of a TLS-inspecting proxy or load balancer, trusted for the WebSocket in addition to the system roots; see docs/operate/firewalls.md"`
 	} `yaml:"hub,required" doc:"connection to the hub"`
-	Admin       string                    `yaml:"admin" doc:"path of the admin socket; default admin.sock in dir"`
-	JournalDays int                       `yaml:"journal_days" doc:"days of edit history to keep for entente record trace; default 30"`
-	SpoolBytes  int64                     `yaml:"spool_bytes" doc:"disk space for attachments in transit; default 1 GiB"`
-	Metrics     string                    `yaml:"metrics" doc:"HOST:PORT for /metrics, /healthz, /readyz and /activez; default none"`
-	Webhooks    *webhooksFile             `yaml:"webhooks" doc:"listener for the webhooks of the connections; default none"`
-	Bindings    []string                  `yaml:"bindings" doc:"paths of binding files, or of directories whose *.yaml files are bindings"`
-	Connections map[string]connectionFile `yaml:"connections" doc:"accounts on business systems, by name; several bindings may share one"`
-	Systems     map[string]systemFile     `yaml:"systems" doc:"settings of single systems, by the system name of their binding; the console's setup writes them"`
+	Admin        string                    `yaml:"admin" doc:"path of the admin socket; default admin.sock in dir"`
+	JournalDays  int                       `yaml:"journal_days" doc:"days of edit history to keep for entente record trace; default 30"`
+	JournalBytes int64                     `yaml:"journal_bytes" doc:"size above which the oldest edit history is deleted early; default 1 GiB"`
+	SpoolBytes   int64                     `yaml:"spool_bytes" doc:"disk space for attachments in transit; default 1 GiB"`
+	Metrics      string                    `yaml:"metrics" doc:"HOST:PORT for /metrics, /healthz, /readyz and /activez; default none"`
+	Webhooks     *webhooksFile             `yaml:"webhooks" doc:"listener for the webhooks of the connections; default none"`
+	Bindings     []string                  `yaml:"bindings" doc:"paths of binding files, or of directories whose *.yaml files are bindings"`
+	Connections  map[string]connectionFile `yaml:"connections" doc:"accounts on business systems, by name; several bindings may share one"`
+	Systems      map[string]systemFile     `yaml:"systems" doc:"settings of single systems, by the system name of their binding; the console's setup writes them"`
 
 	Failover failoverFile `yaml:"failover" doc:"run two copies of the agent as active and standby; see docs/operate/standby.md"`
 
@@ -177,6 +181,9 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	if in.MemberStoredBytes < 0 {
 		r.doc.Fail("config.range", "/member_stored_bytes", "", "is %d, want a positive number", in.MemberStoredBytes)
 	}
+	if in.JournalBytes != 0 && in.JournalBytes < minJournalBytes {
+		r.doc.Fail("config.range", "/journal_bytes", "", "is %d, want %d or more", in.JournalBytes, minJournalBytes)
+	}
 	if in.SpoolBytes != 0 && in.SpoolBytes < minSpoolBytes {
 		r.doc.Fail("config.range", "/spool_bytes", "", "is %d, want %d or more", in.SpoolBytes, minSpoolBytes)
 	}
@@ -200,7 +207,8 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	out := &Agent{Metrics: in.Metrics, Envs: envs, Credentials: creds, Dialer: dialer, Notifications: notifications, ManualReload: in.ManualReload, Config: agent.Config{
 		Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.path(in.Dir),
 		Hub: in.Hub.Addresses, Dial: agentDialer(dialer, creds), Pacts: pacts, Systems: systems, Connections: connections,
-		AdminSocket: in.socket(r), JournalRetention: time.Duration(in.JournalDays) * 24 * time.Hour, SpoolBytes: in.SpoolBytes, Software: rt.Software, Log: rt.Log, Metrics: rt.Metrics,
+		AdminSocket: in.socket(r), JournalRetention: time.Duration(in.JournalDays) * 24 * time.Hour, JournalBytes: in.JournalBytes,
+		SpoolBytes: in.SpoolBytes, Software: rt.Software, Log: rt.Log, Metrics: rt.Metrics,
 		Recovery: creds.Recovery, CertificateExpiry: creds.Expiry, Webhooks: webhooks, File: file, MemberStoredBytes: in.MemberStoredBytes, Alone: in.Failover.Alone,
 	}}
 	out.doc, out.Failover, out.ChainWarnings = r.doc, failoverConfig, chainWarnings(in, systems, rt)

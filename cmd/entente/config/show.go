@@ -59,6 +59,7 @@ func (in *agentFile) setDefaults() {
 	in.Admin = cmp.Or(in.Admin, AdminSocket(in.Dir))
 	in.JournalDays = cmp.Or(in.JournalDays, int(agent.DefaultJournalRetention/(24*time.Hour)))
 	in.Failover.Timeout = cmp.Or(in.Failover.Timeout, failover.DefaultTimeout)
+	in.JournalBytes = cmp.Or(in.JournalBytes, agent.DefaultJournalBytes)
 	in.SpoolBytes = cmp.Or(in.SpoolBytes, agent.DefaultSpoolBytes)
 	for name, s := range in.Connections {
 		s.Poll, s.Timeout = cmp.Or(s.Poll, agent.DefaultPoll), cmp.Or(s.Timeout, connectors.DefaultTimeout)

@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 )
@@ -55,6 +57,25 @@ func Check[R any](t *testing.T, tbl *table.Table[R], sample R) {
 			}
 		}
 		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// CheckSchema verifies that tbl, a result of [table.ConvertWire], stores sample as the message want of
+// the table plain.
+func CheckSchema[R any, M proto.Message](t *testing.T, tbl *table.Table[R], sample R, plain *table.Table[M], want M) {
+	t.Helper()
+	err := store.NewMemory().Update(func(tx store.Tx) error {
+		if err := tbl.At().Put(tx, sample); err != nil {
+			return err
+		}
+		got, err := plain.At().Load(tx)
+		if !proto.Equal(got, want) {
+			t.Errorf("stored %v\nwant %v", got, want)
+		}
+		return err
 	})
 	if err != nil {
 		t.Fatal(err)

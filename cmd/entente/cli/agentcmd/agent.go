@@ -31,7 +31,7 @@ func newAgentRun() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			go cmdutil.TuneMemory(c.Context())
+			go cmdutil.TuneAgentMemory(c.Context())
 			specs, err := all.Specs()
 			if err != nil {
 				return err

@@ -451,19 +451,73 @@ func (x *Reseed) GetRefused() uint64 {
 	return 0
 }
 
+// RecordRegisters holds the registers of one record, as far as they fit.
+type RecordRegisters struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Registers     []*Register            `protobuf:"bytes,1,rep,name=registers" json:"registers,omitempty"` // sorted by the length of the name, then by the name
+	Spilled       bool                   `protobuf:"varint,2,opt,name=spilled" json:"spilled,omitempty"`    // further registers have rows of their own
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordRegisters) Reset() {
+	*x = RecordRegisters{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordRegisters) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordRegisters) ProtoMessage() {}
+
+func (x *RecordRegisters) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordRegisters.ProtoReflect.Descriptor instead.
+func (*RecordRegisters) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RecordRegisters) GetRegisters() []*Register {
+	if x != nil {
+		return x.Registers
+	}
+	return nil
+}
+
+func (x *RecordRegisters) GetSpilled() bool {
+	if x != nil {
+		return x.Spilled
+	}
+	return false
+}
+
 // Register is the newest received version of a register.
 type Register struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Op            []byte                 `protobuf:"bytes,1,opt,name=op" json:"op,omitempty"` // canonical encoding of package crdt
-	OriginEpoch   uint64                 `protobuf:"fixed64,2,opt,name=origin_epoch,json=originEpoch" json:"origin_epoch,omitempty"`
+	OriginEpoch   uint64                 `protobuf:"varint,2,opt,name=origin_epoch,json=originEpoch" json:"origin_epoch,omitempty"`
 	OriginOffset  uint64                 `protobuf:"varint,3,opt,name=origin_offset,json=originOffset" json:"origin_offset,omitempty"`
+	Field         string                 `protobuf:"bytes,4,opt,name=field" json:"field,omitempty"` // the register's name, so that op need not be decoded to find it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -475,7 +529,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -488,7 +542,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{5}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Register) GetOp() []byte {
@@ -512,6 +566,13 @@ func (x *Register) GetOriginOffset() uint64 {
 	return 0
 }
 
+func (x *Register) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
 // KeyFields lists the fields from which a pact's natural key index was built.
 type KeyFields struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -522,7 +583,7 @@ type KeyFields struct {
 
 func (x *KeyFields) Reset() {
 	*x = KeyFields{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -534,7 +595,7 @@ func (x *KeyFields) String() string {
 func (*KeyFields) ProtoMessage() {}
 
 func (x *KeyFields) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -547,7 +608,7 @@ func (x *KeyFields) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFields.ProtoReflect.Descriptor instead.
 func (*KeyFields) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *KeyFields) GetFields() []string {
@@ -568,7 +629,7 @@ type HiddenScopes struct {
 
 func (x *HiddenScopes) Reset() {
 	*x = HiddenScopes{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -580,7 +641,7 @@ func (x *HiddenScopes) String() string {
 func (*HiddenScopes) ProtoMessage() {}
 
 func (x *HiddenScopes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -593,7 +654,7 @@ func (x *HiddenScopes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenScopes.ProtoReflect.Descriptor instead.
 func (*HiddenScopes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *HiddenScopes) GetScopes() []string {
@@ -615,7 +676,7 @@ type KeyWait struct {
 
 func (x *KeyWait) Reset() {
 	*x = KeyWait{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +688,7 @@ func (x *KeyWait) String() string {
 func (*KeyWait) ProtoMessage() {}
 
 func (x *KeyWait) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +701,7 @@ func (x *KeyWait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyWait.ProtoReflect.Descriptor instead.
 func (*KeyWait) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{8}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *KeyWait) GetSinceMillis() int64 {
@@ -671,7 +732,7 @@ type KeyWaitCounts struct {
 
 func (x *KeyWaitCounts) Reset() {
 	*x = KeyWaitCounts{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -683,7 +744,7 @@ func (x *KeyWaitCounts) String() string {
 func (*KeyWaitCounts) ProtoMessage() {}
 
 func (x *KeyWaitCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -696,7 +757,7 @@ func (x *KeyWaitCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyWaitCounts.ProtoReflect.Descriptor instead.
 func (*KeyWaitCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{9}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *KeyWaitCounts) GetAll() int64 {
@@ -742,13 +803,15 @@ type OutboxState struct {
 	Last          *OpID                  `protobuf:"bytes,3,opt,name=last" json:"last,omitempty"`                                         // becomes the next entry's "after"
 	Len           uint64                 `protobuf:"varint,4,opt,name=len" json:"len,omitempty"`                                          // number of entries
 	FirstUnsigned uint64                 `protobuf:"varint,5,opt,name=first_unsigned,json=firstUnsigned" json:"first_unsigned,omitempty"` // position at which signing continues
+	First         uint64                 `protobuf:"varint,6,opt,name=first" json:"first,omitempty"`                                      // no entry precedes this position
+	FirstUnacked  uint64                 `protobuf:"varint,7,opt,name=first_unacked,json=firstUnacked" json:"first_unacked,omitempty"`    // no unacknowledged entry precedes this position
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OutboxState) Reset() {
 	*x = OutboxState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -760,7 +823,7 @@ func (x *OutboxState) String() string {
 func (*OutboxState) ProtoMessage() {}
 
 func (x *OutboxState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -773,7 +836,7 @@ func (x *OutboxState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxState.ProtoReflect.Descriptor instead.
 func (*OutboxState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *OutboxState) GetNext() uint64 {
@@ -811,29 +874,43 @@ func (x *OutboxState) GetFirstUnsigned() uint64 {
 	return 0
 }
 
-// OutboxLen decodes only the len of an OutboxState.
-type OutboxLen struct {
+func (x *OutboxState) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *OutboxState) GetFirstUnacked() uint64 {
+	if x != nil {
+		return x.FirstUnacked
+	}
+	return 0
+}
+
+// OutboxPage holds the entries at 16 consecutive positions.
+type OutboxPage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Len           uint64                 `protobuf:"varint,4,opt,name=len" json:"len,omitempty"`
+	Entries       []*OutboxEntry         `protobuf:"bytes,1,rep,name=entries" json:"entries,omitempty"` // sorted by position
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OutboxLen) Reset() {
-	*x = OutboxLen{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
+func (x *OutboxPage) Reset() {
+	*x = OutboxPage{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OutboxLen) String() string {
+func (x *OutboxPage) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OutboxLen) ProtoMessage() {}
+func (*OutboxPage) ProtoMessage() {}
 
-func (x *OutboxLen) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
+func (x *OutboxPage) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -844,16 +921,61 @@ func (x *OutboxLen) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OutboxLen.ProtoReflect.Descriptor instead.
-func (*OutboxLen) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
+// Deprecated: Use OutboxPage.ProtoReflect.Descriptor instead.
+func (*OutboxPage) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *OutboxLen) GetLen() uint64 {
+func (x *OutboxPage) GetEntries() []*OutboxEntry {
 	if x != nil {
-		return x.Len
+		return x.Entries
 	}
-	return 0
+	return nil
+}
+
+// OutboxValue is the value of an op that is too large for its page.
+type OutboxValue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Value         []byte                 `protobuf:"bytes,1,opt,name=value" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutboxValue) Reset() {
+	*x = OutboxValue{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OutboxValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OutboxValue) ProtoMessage() {}
+
+func (x *OutboxValue) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OutboxValue.ProtoReflect.Descriptor instead.
+func (*OutboxValue) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *OutboxValue) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
 }
 
 // OutboxEntry is an emitted op that the hub's feed does not cover yet.
@@ -862,18 +984,19 @@ type OutboxEntry struct {
 	Position      uint64                 `protobuf:"varint,1,opt,name=position" json:"position,omitempty"`
 	Op            []byte                 `protobuf:"bytes,2,opt,name=op" json:"op,omitempty"`                                       // canonical encoding of package crdt
 	SinceMillis   int64                  `protobuf:"varint,3,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // when the op entered the outbox
-	After         *OpID                  `protobuf:"bytes,4,opt,name=after" json:"after,omitempty"`                                 // the preceding op
+	After         *OpID                  `protobuf:"bytes,4,opt,name=after" json:"after,omitempty"`                                 // the preceding op; if absent, the previous one of the same author
 	Acked         bool                   `protobuf:"varint,5,opt,name=acked" json:"acked,omitempty"`                                // the hub has applied the op
 	Offset        uint64                 `protobuf:"varint,6,opt,name=offset" json:"offset,omitempty"`                              // where the feed covers the op, if acked
 	Rebase        *Base                  `protobuf:"bytes,7,opt,name=rebase" json:"rebase,omitempty"`                               // if present, replaces the op's base when the op is reissued
 	Awaited       bool                   `protobuf:"varint,8,opt,name=awaited" json:"awaited,omitempty"`                            // a write is waiting for the hub's result
+	Spilled       bool                   `protobuf:"varint,9,opt,name=spilled" json:"spilled,omitempty"`                            // op lacks its value, which is in an OutboxValue
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OutboxEntry) Reset() {
 	*x = OutboxEntry{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +1008,7 @@ func (x *OutboxEntry) String() string {
 func (*OutboxEntry) ProtoMessage() {}
 
 func (x *OutboxEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +1021,7 @@ func (x *OutboxEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxEntry.ProtoReflect.Descriptor instead.
 func (*OutboxEntry) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OutboxEntry) GetPosition() uint64 {
@@ -957,6 +1080,13 @@ func (x *OutboxEntry) GetAwaited() bool {
 	return false
 }
 
+func (x *OutboxEntry) GetSpilled() bool {
+	if x != nil {
+		return x.Spilled
+	}
+	return false
+}
+
 // OutboxAuthor locates the ops of one author, which have consecutive positions.
 type OutboxAuthor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -967,7 +1097,7 @@ type OutboxAuthor struct {
 
 func (x *OutboxAuthor) Reset() {
 	*x = OutboxAuthor{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -979,7 +1109,7 @@ func (x *OutboxAuthor) String() string {
 func (*OutboxAuthor) ProtoMessage() {}
 
 func (x *OutboxAuthor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -992,7 +1122,7 @@ func (x *OutboxAuthor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxAuthor.ProtoReflect.Descriptor instead.
 func (*OutboxAuthor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OutboxAuthor) GetFirstPosition() uint64 {
@@ -1002,29 +1132,29 @@ func (x *OutboxAuthor) GetFirstPosition() uint64 {
 	return 0
 }
 
-// OutboxWindow lists which of 64 consecutive outbox positions hold ops of one record.
-type OutboxWindow struct {
+// OutboxRecord locates the ops of one record.
+type OutboxRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Positions     uint64                 `protobuf:"varint,1,opt,name=positions" json:"positions,omitempty"` // bit i stands for position 64 * window + i
+	Positions     []uint64               `protobuf:"varint,1,rep,packed,name=positions" json:"positions,omitempty"` // ascending
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OutboxWindow) Reset() {
-	*x = OutboxWindow{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+func (x *OutboxRecord) Reset() {
+	*x = OutboxRecord{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OutboxWindow) String() string {
+func (x *OutboxRecord) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OutboxWindow) ProtoMessage() {}
+func (*OutboxRecord) ProtoMessage() {}
 
-func (x *OutboxWindow) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+func (x *OutboxRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1035,16 +1165,16 @@ func (x *OutboxWindow) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OutboxWindow.ProtoReflect.Descriptor instead.
-func (*OutboxWindow) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
+// Deprecated: Use OutboxRecord.ProtoReflect.Descriptor instead.
+func (*OutboxRecord) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *OutboxWindow) GetPositions() uint64 {
+func (x *OutboxRecord) GetPositions() []uint64 {
 	if x != nil {
 		return x.Positions
 	}
-	return 0
+	return nil
 }
 
 // Shadow is the last synced state of a local record.
@@ -1071,7 +1201,7 @@ type Shadow struct {
 
 func (x *Shadow) Reset() {
 	*x = Shadow{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1083,7 +1213,7 @@ func (x *Shadow) String() string {
 func (*Shadow) ProtoMessage() {}
 
 func (x *Shadow) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1096,7 +1226,7 @@ func (x *Shadow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shadow.ProtoReflect.Descriptor instead.
 func (*Shadow) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Shadow) GetRevision() string {
@@ -1214,7 +1344,7 @@ type ShadowRevision struct {
 
 func (x *ShadowRevision) Reset() {
 	*x = ShadowRevision{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1226,7 +1356,7 @@ func (x *ShadowRevision) String() string {
 func (*ShadowRevision) ProtoMessage() {}
 
 func (x *ShadowRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1239,7 +1369,7 @@ func (x *ShadowRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowRevision.ProtoReflect.Descriptor instead.
 func (*ShadowRevision) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ShadowRevision) GetRevision() string {
@@ -1268,7 +1398,7 @@ type ShadowField struct {
 
 func (x *ShadowField) Reset() {
 	*x = ShadowField{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1410,7 @@ func (x *ShadowField) String() string {
 func (*ShadowField) ProtoMessage() {}
 
 func (x *ShadowField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,7 +1423,7 @@ func (x *ShadowField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowField.ProtoReflect.Descriptor instead.
 func (*ShadowField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ShadowField) GetName() string {
@@ -1379,7 +1509,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1391,7 +1521,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1534,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Transition) GetTarget() *OpID {
@@ -1441,7 +1571,7 @@ type Debounce struct {
 
 func (x *Debounce) Reset() {
 	*x = Debounce{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1453,7 +1583,7 @@ func (x *Debounce) String() string {
 func (*Debounce) ProtoMessage() {}
 
 func (x *Debounce) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1466,7 +1596,7 @@ func (x *Debounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Debounce.ProtoReflect.Descriptor instead.
 func (*Debounce) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Debounce) GetDigest() string {
@@ -1508,7 +1638,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1520,7 +1650,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1533,7 +1663,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Link) GetRecord() []byte {
@@ -1561,7 +1691,7 @@ type LinkCount struct {
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1573,7 +1703,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1586,7 +1716,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -1620,7 +1750,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1762,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1775,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -1714,7 +1844,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1856,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1739,7 +1869,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -1759,7 +1889,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1771,7 +1901,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1784,7 +1914,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -1804,7 +1934,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1946,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +1959,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -1849,7 +1979,7 @@ type JournalLines struct {
 
 func (x *JournalLines) Reset() {
 	*x = JournalLines{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +1991,7 @@ func (x *JournalLines) String() string {
 func (*JournalLines) ProtoMessage() {}
 
 func (x *JournalLines) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +2004,7 @@ func (x *JournalLines) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
 func (*JournalLines) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JournalLines) GetLines() []*JournalLine {
@@ -1882,6 +2012,120 @@ func (x *JournalLines) GetLines() []*JournalLine {
 		return x.Lines
 	}
 	return nil
+}
+
+// JournalStep lists records that got journal lines in one step.
+type JournalStep struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Records       [][]byte               `protobuf:"bytes,1,rep,name=records" json:"records,omitempty"`
+	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes" json:"bytes,omitempty"` // the size of those lines and of this row
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalStep) Reset() {
+	*x = JournalStep{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalStep) ProtoMessage() {}
+
+func (x *JournalStep) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalStep.ProtoReflect.Descriptor instead.
+func (*JournalStep) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *JournalStep) GetRecords() [][]byte {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+func (x *JournalStep) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+// JournalState summarizes the journal of one pact.
+type JournalState struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bytes         int64                  `protobuf:"varint,1,opt,name=bytes" json:"bytes,omitempty"`                                   // the sum over its JournalSteps
+	Steps         uint64                 `protobuf:"varint,2,opt,name=steps" json:"steps,omitempty"`                                   // the number of JournalSteps ever written
+	NewestMillis  int64                  `protobuf:"varint,3,opt,name=newest_millis,json=newestMillis" json:"newest_millis,omitempty"` // no line has a later time
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalState) Reset() {
+	*x = JournalState{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalState) ProtoMessage() {}
+
+func (x *JournalState) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
+func (*JournalState) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *JournalState) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *JournalState) GetSteps() uint64 {
+	if x != nil {
+		return x.Steps
+	}
+	return 0
+}
+
+func (x *JournalState) GetNewestMillis() int64 {
+	if x != nil {
+		return x.NewestMillis
+	}
+	return 0
 }
 
 // JournalLine is one event in a record's timeline. It contains no field values.
@@ -1906,7 +2150,7 @@ type JournalLine struct {
 
 func (x *JournalLine) Reset() {
 	*x = JournalLine{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1918,7 +2162,7 @@ func (x *JournalLine) String() string {
 func (*JournalLine) ProtoMessage() {}
 
 func (x *JournalLine) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1931,7 +2175,7 @@ func (x *JournalLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLine.ProtoReflect.Descriptor instead.
 func (*JournalLine) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JournalLine) GetKind() string {
@@ -2042,7 +2286,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2054,7 +2298,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2067,7 +2311,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2139,7 +2383,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2151,7 +2395,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2164,7 +2408,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2191,7 +2435,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2203,7 +2447,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2216,7 +2460,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2237,7 +2481,7 @@ type BoundSystem struct {
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2249,7 +2493,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2262,7 +2506,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2295,7 +2539,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2307,7 +2551,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2320,7 +2564,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -2385,7 +2629,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2641,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2654,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -2452,7 +2696,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2464,7 +2708,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2550,11 +2794,15 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x04head\x18\x03 \x01(\x04R\x04head\x129\n" +
 	"\fprev_lineage\x18\x04 \x03(\v2\x16.entente.agent.v1.ForkR\vprevLineage\x12\x1a\n" +
 	"\baccepted\x18\x05 \x01(\x04R\baccepted\x12\x18\n" +
-	"\arefused\x18\x06 \x01(\x04R\arefused\"b\n" +
+	"\arefused\x18\x06 \x01(\x04R\arefused\"e\n" +
+	"\x0fRecordRegisters\x128\n" +
+	"\tregisters\x18\x01 \x03(\v2\x1a.entente.agent.v1.RegisterR\tregisters\x12\x18\n" +
+	"\aspilled\x18\x02 \x01(\bR\aspilled\"x\n" +
 	"\bRegister\x12\x0e\n" +
 	"\x02op\x18\x01 \x01(\fR\x02op\x12!\n" +
-	"\forigin_epoch\x18\x02 \x01(\x06R\voriginEpoch\x12#\n" +
-	"\rorigin_offset\x18\x03 \x01(\x04R\foriginOffset\"#\n" +
+	"\forigin_epoch\x18\x02 \x01(\x04R\voriginEpoch\x12#\n" +
+	"\rorigin_offset\x18\x03 \x01(\x04R\foriginOffset\x12\x14\n" +
+	"\x05field\x18\x04 \x01(\tR\x05field\"#\n" +
 	"\tKeyFields\x12\x16\n" +
 	"\x06fields\x18\x01 \x03(\tR\x06fields\"&\n" +
 	"\fHiddenScopes\x12\x16\n" +
@@ -2567,15 +2815,20 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\bcatch_up\x18\x02 \x01(\x03R\acatchUp\x12!\n" +
 	"\fnatural_keys\x18\x03 \x01(\x03R\vnaturalKeys\x12\x18\n" +
 	"\aentries\x18\x04 \x01(\x03R\aentries\x12&\n" +
-	"\x0fcatch_up_millis\x18\x05 \x01(\x03R\rcatchUpMillis\"\xb6\x01\n" +
+	"\x0fcatch_up_millis\x18\x05 \x01(\x03R\rcatchUpMillis\"\xf1\x01\n" +
 	"\vOutboxState\x12\x12\n" +
 	"\x04next\x18\x01 \x01(\x04R\x04next\x12.\n" +
 	"\x06newest\x18\x02 \x01(\v2\x16.entente.agent.v1.OpIDR\x06newest\x12*\n" +
 	"\x04last\x18\x03 \x01(\v2\x16.entente.agent.v1.OpIDR\x04last\x12\x10\n" +
 	"\x03len\x18\x04 \x01(\x04R\x03len\x12%\n" +
-	"\x0efirst_unsigned\x18\x05 \x01(\x04R\rfirstUnsigned\"\x1d\n" +
-	"\tOutboxLen\x12\x10\n" +
-	"\x03len\x18\x04 \x01(\x04R\x03len\"\x82\x02\n" +
+	"\x0efirst_unsigned\x18\x05 \x01(\x04R\rfirstUnsigned\x12\x14\n" +
+	"\x05first\x18\x06 \x01(\x04R\x05first\x12#\n" +
+	"\rfirst_unacked\x18\a \x01(\x04R\ffirstUnacked\"E\n" +
+	"\n" +
+	"OutboxPage\x127\n" +
+	"\aentries\x18\x01 \x03(\v2\x1d.entente.agent.v1.OutboxEntryR\aentries\"#\n" +
+	"\vOutboxValue\x12\x14\n" +
+	"\x05value\x18\x01 \x01(\fR\x05value\"\x9c\x02\n" +
 	"\vOutboxEntry\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x0e\n" +
 	"\x02op\x18\x02 \x01(\fR\x02op\x12!\n" +
@@ -2584,11 +2837,12 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x05acked\x18\x05 \x01(\bR\x05acked\x12\x16\n" +
 	"\x06offset\x18\x06 \x01(\x04R\x06offset\x12.\n" +
 	"\x06rebase\x18\a \x01(\v2\x16.entente.agent.v1.BaseR\x06rebase\x12\x18\n" +
-	"\aawaited\x18\b \x01(\bR\aawaited\"5\n" +
+	"\aawaited\x18\b \x01(\bR\aawaited\x12\x18\n" +
+	"\aspilled\x18\t \x01(\bR\aspilled\"5\n" +
 	"\fOutboxAuthor\x12%\n" +
 	"\x0efirst_position\x18\x01 \x01(\x04R\rfirstPosition\",\n" +
-	"\fOutboxWindow\x12\x1c\n" +
-	"\tpositions\x18\x01 \x01(\x04R\tpositions\"\xd7\x03\n" +
+	"\fOutboxRecord\x12\x1c\n" +
+	"\tpositions\x18\x01 \x03(\x04R\tpositions\"\xd7\x03\n" +
 	"\x06Shadow\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\tR\brevision\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\fR\x06record\x12\x10\n" +
@@ -2660,7 +2914,14 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\fout_of_scope\x18\x01 \x01(\bR\n" +
 	"outOfScope\"C\n" +
 	"\fJournalLines\x123\n" +
-	"\x05lines\x18\x01 \x03(\v2\x1d.entente.agent.v1.JournalLineR\x05lines\"\xf9\x02\n" +
+	"\x05lines\x18\x01 \x03(\v2\x1d.entente.agent.v1.JournalLineR\x05lines\"=\n" +
+	"\vJournalStep\x12\x18\n" +
+	"\arecords\x18\x01 \x03(\fR\arecords\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\"_\n" +
+	"\fJournalState\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x14\n" +
+	"\x05steps\x18\x02 \x01(\x04R\x05steps\x12#\n" +
+	"\rnewest_millis\x18\x03 \x01(\x03R\fnewestMillis\"\xf9\x02\n" +
 	"\vJournalLine\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x14\n" +
@@ -2720,76 +2981,82 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Feed)(nil),            // 0: entente.agent.v1.Feed
 	(*Bucket)(nil),          // 1: entente.agent.v1.Bucket
 	(*Usage)(nil),           // 2: entente.agent.v1.Usage
 	(*Fork)(nil),            // 3: entente.agent.v1.Fork
 	(*Reseed)(nil),          // 4: entente.agent.v1.Reseed
-	(*Register)(nil),        // 5: entente.agent.v1.Register
-	(*KeyFields)(nil),       // 6: entente.agent.v1.KeyFields
-	(*HiddenScopes)(nil),    // 7: entente.agent.v1.HiddenScopes
-	(*KeyWait)(nil),         // 8: entente.agent.v1.KeyWait
-	(*KeyWaitCounts)(nil),   // 9: entente.agent.v1.KeyWaitCounts
-	(*OutboxState)(nil),     // 10: entente.agent.v1.OutboxState
-	(*OutboxLen)(nil),       // 11: entente.agent.v1.OutboxLen
-	(*OutboxEntry)(nil),     // 12: entente.agent.v1.OutboxEntry
-	(*OutboxAuthor)(nil),    // 13: entente.agent.v1.OutboxAuthor
-	(*OutboxWindow)(nil),    // 14: entente.agent.v1.OutboxWindow
-	(*Shadow)(nil),          // 15: entente.agent.v1.Shadow
-	(*ShadowRevision)(nil),  // 16: entente.agent.v1.ShadowRevision
-	(*ShadowField)(nil),     // 17: entente.agent.v1.ShadowField
-	(*Transition)(nil),      // 18: entente.agent.v1.Transition
-	(*Debounce)(nil),        // 19: entente.agent.v1.Debounce
-	(*Link)(nil),            // 20: entente.agent.v1.Link
-	(*LinkCount)(nil),       // 21: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),       // 22: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),       // 23: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil), // 24: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),  // 25: entente.agent.v1.UnlinkedRecord
-	(*JournalLines)(nil),    // 26: entente.agent.v1.JournalLines
-	(*JournalLine)(nil),     // 27: entente.agent.v1.JournalLine
-	(*BindingVersion)(nil),  // 28: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),   // 29: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),      // 30: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),     // 31: entente.agent.v1.BoundSystem
-	(*Undo)(nil),            // 32: entente.agent.v1.Undo
-	(*UndoItem)(nil),        // 33: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),      // 34: entente.agent.v1.Usage.Site
-	(*Position)(nil),        // 35: entente.agent.v1.Position
-	(*OpID)(nil),            // 36: entente.agent.v1.OpID
-	(*Base)(nil),            // 37: entente.agent.v1.Base
-	(*LocalValue)(nil),      // 38: entente.agent.v1.LocalValue
-	(*Version)(nil),         // 39: entente.agent.v1.Version
+	(*RecordRegisters)(nil), // 5: entente.agent.v1.RecordRegisters
+	(*Register)(nil),        // 6: entente.agent.v1.Register
+	(*KeyFields)(nil),       // 7: entente.agent.v1.KeyFields
+	(*HiddenScopes)(nil),    // 8: entente.agent.v1.HiddenScopes
+	(*KeyWait)(nil),         // 9: entente.agent.v1.KeyWait
+	(*KeyWaitCounts)(nil),   // 10: entente.agent.v1.KeyWaitCounts
+	(*OutboxState)(nil),     // 11: entente.agent.v1.OutboxState
+	(*OutboxPage)(nil),      // 12: entente.agent.v1.OutboxPage
+	(*OutboxValue)(nil),     // 13: entente.agent.v1.OutboxValue
+	(*OutboxEntry)(nil),     // 14: entente.agent.v1.OutboxEntry
+	(*OutboxAuthor)(nil),    // 15: entente.agent.v1.OutboxAuthor
+	(*OutboxRecord)(nil),    // 16: entente.agent.v1.OutboxRecord
+	(*Shadow)(nil),          // 17: entente.agent.v1.Shadow
+	(*ShadowRevision)(nil),  // 18: entente.agent.v1.ShadowRevision
+	(*ShadowField)(nil),     // 19: entente.agent.v1.ShadowField
+	(*Transition)(nil),      // 20: entente.agent.v1.Transition
+	(*Debounce)(nil),        // 21: entente.agent.v1.Debounce
+	(*Link)(nil),            // 22: entente.agent.v1.Link
+	(*LinkCount)(nil),       // 23: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),       // 24: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),       // 25: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil), // 26: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),  // 27: entente.agent.v1.UnlinkedRecord
+	(*JournalLines)(nil),    // 28: entente.agent.v1.JournalLines
+	(*JournalStep)(nil),     // 29: entente.agent.v1.JournalStep
+	(*JournalState)(nil),    // 30: entente.agent.v1.JournalState
+	(*JournalLine)(nil),     // 31: entente.agent.v1.JournalLine
+	(*BindingVersion)(nil),  // 32: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),   // 33: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),      // 34: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),     // 35: entente.agent.v1.BoundSystem
+	(*Undo)(nil),            // 36: entente.agent.v1.Undo
+	(*UndoItem)(nil),        // 37: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),      // 38: entente.agent.v1.Usage.Site
+	(*Position)(nil),        // 39: entente.agent.v1.Position
+	(*OpID)(nil),            // 40: entente.agent.v1.OpID
+	(*Base)(nil),            // 41: entente.agent.v1.Base
+	(*LocalValue)(nil),      // 42: entente.agent.v1.LocalValue
+	(*Version)(nil),         // 43: entente.agent.v1.Version
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	3,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	35, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	39, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	4,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
-	34, // 3: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	38, // 3: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	3,  // 4: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
-	36, // 5: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	36, // 6: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
-	36, // 7: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
-	37, // 8: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
-	17, // 9: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
-	38, // 10: entente.agent.v1.ShadowField.observed:type_name -> entente.agent.v1.LocalValue
-	39, // 11: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
-	18, // 12: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
-	19, // 13: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
-	36, // 14: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	27, // 15: entente.agent.v1.JournalLines.lines:type_name -> entente.agent.v1.JournalLine
-	36, // 16: entente.agent.v1.JournalLine.op:type_name -> entente.agent.v1.OpID
-	36, // 17: entente.agent.v1.JournalLine.base:type_name -> entente.agent.v1.OpID
-	33, // 18: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	36, // 19: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	36, // 20: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	6,  // 5: entente.agent.v1.RecordRegisters.registers:type_name -> entente.agent.v1.Register
+	40, // 6: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	40, // 7: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	14, // 8: entente.agent.v1.OutboxPage.entries:type_name -> entente.agent.v1.OutboxEntry
+	40, // 9: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
+	41, // 10: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
+	19, // 11: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
+	42, // 12: entente.agent.v1.ShadowField.observed:type_name -> entente.agent.v1.LocalValue
+	43, // 13: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
+	20, // 14: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
+	21, // 15: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
+	40, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	31, // 17: entente.agent.v1.JournalLines.lines:type_name -> entente.agent.v1.JournalLine
+	40, // 18: entente.agent.v1.JournalLine.op:type_name -> entente.agent.v1.OpID
+	40, // 19: entente.agent.v1.JournalLine.base:type_name -> entente.agent.v1.OpID
+	37, // 20: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	40, // 21: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	40, // 22: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }
@@ -2804,7 +3071,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,63 @@
+package table
+
+import (
+	"errors"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/entente-sync/entente/agent/store"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// Reads and writes through buffered and plain views of one table behave like a map.
+func TestBufferMatchesModel(t *testing.T) {
+	numbers := Convert(LinkCounts,
+		func(n int64) *agentv1.LinkCount { return &agentv1.LinkCount{Linked: n} },
+		func(_ *Decoder, m *agentv1.LinkCount) int64 { return m.Linked })
+	views := []*Table[int64]{numbers, numbers.Buffered(), numbers.Buffered()}
+	rapid.Check(t, func(rt *rapid.T) {
+		update(t, func(tx store.Tx) error {
+			b, model := BufferOf(tx), map[string]int64{}
+			compare := func(tx store.Tx) error {
+				seen := 0
+				err := numbers.Range().Scan(tx, func(key Key, n int64) error {
+					if seen++; model[key.Text(0)] != n {
+						rt.Fatalf("scan: %s = %d, want %v", key.Text(0), n, model)
+					}
+					return nil
+				})
+				if seen != len(model) {
+					rt.Fatalf("scan: %d rows, want %v", seen, model)
+				}
+				return err
+			}
+			for i := range int64(30) {
+				name := rapid.SampledFrom([]string{"a", "b"}).Draw(rt, "key")
+				row := views[rapid.IntRange(0, len(views)-1).Draw(rt, "view")].At(name)
+				var err error
+				switch rapid.IntRange(0, 5).Draw(rt, "action") {
+				case 0:
+					model[name], err = i+1, row.Put(b, i+1)
+				case 1:
+					delete(model, name)
+					err = row.Delete(b)
+				case 2:
+					if n, ok, err := row.Get(b); err != nil || n != model[name] || ok != (n != 0) {
+						rt.Fatalf("%s = %d, %v, %v, want %v", name, n, ok, err, model)
+					}
+				case 3:
+					model[name], err = i+1, LinkCounts.Buffered().At(name).Put(b, &agentv1.LinkCount{Linked: i + 1})
+				case 4:
+					err = compare(b)
+				case 5:
+					err = errors.Join(b.Flush(), compare(tx))
+				}
+				if err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	})
+}

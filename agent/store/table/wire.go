@@ -1,0 +1,167 @@
+package table
+
+import (
+	"encoding/binary"
+	"fmt"
+	"iter"
+	"slices"
+	"sync"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/crdt"
+)
+
+var (
+	encoders = sync.Pool{New: func() any { return new(Encoder) }}
+	decoders = sync.Pool{New: func() any { return new(Decoder) }}
+)
+
+// ConvertWire is like [Convert], but encode and decode work on the wire format of the row's message. It is
+// for the few tables whose rows hold many ops or lines, where generated messages would copy each
+// of them. decode may keep its bytes but not modify them.
+func ConvertWire[R any, M proto.Message](t *Table[M], encode func(*Encoder, R), decode func(*Decoder, []byte) R) *Table[R] {
+	return &Table[R]{
+		layout:  t.layout,
+		encode:  encode,
+		missing: func() (zero R) { return zero },
+		decode: func(b []byte) (row R, err error) {
+			body, n := protowire.ConsumeBytes(b)
+			if n != len(b) {
+				return row, fmt.Errorf("%w: wrong length", ErrCorrupt)
+			}
+			return Decode(body, decode)
+		},
+	}
+}
+
+// Decode calls decode for a part of a row that was left encoded, and returns the Decoder's error.
+func Decode[R any](b []byte, decode func(*Decoder, []byte) R) (R, error) {
+	d := decoders.Get().(*Decoder)
+	defer decoders.Put(d)
+	d.err = nil
+	row := decode(d, b)
+	return row, d.err
+}
+
+// Encoder writes the fields of a message. Like generated code, it omits zero numbers and empty bytes.
+type Encoder struct {
+	b   []byte
+	err error
+}
+
+// Uint writes a varint field.
+func (e *Encoder) Uint(field protowire.Number, v uint64) {
+	if v != 0 {
+		e.b = protowire.AppendVarint(protowire.AppendTag(e.b, field, protowire.VarintType), v)
+	}
+}
+
+// Fixed64 writes a fixed64 field.
+func (e *Encoder) Fixed64(field protowire.Number, v uint64) {
+	if v != 0 {
+		e.b = protowire.AppendFixed64(protowire.AppendTag(e.b, field, protowire.Fixed64Type), v)
+	}
+}
+
+// Bool writes a bool field.
+func (e *Encoder) Bool(field protowire.Number, v bool) { e.Uint(field, protowire.EncodeBool(v)) }
+
+// Bytes writes a bytes field.
+func (e *Encoder) Bytes(field protowire.Number, v []byte) {
+	if len(v) > 0 {
+		e.b = protowire.AppendBytes(protowire.AppendTag(e.b, field, protowire.BytesType), v)
+	}
+}
+
+// Text writes a string field.
+func (e *Encoder) Text(field protowire.Number, v string) {
+	if v != "" {
+		e.b = protowire.AppendString(protowire.AppendTag(e.b, field, protowire.BytesType), v)
+	}
+}
+
+// Op writes the canonical encoding of op as a bytes field.
+func (e *Encoder) Op(field protowire.Number, op *crdt.Op) {
+	start := e.Begin(field)
+	e.b = op.AppendCanonical(e.b)
+	e.End(start)
+}
+
+// Message writes a message field. A nil message is written as an empty one.
+func (e *Encoder) Message(field protowire.Number, m proto.Message) {
+	start := e.Begin(field)
+	e.Merge(m)
+	e.End(start)
+}
+
+// Merge writes the fields of m.
+func (e *Encoder) Merge(m proto.Message) {
+	if e.err == nil {
+		e.b, e.err = proto.MarshalOptions{Deterministic: true}.MarshalAppend(e.b, m)
+	}
+}
+
+// Begin starts a message field, whose own fields follow until End is called with the result.
+func (e *Encoder) Begin(field protowire.Number) (start int) {
+	e.b = protowire.AppendTag(e.b, field, protowire.BytesType)
+	return len(e.b)
+}
+
+// End ends a message field.
+func (e *Encoder) End(start int) {
+	var size [binary.MaxVarintLen64]byte
+	e.b = slices.Insert(e.b, start, protowire.AppendVarint(size[:0], uint64(len(e.b)-start))...)
+}
+
+// Field is one field of an encoded message.
+type Field struct {
+	Number protowire.Number
+	Uint   uint64 // if it is a varint
+	Bytes  []byte // if it has a length; aliases the message
+}
+
+// Fields returns the fields of an encoded message.
+func (d *Decoder) Fields(b []byte) iter.Seq[Field] {
+	return func(yield func(Field) bool) {
+		for len(b) > 0 {
+			f, n := consumeField(b)
+			if n < 0 {
+				d.Fail("invalid field")
+				return
+			}
+			if b = b[n:]; !yield(f) {
+				return
+			}
+		}
+	}
+}
+
+// consumeField returns the first field in b and its length, which is negative if it is invalid.
+func consumeField(b []byte) (f Field, n int) {
+	number, typ, tagLen := protowire.ConsumeTag(b)
+	if tagLen < 0 {
+		return f, tagLen
+	}
+	switch f.Number, b = number, b[tagLen:]; typ {
+	case protowire.VarintType:
+		f.Uint, n = protowire.ConsumeVarint(b)
+	case protowire.BytesType:
+		f.Bytes, n = protowire.ConsumeBytes(b)
+	default:
+		n = protowire.ConsumeFieldValue(number, typ, b)
+	}
+	if n < 0 {
+		return f, n
+	}
+	return f, tagLen + n
+}
+
+// Unmarshal decodes b into m and returns m.
+func Unmarshal[M proto.Message](d *Decoder, b []byte, m M) M {
+	if err := merge(b, m); d.err == nil {
+		d.err = err
+	}
+	return m
+}
