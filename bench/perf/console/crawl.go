@@ -138,6 +138,9 @@ func (c *client) fetch(ctx context.Context, p *page) (*response, error) {
 		return nil, fmt.Errorf("%s %s: %s from %s, want 200 and the text %q:\n%.3000s", method, p.url, resp.Status, resp.Request.URL.Path, p.want, main)
 	}
 	p.export, p.bytes = strings.HasPrefix(resp.Header.Get("Content-Type"), "text/csv"), len(body)
+	if !p.export && strings.HasSuffix(req.URL.Path, "/export") { // an export that is too large leads to a page
+		p.export, p.note = true, "refused"
+	}
 	return &response{body, resp.Request.URL, wall, after - before}, nil
 }
 
