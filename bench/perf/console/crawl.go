@@ -37,7 +37,7 @@ type page struct {
 func unlinkedPages(st state) []*page {
 	middle, held := st.Records/2, st.firstHeld()
 	get := func(path, note, want string) *page { return &page{name: path, url: path, note: note, want: want} }
-	oldest := st.Created.Add(-time.Duration(st.Records) * time.Minute).UTC().Format(time.DateOnly)
+	oldest := st.Created.Add(-auditPeriod).UTC().Format(time.DateOnly)
 	return []*page{
 		get(fmt.Sprintf("/records?q=T-%d", middle), "", title(middle)),
 		get("/records?q=G-2", "the partner's number", winningTitle),

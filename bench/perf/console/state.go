@@ -136,12 +136,15 @@ func (s state) editTitles(system *sandbox.Server, text string, at time.Time) err
 	return nil
 }
 
-// auditLog returns one event for each record, a minute apart and older than the tickets. The lines
+// auditPeriod is how long before the tickets the audit log begins.
+const auditPeriod = 100_000 * time.Minute
+
+// auditLog returns one event for each record, spread evenly over auditPeriod. The lines
 // are formatted here, because the agent's log syncs the disk for each event.
 func (s state) auditLog() []byte {
 	var b bytes.Buffer
 	for i := range s.Records {
-		at := s.Created.Add(time.Duration(i-s.Records) * time.Minute).UTC().Format(time.RFC3339)
+		at := s.Created.Add(auditPeriod / time.Duration(s.Records) * time.Duration(i-s.Records)).UTC().Format(time.RFC3339)
 		fmt.Fprintf(&b, `{"time":%q,"by":"user%d@acme.example","action":%q,"reason":"request %d","details":{"pact":"tickets","system":"tracker"}}`+"\n",
 			at, i%40, []string{"holds retried", "system paused", "system resumed", "poll requested"}[i%4], i)
 	}
