@@ -302,12 +302,15 @@ func (a *Agent) start(opened event.Opened) error {
 		a.spawn(a.transfers.Run)
 	}
 	for _, s := range a.systems {
+		a.spawn(func(ctx context.Context) error { a.watchSchema(ctx, s); return nil })
+		if s.AwaitStart { // only a preview or a dry run reads its records; starting it replaces this agent
+			continue
+		}
 		a.spawn(s.Poller.Run)
 		if s.Notes != nil {
 			a.spawn(s.Notes.Run)
 		}
 		a.spawn(func(ctx context.Context) error { s.Poller.Watch(ctx); return nil })
-		a.spawn(func(ctx context.Context) error { a.watchSchema(ctx, s); return nil })
 		a.spawn(func(ctx context.Context) error { a.probe(ctx, s); return nil })
 	}
 	for _, s := range a.unloaded {

@@ -35,6 +35,13 @@ func TestSystemAwaitsItsStart(t *testing.T) {
 	if got := s.values("wiki", "title"); !slices.Equal(got, []string{"private"}) {
 		t.Fatalf("the waiting system has %q", got)
 	}
+	status, err := s.Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if i := slices.IndexFunc(status.Systems, func(s *adminv1.SystemStatus) bool { return s.System == "wiki" }); status.Systems[i].LastPoll != nil || !status.Systems[i].Up {
+		t.Errorf("the waiting system was polled, or counts as unreachable: %v", status.Systems[i])
+	}
 
 	await("")
 	s.reload("wiki", bindingOf("wiki"))

@@ -160,7 +160,7 @@ func (a *Agent) buildDrivers(s *system, files *spool.Spool) {
 	listed, slots := &poller.ListedRecords{}, make(chan struct{}, s.config.Concurrency)
 	selection := func() connectors.Selection { return a.readSelection(s) }
 	_, mirrored := s.Source.(*mirror.Object)
-	s.Reach, s.Lag = poller.NewReachability(c.Now, mirrored), lag.New(s.Name, c.Now)
+	s.Reach, s.Lag = poller.NewReachability(c.Now, mirrored || s.AwaitStart), lag.New(s.Name, c.Now)
 	readGate, readReach, writeReach := s.Gate, s.Reach, (*poller.Reachability)(nil)
 	if mirrored { // reading the mirror does not show that the system is up or that the credentials work
 		readGate, readReach, writeReach = nil, nil, s.Reach

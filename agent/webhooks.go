@@ -43,7 +43,7 @@ func (a *Agent) openWebhooks() error {
 		}
 		registrars := map[string]connectors.WebhookRegistrar{}
 		for _, s := range a.config.Systems {
-			if r, ok := s.Object.(connectors.WebhookRegistrar); ok && s.Connection == conn.Name {
+			if r, ok := s.Object.(connectors.WebhookRegistrar); ok && s.Connection == conn.Name && !s.AwaitStart {
 				registrars[s.Name] = r
 			}
 		}

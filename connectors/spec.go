@@ -29,10 +29,10 @@ type Spec struct {
 	//	Project string `yaml:"project,required" doc:"key of the project"`
 	//	Mode    string `yaml:"mode" enum:"logical,poll" doc:"how changes are read; default logical"`
 	//
-	// Fields may be strings, booleans, numbers, time.Duration, and slices, maps
-	// and structs of those. The zero value of a field selects its default. The
-	// first field of Scope is the one that SYSTEM:NAME sets on the command line. A
-	// map[string]string in Scope with the tag `yaml:",rest"` collects all other keys.
+	// Fields may be strings, booleans, numbers, time.Duration, and slices, maps and structs of those. The
+	// zero value of a field selects its default. The first field of Scope is the one that SYSTEM:NAME sets
+	// on the command line. A map[string]string in Scope with the tag `yaml:",rest"` collects all other keys.
+	// Raw SQL, programs and host paths need the tag `setup:"file"`; see options.Option for it and "target".
 	Options, Scope any
 	// Objects lists the record types. The first is the default.
 	Objects []string

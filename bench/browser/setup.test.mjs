@@ -108,6 +108,7 @@ test('two administrators go from an invitation to a synced ticket', async (t) =>
   await acme.type(acme.field('Address'), demo.info.globex.connection.url);
   await acme.press(acme.button('Test and save'));
   await acme.see('Enter it again');
+  await acme.see('This is the same system');
   assert.ok(!demo.output.includes(jira.secret), 'the log contains the secret');
 });
 

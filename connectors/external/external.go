@@ -23,10 +23,10 @@ import (
 // Options holds the settings of a connection. They come only from the agent's own configuration, so
 // neither a binding nor a partner can choose the program.
 type Options struct {
-	Command  string            `yaml:"command,required" doc:"program to run, without a shell: a name in PATH, or a path relative to this file"`
-	Args     []string          `yaml:"args" doc:"arguments of the program, which runs in the directory of this file; other users can see them, so never include a secret"`
-	Env      map[string]string `yaml:"env" doc:"environment variables of the program; of the agent's it gets only PATH, HOME and those for language, time zone and temporary files"`
-	Settings map[string]string `yaml:"settings" doc:"settings that are passed to the program"`
+	Command  string            `yaml:"command,required" setup:"file" doc:"program to run, without a shell: a name in PATH, or a path relative to this file"`
+	Args     []string          `yaml:"args" setup:"file" doc:"arguments of the program, which runs in the directory of this file; other users can see them, so never include a secret"`
+	Env      map[string]string `yaml:"env" setup:"file" doc:"environment variables of the program; of the agent's it gets only PATH, HOME and those for language, time zone and temporary files"`
+	Settings map[string]string `yaml:"settings" setup:"file" doc:"settings that are passed to the program"`
 }
 
 // Scope selects the records of an object. The program gets all keys as they are.

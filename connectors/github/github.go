@@ -20,7 +20,7 @@ import (
 // Options are the settings of a connection.
 type Options struct {
 	API               string        `yaml:"api" enum:"graphql,rest" doc:"API for reading issues; rest takes up to 3 calls per issue and cannot delete issues; default graphql"`
-	InstallationID    int64         `yaml:"installation_id" doc:"installation of the GitHub App; needed only if the app is installed on several accounts"`
+	InstallationID    int64         `yaml:"installation_id" setup:"target" doc:"installation of the GitHub App; needed only if the app is installed on several accounts"`
 	AttachmentRelease string        `yaml:"attachment_release" doc:"tag of an existing release that stores incoming files as assets; without it, files are not synced"`
 	DisableSubIssues  bool          `yaml:"disable_sub_issues" doc:"leave out the parent field, for an Enterprise Server that has no sub-issues"`
 	MaxStaleness      time.Duration `yaml:"max_staleness" doc:"longest time that a change may be missing from GitHub's listings; default 15s"`

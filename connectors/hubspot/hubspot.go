@@ -24,7 +24,7 @@ import (
 // Options are the settings of a connection.
 type Options struct {
 	AppID        int64         `yaml:"app_id" doc:"id of the HubSpot app, by which the connector recognizes its own changes; required unless the token is that of a legacy private app"`
-	Subscription string        `yaml:"subscription" doc:"name or id of the subscription type that the field consent stands for; default Marketing Information"`
+	Subscription string        `yaml:"subscription" setup:"target" doc:"name or id of the subscription type that the field consent stands for; default Marketing Information"`
 	LegalBasis   string        `yaml:"legal_basis" enum:"CONSENT_WITH_NOTICE,LEGITIMATE_INTEREST_CLIENT,LEGITIMATE_INTEREST_OTHER,LEGITIMATE_INTEREST_PQL,NON_GDPR,PERFORMANCE_OF_CONTRACT" doc:"legal basis that is recorded with a change of consent; required if the account has data privacy settings turned on"`
 	SearchLag    time.Duration `yaml:"search_lag" doc:"longest time that a change may be missing from search results; default 2m"`
 	ArchivePoll  time.Duration `yaml:"archive_poll" doc:"time between two listings of the deleted records; default 10m"`

@@ -47,13 +47,13 @@ type Options struct {
 type Scope struct {
 	Table      string                       `yaml:"table,required" doc:"table as schema.name, without quotes; the default schema is public"`
 	Key        []string                     `yaml:"key" doc:"NOT NULL columns with a unique index that identify a row; default the primary key"`
-	Filter     string                       `yaml:"filter" doc:"SQL condition on the table's columns; other rows are neither read nor written"`
+	Filter     string                       `yaml:"filter" setup:"file" doc:"SQL condition on the table's columns; other rows are neither read nor written"`
 	Counters   []string                     `yaml:"counters" doc:"integer columns that are changed by adding a difference, for pact fields of type counter"`
 	AsText     []string                     `yaml:"as_text" doc:"columns that are read and written in PostgreSQL's text format, whatever their type"`
 	NoRefs     []string                     `yaml:"no_refs" doc:"foreign key columns that are synced as their values and not as references"`
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
 	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was truncated or rebuilt, so changed rows open no holds"`
-	Slot       string                       `yaml:"slot" doc:"name of the replication slot and origin; by default derived from the database, table and system name"`
+	Slot       string                       `yaml:"slot" setup:"file" doc:"name of the replication slot and origin; by default derived from the database, table and system name"`
 }
 
 // Spec returns the description of the connector.
@@ -108,7 +108,7 @@ func parseScope(system, database string, cfg connectors.ObjectConfig) (Scope, er
 	case !validSlot.MatchString(s.Slot):
 		return s, connectors.BadSetting(system, "scope.slot", "use at most 63 lower-case letters, digits and underscores")
 	}
-	return s, sqlkit.ValidateScope(system, cfg.Type, s.Key, s.Children)
+	return s, sqlkit.ValidateScope(system, cfg.Type, s.Filter, s.Key, s.Children)
 }
 
 // qualify adds the default schema to a table's name.

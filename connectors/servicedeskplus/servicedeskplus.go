@@ -33,9 +33,9 @@ const (
 
 // Options are the settings of a connection.
 type Options struct {
-	Deployment string        `yaml:"deployment" enum:"cloud,onprem" doc:"ServiceDesk Plus Cloud or an on-premises server; default cloud"`
-	Portal     string        `yaml:"portal" doc:"Cloud: the name after /app/ in the address, required; on-premises: the id of the instance, if there are several"`
-	DataCenter string        `yaml:"data_center" enum:"us,eu,in,au,jp,uk,ca,cn,sa" doc:"Zoho data center of a Cloud portal with a custom domain; default: derived from the url, or else us"`
+	Deployment string        `yaml:"deployment" setup:"target" enum:"cloud,onprem" doc:"ServiceDesk Plus Cloud or an on-premises server; default cloud"`
+	Portal     string        `yaml:"portal" setup:"target" doc:"Cloud: the name after /app/ in the address, required; on-premises: the id of the instance, if there are several"`
+	DataCenter string        `yaml:"data_center" setup:"target" enum:"us,eu,in,au,jp,uk,ca,cn,sa" doc:"Zoho data center of a Cloud portal with a custom domain; default: derived from the url, or else us"`
 	SearchLag  time.Duration `yaml:"search_lag" doc:"longest time that a change may be missing from listings; default 10s"`
 	TrashPoll  time.Duration `yaml:"trash_poll" doc:"time between listings of the requests in the trash; default 5m"`
 }

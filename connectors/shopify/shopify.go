@@ -27,7 +27,7 @@ const APIVersion = "2026-04"
 
 // Options are the settings of a connection.
 type Options struct {
-	DefaultLocation string        `yaml:"default_location" doc:"name of the location that is synced under the name default; default the store's primary location"`
+	DefaultLocation string        `yaml:"default_location" setup:"target" doc:"name of the location that is synced under the name default; default the store's primary location"`
 	SearchLag       time.Duration `yaml:"search_lag" doc:"longest time that a change may be missing from Shopify's search; default 1m"`
 }
 

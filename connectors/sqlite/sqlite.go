@@ -13,8 +13,6 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqltable"
 )
 
-import _ "modernc.org/sqlite" // registers the driver
-
 // Scope selects a table and its rows.
 type Scope = sqltable.Scope
 
@@ -48,10 +46,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	}
 	// With mode=rw a missing file is an error, and not a new, empty database. See https://sqlite.org/uri.html.
 	u.RawQuery = fmt.Sprintf("mode=rw&_txlock=immediate&_pragma=busy_timeout(%d)&_pragma=foreign_keys(1)", busyTimeout.Milliseconds())
-	pool, err := sql.Open("sqlite", u.String())
-	if err != nil {
-		return nil, connectors.BadSetting(env.Name, "url", "%v", err)
-	}
+	pool := sql.OpenDB(file{u})
 	// SQLite has one writer at a time, and waiting for the pool is cheaper than its busy loop. The short
 	// lifetime makes the connector notice a file that was replaced.
 	pool.SetMaxOpenConns(1)

@@ -103,6 +103,7 @@ func pollProblem(s *System, now time.Time) *adminv1.AgentProblem {
 	lastPoll := s.Poller.ListedUnix()
 	age := now.Sub(time.Unix(lastPoll, 0))
 	switch failure := s.Poller.ListFailure(); {
+	case s.AwaitStart: // it is not polled
 	case s.Gate.Failure() != nil: // reported for the connection
 	case failure != nil:
 		return problemf(adminv1.AgentProblem_KIND_POLL_FAILED, s.Name, "system %s: polling failed and is retried (system.%s): %v", s.Name, failure.Class, failure)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"maps"
 	"net/url"
 	"os"
 	"regexp"
@@ -105,7 +106,9 @@ type connectionChange struct {
 	secret string // "" keeps the stored one
 	// redirected means that the connection is new, or may reach another server than before.
 	redirected bool
-	problems   problems
+	// from and to are the targets before and after the change.
+	from, to target
+	problems problems
 }
 
 func (c *connectionChange) set(key string, value any) {
@@ -149,8 +152,12 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 			return nil, s.errFileOnly("the console has no setting " + key + " for it")
 		}
 	}
+	c.from = targetOf(c.spec, old.Settings)
+	next := map[string]string{}
+	maps.Copy(next, old.Settings)
 	s.planSettings(c, connector.Settings, old.Settings, req.Settings)
 	if method.Method != old.Settings[keyMethod] {
+		maps.DeleteFunc(next, func(key, _ string) bool { return strings.HasPrefix(key, "auth.") })
 		c.redirected, old.Settings = true, nil
 		if c.set("auth", nil); method.Method != methodNone {
 			c.set(keyMethod, method.Method)
@@ -161,6 +168,11 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 		if _, has := lookup(files.Document, c.name, key); has && c.redirected && req.Connector == "" {
 			return nil, s.errFileOnly("the secret of its setting " + key + " would go to the changed address")
 		}
+	}
+	maps.Copy(next, req.Settings)
+	next[keyMethod] = method.Method
+	if c.to = targetOf(c.spec, next); !req.SameSystem {
+		c.requireSameSystem(files, old.Systems)
 	}
 	switch given := strings.TrimSpace(c.secret) != ""; {
 	case method.SecretLabel == "":
@@ -250,7 +262,8 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 		env.State = &connectors.MemoryState{} // without the stored login
 	}
 	if !req.SkipTest {
-		if resp.Test = test(ctx, c.spec, env); resp.Test.Result == adminv1.ConnectionTest_RESULT_FAILED {
+		resp.Test = test(ctx, c.spec, env)
+		if s.recordTest(ctx, c.name, c.to, resp.Test); resp.Test.Result == adminv1.ConnectionTest_RESULT_FAILED {
 			return resp, nil
 		}
 	}
@@ -266,7 +279,14 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 	for _, k := range c.keys {
 		changed = append(changed, strings.Join(k.path[2:], "."))
 	}
-	s.config.Audit.RecordCaller(ctx, "connection saved", "", "connection", c.name, "settings", strings.Join(changed, ", "))
+	details := []any{"connection", c.name, "settings", strings.Join(changed, ", ")}
+	if !maps.Equal(c.from, c.to) {
+		details = slices.Concat(details, c.from.details("old "), c.to.details(""))
+	}
+	if req.SameSystem {
+		details = append(details, "confirmed as the same system", true)
+	}
+	s.config.Audit.RecordCaller(ctx, "connection saved", "", details...)
 	return resp, nil
 }
 
@@ -310,27 +330,30 @@ func explainRejection(name string, err error) (*adminv1.SaveConnectionResponse, 
 
 // TestConnection implements SetupService.
 func (s *Service) TestConnection(ctx context.Context, req *adminv1.TestConnectionRequest) (*adminv1.TestConnectionResponse, error) {
-	c, err := s.openConnection(req.Name)
+	c, info, err := s.openConnection(req.Name)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	return &adminv1.TestConnectionResponse{Test: test(ctx, c.Spec, c.Env)}, nil
+	result := test(ctx, c.Spec, c.Env)
+	s.recordTest(ctx, req.Name, targetOf(c.Spec, info.Settings), result)
+	return &adminv1.TestConnectionResponse{Test: result}, nil
 }
 
-func (s *Service) openConnection(name string) (*config.Connection, error) {
+func (s *Service) openConnection(name string) (*config.Connection, *adminv1.ConnectionInfo, error) {
 	files, err := s.read()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if _, err := s.describeConnection(files, name); err != nil {
-		return nil, err
+	info, err := s.describeConnection(files, name)
+	if err != nil {
+		return nil, nil, err
 	}
 	c, err := config.OpenConnection(s.config.File, name, s.runtime())
 	if err != nil {
-		return nil, invalidFiles(err)
+		return nil, nil, invalidFiles(err)
 	}
-	return c, nil
+	return c, info, nil
 }
 
 // test verifies the address and the credentials of a connection.
@@ -405,7 +428,8 @@ func (s *Service) RemoveConnection(ctx context.Context, req *adminv1.RemoveConne
 	if _, err := s.edit(ctx, files.Source, keyChange{path: []string{"connections", req.Name}}); err != nil {
 		return nil, err
 	}
-	s.config.Audit.RecordCaller(ctx, "connection removed", "", "connection", req.Name)
+	old := targetOf(s.config.Runtime.Specs[info.Connector], info.Settings)
+	s.config.Audit.RecordCaller(ctx, "connection removed", "", append([]any{"connection", req.Name}, old.details("old ")...)...)
 	secret, _ := lookup(files.Document, req.Name, keySecretFile)
 	s.removeUnusedSecret(secret)
 	return &adminv1.RemoveConnectionResponse{}, s.logOut(files, req.Name)

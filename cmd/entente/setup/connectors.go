@@ -93,10 +93,10 @@ func (s *Service) addressHelp(connector string) string {
 // acronyms matches the words of a key that a label has in upper case.
 var acronyms = regexp.MustCompile(`\b(api|id|jql|mb|sku|url|wal|wiql)\b`)
 
-// describeOptions omits mappings, which a form cannot show.
+// describeOptions returns the options that a request may set. It omits mappings, which a form cannot show.
 func describeOptions(prefix string, prototype any) (all []*adminv1.ConnectorSetting) {
 	for _, o := range options.Describe(prototype) {
-		if o.Type == "mapping" {
+		if o.Type == "mapping" || o.FileOnly {
 			continue
 		}
 		label := acronyms.ReplaceAllStringFunc(strings.ReplaceAll(o.Name, "_", " "), strings.ToUpper)

@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/cmd/entente/draft"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -34,7 +35,7 @@ type scopeLister interface {
 
 // ListScopes implements SetupService.
 func (s *Service) ListScopes(ctx context.Context, req *adminv1.ListScopesRequest) (*adminv1.ListScopesResponse, error) {
-	c, err := s.openConnection(req.Connection)
+	c, _, err := s.openConnection(req.Connection)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +130,9 @@ func (s *Service) draftOptions(spec connectors.Spec, req *adminv1.CreateSetupReq
 	}
 	settings := describeOptions("", spec.Scope)
 	for key := range req.Scope {
-		if !slices.ContainsFunc(settings, func(setting *adminv1.ConnectorSetting) bool { return setting.Key == key }) {
+		if slices.ContainsFunc(options.Describe(spec.Scope), func(o options.Option) bool { return o.Name == key && o.FileOnly }) {
+			rejected.add("", "the scope setting %s cannot be entered here; ask the person who runs the agent to write it in the binding file", key)
+		} else if !slices.ContainsFunc(settings, func(setting *adminv1.ConnectorSetting) bool { return setting.Key == key }) {
 			rejected.add("", "connector %s has no scope setting %q", spec.Name, key)
 		}
 	}

@@ -25,7 +25,7 @@ type pendingLogin struct {
 func (s *Service) BeginConnectionLogin(ctx context.Context, req *adminv1.BeginConnectionLoginRequest) (*adminv1.BeginConnectionLoginResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c, err := s.openConnection(req.Name)
+	c, _, err := s.openConnection(req.Name)
 	if err != nil {
 		return nil, err
 	}

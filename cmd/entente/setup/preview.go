@@ -42,7 +42,7 @@ func (s *Service) PreviewSetup(ctx context.Context, req *adminv1.PreviewSetupReq
 	if err != nil {
 		return nil, err
 	}
-	resp := &adminv1.PreviewSetupResponse{Setup: pending.info, PactActive: s.isActive(ctx, pending.info.Pact), Revision: pending.revision()}
+	resp := &adminv1.PreviewSetupResponse{Setup: pending.info, PactActive: s.isActive(ctx, pending.info.Pact), Revision: pending.revision(files, p)}
 	for _, member := range p.Members {
 		if member != files.Site {
 			resp.Partners = append(resp.Partners, string(member))
@@ -136,6 +136,7 @@ func (s *Service) sample(ctx context.Context, out *adminv1.SetupPreview, b *bind
 
 func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors.Record) {
 	out.Read++
+	out.Untimed = out.Untimed || record.Updated.IsZero() && !b.Manual() && len(out.Sends) > 0
 	if matches, _ := b.InScope(record.Fields); !matches || record.Deleted || b.IsRestricted(record) || b.Manual() || len(out.Sends) == 0 {
 		return
 	}

@@ -46,6 +46,7 @@ const (
 	codeStandby  = "setup.standby"
 	codeSystem   = "setup.system"
 	codeUnknown  = "setup.unknown"
+	codeUntimed  = "setup.untimed"
 )
 
 // Pacts is the part of pacts.Service that the service uses.

@@ -52,6 +52,7 @@ type fixture struct {
 	t      *testing.T
 	loaded [][]agent.System // at each reload
 	reject bool
+	amend  func(*pact.Pact) // nil, or changes the terms
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -73,6 +74,9 @@ func newFixture(t *testing.T) *fixture {
 
 func (f *fixture) Terms(name crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) {
 	_, p, _ := builtin.Pact(string(name), name, "acme", "globex")
+	if f.amend != nil {
+		f.amend(p)
+	}
 	return p, nil
 }
 
@@ -168,7 +172,7 @@ func TestConnectionLifeCycle(t *testing.T) {
 		t.Errorf("want one private secret file, got %v", files)
 	}
 	events := must(f.config.Audit.ListAuditEvents(t.Context(), &adminv1.ListAuditEventsRequest{}))
-	if len(events.Events) != 2 || strings.Contains(f.text()+f.list().String()+events.String(), secret) {
+	if len(events.Events) != 5 || strings.Contains(f.text()+f.list().String()+events.String(), secret) {
 		t.Errorf("the secret is visible, or the audit log is wrong: %v", events)
 	}
 

@@ -2,6 +2,7 @@ package setup
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,8 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/pact"
@@ -24,14 +27,34 @@ type pendingSetup struct {
 
 func (p *pendingSetup) file() string { return p.headers[0].File() }
 
-// revision covers the texts of the bindings, as they were read.
-func (p *pendingSetup) revision() string {
-	var all []byte
+// revision covers everything that decides what a preview shows: the pact, the bindings as they were
+// read, and their connections. A replaced secret or login counts, because it may select another account.
+func (p *pendingSetup) revision(files *config.AgentFiles, terms *pact.Pact) string {
+	all := terms.Encode()
 	for _, h := range p.headers {
 		_, text := h.Source()
-		all = append(all, text...)
+		connection, _ := files.Document.Get(yamlfile.Join("/connections", h.Connection()))
+		login := auth.LoginID(connectors.Env{State: stateOf(files, h.Connection())})
+		all = appendNode(fmt.Appendf(all, "%q%q", text, login), connection)
 	}
 	return revisionOf(all)
+}
+
+// appendNode appends the paths and values of all scalars in n.
+func appendNode(out []byte, n yamlfile.Node) []byte {
+	switch n.Shape() {
+	case yamlfile.Scalar:
+		return fmt.Appendf(out, "%q%q", n.Path, textOf(n))
+	case yamlfile.List:
+		for _, item := range n.Items() {
+			out = appendNode(out, item)
+		}
+	default:
+		for _, entry := range n.Entries() {
+			out = appendNode(out, entry.Value)
+		}
+	}
+	return out
 }
 
 func (s *Service) describeSetup(headers []*binding.Header) *adminv1.PendingSetup {
@@ -134,21 +157,26 @@ func (s *Service) StartSetup(ctx context.Context, req *adminv1.StartSetupRequest
 	if err != nil {
 		return nil, err
 	}
-	if req.Revision != pending.revision() {
-		return nil, errChanged(pending.file())
-	}
 	p, err := s.terms(pending.headers[0].Pact())
 	if err != nil {
 		return nil, err
 	}
+	if req.Revision != pending.revision(files, p) {
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeChanged, "the connection, the pact or the mapping has changed since the preview, so nothing was started").
+			WithHint("go back to the preview, and check it again")
+	}
 	var changes []keyChange
 	for _, h := range pending.headers {
-		if b, findings := compile(files, h, p); b == nil {
+		b, findings := compile(files, h, p)
+		if b == nil {
 			return nil, adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the mapping of %s has an error: %s", h.System(), describeFinding(findings[0])).
 				WithHint("correct it, and start again")
 		}
 		var before string
 		if !req.Existing {
+			if err := s.checkTimed(ctx, files, b, p); err != nil {
+				return nil, err
+			}
 			before = s.config.Now().UTC().Format(time.RFC3339)
 		} else if _, inherited := lookup(files.Document, h.Connection(), "backfill_before"); inherited {
 			before = time.Unix(0, 0).UTC().Format(time.RFC3339)
@@ -164,6 +192,23 @@ func (s *Service) StartSetup(ctx context.Context, req *adminv1.StartSetupRequest
 	info := pending.info
 	s.config.Audit.RecordCaller(ctx, "setup started", "", "system", strings.Join(info.Systems, ", "), "pact", info.Pact, "existing records", req.Existing)
 	return &adminv1.StartSetupResponse{Setup: info, Running: s.isActive(ctx, info.Pact)}, nil
+}
+
+// checkTimed fails unless a sample shows that a system can leave out its existing records.
+func (s *Service) checkTimed(ctx context.Context, files *config.AgentFiles, b *binding.Binding, p *pact.Pact) error {
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
+	defer cancel()
+	preview := &adminv1.SetupPreview{}
+	describeDirections(preview, b, p.ViewFor(b.Record()), files.Site)
+	if err := s.sample(ctx, preview, b); err != nil {
+		return adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "nothing was started, because %s", describeFailure(s.config.Runtime.Specs[b.Connector()], err)).
+			WithHint("%s", detailOf(err))
+	}
+	if preview.Untimed {
+		return adminrpc.Errorf(adminrpc.Refused, codeUntimed, "%s does not report when a record was changed, so its existing records cannot be left out; nothing was started", b.System()).
+			WithHint("share the existing records too, or add a condition to the mapping")
+	}
+	return nil
 }
 
 // DiscardSetup implements SetupService.

@@ -21,6 +21,12 @@ type Option struct {
 	Required bool     `json:"required,omitempty"`
 	Values   []string `json:"values,omitempty"` // the allowed values; nil means any
 	Doc      string   `json:"doc"`
+	// FileOnly, from the tag `setup:"file"`, means that the admin API must not set the option, because it
+	// is raw SQL, runs code, names a path of the host, or takes over a resource of another program.
+	FileOnly bool `json:"-"`
+	// Target, from the tag `setup:"target"`, means that the option selects the server or the account
+	// whose records a connection reaches.
+	Target bool `json:"-"`
 
 	index int // of the struct field
 }
@@ -40,6 +46,7 @@ func Describe(prototype any) []Option {
 			continue
 		}
 		o := Option{Name: name, Type: typeName(f.Type), Required: flag == "required", Doc: f.Tag.Get("doc"), index: i}
+		o.FileOnly, o.Target = f.Tag.Get("setup") == "file", f.Tag.Get("setup") == "target"
 		if enum := f.Tag.Get("enum"); enum != "" {
 			o.Values = strings.Split(enum, ",")
 		}

@@ -19,7 +19,10 @@ type ChildScope struct {
 }
 
 // ValidateScope validates the settings that all SQL connectors have.
-func ValidateScope(system, object string, key []string, children map[string]ChildScope) error {
+func ValidateScope(system, object, filter string, key []string, children map[string]ChildScope) error {
+	if err := validateFilter(system, filter); err != nil {
+		return err
+	}
 	if object != "" && object != Object {
 		return connectors.BadSetting(system, "object", "unknown object %q; the only one is row", object)
 	}

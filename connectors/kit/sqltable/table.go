@@ -16,7 +16,7 @@ import (
 type Scope struct {
 	Table      string                       `yaml:"table,required" doc:"name of a table in the connection's database, without quotes"`
 	Key        []string                     `yaml:"key" doc:"NOT NULL columns with a unique index that identify a row; default the primary key"`
-	Filter     string                       `yaml:"filter" doc:"SQL condition on the table's columns; other rows are neither read nor written"`
+	Filter     string                       `yaml:"filter" setup:"file" doc:"SQL condition on the table's columns; other rows are neither read nor written"`
 	Counters   []string                     `yaml:"counters" doc:"integer columns that are changed by adding a difference, for pact fields of type counter"`
 	AsText     []string                     `yaml:"as_text" doc:"columns that are read and written in the database's text format, whatever their type"`
 	NoRefs     []string                     `yaml:"no_refs" doc:"foreign key columns that are synced as their values and not as references"`
@@ -41,7 +41,7 @@ type Table struct {
 // Table opens an object whose scope is a [Scope]. It does no I/O.
 func (db *DB) Table(cfg connectors.ObjectConfig) (*Table, error) {
 	scope := connectors.Settings[Scope](cfg.Scope)
-	if err := sqlkit.ValidateScope(db.Env.Name, cfg.Type, scope.Key, scope.Children); err != nil {
+	if err := sqlkit.ValidateScope(db.Env.Name, cfg.Type, scope.Filter, scope.Key, scope.Children); err != nil {
 		return nil, err
 	}
 	if scope.Table == "" || strings.ContainsAny(scope.Table, "`\x00") {

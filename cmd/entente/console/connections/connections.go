@@ -31,7 +31,7 @@ func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, nil)}
 	site.Handle("GET /connections", p.list)
 	site.Handle("GET /connections/{name}", p.show)
-	site.HandleQuery("POST /connections/{name}/test", p.test)
+	site.Handle("POST /connections/{name}/test", p.test)
 	site.Handle("POST /connections/{name}/remove", p.remove)
 	site.Handle("POST /connections/{name}/login", p.beginLogin)
 	site.Handle("GET "+callbackPath, p.finishLogin)

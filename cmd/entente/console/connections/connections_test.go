@@ -86,7 +86,7 @@ func TestHealth(t *testing.T) {
 	c, f := newClient(t)
 	c.Get("/connections").Want("Not used yet")
 	c.Post("/connections/jira/test").Want("It is down.", "Remove connection")
-	c.Viewer().Get("/connections/jira").Want("Test connection").WantNot("Replace secret", "Remove connection", "/edit")
+	c.Viewer().Get("/connections/jira").WantNot("Test connection", "Replace secret", "Remove connection", "/edit")
 	f.list.Connections[0].Systems = []string{hostile}
 	failure := &adminv1.CallFailure{Message: hostile}
 	f.status.Systems = []*adminv1.SystemStatus{{Connection: "jira", LastFailure: failure}}
@@ -110,6 +110,22 @@ func TestFormKeepsEverythingButTheSecret(t *testing.T) {
 	c.Post("/connections/jira/edit", "revision", "r0", "secret", "hunter2").Want("It is down.", "Save anyway", `value="r0"`).WantNot("hunter2")
 	if f.saved.Revision != "r0" || f.saved.Connector != "" {
 		t.Errorf("sent %v", f.saved)
+	}
+}
+
+func TestMoveNeedsConfirmation(t *testing.T) {
+	c, f := newClient(t)
+	const path, box = "/connections/jira/edit", `name="same_system"`
+	c.Get(path).WantNot(box)
+	f.response.Problems = []*adminv1.SettingProblem{{Key: "same_system", Message: "other records overwrite these"}}
+	c.Post(path, "url", "https://new.example").Want(box, "Other records overwrite these.", `href="/setup/connect?connector=jira"`).WantNot("checked")
+	if f.saved.SameSystem {
+		t.Error("the first request has the confirmation")
+	}
+	f.response.Problems = []*adminv1.SettingProblem{{Key: "secret", Message: "enter it again"}}
+	c.Post(path, "url", "https://new.example", "same_system", "true").Want(box, "checked")
+	if !f.saved.SameSystem {
+		t.Error("the second request lacks the confirmation")
 	}
 }
 

@@ -126,6 +126,7 @@ func (p *pages) change(r *http.Request, secretOnly bool) (web.Response, error) {
 func (p *pages) save(r *http.Request, d *formData, form *web.Form, req *adminv1.SaveConnectionRequest) (message string, ok bool) {
 	req.Secret, req.SkipTest = form.Values.Get("secret"), form.Get("skip_test") != ""
 	form.Values.Del("secret")
+	req.SameSystem = form.Get("same_system") == "true"
 	if !d.SecretOnly {
 		req.Settings = map[string]string{"auth.method": d.Auth.Method}
 	}
@@ -135,7 +136,7 @@ func (p *pages) save(r *http.Request, d *formData, form *web.Form, req *adminv1.
 	resp, err := p.api.SaveConnection(r.Context(), req)
 	form.SetError(err)
 	for _, problem := range resp.GetProblems() {
-		if d.Has(problem.Key) || problem.Key == "secret" && d.Auth.SecretLabel != "" {
+		if d.Has(problem.Key) || problem.Key == "same_system" || problem.Key == "secret" && d.Auth.SecretLabel != "" {
 			form.Fail(problem.Key, problem.Message)
 		} else {
 			form.SetError(errors.New(problem.Message))

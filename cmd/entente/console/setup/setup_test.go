@@ -153,7 +153,7 @@ func TestScope(t *testing.T) {
 
 func TestPreview(t *testing.T) {
 	c, f := newClient(t)
-	f.preview = &adminv1.SetupPreview{System: "jira", Sends: []string{"title"}, Read: 100, More: true, Warnings: []string{hostile}, Samples: []*adminv1.SetupSample{
+	f.preview = &adminv1.SetupPreview{System: "jira", Sends: []string{"title"}, Read: 100, More: true, Untimed: true, Warnings: []string{hostile}, Samples: []*adminv1.SetupSample{
 		{Number: hostile, Values: map[string]string{"title": hostile}, Problems: map[string]string{"priority": hostile}},
 	}}
 	c.Get("/setup/preview?system=jira").Want("Records sampled", "has not joined yet", "revision=r1", "untimed=1").WantNot("dry run")

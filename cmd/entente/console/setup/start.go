@@ -39,7 +39,7 @@ func (p *pages) preview(r *http.Request) (web.Response, error) {
 	blocked := slices.ContainsFunc(resp.Previews, func(p *adminv1.SetupPreview) bool { return len(p.Errors) > 0 })
 	untimed := ""
 	for _, preview := range resp.Previews {
-		if slices.ContainsFunc(preview.Samples, func(s *adminv1.SetupSample) bool { return s.Updated == nil }) {
+		if preview.Untimed {
 			untimed = "1"
 		}
 	}

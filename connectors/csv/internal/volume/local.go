@@ -21,22 +21,30 @@ func newLocal(path string) local {
 	return local(filepath.FromSlash(path))
 }
 
-func (d local) run(_ context.Context, f func(fileSystem) error) error { return f(d) }
+func (d local) run(_ context.Context, f func(fileSystem) error) error {
+	root, err := os.OpenRoot(string(d))
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return f(localDir{root})
+}
 
 func (local) close() {}
 
-func (d local) path(name string) string { return filepath.Join(string(d), name) }
+// localDir follows no symbolic link out of its directory, to which other accounts may write.
+type localDir struct{ root *os.Root }
 
-func (d local) stat(name string) (fs.FileInfo, error) { return os.Stat(d.path(name)) }
+func (d localDir) stat(name string) (fs.FileInfo, error) { return d.root.Stat(name) }
 
-func (d local) lstat(name string) (fs.FileInfo, error) { return os.Lstat(d.path(name)) }
+func (d localDir) lstat(name string) (fs.FileInfo, error) { return d.root.Lstat(name) }
 
-func (d local) open(name string) (io.ReadCloser, error) { return os.Open(d.path(name)) }
+func (d localDir) open(name string) (io.ReadCloser, error) { return d.root.Open(name) }
 
-func (d local) remove(name string) error { return os.Remove(d.path(name)) }
+func (d localDir) remove(name string) error { return d.root.Remove(name) }
 
-func (d local) list() ([]fs.FileInfo, error) {
-	entries, err := os.ReadDir(string(d))
+func (d localDir) list() ([]fs.FileInfo, error) {
+	entries, err := os.ReadDir(d.root.Name())
 	if err != nil {
 		return nil, err
 	}
@@ -54,12 +62,12 @@ func (d local) list() ([]fs.FileInfo, error) {
 	return infos, nil
 }
 
-func (d local) create(name string, content []byte, like fs.FileInfo) error {
+func (d localDir) create(name string, content []byte, like fs.FileInfo) error {
 	mode := fs.FileMode(0o666)
 	if like != nil {
 		mode = like.Mode().Perm()
 	}
-	f, err := os.OpenFile(d.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	f, err := d.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
@@ -77,11 +85,11 @@ func (d local) create(name string, content []byte, like fs.FileInfo) error {
 	return f.Close()
 }
 
-func (d local) rename(from, to string) error {
-	if err := os.Rename(d.path(from), d.path(to)); err != nil {
+func (d localDir) rename(from, to string) error {
+	if err := d.root.Rename(from, to); err != nil {
 		return err
 	}
-	if dir, err := os.Open(string(d)); err == nil {
+	if dir, err := d.root.Open("."); err == nil {
 		_ = dir.Sync() // Windows and some network file systems cannot sync a directory
 		_ = dir.Close()
 	}

@@ -78,7 +78,7 @@ type SetupServiceClient interface {
 	ListConnections(context.Context, *ListConnectionsRequest) (*ListConnectionsResponse, error)
 	// SaveConnection tests a new or changed connection, and saves it unless the test fails.
 	SaveConnection(context.Context, *SaveConnectionRequest) (*SaveConnectionResponse, error)
-	// TestConnection calls the system of a saved connection.
+	// TestConnection calls the system of a saved connection, and records that in the audit log.
 	TestConnection(context.Context, *TestConnectionRequest) (*TestConnectionResponse, error)
 	// RemoveConnection removes a connection that no binding uses, with its secret and its login.
 	RemoveConnection(context.Context, *RemoveConnectionRequest) (*RemoveConnectionResponse, error)
@@ -135,7 +135,6 @@ func NewSetupServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			httpClient,
 			baseURL+SetupServiceTestConnectionProcedure,
 			connect.WithSchema(setupServiceMethods.ByName("TestConnection")),
-			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
 		removeConnection: connect.NewClient[RemoveConnectionRequest, RemoveConnectionResponse](
@@ -340,7 +339,7 @@ type SetupServiceHandler interface {
 	ListConnections(context.Context, *ListConnectionsRequest) (*ListConnectionsResponse, error)
 	// SaveConnection tests a new or changed connection, and saves it unless the test fails.
 	SaveConnection(context.Context, *SaveConnectionRequest) (*SaveConnectionResponse, error)
-	// TestConnection calls the system of a saved connection.
+	// TestConnection calls the system of a saved connection, and records that in the audit log.
 	TestConnection(context.Context, *TestConnectionRequest) (*TestConnectionResponse, error)
 	// RemoveConnection removes a connection that no binding uses, with its secret and its login.
 	RemoveConnection(context.Context, *RemoveConnectionRequest) (*RemoveConnectionResponse, error)
@@ -393,7 +392,6 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 		SetupServiceTestConnectionProcedure,
 		svc.TestConnection,
 		connect.WithSchema(setupServiceMethods.ByName("TestConnection")),
-		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
 	setupServiceRemoveConnectionHandler := connect.NewUnaryHandlerSimple(

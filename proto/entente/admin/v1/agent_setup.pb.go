@@ -821,7 +821,10 @@ type SaveConnectionRequest struct {
 	// ListConnectionsResponse.revision. The call fails if the file has changed since.
 	Revision string `protobuf:"bytes,5,opt,name=revision,proto3" json:"revision,omitempty"`
 	// Save without calling the system.
-	SkipTest      bool `protobuf:"varint,6,opt,name=skip_test,json=skipTest,proto3" json:"skip_test,omitempty"`
+	SkipTest bool `protobuf:"varint,6,opt,name=skip_test,json=skipTest,proto3" json:"skip_test,omitempty"`
+	// Confirms that the new address or account leads to the same records. Without it, such a change of
+	// a connection with started systems has a problem with the key "same_system".
+	SameSystem    bool `protobuf:"varint,7,opt,name=same_system,json=sameSystem,proto3" json:"same_system,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -894,6 +897,13 @@ func (x *SaveConnectionRequest) GetRevision() string {
 func (x *SaveConnectionRequest) GetSkipTest() bool {
 	if x != nil {
 		return x.SkipTest
+	}
+	return false
+}
+
+func (x *SaveConnectionRequest) GetSameSystem() bool {
+	if x != nil {
+		return x.SameSystem
 	}
 	return false
 }
@@ -1801,7 +1811,7 @@ type PreviewSetupResponse struct {
 	Partners []string `protobuf:"bytes,4,rep,name=partners,proto3" json:"partners,omitempty"`
 	// Other pacts that sync the same records.
 	Warnings []string `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// The hash of the binding file.
+	// The hash of the bindings, the connection's settings and the pact.
 	Revision      string `protobuf:"bytes,6,opt,name=revision,proto3" json:"revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1901,7 +1911,10 @@ type SetupPreview struct {
 	// The first few shared records.
 	Samples []*SetupSample `protobuf:"bytes,11,rep,name=samples,proto3" json:"samples,omitempty"`
 	// Why the system could not be read.
-	ReadError     string `protobuf:"bytes,12,opt,name=read_error,json=readError,proto3" json:"read_error,omitempty"`
+	ReadError string `protobuf:"bytes,12,opt,name=read_error,json=readError,proto3" json:"read_error,omitempty"`
+	// True if the system does not report when a record was changed, so that its existing records
+	// cannot be left out.
+	Untimed       bool `protobuf:"varint,13,opt,name=untimed,proto3" json:"untimed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2020,6 +2033,13 @@ func (x *SetupPreview) GetReadError() string {
 	return ""
 }
 
+func (x *SetupPreview) GetUntimed() bool {
+	if x != nil {
+		return x.Untimed
+	}
+	return false
+}
+
 type SetupSample struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The number that users see.
@@ -2094,9 +2114,10 @@ func (x *SetupSample) GetUpdated() *timestamppb.Timestamp {
 type StartSetupRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	System string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	// Also share the existing records. Otherwise a record is shared when it is created or changed.
+	// Also share the existing records. Otherwise a record is shared when it is created or changed,
+	// which is refused if a preview is untimed or cannot read its system.
 	Existing bool `protobuf:"varint,2,opt,name=existing,proto3" json:"existing,omitempty"`
-	// PreviewSetupResponse.revision. The call fails if the binding file has changed since.
+	// PreviewSetupResponse.revision. The call fails if anything that it covers has changed since.
 	Revision      string `protobuf:"bytes,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2357,14 +2378,16 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x12RESULT_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rRESULT_PASSED\x10\x01\x12\x11\n" +
 	"\rRESULT_FAILED\x10\x02\x12\x12\n" +
-	"\x0eRESULT_SKIPPED\x10\x03\"\xaf\x02\n" +
+	"\x0eRESULT_SKIPPED\x10\x03\"\xd0\x02\n" +
 	"\x15SaveConnectionRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tconnector\x18\x02 \x01(\tR\tconnector\x12Q\n" +
 	"\bsettings\x18\x03 \x03(\v25.entente.admin.v1.SaveConnectionRequest.SettingsEntryR\bsettings\x12\x1b\n" +
 	"\x06secret\x18\x04 \x01(\tB\x03\x80\x01\x01R\x06secret\x12\x1a\n" +
 	"\brevision\x18\x05 \x01(\tR\brevision\x12\x1b\n" +
-	"\tskip_test\x18\x06 \x01(\bR\bskipTest\x1a;\n" +
+	"\tskip_test\x18\x06 \x01(\bR\bskipTest\x12\x1f\n" +
+	"\vsame_system\x18\a \x01(\bR\n" +
+	"sameSystem\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8c\x01\n" +
@@ -2432,7 +2455,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"pactActive\x12\x1a\n" +
 	"\bpartners\x18\x04 \x03(\tR\bpartners\x12\x1a\n" +
 	"\bwarnings\x18\x05 \x03(\tR\bwarnings\x12\x1a\n" +
-	"\brevision\x18\x06 \x01(\tR\brevision\"\xd9\x02\n" +
+	"\brevision\x18\x06 \x01(\tR\brevision\"\xf3\x02\n" +
 	"\fSetupPreview\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1f\n" +
 	"\vrecord_type\x18\x02 \x01(\tR\n" +
@@ -2448,7 +2471,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	" \x01(\bR\x04more\x127\n" +
 	"\asamples\x18\v \x03(\v2\x1d.entente.admin.v1.SetupSampleR\asamples\x12\x1d\n" +
 	"\n" +
-	"read_error\x18\f \x01(\tR\treadError\"\xdf\x02\n" +
+	"read_error\x18\f \x01(\tR\treadError\x12\x18\n" +
+	"\auntimed\x18\r \x01(\bR\auntimed\"\xdf\x02\n" +
 	"\vSetupSample\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\tR\x06number\x12A\n" +
 	"\x06values\x18\x02 \x03(\v2).entente.admin.v1.SetupSample.ValuesEntryR\x06values\x12G\n" +
@@ -2469,13 +2493,13 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\arunning\x18\x02 \x01(\bR\arunning\"-\n" +
 	"\x13DiscardSetupRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\"\x16\n" +
-	"\x14DiscardSetupResponse2\xc4\n" +
+	"\x14DiscardSetupResponse2\xbf\n" +
 	"\n" +
 	"\fSetupService\x12h\n" +
 	"\x0eListConnectors\x12'.entente.admin.v1.ListConnectorsRequest\x1a(.entente.admin.v1.ListConnectorsResponse\"\x03\x90\x02\x01\x12k\n" +
 	"\x0fListConnections\x12(.entente.admin.v1.ListConnectionsRequest\x1a).entente.admin.v1.ListConnectionsResponse\"\x03\x90\x02\x01\x12c\n" +
-	"\x0eSaveConnection\x12'.entente.admin.v1.SaveConnectionRequest\x1a(.entente.admin.v1.SaveConnectionResponse\x12h\n" +
-	"\x0eTestConnection\x12'.entente.admin.v1.TestConnectionRequest\x1a(.entente.admin.v1.TestConnectionResponse\"\x03\x90\x02\x01\x12i\n" +
+	"\x0eSaveConnection\x12'.entente.admin.v1.SaveConnectionRequest\x1a(.entente.admin.v1.SaveConnectionResponse\x12c\n" +
+	"\x0eTestConnection\x12'.entente.admin.v1.TestConnectionRequest\x1a(.entente.admin.v1.TestConnectionResponse\x12i\n" +
 	"\x10RemoveConnection\x12).entente.admin.v1.RemoveConnectionRequest\x1a*.entente.admin.v1.RemoveConnectionResponse\x12u\n" +
 	"\x14BeginConnectionLogin\x12-.entente.admin.v1.BeginConnectionLoginRequest\x1a..entente.admin.v1.BeginConnectionLoginResponse\x12x\n" +
 	"\x15FinishConnectionLogin\x12..entente.admin.v1.FinishConnectionLoginRequest\x1a/.entente.admin.v1.FinishConnectionLoginResponse\x12\\\n" +
