@@ -204,7 +204,6 @@ func (a *Agent) openTransfers() (*spool.Spool, error) {
 func (a *Agent) SetKeyring(k *keyring.Keyring) {
 	a.keyring.Store(k)
 	a.reconfigure()
-	a.wakeTimer.schedule(a.config.Now().UnixMilli())
 }
 
 // handOverKeys makes an agent that is about to be replaced seal only with the current keys of next. If

@@ -193,7 +193,6 @@ func (a *Agent) loadSchema(ctx context.Context, s *system) error {
 	}
 	if old := s.schema.Swap(&schema); !reflect.DeepEqual(old, &schema) {
 		a.reconfigure()
-		a.wakeTimer.schedule(a.config.Now().UnixMilli())
 	}
 	return nil
 }
@@ -203,6 +202,7 @@ func (a *Agent) reconfigure() {
 	a.configureMu.Lock()
 	defer a.configureMu.Unlock()
 	a.engine.Configure(a.coreConfig(nil))
+	a.wakeTimer.schedule(a.config.Now().UnixMilli()) // work may have become possible in any system
 }
 
 // coreConfig returns a new configuration for the core. A candidate that is not nil

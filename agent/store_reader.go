@@ -5,6 +5,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/store"
@@ -89,6 +90,15 @@ func (r storeReader) Cursor(system string) (c connectors.Cursor, err error) {
 		return err
 	})
 	return c, err
+}
+
+// Unqueued implements poller.Cursors.
+func (r storeReader) Unqueued(system string, keys []connectors.Key) (unqueued []connectors.Key, err error) {
+	err = r.store.View(func(tx store.Tx) error {
+		unqueued, err = queue.Unqueued(tx, system, keys)
+		return err
+	})
+	return unqueued, err
 }
 
 // attachmentReader looks up attachments under the active bindings.

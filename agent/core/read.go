@@ -11,38 +11,103 @@ import (
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
-// handleListed enqueues the records of one page of changes and stores its cursor.
+// handleListed syncs or enqueues the records of one page of changes, and stores its cursor.
 func handleListed(t *txn.Txn, e event.Listed) error {
 	if _, ok := t.Config.Systems[e.System]; !ok {
 		return nil
 	}
-	fresh := false // false during the first listing, whose records must not jump the backlog
+	st, err := queue.LoadSystemState(t.Tx, e.System)
+	if err != nil {
+		return err
+	}
+	fresh := st.ListedMillis != 0 // false during the first listing, whose records must not jump the backlog
+	synced, err := syncListed(t, &e)
+	if err != nil {
+		return err
+	}
+	for _, item := range e.Items[synced:] {
+		if err := enqueueListed(t, e.System, item, fresh); err != nil {
+			return err
+		}
+	}
 	if err := queue.UpdateSystemState(t, e.System, func(st *queue.SystemState) {
-		st.Cursor, fresh = e.Next, st.ListedMillis != 0
-		if !e.More {
+		if st.Cursor = e.Next; !e.More {
 			st.ListedMillis = t.Now - e.Elapsed.Milliseconds()
 		}
 	}); err != nil {
 		return err
 	}
-	for _, item := range e.Items {
-		if err := enqueueListed(t, e.System, item, fresh); err != nil {
-			return err
-		}
-	}
 	if e.Rescan {
 		return jobs.StartSweep(t, e.System)
 	}
 	return nil
+}
+
+// syncListed syncs the leading records of a page without queuing them, and returns their number. It
+// stops at the first one that the scheduler would not start now.
+func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
+	// A reference to a record that is not queued counts as one that is not coming.
+	if !e.Current || t.Config.Draining || refs.IsTarget(t, e.System) {
+		return 0, nil
+	}
+	if paused, err := pauses.Refresh(t, e.System); err != nil || paused {
+		return 0, err
+	}
+	if ready, err := isReady(t, e.System); err != nil || !ready {
+		return 0, err
+	}
+	read := record.ReadInfo{ClockAhead: e.ClockAhead, ReadStartMillis: t.Now - e.Elapsed.Milliseconds()}
+	for i, item := range e.Items {
+		if ok, err := canSyncListed(t, e.System, item); err != nil || !ok {
+			return i, err
+		}
+		if known, err := t.IsKnownRevision(e.System, item); err != nil {
+			return i, err
+		} else if known {
+			continue
+		}
+		if err := queue.DropTombstone(t, e.System, item.Key); err != nil {
+			return i, err
+		}
+		t.RenewBudget()
+		if err := pipeline.IngestRecord(t, e.System, item.Record, read); err != nil {
+			return i, err
+		}
+	}
+	return len(e.Items), nil
+}
+
+// canSyncListed reports whether an item carries its record, no other work on that record is pending, and
+// the system has capacity for the write that may follow.
+func canSyncListed(t *txn.Txn, system string, item connectors.Item) (bool, error) {
+	if item.Record == nil || item.Record.Deleted || item.Deleted != nil {
+		return false, nil
+	}
+	st, err := queue.LoadSystemState(t.Tx, system)
+	if err != nil || int(st.InFlight) >= t.Config.Capacity(system) {
+		return false, err
+	}
+	if st.Items > 0 {
+		if queued, err := queue.ReadPending(t.Tx, system, item.Key); err != nil || queued {
+			return false, err
+		}
+	}
+	if st.InFlight == 0 {
+		return true, nil
+	}
+	busy, err := intents.WriteInFlight(t, system, item.Key)
+	return !busy, err
 }
 
 // enqueueListed queues a read of a listed record, unless its revision was already read. If fresh is

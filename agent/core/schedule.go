@@ -1,9 +1,13 @@
 package core
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/jobs"
@@ -15,6 +19,52 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
+
+// schedule starts the due work of the systems that ev concerns, and of those whose queues the step
+// has changed.
+func schedule(t *txn.Txn, ev event.Event) error {
+	requestScheduling(t, ev)
+	again, err := t.RunScheduling(func(system string) error {
+		if _, configured := t.Config.Systems[system]; !configured {
+			return nil
+		}
+		return scheduleSystem(t, system)
+	})
+	if again {
+		t.AddEffect(effect.Wake{AtMillis: t.Now})
+	}
+	return err
+}
+
+// requestScheduling requests it for the systems of a frequent event, and for all systems otherwise.
+func requestScheduling(t *txn.Txn, ev event.Event) {
+	var systems []string
+	switch e := ev.(type) {
+	case event.Results:
+		for _, result := range e.Events {
+			requestScheduling(t, result)
+		}
+	case event.Listed:
+		systems = []string{e.System}
+	case event.Hinted:
+		systems = []string{e.System}
+	case event.Observed:
+		systems = []string{e.System}
+	case event.ReadFailed:
+		systems = []string{e.System}
+	case event.Written:
+		systems = []string{e.System}
+	case event.FeedBatch:
+		systems = t.SystemsOf(e.Pact)
+	case event.Acked:
+		systems = t.SystemsOf(e.Pact)
+	default:
+		systems = slices.Sorted(maps.Keys(t.Config.Systems))
+	}
+	for _, system := range systems {
+		t.RequestScheduling(system)
+	}
+}
 
 // scheduleSystem starts the due work and transfers of a system, unless it is paused.
 func scheduleSystem(t *txn.Txn, system string) error {
@@ -34,19 +84,33 @@ func scheduleSystem(t *txn.Txn, system string) error {
 	return children.ScheduleTransfers(t, system)
 }
 
-// scheduleWork starts a system's due items, up to its capacity.
-func scheduleWork(t *txn.Txn, system string) error {
+// isReady reports whether a system has what syncing a record requires: its pact, schema and keys, and
+// the feed.
+func isReady(t *txn.Txn, system string) (bool, error) {
 	feed, err := inbox.GetFeed(t.Tx, t.Config.Systems[system].Binding.Pact())
 	if err != nil || !feed.Ready() || t.PactOf(system) == nil || t.Config.Systems[system].SchemaPending {
+		return false, err
+	}
+	waits, err := hubsync.AwaitsKeys(t, t.PactOf(system).Name)
+	return !waits, err
+}
+
+// scheduleWork starts a system's due items, up to its capacity.
+func scheduleWork(t *txn.Txn, system string) error {
+	if ready, err := isReady(t, system); err != nil || !ready {
 		return err
 	}
-	if waits, err := hubsync.AwaitsKeys(t, t.PactOf(system).Name); err != nil || waits {
-		return err
-	}
-	for range queue.MaxStartsPerStep {
+	for started := 0; ; started++ {
 		st, err := queue.LoadSystemState(t.Tx, system)
 		if err != nil || int(st.InFlight) >= t.Config.Capacity(system) {
 			return err // the next result triggers scheduling again
+		}
+		if st.Items == 0 {
+			return jobs.Advance(t, system)
+		}
+		if started == queue.MaxStartsPerStep {
+			t.AddEffect(effect.Wake{AtMillis: t.Now})
+			return nil
 		}
 		it, due, ok, err := pickNextItem(t, system, st)
 		if err != nil {
@@ -63,8 +127,6 @@ func scheduleWork(t *txn.Txn, system string) error {
 			return err
 		}
 	}
-	t.AddEffect(effect.Wake{AtMillis: t.Now})
-	return nil
 }
 
 // pickNextItem returns the item to start now, or else the one that is due first, with its due time.

@@ -66,10 +66,8 @@ func runStep(t *txn.Txn, ev event.Event) ([]effect.Effect, error) {
 		_, err := t.Finish()
 		return []effect.Effect{effect.Notice{Kind: effect.NoticeSuperseded}, effect.Wake{AtMillis: t.Now}}, err
 	}
-	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		if err := scheduleSystem(t, system); err != nil {
-			return nil, err
-		}
+	if err := schedule(t, ev); err != nil {
+		return nil, err
 	}
 	return t.Finish()
 }
@@ -128,6 +126,8 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		return refs.WakeIfStalled(t, e.System, queue.KeyItem(e.Key))
 	case event.Written:
 		return handleWritten(t, e)
+	case event.Results:
+		return handleResults(t, e)
 	case event.Found:
 		return handleFound(t, e)
 	case event.AttachmentRead:
@@ -168,6 +168,16 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		return handleWoken(t)
 	}
 	return fmt.Errorf("%w: %T", errUnknownEvent, ev)
+}
+
+func handleResults(t *txn.Txn, e event.Results) error {
+	for _, result := range e.Events {
+		t.RenewBudget()
+		if err := dispatchEvent(t, result); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and

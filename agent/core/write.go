@@ -45,11 +45,27 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 	}
 	in.State, in.SinceMillis, in.Receipt = intents.StateDone, t.Now, e.Receipt
 	if in.Kind == connectors.WriteCreate {
-		if err := creates.LinkCreatedRecord(t, system, in, e.Receipt.Key); err != nil {
-			return err
-		}
+		return handleCreated(t, e, in)
 	}
 	if err := intents.Save(t, system, in); err != nil {
+		return err
+	}
+	return readBackWrite(t, e, in, 0)
+}
+
+// handleCreated links the record that a create has made, and confirms the create.
+func handleCreated(t *txn.Txn, e event.Written, in *intents.Intent) error {
+	key := e.Receipt.Key
+	if key != "" && e.Record != nil && e.Record.Key == key {
+		if err := queue.InvalidateRead(t, e.System, key); err != nil {
+			return err
+		}
+		return pipeline.IngestCreated(t, e.System, in, e.Record, record.ReadInfo{ClockAhead: e.ClockAhead})
+	}
+	if err := creates.LinkCreatedRecord(t, e.System, in, key); err != nil {
+		return err
+	}
+	if err := intents.Save(t, e.System, in); err != nil {
 		return err
 	}
 	return readBackWrite(t, e, in, 0)

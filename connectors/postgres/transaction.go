@@ -145,8 +145,12 @@ func (tx *transaction) storeEntries(ctx context.Context, applied sqlkit.Applied,
 // effects.
 func (tx *transaction) send(ctx context.Context, statements []*statement, last bool) error {
 	var batch pgconn.Batch
-	for _, st := range statements {
-		batch.ExecParams(st.sql, st.params, nil, nil, nil)
+	for i, st := range statements {
+		if i > 0 && st.sql == statements[i-1].sql {
+			batch.ExecPrepared("", st.params, nil, nil) // the server parses and plans the unnamed statement once
+		} else {
+			batch.ExecParams(st.sql, st.params, nil, nil, nil)
+		}
 	}
 	if last {
 		batch.ExecParams("SET CONSTRAINTS ALL IMMEDIATE", nil, nil, nil, nil)

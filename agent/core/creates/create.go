@@ -287,6 +287,15 @@ func LinkCreatedRecord(t *txn.Txn, system string, in *intents.Intent, key connec
 		in.State = intents.StateInDoubt
 		return nil
 	}
+	if err := LinkUnpublished(t, system, in, key); err != nil {
+		return err
+	}
+	return links.Emit(t, system, in.Record, key)
+}
+
+// LinkUnpublished is LinkCreatedRecord for a key that is not empty. The caller must emit the link in
+// the same step.
+func LinkUnpublished(t *txn.Txn, system string, in *intents.Intent, key connectors.Key) error {
 	in.Key = key
 	generation := t.Self.Generation
 	if in.MayExist {
@@ -295,15 +304,11 @@ func LinkCreatedRecord(t *txn.Txn, system string, in *intents.Intent, key connec
 	if err := links.UnlinkReusedKey(t, system, key, in.Record); err != nil {
 		return err
 	}
-	sh, err := links.Link(t, system, in.Record, key, generation)
-	if err != nil {
+	if _, err := links.Link(t, system, in.Record, key, generation); err != nil {
 		return err
 	}
 	if err := brakes.DropPass(t, system, in.Record, ""); err != nil {
 		return err
 	}
-	if err := links.EnqueueIfMerged(t, system, in.Record); err != nil {
-		return err
-	}
-	return links.Emit(t, system, sh.ID, key)
+	return links.EnqueueIfMerged(t, system, in.Record)
 }

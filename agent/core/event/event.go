@@ -55,6 +55,11 @@ type Listed struct {
 	// Rescan marks the first page after the cursor expired. Deletions in the gap
 	// were missed, so a sweep starts.
 	Rescan bool
+	// Current means that the core has received no result of a read or write for any Item.Record since the
+	// listing began. The core may then sync those records at once, instead of requesting reads.
+	Current bool
+	// ClockAhead is as in Observed.
+	ClockAhead time.Duration
 }
 
 // Now implements Event.
@@ -118,6 +123,16 @@ type Written struct {
 
 // Now implements Event.
 func (e Written) Now() int64 { return e.NowMillis }
+
+// Results has several Observed, ReadFailed and Written events, which one step handles in order. If
+// that step exceeds a transaction, the driver must send them separately.
+type Results struct {
+	NowMillis int64
+	Events    []Event
+}
+
+// Now implements Event.
+func (e Results) Now() int64 { return e.NowMillis }
 
 // Found is the result of a Find.
 type Found struct {
@@ -201,6 +216,11 @@ func OversizeFallback(ev Event) Event {
 	switch e := ev.(type) {
 	case Observed:
 		return ReadFailed{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, Oversize: true}
+	case Listed:
+		if e.Current {
+			e.Current = false // each record is read in a separate step
+			return e
+		}
 	case MergeCommand:
 		if !e.Oversize {
 			e.Oversize = true

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -40,11 +42,26 @@ func currentCheckpoint(t *txn.Txn, rc *record.Context) (*checkpoint.Checkpoint, 
 	return c, nil
 }
 
+// emitFirstCheckpoint emits a record's link, with the checkpoint of its shadow.
+func emitFirstCheckpoint(t *txn.Txn, rc *record.Context) error {
+	first, err := currentCheckpoint(t, rc)
+	if err != nil {
+		return err
+	}
+	first.Respelled = listRespellings(rc)
+	rc.LinkDue, rc.Checkpointed = false, true
+	return links.EmitLinkValue(t, rc.System, rc.Shadow.ID, first.LinkValue(rc.Rec.Key))
+}
+
 // saveCheckpoint publishes a new checkpoint if a rebuilt store would need it, or if force is
 // set. before holds the shadow's fields as they were before this read.
 func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow.Field, force bool) error {
+	unchanged := !force && maps.EqualFunc(before, rc.Shadow.Fields, isSameState)
+	if unchanged && rc.Checkpointed {
+		return nil
+	}
 	link, saved, err := record.LoadCheckpoint(t, rc)
-	if err != nil || saved == nil {
+	if err != nil || saved == nil || unchanged && saved.Fields != nil {
 		return err
 	}
 	current, err := currentCheckpoint(t, rc)
@@ -55,8 +72,7 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 	for _, f := range rc.Sys.Binding.Fields() {
 		old, _ := saved.Field(f)
 		fresh, ok := current.Field(f)
-		sh := rc.Shadow.Fields[f]
-		changed := sh.Version.ID != before[f].Version.ID || !model.EqualTuple(sh.Observed, before[f].Observed)
+		changed := !isSameState(before[f], rc.Shadow.Fields[f])
 		if before[f].Observed == nil && fresh.Observed == old.Observed {
 			changed = false // the shadow was only rebuilt
 		}
@@ -84,6 +100,10 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 	return err
 }
 
+func isSameState(a, b shadow.Field) bool {
+	return a.Version.ID == b.Version.ID && model.EqualTuple(a.Observed, b.Observed)
+}
+
 // listRespellings returns the value of [checkpoint.Checkpoint.Respelled].
 func listRespellings(rc *record.Context) []checkpoint.Respelling {
 	var all []checkpoint.Respelling
@@ -105,13 +125,13 @@ func listRespellings(rc *record.Context) []checkpoint.Respelling {
 
 // keylessCopies returns the value of [checkpoint.Checkpoint.Copies].
 func keylessCopies(t *txn.Txn, rc *record.Context) ([]string, error) {
-	links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
+	entries, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
 	if err != nil {
 		return nil, err
 	}
 	var copies []string
 	for _, c := range rc.Rec.Comments() {
-		if link, linked := links[c.Key]; linked && children.IsKeylessOwnComment(connectors.Comments, &c) {
+		if link, linked := entries[c.Key]; linked && children.IsKeylessOwnComment(connectors.Comments, &c) {
 			copies = append(copies, checkpoint.CopyHash(c.Key, link.Child))
 		}
 	}

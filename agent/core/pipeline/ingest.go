@@ -29,10 +29,7 @@ import (
 
 // IngestRecord processes a record that was read from a system, whether linked or not.
 func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read record.ReadInfo) error {
-	rec = history.SeparateNotes(rec)
-	sys := t.Config.Systems[system]
-	sys.Binding = fields.RecordBinding(t, system, rec)
-	rc := &record.Context{System: system, Sys: sys, Pact: t.PactOf(system), Rec: sys.Binding.WithNumberAndURL(rec), ReadInfo: read}
+	rc := newContext(t, system, rec, read)
 	id, ok, err := t.RecordByKey(system, rec.Key)
 	if err != nil {
 		return err
@@ -44,6 +41,40 @@ func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read record
 		return err
 	}
 	return syncRecord(t, rc)
+}
+
+// IngestCreated links and syncs the record that was read back after the create in.
+func IngestCreated(t *txn.Txn, system string, in *intents.Intent, rec *connectors.Record, read record.ReadInfo) (err error) {
+	if err := creates.LinkUnpublished(t, system, in, rec.Key); err != nil {
+		return err
+	}
+	if err := intents.Save(t, system, in); err != nil {
+		return err
+	}
+	rc := newContext(t, system, rec, read)
+	if rc.Shadow, err = t.LoadShadow(system, in.Record); err != nil {
+		return err
+	}
+	earlier, err := links.Register(t, system, in.Record)
+	if err != nil {
+		return err
+	}
+	// Without a history the link needs a checkpoint, and a first link can carry that in the same op.
+	if rc.Sys.Capabilities.History || rec.Deleted || rc.IsRebuilding() || !earlier.IsZero() {
+		return emitLinkAndSync(t, rc)
+	}
+	rc.LinkDue = true
+	if err := syncRecord(t, rc); err != nil || !rc.LinkDue {
+		return err
+	}
+	return links.Emit(t, system, in.Record, rec.Key) // the read did not confirm the create
+}
+
+func newContext(t *txn.Txn, system string, rec *connectors.Record, read record.ReadInfo) *record.Context {
+	rec = history.SeparateNotes(rec)
+	sys := t.Config.Systems[system]
+	sys.Binding = fields.RecordBinding(t, system, rec)
+	return &record.Context{System: system, Sys: sys, Pact: t.PactOf(system), Rec: sys.Binding.WithNumberAndURL(rec), ReadInfo: read}
 }
 
 // syncUnlinkedRecord handles a local record without a link. It may be the result of the agent's own
@@ -365,11 +396,7 @@ func shareNewRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err error
 			return err
 		}
 	}
-	first, err := currentCheckpoint(t, rc)
-	if err != nil {
-		return err
-	}
-	if err := links.EmitLinkValue(t, rc.System, id, first.LinkValue(rc.Rec.Key)); err != nil {
+	if err := emitFirstCheckpoint(t, rc); err != nil {
 		return err
 	}
 	if err := markBackfill(t, rc); err != nil {

@@ -56,6 +56,12 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if err != nil {
 		return err
 	}
+	if rc.LinkDue {
+		if err := emitFirstCheckpoint(t, rc); err != nil {
+			return err
+		}
+		before = maps.Clone(rc.Shadow.Fields)
+	}
 	scope, err := lifecycle.UpdateScope(t, rc, open)
 	if err != nil || scope == lifecycle.Excluded {
 		return err

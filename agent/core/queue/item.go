@@ -2,7 +2,9 @@ package queue
 
 import (
 	"fmt"
+	"strings"
 
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -57,4 +59,11 @@ func ParseItem(s string) (Item, error) {
 
 // TransferQueue returns the name of a system's queue of transfers. It is stored like the work queue
 // of a separate system, and has its own concurrency limit.
-func TransferQueue(system string) string { return system + "\x00files" }
+func TransferQueue(system string) string { return system + transferSuffix }
+
+const transferSuffix = "\x00files"
+
+// requestScheduling requests it for the system that owns a work queue or a queue of transfers.
+func requestScheduling(t *txn.Txn, queue string) {
+	t.RequestScheduling(strings.TrimSuffix(queue, transferSuffix))
+}

@@ -76,6 +76,7 @@ func UpdateSystemState(t *txn.Txn, system string, change func(*SystemState)) err
 		return err
 	}
 	change(st)
+	requestScheduling(t, system)
 	return row.Put(t.Tx, st)
 }
 
@@ -112,6 +113,7 @@ func dueRow(system string, state *State, it Item) table.Row[*agentv1.Marker] {
 // put stores state as the state of an item, or deletes the item if state is nil. old is its
 // previous state, or nil.
 func put(t *txn.Txn, system string, it Item, old, state *State) error {
+	requestScheduling(t, system)
 	if old != nil && !old.Issued {
 		if err := dueRow(system, old, it).Delete(t.Tx); err != nil {
 			return err
@@ -279,6 +281,21 @@ func listWorkItems(t *txn.Txn, system string, wanted func(Item, State) bool) ([]
 // ReadPending reports whether a read of a local record is queued or in progress.
 func ReadPending(tx store.Tx, system string, key connectors.Key) (bool, error) {
 	return work.At(system, KeyItem(key).String()).Exists(tx)
+}
+
+// Unqueued returns those of keys for which no read is pending.
+func Unqueued(tx store.Tx, system string, keys []connectors.Key) (unqueued []connectors.Key, err error) {
+	if st, err := LoadSystemState(tx, system); err != nil || st.Items == 0 {
+		return keys, err
+	}
+	for _, key := range keys {
+		if pending, err := ReadPending(tx, system, key); err != nil {
+			return nil, err
+		} else if !pending {
+			unqueued = append(unqueued, key)
+		}
+	}
+	return unqueued, nil
 }
 
 // QueuedRecords returns the shared records that are queued for creation in a system.

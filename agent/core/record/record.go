@@ -43,6 +43,11 @@ type Context struct {
 	Recreated  bool // the record replaces a deleted one, and inherited its shadow
 	HasSibling bool // one of Sys.Siblings syncs the record too
 
+	// Only package pipeline uses these.
+
+	LinkDue      bool // the link of a created record is emitted after the create is confirmed
+	Checkpointed bool // the link was emitted with a checkpoint during this read
+
 	// Unconfirmed lists the ambiguous writes of the record that may still take effect. Package
 	// pipeline loads it, and a function that stores or deletes such a write updates it.
 	Unconfirmed []*intents.Intent

@@ -49,6 +49,8 @@ type Txn struct {
 	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
 	lines   []journal.RecordLines
 
+	unscheduled []string // sorted; see RequestScheduling
+
 	preview bool      // made by NewDryRun
 	emitted []crdt.Op // collected only in a preview
 

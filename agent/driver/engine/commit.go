@@ -35,6 +35,10 @@ func (e *Engine) commitQueued() {
 			n, splittable, err = e.commitBatch(n / 2)
 		}
 		if c := e.pending[0]; errors.Is(err, store.ErrTooBig) && !c.readsStarted {
+			if results, ok := c.event.(event.Results); ok {
+				e.pending = slices.Replace(e.pending, 0, 1, c.split(results)...)
+				continue
+			}
 			if smaller := event.OversizeFallback(c.event); smaller != nil {
 				c.event = smaller
 				continue
@@ -43,6 +47,17 @@ func (e *Engine) commitQueued() {
 		e.finish(e.pending[:n], err)
 		e.pending = slices.Delete(e.pending, 0, n)
 	}
+}
+
+// split returns a call for each result. The last one is c, whose caller waits.
+func (c *call) split(results event.Results) []*call {
+	var calls []*call
+	last := len(results.Events) - 1
+	for _, result := range results.Events[:last] {
+		calls = append(calls, &call{event: result, done: make(chan struct{})})
+	}
+	c.event = results.Events[last]
+	return append(calls, c)
 }
 
 // dequeue moves the queued steps to e.pending and reports whether there were any.

@@ -81,14 +81,30 @@ func (e *Engine) Step(build func(nowMillis int64) event.Event) error {
 
 // StepWithEffects is like Step but also returns the effects, which the sink has already received.
 func (e *Engine) StepWithEffects(build func(nowMillis int64) event.Event) ([]effect.Effect, error) {
-	c := &call{build: build, done: make(chan struct{})}
+	c := e.step(build)
+	return c.effects, c.err
+}
+
+// StepAll is like calling Step for each of builds in order, but the steps can share a transaction.
+func (e *Engine) StepAll(builds ...func(nowMillis int64) event.Event) error {
+	if len(builds) == 0 {
+		return nil
+	}
+	return e.step(builds...).err
+}
+
+// step queues calls, and returns the last one when it has finished. That one fails if any does.
+func (e *Engine) step(builds ...func(nowMillis int64) event.Event) (last *call) {
 	e.mu.Lock()
-	e.queue = append(e.queue, c)
+	for _, build := range builds {
+		last = &call{build: build, done: make(chan struct{})}
+		e.queue = append(e.queue, last)
+	}
 	e.mu.Unlock()
 	for {
 		select {
-		case <-c.done:
-			return c.effects, c.err
+		case <-last.done:
+			return last
 		case e.turn <- struct{}{}:
 			e.commitQueued()
 			<-e.turn

@@ -1,6 +1,7 @@
 package poller
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -71,6 +72,13 @@ func (l *ListedRecords) endListing(items []connectors.Item, now time.Time) {
 		}
 	}
 	l.touched = nil
+}
+
+// holdsAll reports whether the records of all items are cached, and thus current.
+func (l *ListedRecords) holdsAll(items []connectors.Item) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return !slices.ContainsFunc(items, func(item connectors.Item) bool { return l.records[item.Key].record != item.Record })
 }
 
 // take removes and returns the record of a key, or returns nil.

@@ -20,14 +20,17 @@ import (
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
-// Engine is the part of the agent's engine that the loop uses. Step blocks until
-// its event is on stable storage.
+// Engine is the part of the agent's engine that the loop uses. StepAll blocks until
+// its events are on stable storage.
 type Engine interface {
-	Step(build func(nowMillis int64) event.Event) error
+	StepAll(builds ...func(nowMillis int64) event.Event) error
 }
 
-// Cursors returns the committed cursor of a system's change stream.
+// Cursors reads the committed state of a system's listing.
 type Cursors interface {
+	// Unqueued returns those of keys for which no read is pending.
+	Unqueued(system string, keys []connectors.Key) ([]connectors.Key, error)
+	// Cursor returns the cursor of the change stream.
 	Cursor(system string) (connectors.Cursor, error)
 }
 
@@ -40,6 +43,9 @@ const (
 	idleFraction = 10
 	// maxItemsPerStep keeps a large page within the limits of one transaction.
 	maxItemsPerStep = 1000
+	// maxRecordsPerStep is the limit if the core syncs the records in that step. Each transaction has one
+	// such step, and one batch of acks and of the feed, which must keep up with the ops.
+	maxRecordsPerStep = 100
 )
 
 // Config configures the loop of one system.
@@ -189,7 +195,7 @@ func (l *Loop) list(ctx context.Context, p *progress) error {
 	if err != nil {
 		return asConnectorError(l.config.System, err)
 	}
-	if err := l.commit(cursor, &page, l.config.Now().Sub(began), p.rescan); err != nil {
+	if err := l.commit(cursor, &page, began, p.rescan); err != nil {
 		return err
 	}
 	if len(page.Items) > 0 && !bytes.Equal(page.Next, cursor) {
@@ -222,24 +228,44 @@ func (l *Loop) changes(ctx context.Context, cursor connectors.Cursor) (connector
 }
 
 // commit passes a page to the core. The cursor advances with the last part of it.
-func (l *Loop) commit(cursor connectors.Cursor, page *connectors.Page, took time.Duration, rescan bool) error {
+func (l *Loop) commit(cursor connectors.Cursor, page *connectors.Page, began time.Time, rescan bool) error {
+	// A deletion is queued before any record is synced, because that record may replace the deleted one.
+	current := len(page.Items) > 0 && !slices.ContainsFunc(page.Items, func(item connectors.Item) bool { return item.Record == nil || item.Deleted != nil })
+	limit := maxItemsPerStep
+	if current {
+		limit = maxRecordsPerStep
+		l.noteMissingFields(page.Items[len(page.Items)-1].Record, l.config.Select())
+	}
 	for rest := page.Items; ; {
-		e := event.Listed{System: l.config.System, Items: rest, Next: page.Next, More: page.More, Elapsed: took, Rescan: rescan}
-		last := len(rest) <= maxItemsPerStep
+		e := event.Listed{System: l.config.System, Items: rest, Next: page.Next, More: page.More, Rescan: rescan, ClockAhead: ClockOffset(l.config.Connector)}
+		last := len(rest) <= limit
 		if !last {
-			e.Items, e.Next, e.More, rest = slices.Clip(rest[:maxItemsPerStep]), cursor, true, rest[maxItemsPerStep:]
+			e.Items, e.Next, e.More, rest = slices.Clip(rest[:limit]), cursor, true, rest[limit:]
 		}
-		err := l.config.Engine.Step(func(now int64) event.Event {
-			e.NowMillis = now
+		err := l.config.Engine.StepAll(func(now int64) event.Event {
+			e.NowMillis, e.Elapsed, e.Current = now, l.config.Now().Sub(began), current && l.config.Listed.holdsAll(e.Items)
 			return e
 		})
-		if err != nil {
+		if err == nil && e.Current {
+			err = l.forgetSynced(e.Items)
+		}
+		if err != nil || last {
 			return err
 		}
-		if last {
-			return nil
-		}
 	}
+}
+
+// forgetSynced removes the records from the cache that the core will not ask for.
+func (l *Loop) forgetSynced(items []connectors.Item) error {
+	keys := make([]connectors.Key, len(items))
+	for i, item := range items {
+		keys[i] = item.Key
+	}
+	synced, err := l.config.Cursors.Unqueued(l.config.System, keys)
+	for _, key := range synced {
+		l.config.Listed.take(key)
+	}
+	return err
 }
 
 // waitForRoom delays the next page while the core works through a full cache. If

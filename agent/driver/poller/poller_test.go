@@ -56,10 +56,22 @@ func (d *fake) Read(ctx context.Context, _ []connectors.Key, _ connectors.Select
 
 func (d *fake) ClockOffset() (time.Duration, bool) { return d.ahead, true }
 
+// Unqueued reports every key as queued, so that the listed records stay cached.
+func (*fake) Unqueued(string, []connectors.Key) ([]connectors.Key, error) { return nil, nil }
+
 func (d *fake) Cursor(string) (connectors.Cursor, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.cursor, nil
+}
+
+func (d *fake) StepAll(builds ...func(int64) event.Event) error {
+	for _, build := range builds {
+		if err := d.Step(build); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (d *fake) Step(build func(int64) event.Event) error {

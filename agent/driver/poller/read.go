@@ -7,8 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -21,7 +19,7 @@ import (
 func (l *Loop) Read(ctx context.Context, r effect.Read) error {
 	if record := l.config.Listed.take(r.Key); record != nil && r.Listed {
 		l.config.Listed.Invalidate(r.Key)
-		return l.report(r, connectors.ReadResult{Record: *record})
+		return l.config.Engine.StepAll(l.eventFor(r, connectors.ReadResult{Record: *record}, l.config.Select()))
 	}
 	return l.reads[r.Priority].Add(r, func(batch []effect.Read) error {
 		keys := make([]connectors.Key, len(batch))
@@ -29,18 +27,18 @@ func (l *Loop) Read(ctx context.Context, r effect.Read) error {
 			keys[i] = r.Key
 		}
 		l.config.Gate.Wait(ctx)
-		results := ReadAll(connectors.WithPriority(ctx, r.Priority), l.config.Connector, keys, l.config.Select())
+		sel := l.config.Select()
+		results := ReadAll(connectors.WithPriority(ctx, r.Priority), l.config.Connector, keys, sel)
 		if ctx.Err() != nil {
 			return nil
 		}
 		l.config.Gate.Report(results[0].Err)
-		// Concurrent steps share one transaction.
-		var steps errgroup.Group
+		events := make([]func(int64) event.Event, len(batch))
 		for i, r := range batch {
 			l.config.Listed.Invalidate(r.Key)
-			steps.Go(func() error { return l.report(r, results[i]) })
+			events[i] = l.eventFor(r, results[i], sel)
 		}
-		return steps.Wait()
+		return Report(l.config.Engine, events)
 	})
 }
 
@@ -69,28 +67,34 @@ func ReadAll(ctx context.Context, source connectors.Source, keys []connectors.Ke
 	return results
 }
 
-func (l *Loop) report(r effect.Read, result connectors.ReadResult) error {
+// eventFor records the result of a read for the status, and returns the builder of its event.
+func (l *Loop) eventFor(r effect.Read, result connectors.ReadResult, sel connectors.Selection) func(nowMillis int64) event.Event {
 	ahead := ClockOffset(l.config.Connector)
 	if fault := model.FaultOf(result.Err); fault != nil {
 		if fault.Class != connectors.ClassNotFound { // not found is normal after a delete; in other cases the core opens a hold
 			l.config.Failures.Record(result.Err)
 		}
-		return l.config.Engine.Step(func(now int64) event.Event {
+		return func(now int64) event.Event {
 			return event.ReadFailed{NowMillis: now, System: r.System, Key: r.Key, Fault: *fault, Priority: r.Priority, ClockAhead: ahead}
-		})
-	}
-	if !result.Record.Deleted {
-		var missing []string
-		for _, name := range l.config.Select().Fields {
-			if _, ok := result.Record.Fields[name]; !ok {
-				missing = append(missing, name)
-			}
 		}
-		l.missing.Store(&missing)
 	}
-	return l.config.Engine.Step(func(now int64) event.Event {
+	l.noteMissingFields(&result.Record, sel)
+	return func(now int64) event.Event {
 		return event.Observed{NowMillis: now, System: r.System, Record: result.Record, ClockAhead: ahead}
-	})
+	}
+}
+
+func (l *Loop) noteMissingFields(record *connectors.Record, sel connectors.Selection) {
+	if record.Deleted {
+		return
+	}
+	var missing []string
+	for _, name := range sel.Fields {
+		if _, ok := record.Fields[name]; !ok {
+			missing = append(missing, name)
+		}
+	}
+	l.missing.Store(&missing)
 }
 
 // MissingFields returns the selected fields that the record read last did not have.
@@ -121,7 +125,7 @@ func (l *Loop) List(ctx context.Context, e effect.List) error {
 	if err != nil {
 		fault = model.FaultOf(asConnectorError(e.System, err))
 	}
-	return l.config.Engine.Step(func(now int64) event.Event {
+	return l.config.Engine.StepAll(func(now int64) event.Event {
 		return event.JobListed{
 			NowMillis: now, System: e.System, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: fault,
 		}

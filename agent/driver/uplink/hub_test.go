@@ -216,6 +216,15 @@ func (a *agent) fill(pact crdt.Pact, n int) {
 	}
 }
 
+func (a *agent) StepAll(builds ...func(int64) event.Event) error {
+	for _, build := range builds {
+		if err := a.Step(build); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (a *agent) Step(build func(int64) event.Event) error {
 	ev := build(time.Now().UnixMilli())
 	if _, ev := ev.(event.FeedBatch); ev {

@@ -87,6 +87,7 @@ func chunkLen(entries []wire.Entry) int {
 // passed on too, because it has the cursor and the head, which is the feed's newest offset. It
 // returns keyring.ErrNewerVersion if it has stopped before an op that cannot be verified yet.
 func (l *Loop) deliverFeedBatch(pact crdt.Pact, batch *wire.FeedBatch) error {
+	var steps []func(int64) event.Event
 	rest := batch.Entries
 	for {
 		n := chunkLen(rest)
@@ -97,11 +98,14 @@ func (l *Loop) deliverFeedBatch(pact crdt.Pact, batch *wire.FeedBatch) error {
 		} else if n < len(rest) {
 			ev.Cursor.Offset = rest[n-1].Offset
 		}
-		err := l.config.Engine.Step(func(now int64) event.Event {
+		steps = append(steps, func(now int64) event.Event {
 			ev.NowMillis = now
 			return ev
 		})
-		if err != nil {
+		if rest = rest[n:]; len(rest) > 0 && awaited == nil {
+			continue
+		}
+		if err := l.config.Engine.StepAll(steps...); err != nil {
 			return asLocalError(err)
 		}
 		if awaited != nil {
@@ -110,13 +114,10 @@ func (l *Loop) deliverFeedBatch(pact crdt.Pact, batch *wire.FeedBatch) error {
 			})
 			return keyring.ErrNewerVersion
 		}
-		if rest = rest[n:]; len(rest) == 0 {
-			break
-		}
+		l.updatePact(pact, func(p *PactStatus) { p.Head, p.Cursor, p.AwaitedVersion = batch.Head, batch.Cursor.Offset, 0 })
+		l.updateFull(pact, batch.Full)
+		return nil
 	}
-	l.updatePact(pact, func(p *PactStatus) { p.Head, p.Cursor, p.AwaitedVersion = batch.Head, batch.Cursor.Offset, 0 })
-	l.updateFull(pact, batch.Full)
-	return nil
 }
 
 // addVerified adds entries to ev.Entries or ev.Unverified. It stops at the first that needs a newer

@@ -12,6 +12,15 @@ import (
 // feedRecorder is an engine that records feed events.
 type feedRecorder struct{ events []event.FeedBatch }
 
+func (e *feedRecorder) StepAll(builds ...func(int64) event.Event) error {
+	for _, build := range builds {
+		if err := e.Step(build); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (e *feedRecorder) Step(build func(int64) event.Event) error {
 	if ev, ok := build(1).(event.FeedBatch); ok {
 		e.events = append(e.events, ev)

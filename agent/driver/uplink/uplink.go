@@ -30,6 +30,7 @@ import (
 // stable storage. Verify returns the errors of Keyring.Verify.
 type Engine interface {
 	Step(build func(nowMillis int64) event.Event) error
+	StepAll(builds ...func(nowMillis int64) event.Event) error
 	Verify(pact crdt.Pact, op *crdt.Op) error
 }
 

@@ -12,8 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -24,12 +22,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
-
-// Engine is the part of the agent's engine that the loop uses. Step blocks until
-// its event is on stable storage.
-type Engine interface {
-	Step(build func(nowMillis int64) event.Event) error
-}
 
 // stopGrace is how long a write in progress may continue after the agent was asked to stop. A write
 // that is cut off then is ambiguous.
@@ -45,7 +37,7 @@ type Config struct {
 	Connector connectors.Source
 	// WriteBatch is Capabilities.WriteBatch.
 	WriteBatch int
-	Engine     Engine
+	Engine     poller.Engine
 	// Spool holds the content of attachments. It is nil if no pact has any.
 	Spool *spool.Spool
 	// Streak receives the result of each write that was sent. It may be nil.
@@ -188,26 +180,24 @@ func (l *Loop) readBack(ctx context.Context, batch []effect.Write, results []con
 	}
 }
 
-// report passes the results to the core. Concurrent steps share one transaction.
+// report passes the results to the core.
 func (l *Loop) report(batch []effect.Write, results []connectors.WriteResult, calls string) error {
 	ahead := poller.ClockOffset(l.config.Connector)
-	var steps errgroup.Group
+	events := make([]func(int64) event.Event, len(batch))
 	for i, w := range batch {
 		result, fault := results[i], model.FaultOf(results[i].Err)
 		if fault != nil && (fault.Class != connectors.ClassNotFound || w.Write.Kind != connectors.WriteDelete) { // not found is no failure for a delete
 			l.config.Failures.Record(result.Err)
 		}
 		l.config.Listed.Invalidate(cmp.Or(w.Write.Key, result.Key))
-		steps.Go(func() error {
-			return l.config.Engine.Step(func(now int64) event.Event {
-				return event.Written{
-					NowMillis: now, System: w.System, Intent: w.Intent, Receipt: result.Receipt, Fault: fault,
-					Record: result.Record, ClockAhead: ahead, Calls: describeCalls(calls, &w.Write),
-				}
-			})
-		})
+		events[i] = func(now int64) event.Event {
+			return event.Written{
+				NowMillis: now, System: w.System, Intent: w.Intent, Receipt: result.Receipt, Fault: fault,
+				Record: result.Record, ClockAhead: ahead, Calls: describeCalls(calls, &w.Write),
+			}
+		}
 	}
-	return steps.Wait()
+	return poller.Report(l.config.Engine, events)
 }
 
 // describeCalls returns the requests of a write and the names of the fields that they carried, for
@@ -237,7 +227,7 @@ func (l *Loop) Find(ctx context.Context, f effect.Find) error {
 		return nil
 	}
 	fault := model.FaultOf(err)
-	return l.config.Engine.Step(func(now int64) event.Event {
+	return l.config.Engine.StepAll(func(now int64) event.Event {
 		return event.Found{NowMillis: now, System: f.System, Intent: f.Intent, Keys: keys, Fault: fault}
 	})
 }

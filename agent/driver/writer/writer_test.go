@@ -50,6 +50,15 @@ func (d *fake) readOne(ctx context.Context, key connectors.Key, _ connectors.Sel
 
 func (d *fake) ClockOffset() (time.Duration, bool) { return time.Minute, true }
 
+func (d *fake) StepAll(builds ...func(int64) event.Event) error {
+	for _, build := range builds {
+		if err := d.Step(build); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (d *fake) Step(build func(int64) event.Event) error {
 	if d.fail == nil {
 		d.events = append(d.events, build(1))
