@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,6 +75,8 @@ type hub struct {
 	initial     []wire.Entry  // the first feed batch of epoch 1
 	deferOps    atomic.Bool
 	deferReseed atomic.Bool
+	// feedInterval is the time between two feed batches; 0 means 10 ms.
+	feedInterval time.Duration
 
 	mu       sync.Mutex
 	accepted []wire.Entry
@@ -200,7 +203,7 @@ func (h *hub) Subscribe(ctx context.Context, name crdt.Pact, from crdt.Position,
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(10 * time.Millisecond):
+		case <-time.After(cmp.Or(h.feedInterval, 10*time.Millisecond)):
 		}
 	}
 }

@@ -29,12 +29,14 @@
 // Effects that are lost in a crash are recovered: the step for Opened repeats outstanding reads and
 // treats every write that was in flight as ambiguous.
 //
-// Each step handles its event, then starts the due work of every system, and finally stores the
-// changed shadows and the journal lines.
+// Each step handles its event, then starts the due work of the systems that it has affected, and
+// finally stores the changed shadows and the journal lines. A Woken affects all systems, so the driver
+// must send one after changing the configuration. It may combine answers in an [event.Results].
 //
 // # From a system to the hub
 //
-//  1. Listed or Hinted names a changed record, and package queue stores a work item for it.
+//  1. Listed or Hinted names a changed record, and package queue stores a work item for it. A
+//     listing that carries current records skips to step 3.
 //  2. scheduleWork starts the item with a Read.
 //  3. Observed returns the record, and [pipeline.IngestRecord] compares it with its shadow.
 //  4. Packages fields and children pass each edit to [ops.Emit], which appends an op to the outbox.

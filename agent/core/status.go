@@ -60,6 +60,9 @@ func WaitingRecords(tx store.Tx, system string, ids []crdt.RecordID, nowMillis i
 	if err != nil || len(waiting) > 0 {
 		return waiting, err
 	}
+	if st, err := queue.LoadSystemState(tx, system); err != nil || st.Items == 0 {
+		return nil, err
+	}
 	const sample = 16
 	items, err := queue.FirstLiveItems(tx, system, sample)
 	if err != nil {

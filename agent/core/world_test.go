@@ -55,6 +55,7 @@ type world struct {
 	onlyAddLines bool
 	addedLines   []string
 	trace        []string
+	paged        bool // listings carry records, and the results of calls arrive in batches
 	// labels tracks the unique labels that users added and perhaps removed, by lowercase text.
 	labels       map[string]*addedLabel
 	stockDeltas  map[crdt.RecordID]int64 // sum of the users' changes of the stock
@@ -98,14 +99,14 @@ type site struct {
 
 func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ...memory.Fault) *world {
 	w := &world{
-		t: t, rng: rand.New(rand.NewPCG(seed, 7)), now: startMillis,
+		t: t, rng: rand.New(rand.NewPCG(seed, 7)), now: startMillis, paged: seed%2 == 0,
 		hub: newHub(), edits: map[string]*edit{}, labels: map[string]*addedLabel{}, stockDeltas: map[crdt.RecordID]int64{}, stockEditors: map[crdt.RecordID]map[crdt.Site]bool{},
 		transfers: fakeTransfers{bySum: map[[32]byte][]byte{}, spooled: map[[32]byte]bool{}},
 	}
 	for i, name := range []crdt.Site{"acme", "globex"} {
 		s := &site{w: w, name: name, store: store.NewMemory()}
 		s.sys = memory.New(memory.Config{
-			Name: string(name), Capabilities: &caps, Seed: seed + uint64(i), Faults: faults,
+			Name: string(name), Capabilities: &caps, Seed: seed + uint64(i), Faults: faults, ItemRecords: w.paged,
 			Now: func() time.Time { return time.UnixMilli(w.now).Add(s.systemSkew).UTC() },
 		})
 		s.conn = s.sys.Connector()
@@ -357,6 +358,15 @@ func (s *site) work() bool {
 		return false
 	}
 	i := s.w.rng.IntN(n)
+	if i < len(s.results) && s.w.paged {
+		batch := event.Results{NowMillis: s.clock()}
+		for _, ev := range s.results[:i+1] {
+			batch.Events = append(batch.Events, s.withCurrentTime(ev))
+		}
+		s.results = slices.Delete(s.results, 0, i+1)
+		s.step(batch)
+		return true
+	}
 	if i < len(s.results) {
 		ev := s.results[i]
 		s.results = slices.Delete(s.results, i, i+1)
@@ -387,7 +397,9 @@ func (s *site) listIn(system string) {
 	s.view(func(tx store.Tx) (err error) { cursor, err = core.SourceCursor(tx, system); return err })
 	page, err := s.client(system).List(context.Background(), cursor, 1+s.w.rng.IntN(5))
 	if err == nil {
-		s.step(event.Listed{NowMillis: s.clock(), System: system, Items: page.Items, Next: page.Next, More: page.More})
+		s.step(event.Listed{
+			NowMillis: s.clock(), System: system, Items: page.Items, Next: page.Next, More: page.More, Current: s.w.paged, ClockAhead: s.systemClockAhead(),
+		})
 	}
 }
 

@@ -25,7 +25,7 @@ const (
 	CheckInterval = time.Second
 	// maxRecords and maxEdits bound the memory and the cost of Check. Beyond them, the tracker
 	// measures a sample.
-	maxRecords = 1024
+	maxRecords = 256
 	maxEdits   = 16
 )
 

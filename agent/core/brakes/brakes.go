@@ -168,6 +168,8 @@ func ReplaceEngaged(tx store.Tx, next map[string]map[model.BrakeKind]int64) erro
 	return nil
 }
 
+var states = table.Brakes.Buffered()
+
 func brakeRow(system string, kind model.BrakeKind) table.Row[*agentv1.Brake] {
-	return table.Brakes.At(system, string(kind))
+	return states.At(system, string(kind))
 }

@@ -124,8 +124,8 @@ type Written struct {
 // Now implements Event.
 func (e Written) Now() int64 { return e.NowMillis }
 
-// Results has several Observed, ReadFailed and Written events, which one step handles in order. If
-// that step exceeds a transaction, the driver must send them separately.
+// Results has the results of several calls, such as Observed and Written events, which one step handles
+// in order. If that step exceeds a transaction, the driver must send them separately.
 type Results struct {
 	NowMillis int64
 	Events    []Event

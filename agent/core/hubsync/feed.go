@@ -151,7 +151,7 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 				return err
 			}
 		}
-		if site != t.Config.Site || !slices.Contains(t.SystemsFor(key.Pact, key.Type), system) {
+		if site != t.Config.Site || r.Op.Author == t.Author() || !slices.Contains(t.SystemsFor(key.Pact, key.Type), system) {
 			return nil
 		}
 		return links.RestoreLink(t, system, key)

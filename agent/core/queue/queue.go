@@ -63,14 +63,17 @@ const (
 // SystemState is the stored state of one system.
 type SystemState = agentv1.SystemState
 
-// LoadSystemState returns the state of a system, which is empty if none is stored.
+var systemStates = table.SystemStates.Buffered()
+
+// LoadSystemState returns the state of a system, which is empty if none is stored. Only
+// UpdateSystemState may change it, which may also change the result of an earlier call.
 func LoadSystemState(tx store.Tx, system string) (*SystemState, error) {
-	return table.SystemStates.At(system).Load(tx)
+	return systemStates.At(system).Load(tx)
 }
 
 // UpdateSystemState applies change to the stored state of a system.
 func UpdateSystemState(t *txn.Txn, system string, change func(*SystemState)) error {
-	row := table.SystemStates.At(system)
+	row := systemStates.At(system)
 	st, err := row.Load(t.Tx)
 	if err != nil {
 		return err

@@ -49,6 +49,10 @@ type Txn struct {
 	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
 	lines   []journal.RecordLines
 
+	bound struct { // the last result of SystemsOf
+		pact    crdt.Pact
+		systems []string
+	}
 	unscheduled []string // sorted; see RequestScheduling
 
 	preview bool      // made by NewDryRun
@@ -134,14 +138,16 @@ func (t *Txn) BudgetExhausted() bool { return t.spentBytes > maxStepBytes }
 
 // SystemsOf returns the names of the systems bound to a pact, sorted.
 func (t *Txn) SystemsOf(name crdt.Pact) []string {
-	var out []string
-	for system, sys := range t.Config.Systems {
-		if sys.Binding.Pact() == name {
-			out = append(out, system)
+	if t.bound.pact != name {
+		t.bound.pact, t.bound.systems = name, nil
+		for system, sys := range t.Config.Systems {
+			if sys.Binding.Pact() == name {
+				t.bound.systems = append(t.bound.systems, system)
+			}
 		}
+		slices.Sort(t.bound.systems)
 	}
-	slices.Sort(out)
-	return out
+	return slices.Clone(t.bound.systems)
 }
 
 // SystemsFor returns the names of the systems that sync records of type typ, or the parents of child

@@ -3,6 +3,8 @@ package engine_test
 import (
 	"errors"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -78,5 +80,24 @@ func TestReadsDoNotWaitForTheDisk(t *testing.T) {
 				t.Errorf("read %v with %d commits, want %d", read, d.commits(), commits)
 			}
 		})
+	}
+}
+
+func TestOversizeResultsAreSplit(t *testing.T) {
+	d := &faultyStore{Store: store.NewMemory()}
+	e := open(d, func(effect.Effect) {})
+	if err := e.Step(opened); err != nil {
+		t.Fatal(err)
+	}
+	// The first attempt writes enough to delay reads, which allows the step to be replaced.
+	e.Configure(&model.Config{Site: "acme", Agent: "main", Systems: map[string]model.System{"tracker": {Binding: stubBinding{}}}})
+	large := event.Hinted{System: "tracker"}
+	for i := range 600 {
+		large.Keys = append(large.Keys, connectors.Key(strings.Repeat("k", 900)+strconv.Itoa(i)))
+	}
+	d.failOnce = store.ErrTooBig
+	err := e.Step(func(int64) event.Event { return event.Results{Events: []event.Event{large, woken(1), woken(2)}} })
+	if steps, _ := e.Progress(); err != nil || steps != 4 {
+		t.Errorf("%d steps, want 4: %v", steps, err)
 	}
 }
