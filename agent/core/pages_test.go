@@ -56,8 +56,19 @@ func TestCreateEmitsOneLinkWithoutHistory(t *testing.T) {
 	for globex.feed() {
 		continue
 	}
-	for globex.work() {
-		continue
+	for len(globex.tasks) > 0 { // like work, but no read-back fails
+		var ev event.Event
+		for next := globex.tasks[0]; next != nil; {
+			next, ev = next()
+		}
+		if written, ok := ev.(event.Written); ok {
+			rec, err := globex.conn.ReadOne(t.Context(), written.Receipt.Key)
+			w.must(err)
+			written.Record = &rec
+			ev = written
+		}
+		globex.tasks = globex.tasks[1:]
+		globex.step(globex.withCurrentTime(ev))
 	}
 	globex.view(func(tx store.Tx) error {
 		all, err := outbox.Unacked(tx, "ops", 0, 100)
