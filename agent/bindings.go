@@ -218,6 +218,7 @@ func (a *Agent) coreConfig(candidate *binding.Binding) *model.Config {
 	for _, p := range c.Pacts {
 		out.Pacts[p.Name] = p
 	}
+	active := a.activeBindings()
 	for name, s := range a.systems {
 		b := s.Binding()
 		if candidate != nil && candidate.System() == name {
@@ -228,9 +229,9 @@ func (a *Agent) coreConfig(candidate *binding.Binding) *model.Config {
 		for kind, limit := range b.Brakes() {
 			limits[model.BrakeKind(kind)] = limit
 		}
-		targets, _ := b.Targets(a.activeBindings()) // checked by stopUnresolved, or for a candidate by its plan
+		targets, _ := b.Targets(active) // checked by stopUnresolved, or for a candidate by its plan
 		out.Systems[name] = model.System{
-			Record: b.Record(), Targets: targets, Siblings: b.Siblings(a.activeBindings()), LinkOnly: b.LinkOnly(),
+			Record: b.Record(), Targets: targets, Siblings: b.Siblings(active), LinkOnly: b.LinkOnly(),
 			Capabilities: s.Capabilities(), Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
 			SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(), SchemaPending: schema == nil,
 			Binding: b, Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: b.OnDelete(),
