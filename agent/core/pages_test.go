@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // listRecord passes a record to the core in a listing, and reports whether the core requests a read.
@@ -72,7 +73,7 @@ func TestCreateEmitsOneLinkWithoutHistory(t *testing.T) {
 	}
 	globex.view(func(tx store.Tx) error {
 		all, err := outbox.Unacked(tx, "ops", 0, 100)
-		links := slices.DeleteFunc(all, func(e outbox.Entry) bool { _, _, link := e.Op.Key.Field.LinkOf(); return !link })
+		links := slices.DeleteFunc(all, func(e outbox.Entry) bool { return e.Op.Key.Field != crdt.LinkField("globex", "desk") })
 		if len(links) != 1 {
 			t.Errorf("%d link ops, want 1", len(links))
 		}
