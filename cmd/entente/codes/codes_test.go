@@ -67,7 +67,7 @@ func usedCodes(t *testing.T) map[string]string {
 	used := search(t, codeLiteral, dirs...)
 	maps.DeleteFunc(used, func(code, _ string) bool { return notCode.MatchString(code) })
 	for prefix, file := range search(t, composed, dirs...) {
-		if slices.Contains([]string{"it.", "agents.", "auth.", "direction.", "received."}, prefix) { // parts of expressions, keys and form names
+		if slices.Contains([]string{"it.", "agents.", "auth.", "options.", "direction.", "received."}, prefix) { // parts of expressions, keys and form names
 			continue
 		}
 		source, ok := suffixes[prefix]

@@ -17,6 +17,8 @@ import (
 const (
 	keyMethod = "auth.method"
 	keySecret = "secret"
+	// optionPrefix begins the keys of a connector's own settings.
+	optionPrefix = "options."
 	// methodNone stands for a connection without the key auth.
 	methodNone = "none"
 )
@@ -49,7 +51,7 @@ func (s *Service) describeConnector(spec connectors.Spec) *adminv1.ConnectorInfo
 	address := &adminv1.ConnectorSetting{Key: "url", Label: "Address", Type: "text", Required: true, Help: s.addressHelp(spec.Name)}
 	info.Settings = append(info.Settings, address)
 	if info.FileOnly == "" {
-		info.Settings = append(info.Settings, describeOptions("options.", spec.Options)...)
+		info.Settings = append(info.Settings, describeOptions(optionPrefix, spec.Options)...)
 		info.Settings = append(info.Settings, &adminv1.ConnectorSetting{
 			Key: "allow_private", Label: "The system is in a private network", Type: "boolean", Advanced: true,
 			Help: "allows its host name to resolve to a private address",

@@ -98,7 +98,7 @@ func hasScheme(text, scheme string) bool {
 // affectsDestination reports whether a setting may decide which server receives a connection's
 // secret. A connector's text options count, because some are addresses or select one.
 func affectsDestination(setting *adminv1.ConnectorSetting) bool {
-	if strings.HasPrefix(setting.Key, "options.") {
+	if strings.HasPrefix(setting.Key, optionPrefix) {
 		return setting.Type == "text" || setting.Type == "list"
 	}
 	return slices.Contains([]string{"url", "allow_private", "auth.auth_url", "auth.token_url"}, setting.Key)

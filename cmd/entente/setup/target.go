@@ -24,7 +24,7 @@ func targetOf(spec connectors.Spec, settings map[string]string) target {
 	keys := []string{"url", keyMethod, "auth.username", "auth.client_id", "auth.auth_url", "auth.token_url", "auth.audience"}
 	for _, o := range options.Describe(spec.Options) {
 		if o.Target {
-			keys = append(keys, "options."+o.Name)
+			keys = append(keys, optionPrefix+o.Name)
 		}
 	}
 	t := target{}
