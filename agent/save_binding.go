@@ -61,7 +61,7 @@ func (s *savedBindings) omit(changes map[string]string) map[string]string {
 // ConfiguredSystems implements editor.Agent.
 func (h serviceHooks) ConfiguredSystems() (all []editor.System) {
 	for _, c := range h.config.saved.apply(h.configured) {
-		s := editor.System{Header: c.header(), Object: c.Object, Capabilities: c.capabilities, Pact: h.config.pact(c.header().Pact())}
+		s := editor.System{Header: c.header(), Object: c.Object, Capabilities: c.capabilities, Pact: h.config.pact(c.header().Pact()), BackfillBefore: c.BackfillBefore}
 		if running := h.systems[c.Name]; running != nil {
 			s.Header = &running.Binding().Header
 		} else if !s.Header.HasPact(h.config.Pacts) && h.config.terms != nil {

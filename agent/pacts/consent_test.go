@@ -168,11 +168,11 @@ func TestUnreachableHubIsReported(t *testing.T) {
 	acme.restart()
 	listed := must(acme.ListPacts(acme.ctx(), &adminv1.ListPactsRequest{})).Pacts[0]
 	for _, info := range []*adminv1.PactInfo{acme.show(), listed} {
-		if len(info.Notices) != 1 || info.Notices[0].Code != "hub.unreachable" {
+		if len(info.Notices) != 1 || info.Notices[0].Code != "hub.unreachable" || !info.Connecting {
 			t.Errorf("before the hub has answered: %v", info.Notices)
 		}
 	}
-	if w.settle(); len(acme.show().Notices) > 0 {
+	if w.settle(); len(acme.show().Notices) > 0 || acme.show().Connecting {
 		t.Errorf("after the hub has answered: %v", acme.show().Notices)
 	}
 }

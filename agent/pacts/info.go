@@ -50,6 +50,7 @@ func (s *Service) markOutdated(r *replica, info *adminv1.PactInfo) *adminv1.Pact
 			Message: "the hub has revoked this agent, so this is the last state that it has seen; the members may have removed it since",
 		})
 	} else if s.config.Hub != nil && !r.isOver() && (s.watchErr != nil || !s.isSynced()) {
+		info.Connecting = s.watchErr == nil
 		info.Notices = append(info.Notices, &adminv1.PactNotice{
 			Code:    string(wire.ReasonHubUnreachable),
 			Message: "the agent cannot reach the hub, so proposals and newer versions may be missing; this is retried, see entente status",

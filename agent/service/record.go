@@ -197,6 +197,22 @@ func LinkedShadow(tx store.Tx, system string, key connectors.Key) (*shadow.Recor
 	return sh, err
 }
 
+// IsShared reports whether a local record is linked, and is neither restricted, out of scope nor deleted
+// elsewhere. A read-only caller may see the local values of no other record.
+func IsShared(tx store.Tx, system string, key connectors.Key) (bool, error) {
+	sh, err := LinkedShadow(tx, system, key)
+	return sh != nil && !sh.State().IsPaused(), err
+}
+
+// RefuseViewer returns an error for a read-only caller, in a method that has no side effects but returns
+// data that is not shared. action completes "viewers cannot".
+func RefuseViewer(ctx context.Context, action string) error {
+	if !adminrpc.CallerFrom(ctx).ReadOnly {
+		return nil
+	}
+	return adminrpc.Errorf(adminrpc.Denied, adminrpc.CodeReadOnly, "viewers cannot %s", action).WithHint("ask an administrator")
+}
+
 // ShadowByNumber returns the shadow of the linked record with the given number, or nil.
 func ShadowByNumber(tx store.Tx, system, number string) (*shadow.Record, error) {
 	number = NormalizeNumber(number)

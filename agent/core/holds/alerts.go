@@ -71,6 +71,7 @@ type Group struct {
 	// OldestMillis is when the oldest hold was opened. Example is that hold.
 	OldestMillis int64
 	Example      Hold
+	NewestMillis int64 // when the newest hold was opened
 }
 
 // Groups reads all holds and returns their groups, sorted by system, field, code and direction.
@@ -95,6 +96,7 @@ func Groups(tx store.Tx) ([]Group, error) {
 		if c.Holds == 0 || h.SinceMillis < c.OldestMillis {
 			c.OldestMillis, c.Example = h.SinceMillis, h
 		}
+		c.NewestMillis = max(c.NewestMillis, h.SinceMillis)
 		c.Holds++
 		if h.Quiet {
 			c.Quiet++

@@ -133,7 +133,9 @@ func (l *Loop) idle(ctx context.Context, client *wire.Client, hub string) error 
 	group.Go(func() error { return l.awaitTask(ctx) })
 	if len(l.config.Pacts) > 0 {
 		refused := func() error { return fmt.Errorf("hub %s: %w: %s", hub, errAllRefused, l.refusals()) }
-		l.updateStatus(func(s *Status) { s.Connected, s.Problem, s.AllRefused = false, refused().Error(), true })
+		l.updateStatus(func(s *Status) {
+			s.Connected, s.Connecting, s.Problem, s.AllRefused = false, false, refused().Error(), true
+		})
 		group.Go(func() error {
 			if !retry.Sleep(ctx, allRefusedTimeout) {
 				return nil

@@ -38,6 +38,29 @@ func TestHandshakeReachesTheCore(t *testing.T) {
 	})
 }
 
+func TestConnectingEndsWithTheFirstFailure(t *testing.T) {
+	for _, c := range []struct {
+		reason wire.Reason
+		want   []bool // during each of the first attempts
+	}{
+		{wire.ReasonHubUnreachable, []bool{true, false}},
+		{wire.ReasonLeaderMoved, []bool{true, true, false}},
+	} {
+		var results chan error
+		h := &hub{onHandshake: func(*wire.HandshakeResponse) error { return <-results }}
+		withLoop(t, h, func(*config, *agent) { results = make(chan error) }, func(t *testing.T, w *fixture) {
+			for i, want := range c.want {
+				time.Sleep(time.Second) // the backoff
+				if s := w.loop.Status(); s.Connecting != want {
+					t.Errorf("%s, attempt %d: status %+v", c.reason, i, s)
+				}
+				results <- wire.Errorf(c.reason, "not here")
+			}
+			close(results)
+		})
+	}
+}
+
 // The status shows the stored cursor before the hub has sent any feed batch.
 func TestStatusAfterHandshake(t *testing.T) {
 	h := &hub{

@@ -105,6 +105,8 @@ type Status struct {
 	Epoch     crdt.Epoch
 	Pacts     map[crdt.Pact]PactStatus
 	Problem   string // why the last session ended, or why there is none
+	// Connecting means that there has been neither a session nor a failed attempt.
+	Connecting bool
 	// AllRefused means that the hub responds, but none of the agent's pacts can run.
 	AllRefused bool
 	// Revoked means that the hub has refused this agent's key since the last session.
@@ -131,10 +133,13 @@ type PactStatus struct {
 	Full []quota.Full
 }
 
+// notConnectedYet is Status.Problem until the first attempt has ended.
+const notConnectedYet = "not connected yet"
+
 // New returns a loop that is not running yet.
 func New(c Config) *Loop {
 	l := &Loop{config: c, rewind: map[crdt.Pact]bool{}, wake: make(chan struct{}, 1), tasks: make(chan *task)}
-	l.status.Store(&Status{Pacts: map[crdt.Pact]PactStatus{}, Problem: "not connected yet"})
+	l.status.Store(&Status{Pacts: map[crdt.Pact]PactStatus{}, Problem: notConnectedYet, Connecting: true})
 	return l
 }
 
@@ -191,6 +196,7 @@ func (l *Loop) Run(ctx context.Context) error {
 		}
 		wait := l.planReconnect(err, backoff.Next())
 		l.updateStatus(func(s *Status) {
+			s.Connecting = s.Problem == notConnectedYet && isRedirect(err) // the first node need not be the leader
 			s.Connected, s.Problem, s.AllRefused = false, err.Error(), errors.Is(err, errAllRefused)
 			s.Revoked = s.Revoked || isRevoked(err)
 		})

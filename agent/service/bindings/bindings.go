@@ -206,14 +206,29 @@ func unknownSystem(name string) error {
 }
 
 // GetPlan returns the current state of a plan.
-func (s *Service) GetPlan(_ context.Context, req *adminv1.GetPlanRequest) (*adminv1.GetPlanResponse, error) {
+func (s *Service) GetPlan(ctx context.Context, req *adminv1.GetPlanRequest) (*adminv1.GetPlanResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r, err := s.findRun(req.Id)
 	if err != nil {
 		return nil, err
 	}
-	return &adminv1.GetPlanResponse{Plan: proto.CloneOf(r.plan)}, nil
+	return &adminv1.GetPlanResponse{Plan: copyForCaller(ctx, r.plan)}, nil
+}
+
+// copyForCaller returns a copy of p. That of a read-only caller has no examples, because a candidate
+// can select records and fields that are not shared.
+func copyForCaller(ctx context.Context, p *adminv1.Plan) *adminv1.Plan {
+	p = proto.CloneOf(p)
+	if adminrpc.CallerFrom(ctx).ReadOnly {
+		for _, e := range p.Outcome.GetEffects() {
+			e.Examples = nil
+		}
+		for _, d := range p.Outcome.GetReplay().GetDifferences() {
+			d.Examples = nil
+		}
+	}
+	return p
 }
 
 // CancelPlan cancels a plan if it is still running.
@@ -238,13 +253,13 @@ func (s *Service) findRun(id string) (*run, error) {
 }
 
 // ListPlans returns the plans in memory, oldest first.
-func (s *Service) ListPlans(_ context.Context, req *adminv1.ListPlansRequest) (*adminv1.ListPlansResponse, error) {
+func (s *Service) ListPlans(ctx context.Context, req *adminv1.ListPlansRequest) (*adminv1.ListPlansResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	page, next, err := adminrpc.Paginate(req, s.runs, func(r *run) string { return fmt.Sprintf("%010d", r.sequence) })
 	resp := &adminv1.ListPlansResponse{NextPageToken: next}
 	for _, r := range page {
-		resp.Plans = append(resp.Plans, proto.CloneOf(r.plan))
+		resp.Plans = append(resp.Plans, copyForCaller(ctx, r.plan))
 	}
 	return resp, err
 }

@@ -28,6 +28,10 @@ const (
 	cacheTime = 30 * time.Second
 	// schemaTimeout is how long an unreachable system may delay the editor.
 	schemaTimeout = 8 * time.Second
+	// maxEdits limits the edits of one request. Each edit parses the draft again, so maxEditedBytes
+	// also limits the sum of the draft's sizes.
+	maxEdits       = 500
+	maxEditedBytes = 4 << 20
 )
 
 // Agent is the part of the agent that the editor needs in addition to service.Env.
@@ -52,6 +56,8 @@ type System struct {
 	Capabilities func() connectors.Capabilities
 	// Pact is the version that the binding is for. It may be only proposed, and is nil if there is none.
 	Pact *pact.Pact
+	// BackfillBefore is as in model.System.
+	BackfillBefore time.Time
 }
 
 // Service implements adminv1.MappingServiceHandler.
@@ -186,9 +192,12 @@ func (s *Service) schema(ctx context.Context, system System) (*connectors.Schema
 	return cached.schema, err
 }
 
-// EditDraft applies the edits that it can, and describes the result.
+// EditDraft applies the edits that it can, and describes the result. It ignores the draft and the
+// edits of a read-only caller.
 func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) (*adminv1.EditDraftResponse, error) {
-	const maxEdits = 1000
+	if adminrpc.CallerFrom(ctx).ReadOnly {
+		req = &adminv1.EditDraftRequest{System: req.System}
+	}
 	if len(req.Edits) > maxEdits {
 		return nil, adminrpc.Invalidf("the request has %d edits, limit %d", len(req.Edits), maxEdits)
 	}
@@ -203,7 +212,15 @@ func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) 
 	if req.Source != nil {
 		d.source = strings.ReplaceAll(*req.Source, "\r\n", "\n")
 	}
-	for _, edit := range req.Edits {
+	edited := 0
+	for i, edit := range req.Edits {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if edited+len(d.source)*(len(req.Edits)-i) > maxEditedBytes {
+			return nil, adminrpc.Invalidf("%d edits at once are too many for a mapping of %d KiB; make fewer, or edit the YAML", len(req.Edits), len(d.source)>>10)
+		}
+		edited += len(d.source)
 		before := d.source
 		if err := d.apply(edit); err != nil {
 			d.source = before

@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/lookup"
 	"github.com/entente-sync/entente/agent/store"
@@ -38,15 +39,16 @@ type cachedRecords struct {
 }
 
 // PreviewDraft maps one record with a draft. It writes nothing. A read-only caller gets only the
-// values that the saved binding shares, because a draft can select any field of any record.
+// values that the active binding sends of a shared record, because a draft can select any field.
 func (s *Service) PreviewDraft(ctx context.Context, req *adminv1.PreviewDraftRequest) (*adminv1.PreviewDraftResponse, error) {
 	d, err := s.open(ctx, req.System)
 	if err != nil {
 		return nil, err
 	}
 	readOnly := adminrpc.CallerFrom(ctx).ReadOnly
-	if !readOnly {
-		d.source = req.Source
+	if d.source = req.Source; readOnly {
+		_, active := d.system.Header.Source()
+		d.source = string(active)
 	}
 	b, findings := s.check(d)
 	if b == nil {
@@ -61,8 +63,16 @@ func (s *Service) PreviewDraft(ctx context.Context, req *adminv1.PreviewDraftReq
 	}
 	resp := &adminv1.PreviewDraftResponse{}
 	var record *connectors.Record
+	var examples []*connectors.Record
 	for _, r := range records.examples {
-		resp.Examples = append(resp.Examples, numberOf(r))
+		sharing, err := s.sharing(d.system, b, r)
+		if err != nil {
+			return nil, err
+		}
+		if readOnly && sharing != adminv1.PreviewDraftResponse_SHARING_SHARED {
+			continue
+		}
+		examples, resp.Examples = append(examples, r), append(resp.Examples, numberOf(r))
 		if matches, _ := b.InScope(b.WithNumberAndURL(r).Fields); record == nil && matches {
 			record = r
 		}
@@ -70,20 +80,49 @@ func (s *Service) PreviewDraft(ctx context.Context, req *adminv1.PreviewDraftReq
 	switch {
 	case req.Record != "":
 		record = records.named
-	case len(records.examples) == 0:
+	case len(examples) == 0:
 		return resp, nil
 	}
 	if d.schema != nil {
 		b = b.ForSystem(*d.schema, d.system.Object.Capabilities())
 	}
 	if record == nil {
-		record = records.examples[0]
+		record = examples[0]
+	}
+	if resp.Sharing, err = s.sharing(d.system, b, record); err != nil {
+		return nil, err
 	}
 	d.preview(resp, b, b.WithNumberAndURL(record), req.Received)
-	if readOnly && (resp.Restricted || !resp.Matches) {
-		resp.Fields, resp.TriggerError = nil, ""
+	if readOnly {
+		shared := resp.Sharing == adminv1.PreviewDraftResponse_SHARING_SHARED && resp.Matches && !resp.Restricted
+		resp.Fields = slices.DeleteFunc(resp.Fields, func(f *adminv1.FieldPreview) bool { return !shared || !f.Sends })
+		resp.TriggerError = ""
 	}
 	return resp, nil
+}
+
+// sharing returns whether a record is shared, or what keeps it out besides the trigger and restrictions.
+func (s *Service) sharing(system System, b *binding.Binding, r *connectors.Record) (adminv1.PreviewDraftResponse_Sharing, error) {
+	return service.Read(s.env, func(tx store.Tx) (adminv1.PreviewDraftResponse_Sharing, error) {
+		sh, err := service.LinkedShadow(tx, b.System(), r.Key)
+		if err != nil {
+			return 0, err
+		}
+		_, unlinked, err := refs.UnlinkedFrom(tx, b.System(), r.Key)
+		switch {
+		case err != nil:
+			return 0, err
+		case sh != nil && !sh.State().IsPaused():
+			return adminv1.PreviewDraftResponse_SHARING_SHARED, nil
+		case sh != nil && sh.State().IsDeletedElsewhere(), sh == nil && unlinked:
+			return adminv1.PreviewDraftResponse_SHARING_ENDED, nil
+		case sh == nil && b.Manual():
+			return adminv1.PreviewDraftResponse_SHARING_AWAITS_REQUEST, nil
+		case sh == nil && !r.Updated.IsZero() && r.Updated.Before(system.BackfillBefore):
+			return adminv1.PreviewDraftResponse_SHARING_AWAITS_BACKFILL, nil
+		}
+		return adminv1.PreviewDraftResponse_SHARING_UNSPECIFIED, nil
+	})
 }
 
 func numberOf(r *connectors.Record) string { return cmp.Or(r.Number, string(r.Key)) }

@@ -35,7 +35,7 @@ func (s *Service) ExplainField(ctx context.Context, req *adminv1.ExplainFieldReq
 		if err != nil {
 			return nil, err
 		}
-		return s.explain(tx, t, key)
+		return s.explain(ctx, tx, t, key)
 	})
 }
 
@@ -51,7 +51,7 @@ func (s *Service) ExplainRecord(ctx context.Context, req *adminv1.ExplainRecordR
 		} else if ok { // the name may be the ID of a comment
 			key = record
 		}
-		summaries, err := s.summarize(tx, []crdt.Key{key})
+		summaries, err := s.summarize(ctx, tx, []crdt.Key{key})
 		if err != nil {
 			return nil, err
 		}
@@ -65,7 +65,7 @@ func (s *Service) ExplainRecord(ctx context.Context, req *adminv1.ExplainRecordR
 			if !f.MayRead(s.env.Site) {
 				continue
 			}
-			field, err := s.explain(tx, t.ofField(f.Name), key.Sibling(f.Name))
+			field, err := s.explain(ctx, tx, t.ofField(f.Name), key.Sibling(f.Name))
 			if err != nil {
 				return nil, err
 			}
@@ -76,7 +76,7 @@ func (s *Service) ExplainRecord(ctx context.Context, req *adminv1.ExplainRecordR
 }
 
 // explain describes the field that key names. t is the timeline of that field, and is modified.
-func (s *Service) explain(tx store.Tx, t *timeline, key crdt.Key) (_ *adminv1.ExplainFieldResponse, err error) {
+func (s *Service) explain(ctx context.Context, tx store.Tx, t *timeline, key crdt.Key) (_ *adminv1.ExplainFieldResponse, err error) {
 	if key.Field.Reserved() { // the timeline has only the pact's own fields
 		r, _, err := txn.Desired(tx, key)
 		if err != nil {
@@ -105,7 +105,7 @@ func (s *Service) explain(tx store.Tx, t *timeline, key crdt.Key) (_ *adminv1.Ex
 		}
 	}
 	for _, system := range s.env.SystemsFor(key) {
-		in, err := s.fieldInSystem(tx, t, system, key, resp)
+		in, err := s.fieldInSystem(ctx, tx, t, system, key, resp)
 		if err != nil {
 			return nil, err
 		}
@@ -186,7 +186,7 @@ func (s *Service) addRegister(tx store.Tx, t *timeline, op *crdt.Op, resp *admin
 	return nil
 }
 
-func (s *Service) fieldInSystem(tx store.Tx, t *timeline, system *service.System, key crdt.Key, field *adminv1.ExplainFieldResponse) (*adminv1.FieldInSystem, error) {
+func (s *Service) fieldInSystem(ctx context.Context, tx store.Tx, t *timeline, system *service.System, key crdt.Key, field *adminv1.ExplainFieldResponse) (*adminv1.FieldInSystem, error) {
 	state, err := compareShadow(tx, t, system, key, field)
 	if err != nil {
 		return nil, err
@@ -214,8 +214,10 @@ func (s *Service) fieldInSystem(tx store.Tx, t *timeline, system *service.System
 			if h.Outgoing && k.Field != "" { // the shadow has the version from before the held edit
 				out.State = adminv1.FieldInSystem_STATE_DIFFERENT
 			}
-			out.Hold, err = holds.Describe(s.env, tx, &h)
-			return out, err
+			if out.Hold, err = holds.Describe(s.env, tx, &h); err != nil {
+				return nil, err
+			}
+			return out, holds.HideUnshared(ctx, tx, out.Hold)
 		}
 	}
 	return out, nil

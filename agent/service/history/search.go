@@ -52,7 +52,7 @@ func (s *Service) ListRecords(ctx context.Context, req *adminv1.ListRecordsReque
 		if err != nil {
 			return err
 		}
-		resp.Records, err = s.summarize(tx, keys[:min(len(keys), size)])
+		resp.Records, err = s.summarize(ctx, tx, keys[:min(len(keys), size)])
 		return err
 	})
 }

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	coreholds "github.com/entente-sync/entente/agent/core/holds"
@@ -22,7 +23,7 @@ import (
 
 // summarize describes records. It reads all holds once, because the hold of a comment or a file
 // names its record only by the local key.
-func (s *Service) summarize(tx store.Tx, keys []crdt.Key) ([]*adminv1.SharedRecord, error) {
+func (s *Service) summarize(ctx context.Context, tx store.Tx, keys []crdt.Key) ([]*adminv1.SharedRecord, error) {
 	type owner struct {
 		system, key string
 		record      crdt.RecordID
@@ -53,8 +54,11 @@ func (s *Service) summarize(tx store.Tx, keys []crdt.Key) ([]*adminv1.SharedReco
 			return nil
 		}
 		hold, err := holds.Describe(s.env, tx, &h)
+		if err != nil {
+			return err
+		}
 		r.Holds = append(r.Holds, hold)
-		return err
+		return holds.HideUnshared(ctx, tx, hold)
 	})
 }
 

@@ -62,6 +62,23 @@ func Describe(env *service.Env, tx store.Tx, h *coreholds.Hold) (*adminv1.Hold, 
 	return out, nil
 }
 
+// HideUnshared removes the local values of records that are not shared, if the caller is read-only.
+func HideUnshared(ctx context.Context, tx store.Tx, holds ...*adminv1.Hold) error {
+	for _, h := range holds {
+		if !adminrpc.CallerFrom(ctx).ReadOnly || !h.Outgoing || h.Value == "" {
+			continue
+		}
+		shared, err := service.IsShared(tx, h.System, connectors.Key(h.Key))
+		if err != nil {
+			return err
+		}
+		if !shared {
+			h.Value = ""
+		}
+	}
+	return nil
+}
+
 // maxValueBytes limits Hold.Value.
 const maxValueBytes = 200
 
@@ -124,7 +141,7 @@ func (s *Service) describeAll(tx store.Tx, holds []coreholds.Hold) (out []*admin
 }
 
 // ListHoldGroups summarizes the holds by cause.
-func (s *Service) ListHoldGroups(_ context.Context, req *adminv1.ListHoldGroupsRequest) (*adminv1.ListHoldGroupsResponse, error) {
+func (s *Service) ListHoldGroups(ctx context.Context, req *adminv1.ListHoldGroupsRequest) (*adminv1.ListHoldGroupsResponse, error) {
 	var all []*adminv1.HoldGroup
 	err := s.env.Store.View(func(tx store.Tx) error {
 		groups, err := coreholds.Groups(tx)
@@ -137,9 +154,12 @@ func (s *Service) ListHoldGroups(_ context.Context, req *adminv1.ListHoldGroupsR
 			if err != nil {
 				return err
 			}
+			if err := HideUnshared(ctx, tx, oldest); err != nil {
+				return err
+			}
 			all = append(all, &adminv1.HoldGroup{
 				Site: oldest.Site, System: g.System, Pact: oldest.Pact, Code: g.Code, Field: string(g.Field), Outgoing: g.Outgoing,
-				Holds: uint32(g.Holds), Waiting: uint32(g.Holds - g.Quiet - g.Resolved), Oldest: oldest,
+				Holds: uint32(g.Holds), Waiting: uint32(g.Holds - g.Quiet - g.Resolved), Oldest: oldest, Newest: service.Time(g.NewestMillis),
 				Resolved: uint32(g.Resolved), Actions: actionsFor(&g.Example), RetrySelectedOnly: mayDuplicate(g.Example), FieldType: s.fieldType(&g.Example),
 			})
 		}
@@ -164,7 +184,10 @@ func (s *Service) ListHolds(ctx context.Context, req *adminv1.ListHoldsRequest) 
 			return &adminv1.ListHoldsResponse{}, s.checkNames(ctx, tx, req.Filter)
 		}
 		page, err := s.describeAll(tx, holds)
-		return &adminv1.ListHoldsResponse{Holds: page, NextPageToken: next}, err
+		if err != nil {
+			return nil, err
+		}
+		return &adminv1.ListHoldsResponse{Holds: page, NextPageToken: next}, HideUnshared(ctx, tx, page...)
 	})
 }
 
@@ -245,7 +268,7 @@ func (s *Service) matches(tx store.Tx, f *adminv1.HoldFilter, h *coreholds.Hold)
 	case f.GetCode() != "" && f.GetCode() != h.Code, field != "" && field != h.Field && field != h.PactField(), system != "" && system != h.System:
 		return false, nil
 	case f != nil && f.Outgoing != nil && *f.Outgoing != h.Outgoing, f.GetWholeRecord() && h.Field != "",
-		len(f.GetIds()) > 0 && !slices.Contains(f.Ids, holdID(h)):
+		len(f.GetIds()) > 0 && !slices.Contains(f.Ids, holdID(h)), f.GetOpenedUntil() != nil && h.SinceMillis > service.Millis(f.OpenedUntil):
 		return false, nil
 	case f.GetRecord() == "", name == h.Record.String(), name == string(h.Key) && name != "":
 		return true, nil

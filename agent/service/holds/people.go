@@ -21,6 +21,9 @@ const maxSearchedRecords = 300
 
 // SearchPeople returns the matching users in the person fields of a system's first records.
 func (s *Service) SearchPeople(ctx context.Context, req *adminv1.SearchPeopleRequest) (*adminv1.SearchPeopleResponse, error) {
+	if err := service.RefuseViewer(ctx, "search the users of a system"); err != nil {
+		return nil, err
+	}
 	system := s.env.System(req.System)
 	if system == nil {
 		return nil, service.UnknownName("system", req.System)

@@ -55,7 +55,10 @@ func (s *Service) CheckRecord(ctx context.Context, req *adminv1.CheckRecordReque
 		if unlinked && sh == nil {
 			resp.UnlinkedFrom = former.String()
 		}
-		return s.addHoldsAndCopies(tx, system, rec.Key, result)
+		if err := s.addHoldsAndCopies(tx, system, rec.Key, result); err != nil {
+			return err
+		}
+		return holds.HideUnshared(ctx, tx, result.Holds...)
 	})
 }
 

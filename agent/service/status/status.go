@@ -117,7 +117,7 @@ func (s *Service) Status() (*adminv1.AgentStatus, error) {
 		Ready: len(problems) == 0, Problems: problems, Notices: s.Notices(), StoppedSystems: s.StoppedSystems,
 		Hub: &adminv1.UplinkStatus{
 			Connected: up.Connected, Address: up.Address, Path: up.Path, Id: up.Hub, Error: up.Problem, LastContact: service.Time(1000 * s.Uplink.LastContactUnix()),
-			Revoked: up.Revoked,
+			Revoked: up.Revoked, Connecting: up.Connecting,
 		},
 	}
 	if up.Epoch != 0 {

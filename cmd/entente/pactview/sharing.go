@@ -1,7 +1,6 @@
 package pactview
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
@@ -28,6 +27,8 @@ type Field struct {
 	Direction  Direction
 	// Writers and Readers name the current members, or are "all members".
 	Writers, Readers string
+	// Rules has a sentence for each other term of the field that differs from the default.
+	Rules []string
 }
 
 // Fields returns the fields of all record types of p, from the point of view of site.
@@ -35,44 +36,17 @@ func Fields(p *pact.Pact, site crdt.Site) (fields []Field) {
 	for _, t := range p.RecordTypes() {
 		for i := range t.Fields {
 			f := &t.Fields[i]
-			whole := Field{string(p.ScopeName(t.Name, f)), f, direction(p, f, site), membersAmong(p, f.Writers), membersAmong(p, f.Readers)}
+			whole := Field{string(p.ScopeName(t.Name, f)), f, direction(p, f, site), membersAmong(p, f.Writers), membersAmong(p, f.Readers), fieldRules(f)}
 			fields = append(fields, whole)
 			for j := range f.Parts {
 				part := whole
 				part.Name, part.Definition = whole.Name+"."+string(f.Parts[j].Name), &f.Parts[j]
+				part.Rules = fieldRules(part.Definition)
 				fields = append(fields, part)
 			}
 		}
 	}
 	return fields
-}
-
-// Unencrypted is the warning about a pact without encryption, which Rules leaves out.
-const Unencrypted = "encryption is off, so the hub's operator can read all shared data."
-
-// Rules returns sentences about linking, deleting, merging and encryption in p.
-func Rules(p *pact.Pact) (rules []string) {
-	var keys []string
-	for _, t := range p.RecordTypes() {
-		if len(t.Key) > 0 {
-			keys = append(keys, fmt.Sprintf("%s (%s)", t.Name, Join(t.Key)))
-		}
-	}
-	if len(keys) > 0 {
-		rules = append(rules, "Existing records with the same key are linked: "+Join(keys)+".")
-	}
-	if len(p.Deletes) == 0 {
-		rules = append(rules, "Deleting a record deletes nothing at other sites.")
-	} else {
-		rules = append(rules, "Deletes by "+Join(p.Deletes)+" are sent to all members; each binding decides whether to apply them.")
-	}
-	if len(p.Merges) > 0 {
-		rules = append(rules, "Duplicate records can be merged by "+Join(p.Merges)+".")
-	}
-	if !p.Unencrypted {
-		rules = append(rules, "Values are encrypted end to end; the hub cannot read them.")
-	}
-	return rules
 }
 
 func direction(p *pact.Pact, f *pact.Field, site crdt.Site) Direction {

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/cmd/entente/draft"
@@ -35,6 +36,9 @@ type scopeLister interface {
 
 // ListScopes implements SetupService.
 func (s *Service) ListScopes(ctx context.Context, req *adminv1.ListScopesRequest) (*adminv1.ListScopesResponse, error) {
+	if err := service.RefuseViewer(ctx, "list the projects or tables of a system"); err != nil {
+		return nil, err
+	}
 	c, _, err := s.openConnection(req.Connection)
 	if err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -28,7 +29,7 @@ const (
 	maxValueRunes = 120
 )
 
-// PreviewSetup implements SetupService.
+// PreviewSetup implements SetupService. A read-only caller gets no samples, because nothing is shared yet.
 func (s *Service) PreviewSetup(ctx context.Context, req *adminv1.PreviewSetupRequest) (*adminv1.PreviewSetupResponse, error) {
 	files, err := s.read()
 	if err != nil {
@@ -65,6 +66,9 @@ func (s *Service) PreviewSetup(ctx context.Context, req *adminv1.PreviewSetupReq
 		describeDirections(out, b, p.ViewFor(b.Record()), files.Site)
 		if err := s.sample(ctx, out, b); err != nil {
 			out.ReadError = describeFailure(spec, err) + " (" + detailOf(err) + ")"
+		}
+		if adminrpc.CallerFrom(ctx).ReadOnly {
+			out.Samples = nil
 		}
 	}
 	slices.Sort(resp.Warnings)

@@ -357,6 +357,11 @@ func TestSetupWaitsUntilItIsStarted(t *testing.T) {
 	if p := preview.Previews[0]; p.Shared != 2 || len(p.Errors) > 0 || !strings.Contains(p.String(), "Printer jams") || !slices.Contains(p.Sends, "comments") {
 		t.Errorf("preview: %v", preview)
 	}
+	viewer := adminrpc.WithCaller(ctx, adminrpc.Caller{ReadOnly: true})
+	if p := must(f.PreviewSetup(viewer, &adminv1.PreviewSetupRequest{System: "jira"})).Previews[0]; p.Shared != 2 || len(p.Samples) > 0 {
+		t.Errorf("a viewer's preview: %v", p)
+	}
+	wantCode(t, adminrpc.CodeReadOnly)(f.ListScopes(viewer, &adminv1.ListScopesRequest{Connection: "jira"}))
 	wantCode(t, codeChanged)(f.StartSetup(ctx, &adminv1.StartSetupRequest{System: "jira", Revision: "stale"}))
 	must(f.StartSetup(ctx, &adminv1.StartSetupRequest{System: "jira", Revision: preview.Revision}))
 	if got := f.loaded[len(f.loaded)-1]; len(got) != 1 || got[0].AwaitStart || got[0].BackfillBefore.IsZero() {

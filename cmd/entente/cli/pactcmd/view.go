@@ -44,6 +44,11 @@ func writeSharing(w io.Writer, p *pact.Pact, site crdt.Site) error {
 	if err := table.Flush(); err != nil {
 		return err
 	}
+	for _, f := range pactview.Fields(p, site) {
+		if len(f.Rules) > 0 {
+			fmt.Fprintf(w, "%s: %s\n", f.Name, render.OneLine(strings.Join(f.Rules, " ")))
+		}
+	}
 	for _, rule := range pactview.Rules(p) {
 		fmt.Fprintln(w, rule)
 	}

@@ -6,7 +6,10 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/codes"
@@ -194,6 +197,12 @@ func (p *pages) resolveHolds(r *http.Request) (web.Response, error) {
 		if req.Filter.Ids = form.Values["id"]; len(req.Filter.Ids) == 0 {
 			return web.RedirectWith(submitted(r), web.ToneWarn, "Select at least one record first."), nil
 		}
+	} else if req.Action != adminv1.HoldAction_HOLD_ACTION_RETRY { // leave the holds that opened after the page was shown
+		newest, err := strconv.ParseInt(form.Get("newest"), 10, 64)
+		if err != nil {
+			return web.RedirectWith(submitted(r), web.ToneBad, "Nothing was done, because the form was incomplete. Try again."), nil
+		}
+		req.Filter.OpenedUntil = timestamppb.New(time.UnixMilli(newest))
 	}
 	resp, err := p.api.ResolveAllHolds(r.Context(), req)
 	if err != nil {

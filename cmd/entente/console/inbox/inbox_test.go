@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -198,6 +199,22 @@ func TestHoldsOfferOnlyTheirActions(t *testing.T) {
 	c.Get(groupURL(f.groups[0], "/export")).Want("'=cmd").WantNot("\u202E")
 	f.groups = nil
 	c.Get(path).Follow().Want(goneMessage)
+}
+
+func TestActionOnAllAppliesToTheHoldsThatWereShown(t *testing.T) {
+	f, c := newFake(t)
+	g := f.addGroup("value.unmapped", "priority", 3, &adminv1.Hold{Id: "a"}, retry, skip, ack)
+	path, shown := groupURL(g, ""), timestamppb.New(time.UnixMilli(1234567))
+	g.Newest = shown
+	c.Get(path).Want(`name="newest" value="1234567"`)
+	g.Holds, g.Newest = 5, timestamppb.New(webtest.Now())
+	for name, action := range map[string]adminv1.HoldAction{"skip": skip, "ack": ack} {
+		c.Post(path, "all", name).Follow().Want("Nothing was done")
+		c.Post(path, "all", name, "newest", "1234567").Follow()
+		f.wantChanges(t, &adminv1.ResolveHoldsRequest{
+			Action: action, Filter: &adminv1.HoldFilter{System: "desk", Code: g.Code, Field: g.Field, Outgoing: new(false), OpenedUntil: shown},
+		})
+	}
 }
 
 func TestFixAddsMappingAndRetries(t *testing.T) {

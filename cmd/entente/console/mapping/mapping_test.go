@@ -77,6 +77,9 @@ func (*fake) PreviewDraft(_ context.Context, req *adminv1.PreviewDraftRequest) (
 	if req.Record == "gone" {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, "binding.preview", "no such record")
 	}
+	if sharing, ok := adminv1.PreviewDraftResponse_Sharing_value[req.Record]; ok {
+		return &adminv1.PreviewDraftResponse{Record: "T-1", Matches: true, Sharing: adminv1.PreviewDraftResponse_Sharing(sharing)}, nil
+	}
 	return &adminv1.PreviewDraftResponse{Record: "T-1", Examples: []string{hostile}, Matches: true, Fields: []*adminv1.FieldPreview{
 		{Field: "priority", Sends: true, Receives: true, Local: hostile, SendProblem: hostile, Received: req.Received["priority"], Written: hostile},
 	}}, nil
@@ -199,5 +202,15 @@ func TestSetupLeadsThroughItsRecordTypes(t *testing.T) {
 	}
 	if len(f.saved) != 1 || f.saved[0].System != "orders" {
 		t.Errorf("saved %v, want only the changed draft", f.saved)
+	}
+}
+
+func TestPreviewCallsOnlySharedRecordsShared(t *testing.T) {
+	c, _ := serve(t)
+	c.Get("/mappings/desk?record=SHARING_SHARED").Want("T-1 is shared")
+	for sharing, want := range map[string]string{
+		"UNSPECIFIED": "T-1 would be shared", "AWAITS_REQUEST": "only on request", "AWAITS_BACKFILL": "before the sync began", "ENDED": "T-1 is no longer shared",
+	} {
+		c.Get("/mappings/desk?record=SHARING_" + sharing).Want(want).WantNot("T-1 is shared")
 	}
 }

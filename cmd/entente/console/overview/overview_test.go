@@ -113,6 +113,14 @@ func TestStates(t *testing.T) {
 			},
 			want: []string{"Syncing is interrupted", "1 thing needs", "1,200", "globex Unknown"}, banner: "The hub is unreachable",
 		},
+		"connecting": {
+			change: func(f *fake) {
+				f.report(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, "")
+				f.Hub.Connected, f.Hub.Connecting, f.Pacts[0].Lag = false, true, durationpb.New(time.Hour)
+				f.pact.Connecting, f.pact.Notices = true, []*adminv1.PactNotice{{Code: "hub.unreachable"}}
+			},
+			want: []string{"Connecting to the hub"}, wantNot: []string{"unreachable", "nterrupted", `id="problems"`, "Up to date"},
+		},
 		"credentials": {
 			change: func(f *fake) {
 				f.report(adminv1.AgentProblem_KIND_AUTH_FAILED, "cloud")

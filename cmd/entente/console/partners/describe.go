@@ -21,10 +21,11 @@ type sharing struct {
 	Rules  []string
 	// Warning is set for a pact without encryption.
 	Warning string
+	YAML    string
 }
 
 func describeSharing(terms *pact.Pact, self *adminv1.PactAgent) *sharing {
-	s := &sharing{Fields: pactview.Fields(terms, crdt.Site(self.GetSite())), Rules: pactview.Rules(terms)}
+	s := &sharing{Fields: pactview.Fields(terms, crdt.Site(self.GetSite())), Rules: pactview.Rules(terms), YAML: string(pactfile.Format(terms))}
 	if terms.Unencrypted {
 		s.Warning = web.Sentence(pactview.Unencrypted)
 	}
@@ -52,6 +53,8 @@ type review struct {
 	Misfits  []*adminv1.BindingMisfit
 	// AddsAgent is true if a fingerprint is among the changes, and AddsField if a field is new.
 	AddsAgent, AddsField bool
+	// YAML is the whole new version.
+	YAML string
 }
 
 // change is one changed key of the pact's file.
@@ -61,6 +64,8 @@ type change struct {
 	Verb, Noun, Name string
 	// Field is the new definition of a field, or nil.
 	Field *pactview.Field
+	// Ended has the sentences that only the old version makes true, and Begun those of the new one.
+	Ended, Begun []string
 }
 
 var settingNames = map[string]string{
@@ -82,7 +87,11 @@ func (c current) compare(prev, next *adminv1.PactVersion) (*review, error) {
 	for _, f := range describeSharing(terms, c.Self).Fields {
 		fields[f.Name] = &f
 	}
-	r := &review{Warnings: d.Warnings}
+	before, err := pactview.Terms(prev)
+	if err != nil {
+		return nil, err
+	}
+	r := &review{Warnings: d.Warnings, YAML: string(pactfile.Format(terms))}
 	for _, changed := range d.Changes {
 		one := change{Change: changed, Verb: "Changes", Noun: settingNames[changed.Key]}
 		if changed.Old == "" {
@@ -101,10 +110,18 @@ func (c current) compare(prev, next *adminv1.PactVersion) (*review, error) {
 		case one.Noun == "":
 			one.Noun, one.Name = "the setting", changed.Key
 		}
+		if one.Begun = pactview.Explain(terms, changed.Key); before != nil {
+			old := pactview.Explain(before, changed.Key)
+			one.Ended, one.Begun = except(old, one.Begun), except(one.Begun, old)
+		}
 		r.AddsField = r.AddsField || one.Field != nil && changed.Old == ""
 		r.Changes = append(r.Changes, one)
 	}
 	return r, nil
+}
+
+func except(all, some []string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return slices.Contains(some, s) })
 }
 
 // reviewNext is like compare for a version that would replace the active one, and adds the

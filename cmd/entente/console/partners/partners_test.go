@@ -158,6 +158,7 @@ func (a *fakeAgent) PreviewInvitation(_ context.Context, req *adminv1.PreviewInv
 		return nil, adminrpc.Invalidf("the invitation code is incomplete or mistyped")
 	}
 	offered := ticketVersion(1, func(p *pact.Pact) {
+		favorGlobex(p)
 		status, _ := p.Field("status")
 		p.Name, p.Unencrypted, status.Values, status.Writers = "offered", true, []string{webtest.Hostile}, []crdt.Site{"globex"}
 	})
@@ -392,5 +393,29 @@ func TestAcceptInvitation(t *testing.T) {
 	resp := c.Post(path, "code", secretCode, "hash", "offer-hash", "answer", "accept")
 	if req, to := only[*adminv1.AcceptInvitationRequest](t, a), resp.Header.Get("Location"); req.Hash != "offer-hash" || to != "/setup/scope?connection=crm&pact=offered" {
 		t.Errorf("accepted %v, redirect to %q", req, to)
+	}
+}
+
+func favorGlobex(p *pact.Pact) {
+	title, _ := p.Field("title")
+	comments, _ := p.Field("comments")
+	title.Conflict, title.Default, title.Writers = pact.Prefer("globex"), webtest.Hostile, []crdt.Site{"globex"}
+	comments.Withdraw, p.Limits.HistoryDays, p.Deletes = true, pact.HistoryDaysMax, []crdt.Site{"globex"}
+}
+
+func TestOfferAndProposalShowAllTerms(t *testing.T) {
+	a, c := setUp(t)
+	terms := []string{"the edit of globex wins", "delete it at all sites", "for 36525 days", "Deletes by globex", "The full pact", "history_days: 36525"}
+	c.Post("/setup/pact/accept", "code", secretCode).Want(terms...)
+	a.info.Proposals = []*adminv1.PactVersion{ticketVersion(2, favorGlobex)}
+	c.Get("/partners/ops/proposals/hash2").Want(terms...).Want("for 30 days", "Changed by globex.")
+}
+
+func TestConnectingIsNotAProblem(t *testing.T) {
+	a, c := setUp(t)
+	a.status.Hub = &adminv1.UplinkStatus{Connecting: true}
+	a.info.Connecting, a.info.Notices = true, []*adminv1.PactNotice{{Code: "hub.unreachable"}}
+	for _, path := range []string{"/partners", "/partners/ops"} {
+		c.Get(path).Want("Connecting").WantNot("Not connected", "can be reached again")
 	}
 }

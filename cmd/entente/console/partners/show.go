@@ -120,6 +120,8 @@ func (s *summary) ownSide(status *adminv1.AgentStatus) side {
 		own.Status, own.Link, own.LinkText = state{web.ToneWarn, "Setup not finished"}, web.URL("/setup/preview", "system", unfinished), "Finish setup"
 	case s.CanResume:
 		own.Status = state{web.TonePause, "Paused"}
+	case status.Hub.GetConnecting():
+		own.Status = state{web.ToneWait, "Connecting"}
 	case !status.Hub.GetConnected():
 		own.Status = state{web.ToneWarn, "Not connected to the hub"}
 	default:
@@ -164,9 +166,14 @@ func (p *pages) list(r *http.Request) (web.Response, error) {
 	for _, info := range resp.Pacts {
 		pacts = append(pacts, summarize(current{info, resp.Self}, status))
 	}
-	unreachable := slices.ContainsFunc(resp.Pacts, func(info *adminv1.PactInfo) bool { return pactview.CheckHub(info) != nil })
+	unreachable := slices.ContainsFunc(resp.Pacts, isUnreachable)
 	data := map[string]any{"Pacts": pacts, "Self": resp.Self, "Next": resp.NextPageToken, "Unreachable": unreachable}
 	return p.views.Page("list.html", "Partners", data).Live(), nil
+}
+
+// isUnreachable reports whether an attempt to get a pact from the hub has failed.
+func isUnreachable(info *adminv1.PactInfo) bool {
+	return !info.Connecting && pactview.CheckHub(info) != nil
 }
 
 // notice is a message about a pact. Dismiss is the ID of a lapsed invitation.
@@ -209,7 +216,7 @@ func (p *pages) show(r *http.Request, c current) (web.Response, error) {
 		Sharing     *sharing
 		Versions    []version
 		Unreachable bool
-	}{summary: summarize(c, status), Alerts: notices(c), Unreachable: pactview.CheckHub(c.PactInfo) != nil}
+	}{summary: summarize(c, status), Alerts: notices(c), Unreachable: isUnreachable(c.PactInfo)}
 	document := c.Active.GetDocument()
 	if document == nil && len(c.Proposals) > 0 {
 		document = c.Proposals[0].Document

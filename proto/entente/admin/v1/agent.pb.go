@@ -799,7 +799,9 @@ type UplinkStatus struct {
 	// "WebSocket wss://hub.example/entente through proxy proxy.example:3128".
 	Path string `protobuf:"bytes,7,opt,name=path,proto3" json:"path,omitempty"`
 	// True while the hub refuses this agent's key.
-	Revoked       bool `protobuf:"varint,8,opt,name=revoked,proto3" json:"revoked,omitempty"`
+	Revoked bool `protobuf:"varint,8,opt,name=revoked,proto3" json:"revoked,omitempty"`
+	// True after a start or a reload, until the agent is connected or an attempt has failed.
+	Connecting    bool `protobuf:"varint,9,opt,name=connecting,proto3" json:"connecting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -886,6 +888,13 @@ func (x *UplinkStatus) GetPath() string {
 func (x *UplinkStatus) GetRevoked() bool {
 	if x != nil {
 		return x.Revoked
+	}
+	return false
+}
+
+func (x *UplinkStatus) GetConnecting() bool {
+	if x != nil {
+		return x.Connecting
 	}
 	return false
 }
@@ -2684,7 +2693,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x14KIND_CONFIG_REJECTED\x10\x0e\x12\x14\n" +
 	"\x10KIND_PACT_NOTICE\x10\x0f\x12\x13\n" +
 	"\x0fKIND_FEED_ALARM\x10\x19\x12\x16\n" +
-	"\x12KIND_COPIES_DIFFER\x10(\"\xef\x01\n" +
+	"\x12KIND_COPIES_DIFFER\x10(\"\x8f\x02\n" +
 	"\fUplinkStatus\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x0e\n" +
@@ -2693,7 +2702,10 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x05error\x18\x05 \x01(\tR\x05error\x12=\n" +
 	"\flast_contact\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\vlastContact\x12\x12\n" +
 	"\x04path\x18\a \x01(\tR\x04path\x12\x18\n" +
-	"\arevoked\x18\b \x01(\bR\arevoked\"\xc5\x05\n" +
+	"\arevoked\x18\b \x01(\bR\arevoked\x12\x1e\n" +
+	"\n" +
+	"connecting\x18\t \x01(\bR\n" +
+	"connecting\"\xc5\x05\n" +
 	"\n" +
 	"PactStatus\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x18\n" +

@@ -61,6 +61,7 @@ type HoldServiceClient interface {
 	ResolveHolds(context.Context, *ResolveHoldsRequest) (*ResolveHoldsResponse, error)
 	// SearchPeople returns users of a system, to choose one for a person who has no mapping. Connectors
 	// cannot list users, so it finds those in the person fields of the first 300 records in scope.
+	// Those need not be shared, so it refuses read-only callers.
 	SearchPeople(context.Context, *SearchPeopleRequest) (*SearchPeopleResponse, error)
 	// ListBrakes returns the brakes that are engaged or still have holds.
 	ListBrakes(context.Context, *ListBrakesRequest) (*ListBrakesResponse, error)
@@ -213,6 +214,7 @@ type HoldServiceHandler interface {
 	ResolveHolds(context.Context, *ResolveHoldsRequest) (*ResolveHoldsResponse, error)
 	// SearchPeople returns users of a system, to choose one for a person who has no mapping. Connectors
 	// cannot list users, so it finds those in the person fields of the first 300 records in scope.
+	// Those need not be shared, so it refuses read-only callers.
 	SearchPeople(context.Context, *SearchPeopleRequest) (*SearchPeopleResponse, error)
 	// ListBrakes returns the brakes that are engaged or still have holds.
 	ListBrakes(context.Context, *ListBrakesRequest) (*ListBrakesResponse, error)

@@ -401,7 +401,9 @@ type HoldFilter struct {
 	// Only the holds that have no field.
 	WholeRecord bool `protobuf:"varint,6,opt,name=whole_record,json=wholeRecord,proto3" json:"whole_record,omitempty"`
 	// Values of Hold.id, at most 1,000.
-	Ids           []string `protobuf:"bytes,7,rep,name=ids,proto3" json:"ids,omitempty"`
+	Ids []string `protobuf:"bytes,7,rep,name=ids,proto3" json:"ids,omitempty"`
+	// Only the holds that were opened at or before this time; see HoldGroup.newest.
+	OpenedUntil   *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=opened_until,json=openedUntil,proto3" json:"opened_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -481,6 +483,13 @@ func (x *HoldFilter) GetWholeRecord() bool {
 func (x *HoldFilter) GetIds() []string {
 	if x != nil {
 		return x.Ids
+	}
+	return nil
+}
+
+func (x *HoldFilter) GetOpenedUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.OpenedUntil
 	}
 	return nil
 }
@@ -617,7 +626,9 @@ type HoldGroup struct {
 	// True if a retry may create duplicates, so that its filter must have a record or ids.
 	RetrySelectedOnly bool `protobuf:"varint,12,opt,name=retry_selected_only,json=retrySelectedOnly,proto3" json:"retry_selected_only,omitempty"`
 	// The type of the field in the pact, such as "enum" or "person". Empty if there is no such field.
-	FieldType     string `protobuf:"bytes,13,opt,name=field_type,json=fieldType,proto3" json:"field_type,omitempty"`
+	FieldType string `protobuf:"bytes,13,opt,name=field_type,json=fieldType,proto3" json:"field_type,omitempty"`
+	// When the newest hold was opened.
+	Newest        *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=newest,proto3" json:"newest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -741,6 +752,13 @@ func (x *HoldGroup) GetFieldType() string {
 		return x.FieldType
 	}
 	return ""
+}
+
+func (x *HoldGroup) GetNewest() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Newest
+	}
+	return nil
 }
 
 type ListHoldGroupsRequest struct {
@@ -1620,7 +1638,7 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\x06action\x18\x01 \x01(\x0e2\x1c.entente.admin.v1.HoldActionR\x06action\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xc9\x01\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"\x88\x02\n" +
 	"\n" +
 	"HoldFilter\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
@@ -1629,7 +1647,8 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\x06record\x18\x04 \x01(\tR\x06record\x12\x1f\n" +
 	"\boutgoing\x18\x05 \x01(\bH\x00R\boutgoing\x88\x01\x01\x12!\n" +
 	"\fwhole_record\x18\x06 \x01(\bR\vwholeRecord\x12\x10\n" +
-	"\x03ids\x18\a \x03(\tR\x03idsB\v\n" +
+	"\x03ids\x18\a \x03(\tR\x03ids\x12=\n" +
+	"\fopened_until\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\vopenedUntilB\v\n" +
 	"\t_outgoing\"\x84\x01\n" +
 	"\x10ListHoldsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
@@ -1638,7 +1657,7 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\x06filter\x18\x03 \x01(\v2\x1c.entente.admin.v1.HoldFilterR\x06filter\"i\n" +
 	"\x11ListHoldsResponse\x12,\n" +
 	"\x05holds\x18\x01 \x03(\v2\x16.entente.admin.v1.HoldR\x05holds\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x94\x03\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xc8\x03\n" +
 	"\tHoldGroup\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x12\n" +
@@ -1654,7 +1673,8 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\aactions\x18\v \x03(\x0e2\x1c.entente.admin.v1.HoldActionR\aactions\x12.\n" +
 	"\x13retry_selected_only\x18\f \x01(\bR\x11retrySelectedOnly\x12\x1d\n" +
 	"\n" +
-	"field_type\x18\r \x01(\tR\tfieldType\"S\n" +
+	"field_type\x18\r \x01(\tR\tfieldType\x122\n" +
+	"\x06newest\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\x06newest\"S\n" +
 	"\x15ListHoldGroupsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -1778,38 +1798,40 @@ var file_entente_admin_v1_agent_holds_proto_depIdxs = []int32{
 	3,  // 1: entente.admin.v1.Hold.resolution:type_name -> entente.admin.v1.HoldResolution
 	0,  // 2: entente.admin.v1.HoldResolution.action:type_name -> entente.admin.v1.HoldAction
 	22, // 3: entente.admin.v1.HoldResolution.at:type_name -> google.protobuf.Timestamp
-	4,  // 4: entente.admin.v1.ListHoldsRequest.filter:type_name -> entente.admin.v1.HoldFilter
-	2,  // 5: entente.admin.v1.ListHoldsResponse.holds:type_name -> entente.admin.v1.Hold
-	2,  // 6: entente.admin.v1.HoldGroup.oldest:type_name -> entente.admin.v1.Hold
-	0,  // 7: entente.admin.v1.HoldGroup.actions:type_name -> entente.admin.v1.HoldAction
-	7,  // 8: entente.admin.v1.ListHoldGroupsResponse.groups:type_name -> entente.admin.v1.HoldGroup
-	4,  // 9: entente.admin.v1.ResolveHoldsRequest.filter:type_name -> entente.admin.v1.HoldFilter
-	0,  // 10: entente.admin.v1.ResolveHoldsRequest.action:type_name -> entente.admin.v1.HoldAction
-	22, // 11: entente.admin.v1.Brake.since:type_name -> google.protobuf.Timestamp
-	12, // 12: entente.admin.v1.ListBrakesResponse.brakes:type_name -> entente.admin.v1.Brake
-	12, // 13: entente.admin.v1.GetBrakeResponse.brake:type_name -> entente.admin.v1.Brake
-	2,  // 14: entente.admin.v1.GetBrakeResponse.sample:type_name -> entente.admin.v1.Hold
-	1,  // 15: entente.admin.v1.ResolveBrakeRequest.action:type_name -> entente.admin.v1.ResolveBrakeRequest.Action
-	21, // 16: entente.admin.v1.SearchPeopleResponse.users:type_name -> entente.admin.v1.SystemUser
-	5,  // 17: entente.admin.v1.HoldService.ListHolds:input_type -> entente.admin.v1.ListHoldsRequest
-	8,  // 18: entente.admin.v1.HoldService.ListHoldGroups:input_type -> entente.admin.v1.ListHoldGroupsRequest
-	10, // 19: entente.admin.v1.HoldService.ResolveHolds:input_type -> entente.admin.v1.ResolveHoldsRequest
-	19, // 20: entente.admin.v1.HoldService.SearchPeople:input_type -> entente.admin.v1.SearchPeopleRequest
-	13, // 21: entente.admin.v1.HoldService.ListBrakes:input_type -> entente.admin.v1.ListBrakesRequest
-	15, // 22: entente.admin.v1.HoldService.GetBrake:input_type -> entente.admin.v1.GetBrakeRequest
-	17, // 23: entente.admin.v1.HoldService.ResolveBrake:input_type -> entente.admin.v1.ResolveBrakeRequest
-	6,  // 24: entente.admin.v1.HoldService.ListHolds:output_type -> entente.admin.v1.ListHoldsResponse
-	9,  // 25: entente.admin.v1.HoldService.ListHoldGroups:output_type -> entente.admin.v1.ListHoldGroupsResponse
-	11, // 26: entente.admin.v1.HoldService.ResolveHolds:output_type -> entente.admin.v1.ResolveHoldsResponse
-	20, // 27: entente.admin.v1.HoldService.SearchPeople:output_type -> entente.admin.v1.SearchPeopleResponse
-	14, // 28: entente.admin.v1.HoldService.ListBrakes:output_type -> entente.admin.v1.ListBrakesResponse
-	16, // 29: entente.admin.v1.HoldService.GetBrake:output_type -> entente.admin.v1.GetBrakeResponse
-	18, // 30: entente.admin.v1.HoldService.ResolveBrake:output_type -> entente.admin.v1.ResolveBrakeResponse
-	24, // [24:31] is the sub-list for method output_type
-	17, // [17:24] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	22, // 4: entente.admin.v1.HoldFilter.opened_until:type_name -> google.protobuf.Timestamp
+	4,  // 5: entente.admin.v1.ListHoldsRequest.filter:type_name -> entente.admin.v1.HoldFilter
+	2,  // 6: entente.admin.v1.ListHoldsResponse.holds:type_name -> entente.admin.v1.Hold
+	2,  // 7: entente.admin.v1.HoldGroup.oldest:type_name -> entente.admin.v1.Hold
+	0,  // 8: entente.admin.v1.HoldGroup.actions:type_name -> entente.admin.v1.HoldAction
+	22, // 9: entente.admin.v1.HoldGroup.newest:type_name -> google.protobuf.Timestamp
+	7,  // 10: entente.admin.v1.ListHoldGroupsResponse.groups:type_name -> entente.admin.v1.HoldGroup
+	4,  // 11: entente.admin.v1.ResolveHoldsRequest.filter:type_name -> entente.admin.v1.HoldFilter
+	0,  // 12: entente.admin.v1.ResolveHoldsRequest.action:type_name -> entente.admin.v1.HoldAction
+	22, // 13: entente.admin.v1.Brake.since:type_name -> google.protobuf.Timestamp
+	12, // 14: entente.admin.v1.ListBrakesResponse.brakes:type_name -> entente.admin.v1.Brake
+	12, // 15: entente.admin.v1.GetBrakeResponse.brake:type_name -> entente.admin.v1.Brake
+	2,  // 16: entente.admin.v1.GetBrakeResponse.sample:type_name -> entente.admin.v1.Hold
+	1,  // 17: entente.admin.v1.ResolveBrakeRequest.action:type_name -> entente.admin.v1.ResolveBrakeRequest.Action
+	21, // 18: entente.admin.v1.SearchPeopleResponse.users:type_name -> entente.admin.v1.SystemUser
+	5,  // 19: entente.admin.v1.HoldService.ListHolds:input_type -> entente.admin.v1.ListHoldsRequest
+	8,  // 20: entente.admin.v1.HoldService.ListHoldGroups:input_type -> entente.admin.v1.ListHoldGroupsRequest
+	10, // 21: entente.admin.v1.HoldService.ResolveHolds:input_type -> entente.admin.v1.ResolveHoldsRequest
+	19, // 22: entente.admin.v1.HoldService.SearchPeople:input_type -> entente.admin.v1.SearchPeopleRequest
+	13, // 23: entente.admin.v1.HoldService.ListBrakes:input_type -> entente.admin.v1.ListBrakesRequest
+	15, // 24: entente.admin.v1.HoldService.GetBrake:input_type -> entente.admin.v1.GetBrakeRequest
+	17, // 25: entente.admin.v1.HoldService.ResolveBrake:input_type -> entente.admin.v1.ResolveBrakeRequest
+	6,  // 26: entente.admin.v1.HoldService.ListHolds:output_type -> entente.admin.v1.ListHoldsResponse
+	9,  // 27: entente.admin.v1.HoldService.ListHoldGroups:output_type -> entente.admin.v1.ListHoldGroupsResponse
+	11, // 28: entente.admin.v1.HoldService.ResolveHolds:output_type -> entente.admin.v1.ResolveHoldsResponse
+	20, // 29: entente.admin.v1.HoldService.SearchPeople:output_type -> entente.admin.v1.SearchPeopleResponse
+	14, // 30: entente.admin.v1.HoldService.ListBrakes:output_type -> entente.admin.v1.ListBrakesResponse
+	16, // 31: entente.admin.v1.HoldService.GetBrake:output_type -> entente.admin.v1.GetBrakeResponse
+	18, // 32: entente.admin.v1.HoldService.ResolveBrake:output_type -> entente.admin.v1.ResolveBrakeResponse
+	26, // [26:33] is the sub-list for method output_type
+	19, // [19:26] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_holds_proto_init() }

@@ -157,6 +157,65 @@ func (TriggerCondition_Operator) EnumDescriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{7, 0}
 }
 
+type PreviewDraftResponse_Sharing int32
+
+const (
+	// The record is not shared now, and would be if the trigger selects it.
+	PreviewDraftResponse_SHARING_UNSPECIFIED PreviewDraftResponse_Sharing = 0
+	PreviewDraftResponse_SHARING_SHARED      PreviewDraftResponse_Sharing = 1
+	// The binding shares records only on request.
+	PreviewDraftResponse_SHARING_AWAITS_REQUEST PreviewDraftResponse_Sharing = 2
+	// The record is older than backfill_before.
+	PreviewDraftResponse_SHARING_AWAITS_BACKFILL PreviewDraftResponse_Sharing = 3
+	// An operator has unlinked the record, or it was deleted at another site.
+	PreviewDraftResponse_SHARING_ENDED PreviewDraftResponse_Sharing = 4
+)
+
+// Enum value maps for PreviewDraftResponse_Sharing.
+var (
+	PreviewDraftResponse_Sharing_name = map[int32]string{
+		0: "SHARING_UNSPECIFIED",
+		1: "SHARING_SHARED",
+		2: "SHARING_AWAITS_REQUEST",
+		3: "SHARING_AWAITS_BACKFILL",
+		4: "SHARING_ENDED",
+	}
+	PreviewDraftResponse_Sharing_value = map[string]int32{
+		"SHARING_UNSPECIFIED":     0,
+		"SHARING_SHARED":          1,
+		"SHARING_AWAITS_REQUEST":  2,
+		"SHARING_AWAITS_BACKFILL": 3,
+		"SHARING_ENDED":           4,
+	}
+)
+
+func (x PreviewDraftResponse_Sharing) Enum() *PreviewDraftResponse_Sharing {
+	p := new(PreviewDraftResponse_Sharing)
+	*p = x
+	return p
+}
+
+func (x PreviewDraftResponse_Sharing) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (PreviewDraftResponse_Sharing) Descriptor() protoreflect.EnumDescriptor {
+	return file_entente_admin_v1_agent_mapping_proto_enumTypes[2].Descriptor()
+}
+
+func (PreviewDraftResponse_Sharing) Type() protoreflect.EnumType {
+	return &file_entente_admin_v1_agent_mapping_proto_enumTypes[2]
+}
+
+func (x PreviewDraftResponse_Sharing) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use PreviewDraftResponse_Sharing.Descriptor instead.
+func (PreviewDraftResponse_Sharing) EnumDescriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_mapping_proto_rawDescGZIP(), []int{13, 0}
+}
+
 // Mapping summarizes the binding of one system.
 type Mapping struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -1268,8 +1327,10 @@ type PreviewDraftResponse struct {
 	// True if the record is not shared because its system restricts it.
 	Restricted bool `protobuf:"varint,4,opt,name=restricted,proto3" json:"restricted,omitempty"`
 	// Why the trigger could not be evaluated.
-	TriggerError  string          `protobuf:"bytes,5,opt,name=trigger_error,json=triggerError,proto3" json:"trigger_error,omitempty"`
-	Fields        []*FieldPreview `protobuf:"bytes,6,rep,name=fields,proto3" json:"fields,omitempty"`
+	TriggerError string          `protobuf:"bytes,5,opt,name=trigger_error,json=triggerError,proto3" json:"trigger_error,omitempty"`
+	Fields       []*FieldPreview `protobuf:"bytes,6,rep,name=fields,proto3" json:"fields,omitempty"`
+	// Whether the record is shared now, or else why not. It disregards the trigger and restrictions.
+	Sharing       PreviewDraftResponse_Sharing `protobuf:"varint,7,opt,name=sharing,proto3,enum=entente.admin.v1.PreviewDraftResponse_Sharing" json:"sharing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1344,6 +1405,13 @@ func (x *PreviewDraftResponse) GetFields() []*FieldPreview {
 		return x.Fields
 	}
 	return nil
+}
+
+func (x *PreviewDraftResponse) GetSharing() PreviewDraftResponse_Sharing {
+	if x != nil {
+		return x.Sharing
+	}
+	return PreviewDraftResponse_SHARING_UNSPECIFIED
 }
 
 // FieldPreview has values as display text, shortened to 200 characters.
@@ -1982,7 +2050,7 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\breceived\x18\x04 \x03(\v23.entente.admin.v1.PreviewDraftRequest.ReceivedEntryR\breceived\x1a;\n" +
 	"\rReceivedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe1\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb0\x03\n" +
 	"\x14PreviewDraftResponse\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\tR\x06record\x12\x1a\n" +
 	"\bexamples\x18\x02 \x03(\tR\bexamples\x12\x18\n" +
@@ -1991,7 +2059,14 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"restricted\x18\x04 \x01(\bR\n" +
 	"restricted\x12#\n" +
 	"\rtrigger_error\x18\x05 \x01(\tR\ftriggerError\x126\n" +
-	"\x06fields\x18\x06 \x03(\v2\x1e.entente.admin.v1.FieldPreviewR\x06fields\"\x82\x02\n" +
+	"\x06fields\x18\x06 \x03(\v2\x1e.entente.admin.v1.FieldPreviewR\x06fields\x12H\n" +
+	"\asharing\x18\a \x01(\x0e2..entente.admin.v1.PreviewDraftResponse.SharingR\asharing\"\x82\x01\n" +
+	"\aSharing\x12\x17\n" +
+	"\x13SHARING_UNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eSHARING_SHARED\x10\x01\x12\x1a\n" +
+	"\x16SHARING_AWAITS_REQUEST\x10\x02\x12\x1b\n" +
+	"\x17SHARING_AWAITS_BACKFILL\x10\x03\x12\x11\n" +
+	"\rSHARING_ENDED\x10\x04\"\x82\x02\n" +
 	"\fFieldPreview\x12\x14\n" +
 	"\x05field\x18\x01 \x01(\tR\x05field\x12\x14\n" +
 	"\x05sends\x18\x02 \x01(\bR\x05sends\x12\x1a\n" +
@@ -2047,80 +2122,82 @@ func file_entente_admin_v1_agent_mapping_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_agent_mapping_proto_rawDescData
 }
 
-var file_entente_admin_v1_agent_mapping_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_entente_admin_v1_agent_mapping_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_entente_admin_v1_agent_mapping_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_entente_admin_v1_agent_mapping_proto_goTypes = []any{
-	(DraftEdit_Kind)(0),             // 0: entente.admin.v1.DraftEdit.Kind
-	(TriggerCondition_Operator)(0),  // 1: entente.admin.v1.TriggerCondition.Operator
-	(*Mapping)(nil),                 // 2: entente.admin.v1.Mapping
-	(*ListMappingsRequest)(nil),     // 3: entente.admin.v1.ListMappingsRequest
-	(*ListMappingsResponse)(nil),    // 4: entente.admin.v1.ListMappingsResponse
-	(*EditDraftRequest)(nil),        // 5: entente.admin.v1.EditDraftRequest
-	(*EditDraftResponse)(nil),       // 6: entente.admin.v1.EditDraftResponse
-	(*DraftEdit)(nil),               // 7: entente.admin.v1.DraftEdit
-	(*Trigger)(nil),                 // 8: entente.admin.v1.Trigger
-	(*TriggerCondition)(nil),        // 9: entente.admin.v1.TriggerCondition
-	(*FieldRule)(nil),               // 10: entente.admin.v1.FieldRule
-	(*ValueRow)(nil),                // 11: entente.admin.v1.ValueRow
-	(*ValueChoice)(nil),             // 12: entente.admin.v1.ValueChoice
-	(*LocalField)(nil),              // 13: entente.admin.v1.LocalField
-	(*PreviewDraftRequest)(nil),     // 14: entente.admin.v1.PreviewDraftRequest
-	(*PreviewDraftResponse)(nil),    // 15: entente.admin.v1.PreviewDraftResponse
-	(*FieldPreview)(nil),            // 16: entente.admin.v1.FieldPreview
-	(*SaveDraftRequest)(nil),        // 17: entente.admin.v1.SaveDraftRequest
-	(*SaveDraftResponse)(nil),       // 18: entente.admin.v1.SaveDraftResponse
-	(*GetValueChoicesRequest)(nil),  // 19: entente.admin.v1.GetValueChoicesRequest
-	(*GetValueChoicesResponse)(nil), // 20: entente.admin.v1.GetValueChoicesResponse
-	(*AddValueMappingRequest)(nil),  // 21: entente.admin.v1.AddValueMappingRequest
-	(*AddValueMappingResponse)(nil), // 22: entente.admin.v1.AddValueMappingResponse
-	nil,                             // 23: entente.admin.v1.Mapping.ScopeEntry
-	nil,                             // 24: entente.admin.v1.EditDraftResponse.CreateValuesEntry
-	nil,                             // 25: entente.admin.v1.FieldRule.KeysEntry
-	nil,                             // 26: entente.admin.v1.PreviewDraftRequest.ReceivedEntry
-	(*ConfigFinding)(nil),           // 27: entente.admin.v1.ConfigFinding
+	(DraftEdit_Kind)(0),               // 0: entente.admin.v1.DraftEdit.Kind
+	(TriggerCondition_Operator)(0),    // 1: entente.admin.v1.TriggerCondition.Operator
+	(PreviewDraftResponse_Sharing)(0), // 2: entente.admin.v1.PreviewDraftResponse.Sharing
+	(*Mapping)(nil),                   // 3: entente.admin.v1.Mapping
+	(*ListMappingsRequest)(nil),       // 4: entente.admin.v1.ListMappingsRequest
+	(*ListMappingsResponse)(nil),      // 5: entente.admin.v1.ListMappingsResponse
+	(*EditDraftRequest)(nil),          // 6: entente.admin.v1.EditDraftRequest
+	(*EditDraftResponse)(nil),         // 7: entente.admin.v1.EditDraftResponse
+	(*DraftEdit)(nil),                 // 8: entente.admin.v1.DraftEdit
+	(*Trigger)(nil),                   // 9: entente.admin.v1.Trigger
+	(*TriggerCondition)(nil),          // 10: entente.admin.v1.TriggerCondition
+	(*FieldRule)(nil),                 // 11: entente.admin.v1.FieldRule
+	(*ValueRow)(nil),                  // 12: entente.admin.v1.ValueRow
+	(*ValueChoice)(nil),               // 13: entente.admin.v1.ValueChoice
+	(*LocalField)(nil),                // 14: entente.admin.v1.LocalField
+	(*PreviewDraftRequest)(nil),       // 15: entente.admin.v1.PreviewDraftRequest
+	(*PreviewDraftResponse)(nil),      // 16: entente.admin.v1.PreviewDraftResponse
+	(*FieldPreview)(nil),              // 17: entente.admin.v1.FieldPreview
+	(*SaveDraftRequest)(nil),          // 18: entente.admin.v1.SaveDraftRequest
+	(*SaveDraftResponse)(nil),         // 19: entente.admin.v1.SaveDraftResponse
+	(*GetValueChoicesRequest)(nil),    // 20: entente.admin.v1.GetValueChoicesRequest
+	(*GetValueChoicesResponse)(nil),   // 21: entente.admin.v1.GetValueChoicesResponse
+	(*AddValueMappingRequest)(nil),    // 22: entente.admin.v1.AddValueMappingRequest
+	(*AddValueMappingResponse)(nil),   // 23: entente.admin.v1.AddValueMappingResponse
+	nil,                               // 24: entente.admin.v1.Mapping.ScopeEntry
+	nil,                               // 25: entente.admin.v1.EditDraftResponse.CreateValuesEntry
+	nil,                               // 26: entente.admin.v1.FieldRule.KeysEntry
+	nil,                               // 27: entente.admin.v1.PreviewDraftRequest.ReceivedEntry
+	(*ConfigFinding)(nil),             // 28: entente.admin.v1.ConfigFinding
 }
 var file_entente_admin_v1_agent_mapping_proto_depIdxs = []int32{
-	23, // 0: entente.admin.v1.Mapping.scope:type_name -> entente.admin.v1.Mapping.ScopeEntry
-	2,  // 1: entente.admin.v1.ListMappingsResponse.mappings:type_name -> entente.admin.v1.Mapping
-	7,  // 2: entente.admin.v1.EditDraftRequest.edits:type_name -> entente.admin.v1.DraftEdit
-	2,  // 3: entente.admin.v1.EditDraftResponse.mapping:type_name -> entente.admin.v1.Mapping
-	27, // 4: entente.admin.v1.EditDraftResponse.rejected_edits:type_name -> entente.admin.v1.ConfigFinding
-	27, // 5: entente.admin.v1.EditDraftResponse.errors:type_name -> entente.admin.v1.ConfigFinding
-	27, // 6: entente.admin.v1.EditDraftResponse.warnings:type_name -> entente.admin.v1.ConfigFinding
-	8,  // 7: entente.admin.v1.EditDraftResponse.trigger:type_name -> entente.admin.v1.Trigger
-	10, // 8: entente.admin.v1.EditDraftResponse.rules:type_name -> entente.admin.v1.FieldRule
-	13, // 9: entente.admin.v1.EditDraftResponse.local_fields:type_name -> entente.admin.v1.LocalField
-	24, // 10: entente.admin.v1.EditDraftResponse.create_values:type_name -> entente.admin.v1.EditDraftResponse.CreateValuesEntry
+	24, // 0: entente.admin.v1.Mapping.scope:type_name -> entente.admin.v1.Mapping.ScopeEntry
+	3,  // 1: entente.admin.v1.ListMappingsResponse.mappings:type_name -> entente.admin.v1.Mapping
+	8,  // 2: entente.admin.v1.EditDraftRequest.edits:type_name -> entente.admin.v1.DraftEdit
+	3,  // 3: entente.admin.v1.EditDraftResponse.mapping:type_name -> entente.admin.v1.Mapping
+	28, // 4: entente.admin.v1.EditDraftResponse.rejected_edits:type_name -> entente.admin.v1.ConfigFinding
+	28, // 5: entente.admin.v1.EditDraftResponse.errors:type_name -> entente.admin.v1.ConfigFinding
+	28, // 6: entente.admin.v1.EditDraftResponse.warnings:type_name -> entente.admin.v1.ConfigFinding
+	9,  // 7: entente.admin.v1.EditDraftResponse.trigger:type_name -> entente.admin.v1.Trigger
+	11, // 8: entente.admin.v1.EditDraftResponse.rules:type_name -> entente.admin.v1.FieldRule
+	14, // 9: entente.admin.v1.EditDraftResponse.local_fields:type_name -> entente.admin.v1.LocalField
+	25, // 10: entente.admin.v1.EditDraftResponse.create_values:type_name -> entente.admin.v1.EditDraftResponse.CreateValuesEntry
 	0,  // 11: entente.admin.v1.DraftEdit.kind:type_name -> entente.admin.v1.DraftEdit.Kind
-	8,  // 12: entente.admin.v1.DraftEdit.trigger:type_name -> entente.admin.v1.Trigger
-	9,  // 13: entente.admin.v1.Trigger.conditions:type_name -> entente.admin.v1.TriggerCondition
+	9,  // 12: entente.admin.v1.DraftEdit.trigger:type_name -> entente.admin.v1.Trigger
+	10, // 13: entente.admin.v1.Trigger.conditions:type_name -> entente.admin.v1.TriggerCondition
 	1,  // 14: entente.admin.v1.TriggerCondition.operator:type_name -> entente.admin.v1.TriggerCondition.Operator
-	25, // 15: entente.admin.v1.FieldRule.keys:type_name -> entente.admin.v1.FieldRule.KeysEntry
-	11, // 16: entente.admin.v1.FieldRule.send:type_name -> entente.admin.v1.ValueRow
-	11, // 17: entente.admin.v1.FieldRule.receive:type_name -> entente.admin.v1.ValueRow
-	12, // 18: entente.admin.v1.ValueRow.from:type_name -> entente.admin.v1.ValueChoice
-	12, // 19: entente.admin.v1.LocalField.options:type_name -> entente.admin.v1.ValueChoice
-	26, // 20: entente.admin.v1.PreviewDraftRequest.received:type_name -> entente.admin.v1.PreviewDraftRequest.ReceivedEntry
-	16, // 21: entente.admin.v1.PreviewDraftResponse.fields:type_name -> entente.admin.v1.FieldPreview
-	12, // 22: entente.admin.v1.GetValueChoicesResponse.choices:type_name -> entente.admin.v1.ValueChoice
-	12, // 23: entente.admin.v1.GetValueChoicesResponse.unmapped:type_name -> entente.admin.v1.ValueChoice
-	3,  // 24: entente.admin.v1.MappingService.ListMappings:input_type -> entente.admin.v1.ListMappingsRequest
-	5,  // 25: entente.admin.v1.MappingService.EditDraft:input_type -> entente.admin.v1.EditDraftRequest
-	14, // 26: entente.admin.v1.MappingService.PreviewDraft:input_type -> entente.admin.v1.PreviewDraftRequest
-	17, // 27: entente.admin.v1.MappingService.SaveDraft:input_type -> entente.admin.v1.SaveDraftRequest
-	19, // 28: entente.admin.v1.MappingService.GetValueChoices:input_type -> entente.admin.v1.GetValueChoicesRequest
-	21, // 29: entente.admin.v1.MappingService.AddValueMapping:input_type -> entente.admin.v1.AddValueMappingRequest
-	4,  // 30: entente.admin.v1.MappingService.ListMappings:output_type -> entente.admin.v1.ListMappingsResponse
-	6,  // 31: entente.admin.v1.MappingService.EditDraft:output_type -> entente.admin.v1.EditDraftResponse
-	15, // 32: entente.admin.v1.MappingService.PreviewDraft:output_type -> entente.admin.v1.PreviewDraftResponse
-	18, // 33: entente.admin.v1.MappingService.SaveDraft:output_type -> entente.admin.v1.SaveDraftResponse
-	20, // 34: entente.admin.v1.MappingService.GetValueChoices:output_type -> entente.admin.v1.GetValueChoicesResponse
-	22, // 35: entente.admin.v1.MappingService.AddValueMapping:output_type -> entente.admin.v1.AddValueMappingResponse
-	30, // [30:36] is the sub-list for method output_type
-	24, // [24:30] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	26, // 15: entente.admin.v1.FieldRule.keys:type_name -> entente.admin.v1.FieldRule.KeysEntry
+	12, // 16: entente.admin.v1.FieldRule.send:type_name -> entente.admin.v1.ValueRow
+	12, // 17: entente.admin.v1.FieldRule.receive:type_name -> entente.admin.v1.ValueRow
+	13, // 18: entente.admin.v1.ValueRow.from:type_name -> entente.admin.v1.ValueChoice
+	13, // 19: entente.admin.v1.LocalField.options:type_name -> entente.admin.v1.ValueChoice
+	27, // 20: entente.admin.v1.PreviewDraftRequest.received:type_name -> entente.admin.v1.PreviewDraftRequest.ReceivedEntry
+	17, // 21: entente.admin.v1.PreviewDraftResponse.fields:type_name -> entente.admin.v1.FieldPreview
+	2,  // 22: entente.admin.v1.PreviewDraftResponse.sharing:type_name -> entente.admin.v1.PreviewDraftResponse.Sharing
+	13, // 23: entente.admin.v1.GetValueChoicesResponse.choices:type_name -> entente.admin.v1.ValueChoice
+	13, // 24: entente.admin.v1.GetValueChoicesResponse.unmapped:type_name -> entente.admin.v1.ValueChoice
+	4,  // 25: entente.admin.v1.MappingService.ListMappings:input_type -> entente.admin.v1.ListMappingsRequest
+	6,  // 26: entente.admin.v1.MappingService.EditDraft:input_type -> entente.admin.v1.EditDraftRequest
+	15, // 27: entente.admin.v1.MappingService.PreviewDraft:input_type -> entente.admin.v1.PreviewDraftRequest
+	18, // 28: entente.admin.v1.MappingService.SaveDraft:input_type -> entente.admin.v1.SaveDraftRequest
+	20, // 29: entente.admin.v1.MappingService.GetValueChoices:input_type -> entente.admin.v1.GetValueChoicesRequest
+	22, // 30: entente.admin.v1.MappingService.AddValueMapping:input_type -> entente.admin.v1.AddValueMappingRequest
+	5,  // 31: entente.admin.v1.MappingService.ListMappings:output_type -> entente.admin.v1.ListMappingsResponse
+	7,  // 32: entente.admin.v1.MappingService.EditDraft:output_type -> entente.admin.v1.EditDraftResponse
+	16, // 33: entente.admin.v1.MappingService.PreviewDraft:output_type -> entente.admin.v1.PreviewDraftResponse
+	19, // 34: entente.admin.v1.MappingService.SaveDraft:output_type -> entente.admin.v1.SaveDraftResponse
+	21, // 35: entente.admin.v1.MappingService.GetValueChoices:output_type -> entente.admin.v1.GetValueChoicesResponse
+	23, // 36: entente.admin.v1.MappingService.AddValueMapping:output_type -> entente.admin.v1.AddValueMappingResponse
+	31, // [31:37] is the sub-list for method output_type
+	25, // [25:31] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_mapping_proto_init() }
@@ -2135,7 +2212,7 @@ func file_entente_admin_v1_agent_mapping_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_mapping_proto_rawDesc), len(file_entente_admin_v1_agent_mapping_proto_rawDesc)),
-			NumEnums:      2,
+			NumEnums:      3,
 			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,

@@ -121,6 +121,8 @@ type PactInfo struct {
 	Notices []*PactNotice `protobuf:"bytes,8,rep,name=notices,proto3" json:"notices,omitempty"`
 	// True if the hub lacks entries of this agent and their upload has failed. It is retried.
 	UploadPending bool `protobuf:"varint,9,opt,name=upload_pending,json=uploadPending,proto3" json:"upload_pending,omitempty"`
+	// True after a start, until the hub has sent its pacts or an attempt has failed.
+	Connecting    bool `protobuf:"varint,10,opt,name=connecting,proto3" json:"connecting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -214,6 +216,13 @@ func (x *PactInfo) GetNotices() []*PactNotice {
 func (x *PactInfo) GetUploadPending() bool {
 	if x != nil {
 		return x.UploadPending
+	}
+	return false
+}
+
+func (x *PactInfo) GetConnecting() bool {
+	if x != nil {
+		return x.Connecting
 	}
 	return false
 }
@@ -2575,7 +2584,7 @@ var File_entente_admin_v1_agent_pacts_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1centente/admin/v1/agent.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd0\x03\n" +
+	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1centente/admin/v1/agent.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf0\x03\n" +
 	"\bPactInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.entente.admin.v1.PactStateR\x05state\x125\n" +
@@ -2585,7 +2594,11 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\vinvitations\x18\x06 \x03(\v2 .entente.admin.v1.PactInvitationR\vinvitations\x12-\n" +
 	"\x04keys\x18\a \x03(\v2\x19.entente.admin.v1.PactKeyR\x04keys\x126\n" +
 	"\anotices\x18\b \x03(\v2\x1c.entente.admin.v1.PactNoticeR\anotices\x12%\n" +
-	"\x0eupload_pending\x18\t \x01(\bR\ruploadPending\"\xfe\x03\n" +
+	"\x0eupload_pending\x18\t \x01(\bR\ruploadPending\x12\x1e\n" +
+	"\n" +
+	"connecting\x18\n" +
+	" \x01(\bR\n" +
+	"connecting\"\xfe\x03\n" +
 	"\vPactVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\tR\x04hash\x12\x1a\n" +

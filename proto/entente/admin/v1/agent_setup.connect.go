@@ -86,6 +86,7 @@ type SetupServiceClient interface {
 	BeginConnectionLogin(context.Context, *BeginConnectionLoginRequest) (*BeginConnectionLoginResponse, error)
 	FinishConnectionLogin(context.Context, *FinishConnectionLoginRequest) (*FinishConnectionLoginResponse, error)
 	// ListScopes returns the projects, tables or queues of a connection, if its connector can.
+	// It refuses read-only callers.
 	ListScopes(context.Context, *ListScopesRequest) (*ListScopesResponse, error)
 	// CreateSetup writes the file that `entente binding init` would. Its systems do not sync until
 	// StartSetup. The pact may be active, proposed or offered in an invitation.
@@ -347,6 +348,7 @@ type SetupServiceHandler interface {
 	BeginConnectionLogin(context.Context, *BeginConnectionLoginRequest) (*BeginConnectionLoginResponse, error)
 	FinishConnectionLogin(context.Context, *FinishConnectionLoginRequest) (*FinishConnectionLoginResponse, error)
 	// ListScopes returns the projects, tables or queues of a connection, if its connector can.
+	// It refuses read-only callers.
 	ListScopes(context.Context, *ListScopesRequest) (*ListScopesResponse, error)
 	// CreateSetup writes the file that `entente binding init` would. Its systems do not sync until
 	// StartSetup. The pact may be active, proposed or offered in an invitation.
