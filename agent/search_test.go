@@ -56,6 +56,24 @@ func TestRecordsAreFoundByEitherSidesNumber(t *testing.T) {
 	if copies := explain().Record.Copies; len(copies) != 2 || copies[0].Number != "T-2" || copies[1].Number != "INC-7" || copies[1].Url != "" {
 		t.Errorf("copies = %v", copies)
 	}
+	for i, test := range []struct {
+		field crdt.Field
+		value value.Value
+		want  adminv1.SystemCopy_Stop
+	}{
+		{crdt.LinkField("globex", "snow"), value.Null(), adminv1.SystemCopy_STOP_OUT_OF_SCOPE},
+		{crdt.LinkField("globex", "snow"), value.Text("7"), adminv1.SystemCopy_STOP_UNSPECIFIED},
+		{crdt.AbsenceField("globex", "snow"), value.Map(map[string]value.Value{"merged": value.Bool(false)}), adminv1.SystemCopy_STOP_MISSING},
+		{crdt.AbsenceField("globex", "snow"), value.Null(), adminv1.SystemCopy_STOP_UNSPECIFIED},
+	} {
+		op := crdttest.Op(crdt.StampOf(int64(2000+i), 0), "globex", crdt.Seq(i+3), "")
+		op.Key, op.Value = crdt.Key{Pact: "tickets", Type: "ticket", Record: id, Field: test.field}, crdt.Plain(test.value)
+		head := h.append(op)
+		a.waitFor("the partner's report", func(s *adminv1.AgentStatus) bool { return s.Pacts[0].Cursor >= uint64(head) })
+		if copies := explain().Record.Copies; len(copies) != 2 || copies[1].Stop != test.want {
+			t.Errorf("with %s = %v, copies = %v, want %v", test.field, test.value, copies, test.want)
+		}
+	}
 	for query, found := range map[string]bool{
 		"t-2": true, "inc-7": true, id.String(): true, "https://snow.example/browse/INC-7/": true, "https://desk.example/show?id=T-2": true,
 		"OLD-1": false, "INC": false,

@@ -37,6 +37,7 @@ type Binding struct {
 	pact              *pact.Pact // the view for the binding's record type
 	onInitialSync     string
 	match             *expr.Program
+	matchSource       string
 	onOutOfScope      string
 	onDelete          model.DeletePolicy
 	onCreate          map[string]value.Value
@@ -126,6 +127,9 @@ func (b *Binding) InScope(local map[string]value.Value) (bool, *model.Problem) {
 	}
 	return b.match.EvalBool(mapping.PlainFields(b.matchInput(local)))
 }
+
+// Match returns the text of the match expression, or "" if there is none.
+func (b *Binding) Match() string { return b.matchSource }
 
 // OnCreate returns local fields that every create sets besides the mapped ones.
 func (b *Binding) OnCreate() map[string]value.Value { return maps.Clone(b.onCreate) }

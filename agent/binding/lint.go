@@ -16,7 +16,7 @@ func (l *loader) lint() {
 	for _, f := range l.pact.Key {
 		if _, isSet := fields.Get(string(f)); !isSet && fields.Shape() == yamlfile.Mapping {
 			l.doc.Fail("binding.key", "/fields", "map it; otherwise existing records would be duplicated",
-				"%s is part of the pact's natural key, and the binding does not map it", f)
+				"%s is one of the pact's fields that identify a record, so it must be mapped", f)
 		}
 	}
 	writers := map[string]*mapping.Rule{}

@@ -155,6 +155,7 @@ func (l *loader) header(in *file) {
 	if in.Match.Shape() != yamlfile.Absent {
 		l.b.match = l.compiler.Condition(in.Match, "match")
 		source, _ := in.Match.Text()
+		l.b.matchSource = strings.TrimSpace(source)
 		l.b.matchesRestricted = strings.Contains(source, localRestricted)
 	}
 	l.b.shareNumber, l.b.shareHolds = in.ShareNumber, in.ShareHolds

@@ -2,8 +2,10 @@ package core_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt/value"
@@ -56,4 +58,25 @@ func TestMissingAccountDoesNotUnassignElsewhere(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestUnidentifiedPersonIsJournaled(t *testing.T) {
+	const rules = "title: title, assignee: {field: assignee, match_by: email, unmapped: keep}"
+	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
+		w, acme, _ := newYAMLWorld(t, 1, caps, "assignee: {type: person, share: [email]}", rules, rules)
+		a, _ := w.share("assignee", "5b10a28")
+		for _, person := range []string{ana, "5b10a28", kim, ""} {
+			acme.edit(a, "assignee", person)
+			w.runUntilIdle()
+		}
+		var codes []string
+		for _, l := range acme.journalLines(a) {
+			if l.Kind == journal.Edited && l.Field == "assignee" {
+				codes = append(codes, l.Code)
+			}
+		}
+		if want := []string{"person.unidentified", "", "person.unidentified", "", ""}; !slices.Equal(codes, want) {
+			t.Errorf("the edits have the codes %q, want %q", codes, want)
+		}
+	})
 }

@@ -75,7 +75,11 @@ func RegisterValue(p *pact.Pact, key crdt.Key, v value.Value) *adminv1.FieldValu
 	case key.Field.IsPart() && v.IsNull():
 		return &adminv1.FieldValue{Kind: adminv1.FieldValue_KIND_REMOVED}
 	}
-	return Value(v)
+	out := Value(v)
+	if f, ok := p.Field(key.Field); ok && key.Type == p.Record {
+		out.Choice = f.Type == pact.TypeEnum && !out.Empty
+	}
+	return out
 }
 
 // IsEntry reports whether key belongs to a comment or another entry, rather than to a record.

@@ -7,8 +7,8 @@ import { hostile, startDemo } from './rig.mjs';
 
 async function fillConnection(tab, { url, username, secret }) {
   await tab.type(tab.field('Address'), url);
-  await tab.type(tab.field('User name'), username);
-  await tab.type(tab.field('Password or API token'), secret);
+  await tab.type(tab.field(/User name|E-mail address/), username);
+  await tab.type(tab.field(/Password|API token/), secret);
 }
 
 async function connect(tab, product, connection) {
@@ -49,7 +49,7 @@ test('two administrators go from an invitation to a synced ticket', async (t) =>
   await acme.see('does not accept the credentials');
   assert.ok(!(await acme.page.content()).includes(jira.secret), 'the page contains the secret');
   await acme.inspect('setup-connect');
-  await acme.type(acme.field('User name'), jira.username); // the browser has kept the secret
+  await acme.type(acme.field('E-mail address'), jira.username); // the browser has kept the secret
   await acme.open(acme.button('Test and continue'));
 
   // The inviter finishes while the invitation is open, and is interrupted once.
@@ -86,7 +86,6 @@ test('two administrators go from an invitation to a synced ticket', async (t) =>
   await globex.inspect('setup-dry-run');
   const titles = async (site) => (await demo.tickets(site)).map((ticket) => ticket.title);
   assert.ok(!(await titles('globex')).includes('Printer jams'), 'a ticket has synced before the start');
-  await globex.open(globex.link('Back to the preview'));
   await start(globex, 'Only from now on');
 
   await demo.awaitTicket('globex', { title: 'Printer jams' });
@@ -99,7 +98,7 @@ test('two administrators go from an invitation to a synced ticket', async (t) =>
   await acme.inspect('connections');
   await acme.open(acme.link('Details of jira'));
   await acme.open(acme.link('Replace secret'));
-  await acme.type(acme.field('Password or API token'), jira.secret);
+  await acme.type(acme.field('API token'), jira.secret);
   await acme.open(acme.button('Test and save'));
   await acme.open(acme.button('Test connection'));
   await acme.see('accepts the credentials');

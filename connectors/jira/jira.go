@@ -34,7 +34,7 @@ const (
 
 // Options are the settings of a connection.
 type Options struct {
-	Deployment string        `yaml:"deployment" setup:"target" enum:"cloud,datacenter" doc:"Jira Cloud (REST v3, ADF) or Data Center (REST v2, wiki markup); default cloud"`
+	Deployment string        `yaml:"deployment" setup:"target" enum:"cloud,datacenter" doc:"cloud for a site at atlassian.net, datacenter for your own server; default cloud"`
 	CloudID    string        `yaml:"cloud_id" setup:"target" doc:"id of the Cloud site, shown at URL/_edge/tenant_info; required for OAuth and for API tokens with scopes"`
 	GatewayURL string        `yaml:"gateway_url" setup:"target" doc:"API gateway that is used with cloud_id; default https://api.atlassian.com"`
 	SearchLag  time.Duration `yaml:"search_lag" doc:"longest time that a change may be missing from Jira's search; default 5m"`

@@ -86,6 +86,9 @@ func emitFieldOp(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, 
 		Key: rc.Key(f), Value: val, System: rc.System, Ahead: rc.ClockAhead, When: when,
 		Base: version.Base(), Above: max(version.Stamp, base.above),
 	}
+	if field.Type == pact.TypePerson && val.IsNull() && hasUnmappedPerson(rc, f, rc.Rec.Fields) {
+		spec.Code = codeUnidentified
+	}
 	saw, err := t.BaseCovers(spec.Base, &want)
 	if err != nil {
 		return shadow.Version{}, false, err

@@ -14,6 +14,9 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
+// codeUnidentified marks, in the journal, an edit that sends a person as empty.
+const codeUnidentified = "person.unidentified"
+
 // personWasDropped reports whether a write set a person field, but the field is now empty or
 // unchanged. Some systems do that instead of rejecting an unknown account.
 func personWasDropped(rc *record.Context, f crdt.Field, w intents.Field, observed, want model.Tuple) bool {

@@ -49,6 +49,15 @@ func decodeAbsence(t *txn.Txn, r *crdt.Register) (a absence, absent bool) {
 	return a, true
 }
 
+// ReportsAbsence reports whether r is an absence register of a system that lacks the record.
+func ReportsAbsence(t *txn.Txn, r *crdt.Register) bool {
+	if !IsAbsence(r.Op.Key.Field) {
+		return false
+	}
+	_, absent := decodeAbsence(t, r)
+	return absent
+}
+
 // HoldAbsent holds a linked record after a call failed with ClassNotFound or ClassDenied,
 // and reports that to the other sites. It returns false if there is no point in polling
 // the record, because its entries go to the record that it was merged into.

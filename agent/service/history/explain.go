@@ -8,6 +8,7 @@ import (
 	coreconflicts "github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/fields/counters"
 	coreholds "github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/conflicts"
@@ -192,6 +193,9 @@ func (s *Service) fieldInSystem(ctx context.Context, tx store.Tx, t *timeline, s
 		return nil, err
 	}
 	out := &adminv1.FieldInSystem{System: system.Name, State: state, Rule: system.Binding().RulePosition(key.Field)}
+	if out.UnidentifiedPerson, err = hasUnidentifiedPerson(tx, t.pact, system, key); err != nil {
+		return nil, err
+	}
 	mayBeHeld := []crdt.Key{key}
 	for i := range t.events {
 		switch e := &t.events[i]; {
@@ -221,6 +225,25 @@ func (s *Service) fieldInSystem(ctx context.Context, tx store.Tx, t *timeline, s
 		}
 	}
 	return out, nil
+}
+
+// hasUnidentifiedPerson reports whether the last observed value of a field is a person who is sent as empty.
+func hasUnidentifiedPerson(tx store.Tx, p *pact.Pact, system *service.System, key crdt.Key) (bool, error) {
+	b := system.Binding()
+	if f, ok := p.Field(key.Field); !ok || f.Type != pact.TypePerson || !b.Sends(key.Field) {
+		return false, nil
+	}
+	sh, linked, err := shadow.Get(tx, system.Name, key.Record)
+	if err != nil {
+		return false, err
+	}
+	if !linked {
+		return false, nil
+	}
+	observed := sh.Fields[key.Field].Observed
+	isSet := slices.ContainsFunc(b.Locals(key.Field), func(name string) bool { return !model.TrimTextValue(observed[name]).IsNull() })
+	v, problem := b.Get(key.Field, observed)
+	return isSet && v.IsNull() && (problem == nil || problem.SendEmpty), nil
 }
 
 // compareShadow compares the last observed state of a field with its current versions.

@@ -5,7 +5,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/checkpoint"
 	coreholds "github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/notes"
@@ -149,6 +151,9 @@ func (s *Service) copies(tx store.Tx, key crdt.Key) ([]*adminv1.SystemCopy, erro
 		}
 	}
 	numbers, err := published.NumbersOf(tx, s.env.Keyring(), key)
+	if err != nil {
+		return nil, err
+	}
 	for _, n := range numbers {
 		// LinkOf validates the number and the URL, which may come from another site.
 		switch link, ok := notes.LinkOf(n); {
@@ -159,7 +164,36 @@ func (s *Service) copies(tx store.Tx, key crdt.Key) ([]*adminv1.SystemCopy, erro
 			local[n.System].Url = link.URL
 		}
 	}
-	return copies, err
+	return s.addStops(tx, key, copies)
+}
+
+// addStops marks the copies that other agents no longer sync, and adds those that have no number.
+func (s *Service) addStops(tx store.Tx, key crdt.Key, copies []*adminv1.SystemCopy) ([]*adminv1.SystemCopy, error) {
+	registers, err := inbox.OfRecord(tx, key)
+	if err != nil {
+		return nil, err
+	}
+	p, t := s.env.PactFor(key), txn.New(tx, s.env.Engine.Core(), 0)
+	for i := range registers {
+		r, stop := &registers[i], adminv1.SystemCopy_STOP_OUT_OF_SCOPE
+		site, system, isLink := r.Op.Key.Field.LinkOf()
+		if links.ReportsAbsence(t, r) {
+			site, system, _ = r.Op.Key.Field.AbsenceOf()
+			stop = adminv1.SystemCopy_STOP_MISSING
+		} else if !isLink || !checkpoint.IsNullLink(s.env.Keyring(), r) {
+			continue
+		}
+		if p.CheckFeedOp(&r.Op) != "" {
+			continue
+		}
+		switch i := slices.IndexFunc(copies, func(c *adminv1.SystemCopy) bool { return c.Site == string(site) && c.System == system }); {
+		case i < 0:
+			copies = append(copies, &adminv1.SystemCopy{Site: string(site), System: system, Stop: stop})
+		case copies[i].State == adminv1.SystemCopy_STATE_UNSPECIFIED:
+			copies[i].Stop = cmp.Or(copies[i].Stop, stop)
+		}
+	}
+	return copies, nil
 }
 
 func copyState(state shadow.State, paused bool) adminv1.SystemCopy_State {

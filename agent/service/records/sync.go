@@ -175,7 +175,7 @@ func setObstacle(tx store.Tx, system *service.System, b *binding.Binding, rec *c
 	case problem != nil:
 		resp.Cause, resp.MatchError = adminv1.SyncRecordResponse_CAUSE_MATCH_FAILED, problem.Message
 	case !matches:
-		resp.Cause = adminv1.SyncRecordResponse_CAUSE_NO_MATCH
+		resp.Cause, resp.Match = adminv1.SyncRecordResponse_CAUSE_NO_MATCH, b.Match()
 	case sh == nil && !slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool { return b.Sends(f) && !b.UsesNumberOrURL(f) }):
 		resp.Cause = adminv1.SyncRecordResponse_CAUSE_NO_FIELDS
 	}

@@ -30,7 +30,7 @@ var allowedText = map[protoreflect.Name][]protoreflect.Name{
 	"MemberStorage":       {"site"},
 	"PartnerHead":         {"partner", "digest"},
 	"FeedAlarm":           {"code", "partner"},
-	"SystemStatus":        {"system", "connection", "pact", "active_brakes"},
+	"SystemStatus":        {"system", "connection", "pact", "record_type", "active_brakes"},
 	"ConnectionStatus":    {"connection"},
 	"CallFailure":         {"code"},
 	"WebhookStatus":       {"rejected"},

@@ -33,7 +33,9 @@ var holdTexts = sync.OnceValue(func() map[string]HoldText {
 	all, _ := All() // tests check that both files parse
 	listed, _ := parse(holdsText)
 	entries, texts := map[string]Entry{}, map[string]HoldText{}
+	plain := strings.NewReplacer("binding's match rule", "mapping's condition", "binding", "mapping", "natural key", "identifying value")
 	for _, e := range all {
+		e.Meaning, e.Next = plain.Replace(e.Meaning), plain.Replace(e.Next)
 		entries[e.Code], texts[e.Code] = e, generalHoldText(e.Meaning)
 	}
 	for _, h := range listed {

@@ -26,7 +26,11 @@ func agentFrame(api *admin.API) func(context.Context) web.Frame {
 			return web.Frame{Banners: []web.Banner{{Tone: web.ToneBad, Text: web.ErrorText(err)}}}
 		}
 		pacts, _ := api.Pacts(ctx) // the overview and the partner pages report this error
-		return web.Frame{Name: status.Site, Detail: "Entente agent " + status.Agent, Counts: navCounts(status, pacts), Banners: overview.Banners(status, time.Now())}
+		detail := "Entente console"
+		if status.Agent != "main" { // only a site with several agents gives them names
+			detail += " of agent " + status.Agent
+		}
+		return web.Frame{Name: status.Site, Detail: detail, Counts: navCounts(status, pacts), Banners: overview.Banners(status, time.Now())}
 	}
 }
 

@@ -126,8 +126,8 @@ func SyncCause(r *adminv1.SyncRecordResponse) string {
 	}[r.Cause]
 }
 
-// SyncSummary describes the outcome of SyncRecord.
-func SyncSummary(r *adminv1.SyncRecordResponse) string {
+// SyncSummary describes the outcome of SyncRecord. cause is the text for r.Cause, such as that of SyncCause.
+func SyncSummary(r *adminv1.SyncRecordResponse, cause string) string {
 	record := r.LocalRecord.System + ": " + cmp.Or(r.LocalRecord.Number, r.LocalRecord.Key)
 	switch r.State {
 	case adminv1.SyncRecordResponse_STATE_SHARED:
@@ -135,9 +135,9 @@ func SyncSummary(r *adminv1.SyncRecordResponse) string {
 	case adminv1.SyncRecordResponse_STATE_REFRESHED:
 		return record + " was refreshed in pact " + r.Pact
 	case adminv1.SyncRecordResponse_STATE_PENDING:
-		return record + " is not synced yet: " + SyncCause(r)
+		return record + " is not synced yet: " + cause
 	}
-	return record + " is not shared: " + SyncCause(r)
+	return record + " is not shared: " + cause
 }
 
 // LinkSummary describes the preview or the outcome of ChangeLink, with the names in req.

@@ -381,7 +381,11 @@ func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv
 		skipped.Message = spec.Title + " cannot be tested by itself; it is called when you choose the records to sync"
 		return skipped
 	}
-	return &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_PASSED, Message: spec.Title + " is reachable and accepts the credentials"}
+	message := "the connection to " + spec.Title + " works"
+	if env.Auth.Method != connectors.AuthNone {
+		message += ", and the system accepts the credentials"
+	}
+	return &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_PASSED, Message: message}
 }
 
 func failedTest(spec connectors.Spec, err error) *adminv1.ConnectionTest {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/cmd/entente/signin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -111,7 +112,10 @@ func describeOptions(prefix string, prototype any) (all []*adminv1.ConnectorSett
 }
 
 func describeAuth(spec connectors.Spec, method connectors.AuthMethod) *adminv1.ConnectorAuth {
-	out := &adminv1.ConnectorAuth{Method: cmp.Or(string(method), methodNone), Title: "No sign-in", Login: method == connectors.AuthAuthorizationCode}
+	labels := signin.LabelsOf(spec.Name, method)
+	out := &adminv1.ConnectorAuth{
+		Method: cmp.Or(string(method), methodNone), Title: labels.Method, SecretLabel: labels.Secret, Login: method == connectors.AuthAuthorizationCode,
+	}
 	add := func(key, label, help, vendorDefault string) {
 		required := config.RequiresAuthKey(method, strings.TrimPrefix(key, "auth.")) && vendorDefault == ""
 		if vendorDefault != "" {
@@ -124,21 +128,17 @@ func describeAuth(spec connectors.Spec, method connectors.AuthMethod) *adminv1.C
 		out.Settings = append(out.Settings, setting)
 	}
 	switch method {
-	case connectors.AuthNone:
-	case connectors.AuthToken:
-		out.Title, out.SecretLabel = "API token", "API token"
+	case connectors.AuthNone, connectors.AuthToken:
 	case connectors.AuthBasic:
-		out.Title, out.SecretLabel = "User name and secret", "Password or API token"
-		add("auth.username", "User name", "use an account that only Entente uses", "")
+		add("auth.username", labels.User, "use an account that only Entente uses", "")
 	case connectors.AuthApp:
-		out.Title, out.SecretLabel, out.SecretIsKey = "Installed app", "Private key (PEM)", true
+		out.SecretIsKey = true
 		add("auth.client_id", "App ID", "", "")
 	case connectors.AuthClientCredentials, connectors.AuthAuthorizationCode, connectors.AuthJWTBearer:
-		out.Title, out.SecretLabel = "OAuth client", "Client secret"
 		add("auth.client_id", "Client ID", "of the OAuth app that you have registered in "+spec.Title, "")
 		if method == connectors.AuthJWTBearer {
-			out.Title, out.SecretLabel, out.SecretIsKey = "OAuth with a key", "Private key (PEM)", true
-			add("auth.username", "User name", "the account in whose name Entente acts", "")
+			out.SecretIsKey = true
+			add("auth.username", labels.User, "the account in whose name Entente acts", "")
 			out.Settings[1].Advanced = false
 		}
 		if out.Login {

@@ -40,7 +40,7 @@ func newSync() *cobra.Command {
 			if resp.State == adminv1.SyncRecordResponse_STATE_SHARED || resp.State == adminv1.SyncRecordResponse_STATE_REFRESHED {
 				exitCode = render.ExitDone
 			}
-			summary := recordtext.SyncSummary(resp) + prefixed("; ", syncAdvice(resp))
+			summary := recordtext.SyncSummary(resp, recordtext.SyncCause(resp)) + prefixed("; ", syncAdvice(resp))
 			return report(c, summary, resp, exitCode, func(w io.Writer) error {
 				fmt.Fprintln(w, render.OneLine(summary))
 				for _, r := range resp.Copies {

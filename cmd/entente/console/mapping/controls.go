@@ -333,5 +333,29 @@ func (e *editor) Incoming(f *adminv1.FieldPreview) *control {
 	return &c
 }
 
+// Empties reports whether the preview sends a person as empty.
+func (e *editor) Empties(f *adminv1.FieldPreview) bool {
+	return strings.TrimSpace(f.Local) != "" && f.Sent == "" &&
+		slices.ContainsFunc(e.Rules, func(r *adminv1.FieldRule) bool { return r.Field == f.Field && r.Type == "person" })
+}
+
+// EmptiesPeople reports whether the rule sends a person who cannot be identified as empty.
+func (r row) EmptiesPeople() bool {
+	return r.Type == "person" && r.Source != "" && !r.Required && r.Direction.Value != "receive" && r.Keys["unmapped"] != "hold"
+}
+
+// OtherSettings describes the rule's settings that have no control.
+func (r row) OtherSettings() (all []string) {
+	descriptions := map[string]string{
+		"via": "status changes follow the workflow step by step", "workflow": "the workflow's steps", "with": "further fields to set with a value",
+		"people": "a table of people", "map": "a table of values", "debounce": "a delay before a change is sent", "max": "a size limit",
+		"except": "values that are not synced", "format": "the text format", "time_zone": "a time zone",
+	}
+	for _, key := range r.OtherKeys {
+		all = append(all, cmp.Or(descriptions[key], strings.ReplaceAll(key, "_", " ")))
+	}
+	return all
+}
+
 // Chosen returns the incoming values that the user has chosen for the preview, by field.
 func (e *editor) Chosen() map[string]string { return e.received }

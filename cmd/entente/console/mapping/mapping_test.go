@@ -54,6 +54,7 @@ func (f *fake) EditDraft(_ context.Context, req *adminv1.EditDraftRequest) (*adm
 				Send: []*adminv1.ValueRow{{From: option}}, Receive: []*adminv1.ValueRow{{From: option, To: hostile}},
 			},
 			{Field: "title", Type: "text", Source: "x", Directions: both, LocalFields: []string{"title"}, Keys: map[string]string{"read": hostile}},
+			{Field: "assignee", Type: "person", Source: "x", Directions: both, LocalFields: []string{"owner"}},
 			{Field: "comments", Collection: true, Source: "x", Directions: both, LocalFields: []string{"comments"}},
 			{Field: "address", Source: hostile, Custom: true, Directions: both},
 			{Field: "labels", Directions: both, Suggestion: "tags", SuggestionReason: hostile},
@@ -82,6 +83,7 @@ func (*fake) PreviewDraft(_ context.Context, req *adminv1.PreviewDraftRequest) (
 	}
 	return &adminv1.PreviewDraftResponse{Record: "T-1", Examples: []string{hostile}, Matches: true, Fields: []*adminv1.FieldPreview{
 		{Field: "priority", Sends: true, Receives: true, Local: hostile, SendProblem: hostile, Received: req.Received["priority"], Written: hostile},
+		{Field: "assignee", Sends: true, Local: "5b10a28"},
 	}}, nil
 }
 
@@ -115,6 +117,8 @@ func TestPages(t *testing.T) {
 		"/desk":                          "Accept the suggestion for Labels",
 		"/desk?field=priority":           "1 value not mapped",
 		"/desk?field=priority&value=New": `value="New"`,
+		"/desk?field=assignee":           "Sent as empty, because the person cannot be identified",
+		"/desk?field=labels":             "A person who cannot be identified is sent as empty",
 		"/desk?field=title":              "Bad read.",
 		"/desk?field=comments":           "Entries to send",
 		"/desk?field=address":            "This rule is kept as it is",

@@ -82,15 +82,20 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []problem) card {
 	}
 	c.addUnknownPartners(s, p)
 	busy := p.Cursor < p.Head
+	linked := map[string]uint32{} // by record type, because the systems of one type have copies of the same records
 	for _, one := range s.status.Systems {
 		if one.Pact != p.Pact {
 			continue
 		}
 		row := s.describeSystem(one)
 		c.Systems = append(c.Systems, row)
-		c.Lag, c.Waiting, c.Linked = max(c.Lag, one.PendingAge.AsDuration()), c.Waiting+one.PendingWrites, c.Linked+one.Linked
+		c.Lag, c.Waiting = max(c.Lag, one.PendingAge.AsDuration()), c.Waiting+one.PendingWrites
+		linked[one.RecordType] = max(linked[one.RecordType], one.Linked)
 		c.CanPause, c.CanResume = c.CanPause || one.Pause == nil, c.CanResume || one.Pause != nil && !row.InSetup
 		busy = busy || one.Job.GetRunning() || one.PendingAge.AsDuration() > 0
+	}
+	for _, n := range linked {
+		c.Linked += n
 	}
 	activity := slices.DeleteFunc(slices.Clone(s.activity), func(a *adminv1.SystemActivity) bool { return a.Pact != p.Pact })
 	for _, a := range activity {

@@ -89,6 +89,14 @@ func TestIdleAgentIsHealthy(t *testing.T) {
 	c.Viewer().Get("/").WantNot("/pause")
 }
 
+func TestRecordInTwoSystemsCountsOnce(t *testing.T) {
+	f := newFake()
+	f.Systems = append(f.Systems,
+		&adminv1.SystemStatus{System: "csv", Pact: "tickets", Up: true, Linked: 1100},
+		&adminv1.SystemStatus{System: "users", Pact: "tickets", RecordType: "user", Up: true, Linked: 34})
+	f.serve(t).Get("/").Want("1,234")
+}
+
 func TestStates(t *testing.T) {
 	for name, test := range map[string]struct {
 		change        func(*fake)

@@ -14,7 +14,6 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
-	"github.com/entente-sync/entente/cmd/entente/recordtext"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -28,6 +27,8 @@ const (
 
 	codeUnknown   = "record.unknown"
 	codeAmbiguous = "record.ambiguous"
+	// codeUnidentified marks an edit that sent a person as empty.
+	codeUnidentified = "person.unidentified"
 )
 
 type pages struct {
@@ -40,7 +41,7 @@ func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
 		"recordName": recordName, "recordURL": recordURL, "recordState": recordState, "copyState": copyState, "isLocal": isLocal,
 		"host": host, "clip": clip, "valueText": valueText, "label": label, "meaning": meaning,
-		"holdText": codes.ForHold, "syncCause": recordtext.SyncCause,
+		"holdText": codes.ForHold, "syncCause": syncCause, "stopText": stopText,
 	})}
 	site.Handle("GET /records", p.search)
 	site.Handle("GET /records/view", p.view)
@@ -119,6 +120,11 @@ func recordState(r *adminv1.SharedRecord) state {
 			return copyState(c)
 		}
 	}
+	for _, c := range r.Copies {
+		if stopText(c) != "" {
+			return state{web.ToneWarn, "Not syncing with " + c.Site}
+		}
+	}
 	if r.Pending {
 		return state{web.ToneWait, "Sending"}
 	}
@@ -134,6 +140,19 @@ func copyState(c *adminv1.SystemCopy) state {
 		adminv1.SystemCopy_STATE_RESTRICTED: "Restricted", adminv1.SystemCopy_STATE_OUT_OF_SCOPE: "Out of scope",
 		adminv1.SystemCopy_STATE_DELETED_HERE: "Deleted here", adminv1.SystemCopy_STATE_DELETED_ELSEWHERE: "Deleted by a partner",
 	}[c.State]}
+}
+
+// stopText returns why another agent no longer syncs its copy, with the consequence, or "".
+func stopText(c *adminv1.SystemCopy) string {
+	place := c.System + " at " + c.Site
+	switch c.Stop {
+	case adminv1.SystemCopy_STOP_OUT_OF_SCOPE:
+		return "The record has left the scope of " + place + ". Your edits do not reach it, nor do your comments, and its edits do not arrive here. " +
+			"Syncing resumes when " + c.Site + " shares the record again."
+	case adminv1.SystemCopy_STOP_MISSING:
+		return "The record in " + place + " was deleted, moved, hidden or merged. Your edits do not reach it. Ask " + c.Site + " whether that is intended."
+	}
+	return ""
 }
 
 func isLocal(c *adminv1.SystemCopy) bool { return c.State != adminv1.SystemCopy_STATE_UNSPECIFIED }
@@ -162,6 +181,9 @@ func valueText(v *adminv1.FieldValue) string {
 	if v.GetEmpty() {
 		return ""
 	}
+	if v.GetChoice() {
+		return words(v.Text)
+	}
 	return clip(admin.ValueText(v))
 }
 
@@ -172,6 +194,11 @@ func label(field string) string {
 		return "Deletion"
 	}
 	name, _, _ := strings.Cut(field, "/")
+	return words(name)
+}
+
+// words returns a name of the pact as the mapping editor shows it: "In progress" for in_progress.
+func words(name string) string {
 	return strings.TrimSuffix(web.Sentence(strings.ReplaceAll(name, "_", " ")), ".")
 }
 

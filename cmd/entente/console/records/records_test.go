@@ -31,6 +31,9 @@ type fakeAgent struct {
 
 	changes []string
 	undo    *adminv1.UndoEditsRequest
+	// record and fields, if set, replace the default ones.
+	record *adminv1.SharedRecord
+	fields []*adminv1.ExplainFieldResponse
 }
 
 func newClient(t *testing.T) (*webtest.Client, *fakeAgent) {
@@ -64,14 +67,20 @@ func (*fakeAgent) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv
 	return &adminv1.ListPactsResponse{Pacts: []*adminv1.PactInfo{{Name: "ops", Active: &adminv1.PactVersion{Members: []string{"acme", "globex"}}}, {Name: "new"}}}, nil
 }
 
-func (*fakeAgent) ListRecords(_ context.Context, req *adminv1.ListRecordsRequest) (*adminv1.ListRecordsResponse, error) {
+func (f *fakeAgent) ListRecords(_ context.Context, req *adminv1.ListRecordsRequest) (*adminv1.ListRecordsResponse, error) {
+	if f.record != nil {
+		return &adminv1.ListRecordsResponse{Records: []*adminv1.SharedRecord{f.record}}, nil
+	}
 	if req.Query != "" && req.Query != "INC-7" && req.Query != id {
 		return &adminv1.ListRecordsResponse{}, nil
 	}
 	return &adminv1.ListRecordsResponse{Records: []*adminv1.SharedRecord{sharedRecord()}, NextPageToken: "older"}, nil
 }
 
-func (*fakeAgent) ExplainRecord(_ context.Context, req *adminv1.ExplainRecordRequest) (*adminv1.ExplainRecordResponse, error) {
+func (f *fakeAgent) ExplainRecord(_ context.Context, req *adminv1.ExplainRecordRequest) (*adminv1.ExplainRecordResponse, error) {
+	if f.record != nil {
+		return &adminv1.ExplainRecordResponse{Record: f.record, Fields: f.fields}, nil
+	}
 	if req.Record != id {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, codeUnknown, "no such record")
 	}
@@ -104,10 +113,17 @@ func (*fakeAgent) TraceRecord(context.Context, *adminv1.TraceRecordRequest) (*ad
 		{Kind: "writing", Field: "comments", Part: "c", System: "jira", Write: 2},
 		{Kind: "failed", Field: "comments", Part: "c", System: "jira", Write: 2, Code: "system.denied", Note: "no permission"},
 		{Kind: "held", System: "jira", Code: "record.denied"},
+		{Kind: "edited", Field: "assignee", System: "jira", By: "ana", Version: version("6", "acme", ""), Code: "person.unidentified"},
 	}}, nil
 }
 
 func (*fakeAgent) CheckRecord(_ context.Context, req *adminv1.CheckRecordRequest) (*adminv1.CheckRecordResponse, error) {
+	if req.Record == "OPS-3" {
+		return &adminv1.CheckRecordResponse{Result: &adminv1.SyncRecordResponse{
+			LocalRecord: &adminv1.LocalRecord{System: "jira", Number: "OPS-3"}, Cause: adminv1.SyncRecordResponse_CAUSE_NO_MATCH,
+			BindingFile: "bindings/jira.yaml", Match: "size(it.labels) == 1",
+		}}, nil
+	}
 	if req.Record != "OPS-2" {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, codeUnknown, "no such record")
 	}
@@ -172,7 +188,7 @@ func TestSearch(t *testing.T) {
 	c, _ := newClient(t)
 	c.Get("/records").Want("Recently changed", "OPS-1 jira", "INC-7 globex", "1 hold", "page=older")
 	c.Get("/records/view?record=INC-7").Follow().Want("1 record found")
-	c.Get("/records?q=OPS-2").Want("No shared record", "Look it up in jira")
+	c.Get("/records?q=OPS-2").Want("No shared record has the number", "Titles cannot be searched", "Look it up in jira")
 	c.Get("/records/view?record=OPS-2&system=jira").Want("It was unlinked or excluded.", "Link it again").WantNot("Share now")
 	c.Get("/records/view?record=OPS-9&system=jira").Follow().Want("jira has no record OPS-9")
 }
@@ -185,6 +201,45 @@ func TestRecordPage(t *testing.T) {
 	).WantNot("javascript:")
 	c.Post("/records/sync", "system", "jira", "record", id).Follow().Want("jira: 10 is not shared: the system is paused.")
 	c.Post("/records/restore", "record", id).Follow().Want("The conflict is resolved.").WantNot("entente conflicts")
+}
+
+func TestUnsharedRecordShowsTheCondition(t *testing.T) {
+	c, _ := newClient(t)
+	c.Get("/records/view?record=OPS-3&system=jira").Want("size(it.labels) == 1", `href="/mappings/jira"`).WantNot("jira.yaml")
+}
+
+func TestPartnerNoLongerSyncs(t *testing.T) {
+	c, f := newClient(t)
+	f.record = &adminv1.SharedRecord{Pact: "ops", Record: id, Copies: sharedRecord().Copies}
+	c.Get("/records").Want("Syncing")
+	for stop, reason := range map[adminv1.SystemCopy_Stop]string{
+		adminv1.SystemCopy_STOP_OUT_OF_SCOPE: "has left the scope", adminv1.SystemCopy_STOP_MISSING: "was deleted, moved",
+	} {
+		f.record.Copies[1].Stop = stop
+		c.Get("/records").Want("Not syncing with globex").WantNot("Syncing")
+		c.Get("/records/view?record="+id).Want(reason, "Your edits do not reach").WantNot("Syncing")
+	}
+}
+
+func TestUnidentifiedPerson(t *testing.T) {
+	const reason, options = "could not be identified", `href="/mappings/jira?field=assignee"`
+	c, f := newClient(t)
+	c.Get("/records/timeline?record="+id).Want(reason, options)
+	f.record, f.fields = sharedRecord(), []*adminv1.ExplainFieldResponse{{
+		Field: "assignee", Shape: adminv1.ExplainFieldResponse_SHAPE_SCALAR,
+		Systems: []*adminv1.FieldInSystem{{System: "jira", UnidentifiedPerson: true}},
+	}}
+	c.Get("/records/view?record="+id).Want(reason, options).WantNot("No side has set")
+	f.fields[0].Systems, f.fields[0].Current = nil, &adminv1.TraceEvent{Version: version("6", "acme", ""), By: "ana", System: "jira", Code: "person.unidentified"}
+	c.Get("/records/view?record="+id).Want(reason, options).WantNot("Set by ana")
+}
+
+func TestChoicesAreShownAsWords(t *testing.T) {
+	for want, v := range map[string]*adminv1.FieldValue{"In progress": {Text: "in_progress", Choice: true}, "a_b": {Text: "a_b"}} {
+		if got := valueText(v); got != want {
+			t.Errorf("valueText(%v) = %q, want %q", v, got, want)
+		}
+	}
 }
 
 func TestTimeline(t *testing.T) {

@@ -28,6 +28,8 @@ type entry struct {
 	Old             *adminv1.FieldValue
 	// Winner is the version against which the event's version lost a conflict.
 	Winner *adminv1.FieldVersion
+	// Unidentified means that the edit sent a person as empty.
+	Unidentified bool
 	// Lost means that the edit lost a conflict.
 	Lost   bool
 	Writes []*write
@@ -171,6 +173,9 @@ func (b *timelineBuilder) addEdit(e *adminv1.TraceEvent) {
 	edit := &entry{
 		Event: e, At: cmp.Or(e.Version.At, e.At), Tone: web.ToneInfo, IsEdit: !deleted, Text: origin(adminv1.ExplainFieldResponse_SHAPE_SCALAR, e),
 		Timing: strings.TrimSpace(recordtext.TimeSource(e) + recordtext.Uncertainty(e)), Lost: b.losers[e.Version.Op],
+	}
+	if e.Code == codeUnidentified {
+		edit.Tone, edit.Unidentified = web.ToneWarn, true
 	}
 	if e.Part != "" && e.Code == "" { // a comment, or an element of a set
 		edit.Text = "Changed " + author(e)

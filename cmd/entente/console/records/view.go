@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,6 +39,8 @@ type fieldRow struct {
 	Since *timestamppb.Timestamp
 	// Notes are sentences about conflicts and about systems that lack the value.
 	Notes []string
+	// Unidentified are the systems whose person was sent as empty.
+	Unidentified []string
 }
 
 func (p *pages) view(r *http.Request) (web.Response, error) {
@@ -59,7 +62,7 @@ func (p *pages) view(r *http.Request) (web.Response, error) {
 	v := recordView{ExplainRecordResponse: resp, Holds: resp.Record.Holds[:min(len(resp.Record.Holds), maxHolds)]}
 	var unset []fieldRow
 	for _, f := range resp.Fields {
-		if row := explain(f); row.Since == nil && row.Notes == nil {
+		if row := explain(f); row.Since == nil && row.Notes == nil && row.Unidentified == nil {
 			unset = append(unset, row)
 		} else {
 			v.Rows = append(v.Rows, row)
@@ -96,8 +99,18 @@ func explain(f *adminv1.ExplainFieldResponse) fieldRow {
 	if last == nil && len(f.Parts) > 0 {
 		last = f.Parts[len(f.Parts)-1]
 	}
+	for _, s := range f.Systems {
+		if s.UnidentifiedPerson {
+			row.Unidentified = append(row.Unidentified, s.System)
+		}
+	}
+	if last.GetCode() == codeUnidentified && !slices.Contains(row.Unidentified, last.System) {
+		row.Unidentified = append(row.Unidentified, last.System)
+	}
 	if last == nil {
-		row.Why = "No side has set this field"
+		if row.Why = "No side has set this field"; row.Unidentified != nil {
+			row.Why = "No person has been shared"
+		}
 	} else {
 		row.Why, row.Since = origin(f.Shape, last), last.Version.At
 		switch f.Shape {
@@ -143,6 +156,8 @@ func origin(shape adminv1.ExplainFieldResponse_Shape, e *adminv1.TraceEvent) str
 	switch {
 	case e.Kind == "undone":
 		return "Set back by an undo at " + e.Version.Site
+	case e.Code == codeUnidentified:
+		return "Emptied by Entente after a change " + author(e)
 	case e.Code == "conflict.restored":
 		return "Restored from a conflict at " + e.Version.Site
 	case e.Code == "conflict.merged":
@@ -167,6 +182,18 @@ func author(e *adminv1.TraceEvent) string {
 	return "by " + clip(e.By) + " " + place
 }
 
+// syncCause is recordtext.SyncCause, with the mapping editor's words in place of files and their keys.
+func syncCause(r *adminv1.SyncRecordResponse) string {
+	const condition = "the mapping's condition under “Records to share”"
+	return cmp.Or(map[adminv1.SyncRecordResponse_Cause]string{
+		adminv1.SyncRecordResponse_CAUSE_NO_MATCH:     "it does not meet " + condition + ": " + clip(r.Match),
+		adminv1.SyncRecordResponse_CAUSE_MATCH_FAILED: condition + " cannot be evaluated for it: " + r.MatchError,
+		adminv1.SyncRecordResponse_CAUSE_OUT_OF_SCOPE: "it no longer meets " + condition + ", or is restricted",
+		adminv1.SyncRecordResponse_CAUSE_RESTRICTED:   "it is restricted in its system; lift the restriction, or set share_restricted in the mapping's YAML view",
+		adminv1.SyncRecordResponse_CAUSE_NO_FIELDS:    "the mapping sends no field",
+	}[r.Cause], recordtext.SyncCause(r))
+}
+
 func (p *pages) sync(r *http.Request) (web.Response, error) {
 	form := web.ReadForm(r)
 	req := &adminv1.SyncRecordRequest{System: form.Get("system"), Record: form.Get("record"), Wait: durationpb.New(syncWait)}
@@ -175,7 +202,7 @@ func (p *pages) sync(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return web.RedirectError(back, err), nil
 	}
-	tone, message := web.ToneWarn, recordtext.SyncSummary(resp)+"."
+	tone, message := web.ToneWarn, recordtext.SyncSummary(resp, syncCause(resp))+"."
 	switch {
 	case resp.State == adminv1.SyncRecordResponse_STATE_NOT_SHARED:
 	case resp.State == adminv1.SyncRecordResponse_STATE_PENDING:

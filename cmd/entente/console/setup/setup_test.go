@@ -164,11 +164,14 @@ func TestPreview(t *testing.T) {
 	c.Get("/setup/preview?system=jira").Want("must be corrected").WantNot("revision=r1")
 
 	f.plan = &adminv1.Plan{Id: "1", System: "jira", State: adminv1.Plan_STATE_RUNNING}
-	c.Post("/setup/dry-run", "system", "jira").Follow().Want("Reading the records", "data-live")
+	started := c.Post("/setup/dry-run", "system", "jira", "revision", "r1", "untimed", "1")
+	wantLocation(t, started, "/setup/dry-run?plan=1&revision=r1&untimed=1")
+	started.Follow().Want("Reading the records", "data-live").WantNot("Continue")
 	f.plan.State, f.plan.Outcome = adminv1.Plan_STATE_DONE, &adminv1.PlanOutcome{
 		Incoming: &adminv1.PlanTotals{Creates: 1200}, Warnings: []*adminv1.NotificationWarning{{Site: "globex", Advice: hostile}},
 	}
-	c.Get("/setup/dry-run?plan=1").Want("Created in jira", "1,200")
+	c.Get("/setup/dry-run?plan=1").Want("Created in jira", "1,200").WantNot("Continue")
+	c.Get("/setup/dry-run?plan=1&revision=r0").Want("Continue", "/setup/start?", "revision=r0")
 	f.plan.State, f.plan.Error = adminv1.Plan_STATE_FAILED, hostile
 	c.Get("/setup/dry-run?plan=1").Want("did not finish")
 }

@@ -27,8 +27,8 @@ type previewData struct {
 	*adminv1.PreviewSetupResponse
 	// Blocked means that a mapping has an error.
 	Blocked bool
-	// Next is the address of the last step.
-	Next string
+	// Next is the address of the last step, and Untimed one of its parameters.
+	Next, Untimed string
 }
 
 func (p *pages) preview(r *http.Request) (web.Response, error) {
@@ -44,7 +44,7 @@ func (p *pages) preview(r *http.Request) (web.Response, error) {
 		}
 	}
 	next := web.URL("/setup/start", "system", resp.Setup.Systems[0], "revision", resp.Revision, "untimed", untimed)
-	return p.views.Page("preview.html", "Preview", previewData{resp, blocked, next}), nil
+	return p.views.Page("preview.html", "Preview", previewData{resp, blocked, next, untimed}), nil
 }
 
 func (p *pages) startDryRun(r *http.Request) (web.Response, error) {
@@ -53,7 +53,9 @@ func (p *pages) startDryRun(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return web.RedirectError(previewStep(system), err), nil
 	}
-	return web.Redirect(web.URL("/setup/dry-run", "plan", resp.Plan.Id), ""), nil
+	// The dry run's page passes the preview's parameters on to the last step.
+	next := web.URL("/setup/dry-run", "plan", resp.Plan.Id, "revision", r.PostFormValue("revision"), "untimed", r.PostFormValue("untimed"))
+	return web.Redirect(next, ""), nil
 }
 
 func (p *pages) dryRun(r *http.Request) (web.Response, error) {

@@ -12,6 +12,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/signin"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -152,13 +154,14 @@ func (v *sideView) readSystem() {
 
 // settings returns the values that the setup wizard asks for.
 func (c Connection) settings() []setting {
+	labels := signin.LabelsOf(c.Connector, connectors.AuthMethod(c.Method))
 	all := []setting{
 		{"Address", c.URL},
-		{"Sign-in method", c.Method},
-		{"User name", c.Username},
+		{"Sign-in method", labels.Method},
+		{cmp.Or(labels.User, "User name"), c.Username},
 		{"Client ID", c.ClientID},
 		{"Token URL", c.TokenURL},
-		{"Token or password", c.Secret},
+		{cmp.Or(labels.Secret, "Secret"), c.Secret},
 	}
 	for _, values := range []map[string]string{c.Options, c.Scope} {
 		for _, key := range slices.Sorted(maps.Keys(values)) {

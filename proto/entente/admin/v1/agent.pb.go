@@ -1442,6 +1442,8 @@ type SystemStatus struct {
 	ReceivedFields uint32 `protobuf:"varint,51,opt,name=received_fields,json=receivedFields,proto3" json:"received_fields,omitempty"`
 	// True if all recent writes have failed.
 	WritesFailing bool `protobuf:"varint,52,opt,name=writes_failing,json=writesFailing,proto3" json:"writes_failing,omitempty"`
+	// The pact's record type that the system syncs.
+	RecordType    string `protobuf:"bytes,53,opt,name=record_type,json=recordType,proto3" json:"record_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1656,6 +1658,13 @@ func (x *SystemStatus) GetWritesFailing() bool {
 		return x.WritesFailing
 	}
 	return false
+}
+
+func (x *SystemStatus) GetRecordType() string {
+	if x != nil {
+		return x.RecordType
+	}
+	return ""
 }
 
 // JobProgress summarizes the newest backfill, resync or rebind of a system.
@@ -2749,7 +2758,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\apartner\x18\x02 \x01(\tR\apartner\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage\"\xfb\a\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"\x9c\b\n" +
 	"\fSystemStatus\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1e\n" +
 	"\n" +
@@ -2782,7 +2791,9 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\vsent_fields\x182 \x01(\rR\n" +
 	"sentFields\x12'\n" +
 	"\x0freceived_fields\x183 \x01(\rR\x0ereceivedFields\x12%\n" +
-	"\x0ewrites_failing\x184 \x01(\bR\rwritesFailing\"m\n" +
+	"\x0ewrites_failing\x184 \x01(\bR\rwritesFailing\x12\x1f\n" +
+	"\vrecord_type\x185 \x01(\tR\n" +
+	"recordType\"m\n" +
 	"\vJobProgress\x12\x18\n" +
 	"\arunning\x18\x01 \x01(\bR\arunning\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\x04R\x06listed\x12\x12\n" +

@@ -149,6 +149,58 @@ func (SystemCopy_State) EnumDescriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{2, 0}
 }
 
+// Stop is the reason that another agent has reported for not syncing its copy.
+type SystemCopy_Stop int32
+
+const (
+	// None was reported. An unlink is not reported.
+	SystemCopy_STOP_UNSPECIFIED  SystemCopy_Stop = 0
+	SystemCopy_STOP_OUT_OF_SCOPE SystemCopy_Stop = 1
+	// The copy was deleted, moved, hidden or merged into another record.
+	SystemCopy_STOP_MISSING SystemCopy_Stop = 2
+)
+
+// Enum value maps for SystemCopy_Stop.
+var (
+	SystemCopy_Stop_name = map[int32]string{
+		0: "STOP_UNSPECIFIED",
+		1: "STOP_OUT_OF_SCOPE",
+		2: "STOP_MISSING",
+	}
+	SystemCopy_Stop_value = map[string]int32{
+		"STOP_UNSPECIFIED":  0,
+		"STOP_OUT_OF_SCOPE": 1,
+		"STOP_MISSING":      2,
+	}
+)
+
+func (x SystemCopy_Stop) Enum() *SystemCopy_Stop {
+	p := new(SystemCopy_Stop)
+	*p = x
+	return p
+}
+
+func (x SystemCopy_Stop) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SystemCopy_Stop) Descriptor() protoreflect.EnumDescriptor {
+	return file_entente_admin_v1_agent_history_proto_enumTypes[2].Descriptor()
+}
+
+func (SystemCopy_Stop) Type() protoreflect.EnumType {
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[2]
+}
+
+func (x SystemCopy_Stop) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SystemCopy_Stop.Descriptor instead.
+func (SystemCopy_Stop) EnumDescriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_history_proto_rawDescGZIP(), []int{2, 1}
+}
+
 type FieldValue_Kind int32
 
 const (
@@ -189,11 +241,11 @@ func (x FieldValue_Kind) String() string {
 }
 
 func (FieldValue_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_history_proto_enumTypes[2].Descriptor()
+	return file_entente_admin_v1_agent_history_proto_enumTypes[3].Descriptor()
 }
 
 func (FieldValue_Kind) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_history_proto_enumTypes[2]
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[3]
 }
 
 func (x FieldValue_Kind) Number() protoreflect.EnumNumber {
@@ -242,11 +294,11 @@ func (x Conflict_State) String() string {
 }
 
 func (Conflict_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_history_proto_enumTypes[3].Descriptor()
+	return file_entente_admin_v1_agent_history_proto_enumTypes[4].Descriptor()
 }
 
 func (Conflict_State) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_history_proto_enumTypes[3]
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[4]
 }
 
 func (x Conflict_State) Number() protoreflect.EnumNumber {
@@ -301,11 +353,11 @@ func (x TraceRecordResponse_History) String() string {
 }
 
 func (TraceRecordResponse_History) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_history_proto_enumTypes[4].Descriptor()
+	return file_entente_admin_v1_agent_history_proto_enumTypes[5].Descriptor()
 }
 
 func (TraceRecordResponse_History) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_history_proto_enumTypes[4]
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[5]
 }
 
 func (x TraceRecordResponse_History) Number() protoreflect.EnumNumber {
@@ -356,11 +408,11 @@ func (x ExplainFieldResponse_Shape) String() string {
 }
 
 func (ExplainFieldResponse_Shape) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_history_proto_enumTypes[5].Descriptor()
+	return file_entente_admin_v1_agent_history_proto_enumTypes[6].Descriptor()
 }
 
 func (ExplainFieldResponse_Shape) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_history_proto_enumTypes[5]
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[6]
 }
 
 func (x ExplainFieldResponse_Shape) Number() protoreflect.EnumNumber {
@@ -413,11 +465,11 @@ func (x FieldInSystem_State) String() string {
 }
 
 func (FieldInSystem_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_history_proto_enumTypes[6].Descriptor()
+	return file_entente_admin_v1_agent_history_proto_enumTypes[7].Descriptor()
 }
 
 func (FieldInSystem_State) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_history_proto_enumTypes[6]
+	return &file_entente_admin_v1_agent_history_proto_enumTypes[7]
 }
 
 func (x FieldInSystem_State) Number() protoreflect.EnumNumber {
@@ -499,7 +551,7 @@ type SharedRecord struct {
 	// The value of the field that names the record, such as title. It may be empty.
 	Title string `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`
 	// One for each of the agent's systems that syncs the record's type, followed by the
-	// copies whose numbers other agents have shared.
+	// copies whose numbers other agents have shared, or that they no longer sync.
 	Copies []*SystemCopy `protobuf:"bytes,4,rep,name=copies,proto3" json:"copies,omitempty"`
 	// The last journal entry of the record, or of its comments and other entries. Unset
 	// if that is older than the journal.
@@ -629,7 +681,9 @@ type SystemCopy struct {
 	// The number that users see, or else the key.
 	Number string `protobuf:"bytes,5,opt,name=number,proto3" json:"number,omitempty"`
 	// An http or https address. Empty unless the system's binding sets share_number.
-	Url           string `protobuf:"bytes,6,opt,name=url,proto3" json:"url,omitempty"`
+	Url string `protobuf:"bytes,6,opt,name=url,proto3" json:"url,omitempty"`
+	// Set only for another agent's system.
+	Stop          SystemCopy_Stop `protobuf:"varint,7,opt,name=stop,proto3,enum=entente.admin.v1.SystemCopy_Stop" json:"stop,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -704,6 +758,13 @@ func (x *SystemCopy) GetUrl() string {
 		return x.Url
 	}
 	return ""
+}
+
+func (x *SystemCopy) GetStop() SystemCopy_Stop {
+	if x != nil {
+		return x.Stop
+	}
+	return SystemCopy_STOP_UNSPECIFIED
 }
 
 type ListRecordsRequest struct {
@@ -961,7 +1022,9 @@ type FieldValue struct {
 	Text string          `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
 	Kind FieldValue_Kind `protobuf:"varint,2,opt,name=kind,proto3,enum=entente.admin.v1.FieldValue_Kind" json:"kind,omitempty"`
 	// True if the field has no value. The text is "null" then.
-	Empty         bool `protobuf:"varint,3,opt,name=empty,proto3" json:"empty,omitempty"`
+	Empty bool `protobuf:"varint,3,opt,name=empty,proto3" json:"empty,omitempty"`
+	// True if the text is one of the values of an enum.
+	Choice        bool `protobuf:"varint,4,opt,name=choice,proto3" json:"choice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1013,6 +1076,13 @@ func (x *FieldValue) GetKind() FieldValue_Kind {
 func (x *FieldValue) GetEmpty() bool {
 	if x != nil {
 		return x.Empty
+	}
+	return false
+}
+
+func (x *FieldValue) GetChoice() bool {
+	if x != nil {
+		return x.Choice
 	}
 	return false
 }
@@ -2533,9 +2603,11 @@ type FieldInSystem struct {
 	Hold      *Hold       `protobuf:"bytes,4,opt,name=hold,proto3" json:"hold,omitempty"`
 	LastEvent *TraceEvent `protobuf:"bytes,5,opt,name=last_event,json=lastEvent,proto3" json:"last_event,omitempty"`
 	// The API requests of the last write, and their responses.
-	LastCall      *TraceEvent `protobuf:"bytes,6,opt,name=last_call,json=lastCall,proto3" json:"last_call,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LastCall *TraceEvent `protobuf:"bytes,6,opt,name=last_call,json=lastCall,proto3" json:"last_call,omitempty"`
+	// True if the system has a person whom the binding cannot identify, and sends as empty.
+	UnidentifiedPerson bool `protobuf:"varint,7,opt,name=unidentified_person,json=unidentifiedPerson,proto3" json:"unidentified_person,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *FieldInSystem) Reset() {
@@ -2608,6 +2680,13 @@ func (x *FieldInSystem) GetLastCall() *TraceEvent {
 		return x.LastCall
 	}
 	return nil
+}
+
+func (x *FieldInSystem) GetUnidentifiedPerson() bool {
+	if x != nil {
+		return x.UnidentifiedPerson
+	}
+	return false
 }
 
 // UndoEditsRequest selects edits that have not been overwritten. It needs either undo,
@@ -3168,7 +3247,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\adeleted\x18\t \x01(\bR\adeleted\x12\x1f\n" +
 	"\vmerged_into\x18\n" +
 	" \x01(\tR\n" +
-	"mergedInto\"\xed\x02\n" +
+	"mergedInto\"\xeb\x03\n" +
 	"\n" +
 	"SystemCopy\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
@@ -3176,7 +3255,8 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\x0e2\".entente.admin.v1.SystemCopy.StateR\x05state\x12\x10\n" +
 	"\x03key\x18\x04 \x01(\tR\x03key\x12\x16\n" +
 	"\x06number\x18\x05 \x01(\tR\x06number\x12\x10\n" +
-	"\x03url\x18\x06 \x01(\tR\x03url\"\xbc\x01\n" +
+	"\x03url\x18\x06 \x01(\tR\x03url\x125\n" +
+	"\x04stop\x18\a \x01(\x0e2!.entente.admin.v1.SystemCopy.StopR\x04stop\"\xbc\x01\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rSTATE_SYNCING\x10\x01\x12\x14\n" +
@@ -3185,7 +3265,11 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x10STATE_RESTRICTED\x10\x04\x12\x16\n" +
 	"\x12STATE_OUT_OF_SCOPE\x10\x05\x12\x16\n" +
 	"\x12STATE_DELETED_HERE\x10\x06\x12\x1b\n" +
-	"\x17STATE_DELETED_ELSEWHERE\x10\a\"z\n" +
+	"\x17STATE_DELETED_ELSEWHERE\x10\a\"E\n" +
+	"\x04Stop\x12\x14\n" +
+	"\x10STOP_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11STOP_OUT_OF_SCOPE\x10\x01\x12\x10\n" +
+	"\fSTOP_MISSING\x10\x02\"z\n" +
 	"\x12ListRecordsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -3202,12 +3286,13 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x126\n" +
 	"\x06record\x18\x02 \x01(\v2\x1e.entente.admin.v1.SharedRecordR\x06record\x12>\n" +
 	"\x06fields\x18\x03 \x03(\v2&.entente.admin.v1.ExplainFieldResponseR\x06fields\x12#\n" +
-	"\rkeeps_history\x18\x04 \x01(\bR\fkeepsHistory\"\xc7\x01\n" +
+	"\rkeeps_history\x18\x04 \x01(\bR\fkeepsHistory\"\xdf\x01\n" +
 	"\n" +
 	"FieldValue\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x125\n" +
 	"\x04kind\x18\x02 \x01(\x0e2!.entente.admin.v1.FieldValue.KindR\x04kind\x12\x14\n" +
-	"\x05empty\x18\x03 \x01(\bR\x05empty\"X\n" +
+	"\x05empty\x18\x03 \x01(\bR\x05empty\x12\x16\n" +
+	"\x06choice\x18\x04 \x01(\bR\x06choice\"X\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fKIND_DELETED\x10\x01\x12\x10\n" +
@@ -3365,7 +3450,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\tSHAPE_SET\x10\x02\x12\x11\n" +
 	"\rSHAPE_COUNTER\x10\x03\x12\x14\n" +
 	"\x10SHAPE_COLLECTION\x10\x04B\x10\n" +
-	"\x0e_counter_total\"\x8d\x03\n" +
+	"\x0e_counter_total\"\xbe\x03\n" +
 	"\rFieldInSystem\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12;\n" +
 	"\x05state\x18\x02 \x01(\x0e2%.entente.admin.v1.FieldInSystem.StateR\x05state\x12\x12\n" +
@@ -3373,7 +3458,8 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x04hold\x18\x04 \x01(\v2\x16.entente.admin.v1.HoldR\x04hold\x12;\n" +
 	"\n" +
 	"last_event\x18\x05 \x01(\v2\x1c.entente.admin.v1.TraceEventR\tlastEvent\x129\n" +
-	"\tlast_call\x18\x06 \x01(\v2\x1c.entente.admin.v1.TraceEventR\blastCall\"o\n" +
+	"\tlast_call\x18\x06 \x01(\v2\x1c.entente.admin.v1.TraceEventR\blastCall\x12/\n" +
+	"\x13unidentified_person\x18\a \x01(\bR\x12unidentifiedPerson\"o\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fSTATE_NO_RECORD\x10\x01\x12\x12\n" +
@@ -3459,130 +3545,132 @@ func file_entente_admin_v1_agent_history_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_agent_history_proto_rawDescData
 }
 
-var file_entente_admin_v1_agent_history_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_entente_admin_v1_agent_history_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
 var file_entente_admin_v1_agent_history_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_entente_admin_v1_agent_history_proto_goTypes = []any{
 	(ChangeState)(0),                   // 0: entente.admin.v1.ChangeState
 	(SystemCopy_State)(0),              // 1: entente.admin.v1.SystemCopy.State
-	(FieldValue_Kind)(0),               // 2: entente.admin.v1.FieldValue.Kind
-	(Conflict_State)(0),                // 3: entente.admin.v1.Conflict.State
-	(TraceRecordResponse_History)(0),   // 4: entente.admin.v1.TraceRecordResponse.History
-	(ExplainFieldResponse_Shape)(0),    // 5: entente.admin.v1.ExplainFieldResponse.Shape
-	(FieldInSystem_State)(0),           // 6: entente.admin.v1.FieldInSystem.State
-	(*LocalRecord)(nil),                // 7: entente.admin.v1.LocalRecord
-	(*SharedRecord)(nil),               // 8: entente.admin.v1.SharedRecord
-	(*SystemCopy)(nil),                 // 9: entente.admin.v1.SystemCopy
-	(*ListRecordsRequest)(nil),         // 10: entente.admin.v1.ListRecordsRequest
-	(*ListRecordsResponse)(nil),        // 11: entente.admin.v1.ListRecordsResponse
-	(*ExplainRecordRequest)(nil),       // 12: entente.admin.v1.ExplainRecordRequest
-	(*ExplainRecordResponse)(nil),      // 13: entente.admin.v1.ExplainRecordResponse
-	(*FieldValue)(nil),                 // 14: entente.admin.v1.FieldValue
-	(*FieldVersion)(nil),               // 15: entente.admin.v1.FieldVersion
-	(*Conflict)(nil),                   // 16: entente.admin.v1.Conflict
-	(*ConflictGroup)(nil),              // 17: entente.admin.v1.ConflictGroup
-	(*ListConflictGroupsRequest)(nil),  // 18: entente.admin.v1.ListConflictGroupsRequest
-	(*ListConflictGroupsResponse)(nil), // 19: entente.admin.v1.ListConflictGroupsResponse
-	(*KeepConflictRequest)(nil),        // 20: entente.admin.v1.KeepConflictRequest
-	(*KeepConflictResponse)(nil),       // 21: entente.admin.v1.KeepConflictResponse
-	(*ListConflictsRequest)(nil),       // 22: entente.admin.v1.ListConflictsRequest
-	(*ListConflictsResponse)(nil),      // 23: entente.admin.v1.ListConflictsResponse
-	(*RestoreConflictRequest)(nil),     // 24: entente.admin.v1.RestoreConflictRequest
-	(*RestoreConflictResponse)(nil),    // 25: entente.admin.v1.RestoreConflictResponse
-	(*TraceEvent)(nil),                 // 26: entente.admin.v1.TraceEvent
-	(*PastField)(nil),                  // 27: entente.admin.v1.PastField
-	(*TraceRecordRequest)(nil),         // 28: entente.admin.v1.TraceRecordRequest
-	(*TraceRecordResponse)(nil),        // 29: entente.admin.v1.TraceRecordResponse
-	(*ExplainFieldRequest)(nil),        // 30: entente.admin.v1.ExplainFieldRequest
-	(*ExplainFieldResponse)(nil),       // 31: entente.admin.v1.ExplainFieldResponse
-	(*FieldInSystem)(nil),              // 32: entente.admin.v1.FieldInSystem
-	(*UndoEditsRequest)(nil),           // 33: entente.admin.v1.UndoEditsRequest
-	(*UndoEditsResponse)(nil),          // 34: entente.admin.v1.UndoEditsResponse
-	(*UndoField)(nil),                  // 35: entente.admin.v1.UndoField
-	(*Undo)(nil),                       // 36: entente.admin.v1.Undo
-	(*ListUndosRequest)(nil),           // 37: entente.admin.v1.ListUndosRequest
-	(*ListUndosResponse)(nil),          // 38: entente.admin.v1.ListUndosResponse
-	nil,                                // 39: entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
-	(*timestamppb.Timestamp)(nil),      // 40: google.protobuf.Timestamp
-	(*Hold)(nil),                       // 41: entente.admin.v1.Hold
-	(*durationpb.Duration)(nil),        // 42: google.protobuf.Duration
+	(SystemCopy_Stop)(0),               // 2: entente.admin.v1.SystemCopy.Stop
+	(FieldValue_Kind)(0),               // 3: entente.admin.v1.FieldValue.Kind
+	(Conflict_State)(0),                // 4: entente.admin.v1.Conflict.State
+	(TraceRecordResponse_History)(0),   // 5: entente.admin.v1.TraceRecordResponse.History
+	(ExplainFieldResponse_Shape)(0),    // 6: entente.admin.v1.ExplainFieldResponse.Shape
+	(FieldInSystem_State)(0),           // 7: entente.admin.v1.FieldInSystem.State
+	(*LocalRecord)(nil),                // 8: entente.admin.v1.LocalRecord
+	(*SharedRecord)(nil),               // 9: entente.admin.v1.SharedRecord
+	(*SystemCopy)(nil),                 // 10: entente.admin.v1.SystemCopy
+	(*ListRecordsRequest)(nil),         // 11: entente.admin.v1.ListRecordsRequest
+	(*ListRecordsResponse)(nil),        // 12: entente.admin.v1.ListRecordsResponse
+	(*ExplainRecordRequest)(nil),       // 13: entente.admin.v1.ExplainRecordRequest
+	(*ExplainRecordResponse)(nil),      // 14: entente.admin.v1.ExplainRecordResponse
+	(*FieldValue)(nil),                 // 15: entente.admin.v1.FieldValue
+	(*FieldVersion)(nil),               // 16: entente.admin.v1.FieldVersion
+	(*Conflict)(nil),                   // 17: entente.admin.v1.Conflict
+	(*ConflictGroup)(nil),              // 18: entente.admin.v1.ConflictGroup
+	(*ListConflictGroupsRequest)(nil),  // 19: entente.admin.v1.ListConflictGroupsRequest
+	(*ListConflictGroupsResponse)(nil), // 20: entente.admin.v1.ListConflictGroupsResponse
+	(*KeepConflictRequest)(nil),        // 21: entente.admin.v1.KeepConflictRequest
+	(*KeepConflictResponse)(nil),       // 22: entente.admin.v1.KeepConflictResponse
+	(*ListConflictsRequest)(nil),       // 23: entente.admin.v1.ListConflictsRequest
+	(*ListConflictsResponse)(nil),      // 24: entente.admin.v1.ListConflictsResponse
+	(*RestoreConflictRequest)(nil),     // 25: entente.admin.v1.RestoreConflictRequest
+	(*RestoreConflictResponse)(nil),    // 26: entente.admin.v1.RestoreConflictResponse
+	(*TraceEvent)(nil),                 // 27: entente.admin.v1.TraceEvent
+	(*PastField)(nil),                  // 28: entente.admin.v1.PastField
+	(*TraceRecordRequest)(nil),         // 29: entente.admin.v1.TraceRecordRequest
+	(*TraceRecordResponse)(nil),        // 30: entente.admin.v1.TraceRecordResponse
+	(*ExplainFieldRequest)(nil),        // 31: entente.admin.v1.ExplainFieldRequest
+	(*ExplainFieldResponse)(nil),       // 32: entente.admin.v1.ExplainFieldResponse
+	(*FieldInSystem)(nil),              // 33: entente.admin.v1.FieldInSystem
+	(*UndoEditsRequest)(nil),           // 34: entente.admin.v1.UndoEditsRequest
+	(*UndoEditsResponse)(nil),          // 35: entente.admin.v1.UndoEditsResponse
+	(*UndoField)(nil),                  // 36: entente.admin.v1.UndoField
+	(*Undo)(nil),                       // 37: entente.admin.v1.Undo
+	(*ListUndosRequest)(nil),           // 38: entente.admin.v1.ListUndosRequest
+	(*ListUndosResponse)(nil),          // 39: entente.admin.v1.ListUndosResponse
+	nil,                                // 40: entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
+	(*timestamppb.Timestamp)(nil),      // 41: google.protobuf.Timestamp
+	(*Hold)(nil),                       // 42: entente.admin.v1.Hold
+	(*durationpb.Duration)(nil),        // 43: google.protobuf.Duration
 }
 var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
-	9,  // 0: entente.admin.v1.SharedRecord.copies:type_name -> entente.admin.v1.SystemCopy
-	40, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
-	41, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
+	10, // 0: entente.admin.v1.SharedRecord.copies:type_name -> entente.admin.v1.SystemCopy
+	41, // 1: entente.admin.v1.SharedRecord.changed:type_name -> google.protobuf.Timestamp
+	42, // 2: entente.admin.v1.SharedRecord.holds:type_name -> entente.admin.v1.Hold
 	1,  // 3: entente.admin.v1.SystemCopy.state:type_name -> entente.admin.v1.SystemCopy.State
-	8,  // 4: entente.admin.v1.ListRecordsResponse.records:type_name -> entente.admin.v1.SharedRecord
-	8,  // 5: entente.admin.v1.ExplainRecordResponse.record:type_name -> entente.admin.v1.SharedRecord
-	31, // 6: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
-	2,  // 7: entente.admin.v1.FieldValue.kind:type_name -> entente.admin.v1.FieldValue.Kind
-	40, // 8: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
-	14, // 9: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
-	7,  // 10: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
-	3,  // 11: entente.admin.v1.Conflict.state:type_name -> entente.admin.v1.Conflict.State
-	15, // 12: entente.admin.v1.Conflict.loser:type_name -> entente.admin.v1.FieldVersion
-	15, // 13: entente.admin.v1.Conflict.winner:type_name -> entente.admin.v1.FieldVersion
-	15, // 14: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
-	15, // 15: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
-	39, // 16: entente.admin.v1.ConflictGroup.by_deciding_site:type_name -> entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
-	40, // 17: entente.admin.v1.ConflictGroup.since:type_name -> google.protobuf.Timestamp
-	17, // 18: entente.admin.v1.ListConflictGroupsResponse.groups:type_name -> entente.admin.v1.ConflictGroup
-	16, // 19: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	40, // 20: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
-	15, // 21: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
-	42, // 22: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
-	40, // 23: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
-	15, // 24: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
-	40, // 25: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
-	40, // 26: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
-	7,  // 27: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	26, // 28: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
-	27, // 29: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
-	42, // 30: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
-	4,  // 31: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
-	7,  // 32: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	5,  // 33: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
-	26, // 34: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
-	26, // 35: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
-	16, // 36: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	32, // 37: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
-	6,  // 38: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
-	41, // 39: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
-	26, // 40: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
-	26, // 41: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
-	40, // 42: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
-	40, // 43: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
-	0,  // 44: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
-	35, // 45: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
-	7,  // 46: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
-	15, // 47: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
-	14, // 48: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
-	40, // 49: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
-	36, // 50: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
-	22, // 51: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
-	18, // 52: entente.admin.v1.ConflictService.ListConflictGroups:input_type -> entente.admin.v1.ListConflictGroupsRequest
-	20, // 53: entente.admin.v1.ConflictService.KeepConflict:input_type -> entente.admin.v1.KeepConflictRequest
-	24, // 54: entente.admin.v1.ConflictService.RestoreConflict:input_type -> entente.admin.v1.RestoreConflictRequest
-	10, // 55: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
-	12, // 56: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
-	28, // 57: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
-	30, // 58: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
-	33, // 59: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
-	37, // 60: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
-	23, // 61: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
-	19, // 62: entente.admin.v1.ConflictService.ListConflictGroups:output_type -> entente.admin.v1.ListConflictGroupsResponse
-	21, // 63: entente.admin.v1.ConflictService.KeepConflict:output_type -> entente.admin.v1.KeepConflictResponse
-	25, // 64: entente.admin.v1.ConflictService.RestoreConflict:output_type -> entente.admin.v1.RestoreConflictResponse
-	11, // 65: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
-	13, // 66: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
-	29, // 67: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
-	31, // 68: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
-	34, // 69: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
-	38, // 70: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
-	61, // [61:71] is the sub-list for method output_type
-	51, // [51:61] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	2,  // 4: entente.admin.v1.SystemCopy.stop:type_name -> entente.admin.v1.SystemCopy.Stop
+	9,  // 5: entente.admin.v1.ListRecordsResponse.records:type_name -> entente.admin.v1.SharedRecord
+	9,  // 6: entente.admin.v1.ExplainRecordResponse.record:type_name -> entente.admin.v1.SharedRecord
+	32, // 7: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
+	3,  // 8: entente.admin.v1.FieldValue.kind:type_name -> entente.admin.v1.FieldValue.Kind
+	41, // 9: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
+	15, // 10: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
+	8,  // 11: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
+	4,  // 12: entente.admin.v1.Conflict.state:type_name -> entente.admin.v1.Conflict.State
+	16, // 13: entente.admin.v1.Conflict.loser:type_name -> entente.admin.v1.FieldVersion
+	16, // 14: entente.admin.v1.Conflict.winner:type_name -> entente.admin.v1.FieldVersion
+	16, // 15: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
+	16, // 16: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
+	40, // 17: entente.admin.v1.ConflictGroup.by_deciding_site:type_name -> entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
+	41, // 18: entente.admin.v1.ConflictGroup.since:type_name -> google.protobuf.Timestamp
+	18, // 19: entente.admin.v1.ListConflictGroupsResponse.groups:type_name -> entente.admin.v1.ConflictGroup
+	17, // 20: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	41, // 21: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
+	16, // 22: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
+	43, // 23: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
+	41, // 24: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
+	16, // 25: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
+	41, // 26: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
+	41, // 27: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
+	8,  // 28: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	27, // 29: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
+	28, // 30: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
+	43, // 31: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
+	5,  // 32: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
+	8,  // 33: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	6,  // 34: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
+	27, // 35: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
+	27, // 36: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
+	17, // 37: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	33, // 38: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
+	7,  // 39: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
+	42, // 40: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
+	27, // 41: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
+	27, // 42: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
+	41, // 43: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
+	41, // 44: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
+	0,  // 45: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
+	36, // 46: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
+	8,  // 47: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
+	16, // 48: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
+	15, // 49: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
+	41, // 50: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
+	37, // 51: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
+	23, // 52: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
+	19, // 53: entente.admin.v1.ConflictService.ListConflictGroups:input_type -> entente.admin.v1.ListConflictGroupsRequest
+	21, // 54: entente.admin.v1.ConflictService.KeepConflict:input_type -> entente.admin.v1.KeepConflictRequest
+	25, // 55: entente.admin.v1.ConflictService.RestoreConflict:input_type -> entente.admin.v1.RestoreConflictRequest
+	11, // 56: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
+	13, // 57: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
+	29, // 58: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
+	31, // 59: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
+	34, // 60: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
+	38, // 61: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
+	24, // 62: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
+	20, // 63: entente.admin.v1.ConflictService.ListConflictGroups:output_type -> entente.admin.v1.ListConflictGroupsResponse
+	22, // 64: entente.admin.v1.ConflictService.KeepConflict:output_type -> entente.admin.v1.KeepConflictResponse
+	26, // 65: entente.admin.v1.ConflictService.RestoreConflict:output_type -> entente.admin.v1.RestoreConflictResponse
+	12, // 66: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
+	14, // 67: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
+	30, // 68: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
+	32, // 69: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
+	35, // 70: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
+	39, // 71: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
+	62, // [62:72] is the sub-list for method output_type
+	52, // [52:62] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_history_proto_init() }
@@ -3597,7 +3685,7 @@ func file_entente_admin_v1_agent_history_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_history_proto_rawDesc), len(file_entente_admin_v1_agent_history_proto_rawDesc)),
-			NumEnums:      7,
+			NumEnums:      8,
 			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   3,

@@ -424,7 +424,9 @@ type SyncRecordResponse struct {
 	// The holds of the record and of its fields, comments and attachments.
 	Holds []*Hold `protobuf:"bytes,7,rep,name=holds,proto3" json:"holds,omitempty"`
 	// The other copies whose numbers are known so far.
-	Copies        []*RecordCopy `protobuf:"bytes,8,rep,name=copies,proto3" json:"copies,omitempty"`
+	Copies []*RecordCopy `protobuf:"bytes,8,rep,name=copies,proto3" json:"copies,omitempty"`
+	// The binding's match expression. Set with CAUSE_NO_MATCH.
+	Match         string `protobuf:"bytes,9,opt,name=match,proto3" json:"match,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -513,6 +515,13 @@ func (x *SyncRecordResponse) GetCopies() []*RecordCopy {
 		return x.Copies
 	}
 	return nil
+}
+
+func (x *SyncRecordResponse) GetMatch() string {
+	if x != nil {
+		return x.Match
+	}
+	return ""
 }
 
 // RecordCopy is the copy of a record in another system.
@@ -1226,7 +1235,7 @@ const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12-\n" +
 	"\x04wait\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x04wait\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"\x91\x06\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xa7\x06\n" +
 	"\x12SyncRecordResponse\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12@\n" +
 	"\flocal_record\x18\x02 \x01(\v2\x1d.entente.admin.v1.LocalRecordR\vlocalRecord\x12@\n" +
@@ -1236,7 +1245,8 @@ const file_entente_admin_v1_agent_records_proto_rawDesc = "" +
 	"\vmatch_error\x18\x06 \x01(\tR\n" +
 	"matchError\x12,\n" +
 	"\x05holds\x18\a \x03(\v2\x16.entente.admin.v1.HoldR\x05holds\x124\n" +
-	"\x06copies\x18\b \x03(\v2\x1c.entente.admin.v1.RecordCopyR\x06copies\"n\n" +
+	"\x06copies\x18\b \x03(\v2\x1c.entente.admin.v1.RecordCopyR\x06copies\x12\x14\n" +
+	"\x05match\x18\t \x01(\tR\x05match\"n\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fSTATE_SHARED\x10\x01\x12\x13\n" +

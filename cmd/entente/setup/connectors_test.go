@@ -1,0 +1,20 @@
+package setup
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/connectors/jira"
+)
+
+func TestJiraCloudIsTheFirstSignInMethod(t *testing.T) {
+	spec := jira.Spec()
+	first := describeAuth(spec, spec.Auth[0])
+	if first.Title != "Cloud: e-mail address and API token" || first.Settings[0].Label != "E-mail address" || first.SecretLabel != "API token" {
+		t.Errorf("the first method is %v", first)
+	}
+	for _, method := range spec.Auth[1:] {
+		if other := describeAuth(spec, method); other.Title == "" || other.SecretLabel == "API token" {
+			t.Errorf("method %s is described as %v", method, other)
+		}
+	}
+}

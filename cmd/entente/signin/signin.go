@@ -1,0 +1,47 @@
+// Package signin names the sign-in methods of connectors in their vendors' words, for the console's
+// connection form and the demo's page.
+package signin
+
+import (
+	"cmp"
+
+	"github.com/entente-sync/entente/connectors"
+)
+
+// Labels are the name of a method, and those of the user and the secret that it needs. A label is
+// empty if the method has no such value.
+type Labels struct{ Method, User, Secret string }
+
+var general = map[connectors.AuthMethod]Labels{
+	connectors.AuthNone:              {"No sign-in", "", ""},
+	connectors.AuthToken:             {"API token", "", "API token"},
+	connectors.AuthBasic:             {"User name and secret", "User name", "Password or API token"},
+	connectors.AuthApp:               {"Installed app", "", "Private key (PEM)"},
+	connectors.AuthClientCredentials: {"OAuth client", "", "Client secret"},
+	connectors.AuthAuthorizationCode: {"OAuth sign-in", "", "Client secret"},
+	connectors.AuthJWTBearer:         {"OAuth with a key", "User name", "Private key (PEM)"},
+}
+
+var atlassian = map[connectors.AuthMethod]Labels{
+	connectors.AuthBasic: {"Cloud: e-mail address and API token", "E-mail address", "API token"},
+	connectors.AuthToken: {"Data Center: personal access token", "", "Personal access token"},
+}
+
+var byConnector = map[string]map[connectors.AuthMethod]Labels{
+	"jira":        atlassian,
+	"jsm":         atlassian,
+	"azuredevops": {connectors.AuthToken: {"Personal access token", "", "Personal access token"}},
+	"servicenow": {
+		connectors.AuthBasic: {"User name and password", "User name", "Password"},
+		connectors.AuthToken: {"REST API key", "", "API key"},
+	},
+	"zendesk": {
+		connectors.AuthBasic: {"E-mail address and API token", "E-mail address", "API token"},
+		connectors.AuthToken: {"OAuth access token", "", "Access token"},
+	},
+}
+
+// LabelsOf returns the labels of one of a connector's methods. They are empty for an unknown method.
+func LabelsOf(connector string, method connectors.AuthMethod) Labels {
+	return cmp.Or(byConnector[connector][method], general[method])
+}
