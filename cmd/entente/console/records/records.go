@@ -148,7 +148,7 @@ func stopText(c *adminv1.SystemCopy) string {
 	switch c.Stop {
 	case adminv1.SystemCopy_STOP_OUT_OF_SCOPE:
 		return "The record has left the scope of " + place + ". Your edits do not reach it, nor do your comments, and its edits do not arrive here. " +
-			"Syncing resumes when " + c.Site + " shares the record again."
+			"This lasts until " + c.Site + " shares the record again."
 	case adminv1.SystemCopy_STOP_MISSING:
 		return "The record in " + place + " was deleted, moved, hidden or merged. Your edits do not reach it. Ask " + c.Site + " whether that is intended."
 	}
