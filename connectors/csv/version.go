@@ -176,15 +176,23 @@ func (v *version) keyColumnError(name string, isNew bool) error {
 			message += " and more"
 		}
 	}
-	if len(columns) == 1 {
-		if i := strings.IndexAny(columns[0], ",;|\t"); i >= 0 {
-			message += fmt.Sprintf("; its delimiter seems to be %q", strings.Replace(columns[0][i:i+1], "\t", "tab", 1))
-		}
+	if delimiter := otherDelimiter(columns); delimiter != "" {
+		message += fmt.Sprintf("; its delimiter seems to be %q", delimiter)
 	}
 	return &connectors.Error{
 		Class: connectors.ClassUnavailable, Message: message,
 		Hint: "correct the file's header, or set key, delimiter and encoding in the binding's scope (with --from: --scope KEY=VALUE)",
 	}
+}
+
+// otherDelimiter returns the likely delimiter of a header that was read as one column, or "".
+func otherDelimiter(columns []string) string {
+	if len(columns) == 1 {
+		if i := strings.IndexAny(columns[0], ",;|\t"); i >= 0 {
+			return strings.Replace(columns[0][i:i+1], "\t", "tab", 1)
+		}
+	}
+	return ""
 }
 
 // addMalformed adds the entries for malformed rows. The key of such a row is only a guess, and a line

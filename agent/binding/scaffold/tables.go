@@ -49,6 +49,38 @@ func tableIdentifier(name string) string {
 	return identifier(normalize(name[strings.LastIndex(name, ".")+1:]))
 }
 
+// FieldName returns the name of the pact field for a local field, or "" if it has no valid characters.
+func FieldName(local string) string { return identifier(normalize(local)) }
+
+// NewFieldsPact proposes a pact that shares all fields of s under their own names. source is the name
+// of the file or project, after which the record type is named. The local fields in key become the
+// natural key, if their types allow that.
+func NewFieldsPact(name crdt.Pact, s *System, source string, key []string, partner crdt.Site) []byte {
+	var fields, taken, keyNames []string
+	for i := range s.Schema.Fields {
+		f := s.Schema.Fields[i]
+		field := FieldName(f.Name)
+		if field == "" || slices.Contains(taken, field) {
+			continue
+		}
+		f.Required = false
+		definition := typeOf(&f)
+		if strings.HasPrefix(s.Scope["types/"+f.Name], "decimal") {
+			definition = "type: decimal"
+		}
+		if slices.Contains(key, f.Name) && (definition == "type: text" || definition == "type: number") {
+			definition, keyNames = definition+", required: true", append(keyNames, quote(field))
+		}
+		fields, taken = append(fields, "  "+quote(field)+": {"+definition+"}\n"), append(taken, field)
+	}
+	record := (&Table{Scope: map[string]string{"table": source}}).DefaultRecord()
+	text := fmt.Sprintf(tablesPactHeader, s.Site, partner, name) + "record: " + quote(string(record)) + "\n"
+	if len(key) > 0 && len(keyNames) == len(key) && len(key) <= maxKeyFields {
+		text += "key: [" + strings.Join(keyNames, ", ") + "]\n"
+	}
+	return []byte(text + "fields:\n" + strings.Join(fields, ""))
+}
+
 const tablesPactHeader = `# Proposed pact between %s and %s. Remove the fields that you do not want to share.
 # Rows that have the same key at both sites are linked instead of copied.
 apiVersion: entente/v1

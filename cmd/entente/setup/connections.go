@@ -205,7 +205,9 @@ func (s *Service) planSettings(c *connectionChange, settings []*adminv1.Connecto
 		}
 		value, problem := parseSetting(setting, text)
 		if problem == "" && setting.Key == "url" {
-			problem = s.checkAddress(text)
+			if problem = s.checkAddress(text); problem == "" {
+				problem = s.checkFileKind(c.spec.Name, text)
+			}
 		}
 		if problem != "" {
 			c.problems.add(setting.Key, "%s", problem)

@@ -41,6 +41,7 @@ func (s *Service) describeConnector(spec connectors.Spec) *adminv1.ConnectorInfo
 		Name: spec.Name, Title: spec.Title, Summary: spec.Summary, TestedAgainst: spec.TestedAgainst, Objects: spec.Objects,
 		Pacts: builtin.Supported(spec), Scope: describeOptions("", spec.Scope),
 	}
+	info.UntypedColumns = hasUntypedColumns(spec)
 	if len(info.Scope) > 0 {
 		info.Scope[0].Advanced = false
 	}
@@ -72,7 +73,7 @@ func (s *Service) addressHelp(connector string) string {
 	local := "file://" + s.filesURLPath()
 	example, ok := map[string]string{
 		"azuredevops": "https://dev.azure.com/ORGANIZATION",
-		"csv":         "sftp://HOST/DIRECTORY, or " + local + " on the agent's machine",
+		"csv":         local + " for the files that you put into " + s.path(filesDir) + " on the agent's machine, or sftp://HOST/DIRECTORY",
 		"github":      "https://api.github.com",
 		"hubspot":     "https://api.hubapi.com",
 		"jira":        "https://COMPANY.atlassian.net",
@@ -83,7 +84,7 @@ func (s *Service) addressHelp(connector string) string {
 		"servicenow":  "https://INSTANCE.service-now.com",
 		"shopify":     "https://STORE.myshopify.com",
 		"slack":       "https://slack.com",
-		"sqlite":      local + "/NAME.db on the agent's machine",
+		"sqlite":      local + "/NAME.db, after you have put the database into " + s.path(filesDir) + " on the agent's machine",
 		"stripe":      "https://api.stripe.com",
 		"zendesk":     "https://COMPANY.zendesk.com",
 	}[connector]

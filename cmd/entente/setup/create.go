@@ -93,10 +93,14 @@ func (s *Service) CreateSetup(ctx context.Context, req *adminv1.CreateSetupReque
 	if len(rejected) > 0 {
 		return &adminv1.CreateSetupResponse{Problems: rejected}, nil
 	}
+	header, rejected := readHeader(ctx, spec, opts)
+	if len(rejected) > 0 {
+		return &adminv1.CreateSetupResponse{Problems: rejected}, nil
+	}
 	var out *generated
 	for n := 2; ; n++ {
 		if out, err = generate(ctx, opts, p); err != nil {
-			return &adminv1.CreateSetupResponse{Problems: s.explainDraft(spec, err)}, nil
+			return &adminv1.CreateSetupResponse{Problems: explainDraft(spec, opts, header != nil, err)}, nil
 		}
 		if same := out.duplicateIn(files, p); same != nil {
 			if pending, err := s.findSetup(files, same.System()); err == nil {
@@ -133,8 +137,14 @@ func (s *Service) draftOptions(spec connectors.Spec, req *adminv1.CreateSetupReq
 		rejected.add("system", "use up to 63 letters, digits, '.', '_' and '-', and begin with a letter or digit")
 	}
 	settings := describeOptions("", spec.Scope)
-	for key := range req.Scope {
-		if slices.ContainsFunc(options.Describe(spec.Scope), func(o options.Option) bool { return o.Name == key && o.FileOnly }) {
+	for key, text := range req.Scope {
+		if column, ok := strings.CutPrefix(key, typesPrefix); ok && hasUntypedColumns(spec) {
+			if _, problem := parseSetting(&adminv1.ConnectorSetting{}, text+" "+column); problem != "" || column == "" || strings.Contains(column, "/") {
+				rejected.add(key, "the type of this column can only be set in the binding's file")
+			} else if text != "" {
+				opts.Part.Scope[key] = text
+			}
+		} else if slices.ContainsFunc(options.Describe(spec.Scope), func(o options.Option) bool { return o.Name == key && o.FileOnly }) {
 			rejected.add("", "the scope setting %s cannot be entered here; ask the person who runs the agent to write it in the binding file", key)
 		} else if !slices.ContainsFunc(settings, func(setting *adminv1.ConnectorSetting) bool { return setting.Key == key }) {
 			rejected.add("", "connector %s has no scope setting %q", spec.Name, key)
@@ -178,30 +188,6 @@ func generate(ctx context.Context, opts draft.Options, p *pact.Pact) (*generated
 		out.headers = append(out.headers, h)
 	}
 	return out, nil
-}
-
-// explainDraft attributes an error of generate to a field of the request.
-func (s *Service) explainDraft(spec connectors.Spec, err error) (all problems) {
-	first := ""
-	if settings := describeOptions("", spec.Scope); len(settings) > 0 {
-		first = settings[0].Key
-	}
-	if e, ok := errors.AsType[*draft.OptionError](err); ok {
-		all.add(map[string]string{"from": first, "record": "record"}[e.Option], "%v", e)
-	} else if _, ok := errors.AsType[*draft.SystemError](err); ok {
-		key := ""
-		if class := connectors.ClassOf(err); class == connectors.ClassNotFound || class == connectors.ClassInvalid {
-			key = first
-		}
-		all.add(key, "%s (%v)", describeFailure(spec, err), err)
-	}
-	for _, f := range findingsOf(err) {
-		all.add("", "%s", describeFinding(f))
-	}
-	if len(all) == 0 {
-		all.add(first, "%v", err)
-	}
-	return all
 }
 
 // duplicateIn returns a binding that syncs the same records with the same pact, or nil.

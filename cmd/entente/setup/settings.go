@@ -2,6 +2,8 @@ package setup
 
 import (
 	"net/url"
+	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/yamlfile"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // filesDir is the only directory, next to the agent's file, that the address of a connection may name.
@@ -122,15 +125,34 @@ func (s *Service) checkAddress(address string) string {
 		return ""
 	}
 	if rest, ok := strings.CutPrefix(u.Path+"/", s.filesURLPath()+"/"); ok && u.Host == "" && !slices.Contains(strings.Split(rest, "/"), "..") {
+		if err := atomicfile.MakeDirs(s.path(filesDir)); err != nil {
+			return "the agent cannot create the directory " + s.path(filesDir) + "; ask the person who runs it"
+		}
 		// The directory may be a link to a volume, but nothing in it may lead out of it.
 		root, rootErr := filepath.EvalSymlinks(s.path(filesDir))
 		target, err := filepath.EvalSymlinks(filepath.Join(root, rest))
 		if rootErr != nil || err != nil {
-			return "this path does not exist on the agent's machine"
+			return "this path does not exist on the agent's machine; put your file into " + s.path(filesDir) + " first"
 		}
 		if relative, err := filepath.Rel(root, target); err == nil && filepath.IsLocal(relative) {
 			return ""
 		}
 	}
 	return "only paths in " + s.path(filesDir) + " can be entered here; for another path, write the connection in " + s.config.File
+}
+
+// checkFileKind returns the problem of a local address that names a file although the connector needs
+// a directory, or the reverse, or "". The address has passed checkAddress.
+func (s *Service) checkFileKind(connector, address string) string {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "file" {
+		return ""
+	}
+	switch info, err := os.Stat(filepath.Join(s.path(filesDir), strings.TrimPrefix(u.Path, s.filesURLPath()))); {
+	case err == nil && connector == "csv" && !info.IsDir():
+		return "this is a file; enter its directory, file://" + path.Dir(u.Path) + ", and choose the file in a later step"
+	case err == nil && connector == "sqlite" && info.IsDir():
+		return "this is a directory; add the name of the database's file"
+	}
+	return ""
 }

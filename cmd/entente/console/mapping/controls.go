@@ -199,6 +199,8 @@ type row struct {
 	Local, Direction control
 	// Gaps is the number of values without a mapping.
 	Gaps int
+	// Unfit is why a local field is missing from the choices of an unmapped field, or "".
+	Unfit string
 
 	// The details of the open row.
 	IsOpen        bool
@@ -226,7 +228,7 @@ func (e *editor) Rows() (rows []row) {
 			options = nil
 		}
 		r.Local = e.newControl(editName(adminv1.DraftEdit_KIND_LOCAL_FIELD, rule.Field, ""), "Your field for "+title, local, options...)
-		r.Local.OnChange = true
+		r.Local.OnChange, r.Unfit = true, e.explainUnfit(rule)
 		options = nil
 		for _, d := range rule.Directions {
 			options = append(options, web.Option{Value: d, Label: directions[d]})
@@ -245,6 +247,30 @@ func (e *editor) Rows() (rows []row) {
 		rows = append(rows, r)
 	}
 	return rows
+}
+
+// explainUnfit returns why an unmapped field has no choices, or lacks the local field of the same name.
+func (e *editor) explainUnfit(rule *adminv1.FieldRule) string {
+	if rule.Source != "" || len(e.LocalFields) == 0 {
+		return ""
+	}
+	i := slices.IndexFunc(e.LocalFields, func(f *adminv1.LocalField) bool { return strings.EqualFold(words(f.Name), words(rule.Field)) })
+	switch {
+	case rule.Collection && len(rule.CompatibleFields) == 0:
+		return fmt.Sprintf("Your system has no %s.", rule.Type)
+	case !rule.Collection && i >= 0 && !slices.Contains(rule.CompatibleFields, e.LocalFields[i].Name):
+		local := e.LocalFields[i]
+		text := fmt.Sprintf("Your field %s cannot be chosen: its type is %s, and the pact needs %s.", e.LocalLabel(local.Name), local.Kind, rule.Type)
+		if local.ReadOnly {
+			return fmt.Sprintf("Your field %s cannot be chosen: it is read-only, or does not fit the pact's type, %s.", e.LocalLabel(local.Name), rule.Type)
+		} else if local.Kind == "text" {
+			text += " The columns of a CSV file get their types in the Scope step of the setup."
+		}
+		return text
+	case len(rule.CompatibleFields) == 0:
+		return fmt.Sprintf("None of your fields fits the pact's type, %s.", rule.Type)
+	}
+	return ""
 }
 
 func countGaps(rows []*adminv1.ValueRow) int {

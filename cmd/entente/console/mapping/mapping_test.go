@@ -3,6 +3,7 @@ package mapping
 import (
 	"context"
 	"net/http"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -216,5 +217,19 @@ func TestPreviewCallsOnlySharedRecordsShared(t *testing.T) {
 		"UNSPECIFIED": "T-1 would be shared", "AWAITS_REQUEST": "only on request", "AWAITS_BACKFILL": "before the sync began", "ENDED": "T-1 is no longer shared",
 	} {
 		c.Get("/mappings/desk?record=SHARING_" + sharing).Want(want).WantNot("T-1 is shared")
+	}
+}
+
+func TestExplainUnfit(t *testing.T) {
+	e := &editor{EditDraftResponse: &adminv1.EditDraftResponse{LocalFields: []*adminv1.LocalField{{Name: "cost", Label: "cost", Kind: "text"}}}}
+	for rule, want := range map[*adminv1.FieldRule]string{
+		{Field: "cost", Type: "decimal"}:                                  "its type is text, and the pact needs decimal",
+		{Field: "due", Type: "date"}:                                      "None of your fields fits",
+		{Field: "notes", Type: "comments", Collection: true}:              "has no comments",
+		{Field: "cost", Type: "text", CompatibleFields: []string{"cost"}}: "",
+	} {
+		if got := e.explainUnfit(rule); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%v: got %q, want %q", rule, got, want)
+		}
 	}
 }

@@ -146,11 +146,7 @@ func newChangePage(c current, terms *pact.Pact, asYAML bool) *changePage {
 	for _, site := range terms.Members {
 		data.Writers = append(data.Writers, web.Option{Value: string(site), Label: "Only " + string(site)})
 	}
-	for _, t := range pact.Types() {
-		if t != pact.TypeItems { // its parts need the YAML
-			data.Types = append(data.Types, web.Option{Value: string(t), Label: typeName(t)})
-		}
-	}
+	data.Types = typeOptions()
 	for _, t := range terms.RecordTypes() {
 		data.Records = append(data.Records, web.Options(string(t.Name))...)
 		for _, f := range t.Fields {
@@ -190,7 +186,7 @@ func editFields(terms *pact.Pact, form *web.Form) {
 	editTypes(terms, func(typ crdt.Type, fields []pact.Field) []pact.Field {
 		fields = slices.DeleteFunc(fields, func(f pact.Field) bool { return form.Has("remove", string(terms.ScopeName(typ, &f))) })
 		if typ == record && name != "" {
-			fields = append(fields, newField(name, form))
+			fields = append(fields, newField(name, form, ""))
 			slices.SortFunc(fields, func(a, b pact.Field) int { return cmp.Compare(a.Name, b.Name) })
 		}
 		if len(fields) == 0 {
@@ -211,15 +207,26 @@ func editFields(terms *pact.Pact, form *web.Form) {
 	}
 }
 
-func newField(name crdt.Field, form *web.Form) pact.Field {
-	f := pact.Field{Name: name, Type: pact.FieldType(form.Get("type"))}
+// typeOptions returns the types that a form can give to a new field.
+func typeOptions() (options []web.Option) {
+	for _, t := range pact.Types() {
+		if t != pact.TypeItems { // its parts need the YAML
+			options = append(options, web.Option{Value: string(t), Label: typeName(t)})
+		}
+	}
+	return options
+}
+
+// newField reads the controls for the type and the values whose names begin with prefix.
+func newField(name crdt.Field, form *web.Form, prefix string) pact.Field {
+	f := pact.Field{Name: name, Type: pact.FieldType(form.Get(prefix + "type"))}
 	if writer := form.Get("writer"); writer != "" {
 		f.Writers = []crdt.Site{crdt.Site(writer)}
 	}
 	if f.Type == pact.TypePerson {
 		f.Share = []string{"email"}
 	}
-	for value := range strings.SplitSeq(form.Get("values"), ",") {
+	for value := range strings.SplitSeq(form.Get(prefix+"values"), ",") {
 		if value = strings.TrimSpace(value); value != "" && f.Type == pact.TypeEnum {
 			f.Values = append(f.Values, value)
 		}

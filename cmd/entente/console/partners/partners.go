@@ -30,6 +30,7 @@ type pages struct {
 func Register(site *web.Site, api *admin.API) {
 	p := &pages{api, site.Parse(files, template.FuncMap{
 		"pactPath": pactPath, "typeName": typeName, "progress": pactview.Progress, "agentName": pactview.AgentName, "setupPath": setupPath,
+		"scopePath": scopePath,
 	})}
 	site.Handle("GET /partners", p.list)
 	site.Handle("GET /partners/{pact}", p.withPact(p.show))
@@ -44,6 +45,7 @@ func Register(site *web.Site, api *admin.API) {
 		"/partners/{pact}/invite": p.withPact(p.inviteFurther),
 		"/partners/{pact}/remove": p.withPact(p.remove),
 		"/partners/{pact}/leave":  p.withPact(p.leave),
+		"/setup/pact/source":      p.chooseSource,
 		"/setup/pact/fields":      p.chooseFields,
 		"/setup/pact/accept":      p.acceptInvitation,
 	} {
@@ -110,11 +112,14 @@ func (c current) done(message string, err error) (web.Response, error) {
 func pactPath(name string) string { return "/partners/" + url.PathEscape(name) }
 
 // setupPath returns the wizard's next page once the pact is known. connection may be empty.
-func setupPath(connection, pact string) string {
+func setupPath(connection, pact string) string { return scopePath(connection, pact, "") }
+
+// scopePath is like setupPath. source is the encoded scope from which the pact was drafted, or empty.
+func scopePath(connection, pact, source string) string {
 	if connection == "" {
 		return web.URL("/setup", "pact", pact)
 	}
-	return web.URL("/setup/scope", "connection", connection, "pact", pact)
+	return web.URL("/setup/scope", "connection", connection, "pact", pact, "source", source)
 }
 
 // submitted returns the request's form, and whether it was posted. The form of a GET is empty.

@@ -54,7 +54,8 @@ func (p *pages) choicePage(r *http.Request, form *web.Form) web.Response {
 			rest = append(rest, option)
 		}
 	}
-	options, title := append(first, rest...), "Invite a partner"
+	other := web.Option{Value: somethingElse, Label: "Something else", Help: "Entente drafts the pact from the columns of your table or file."}
+	options, title := slices.Concat(first, rest, []web.Option{other}), "Invite a partner"
 	if r.URL.Query().Has("own") {
 		title = "Sync two of your own systems"
 	}
@@ -104,13 +105,24 @@ func (p *pages) chooseFields(r *http.Request) (web.Response, error) {
 		partner = checkPartner(choice, listed.Self)
 		members = append(members, partner)
 	}
-	if !slices.Contains(builtin.Names(), choice.Get("builtin")) {
+	drafted := choice.Get("builtin") == somethingElse
+	if !drafted && !slices.Contains(builtin.Names(), choice.Get("builtin")) {
 		choice.Fail("builtin", "choose one of the options")
 	}
 	if !choice.Valid() {
 		return p.choicePage(r, choice), nil
 	}
-	_, terms, err := builtin.Pact(choice.Get("builtin"), "new", members...)
+	if drafted && !choice.Values.Has("source") {
+		return web.Redirect("/setup/pact/source?"+choice.Values.Encode(), ""), nil
+	}
+	var terms *pact.Pact
+	var key web.Field
+	baseName := choice.Get("builtin")
+	if !drafted {
+		_, terms, err = builtin.Pact(baseName, "new", members...)
+	} else if terms, err = p.draftPact(ctx, choice, members); err == nil {
+		key, baseName = offerKey(terms), strings.ReplaceAll(string(terms.Record), "_", "-")
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -119,14 +131,22 @@ func (p *pages) chooseFields(r *http.Request) (web.Response, error) {
 	if partner != "" {
 		writers["send"], writers["receive"] = []crdt.Site{self}, []crdt.Site{partner}
 	}
-	fields := narrow(terms, form, cmp.Or(choice.Get("direction"), "both"), writers)
+	direction := cmp.Or(choice.Get("direction"), "both")
+	fields := narrow(terms, form, direction, writers)
+	added, adding := addedControls(form)
 	if posted {
+		if addFields(terms, form, writers[direction]); drafted {
+			setKey(terms, form)
+		} else if adding && form.Valid() && builtin.Identify(terms) == "" {
+			form.SetError(adminrpc.Invalidf("the ready mappings fit only if you either clear fields or add your own, but not both").
+				WithHint("check all fields again; a field that you set to Not synced in the Fields step does not leave your system"))
+		}
 		terms.Name = checkName(form, pacts)
 		req := invitationRequest(form, partner)
 		if req.Document = terms.Encode(); form.Valid() && partner == "" {
 			_, err = p.api.CreatePact(ctx, &adminv1.CreatePactRequest{Document: req.Document})
 			if err == nil {
-				return web.Redirect(setupPath(choice.Get("connection"), string(terms.Name)), "Created pact "+string(terms.Name)+". Set up the first system now, and then the second."), nil
+				return web.Redirect(scopePath(choice.Get("connection"), string(terms.Name), choice.Get("source")), "Created pact "+string(terms.Name)+". Set up the first system now, and then the second."), nil
 			}
 		} else if form.Valid() {
 			var resp *adminv1.CreateInvitationResponse
@@ -141,7 +161,8 @@ func (p *pages) chooseFields(r *http.Request) (web.Response, error) {
 		}
 	}
 	data := map[string]any{
-		"Partner": partner, "Fields": fields, "Name": freeName(choice.Get("builtin"), members, pacts),
+		"Partner": partner, "Fields": fields, "Name": freeName(baseName, members, pacts),
+		"Key": key, "Added": added, "Adding": adding,
 		"Sharing": describeSharing(terms, listed.Self), "Review": &review{Warnings: duplicateWarning(pacts, "")},
 	}
 	return p.views.Page("fields.html", "Choose what to share", data).WithForm(form), nil
@@ -186,8 +207,7 @@ func hasPact(pacts []*adminv1.PactInfo, name string) bool {
 }
 
 // freeName returns a name such as "ticket-acme-globex" that none of the pacts has.
-func freeName(builtinName string, members []crdt.Site, pacts []*adminv1.PactInfo) string {
-	base := builtinName
+func freeName(base string, members []crdt.Site, pacts []*adminv1.PactInfo) string {
 	for _, site := range members {
 		base += "-" + string(site)
 	}

@@ -1,11 +1,7 @@
 package setup
 
 import (
-	"cmp"
-	"errors"
 	"net/http"
-	"slices"
-	"strings"
 
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
@@ -15,47 +11,26 @@ import (
 
 // Names of the controls that are not scope settings. A setting's key has no hyphen.
 const (
-	fieldTyped  = "by-name"
 	fieldObject = "with-object"
 	fieldRecord = "with-record"
 	fieldSystem = "with-system"
 )
 
 type scopeData struct {
-	connections.Fields
-	Connection *adminv1.ConnectionInfo
-	Pact       *pact.Pact
-	// ListError is why the choices for the first setting are missing.
-	ListError string
-
-	settings []*adminv1.ConnectorSetting
+	*connections.ScopeForm
+	Pact *pact.Pact
 }
 
 func (p *pages) newScopeForm(r *http.Request) (*scopeData, error) {
-	ctx, name := r.Context(), r.URL.Query().Get("connection")
-	list, err := p.api.ListConnections(ctx, &adminv1.ListConnectionsRequest{})
+	terms, err := p.terms(r.Context(), r.URL.Query().Get("pact"))
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(list.Connections, func(c *adminv1.ConnectionInfo) bool { return c.Name == name })
-	if i < 0 {
-		return nil, web.NotFoundf("there is no connection %q", name)
-	}
-	connector, err := connections.FindConnector(ctx, p.api, list.Connections[i].Connector)
+	form, err := connections.NewScopeForm(r.Context(), p.api, r.URL.Query().Get("connection"), len(terms.Related) > 0)
 	if err != nil {
 		return nil, err
 	}
-	d := &scopeData{Connection: list.Connections[i], settings: connector.Scope}
-	if d.Pact, err = p.terms(ctx, r.URL.Query().Get("pact")); err != nil {
-		return nil, err
-	}
-	if d.Add(connector.Scope, nil); len(d.Basic) > 0 {
-		resp, err := p.api.ListScopes(ctx, &adminv1.ListScopesRequest{Connection: name})
-		if err != nil {
-			d.ListError = web.ErrorText(err)
-		}
-		d.offer(resp.GetScopes())
-	}
+	d, connector := &scopeData{form, terms}, form.Connector
 	if len(d.Pact.Related) > 0 {
 		options := web.Options("=All that " + connector.Title + " has a ready mapping for, or else the first")
 		for _, t := range d.Pact.RecordTypes() {
@@ -73,27 +48,6 @@ func (p *pages) newScopeForm(r *http.Request) (*scopeData, error) {
 	return d, nil
 }
 
-// offer turns the first setting into a list. A value that is not listed can still be typed.
-func (d *scopeData) offer(scopes []*adminv1.ScopeChoice) {
-	if len(scopes) == 0 {
-		return
-	}
-	first := &d.Basic[0]
-	typed := web.Field{Name: fieldTyped, Label: "Another " + strings.ToLower(first.Label), Help: "Replaces the choice above. " + first.Help}
-	if first.Name == "table" && len(d.Pact.Related) > 0 {
-		typed.Help = "Replaces the choice above. In a database, list one table for each record type, and add child tables with a plus: customers,orders+order_lines."
-	}
-	first.Help, first.Options = "", web.Options("=Choose…")
-	for _, s := range scopes {
-		option := web.Option{Value: s.Value, Label: s.Value}
-		if s.Title != s.Value {
-			option.Label = s.Title + " (" + s.Value + ")"
-		}
-		first.Options = append(first.Options, option)
-	}
-	d.Advanced = slices.Insert(d.Advanced, 0, typed)
-}
-
 func (p *pages) scope(r *http.Request) (web.Response, error) {
 	d, err := p.newScopeForm(r)
 	if err != nil {
@@ -101,30 +55,24 @@ func (p *pages) scope(r *http.Request) (web.Response, error) {
 	}
 	page := p.views.Page("scope.html", "Choose what to sync", d)
 	if r.Method != http.MethodPost {
+		// The pact may have been drafted from a scope.
+		if scope := connections.DecodeScope(r.URL.Query().Get("source")); len(scope) > 0 {
+			form := d.Fill(scope)
+			d.ReadColumns(r.Context(), form, d.Pact)
+			return page.WithForm(form), nil
+		}
 		return page, nil
 	}
 	form := web.ReadForm(r)
-	req := &adminv1.CreateSetupRequest{
-		Connection: d.Connection.Name, Pact: string(d.Pact.Name), Scope: map[string]string{},
+	if !d.ReadColumns(r.Context(), form, d.Pact) {
+		return page.WithForm(form), nil
+	}
+	resp, err := p.api.CreateSetup(r.Context(), &adminv1.CreateSetupRequest{
+		Connection: d.Connection.Name, Pact: string(d.Pact.Name), Scope: d.Scope(form),
 		Object: form.Get(fieldObject), Record: form.Get(fieldRecord), System: form.Get(fieldSystem),
-	}
-	controls := map[string]string{"record": fieldRecord, "system": fieldSystem}
-	for i, s := range d.settings {
-		controls[s.Key] = s.Key
-		if i == 0 && form.Get(fieldTyped) != "" {
-			controls[s.Key] = fieldTyped
-		}
-		req.Scope[s.Key] = form.Get(controls[s.Key])
-	}
-	resp, err := p.api.CreateSetup(r.Context(), req)
+	})
 	form.SetError(err)
-	for _, problem := range resp.GetProblems() {
-		if name := cmp.Or(controls[problem.Key], problem.Key); d.Has(name) {
-			form.Fail(name, problem.Message)
-		} else {
-			form.SetError(errors.New(problem.Message))
-		}
-	}
+	d.Mark(form, resp.GetProblems(), map[string]string{"record": fieldRecord, "system": fieldSystem})
 	if !form.Valid() {
 		return page.WithForm(form), nil
 	}

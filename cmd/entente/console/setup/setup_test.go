@@ -142,7 +142,7 @@ func TestScope(t *testing.T) {
 	c, f := newClient(t)
 	const path = "/setup/scope?connection=jira&pact=ticket"
 	c.Get(path).Want(`<option value="OPS"`, "Another project")
-	c.Post(path, "project", "OPS", fieldTyped, "NOPE").Want("No such project.", `value="NOPE"`, `class="fold" open`)
+	c.Post(path, "project", "OPS", "by-name", "NOPE").Want("No such project.", `value="NOPE"`, `class="fold" open`)
 	wantLocation(t, c.Post(path, "project", "OPS", fieldSystem, "ops"), "/mappings/jira?setup=1")
 	if f.created.System != "ops" || f.created.Pact != "ticket" {
 		t.Errorf("sent %v", f.created)

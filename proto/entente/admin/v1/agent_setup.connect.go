@@ -55,6 +55,9 @@ const (
 	SetupServiceFinishConnectionLoginProcedure = "/entente.admin.v1.SetupService/FinishConnectionLogin"
 	// SetupServiceListScopesProcedure is the fully-qualified name of the SetupService's ListScopes RPC.
 	SetupServiceListScopesProcedure = "/entente.admin.v1.SetupService/ListScopes"
+	// SetupServiceDescribeSourceProcedure is the fully-qualified name of the SetupService's
+	// DescribeSource RPC.
+	SetupServiceDescribeSourceProcedure = "/entente.admin.v1.SetupService/DescribeSource"
 	// SetupServiceCreateSetupProcedure is the fully-qualified name of the SetupService's CreateSetup
 	// RPC.
 	SetupServiceCreateSetupProcedure = "/entente.admin.v1.SetupService/CreateSetup"
@@ -88,6 +91,9 @@ type SetupServiceClient interface {
 	// ListScopes returns the projects, tables or queues of a connection, if its connector can.
 	// It refuses read-only callers.
 	ListScopes(context.Context, *ListScopesRequest) (*ListScopesResponse, error)
+	// DescribeSource reads the fields of a table, file or project, and drafts a pact that has them.
+	// It refuses a caller who may only read.
+	DescribeSource(context.Context, *DescribeSourceRequest) (*DescribeSourceResponse, error)
 	// CreateSetup writes the file that `entente binding init` would. Its systems do not sync until
 	// StartSetup. The pact may be active, proposed or offered in an invitation.
 	CreateSetup(context.Context, *CreateSetupRequest) (*CreateSetupResponse, error)
@@ -163,6 +169,13 @@ func NewSetupServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
+		describeSource: connect.NewClient[DescribeSourceRequest, DescribeSourceResponse](
+			httpClient,
+			baseURL+SetupServiceDescribeSourceProcedure,
+			connect.WithSchema(setupServiceMethods.ByName("DescribeSource")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 		createSetup: connect.NewClient[CreateSetupRequest, CreateSetupResponse](
 			httpClient,
 			baseURL+SetupServiceCreateSetupProcedure,
@@ -208,6 +221,7 @@ type setupServiceClient struct {
 	beginConnectionLogin  *connect.Client[BeginConnectionLoginRequest, BeginConnectionLoginResponse]
 	finishConnectionLogin *connect.Client[FinishConnectionLoginRequest, FinishConnectionLoginResponse]
 	listScopes            *connect.Client[ListScopesRequest, ListScopesResponse]
+	describeSource        *connect.Client[DescribeSourceRequest, DescribeSourceResponse]
 	createSetup           *connect.Client[CreateSetupRequest, CreateSetupResponse]
 	listSetups            *connect.Client[ListSetupsRequest, ListSetupsResponse]
 	previewSetup          *connect.Client[PreviewSetupRequest, PreviewSetupResponse]
@@ -287,6 +301,15 @@ func (c *setupServiceClient) ListScopes(ctx context.Context, req *ListScopesRequ
 	return nil, err
 }
 
+// DescribeSource calls entente.admin.v1.SetupService.DescribeSource.
+func (c *setupServiceClient) DescribeSource(ctx context.Context, req *DescribeSourceRequest) (*DescribeSourceResponse, error) {
+	response, err := c.describeSource.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // CreateSetup calls entente.admin.v1.SetupService.CreateSetup.
 func (c *setupServiceClient) CreateSetup(ctx context.Context, req *CreateSetupRequest) (*CreateSetupResponse, error) {
 	response, err := c.createSetup.CallUnary(ctx, connect.NewRequest(req))
@@ -350,6 +373,9 @@ type SetupServiceHandler interface {
 	// ListScopes returns the projects, tables or queues of a connection, if its connector can.
 	// It refuses read-only callers.
 	ListScopes(context.Context, *ListScopesRequest) (*ListScopesResponse, error)
+	// DescribeSource reads the fields of a table, file or project, and drafts a pact that has them.
+	// It refuses a caller who may only read.
+	DescribeSource(context.Context, *DescribeSourceRequest) (*DescribeSourceResponse, error)
 	// CreateSetup writes the file that `entente binding init` would. Its systems do not sync until
 	// StartSetup. The pact may be active, proposed or offered in an invitation.
 	CreateSetup(context.Context, *CreateSetupRequest) (*CreateSetupResponse, error)
@@ -421,6 +447,13 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
+	setupServiceDescribeSourceHandler := connect.NewUnaryHandlerSimple(
+		SetupServiceDescribeSourceProcedure,
+		svc.DescribeSource,
+		connect.WithSchema(setupServiceMethods.ByName("DescribeSource")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	setupServiceCreateSetupHandler := connect.NewUnaryHandlerSimple(
 		SetupServiceCreateSetupProcedure,
 		svc.CreateSetup,
@@ -471,6 +504,8 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 			setupServiceFinishConnectionLoginHandler.ServeHTTP(w, r)
 		case SetupServiceListScopesProcedure:
 			setupServiceListScopesHandler.ServeHTTP(w, r)
+		case SetupServiceDescribeSourceProcedure:
+			setupServiceDescribeSourceHandler.ServeHTTP(w, r)
 		case SetupServiceCreateSetupProcedure:
 			setupServiceCreateSetupHandler.ServeHTTP(w, r)
 		case SetupServiceListSetupsProcedure:
@@ -520,6 +555,10 @@ func (UnimplementedSetupServiceHandler) FinishConnectionLogin(context.Context, *
 
 func (UnimplementedSetupServiceHandler) ListScopes(context.Context, *ListScopesRequest) (*ListScopesResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.ListScopes is not implemented"))
+}
+
+func (UnimplementedSetupServiceHandler) DescribeSource(context.Context, *DescribeSourceRequest) (*DescribeSourceResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.SetupService.DescribeSource is not implemented"))
 }
 
 func (UnimplementedSetupServiceHandler) CreateSetup(context.Context, *CreateSetupRequest) (*CreateSetupResponse, error) {

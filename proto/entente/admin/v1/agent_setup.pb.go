@@ -278,9 +278,12 @@ type ConnectorInfo struct {
 	// The built-in pacts for which the connector has a ready binding.
 	Pacts []string `protobuf:"bytes,9,rep,name=pacts,proto3" json:"pacts,omitempty"`
 	// Why connections of this connector can only be written in the agent's file, if so.
-	FileOnly      string `protobuf:"bytes,10,opt,name=file_only,json=fileOnly,proto3" json:"file_only,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FileOnly string `protobuf:"bytes,10,opt,name=file_only,json=fileOnly,proto3" json:"file_only,omitempty"`
+	// True if the columns have no types of their own, as in a CSV file. A scope may then have the
+	// setting "types/COLUMN" for each, and "key" lists those that identify a row.
+	UntypedColumns bool `protobuf:"varint,11,opt,name=untyped_columns,json=untypedColumns,proto3" json:"untyped_columns,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ConnectorInfo) Reset() {
@@ -381,6 +384,13 @@ func (x *ConnectorInfo) GetFileOnly() string {
 		return x.FileOnly
 	}
 	return ""
+}
+
+func (x *ConnectorInfo) GetUntypedColumns() bool {
+	if x != nil {
+		return x.UntypedColumns
+	}
+	return false
 }
 
 type ListConnectorsRequest struct {
@@ -1466,6 +1476,175 @@ func (x *ScopeChoice) GetTitle() string {
 	return ""
 }
 
+type DescribeSourceRequest struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Connection string                 `protobuf:"bytes,1,opt,name=connection,proto3" json:"connection,omitempty"`
+	// As in CreateSetupRequest.
+	Scope         map[string]string `protobuf:"bytes,2,rep,name=scope,proto3" json:"scope,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeSourceRequest) Reset() {
+	*x = DescribeSourceRequest{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeSourceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeSourceRequest) ProtoMessage() {}
+
+func (x *DescribeSourceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeSourceRequest.ProtoReflect.Descriptor instead.
+func (*DescribeSourceRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *DescribeSourceRequest) GetConnection() string {
+	if x != nil {
+		return x.Connection
+	}
+	return ""
+}
+
+func (x *DescribeSourceRequest) GetScope() map[string]string {
+	if x != nil {
+		return x.Scope
+	}
+	return nil
+}
+
+// DescribeSourceResponse has either problems or a document.
+type DescribeSourceResponse struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Problems []*SettingProblem      `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	// Only with ConnectorInfo.untyped_columns. They are also set if the problem is the key.
+	Columns []*SourceColumn `protobuf:"bytes,2,rep,name=columns,proto3" json:"columns,omitempty"`
+	// An encoded pact whose only member is the agent's site.
+	Document      []byte `protobuf:"bytes,3,opt,name=document,proto3" json:"document,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeSourceResponse) Reset() {
+	*x = DescribeSourceResponse{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeSourceResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeSourceResponse) ProtoMessage() {}
+
+func (x *DescribeSourceResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeSourceResponse.ProtoReflect.Descriptor instead.
+func (*DescribeSourceResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *DescribeSourceResponse) GetProblems() []*SettingProblem {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
+func (x *DescribeSourceResponse) GetColumns() []*SourceColumn {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *DescribeSourceResponse) GetDocument() []byte {
+	if x != nil {
+		return x.Document
+	}
+	return nil
+}
+
+type SourceColumn struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The name in the form that a pact's field has, such as unit_cost for "Unit cost".
+	Field         string `protobuf:"bytes,2,opt,name=field,proto3" json:"field,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SourceColumn) Reset() {
+	*x = SourceColumn{}
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SourceColumn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SourceColumn) ProtoMessage() {}
+
+func (x *SourceColumn) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SourceColumn.ProtoReflect.Descriptor instead.
+func (*SourceColumn) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *SourceColumn) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SourceColumn) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
 // PendingSetup is a binding file whose systems wait for StartSetup.
 type PendingSetup struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1481,7 +1660,7 @@ type PendingSetup struct {
 
 func (x *PendingSetup) Reset() {
 	*x = PendingSetup{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1672,7 @@ func (x *PendingSetup) String() string {
 func (*PendingSetup) ProtoMessage() {}
 
 func (x *PendingSetup) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1685,7 @@ func (x *PendingSetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSetup.ProtoReflect.Descriptor instead.
 func (*PendingSetup) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PendingSetup) GetSystems() []string {
@@ -1554,7 +1733,7 @@ type CreateSetupRequest struct {
 
 func (x *CreateSetupRequest) Reset() {
 	*x = CreateSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1566,7 +1745,7 @@ func (x *CreateSetupRequest) String() string {
 func (*CreateSetupRequest) ProtoMessage() {}
 
 func (x *CreateSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1579,7 +1758,7 @@ func (x *CreateSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSetupRequest.ProtoReflect.Descriptor instead.
 func (*CreateSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{24}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CreateSetupRequest) GetConnection() string {
@@ -1635,7 +1814,7 @@ type CreateSetupResponse struct {
 
 func (x *CreateSetupResponse) Reset() {
 	*x = CreateSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1826,7 @@ func (x *CreateSetupResponse) String() string {
 func (*CreateSetupResponse) ProtoMessage() {}
 
 func (x *CreateSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1839,7 @@ func (x *CreateSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSetupResponse.ProtoReflect.Descriptor instead.
 func (*CreateSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{25}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CreateSetupResponse) GetProblems() []*SettingProblem {
@@ -1685,7 +1864,7 @@ type ListSetupsRequest struct {
 
 func (x *ListSetupsRequest) Reset() {
 	*x = ListSetupsRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1697,7 +1876,7 @@ func (x *ListSetupsRequest) String() string {
 func (*ListSetupsRequest) ProtoMessage() {}
 
 func (x *ListSetupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1710,7 +1889,7 @@ func (x *ListSetupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSetupsRequest.ProtoReflect.Descriptor instead.
 func (*ListSetupsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{29}
 }
 
 type ListSetupsResponse struct {
@@ -1722,7 +1901,7 @@ type ListSetupsResponse struct {
 
 func (x *ListSetupsResponse) Reset() {
 	*x = ListSetupsResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1734,7 +1913,7 @@ func (x *ListSetupsResponse) String() string {
 func (*ListSetupsResponse) ProtoMessage() {}
 
 func (x *ListSetupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1747,7 +1926,7 @@ func (x *ListSetupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSetupsResponse.ProtoReflect.Descriptor instead.
 func (*ListSetupsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{27}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListSetupsResponse) GetSetups() []*PendingSetup {
@@ -1766,7 +1945,7 @@ type PreviewSetupRequest struct {
 
 func (x *PreviewSetupRequest) Reset() {
 	*x = PreviewSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +1957,7 @@ func (x *PreviewSetupRequest) String() string {
 func (*PreviewSetupRequest) ProtoMessage() {}
 
 func (x *PreviewSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +1970,7 @@ func (x *PreviewSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewSetupRequest.ProtoReflect.Descriptor instead.
 func (*PreviewSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PreviewSetupRequest) GetSystem() string {
@@ -1819,7 +1998,7 @@ type PreviewSetupResponse struct {
 
 func (x *PreviewSetupResponse) Reset() {
 	*x = PreviewSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1831,7 +2010,7 @@ func (x *PreviewSetupResponse) String() string {
 func (*PreviewSetupResponse) ProtoMessage() {}
 
 func (x *PreviewSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1844,7 +2023,7 @@ func (x *PreviewSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewSetupResponse.ProtoReflect.Descriptor instead.
 func (*PreviewSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{29}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PreviewSetupResponse) GetSetup() *PendingSetup {
@@ -1921,7 +2100,7 @@ type SetupPreview struct {
 
 func (x *SetupPreview) Reset() {
 	*x = SetupPreview{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1933,7 +2112,7 @@ func (x *SetupPreview) String() string {
 func (*SetupPreview) ProtoMessage() {}
 
 func (x *SetupPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1946,7 +2125,7 @@ func (x *SetupPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupPreview.ProtoReflect.Descriptor instead.
 func (*SetupPreview) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{30}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SetupPreview) GetSystem() string {
@@ -2055,7 +2234,7 @@ type SetupSample struct {
 
 func (x *SetupSample) Reset() {
 	*x = SetupSample{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2067,7 +2246,7 @@ func (x *SetupSample) String() string {
 func (*SetupSample) ProtoMessage() {}
 
 func (x *SetupSample) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2080,7 +2259,7 @@ func (x *SetupSample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupSample.ProtoReflect.Descriptor instead.
 func (*SetupSample) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{31}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SetupSample) GetNumber() string {
@@ -2125,7 +2304,7 @@ type StartSetupRequest struct {
 
 func (x *StartSetupRequest) Reset() {
 	*x = StartSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2137,7 +2316,7 @@ func (x *StartSetupRequest) String() string {
 func (*StartSetupRequest) ProtoMessage() {}
 
 func (x *StartSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2150,7 +2329,7 @@ func (x *StartSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSetupRequest.ProtoReflect.Descriptor instead.
 func (*StartSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{32}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *StartSetupRequest) GetSystem() string {
@@ -2185,7 +2364,7 @@ type StartSetupResponse struct {
 
 func (x *StartSetupResponse) Reset() {
 	*x = StartSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2376,7 @@ func (x *StartSetupResponse) String() string {
 func (*StartSetupResponse) ProtoMessage() {}
 
 func (x *StartSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2389,7 @@ func (x *StartSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSetupResponse.ProtoReflect.Descriptor instead.
 func (*StartSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{33}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *StartSetupResponse) GetSetup() *PendingSetup {
@@ -2236,7 +2415,7 @@ type DiscardSetupRequest struct {
 
 func (x *DiscardSetupRequest) Reset() {
 	*x = DiscardSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2248,7 +2427,7 @@ func (x *DiscardSetupRequest) String() string {
 func (*DiscardSetupRequest) ProtoMessage() {}
 
 func (x *DiscardSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2261,7 +2440,7 @@ func (x *DiscardSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSetupRequest.ProtoReflect.Descriptor instead.
 func (*DiscardSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{34}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DiscardSetupRequest) GetSystem() string {
@@ -2279,7 +2458,7 @@ type DiscardSetupResponse struct {
 
 func (x *DiscardSetupResponse) Reset() {
 	*x = DiscardSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2291,7 +2470,7 @@ func (x *DiscardSetupResponse) String() string {
 func (*DiscardSetupResponse) ProtoMessage() {}
 
 func (x *DiscardSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2304,7 +2483,7 @@ func (x *DiscardSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSetupResponse.ProtoReflect.Descriptor instead.
 func (*DiscardSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{35}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{38}
 }
 
 var File_entente_admin_v1_agent_setup_proto protoreflect.FileDescriptor
@@ -2326,7 +2505,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\bsettings\x18\x03 \x03(\v2\".entente.admin.v1.ConnectorSettingR\bsettings\x12!\n" +
 	"\fsecret_label\x18\x04 \x01(\tR\vsecretLabel\x12\"\n" +
 	"\rsecret_is_key\x18\x05 \x01(\bR\vsecretIsKey\x12\x14\n" +
-	"\x05login\x18\x06 \x01(\bR\x05login\"\xf6\x02\n" +
+	"\x05login\x18\x06 \x01(\bR\x05login\"\x9f\x03\n" +
 	"\rConnectorInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05title\x18\x02 \x01(\tR\x05title\x12\x18\n" +
@@ -2338,7 +2517,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\aobjects\x18\b \x03(\tR\aobjects\x12\x14\n" +
 	"\x05pacts\x18\t \x03(\tR\x05pacts\x12\x1b\n" +
 	"\tfile_only\x18\n" +
-	" \x01(\tR\bfileOnly\"\x17\n" +
+	" \x01(\tR\bfileOnly\x12'\n" +
+	"\x0funtyped_columns\x18\v \x01(\bR\x0euntypedColumns\"\x17\n" +
 	"\x15ListConnectorsRequest\"Y\n" +
 	"\x16ListConnectorsResponse\x12?\n" +
 	"\n" +
@@ -2419,7 +2599,23 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x06scopes\x18\x01 \x03(\v2\x1d.entente.admin.v1.ScopeChoiceR\x06scopes\"9\n" +
 	"\vScopeChoice\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x14\n" +
-	"\x05title\x18\x02 \x01(\tR\x05title\"r\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\"\xbb\x01\n" +
+	"\x15DescribeSourceRequest\x12\x1e\n" +
+	"\n" +
+	"connection\x18\x01 \x01(\tR\n" +
+	"connection\x12H\n" +
+	"\x05scope\x18\x02 \x03(\v22.entente.admin.v1.DescribeSourceRequest.ScopeEntryR\x05scope\x1a8\n" +
+	"\n" +
+	"ScopeEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xac\x01\n" +
+	"\x16DescribeSourceResponse\x12<\n" +
+	"\bproblems\x18\x01 \x03(\v2 .entente.admin.v1.SettingProblemR\bproblems\x128\n" +
+	"\acolumns\x18\x02 \x03(\v2\x1e.entente.admin.v1.SourceColumnR\acolumns\x12\x1a\n" +
+	"\bdocument\x18\x03 \x01(\fR\bdocument\"8\n" +
+	"\fSourceColumn\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05field\x18\x02 \x01(\tR\x05field\"r\n" +
 	"\fPendingSetup\x12\x18\n" +
 	"\asystems\x18\x01 \x03(\tR\asystems\x12\x1e\n" +
 	"\n" +
@@ -2493,8 +2689,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\arunning\x18\x02 \x01(\bR\arunning\"-\n" +
 	"\x13DiscardSetupRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\"\x16\n" +
-	"\x14DiscardSetupResponse2\xbf\n" +
-	"\n" +
+	"\x14DiscardSetupResponse2\xa9\v\n" +
 	"\fSetupService\x12h\n" +
 	"\x0eListConnectors\x12'.entente.admin.v1.ListConnectorsRequest\x1a(.entente.admin.v1.ListConnectorsResponse\"\x03\x90\x02\x01\x12k\n" +
 	"\x0fListConnections\x12(.entente.admin.v1.ListConnectionsRequest\x1a).entente.admin.v1.ListConnectionsResponse\"\x03\x90\x02\x01\x12c\n" +
@@ -2504,7 +2699,8 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x14BeginConnectionLogin\x12-.entente.admin.v1.BeginConnectionLoginRequest\x1a..entente.admin.v1.BeginConnectionLoginResponse\x12x\n" +
 	"\x15FinishConnectionLogin\x12..entente.admin.v1.FinishConnectionLoginRequest\x1a/.entente.admin.v1.FinishConnectionLoginResponse\x12\\\n" +
 	"\n" +
-	"ListScopes\x12#.entente.admin.v1.ListScopesRequest\x1a$.entente.admin.v1.ListScopesResponse\"\x03\x90\x02\x01\x12Z\n" +
+	"ListScopes\x12#.entente.admin.v1.ListScopesRequest\x1a$.entente.admin.v1.ListScopesResponse\"\x03\x90\x02\x01\x12h\n" +
+	"\x0eDescribeSource\x12'.entente.admin.v1.DescribeSourceRequest\x1a(.entente.admin.v1.DescribeSourceResponse\"\x03\x90\x02\x01\x12Z\n" +
 	"\vCreateSetup\x12$.entente.admin.v1.CreateSetupRequest\x1a%.entente.admin.v1.CreateSetupResponse\x12\\\n" +
 	"\n" +
 	"ListSetups\x12#.entente.admin.v1.ListSetupsRequest\x1a$.entente.admin.v1.ListSetupsResponse\"\x03\x90\x02\x01\x12b\n" +
@@ -2526,7 +2722,7 @@ func file_entente_admin_v1_agent_setup_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_setup_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(ConnectionTest_Result)(0),            // 0: entente.admin.v1.ConnectionTest.Result
 	(*ConnectorSetting)(nil),              // 1: entente.admin.v1.ConnectorSetting
@@ -2552,25 +2748,29 @@ var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
 	(*ListScopesRequest)(nil),             // 21: entente.admin.v1.ListScopesRequest
 	(*ListScopesResponse)(nil),            // 22: entente.admin.v1.ListScopesResponse
 	(*ScopeChoice)(nil),                   // 23: entente.admin.v1.ScopeChoice
-	(*PendingSetup)(nil),                  // 24: entente.admin.v1.PendingSetup
-	(*CreateSetupRequest)(nil),            // 25: entente.admin.v1.CreateSetupRequest
-	(*CreateSetupResponse)(nil),           // 26: entente.admin.v1.CreateSetupResponse
-	(*ListSetupsRequest)(nil),             // 27: entente.admin.v1.ListSetupsRequest
-	(*ListSetupsResponse)(nil),            // 28: entente.admin.v1.ListSetupsResponse
-	(*PreviewSetupRequest)(nil),           // 29: entente.admin.v1.PreviewSetupRequest
-	(*PreviewSetupResponse)(nil),          // 30: entente.admin.v1.PreviewSetupResponse
-	(*SetupPreview)(nil),                  // 31: entente.admin.v1.SetupPreview
-	(*SetupSample)(nil),                   // 32: entente.admin.v1.SetupSample
-	(*StartSetupRequest)(nil),             // 33: entente.admin.v1.StartSetupRequest
-	(*StartSetupResponse)(nil),            // 34: entente.admin.v1.StartSetupResponse
-	(*DiscardSetupRequest)(nil),           // 35: entente.admin.v1.DiscardSetupRequest
-	(*DiscardSetupResponse)(nil),          // 36: entente.admin.v1.DiscardSetupResponse
-	nil,                                   // 37: entente.admin.v1.ConnectionInfo.SettingsEntry
-	nil,                                   // 38: entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	nil,                                   // 39: entente.admin.v1.CreateSetupRequest.ScopeEntry
-	nil,                                   // 40: entente.admin.v1.SetupSample.ValuesEntry
-	nil,                                   // 41: entente.admin.v1.SetupSample.ProblemsEntry
-	(*timestamppb.Timestamp)(nil),         // 42: google.protobuf.Timestamp
+	(*DescribeSourceRequest)(nil),         // 24: entente.admin.v1.DescribeSourceRequest
+	(*DescribeSourceResponse)(nil),        // 25: entente.admin.v1.DescribeSourceResponse
+	(*SourceColumn)(nil),                  // 26: entente.admin.v1.SourceColumn
+	(*PendingSetup)(nil),                  // 27: entente.admin.v1.PendingSetup
+	(*CreateSetupRequest)(nil),            // 28: entente.admin.v1.CreateSetupRequest
+	(*CreateSetupResponse)(nil),           // 29: entente.admin.v1.CreateSetupResponse
+	(*ListSetupsRequest)(nil),             // 30: entente.admin.v1.ListSetupsRequest
+	(*ListSetupsResponse)(nil),            // 31: entente.admin.v1.ListSetupsResponse
+	(*PreviewSetupRequest)(nil),           // 32: entente.admin.v1.PreviewSetupRequest
+	(*PreviewSetupResponse)(nil),          // 33: entente.admin.v1.PreviewSetupResponse
+	(*SetupPreview)(nil),                  // 34: entente.admin.v1.SetupPreview
+	(*SetupSample)(nil),                   // 35: entente.admin.v1.SetupSample
+	(*StartSetupRequest)(nil),             // 36: entente.admin.v1.StartSetupRequest
+	(*StartSetupResponse)(nil),            // 37: entente.admin.v1.StartSetupResponse
+	(*DiscardSetupRequest)(nil),           // 38: entente.admin.v1.DiscardSetupRequest
+	(*DiscardSetupResponse)(nil),          // 39: entente.admin.v1.DiscardSetupResponse
+	nil,                                   // 40: entente.admin.v1.ConnectionInfo.SettingsEntry
+	nil,                                   // 41: entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	nil,                                   // 42: entente.admin.v1.DescribeSourceRequest.ScopeEntry
+	nil,                                   // 43: entente.admin.v1.CreateSetupRequest.ScopeEntry
+	nil,                                   // 44: entente.admin.v1.SetupSample.ValuesEntry
+	nil,                                   // 45: entente.admin.v1.SetupSample.ProblemsEntry
+	(*timestamppb.Timestamp)(nil),         // 46: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	1,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
@@ -2578,56 +2778,61 @@ var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
 	2,  // 2: entente.admin.v1.ConnectorInfo.auth:type_name -> entente.admin.v1.ConnectorAuth
 	1,  // 3: entente.admin.v1.ConnectorInfo.scope:type_name -> entente.admin.v1.ConnectorSetting
 	3,  // 4: entente.admin.v1.ListConnectorsResponse.connectors:type_name -> entente.admin.v1.ConnectorInfo
-	37, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
+	40, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
 	6,  // 6: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
 	0,  // 7: entente.admin.v1.ConnectionTest.result:type_name -> entente.admin.v1.ConnectionTest.Result
-	38, // 8: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	41, // 8: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
 	9,  // 9: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.SettingProblem
 	10, // 10: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.ConnectionTest
 	10, // 11: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.ConnectionTest
 	23, // 12: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
-	39, // 13: entente.admin.v1.CreateSetupRequest.scope:type_name -> entente.admin.v1.CreateSetupRequest.ScopeEntry
-	9,  // 14: entente.admin.v1.CreateSetupResponse.problems:type_name -> entente.admin.v1.SettingProblem
-	24, // 15: entente.admin.v1.CreateSetupResponse.setup:type_name -> entente.admin.v1.PendingSetup
-	24, // 16: entente.admin.v1.ListSetupsResponse.setups:type_name -> entente.admin.v1.PendingSetup
-	24, // 17: entente.admin.v1.PreviewSetupResponse.setup:type_name -> entente.admin.v1.PendingSetup
-	31, // 18: entente.admin.v1.PreviewSetupResponse.previews:type_name -> entente.admin.v1.SetupPreview
-	32, // 19: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.SetupSample
-	40, // 20: entente.admin.v1.SetupSample.values:type_name -> entente.admin.v1.SetupSample.ValuesEntry
-	41, // 21: entente.admin.v1.SetupSample.problems:type_name -> entente.admin.v1.SetupSample.ProblemsEntry
-	42, // 22: entente.admin.v1.SetupSample.updated:type_name -> google.protobuf.Timestamp
-	24, // 23: entente.admin.v1.StartSetupResponse.setup:type_name -> entente.admin.v1.PendingSetup
-	4,  // 24: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
-	7,  // 25: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
-	11, // 26: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
-	13, // 27: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
-	15, // 28: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
-	17, // 29: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
-	19, // 30: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
-	21, // 31: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
-	25, // 32: entente.admin.v1.SetupService.CreateSetup:input_type -> entente.admin.v1.CreateSetupRequest
-	27, // 33: entente.admin.v1.SetupService.ListSetups:input_type -> entente.admin.v1.ListSetupsRequest
-	29, // 34: entente.admin.v1.SetupService.PreviewSetup:input_type -> entente.admin.v1.PreviewSetupRequest
-	33, // 35: entente.admin.v1.SetupService.StartSetup:input_type -> entente.admin.v1.StartSetupRequest
-	35, // 36: entente.admin.v1.SetupService.DiscardSetup:input_type -> entente.admin.v1.DiscardSetupRequest
-	5,  // 37: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
-	8,  // 38: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
-	12, // 39: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
-	14, // 40: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
-	16, // 41: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
-	18, // 42: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
-	20, // 43: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
-	22, // 44: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
-	26, // 45: entente.admin.v1.SetupService.CreateSetup:output_type -> entente.admin.v1.CreateSetupResponse
-	28, // 46: entente.admin.v1.SetupService.ListSetups:output_type -> entente.admin.v1.ListSetupsResponse
-	30, // 47: entente.admin.v1.SetupService.PreviewSetup:output_type -> entente.admin.v1.PreviewSetupResponse
-	34, // 48: entente.admin.v1.SetupService.StartSetup:output_type -> entente.admin.v1.StartSetupResponse
-	36, // 49: entente.admin.v1.SetupService.DiscardSetup:output_type -> entente.admin.v1.DiscardSetupResponse
-	37, // [37:50] is the sub-list for method output_type
-	24, // [24:37] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	42, // 13: entente.admin.v1.DescribeSourceRequest.scope:type_name -> entente.admin.v1.DescribeSourceRequest.ScopeEntry
+	9,  // 14: entente.admin.v1.DescribeSourceResponse.problems:type_name -> entente.admin.v1.SettingProblem
+	26, // 15: entente.admin.v1.DescribeSourceResponse.columns:type_name -> entente.admin.v1.SourceColumn
+	43, // 16: entente.admin.v1.CreateSetupRequest.scope:type_name -> entente.admin.v1.CreateSetupRequest.ScopeEntry
+	9,  // 17: entente.admin.v1.CreateSetupResponse.problems:type_name -> entente.admin.v1.SettingProblem
+	27, // 18: entente.admin.v1.CreateSetupResponse.setup:type_name -> entente.admin.v1.PendingSetup
+	27, // 19: entente.admin.v1.ListSetupsResponse.setups:type_name -> entente.admin.v1.PendingSetup
+	27, // 20: entente.admin.v1.PreviewSetupResponse.setup:type_name -> entente.admin.v1.PendingSetup
+	34, // 21: entente.admin.v1.PreviewSetupResponse.previews:type_name -> entente.admin.v1.SetupPreview
+	35, // 22: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.SetupSample
+	44, // 23: entente.admin.v1.SetupSample.values:type_name -> entente.admin.v1.SetupSample.ValuesEntry
+	45, // 24: entente.admin.v1.SetupSample.problems:type_name -> entente.admin.v1.SetupSample.ProblemsEntry
+	46, // 25: entente.admin.v1.SetupSample.updated:type_name -> google.protobuf.Timestamp
+	27, // 26: entente.admin.v1.StartSetupResponse.setup:type_name -> entente.admin.v1.PendingSetup
+	4,  // 27: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
+	7,  // 28: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
+	11, // 29: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
+	13, // 30: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
+	15, // 31: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
+	17, // 32: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
+	19, // 33: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
+	21, // 34: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
+	24, // 35: entente.admin.v1.SetupService.DescribeSource:input_type -> entente.admin.v1.DescribeSourceRequest
+	28, // 36: entente.admin.v1.SetupService.CreateSetup:input_type -> entente.admin.v1.CreateSetupRequest
+	30, // 37: entente.admin.v1.SetupService.ListSetups:input_type -> entente.admin.v1.ListSetupsRequest
+	32, // 38: entente.admin.v1.SetupService.PreviewSetup:input_type -> entente.admin.v1.PreviewSetupRequest
+	36, // 39: entente.admin.v1.SetupService.StartSetup:input_type -> entente.admin.v1.StartSetupRequest
+	38, // 40: entente.admin.v1.SetupService.DiscardSetup:input_type -> entente.admin.v1.DiscardSetupRequest
+	5,  // 41: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
+	8,  // 42: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
+	12, // 43: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
+	14, // 44: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
+	16, // 45: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
+	18, // 46: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
+	20, // 47: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
+	22, // 48: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
+	25, // 49: entente.admin.v1.SetupService.DescribeSource:output_type -> entente.admin.v1.DescribeSourceResponse
+	29, // 50: entente.admin.v1.SetupService.CreateSetup:output_type -> entente.admin.v1.CreateSetupResponse
+	31, // 51: entente.admin.v1.SetupService.ListSetups:output_type -> entente.admin.v1.ListSetupsResponse
+	33, // 52: entente.admin.v1.SetupService.PreviewSetup:output_type -> entente.admin.v1.PreviewSetupResponse
+	37, // 53: entente.admin.v1.SetupService.StartSetup:output_type -> entente.admin.v1.StartSetupResponse
+	39, // 54: entente.admin.v1.SetupService.DiscardSetup:output_type -> entente.admin.v1.DiscardSetupResponse
+	41, // [41:55] is the sub-list for method output_type
+	27, // [27:41] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_setup_proto_init() }
@@ -2641,7 +2846,7 @@ func file_entente_admin_v1_agent_setup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_setup_proto_rawDesc), len(file_entente_admin_v1_agent_setup_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   41,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

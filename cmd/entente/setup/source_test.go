@@ -1,0 +1,80 @@
+package setup
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// draftedPact makes a fixture offer one pact.
+type draftedPact struct {
+	*fixture
+	terms *pact.Pact
+}
+
+func (d draftedPact) Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) { return d.terms, nil }
+
+func TestPactFromFile(t *testing.T) {
+	f := newFixture(t)
+	connect := func(name string) []*adminv1.SettingProblem {
+		settings := map[string]string{"url": "file://" + f.filesURLPath() + name}
+		return must(f.save(&adminv1.SaveConnectionRequest{Name: "csv", Connector: "csv", Settings: settings})).Problems
+	}
+	wantProblem(t, connect("/assets.csv"), "url", "put your file into") // and creates the directory
+	must(0, os.WriteFile(f.path("files/assets.csv"), []byte("Asset tag,cost,bought\nA1,1.50,2026-01-31\n"), 0o600))
+	must(0, os.WriteFile(f.path("files/other.csv"), []byte("id;name\n1;a\n"), 0o600))
+	wantProblem(t, connect("/assets.csv"), "url", "enter its directory")
+	if problems := connect(""); len(problems) > 0 {
+		t.Fatal(problems)
+	}
+	if scopes := must(f.ListScopes(t.Context(), &adminv1.ListScopesRequest{Connection: "csv"})).Scopes; len(scopes) != 2 {
+		t.Errorf("listed %v", scopes)
+	}
+
+	scope := map[string]string{"file": "assets.csv", "key": "Asset tag", "types/cost": "decimal 0,", "types/bought": "date", "complete": "atomic"}
+	for _, c := range []struct{ setting, value, key, message string }{
+		{"key", "", "key", "identifies a row"},
+		{"file", "gone.csv", "file", "has no file gone.csv"},
+		{"file", "other.csv", "delimiter", `separated by ";"`},
+		{"time_zone", "Mars", "time_zone", "unknown zone"},
+		{"types/a/b", "date", "types/a/b", "binding's file"},
+	} {
+		wrong := maps.Clone(scope)
+		wrong[c.setting] = c.value
+		wantProblem(t, must(f.DescribeSource(t.Context(), &adminv1.DescribeSourceRequest{Connection: "csv", Scope: wrong})).Problems, c.key, c.message)
+		wantProblem(t, must(f.CreateSetup(t.Context(), &adminv1.CreateSetupRequest{Connection: "csv", Pact: "ticket", Scope: wrong})).Problems, c.key, c.message)
+	}
+
+	req := &adminv1.DescribeSourceRequest{Connection: "csv", Scope: scope}
+	if _, err := f.DescribeSource(adminrpc.WithCaller(t.Context(), adminrpc.Caller{ReadOnly: true}), req); err == nil {
+		t.Error("a viewer has read the file")
+	}
+	resp := must(f.DescribeSource(t.Context(), req))
+	if len(resp.Problems) > 0 || len(resp.Columns) != 3 || resp.Columns[0].Field != "asset_tag" {
+		t.Fatal(resp)
+	}
+	terms := must(pact.Decode(resp.Document))
+	got := []string{fmt.Sprint(terms.Members, terms.Record, terms.Key)}
+	for _, field := range terms.Fields {
+		got = append(got, string(field.Name)+" "+string(field.Type))
+	}
+	if want := []string{"[acme]asset[asset_tag]", "asset_tag text", "bought date", "cost decimal"}; !slices.Equal(got, want) {
+		t.Errorf("drafted %q, want %q", got, want)
+	}
+
+	f.config.Pacts = draftedPact{f, terms}
+	if created := must(f.CreateSetup(t.Context(), &adminv1.CreateSetupRequest{Connection: "csv", Pact: "new", Scope: scope})); created.Setup == nil {
+		t.Fatal(created)
+	}
+	if text := string(must(os.ReadFile(f.path("bindings/acme-csv.yaml")))); !strings.Contains(text, "\n  cost: cost\n") || !strings.Contains(text, "\n  bought: bought\n") {
+		t.Errorf("the typed columns are not mapped:\n%s", text)
+	}
+}

@@ -1,0 +1,71 @@
+package csv
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
+)
+
+// ListScopes returns the names of the directory's files that end in .csv, .tsv or .txt. They have no titles.
+func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {
+	infos, err := c.volume.List(ctx)
+	names := map[string]string{}
+	for _, info := range infos {
+		if slices.Contains([]string{".csv", ".tsv", ".txt"}, strings.ToLower(path.Ext(info.Name))) && !strings.HasPrefix(info.Name, ".") {
+			names[info.Name] = ""
+		}
+	}
+	return names, c.classify("list the directory", err)
+}
+
+// ReadHeader returns the columns that can be synced, in the order of the file, and the names of the
+// scope's key columns. Unlike Discover, it works if the file lacks those, does not wait until the
+// file is complete, and stores nothing. A file that does not fit the scope is a connectors.BadSetting.
+func (t *table) ReadHeader(ctx context.Context) (columns []connectors.FieldSchema, key []string, err error) {
+	names, err := t.readNames(ctx)
+	for i, name := range names {
+		if name != "" && slices.Index(names, name) == i && !slices.Contains(names[i+1:], name) {
+			columns = append(columns, connectors.FieldSchema{Name: name, Kind: t.codec(name).kind})
+		}
+	}
+	return columns, t.Key, t.conn.classify("read "+t.File, err)
+}
+
+func (t *table) readNames(ctx context.Context) ([]string, error) {
+	if err := t.lock(ctx); err != nil {
+		return nil, err
+	}
+	defer t.unlock()
+	if err := t.loadState(); err != nil {
+		return nil, err
+	}
+	system := t.conn.env.Name
+	info, err := t.locate(ctx)
+	if errors.Is(err, fs.ErrNotExist) {
+		if t.Access != ReadOnly && len(t.Columns) > 0 { // the agent creates the file
+			return t.Columns, nil
+		}
+		return nil, connectors.BadSetting(system, "scope.file", "the connection's directory has no file %s", t.File)
+	}
+	if err != nil {
+		return nil, err
+	}
+	content, err := t.conn.volume.Read(ctx, info)
+	if err != nil {
+		return nil, err
+	}
+	parsed, err := sheet.Parse(content, t.dialect)
+	if err != nil {
+		return nil, connectors.BadSetting(system, "scope.file", "%s %v", info.Name, err)
+	}
+	if delimiter := otherDelimiter(parsed.Columns); delimiter != "" && !slices.Equal(parsed.Columns, t.Key) {
+		return nil, connectors.BadSetting(system, "scope.delimiter", "the columns of %s seem to be separated by %q; enter that here", info.Name, delimiter)
+	}
+	return parsed.Columns, nil
+}
