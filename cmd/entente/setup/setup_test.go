@@ -257,7 +257,7 @@ func TestRequestsCannotReachTheHost(t *testing.T) {
 		t.Errorf("the directory for files: %v", resp)
 	}
 	create := &adminv1.CreateSetupRequest{Connection: "x", Pact: "ticket", Scope: map[string]string{"file": "../agent.yaml"}}
-	wantProblem(t, must(f.CreateSetup(t.Context(), create)).Problems, "", "without a directory")
+	wantProblem(t, must(f.CreateSetup(t.Context(), create)).Problems, "file", "without a directory")
 	create.System = "../agent"
 	wantProblem(t, must(f.CreateSetup(t.Context(), create)).Problems, "system", "letters")
 }
@@ -337,7 +337,7 @@ func TestSetupWaitsUntilItIsStarted(t *testing.T) {
 		return must(f.CreateSetup(ctx, &adminv1.CreateSetupRequest{Connection: "jira", Pact: "ticket", Scope: map[string]string{"project": project}}))
 	}
 	wantProblem(t, create("").Problems, "project", "required")
-	wantProblem(t, create("NOPE").Problems, "project", "Jira")
+	wantProblem(t, create("NOPE").Problems, "project", "NOPE does not exist")
 	scopes := must(f.ListScopes(ctx, &adminv1.ListScopesRequest{Connection: "jira"})).Scopes
 	other := scopes[slices.IndexFunc(scopes, func(s *adminv1.ScopeChoice) bool { return s.Value != jirasim.Project })].Value
 	for _, step := range [][2]string{{jirasim.Project, "jira"}, {jirasim.Project, "jira"}, {other, "jira-2"}} {
