@@ -20,5 +20,4 @@ func TestListScopes(t *testing.T) {
 	if _, ok := scopes["items"]; err != nil || !ok || len(scopes) != 1 {
 		t.Errorf("got %v, %v; want only the table items", scopes, err)
 	}
-
 }

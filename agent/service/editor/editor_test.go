@@ -186,7 +186,8 @@ func TestConditionsSurviveARoundTrip(t *testing.T) {
 	record := map[string]value.Value{"title": value.Null(), "labels": value.Null(), "cost center": value.Int(7)}
 	for operator := adminv1.TriggerCondition_OPERATOR_IS; operator <= adminv1.TriggerCondition_OPERATOR_NOT_EMPTY; operator++ {
 		want := &adminv1.Trigger{Any: operator%2 == 0, Conditions: []*adminv1.TriggerCondition{
-			{Field: "labels", Operator: operator, Value: `F "a" && V`}, {Field: "title", Operator: operator, Value: "7"},
+			{Field: "labels", Operator: operator, Value: `F "a" && V`},
+			{Field: "title", Operator: operator, Value: "7"},
 			{Field: "cost center", Operator: adminv1.TriggerCondition_OPERATOR_IS, Value: "7"},
 		}}
 		if operator >= adminv1.TriggerCondition_OPERATOR_EMPTY {

@@ -204,8 +204,13 @@ func TestRoles(t *testing.T) {
 func TestInvalidLinkRequests(t *testing.T) {
 	s := New(Config{ViewersOnly: true}, nil, nil)
 	for _, req := range []*adminv1.CreateLoginLinkRequest{
-		{}, {Role: 7}, {Role: admin}, {Role: viewer, User: "a\nb"}, {Role: viewer, User: "a\u202eb"},
-		{Role: viewer, User: strings.Repeat("a", maxUserBytes+1)}, {Role: viewer, Path: "//evil.example"},
+		{},
+		{Role: 7},
+		{Role: admin},
+		{Role: viewer, User: "a\nb"},
+		{Role: viewer, User: "a\u202eb"},
+		{Role: viewer, User: strings.Repeat("a", maxUserBytes+1)},
+		{Role: viewer, Path: "//evil.example"},
 	} {
 		if _, err := s.CreateLoginLink(t.Context(), req); adminrpc.CodeOf(err) != adminrpc.CodeInvalid {
 			t.Errorf("%v: got %v", req, err)

@@ -125,7 +125,8 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 
 func (p *pages) setState(r *http.Request) (web.Response, error) {
 	form := web.ReadForm(r)
-	req, done := &adminv1.SetJobStateRequest{System: form.Get("system")}, ""
+	req := &adminv1.SetJobStateRequest{System: form.Get("system")}
+	var done string
 	switch form.Get("action") {
 	case "pause":
 		req.State, done = adminv1.Job_STATE_PAUSED, "Paused"

@@ -161,7 +161,7 @@ func parseField(name string, args []any) (Field, error) {
 	field := Field{Name: name, Label: fmt.Sprint(args[0])}
 	texts := map[string]*string{"id": &field.ID, "type": &field.Type, "value": &field.Value, "help": &field.Help}
 	for key, value := range dict(args[1:]...) {
-		ok := false
+		var ok bool
 		switch key {
 		case "options":
 			field.Options, ok = value.([]Option)
