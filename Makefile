@@ -68,6 +68,9 @@ test-hostile: ## every attack by a hostile member or hub, with one line for each
 	.ci/tool gotestsum --format testdox -- -count=1 -tags integration -run '^TestHostile' \
 		$$(grep -rl --include='*_test.go' '^func TestHostile' . | sed 's|/[^/]*$$||' | sort -u)
 
+test-move: ## move a pact between two hubs under load, with crashes, and count lost and duplicated edits
+	go test -count=1 -tags long -timeout 15m -v -run '^TestPactMovesUnderLoad$$' ./bench/deploy/hubs
+
 test-long: ## full seed counts, crash rounds, scale and timing-dependent tests (Debian, root, FUSE)
 	.ci/test long
 

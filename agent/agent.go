@@ -1,4 +1,4 @@
-// Package agent syncs one site's systems with a hub.
+// Package agent syncs one site's systems with one or more hubs.
 //
 // It only wires the parts together: the store, the deterministic core and the engine that
 // runs it, the drivers that perform the core's effects on the systems and the hub, and
@@ -23,16 +23,13 @@ import (
 
 	"github.com/entente-sync/entente/agent/activity"
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/audit"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/agent/driver/authgate"
 	"github.com/entente-sync/entente/agent/driver/engine"
-	"github.com/entente-sync/entente/agent/driver/presence"
 	"github.com/entente-sync/entente/agent/driver/transfer"
 	"github.com/entente-sync/entente/agent/driver/transfer/spool"
-	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/driver/writer"
 	"github.com/entente-sync/entente/agent/keyring"
@@ -52,10 +49,8 @@ type Agent struct {
 	config     Config
 	store      *store.Badger
 	engine     *engine.Engine
-	uplink     *uplink.Loop
-	presence   *presence.Loop
+	hubs       hubSet
 	wakeTimer  *wakeTimer
-	transfers  *transfer.Service // nil if no pact has attachments
 	webhooks   *webhook.Service
 	systems    map[string]*system
 	configured []System                   // config.Systems, including the stopped ones
@@ -126,11 +121,9 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 	for i, p := range c.Pacts {
 		pacts[i] = p.Name
 	}
-	a.uplink = uplink.New(uplink.Config{
-		Addresses: c.Hub, Dial: c.Dial, Site: c.Site, Software: c.Software, Pacts: pacts,
-		Engine: a.engine, Store: storeReader{db}, CheckDocument: c.checkDocument, AwaitKeys: c.awaitKeys, Now: c.Now, Log: c.Log,
-		OnRevoked: sync.OnceFunc(func() { audit.New(c.Dir, c.Log, c.Now).Record(audit.ByHub, "revoked", "") }),
-	})
+	for _, h := range c.hubs() {
+		a.hubs = append(a.hubs, a.newHubDrivers(h))
+	}
 	files, err := a.openTransfers()
 	if err != nil {
 		return nil, err
@@ -141,7 +134,6 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 	if err := a.openWebhooks(); err != nil {
 		return nil, err
 	}
-	a.presence = a.newPresence()
 	a.buildServices()
 	if previous != nil {
 		a.inherit(previous)
@@ -157,7 +149,11 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 // inherit continues the counters of an agent that has stopped.
 func (a *Agent) inherit(previous *Agent) {
 	a.reload, a.known = previous.store == a.store && !previous.engine.Failed() && !a.config.TakeOver, previous.known
-	a.presence.Inherit(previous.presence)
+	for _, h := range a.hubs {
+		if i := slices.IndexFunc(previous.hubs, func(old *hubDrivers) bool { return old.Name == h.Name }); i >= 0 {
+			h.presence.Inherit(previous.hubs[i].presence)
+		}
+	}
 	a.webhooks.Inherit(previous.webhooks)
 	steps, _ := previous.engine.Progress()
 	a.status.EarlierSteps = previous.status.EarlierSteps + steps
@@ -173,7 +169,7 @@ func (a *Agent) inherit(previous *Agent) {
 	}
 }
 
-// openTransfers opens the spool and creates the transfer service. It returns nil if no
+// openTransfers opens the spool and creates the transfer services. It returns nil if no
 // pact has attachments.
 func (a *Agent) openTransfers() (*spool.Spool, error) {
 	c := &a.config
@@ -193,9 +189,11 @@ func (a *Agent) openTransfers() (*spool.Spool, error) {
 	for _, s := range c.Systems {
 		objects[s.Name] = s.Object
 	}
-	a.transfers = transfer.New(transfer.Config{
-		Addresses: c.Hub, Dial: c.Dial, Spool: files, Engine: a.engine, Store: attachmentReader{a.engine}, Keyring: a.keyring.Load, Systems: objects, Log: c.Log,
-	})
+	for _, h := range a.hubs {
+		h.transfers = transfer.New(transfer.Config{
+			Addresses: h.Addresses, Dial: h.Dial, Spool: files, Engine: a.engine, Store: attachmentReader{a.engine}, Keyring: a.keyring.Load, Systems: objects, Log: c.Log,
+		})
+	}
 	return files, nil
 }
 
@@ -292,13 +290,15 @@ func (a *Agent) start(opened event.Opened) error {
 	a.spawn(a.watchLock)
 	a.spawn(a.config.watchSpace)
 	a.spawn(a.wakeTimer.run)
-	a.spawn(a.uplink.Run)
 	a.spawn(a.webhooks.Run)
 	a.spawn(a.watchLag)
 	a.spawn(func(ctx context.Context) error { a.activity.Run(ctx); return nil })
-	a.spawn(func(ctx context.Context) error { a.presence.Run(ctx); return nil })
-	if a.transfers != nil {
-		a.spawn(a.transfers.Run)
+	for _, h := range a.hubs {
+		a.spawn(h.uplink.Run)
+		a.spawn(func(ctx context.Context) error { h.presence.Run(ctx); return nil })
+		if h.transfers != nil {
+			a.spawn(h.transfers.Run)
+		}
 	}
 	for _, s := range a.systems {
 		a.spawn(func(ctx context.Context) error { a.watchSchema(ctx, s); return nil })
@@ -328,7 +328,7 @@ func (a *Agent) dispatch(eff effect.Effect) {
 	stopping := a.ctx.Err() != nil
 	switch e := eff.(type) {
 	case effect.Publish:
-		a.uplink.Publish(e)
+		a.hubs.of(e.Pact).uplink.Publish(e)
 	case effect.Wake:
 		a.wakeTimer.schedule(e.AtMillis)
 	case effect.Notice:
@@ -365,12 +365,12 @@ func (a *Agent) dispatch(eff effect.Effect) {
 			a.group.Go(func() error { return s.writer.Find(a.ctx, e) })
 		}
 	case effect.ReadAttachment:
-		if a.transfers != nil && !stopping {
-			a.group.Go(func() error { return a.transfers.Download(a.ctx, e) })
+		if transfers := a.hubs[0].transfers; transfers != nil && !stopping { // a download needs no hub
+			a.group.Go(func() error { return transfers.Download(a.ctx, e) })
 		}
 	case effect.FetchAttachment:
-		if a.transfers != nil && !stopping {
-			a.group.Go(func() error { return a.transfers.Fetch(a.ctx, e) })
+		if transfers := a.hubs.of(e.Entry.Pact).transfers; transfers != nil && !stopping {
+			a.group.Go(func() error { return transfers.Fetch(a.ctx, e) })
 		}
 	}
 }

@@ -58,16 +58,22 @@ func Check(ctx context.Context, c *Config) []CheckResult {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	unbound := c.UnboundConnections()
-	out := make([]CheckResult, len(c.Systems)+len(c.Hub)+len(unbound))
-	var all sync.WaitGroup
+	var checks []func() CheckResult
 	for i := range c.Systems {
-		all.Go(func() { out[i] = checkSystem(ctx, c, &c.Systems[i]) })
+		checks = append(checks, func() CheckResult { return checkSystem(ctx, c, &c.Systems[i]) })
 	}
-	for i, address := range c.Hub {
-		all.Go(func() { out[len(c.Systems)+i] = checkNode(ctx, c, address) })
+	for _, h := range c.hubs() {
+		for _, address := range h.Addresses {
+			checks = append(checks, func() CheckResult { return checkNode(ctx, c, h, address) })
+		}
 	}
-	for i, conn := range unbound {
-		all.Go(func() { out[len(c.Systems)+len(c.Hub)+i] = CheckConnection(ctx, conn) })
+	for _, conn := range unbound {
+		checks = append(checks, func() CheckResult { return CheckConnection(ctx, conn) })
+	}
+	out := make([]CheckResult, len(checks))
+	var all sync.WaitGroup
+	for i, check := range checks {
+		all.Go(func() { out[i] = check() })
 	}
 	all.Wait()
 	return out
@@ -273,9 +279,9 @@ func (out CheckResult) withError(err error) CheckResult {
 
 // checkNode performs a handshake with a hub node. It sends no incarnation, so the hub starts no
 // session.
-func checkNode(ctx context.Context, c *Config, address string) CheckResult {
+func checkNode(ctx context.Context, c *Config, h Hub, address string) CheckResult {
 	out := CheckResult{Subject: "hub " + address}
-	conn, err := c.Dial(address)
+	conn, err := h.Dial(address)
 	if err != nil {
 		out.Message, out.Next = err.Error(), "check the address"
 		if errors.Is(err, credentials.ErrExpired) {
@@ -284,10 +290,7 @@ func checkNode(ctx context.Context, c *Config, address string) CheckResult {
 		return out
 	}
 	defer conn.Close()
-	request := wire.HandshakeRequest{Software: c.Software}
-	for _, p := range c.Pacts {
-		request.Pacts = append(request.Pacts, p.Name)
-	}
+	request := wire.HandshakeRequest{Software: c.Software, Pacts: c.pactsOn(h.Name)}
 	response, err := wire.NewClient(conn).Handshake(ctx, request)
 	if err != nil {
 		out.Message, out.Next = err.Error(), handshakeAdvice(err)
@@ -313,7 +316,7 @@ func checkNode(ctx context.Context, c *Config, address string) CheckResult {
 		out.OK, out.PactMismatch, out.Message = false, true, "reachable, but "+strings.Join(problems, "; ")
 		out.Next = strings.Join(slices.Compact(advice), "; ")
 	}
-	if slices.ContainsFunc(c.Connections, func(conn Connection) bool { return conn.Webhook != nil && conn.Webhook.Relay }) {
+	if h.Name == "" && slices.ContainsFunc(c.Connections, func(conn Connection) bool { return conn.Webhook != nil && conn.Webhook.Relay }) {
 		if err := wire.ProbeWebhookRelay(ctx, conn); err != nil {
 			out.Warnings = append(out.Warnings, fmt.Sprintf("a connection has webhook.relay, but its changes are found only by polling: %v", err))
 		}

@@ -56,9 +56,14 @@ type Config struct {
 	Name crdt.AgentName
 	// Dir is the data directory. It must not be shared with another agent.
 	Dir string
-	// Hub lists the addresses of the hub's nodes, and Dial connects to one.
+	// Hub lists the addresses of the first hub's nodes, and Dial connects to one. Failover and the webhook
+	// relay use only this hub.
 	Hub  []string
 	Dial uplink.Dialer
+	// FurtherHubs are the other hubs that the agent has joined.
+	FurtherHubs []Hub
+	// PactHubs has the Hub.Name of each pact that is not on the first hub.
+	PactHubs map[crdt.Pact]string
 	// Pacts are the active versions of this site's pacts. Each syncs only while the hub has the same one.
 	Pacts []*pact.Pact
 	// Keyring holds the keys of the pacts; see Agent.SetKeyring. If it is nil, ops are neither
@@ -117,9 +122,9 @@ type Config struct {
 	isOver func(crdt.Pact) bool
 	// problems is PactSource.Problems. It may be nil.
 	problems func() []string
-	// awaitKeys waits until the supervisor has passed on the keys that follow from the hub's ledgers. It
+	// awaitKeys waits until the supervisor has passed on the keys that follow from a hub's ledgers. It
 	// may be nil.
-	awaitKeys func(context.Context) error
+	awaitKeys func(ctx context.Context, hub string) error
 	// rebuild asks the supervisor to replace the agent. It does not block, and may be nil.
 	rebuild func()
 	// terms is PactSource.Terms. It may be nil.
@@ -275,6 +280,9 @@ func (c *Config) Validate() error {
 	for i, address := range c.Hub {
 		require(address != "", fmt.Sprintf("address %d of the hub is empty", i))
 	}
+	for i, h := range c.FurtherHubs {
+		require(h.Name != "" && len(h.Addresses) > 0 && h.Dial != nil, fmt.Sprintf("further hub %d has no name, or cannot be dialed", i))
+	}
 	for i, p := range c.Pacts {
 		if p == nil {
 			require(false, fmt.Sprintf("pact %d is nil", i))
@@ -336,9 +344,7 @@ func (c *Config) setDefaults() {
 // process returns the part of the metrics that follows from the configuration.
 func (c *Config) process() monitor.Process {
 	p := monitor.Process{Site: c.Site, Agent: c.Name, Software: c.Software, Pacts: monitor.PactCounts{Active: len(c.Pacts)}}
-	if c.CertificateExpiry != nil {
-		p.CertificateExpiry, p.RootExpiry = c.CertificateExpiry()
-	}
+	p.CertificateExpiry, p.RootExpiry = c.firstExpiry()
 	return p
 }
 

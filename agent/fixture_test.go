@@ -308,7 +308,7 @@ type fixedPacts []*pact.Pact
 
 func (p fixedPacts) Active() ([]*pact.Pact, *keyring.Keyring)         { return p, nil }
 func (fixedPacts) Changed() <-chan struct{}                           { return nil }
-func (fixedPacts) Synced() <-chan struct{}                            { return closedChannel() }
+func (fixedPacts) Synced(string) <-chan struct{}                      { return closedChannel() }
 func (fixedPacts) Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) { return nil, nil }
 
 func (fixedPacts) IsOver(crdt.Pact) bool       { return false }

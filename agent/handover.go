@@ -65,7 +65,7 @@ func newPair(s *Supervisor, c failover.Config) *pair {
 	p.lock = failover.Lock{Config: c, Now: time.Now, Send: func(ctx context.Context, r wire.LockRequest) (wire.LockResponse, error) {
 		// An agent that started without its pacts would lack the keys that they have now.
 		select {
-		case <-s.config.Pacts.Synced():
+		case <-s.config.Pacts.Synced(""):
 		case <-time.After(c.Interval()):
 			return wire.LockResponse{}, errNoPacts
 		}

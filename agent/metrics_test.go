@@ -203,7 +203,7 @@ func TestASystemThatFailsEveryWriteIsReported(t *testing.T) {
 	if got := fmt.Sprint(status.Notices); !strings.Contains(got, "system desk: all recent writes failed") {
 		t.Errorf("the notices are %s", got)
 	}
-	if a.agent.status.Syncing()["tickets"] {
+	if a.agent.status.Syncing(a.agent.hubs[0].uplink.Status())["tickets"] {
 		t.Error("the agent reports to its partners that it syncs")
 	}
 

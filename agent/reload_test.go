@@ -116,8 +116,8 @@ func (s *site) Active() ([]*pact.Pact, *keyring.Keyring) {
 	return s.pacts, s.keys
 }
 
-func (s *site) Changed() <-chan struct{} { return s.changed }
-func (s *site) Synced() <-chan struct{}  { return closedChannel() }
+func (s *site) Changed() <-chan struct{}      { return s.changed }
+func (s *site) Synced(string) <-chan struct{} { return closedChannel() }
 
 func (*site) Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) { return nil, nil }
 

@@ -30,12 +30,15 @@ func (a *Agent) buildServices() {
 	c := &a.config
 	env := &service.Env{Site: c.Site, Agent: c.Name, Pacts: c.Pacts, Store: a.store, Engine: a.engine, DryRunConfig: a.coreConfig, Now: c.Now, Log: c.Log}
 	env.AuditLog = audit.New(c.Dir, c.Log, c.Now)
-	a.status = &status.Service{Env: env, Software: c.Software, ConfigFile: c.File, Engine: a.engine, Uplink: a.uplink, Presence: a.presence, Webhooks: a.webhooks}
+	a.status = &status.Service{Env: env, Software: c.Software, ConfigFile: c.File, Engine: a.engine, Presence: a.hubs, Webhooks: a.webhooks}
+	for _, h := range a.hubs {
+		a.status.Hubs = append(a.status.Hubs, status.Hub{Name: h.Name, Pacts: h.pacts, Uplink: h.uplink})
+	}
 	for _, s := range a.stopped {
 		a.status.StoppedSystems = append(a.status.StoppedSystems, &adminv1.SystemStatus{System: s.name, Pact: string(s.header.Pact())})
 	}
 	a.status.Stopped, a.status.Notices, a.status.PactProblems = a.stoppedSystems, a.notices, c.problems
-	a.status.Activity, a.status.CertificateExpiry = a.activity, c.CertificateExpiry
+	a.status.Activity, a.status.CertificateExpiry = a.activity, c.firstExpiry
 	inUse := map[string]bool{}
 	for _, config := range c.Systems {
 		s := a.systems[config.Name]
@@ -53,15 +56,15 @@ func (a *Agent) buildServices() {
 		ActivityServiceClient: a.status,
 		AgentServiceClient:    a.status,
 		AuditServiceClient:    env.AuditLog,
-		BindingServiceClient:  bindings.New(env, serviceHooks{a}, a.uplink),
+		BindingServiceClient:  bindings.New(env, serviceHooks{a}, a.hubs),
 		ConfigServiceClient:   fixedConfig{},
 		ConflictServiceClient: conflicts.New(env),
-		HistoryServiceClient:  history.New(env, a.uplink, c.JournalRetention),
+		HistoryServiceClient:  history.New(env, a.hubs, c.JournalRetention),
 		HoldServiceClient:     holds.New(env),
-		JobServiceClient:      jobs.New(env, a.uplink),
+		JobServiceClient:      jobs.New(env, a.hubs),
 		MappingServiceClient:  editor.New(env, serviceHooks{a}),
 		RecordServiceClient:   records.New(env, serviceHooks{a}),
-		UndoServiceClient:     undo.New(env, a.uplink),
+		UndoServiceClient:     undo.New(env, a.hubs),
 	}
 }
 
@@ -104,7 +107,10 @@ type serviceHooks struct{ *Agent }
 
 func (h serviceHooks) Go(task func(context.Context) error) { h.spawn(task) }
 func (h serviceHooks) Problems() []*adminv1.AgentProblem   { return h.status.Problems() }
-func (h serviceHooks) HubConnected() bool                  { return h.uplink.Status().Connected }
+
+func (h serviceHooks) HubConnected(name crdt.Pact) bool {
+	return h.hubs.of(name).uplink.Status().Connected
+}
 
 func (h serviceHooks) LoadSchema(ctx context.Context, system string) error {
 	return h.loadSchema(ctx, h.systems[system])

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -39,9 +40,9 @@ type PactSource interface {
 	Active() ([]*pact.Pact, *keyring.Keyring)
 	// Changed returns a channel that receives a value after the result of Active has changed.
 	Changed() <-chan struct{}
-	// Synced returns a channel that is closed once Active reflects what the hub has reported, such as a
-	// revocation while the process was not running. Nothing is encrypted before that.
-	Synced() <-chan struct{}
+	// Synced returns a channel that is closed once Active reflects what a hub has reported, such as a
+	// revocation while the process was not running. Nothing of its pacts is encrypted before that.
+	Synced(hub string) <-chan struct{}
 	// IsOver reports whether a pact has ended, or the agent has left it or was removed.
 	IsOver(crdt.Pact) bool
 	// Terms returns the version of a pact that a new binding is written for, which may be only
@@ -104,7 +105,7 @@ type Supervisor struct {
 	calls   chan call
 	loaded  chan struct{}          // has a value if a stopped system has got its object or a new binding
 	done    chan struct{}          // closed when no more calls are served
-	keyed   chan struct{}          // closed when the agent has the keys from after PactSource.Synced
+	keyed   sync.Map               // the names of the hubs for which the agent has the keys from after PactSource.Synced
 	current atomic.Pointer[Config] // that of setup
 	// rejected is the status line for the last reload if it failed, or else nil.
 	rejected atomic.Pointer[string]
@@ -136,7 +137,7 @@ type call struct {
 // NewSupervisor returns a supervisor. It does no I/O.
 func NewSupervisor(c SupervisorConfig) *Supervisor {
 	c.Setup.Config.setDefaults()
-	s := &Supervisor{config: c, gate: newGate(), calls: make(chan call), loaded: make(chan struct{}, 1), done: make(chan struct{}), keyed: make(chan struct{})}
+	s := &Supervisor{config: c, gate: newGate(), calls: make(chan call), loaded: make(chan struct{}, 1), done: make(chan struct{})}
 	s.audit = audit.New(c.Setup.Config.Dir, c.Setup.Config.Log, c.Setup.Config.Now)
 	s.setSetup(c.Setup, nil)
 	if c.Failover != nil {
@@ -162,7 +163,7 @@ func (s *Supervisor) setSetup(setup Setup, webhooks *sharedListener) {
 	s.current.Store(&setup.Config)
 }
 
-// Hub returns the addresses of the hub and their dialer, as currently configured.
+// Hub returns the addresses of the first hub and their dialer, as currently configured.
 func (s *Supervisor) Hub() ([]string, uplink.Dialer) {
 	c := s.current.Load()
 	return c.Hub, c.Dial
@@ -315,18 +316,12 @@ func (s *Supervisor) runAgents(ctx context.Context) (err error) {
 	}
 	check := time.NewTicker(cmp.Or(s.config.watchInterval, watchInterval))
 	defer check.Stop()
-	synced := s.config.Pacts.Synced()
 	for !isClosed(s.exited) && ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
 		case <-s.exited:
 		case <-s.config.Pacts.Changed():
 			s.applyPacts(ctx)
-		case <-synced:
-			if synced = nil; !isClosed(s.keyed) {
-				s.applyPacts(ctx)
-				close(s.keyed)
-			}
 		case <-s.loaded:
 			if s.stopAgent() == nil && s.start(ctx) == nil {
 				c.Log.Info("a stopped system can start; the agent continues with it")
@@ -353,6 +348,7 @@ func isClosed(c <-chan struct{}) bool {
 func (s *Supervisor) agentConfig() Config {
 	c, first := s.setup.Config, &s.config.Setup.Config
 	c.Pacts, c.Keyring = s.config.Pacts.Active()
+	c.PactHubs = c.Keyring.Hubs()
 	c.Log, c.Metrics, c.PausedBy, c.TakeOver = first.Log, first.Metrics, first.PausedBy, first.TakeOver && s.agent == nil
 	c.AdminSocket, c.notices, c.isOver, c.awaitKeys = "", s.notices, s.config.Pacts.IsOver, s.awaitKeys
 	c.problems, c.metrics = s.config.Pacts.Problems, s.metrics
@@ -373,16 +369,33 @@ func (s *Supervisor) agentConfig() Config {
 
 // awaitKeys keeps the edits that were made while the process was not running from being encrypted with
 // a key that has been stolen since.
-func (s *Supervisor) awaitKeys(ctx context.Context) error {
+func (s *Supervisor) awaitKeys(ctx context.Context, hub string) error {
+	if _, ok := s.keyed.Load(hub); ok {
+		return nil
+	}
 	const timeout = 15 * time.Second
 	select {
-	case <-s.keyed:
-		return nil
+	case <-s.config.Pacts.Synced(hub):
 	case <-time.After(timeout):
 		return wire.Errorf(wire.ReasonHubUnreachable, "the hub has not sent its pacts and revocations yet")
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	// Unlike Supervisor.do, this stops waiting with ctx, because applyPacts may wait for the caller to stop.
+	apply := call{done: make(chan error, 1), do: func(ctx context.Context) error {
+		s.applyPacts(ctx)
+		s.keyed.Store(hub, true)
+		return nil
+	}}
+	select {
+	case s.calls <- apply:
+	case <-ctx.Done():
+	}
+	select {
+	case <-apply.done:
+	case <-ctx.Done():
+	}
+	return ctx.Err()
 }
 
 // start builds an agent and runs it. An error is also the result of s.stopAgent.
@@ -483,7 +496,7 @@ func (s *Supervisor) startTasks(ctx context.Context) {
 func (s *Supervisor) applyPacts(ctx context.Context) {
 	pacts, keys := s.config.Pacts.Active()
 	old := &s.agent.config
-	if slices.EqualFunc(old.Pacts, pacts, func(a, b *pact.Pact) bool {
+	if maps.Equal(old.PactHubs, keys.Hubs()) && slices.EqualFunc(old.Pacts, pacts, func(a, b *pact.Pact) bool {
 		return bytes.Equal(a.Encode(), b.Encode()) && old.Keyring.PactID(a.Name) == keys.PactID(b.Name)
 	}) {
 		s.agent.SetKeyring(keys)

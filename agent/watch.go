@@ -2,13 +2,10 @@ package agent
 
 import (
 	"context"
-	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/driver/presence"
 	"github.com/entente-sync/entente/agent/lag"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -18,18 +15,6 @@ const (
 	// probesPerRetry is the number of probe intervals within which a failed write is retried.
 	probesPerRetry = 6
 )
-
-// newPresence returns the loop that asks the hub about the partners.
-func (a *Agent) newPresence() *presence.Loop {
-	c, partners := &a.config, map[crdt.Pact][]crdt.Site{}
-	for _, p := range c.Pacts {
-		partners[p.Name] = slices.DeleteFunc(slices.Clone(p.Members), func(site crdt.Site) bool { return site == c.Site })
-	}
-	return presence.New(presence.Config{
-		Addresses: c.Hub, Dial: c.Dial, Partners: partners, Now: c.Now, Log: c.Log,
-		Syncing: func() map[crdt.Pact]bool { return a.status.Syncing() },
-	})
-}
 
 // watchLag keeps the lag trackers current until ctx ends.
 func (a *Agent) watchLag(ctx context.Context) error {

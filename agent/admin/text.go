@@ -108,3 +108,21 @@ var brakeTexts = map[model.BrakeKind]BrakeText{
 		"fields in a sync loop", "the fields sync again", "the fields keep their local values until a newer version arrives",
 	},
 }
+
+// FirstHub is the name by which commands refer to the hub under the key "hub" of an agent's file.
+const FirstHub = "default"
+
+// Hubs returns the state of each of an agent's hubs, starting with the first.
+func Hubs(s *adminv1.AgentStatus) []*adminv1.UplinkStatus {
+	return append([]*adminv1.UplinkStatus{s.GetHub()}, s.GetFurtherHubs()...)
+}
+
+// HubNamed returns the state of the hub with the given UplinkStatus.Name, or else that of the first hub.
+func HubNamed(s *adminv1.AgentStatus, name string) *adminv1.UplinkStatus {
+	for _, h := range s.GetFurtherHubs() {
+		if h.Name == name {
+			return h
+		}
+	}
+	return s.GetHub()
+}

@@ -8,10 +8,13 @@
 //	token          a hash of the token with which the agent joined
 //	unused         empty; exists until the first store has been created with the recovery key
 //
+// The credentials for a further hub have the same layout, under [HubDir] in place of the data directory.
+//
 // [Join] creates them, [Load] or [LoadProvided] reads them, and a [Renewer] keeps the certificate valid.
 package credentials
 
 import (
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -69,6 +72,10 @@ type Credentials struct {
 
 // Dir returns the directory that holds the credentials of the agent with the given data directory.
 func Dir(dataDir string) string { return filepath.Join(dataDir, dirName) }
+
+// HubDir returns the directory that takes the place of the data directory for the credentials of a
+// further hub.
+func HubDir(dataDir, hub string) string { return filepath.Join(dataDir, "hubs", hub) }
 
 // Load reads the credentials in a data directory. It accepts an expired certificate, which can
 // still be renewed. Its errors wrap ErrMissing, ErrDamaged or ErrNewer.
@@ -166,6 +173,12 @@ func (c *Credentials) Expiry() (agent, root time.Time) {
 		}
 	}
 	return c.Certificate().Leaf.NotAfter, root
+}
+
+// HasRoot reports whether the hub's root certificate has the given SHA-256 hash, as in a token.
+func (c *Credentials) HasRoot(pin [sha256.Size]byte) bool {
+	block, _ := pem.Decode(c.files[rootFile])
+	return block != nil && sha256.Sum256(block.Bytes) == pin
 }
 
 // TLSConfig returns new client settings for the hub: TLS 1.3 to any node under the hub's root,

@@ -26,6 +26,8 @@ type Pact struct {
 	ID [32]byte
 	// Versions holds the hash of each version up to the active one, by number.
 	Versions map[uint32][32]byte
+	// Hub is this agent's name for the hub that serves Terms, or "" for its first hub.
+	Hub string
 
 	// IDKey is the key of the hashes that form record IDs and the names of set elements. It never
 	// changes.
@@ -86,6 +88,19 @@ func (k *Keyring) PactID(name crdt.Pact) [32]byte {
 		return [32]byte{}
 	}
 	return k.pacts[name].ID
+}
+
+// Hubs returns Pact.Hub of each pact that is not on the first hub.
+func (k *Keyring) Hubs() map[crdt.Pact]string {
+	hubs := map[crdt.Pact]string{}
+	if k != nil {
+		for name, p := range k.pacts {
+			if p.Hub != "" {
+				hubs[name] = p.Hub
+			}
+		}
+	}
+	return hubs
 }
 
 // WithKeysOf returns a keyring for the pact versions of k that seals only with the current keys of

@@ -1,12 +1,14 @@
 package monitor
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/model"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -56,6 +58,7 @@ func (s sink) counter(d *prometheus.Desc, value uint64, labels ...string) {
 
 type (
 	agentStatus   = *adminv1.AgentStatus
+	hubStatus     = *adminv1.UplinkStatus
 	pactStatus    = *adminv1.PactStatus
 	partnerStatus = *adminv1.PartnerStatus
 	memberStatus  = *adminv1.MemberStorage
@@ -68,12 +71,21 @@ var (
 	agentGauges = newGauges(nil, []gauge[agentStatus]{
 		{"ready", func(s agentStatus) float64 { return flag(s.Ready) }, "1 while /readyz passes."},
 		{"holds", func(s agentStatus) float64 { return float64(s.Holds) }, "Holds that need an operator."},
-		{"hub_connected", func(s agentStatus) float64 { return flag(s.Hub.GetConnected()) }, "1 while the agent has a session with the hub."},
-		{"hub_revoked", func(s agentStatus) float64 { return flag(s.Hub.GetRevoked()) }, "1 while the hub refuses the agent's key because it is revoked."},
 		{
-			"hub_last_contact_timestamp_seconds", func(s agentStatus) float64 { return unix(s.Hub.GetLastContact()) },
-			"Time of the last message from the hub, or 0.",
+			"hub_connected", func(s agentStatus) float64 { return slices.Min(ofHubs(s, hubConnected)) },
+			"1 while the agent has a session with the hub, or with each if it has several.",
 		},
+		{
+			"hub_revoked", func(s agentStatus) float64 { return slices.Max(ofHubs(s, hubRevoked)) },
+			"1 while a hub refuses the agent's key because it is revoked.",
+		},
+		{
+			"hub_last_contact_timestamp_seconds", func(s agentStatus) float64 { return slices.Min(ofHubs(s, hubLastContact)) },
+			"Time of the last message from the hub, or 0. With several hubs, the earliest of these times.",
+		},
+	})
+	hubGauges = newGauges([]string{"hub"}, []gauge[hubStatus]{
+		{"joined_hub_connected", hubConnected, "1 while the agent has a session with this hub. The first hub is named default."},
 	})
 	pactGauges = newGauges([]string{"pact"}, []gauge[pactStatus]{
 		{"pact_refused", func(p pactStatus) float64 { return flag(p.Refused != "") }, "1 while the pact cannot run, because the hub refuses it or has another version."},
@@ -162,9 +174,21 @@ var (
 	registeredDesc = desc("webhook_registered", "1 if the last attempt to register a system's webhook succeeded. Only with register: true.", "system")
 )
 
+func hubConnected(h hubStatus) float64   { return flag(h.GetConnected()) }
+func hubRevoked(h hubStatus) float64     { return flag(h.GetRevoked()) }
+func hubLastContact(h hubStatus) float64 { return unix(h.GetLastContact()) }
+
+// ofHubs returns a value for each hub. There is at least one.
+func ofHubs(s agentStatus, value func(hubStatus) float64) (all []float64) {
+	for _, h := range admin.Hubs(s) {
+		all = append(all, value(h))
+	}
+	return all
+}
+
 // statusDescs returns the descriptions of all metrics that collectStatus and collectFailing send.
 func statusDescs() []*prometheus.Desc {
-	return slices.Concat(agentGauges.descs, pactGauges.descs, partnerGauges.descs, memberGauges.descs, systemGauges.descs, []*prometheus.Desc{
+	return slices.Concat(agentGauges.descs, hubGauges.descs, pactGauges.descs, partnerGauges.descs, memberGauges.descs, systemGauges.descs, []*prometheus.Desc{
 		stepsDesc, holdsByCodeDesc, partnerPausedDesc, memberLimitDesc, stoppedDesc, brakeDesc, backfillDesc, progressDesc,
 		authFailedDesc, deliveriesDesc, registeredDesc, bindingsDesc, pollsFailingDesc, writesFailingDesc,
 	})
@@ -173,6 +197,9 @@ func statusDescs() []*prometheus.Desc {
 func collectStatus(out sink, s *snapshot) {
 	out.counter(stepsDesc, s.status.Steps)
 	agentGauges.collect(out, s.status)
+	for _, h := range admin.Hubs(s.status) {
+		hubGauges.collect(out, h, cmp.Or(h.GetName(), admin.FirstHub))
+	}
 	for code, n := range s.status.HoldsByCode {
 		out.gauge(holdsByCodeDesc, float64(n), code)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/crdt"
@@ -284,8 +285,10 @@ func (m *Metrics) readStatus(r *read, get func() (*adminv1.AgentStatus, error)) 
 func nextSnapshot(previous *snapshot, status *adminv1.AgentStatus, now time.Time) *snapshot {
 	previous = cmp.Or(previous, &snapshot{})
 	next := &snapshot{status, map[string]time.Time{}}
-	if status.Hub != nil {
-		status.Hub.LastContact = cmp.Or(status.Hub.LastContact, previous.status.GetHub().GetLastContact())
+	for _, h := range admin.Hubs(status) {
+		if old := admin.HubNamed(previous.status, h.GetName()); h != nil && old.GetName() == h.Name {
+			h.LastContact = cmp.Or(h.LastContact, old.GetLastContact())
+		}
 	}
 	before := map[string]*adminv1.SystemStatus{}
 	for _, s := range previous.status.GetSystems() {

@@ -35,6 +35,8 @@ type file struct {
 	Fields map[string]field `yaml:"fields,required" doc:"definitions of the shared fields, by name"`
 
 	Related map[string]recordType `yaml:"related" doc:"further record types, by name, such as the company of a contact"`
+
+	Hub string `yaml:"hub" doc:"ID of the hub to which the pact has moved, as set by entente pact move; default: the pact stays on its hub"`
 }
 
 type recordType struct {
@@ -116,6 +118,7 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 		Limits:      in.Limits.limits(doc),
 		Former:      in.FormerMembers,
 		Unencrypted: in.Encryption == encryptionOff,
+		Hub:         in.Hub,
 	}
 	if in.Encryption != "" && !slices.Contains(encryptionValues, in.Encryption) {
 		doc.FailKeyword("pact.invalid", "/encryption", in.Encryption, encryptionValues, "invalid value %q for encryption", in.Encryption)

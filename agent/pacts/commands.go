@@ -64,6 +64,9 @@ func (s *Service) sign(ctx context.Context, r *replica, e ledger.Entry, action, 
 	if err != nil {
 		return nil, refusal(err)
 	}
+	if err := s.checkMove(ctx, r, v.Pact); err != nil {
+		return nil, err
+	}
 	log := func(r *replica) {
 		r.log(adminrpc.CallerFrom(ctx).String(), action, reason, "version", v.Pact.Version, "hash", v.Hash, "changed", r.changedKeys(v))
 	}
@@ -81,14 +84,15 @@ func (s *Service) sign(ctx context.Context, r *replica, e ledger.Entry, action, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, hubTimeout)
 	defer cancel()
-	if err := s.config.Hub.Append(ctx, r.name, e); err != nil {
+	hub := r.Hub
+	if err := s.appendAt(ctx, hub, r.name, e); err != nil {
 		return nil, refusal(err)
 	}
 	s.observe(r.name, func(r *replica) {
 		if log(r); m != nil && !r.Removal.suspends() {
 			r.Removal = m
 		}
-		r.acknowledge([]ledger.Entry{e})
+		r.acknowledge(s.linkLocked(hub), []ledger.Entry{e})
 	})
 	return v, nil
 }
@@ -117,6 +121,11 @@ func (s *Service) ProposePact(ctx context.Context, req *adminv1.ProposePactReque
 	r, err := s.findChangeable(string(terms.Name))
 	if err != nil {
 		return nil, err
+	}
+	if req.Hub != "" {
+		if terms.Hub, err = s.moveTarget(ctx, r, req.Hub); err != nil {
+			return nil, err
+		}
 	}
 	d, active := r.chain.Draft(terms), r.chain.Active()
 	if req.BaseVersion != 0 && req.BaseVersion != active.Pact.Version {
@@ -213,7 +222,7 @@ func (s *Service) RejectProposal(ctx context.Context, req *adminv1.RejectProposa
 		if _, err := r.current().Apply(e); err != nil {
 			return nil, refusal(err)
 		}
-		if err := s.submit(ctx, r.name, e); err != nil {
+		if err := s.submit(ctx, r.Hub, r.name, e); err != nil {
 			return nil, refusal(err)
 		}
 		s.audit.RecordCaller(ctx, "pact version rejected", req.Reason, "pact", r.name, "version", v.Pact.Version, "hash", v.Hash)
@@ -330,7 +339,7 @@ func (s *Service) RestoreTrust(ctx context.Context, req *adminv1.RestoreTrustReq
 	if err != nil {
 		return nil, adminrpc.Invalidf("a fingerprint has 64 hexadecimal digits")
 	}
-	if err := s.awaitViews(ctx); err != nil {
+	if err := s.awaitViews(ctx, s.link(s.hubOf(req.Pact))); err != nil {
 		return nil, err
 	}
 	r, err := s.command(ctx, req.Pact, func(r *replica, caller string) error {
@@ -339,7 +348,7 @@ func (s *Service) RestoreTrust(ctx context.Context, req *adminv1.RestoreTrustReq
 			return r.stateError("has no revoked agent with this fingerprint").WithHint("see entente pact show")
 		}
 		key := r.Revoked[i]
-		if isCovered(s.revoked, key) { // s.mu is held
+		if isCovered(s.linkLocked(r.Hub).revoked, key) { // s.mu is held
 			return adminrpc.Errorf(adminrpc.Refused, codeRevoked, "the hub still reports agent %s as revoked", key.Name()).
 				WithHint("it must first join the hub again with its recovery key")
 		}
@@ -370,7 +379,7 @@ func (s *Service) ErasePact(ctx context.Context, req *adminv1.ErasePactRequest) 
 		if _, err := r.chain.Apply(e); err != nil {
 			return nil, refusal(err)
 		}
-		if err := s.submit(ctx, r.name, e); err != nil {
+		if err := s.submit(ctx, r.Hub, r.name, e); err != nil {
 			return nil, refusal(err)
 		}
 		s.audit.RecordCaller(ctx, "pact erased at the hub", req.Reason, "pact", r.name)

@@ -20,7 +20,8 @@ func (s *Service) CreatePact(ctx context.Context, req *adminv1.CreatePactRequest
 	if !slices.Equal(terms.Members, []crdt.Site{s.self.Site}) {
 		return nil, adminrpc.Invalidf("the only member must be %s; other sites need an invitation", s.self.Site)
 	}
-	if err := s.awaitViews(ctx); err != nil {
+	hub, err := s.findHub(ctx, req.Hub)
+	if err != nil {
 		return nil, err
 	}
 	r := s.replica(terms.Name)
@@ -31,7 +32,7 @@ func (s *Service) CreatePact(ctx context.Context, req *adminv1.CreatePactRequest
 	if err != nil {
 		return nil, refusal(err)
 	}
-	if err := s.submit(ctx, r.name, e); isNameTaken(err) {
+	if err := s.submit(ctx, hub.name, r.name, e); isNameTaken(err) {
 		return nil, errNameTaken("the hub has another pact named %s", r.name)
 	} else if err != nil {
 		return nil, refusal(err)

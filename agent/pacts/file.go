@@ -39,6 +39,10 @@ type fileBody struct {
 
 // record is what the agent stores about a pact besides its ledger.
 type record struct {
+	// Hub is the name of the pact's hub in the agent's file, or "" for the first hub. HubID is the ID that
+	// this hub had when the pact came to it; it is "" for a pact that began at the first hub.
+	Hub   string `json:"hub,omitempty"`
+	HubID string `json:"hub_id,omitempty"`
 	// Invitations are this agent's open invitations.
 	Invitations []invitation `json:"invitations,omitempty"`
 	// Reply is this agent's acceptance of an invitation, until that takes effect.

@@ -21,6 +21,8 @@ type Hub interface {
 	Watch(ctx context.Context, receive func(wire.LedgerUpdate)) error
 	Append(ctx context.Context, name crdt.Pact, entries ...ledger.Entry) error
 	FindInvitation(ctx context.Context, id ledger.InvitationID) (crdt.Pact, error)
+	// Refusal returns why the hub would not serve a pact to this agent, or "" if it would.
+	Refusal(ctx context.Context, name crdt.Pact) (wire.Reason, error)
 	// Close releases the connection.
 	Close()
 }
@@ -66,10 +68,10 @@ func (h *hubClient) connect() (*grpc.ClientConn, error) {
 
 // use calls f on the connection. After an error that is not the hub's last word, it closes the
 // connection, so that the next call goes to the leader or to another node.
-func (h *hubClient) use(f func(*wire.PactClient) error) *wire.Error {
+func (h *hubClient) use(f func(*grpc.ClientConn) error) *wire.Error {
 	conn, err := h.connect()
 	if err == nil {
-		if err = f(wire.NewPactClient(conn)); err == nil {
+		if err = f(conn); err == nil {
 			return nil
 		}
 	}
@@ -93,7 +95,7 @@ func (h *hubClient) disconnect(conn *grpc.ClientConn, leader string) {
 }
 
 // call retries f during an election, and otherwise until it has tried every node.
-func (h *hubClient) call(ctx context.Context, f func(*wire.PactClient) error) error {
+func (h *hubClient) call(ctx context.Context, f func(*grpc.ClientConn) error) error {
 	addresses, _ := h.nodes()
 	attempts := len(addresses) + 2 // a redirect, and a connection that the watch has closed
 	for backoff := (retry.Backoff{Min: 20 * time.Millisecond, Max: 500 * time.Millisecond}); ; {
@@ -111,15 +113,26 @@ func (h *hubClient) call(ctx context.Context, f func(*wire.PactClient) error) er
 }
 
 func (h *hubClient) Append(ctx context.Context, name crdt.Pact, entries ...ledger.Entry) error {
-	return h.call(ctx, func(c *wire.PactClient) error { return c.Append(ctx, name, entries...) })
+	return h.call(ctx, func(conn *grpc.ClientConn) error { return wire.NewPactClient(conn).Append(ctx, name, entries...) })
 }
 
 func (h *hubClient) FindInvitation(ctx context.Context, id ledger.InvitationID) (name crdt.Pact, err error) {
-	err = h.call(ctx, func(c *wire.PactClient) (err error) {
-		name, err = c.FindInvitation(ctx, id)
+	err = h.call(ctx, func(conn *grpc.ClientConn) (err error) {
+		name, err = wire.NewPactClient(conn).FindInvitation(ctx, id)
 		return err
 	})
 	return name, err
+}
+
+func (h *hubClient) Refusal(ctx context.Context, name crdt.Pact) (reason wire.Reason, err error) {
+	err = h.call(ctx, func(conn *grpc.ClientConn) error {
+		response, err := wire.NewClient(conn).Handshake(ctx, wire.HandshakeRequest{Protocol: wire.Protocol, Pacts: []crdt.Pact{name}})
+		for _, p := range response.Pacts {
+			reason = p.Refused
+		}
+		return err
+	})
+	return reason, err
 }
 
 func (h *hubClient) Watch(ctx context.Context, receive func(wire.LedgerUpdate)) error {
@@ -129,8 +142,8 @@ func (h *hubClient) Watch(ctx context.Context, receive func(wire.LedgerUpdate)) 
 	defer idle.Stop()
 	conn, _ := h.connect() // use reports the error
 	defer h.disconnect(conn, "")
-	return h.use(func(c *wire.PactClient) error {
-		stream, err := c.Watch(ctx)
+	return h.use(func(conn *grpc.ClientConn) error {
+		stream, err := wire.NewPactClient(conn).Watch(ctx)
 		if err != nil {
 			return err
 		}

@@ -44,13 +44,13 @@ func (s *Service) GetPact(_ context.Context, req *adminv1.GetPactRequest) (*admi
 func (s *Service) markOutdated(r *replica, info *adminv1.PactInfo) *adminv1.PactInfo {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.cutOff && !r.isOver() {
+	if l := s.linkLocked(r.Hub); l.cutOff && !r.isOver() {
 		info.Notices = append(info.Notices, &adminv1.PactNotice{
 			Code:    string(wire.ReasonAgentRevoked),
 			Message: "the hub has revoked this agent, so this is the last state that it has seen; the members may have removed it since",
 		})
-	} else if s.config.Hub != nil && !r.isOver() && (s.watchErr != nil || !s.isSynced()) {
-		info.Connecting = s.watchErr == nil
+	} else if s.config.Hub != nil && !r.isOver() && (l.watchErr != nil || !l.isSynced()) {
+		info.Connecting = l.watchErr == nil
 		info.Notices = append(info.Notices, &adminv1.PactNotice{
 			Code:    string(wire.ReasonHubUnreachable),
 			Message: "the agent cannot reach the hub, so proposals and newer versions may be missing; this is retried, see entente status",
@@ -65,7 +65,7 @@ func (r *replica) isVisible() bool {
 }
 
 func (r *replica) info(withHistory bool) *adminv1.PactInfo {
-	info := &adminv1.PactInfo{Name: string(r.name), State: r.state, UploadPending: r.uploadErr != nil && len(r.uploads(false)) > 0}
+	info := &adminv1.PactInfo{Name: string(r.name), State: r.state, Hub: r.Hub, UploadPending: r.uploadErr != nil && len(r.uploads(false)) > 0}
 	if active := r.chain.Active(); active != nil {
 		info.Active = r.describe().version(active)
 	}

@@ -175,19 +175,29 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 	if err != nil {
 		return nil, err
 	}
-	if err := s.awaitViews(ctx); err != nil {
+	hubName := req.Hub
+	if r := s.replica(o.name); hubName == "" && !r.isHomeless() {
+		hubName = r.Hub
+	}
+	hub, err := s.findHub(ctx, hubName)
+	if err != nil {
 		return nil, err
 	}
 	secret := randomSecret()
 	code := ledger.NewCode(s.self, [16]byte(secret[:]))
 	var inv *ledger.Invitation
 	if _, err := s.update(o.name, func(r *replica) (err error) {
+		if r.Hub != hub.name && !r.isHomeless() {
+			return r.stateError("is on hub %s", hubLabel(r.Hub)).WithHint("leave out --hub, or move the pact with entente pact move")
+		} else if r.Hub != hub.name {
+			r.moveTo(hub)
+		}
 		inv, err = r.invite(o, code)
 		return err
 	}); err != nil {
 		return nil, err
 	}
-	if err := s.submit(ctx, o.name, inv.Entry); err != nil {
+	if err := s.submit(ctx, hub.name, o.name, inv.Entry); err != nil {
 		s.observe(o.name, func(r *replica) { r.deleteInvitation(inv.ID) })
 		if isNameTaken(err) && s.replica(o.name).chain.Active() == nil {
 			return nil, errNameTaken("the hub has another pact named %s", o.name)
@@ -267,6 +277,7 @@ func (r *replica) draftOffer(o offer) (ledger.Draft, error) {
 	}
 	next := *terms
 	next.Members = slices.Compact(slices.Sorted(slices.Values(members)))
+	next.Hub = "" // an invitation does not move the pact
 	d := r.chain.Draft(&next)
 	if active == nil {
 		d.Agents = []ledger.PublicKey{r.self}

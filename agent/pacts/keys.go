@@ -82,7 +82,7 @@ func (r *replica) secret(k *ledger.Key) ([32]byte, bool) {
 func (r *replica) loadKeys() {
 	keys := &keyring.Pact{
 		Terms: r.chain.Active().Pact, Site: r.self.Site, ID: r.chain.Versions[0].Hash, Signer: r.id.SigningKey(),
-		Versions: map[uint32][32]byte{}, Current: map[crdt.Field]string{},
+		Versions: map[uint32][32]byte{}, Current: map[crdt.Field]string{}, Hub: r.Hub,
 	}
 	idKey, complete := r.secret(r.chain.Keys[0])
 	for scope, k := range r.currentKeys() {
@@ -94,7 +94,7 @@ func (r *replica) loadKeys() {
 		r.keys = nil
 		return
 	}
-	if r.keys != nil && r.keysChain == r.chain && maps.Equal(r.keys.Current, keys.Current) {
+	if r.keys != nil && r.keysChain == r.chain && r.keys.Hub == r.Hub && maps.Equal(r.keys.Current, keys.Current) {
 		return
 	}
 	for _, k := range r.chain.Keys[1:] {

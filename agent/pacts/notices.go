@@ -24,6 +24,7 @@ const (
 	codeNoConsent      = "pact.no_consent"
 	codeRemovalDropped = "pact.removal_dropped"
 	codeExcluded       = "pact.excluded"
+	codeHubUnknown     = "pact.hub_unknown"
 	codeKeys           = "pact.keys"
 	codeSuspended      = "pact.suspended"
 	codeUpload         = "pact.upload"
@@ -121,8 +122,8 @@ func (r *replica) findNotices() []notice {
 	}
 	for _, v := range r.current().Proposals {
 		if r.needsAcceptance(v) {
-			all.add(codeProposal, v.Hash.String(), "version %d (%s), proposed by site %s, needs this site's signature; review it with entente pact diff %s, then accept or reject it",
-				v.Pact.Version, v.Hash, v.Proposer, r.name)
+			all.add(codeProposal, v.Hash.String(), "version %d (%s), proposed by site %s, needs this site's signature; review it with entente pact diff %s, then accept or reject it%s",
+				v.Pact.Version, v.Hash, v.Proposer, r.name, r.describeMove(v.Pact))
 		}
 	}
 	if r.takesPart() {
@@ -147,6 +148,8 @@ func (l *noticeList) addState(r *replica) {
 		} else if v == nil && r.view.Invitation(r.Reply.Invitation) == nil {
 			l.add(codeLapsed, "", "the invitation by %s has expired or was canceled, or the pact changed first; ask for a new invitation, or give up with entente pact leave", r.Reply.Inviter)
 		}
+	case r.state == adminv1.PactState_PACT_STATE_SUSPENDED && r.awaitsHub():
+		l.add(codeHubUnknown, "", "it does not sync, because it has moved to hub %s, which this agent has not joined or cannot reach; %s", r.chain.Active().Pact.Hub, hintJoin)
 	case m.isStalled(r):
 		l.add(codeSuspended, "", "it does not sync: another version took effect before the removal that was to end it; to end it, run entente pact leave %s", r.name)
 	case m.suspends() && !m.Complete:

@@ -25,7 +25,7 @@ type replica struct {
 	chain *ledger.Ledger
 	record
 
-	// view has the valid entries that the hub shows. Anybody may have signed its versions.
+	// view has the valid entries that the pact's hub shows. Anybody may have signed its versions.
 	view    *ledger.Ledger
 	hasView bool  // the hub has been asked since the process started
 	viewErr error // the first entry of the hub that is invalid or contradicts chain
@@ -36,6 +36,7 @@ type replica struct {
 	saveErr   error
 	uploadErr error
 	keyErr    error
+	hubNames  map[string]string // Service.hubNames at the time of the change
 
 	// The remaining fields are set by derive.
 	state     adminv1.PactState
@@ -127,8 +128,14 @@ func (r *replica) setView(view *ledger.Ledger, invalid error) {
 	}
 }
 
-// acknowledge records entries that the hub has accepted, so that nothing waits for the next view.
-func (r *replica) acknowledge(entries []ledger.Entry) {
+// acknowledge records entries that a hub has accepted, so that nothing waits for the next view.
+func (r *replica) acknowledge(l *link, entries []ledger.Entry) {
+	if r.Hub != l.name && r.isHomeless() {
+		r.moveTo(l)
+	}
+	if r.Hub != l.name { // the pact has moved meanwhile
+		return
+	}
 	view, _ := applyValid(r.view, entries) // the view may be ahead or behind; the next one is complete
 	r.setView(view, r.viewErr)
 }
@@ -221,7 +228,7 @@ func (r *replica) membership() adminv1.PactState {
 		return adminv1.PactState_PACT_STATE_REMOVED
 	case r.chain.Ended():
 		return adminv1.PactState_PACT_STATE_ENDED
-	case r.Removal.suspends(), r.saveErr != nil:
+	case r.Removal.suspends(), r.saveErr != nil, r.awaitsHub():
 		return adminv1.PactState_PACT_STATE_SUSPENDED
 	}
 	return adminv1.PactState_PACT_STATE_ACTIVE

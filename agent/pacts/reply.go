@@ -59,16 +59,31 @@ func (s *Service) findInvitation(ctx context.Context, text string) (crdt.Pact, l
 	}
 	ctx, cancel := context.WithTimeout(ctx, hubTimeout)
 	defer cancel()
-	name, err := s.config.Hub.FindInvitation(ctx, code.ID())
+	hub, name, err := s.findInvitationAtHubs(ctx, code.ID())
 	if wire.ReasonOf(err) == wire.ReasonInviteUnknown {
 		return "", code, adminrpc.Errorf(adminrpc.NotFound, string(wire.ReasonInviteUnknown),
-			"the hub has no such invitation: it was used or canceled, has expired, or the pact has changed").WithHint("ask for a new code")
+			"the hub has no such invitation: it was used or canceled, has expired, or the pact has changed").
+			WithHint("ask for a new code; if the pact is on another hub, first join that hub with entente agent join")
 	}
 	if err != nil {
 		return "", code, refusal(err)
 	}
-	if !s.await(ctx, func() bool { return s.replica(name).view.Invitation(code.ID()) != nil }) {
+	if !s.await(ctx, func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return hub.viewOf(name).Invitation(code.ID()) != nil
+	}) {
 		return "", code, refusal(wire.Errorf(wire.ReasonHubUnreachable, "the hub has not sent the invitation"))
+	}
+	s.observe(name, func(r *replica) {
+		if r.isHomeless() {
+			r.moveTo(hub)
+		}
+		r.show(hub)
+	})
+	if r := s.replica(name); r.Hub != hub.name {
+		return "", code, adminrpc.Errorf(adminrpc.Refused, codeNameTaken, "this agent has another pact named %s, on hub %s", name, hubLabel(r.Hub)).
+			WithHint("ask the inviter to give the new pact another name with --name")
 	}
 	return name, code, nil
 }
@@ -148,7 +163,7 @@ func (s *Service) AcceptInvitation(ctx context.Context, req *adminv1.AcceptInvit
 	}); err != nil {
 		return nil, err
 	}
-	if err := s.submit(ctx, name, entry); isRefusal(err) {
+	if err := s.submit(ctx, s.replica(name).Hub, name, entry); isRefusal(err) {
 		s.observe(name, (*replica).withdrawReply)
 		if errors.Is(err, ledger.ErrSignature) { // the invitation that the reply depends on is gone
 			err = wire.Errorf(wire.ReasonInviteUnknown, "the invitation was canceled")

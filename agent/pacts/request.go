@@ -19,6 +19,7 @@ const (
 	codeState       = "pact.state"
 	codeNoMatch     = "pact.no_match"
 	codeNameTaken   = "pact.name_taken"
+	codeHubUsed     = "pact.hub_used"
 	codeUnchanged   = "pact.unchanged"
 	codeUnconfirmed = "pact.unconfirmed"
 	codeFingerprint = "invite.fingerprint"

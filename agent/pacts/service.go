@@ -8,7 +8,8 @@
 //
 // Every change of a pact goes through Service.update, which derives the consequences (replica.go),
 // writes the file, and only then publishes the result. A separate goroutine uploads whatever the hub
-// lacks (sync.go), so the same code covers a new key, an unreachable hub and a restored one.
+// lacks (sync.go), so the same code covers a new key, an unreachable hub, a restored one, and the hub
+// to which a pact has moved (home.go).
 package pacts
 
 import (
@@ -35,7 +36,6 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/wire"
 )
 
 // Config configures a [Service]. Dir and Identity are required, and Hub unless the service is only
@@ -44,7 +44,8 @@ type Config struct {
 	// Dir is the agent's data directory. The files are in its subdirectory "pacts".
 	Dir      string
 	Identity *ledger.Identity
-	Hub      Hub
+	// Hub is the agent's first hub. [Service.Follow] adds the others.
+	Hub Hub
 	// EraseData deletes the agent's local data of a pact that is no longer active.
 	EraseData func(context.Context, crdt.Pact) error
 	// FindMisfits returns the systems whose binding files do not fit the terms. Nil means none.
@@ -63,17 +64,14 @@ type Service struct {
 	self    ledger.PublicKey
 	audit   *audit.Log
 	changed chan struct{} // see Changed
-	synced  chan struct{} // see Synced; closed under mu
-	wake    chan struct{} // there may be something to upload
 	counts  atomic.Value  // the last result of Count
 
-	mu       sync.Mutex // never held during a call to the hub
-	replicas map[crdt.Pact]*replica
-	keyring  *keyring.Keyring
-	revoked  []wire.Revocation // as last reported by the hub
-	watchErr error             // why the last watch ended, or nil while one is running
-	cutOff   bool              // the hub has refused this agent as revoked, and has sent nothing since
-	updated  chan struct{}     // closed and replaced after each update
+	mu        sync.Mutex // never held during a call to the hub
+	replicas  map[crdt.Pact]*replica
+	keyring   *keyring.Keyring
+	links     map[string]*link // by name; see linkLocked
+	following bool             // Follow has been called, so a link without a client is not in the agent's file
+	updated   chan struct{}    // closed and replaced after each update
 }
 
 // Open reads the stored pacts. It writes nothing, so it may be called while another process runs the
@@ -88,8 +86,9 @@ func Open(c Config) (*Service, error) {
 	}
 	s := &Service{
 		config: c, self: c.Identity.Public(), audit: audit.New(c.Dir, c.Log, c.Now),
-		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), synced: make(chan struct{}), updated: make(chan struct{}),
+		changed: make(chan struct{}, 1), updated: make(chan struct{}), links: map[string]*link{},
 	}
+	s.linkLocked("").client = c.Hub
 	var err error
 	if s.replicas, err = readReplicas(c.Dir, c.Identity, c.Now().UnixMilli()); err != nil {
 		return nil, err
@@ -117,6 +116,16 @@ func ReadActive(dir string, id *ledger.Identity) ([]*pact.Pact, error) {
 	return active, nil
 }
 
+// ReadHubs returns the name of the hub of each active pact that is not on the first hub. It writes
+// nothing.
+func ReadHubs(dir string, id *ledger.Identity) (map[crdt.Pact]string, error) {
+	s, err := Open(Config{Dir: dir, Identity: id})
+	if err != nil {
+		return nil, err
+	}
+	return s.keyring.Hubs(), nil
+}
+
 // Active returns the active version of each pact that may sync, sorted by name, and a keyring that
 // has exactly those pacts.
 func (s *Service) Active() ([]*pact.Pact, *keyring.Keyring) {
@@ -132,18 +141,9 @@ func (s *Service) Active() ([]*pact.Pact, *keyring.Keyring) {
 // Changed returns the channel that receives a value after the result of Active has changed.
 func (s *Service) Changed() <-chan struct{} { return s.changed }
 
-// Synced returns a channel that is closed once the hub has sent its views and revocations, and Active
-// has the keys that follow from them.
-func (s *Service) Synced() <-chan struct{} { return s.synced }
-
-func (s *Service) isSynced() bool {
-	select {
-	case <-s.synced:
-		return true
-	default:
-		return false
-	}
-}
+// Synced returns a channel that is closed once the hub with the given name has sent its views and
+// revocations, and Active has the keys that follow from them. The first hub has the name "".
+func (s *Service) Synced(hub string) <-chan struct{} { return s.link(hub).synced }
 
 // IsOver reports whether a pact has ended, or this agent has left it or was removed.
 func (s *Service) IsOver(name crdt.Pact) bool {
@@ -253,7 +253,7 @@ func (s *Service) update(name crdt.Pact, change func(*replica) error) (*replica,
 	if err := change(r); err != nil {
 		return nil, err
 	}
-	r.reconcile(s.revoked)
+	s.reconcile(r)
 	if err := s.save(r); err != nil {
 		return nil, adminrpc.Errorf(adminrpc.Internal, codeFileWrite, "pact %s is unchanged: %v", name, err).WithHint("check the disk and try again")
 	}
@@ -268,7 +268,7 @@ func (s *Service) observe(name crdt.Pact, fact func(*replica)) {
 	defer s.mu.Unlock()
 	r := s.replicaLocked(name).clone(s.config.Now())
 	fact(r)
-	r.reconcile(s.revoked)
+	s.reconcile(r)
 	if err := s.save(r); err != nil {
 		if r.saveErr == nil {
 			s.config.Log.Error("cannot store a pact; it does not sync until that succeeds. Check the disk", "code", codeFileWrite, "pact", name, "error", err)
@@ -288,7 +288,7 @@ func (s *Service) save(r *replica) error {
 		if err := writeFile(s.config.Dir, r.name, content, r.damage != nil); err != nil {
 			return err
 		}
-		signal(s.wake)
+		signal(s.linkLocked(r.Hub).wake)
 	}
 	r.stored, r.saveErr, r.damage = content, nil, nil
 	for _, e := range r.unlogged {

@@ -3,6 +3,7 @@ package pacts
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -20,28 +21,57 @@ const (
 	checkInterval = time.Minute
 )
 
-// Run syncs the pacts with the hub until ctx ends, and then closes Config.Hub and returns nil. It logs
+// Run syncs the pacts of the first hub until ctx ends, and then closes Config.Hub and returns nil. It logs
 // failures and retries. Only one process may run the service of a data directory.
 func (s *Service) Run(ctx context.Context) error {
-	defer s.config.Hub.Close()
-	var group sync.WaitGroup
-	group.Go(func() { s.watch(ctx) })
-	s.maintain(ctx)
-	group.Wait()
+	s.serve(ctx, s.link(""), s.config.Hub)
 	return nil
+}
+
+// Follow is like Run for all further hubs, by name. Calls must not overlap; each replaces the hubs of the
+// previous one.
+func (s *Service) Follow(ctx context.Context, hubs map[string]Hub) {
+	var group sync.WaitGroup
+	s.mu.Lock()
+	for name, l := range s.links {
+		if name != "" && hubs[name] == nil {
+			l.client, l.id, l.views = nil, "", nil
+		}
+	}
+	for name, client := range hubs {
+		l := s.linkLocked(name)
+		l.client = client
+		group.Go(func() { s.serve(ctx, l, client) })
+	}
+	s.following = true
+	s.mu.Unlock()
+	for _, r := range s.all() {
+		if r.Hub != "" && hubs[r.Hub] == nil { // its hub may have another name now
+			s.observe(r.name, func(*replica) {})
+		}
+	}
+	group.Wait()
+}
+
+func (s *Service) serve(ctx context.Context, l *link, client Hub) {
+	defer client.Close()
+	var group sync.WaitGroup
+	group.Go(func() { s.watch(ctx, l, client) })
+	s.maintain(ctx, l)
+	group.Wait()
 }
 
 func newBackoff() *retry.Backoff {
 	return &retry.Backoff{Min: 100 * time.Millisecond, Max: 3 * time.Second}
 }
 
-// watch receives the hub's views.
-func (s *Service) watch(ctx context.Context) {
+// watch receives a hub's views.
+func (s *Service) watch(ctx context.Context, l *link, client Hub) {
 	backoff := newBackoff()
 	for {
 		first := true
-		err := s.config.Hub.Watch(ctx, func(u wire.LedgerUpdate) {
-			s.receive(u, first)
+		err := client.Watch(ctx, func(u wire.LedgerUpdate) {
+			s.receive(l, u, first)
 			first = false
 			backoff.Reset()
 		})
@@ -49,10 +79,10 @@ func (s *Service) watch(ctx context.Context) {
 			return
 		}
 		s.mu.Lock()
-		if s.watchErr == nil {
-			s.config.Log.Info("cannot follow the pacts at the hub; this is retried", "error", err)
+		if l.watchErr == nil {
+			s.config.Log.Info("cannot follow the pacts at the hub; this is retried", "hub", hubLabel(l.name), "error", err)
 		}
-		s.watchErr, s.cutOff = err, s.cutOff || wire.ReasonOf(err) == wire.ReasonAgentRevoked
+		l.watchErr, l.cutOff = err, l.cutOff || wire.ReasonOf(err) == wire.ReasonAgentRevoked
 		s.mu.Unlock()
 		if !retry.Sleep(ctx, backoff.Next()) {
 			return
@@ -60,49 +90,59 @@ func (s *Service) watch(ctx context.Context) {
 	}
 }
 
-// receive applies an update. The first one of a stream has all views.
-func (s *Service) receive(u wire.LedgerUpdate, first bool) {
-	s.mu.Lock()
-	revocationsChanged := !slices.Equal(s.revoked, u.Revoked)
-	s.revoked = u.Revoked
-	s.mu.Unlock()
-	for _, r := range s.all() {
-		switch _, shown := u.Views[r.name]; {
-		case shown:
-		case first || slices.Contains(u.Removed, r.name):
-			s.observe(r.name, func(r *replica) { r.setView(ledger.New(r.name), nil) })
-		case revocationsChanged:
-			s.observe(r.name, func(*replica) {})
-		}
-	}
+// receive applies an update from a hub. The first one of a stream has all views.
+func (s *Service) receive(l *link, u wire.LedgerUpdate, first bool) {
+	views := map[crdt.Pact]hubView{}
 	for name, entries := range u.Views {
 		view, invalid := applyValid(ledger.New(name), entries)
 		if invalid != nil && s.replica(name).isEmpty() { // otherwise it is an alarm
 			s.config.Log.Warn("the hub shows an invalid entry of a pact; it is ignored", "pact", name, "error", invalid)
 		}
-		s.observe(name, func(r *replica) { r.setView(view, invalid) })
+		views[name] = hubView{view, invalid}
 	}
 	s.mu.Lock()
-	if s.watchErr, s.cutOff = nil, false; !s.isSynced() {
-		close(s.synced)
+	revocationsChanged := !slices.Equal(l.revoked, u.Revoked)
+	if l.revoked = u.Revoked; first {
+		l.id, l.views = u.Hub, map[crdt.Pact]hubView{}
+	}
+	for _, name := range u.Removed {
+		delete(l.views, name)
+	}
+	maps.Copy(l.views, views)
+	s.mu.Unlock()
+	for _, r := range s.all() {
+		switch _, shown := u.Views[r.name]; {
+		case shown:
+		case first || slices.Contains(u.Removed, r.name):
+			s.observe(r.name, func(r *replica) { r.show(l) })
+		case revocationsChanged:
+			s.observe(r.name, func(*replica) {})
+		}
+	}
+	for name := range views {
+		s.observe(name, func(r *replica) { r.show(l) })
+	}
+	s.mu.Lock()
+	if l.watchErr, l.cutOff = nil, false; !l.isSynced() {
+		close(l.synced)
 	}
 	s.broadcast()
 	s.mu.Unlock()
 	if first || len(u.Views)+len(u.Removed) > 0 {
-		signal(s.wake)
+		signal(l.wake)
 	}
 }
 
-// awaitViews waits until the hub has sent its views once.
-func (s *Service) awaitViews(ctx context.Context) error {
+// awaitViews waits until a hub has sent its views once.
+func (s *Service) awaitViews(ctx context.Context, l *link) error {
 	ctx, cancel := context.WithTimeout(ctx, hubTimeout)
 	defer cancel()
 	var cause error
 	if s.await(ctx, func() bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		cause = s.watchErr
-		return s.isSynced()
+		cause = l.watchErr
+		return l.isSynced()
 	}) {
 		return nil
 	}
@@ -112,8 +152,8 @@ func (s *Service) awaitViews(ctx context.Context) error {
 	return refusal(wire.Errorf(wire.ReasonHubUnreachable, "the hub has not sent its pacts yet: %v", cmp.Or(cause, ctx.Err())))
 }
 
-// maintain uploads what the hub lacks, and makes the changes that are due with time.
-func (s *Service) maintain(ctx context.Context) {
+// maintain uploads what a hub lacks, and makes the changes of its pacts that are due with time.
+func (s *Service) maintain(ctx context.Context, l *link) {
 	backoff := newBackoff()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -121,10 +161,10 @@ func (s *Service) maintain(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.wake:
+		case <-l.wake:
 		case <-timer.C:
 		}
-		if s.check(ctx) {
+		if s.check(ctx, l) {
 			backoff.Reset()
 			timer.Reset(checkInterval)
 		} else {
@@ -133,11 +173,11 @@ func (s *Service) maintain(ctx context.Context) {
 	}
 }
 
-// check brings every pact up to date, and returns false if something must be retried.
-func (s *Service) check(ctx context.Context) (ok bool) {
+// check brings every pact of a hub up to date, and returns false if something must be retried.
+func (s *Service) check(ctx context.Context, l *link) (ok bool) {
 	ok = true
 	for _, r := range s.all() {
-		if r.isEmpty() && len(r.uploads(s.config.IsStandby())) == 0 {
+		if r.Hub != l.name || r.isEmpty() && len(r.uploads(s.config.IsStandby())) == 0 {
 			continue
 		}
 		s.observe(r.name, func(*replica) {})
@@ -182,9 +222,9 @@ func (s *Service) upload(ctx context.Context, name crdt.Pact) bool {
 	r := s.replica(name)
 	var first error
 	for _, entries := range r.uploads(s.config.IsStandby()) {
-		err := s.submit(ctx, name, entries...)
+		err := s.submit(ctx, r.Hub, name, entries...)
 		if isRefusal(err) && len(entries) > 1 { // one refused entry must not hold back this agent's keys
-			err = s.submitEach(ctx, name, entries)
+			err = s.submitEach(ctx, r.Hub, name, entries)
 		}
 		if first = cmp.Or(first, err); err != nil && !isRefusal(err) {
 			break
@@ -200,9 +240,9 @@ func (s *Service) upload(ctx context.Context, name crdt.Pact) bool {
 }
 
 // submitEach sends entries one by one, and returns the first error. It goes on after a refusal.
-func (s *Service) submitEach(ctx context.Context, name crdt.Pact, entries []ledger.Entry) (first error) {
+func (s *Service) submitEach(ctx context.Context, hub string, name crdt.Pact, entries []ledger.Entry) (first error) {
 	for _, e := range entries {
-		err := s.submit(ctx, name, e)
+		err := s.submit(ctx, hub, name, e)
 		if err != nil && !isRefusal(err) {
 			return err
 		}
@@ -211,16 +251,16 @@ func (s *Service) submitEach(ctx context.Context, name crdt.Pact, entries []ledg
 	return first
 }
 
-// submit sends entries to the hub, and records that it has them.
-func (s *Service) submit(ctx context.Context, name crdt.Pact, entries ...ledger.Entry) error {
+// submit sends entries to the hub with the given name, and records that it has them.
+func (s *Service) submit(ctx context.Context, hub string, name crdt.Pact, entries ...ledger.Entry) error {
 	for _, part := range wire.SplitAppend(entries) {
 		ctx, cancel := context.WithTimeout(ctx, hubTimeout)
-		err := s.config.Hub.Append(ctx, name, part...)
+		err := s.appendAt(ctx, hub, name, part...)
 		cancel()
 		if err != nil {
 			return err
 		}
-		s.observe(name, func(r *replica) { r.acknowledge(part) })
+		s.observe(name, func(r *replica) { r.acknowledge(s.linkLocked(hub), part) })
 	}
 	return nil
 }

@@ -120,7 +120,7 @@ func (a *testAgent) receiveViews() {
 	if len(entries) > 0 {
 		u.Views = map[crdt.Pact][]ledger.Entry{ops: entries}
 	}
-	a.receive(u, true)
+	a.receive(a.link(""), u, true)
 }
 
 func (w *world) settle() {
@@ -130,7 +130,7 @@ func (w *world) settle() {
 		for _, a := range w.agents {
 			if !a.offline {
 				a.receiveViews()
-				a.check(w.t.Context())
+				a.check(w.t.Context(), a.link(""))
 			}
 		}
 		if w.ledger == before {
@@ -166,6 +166,8 @@ func (a *testAgent) Watch(ctx context.Context, _ func(wire.LedgerUpdate)) error 
 	<-ctx.Done()
 	return ctx.Err()
 }
+
+func (a *testAgent) Refusal(context.Context, crdt.Pact) (wire.Reason, error) { return "", nil }
 
 func (a *testAgent) Close() {}
 

@@ -40,6 +40,9 @@ func (p *Pact) Encode() []byte {
 	for _, t := range p.RecordTypes() {
 		b = t.append(b)
 	}
+	if p.Hub != "" {
+		b = appendString(b, p.Hub)
+	}
 	return b
 }
 
@@ -110,6 +113,11 @@ func Decode(b []byte) (*Pact, error) {
 			p.Record, p.Key, p.Fields = t.Name, t.Key, t.Fields
 		} else {
 			p.Related = append(p.Related, t)
+		}
+	}
+	if len(d.rest) > 0 {
+		if p.Hub = d.string(); !isHubID(p.Hub) {
+			d.failed = true
 		}
 	}
 	if d.failed || len(d.rest) != 0 {

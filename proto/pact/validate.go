@@ -63,6 +63,9 @@ func (p *Pact) Problems() []Problem {
 	if p.Version == 0 {
 		c.add("/metadata/version", "versions begin at 1")
 	}
+	if p.Hub != "" && !isHubID(p.Hub) {
+		c.add("/hub", "%q is not the ID of a hub; use entente pact move to set it", clip(p.Hub))
+	}
 	// No member remains after a site has left a pact that never had another.
 	if len(p.Members) == 0 && len(p.Former) != 1 || len(p.Members) > MembersMax {
 		c.add("/members", "%d members; a pact has 1 to %d", len(p.Members), MembersMax)
@@ -329,3 +332,5 @@ func isIdentifier(s string) bool {
 	}
 	return true
 }
+
+func isHubID(s string) bool { return len(s) == 32 && strings.Trim(s, "0123456789abcdef") == "" }

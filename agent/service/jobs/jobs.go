@@ -22,13 +22,14 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// Uplink is the agent's connection to the hub. It is implemented by uplink.Loop.
+// Uplink is the agent's connection to the hub of each pact. See uplink.Loop.
 type Uplink interface {
-	RunBetweenSessions(ctx context.Context, do func() error) error
+	RunBetweenSessions(ctx context.Context, name crdt.Pact, do func() error) error
 }
 
 // Service implements adminv1.JobServiceHandler.
@@ -252,21 +253,21 @@ func (s *Service) checkNoOpenJob(systems []*service.System) error {
 // rewindFeeds makes the agent read the systems' feeds again from the start. It runs
 // between two sessions, so that a batch of the old session cannot advance the cursor.
 func (s *Service) rewindFeeds(ctx context.Context, systems []*service.System) error {
-	err := s.uplink.RunBetweenSessions(ctx, func() error {
-		for _, p := range s.env.Pacts {
-			if !slices.ContainsFunc(systems, func(system *service.System) bool { return system.Pact == p }) {
-				continue
-			}
-			if _, err := s.env.Command(func(now int64) event.Event { return event.RereadFeed{NowMillis: now, Pact: p.Name} }); err != nil {
-				return err
-			}
+	for _, p := range s.env.Pacts {
+		if !slices.ContainsFunc(systems, func(system *service.System) bool { return system.Pact == p }) {
+			continue
 		}
-		return nil
-	})
-	if errors.Is(err, context.DeadlineExceeded) {
-		return adminrpc.Errorf(adminrpc.Unavailable, "hub.busy", "the session with the hub did not end in time").WithHint("try again")
+		err := s.uplink.RunBetweenSessions(ctx, p.Name, func() error {
+			_, err := s.env.Command(func(now int64) event.Event { return event.RereadFeed{NowMillis: now, Pact: p.Name} })
+			return err
+		})
+		if errors.Is(err, context.DeadlineExceeded) {
+			return adminrpc.Errorf(adminrpc.Unavailable, "hub.busy", "the session with the hub did not end in time").WithHint("try again")
+		} else if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // SetJobState pauses, resumes or cancels the job of a system.

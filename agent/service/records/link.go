@@ -30,8 +30,8 @@ import (
 
 // Agent is the part of the agent that the service needs in addition to service.Env.
 type Agent interface {
-	// HubConnected reports whether the agent has a session with the hub.
-	HubConnected() bool
+	// HubConnected reports whether the agent has a session with the hub of a pact.
+	HubConnected(crdt.Pact) bool
 	// BindingWithSchema returns a system's active binding, adapted to its schema.
 	BindingWithSchema(system string) *binding.Binding
 	// RefreshNotes rewrites the partner links and the notes of a record.

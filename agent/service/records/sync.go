@@ -204,7 +204,7 @@ func (s *Service) setProgress(tx store.Tx, system *service.System, key connector
 	}
 	const pending, notShared = adminv1.SyncRecordResponse_STATE_PENDING, adminv1.SyncRecordResponse_STATE_NOT_SHARED
 	switch {
-	case (reading || len(unsent) > 0) && !s.agent.HubConnected():
+	case (reading || len(unsent) > 0) && !s.agent.HubConnected(system.Pact.Name):
 		resp.State, resp.Cause = pending, adminv1.SyncRecordResponse_CAUSE_HUB_UNREACHABLE
 	case reading || writing || len(unsent) > 0:
 		resp.State, resp.Cause = pending, adminv1.SyncRecordResponse_CAUSE_IN_PROGRESS

@@ -3,6 +3,7 @@ package status
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -18,11 +19,10 @@ func (s *Service) partners(pact crdt.Pact) (all []*adminv1.PartnerStatus) {
 	return all
 }
 
-// Syncing returns the pacts for which the agent has a session with the hub, each with whether it can
+// Syncing returns the pacts of a session with a hub, each with whether it can
 // sync. It can if the pact has a system here, and all its systems run, are up, accept their
 // credentials, can be polled and written, and are not paused.
-func (s *Service) Syncing() map[crdt.Pact]bool {
-	up := s.Uplink.Status()
+func (s *Service) Syncing(up uplink.Status) map[crdt.Pact]bool {
 	if !up.Connected {
 		return nil
 	}

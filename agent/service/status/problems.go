@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/driver/authgate"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -39,16 +40,22 @@ func (s *Service) LivenessProblems() []*adminv1.AgentProblem {
 // Problems returns all reasons why edits cannot sync now. The agent is ready if there
 // are none. A pause is not a problem.
 func (s *Service) Problems() []*adminv1.AgentProblem {
-	problems, up := s.LivenessProblems(), s.Uplink.Status()
-	switch silence := s.Env.Now().Sub(time.Unix(s.Uplink.LastContactUnix(), 0)); {
-	case up.AllRefused: // reported for each pact
-	case !up.Connected:
-		problems = append(problems, problemf(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, "", "not connected to the hub: %s", up.Problem))
-	case silence > maxHubSilence:
-		problems = append(problems, problemf(adminv1.AgentProblem_KIND_HUB_SILENT, "", "no message from the hub for %s", silence.Round(time.Second)))
-	}
-	for _, p := range s.Env.Pacts {
-		problems = append(problems, pactProblem(string(p.Name), up.Pacts[p.Name], up.Connected), s.keyProblem(p.Name))
+	problems := s.LivenessProblems()
+	for _, h := range s.Hubs {
+		up, label := h.Uplink.Status(), "the hub"
+		if len(s.Hubs) > 1 {
+			label = "hub " + cmp.Or(h.Name, admin.FirstHub)
+		}
+		switch silence := s.Env.Now().Sub(time.Unix(h.Uplink.LastContactUnix(), 0)); {
+		case up.AllRefused: // reported for each pact
+		case !up.Connected:
+			problems = append(problems, problemf(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, h.Name, "not connected to %s: %s", label, up.Problem))
+		case silence > maxHubSilence:
+			problems = append(problems, problemf(adminv1.AgentProblem_KIND_HUB_SILENT, h.Name, "no message from %s for %s", label, silence.Round(time.Second)))
+		}
+		for _, name := range h.Pacts {
+			problems = append(problems, pactProblem(string(name), up.Pacts[name], up.Connected), s.keyProblem(name))
+		}
 	}
 	if s.PactProblems != nil {
 		for _, line := range s.PactProblems() {
@@ -83,7 +90,7 @@ func pactProblem(name string, up uplink.PactStatus, connected bool) *adminv1.Age
 			delay = "; the hub defers the upload" + delay
 		}
 		return problemf(adminv1.AgentProblem_KIND_RESEEDING, name,
-			"pact %s: the hub was restored or lost data; edits wait until this agent has uploaded its state%s", name, delay)
+			"pact %s: the hub was restored or lost data, or the pact has moved; edits wait until this agent has uploaded its state%s", name, delay)
 	case up.AwaitedVersion != 0:
 		return problemf(adminv1.AgentProblem_KIND_FEED_BEHIND, name,
 			"pact %s: incoming edits wait until this agent has received version %d of the pact; if this lasts, ask the hub's operator", name, up.AwaitedVersion)

@@ -51,10 +51,8 @@ type Service struct {
 		Failed() bool
 		Progress() (steps uint64, stuck time.Duration)
 	}
-	Uplink interface {
-		Status() uplink.Status
-		LastContactUnix() int64
-	}
+	// Hubs starts with the first hub.
+	Hubs     []Hub
 	Webhooks interface {
 		Status(connection string) *adminv1.WebhookStatus
 	}
@@ -76,6 +74,13 @@ type Service struct {
 	PactProblems func() []string
 	// EarlierSteps counts the steps of the engines that this process ran before Engine.
 	EarlierSteps uint64
+}
+
+// Hub is the runtime state of one of the agent's hubs.
+type Hub struct {
+	Name   string // "" for the first
+	Pacts  []crdt.Pact
+	Uplink *uplink.Loop
 }
 
 // Connection is the runtime state of an account that at least one system uses.
@@ -111,17 +116,14 @@ func (s *Service) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest
 
 // Status returns the state of the agent.
 func (s *Service) Status() (*adminv1.AgentStatus, error) {
-	problems, up := s.Problems(), s.Uplink.Status()
+	problems := s.Problems()
 	status := &adminv1.AgentStatus{
 		Site: string(s.Env.Site), Agent: string(s.Env.Agent), Software: s.Software, ConfigFile: s.ConfigFile,
 		Ready: len(problems) == 0, Problems: problems, Notices: s.Notices(), StoppedSystems: s.StoppedSystems,
-		Hub: &adminv1.UplinkStatus{
-			Connected: up.Connected, Address: up.Address, Path: up.Path, Id: up.Hub, Error: up.Problem, LastContact: service.Time(1000 * s.Uplink.LastContactUnix()),
-			Revoked: up.Revoked, Connecting: up.Connecting,
-		},
+		Hub: s.Hubs[0].status(),
 	}
-	if up.Epoch != 0 {
-		status.Hub.Epoch = up.Epoch.String()
+	for _, h := range s.Hubs[1:] {
+		status.FurtherHubs = append(status.FurtherHubs, h.status())
 	}
 	if s.CertificateExpiry != nil {
 		agent, root := s.CertificateExpiry()
@@ -137,10 +139,12 @@ func (s *Service) Status() (*adminv1.AgentStatus, error) {
 			return err
 		}
 		for _, p := range s.Env.Pacts {
-			one, err := s.pactStatus(tx, p, up.Pacts[p.Name])
+			hub := s.hubOf(p.Name)
+			one, err := s.pactStatus(tx, p, hub.Uplink.Status().Pacts[p.Name])
 			if err != nil {
 				return err
 			}
+			one.Hub = hub.Name
 			status.Pacts = append(status.Pacts, one)
 			for _, alarm := range one.Alarms {
 				status.Problems = append(status.Problems, problemf(adminv1.AgentProblem_KIND_FEED_ALARM, one.Pact, "pact %s: %s: %s", one.Pact, alarm.Code, alarm.Message))
@@ -164,6 +168,22 @@ func (s *Service) Status() (*adminv1.AgentStatus, error) {
 		}
 		return err
 	})
+}
+
+func (h Hub) status() *adminv1.UplinkStatus {
+	up := h.Uplink.Status()
+	status := &adminv1.UplinkStatus{
+		Name: h.Name, Connected: up.Connected, Address: up.Address, Path: up.Path, Id: up.Hub, Error: up.Problem,
+		LastContact: service.Time(1000 * h.Uplink.LastContactUnix()), Revoked: up.Revoked, Connecting: up.Connecting,
+	}
+	if up.Epoch != 0 {
+		status.Epoch = up.Epoch.String()
+	}
+	return status
+}
+
+func (s *Service) hubOf(name crdt.Pact) Hub {
+	return s.Hubs[max(0, slices.IndexFunc(s.Hubs, func(h Hub) bool { return slices.Contains(h.Pacts, name) }))]
 }
 
 func (s *Service) connectionStatus(c Connection) *adminv1.ConnectionStatus {

@@ -60,7 +60,8 @@ func (e *ListenError) Unwrap() error { return e.Err }
 // Open loads and validates the agent's files and opens its ports. It makes no connection.
 func Open(opts Options) (*Process, error) {
 	log := opts.Runtime.Log
-	loader := setupLoader{config.NewAgentLoader(opts.File, opts.Runtime), log}
+	p := &Process{Runtime: opts.Runtime}
+	loader := setupLoader{config.NewAgentLoader(opts.File, opts.Runtime), log, p}
 	loaded, err := loader.AgentLoader.Load()
 	if err != nil {
 		return nil, err
@@ -82,7 +83,7 @@ func Open(opts Options) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Process{File: loaded.Config.File, Runtime: opts.Runtime, Initial: loaded, Audit: audit.New(dir, log, time.Now)}
+	p.File, p.Initial, p.Audit = loaded.Config.File, loaded, audit.New(dir, log, time.Now)
 	loaded.Console.Config.Command = "entente agent console"
 	p.console = access.New(loaded.Console.Config, p.Audit.Record, log)
 	p.Pacts, err = pacts.Open(pacts.Config{

@@ -6,7 +6,9 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/notify"
+	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/config"
 )
@@ -14,7 +16,8 @@ import (
 // setupLoader implements agent.Loader.
 type setupLoader struct {
 	*config.AgentLoader
-	log *slog.Logger
+	log     *slog.Logger
+	process *Process
 }
 
 func (l setupLoader) Load() (agent.Setup, error) {
@@ -27,8 +30,24 @@ func (l setupLoader) Load() (agent.Setup, error) {
 
 func (l setupLoader) setup(loaded *config.Agent) (agent.Setup, error) {
 	notify, err := notificationTask(loaded.Notifications, l.log)
+	if err != nil {
+		return agent.Setup{}, err
+	}
 	renewer := &credentials.Renewer{Credentials: loaded.Credentials, Hub: credentials.Hub{Addresses: loaded.Config.Hub, Dialer: loaded.Dialer}, Log: l.log}
-	return agent.Setup{Config: loaded.Config, Tasks: []func(context.Context){notify, renewer.Run}, ManualReload: loaded.ManualReload}, err
+	tasks := []func(context.Context){notify, renewer.Run, func(ctx context.Context) {
+		hubs := map[string]pacts.Hub{}
+		for _, h := range loaded.Config.FurtherHubs {
+			hubs[h.Name] = pacts.NewHub(func() ([]string, uplink.Dialer) { return h.Addresses, h.Dial })
+		}
+		l.process.Pacts.Follow(ctx, hubs)
+	}}
+	for _, h := range loaded.FurtherHubs {
+		if _, err := h.Credentials.Install(); err != nil {
+			return agent.Setup{}, err
+		}
+		tasks = append(tasks, (&credentials.Renewer{Credentials: h.Credentials, Hub: h.Hub, Log: l.log.With("hub", h.Name)}).Run)
+	}
+	return agent.Setup{Config: loaded.Config, Tasks: tasks, ManualReload: loaded.ManualReload}, nil
 }
 
 // notificationTask returns a function that sends notifications until its context ends.

@@ -51,6 +51,9 @@ type agentFile struct {
 		Proxy       *proxyFile `yaml:"proxy" doc:"HTTP proxy through which to reach the hub; default HTTPS_PROXY and NO_PROXY from the environment"`
 		WebSocketCA string     `yaml:"websocket_ca" doc:"PEM file with the CA of a TLS-inspecting proxy or load balancer, trusted for the WebSocket in addition to the system roots; see docs/operate/firewalls.md"`
 	} `yaml:"hub,required" doc:"connection to the hub"`
+
+	Hubs map[string]furtherHubFile `yaml:"hubs" doc:"further hubs, by a name of your choice; entente agent join adds them; see docs/operate/several-hubs.md"`
+
 	Admin        string                    `yaml:"admin" doc:"path of the admin socket; default admin.sock in dir"`
 	JournalDays  int                       `yaml:"journal_days" doc:"days of edit history to keep for entente record trace; default 30"`
 	JournalBytes int64                     `yaml:"journal_bytes" doc:"size above which the oldest edit history is deleted early; default 1 GiB"`
@@ -97,6 +100,8 @@ type Agent struct {
 	Credentials *credentials.Credentials
 	// Dialer opens the connections of Config.Dial.
 	Dialer *hubdial.Dialer
+	// FurtherHubs has an element for each of Config.FurtherHubs.
+	FurtherHubs []FurtherHub
 	// Notifications has no destinations if the file configures none.
 	Notifications notify.Config
 	// Failover is nil unless the file enables it.
@@ -120,6 +125,7 @@ type Runtime struct {
 	Software string
 
 	credentials *credentials.Credentials // set by an AgentLoader after its first Load
+	furtherHubs []FurtherHub             // likewise, after each Load
 }
 
 // LoadAgent reads an agent's configuration and all files that it refers to. It opens the
@@ -131,7 +137,11 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.agent(path, &in, r.activePacts(&in), rt)
+	loaded, err := r.agent(path, &in, r.activePacts(&in), rt)
+	if err == nil {
+		loaded.Config.PactHubs, err = pacts.ReadHubs(loaded.Config.Dir, loaded.Credentials.Identity())
+	}
+	return loaded, err
 }
 
 // ActivePacts returns the active pacts of the agent whose file is at path. The agent need not be
@@ -173,7 +183,7 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	if err != nil {
 		return nil, err
 	}
-	dialer := r.hubDialer(in.Hub.Addresses, in.Hub.Proxy, in.Hub.WebSocketCA)
+	dialer := r.hubDialer("/hub", in.Hub.Addresses, in.Hub.Proxy, in.Hub.WebSocketCA)
 	r.address("/metrics", in.Metrics)
 	if in.JournalDays < 0 || in.JournalDays > maxJournalDays {
 		r.doc.Fail("config.range", "/journal_days", "", "is %d, want 1 to %d", in.JournalDays, maxJournalDays)
@@ -188,6 +198,7 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 		r.doc.Fail("config.range", "/spool_bytes", "", "is %d, want %d or more", in.SpoolBytes, minSpoolBytes)
 	}
 	creds := r.credentials(in, rt.credentials)
+	furtherHubs := r.furtherHubs(in, creds, rt.furtherHubs)
 	bindings := r.bindings(in, pacts)
 	webhooks := in.Webhooks.load(r)
 	notifications := in.notifications(r)
@@ -212,7 +223,12 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 		Recovery: creds.Recovery, CertificateExpiry: creds.Expiry, Webhooks: webhooks, File: file, MemberStoredBytes: in.MemberStoredBytes, Alone: in.Failover.Alone,
 	}}
 	out.doc, out.Failover, out.ChainWarnings = r.doc, failoverConfig, chainWarnings(in, systems, rt)
-	out.Console = console
+	out.Console, out.FurtherHubs = console, furtherHubs
+	for _, h := range furtherHubs {
+		out.Config.FurtherHubs = append(out.Config.FurtherHubs, agent.Hub{
+			Name: h.Name, Addresses: h.Addresses, Dial: agentDialer(h.Dialer, h.Credentials), CertificateExpiry: h.Credentials.Expiry,
+		})
+	}
 	if err := out.Config.Validate(); err != nil {
 		r.doc.Fail("config.agent", "", "", "%v", err)
 	}

@@ -21,6 +21,8 @@ type JoinSettings struct {
 	Dir, AdminSocket string
 	Hub              credentials.Hub
 	HasConnections   bool
+	// FurtherHubs has the entries of the key hubs, by name.
+	FurtherHubs map[string]credentials.Hub
 }
 
 // ParseJoinSettings parses src, which is or will be the agent's file at path. It also validates the
@@ -40,10 +42,14 @@ func ParseJoinSettings(path string, src []byte, specs map[string]connectors.Spec
 			r.checkWithoutSecret(name, in.Connections[name], spec)
 		}
 	}
+	further := map[string]credentials.Hub{}
+	for _, name := range sortedKeys(in.Hubs) {
+		further[name] = in.Hubs[name].load(r, name)
+	}
 	return &JoinSettings{
 		Agent: identity.Agent{Site: in.Metadata.Site, Name: in.Metadata.Name}, Dir: r.path(in.Dir), AdminSocket: in.socket(r),
-		HasConnections: len(in.Connections) > 0,
-		Hub:            credentials.Hub{Addresses: in.Hub.Addresses, Dialer: r.hubDialer(in.Hub.Addresses, in.Hub.Proxy, in.Hub.WebSocketCA)},
+		HasConnections: len(in.Connections) > 0, FurtherHubs: further,
+		Hub: credentials.Hub{Addresses: in.Hub.Addresses, Dialer: r.hubDialer("/hub", in.Hub.Addresses, in.Hub.Proxy, in.Hub.WebSocketCA)},
 	}, r.err()
 }
 

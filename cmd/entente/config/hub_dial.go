@@ -20,46 +20,46 @@ type proxyFile struct {
 	PasswordFile string `yaml:"password_file" doc:"file with the password; a change applies to the next connection"`
 }
 
-// load returns the proxy, or nil if the key is missing.
-func (in *proxyFile) load(r *reader) *hubdial.Proxy {
+// load returns the proxy, or nil if the key is missing. at is the path of the hub's key.
+func (in *proxyFile) load(r *reader, at string) *hubdial.Proxy {
 	if in == nil {
 		return nil
 	}
 	u, err := url.Parse(in.URL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil {
-		r.doc.Fail("config.address", "/hub/proxy/url", "write http://HOST:PORT, and put credentials into username and password_file", "is not the URL of a proxy")
+		r.doc.Fail("config.address", at+"/proxy/url", "write http://HOST:PORT, and put credentials into username and password_file", "is not the URL of a proxy")
 	}
 	p := &hubdial.Proxy{URL: u, Username: in.Username}
 	if (in.Username == "") != (in.PasswordFile == "") {
-		r.doc.Fail("config.auth", "/hub/proxy", "set both, or neither", "username and password_file belong together")
+		r.doc.Fail("config.auth", at+"/proxy", "set both, or neither", "username and password_file belong together")
 	} else if path := r.path(in.PasswordFile); path != "" {
 		p.Password = func() (string, error) { return readSecret(path) }
 		if _, err := p.Password(); err != nil {
-			r.doc.Fail("config.secret", "/hub/proxy/password_file", "", "%v", err)
+			r.doc.Fail("config.secret", at+"/proxy/password_file", "", "%v", err)
 		}
 	}
 	return p
 }
 
 // hubDialer validates the hub's addresses, and returns a dialer with the given proxy and the file
-// of hub.websocket_ca.
-func (r *reader) hubDialer(addresses []string, proxy *proxyFile, caFile string) *hubdial.Dialer {
+// of websocket_ca. at is the path of the hub's key.
+func (r *reader) hubDialer(at string, addresses []string, proxy *proxyFile, caFile string) *hubdial.Dialer {
 	for i, address := range addresses {
 		if err := hubdial.CheckAddress(address); err != nil {
-			r.doc.Fail("config.address", fmt.Sprintf("/hub/addresses/%d", i), "write HOST:PORT or wss://HOST/entente", "%v", err)
+			r.doc.Fail("config.address", fmt.Sprintf("%s/addresses/%d", at, i), "write HOST:PORT or wss://HOST/entente", "%v", err)
 		}
 	}
-	d := &hubdial.Dialer{Proxy: proxy.load(r)}
+	d := &hubdial.Dialer{Proxy: proxy.load(r, at)}
 	if caFile == "" {
 		return d
 	}
-	pem, ok := r.read("/hub/websocket_ca", caFile)
+	pem, ok := r.read(at+"/websocket_ca", caFile)
 	var err error
 	if d.Roots, err = x509.SystemCertPool(); err != nil {
 		d.Roots = x509.NewCertPool()
 	}
 	if ok && !d.Roots.AppendCertsFromPEM(pem) {
-		r.doc.Fail("config.tls", "/hub/websocket_ca", "", "contains no PEM certificate")
+		r.doc.Fail("config.tls", at+"/websocket_ca", "", "contains no PEM certificate")
 	}
 	return d
 }

@@ -46,7 +46,7 @@ func (l *AgentLoader) Load() (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.fixed, l.runtime.credentials = fixed, loaded.Credentials
+	l.fixed, l.runtime.credentials, l.runtime.furtherHubs = fixed, loaded.Credentials, loaded.FurtherHubs
 	return loaded, nil
 }
 

@@ -38,6 +38,14 @@ func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 	for _, address := range a.Config.Hub {
 		d.checkHubPath(ctx, a.Dialer, a.Credentials.TLSConfig(), address)
 	}
+	for _, h := range a.FurtherHubs {
+		if d.wants("tls") {
+			d.checkExpiry("agent at hub "+h.Name, h.Credentials.Certificate().Leaf, whoUser, "start the agent, which renews it; if it is running, its log says why it cannot")
+		}
+		for _, address := range h.Addresses {
+			d.checkHubPath(ctx, h.Dialer, h.Credentials.TLSConfig(), address)
+		}
+	}
 	for _, s := range a.Config.Systems {
 		d.checkSystemEndpoint(ctx, "system "+s.Name, a.Envs[s.Connection])
 	}
@@ -177,7 +185,7 @@ func (d *doctor) checkRunningAgent(ctx context.Context, socket string) {
 		d.add("sync", "agent", OK, "", "", "is running and ready")
 	}
 	// Other problems, such as catching up with the hub, end by themselves.
-	stopped := !status.Hub.Connected ||
+	stopped := slices.ContainsFunc(admin.Hubs(status), func(h *adminv1.UplinkStatus) bool { return !h.GetConnected() }) ||
 		slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Refused != "" }) ||
 		slices.ContainsFunc(status.Connections, func(c *adminv1.ConnectionStatus) bool { return c.AuthFailure != nil })
 	if stopped {

@@ -35,6 +35,9 @@ func Compare(history []*adminv1.PactVersion, prev, next *adminv1.PactVersion) (D
 	if d.Warnings, err = Warnings(history, after); err != nil {
 		return Difference{}, err
 	}
+	if before != nil && before.Hub != after.Hub {
+		d.Warnings = append(d.Warnings, "the pact moves to another hub and cannot move back; the history of earlier values stays at the old hub")
+	}
 	old := map[string]string{}
 	for _, a := range prev.GetAgents() {
 		old[AgentName(a)] = a.Fingerprint

@@ -77,7 +77,7 @@ func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) e
 		if s.Ready && s.Failover.GetStandby() {
 			ready = "standby"
 		}
-		if !s.Hub.GetConnected() {
+		if slices.ContainsFunc(admin.Hubs(s), func(h *adminv1.UplinkStatus) bool { return !h.GetConnected() }) {
 			hub = "disconnected"
 			if hasProblem(s, adminv1.AgentProblem_KIND_PACT_REFUSED) && !hasProblem(s, adminv1.AgentProblem_KIND_HUB_DISCONNECTED) {
 				hub = "reachable"
@@ -134,10 +134,19 @@ func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 	if s.ConfigFile != "" && hasProblem(s, diagnosable...) {
 		render.Next(w, "entente doctor -f "+render.Quote(s.ConfigFile))
 	}
-	if path := s.Hub.GetPath(); s.Hub.GetConnected() && path != "" && path != (hubdial.Path{}).String() {
-		line("connected to the hub by %s", path)
+	for _, h := range admin.Hubs(s) {
+		label := "the hub"
+		if len(s.FurtherHubs) > 0 {
+			label = "hub " + cmp.Or(h.GetName(), admin.FirstHub)
+		}
+		if path := h.GetPath(); h.GetConnected() && path != "" && path != (hubdial.Path{}).String() {
+			line("connected to %s by %s", label, path)
+		}
 	}
 	for _, p := range s.Pacts {
+		if len(s.FurtherHubs) > 0 {
+			line("pact %s is on hub %s", p.Pact, cmp.Or(p.Hub, admin.FirstHub))
+		}
 		for _, pause := range p.PartnerPauses {
 			line("%s has paused %s %s", pause.Site, pause.System, describePause(pause))
 		}

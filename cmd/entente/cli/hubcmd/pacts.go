@@ -17,9 +17,9 @@ func newPacts() *cobra.Command {
 		Short: "List the pacts at the hub",
 		Long: `List the pacts that one node has. Only their members can create and change them.
 
-STATE is invited (no version yet), active, revoked (all its agents are), ended, erasing (this node's
-files may still have its data) or erased. PENDING counts the open proposals and invitations. BYTES
-is the size of the members' data and of the ledger.`,
+STATE is invited (no version yet), active, revoked (all its agents are), ended, moved (to another hub),
+erasing (this node's files may still have its data) or erased. PENDING counts the open proposals and
+invitations. BYTES is the size of the members' data and of the ledger.`,
 		Args: cobra.NoArgs,
 	}
 	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {
@@ -42,7 +42,7 @@ func newErase() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "erase PACT",
 		Short: "Delete the data of a pact that is no longer in use",
-		Long: `Delete the records and the history of a pact that has ended, or whose agents are all revoked.
+		Long: `Delete the records and the history of a pact that has ended or moved, or whose agents are all revoked.
 This cannot be undone. The pact's ledger stays, so its name cannot be used again.
 
 Each node removes the data from its files within about two minutes; until then, entente hub pacts

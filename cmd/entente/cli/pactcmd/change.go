@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/pactview"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -62,6 +63,42 @@ func newPropose() *cobra.Command {
 		return render.Done(s.cmd, describeOutcome(resp.Pact, self, resp.Proposal.Number), "", resp)
 	})
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "only check the file and show what it changes")
+	addYesFlag(c)
+	addSharedReasonFlag(c, &req.Reason)
+	return c
+}
+
+func newMove() *cobra.Command {
+	req := &adminv1.ProposePactRequest{}
+	c := withAgent(&cobra.Command{
+		Use:   "move PACT --to HUB",
+		Short: "Propose to move a pact to another hub",
+		Long: "Propose a version that moves a pact to another hub. Every member must join that hub (entente agent join) and\n" +
+			"accept the version (entente pact accept). The agents then upload the pact to the new hub, and no edit is lost\n" +
+			"meanwhile. The history of earlier values stays at the old hub. A pact cannot return to a hub that it has left.",
+		Args: cobra.ExactArgs(1),
+	}, func(s *session, args []string) error {
+		if req.Hub == "" {
+			return render.Usagef("name the hub with --to")
+		}
+		before, self, err := s.get(args[0])
+		if err != nil {
+			return err
+		}
+		if before.Active == nil {
+			return render.Usagef("pact %s has not started; cancel the invitation, and invite again with --hub", before.Name)
+		}
+		if err := render.Confirm(s.cmd, fmt.Sprintf("Propose to move pact %s to hub %s? It cannot move back.", before.Name, req.Hub)); err != nil {
+			return err
+		}
+		req.Document, req.BaseVersion = before.Active.Document, before.Active.Number
+		resp, err := s.ProposePact(s.ctx, req)
+		if err != nil {
+			return err
+		}
+		return s.reportProposal(before, resp.Proposal, describeOutcome(resp.Pact, self, resp.Proposal.Number), resp)
+	})
+	c.Flags().StringVar(&req.Hub, "to", "", "name of the hub in the agent's file, or "+admin.FirstHub+" for the first hub (required)")
 	addYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
 	return c

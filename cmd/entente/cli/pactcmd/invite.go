@@ -51,6 +51,7 @@ func newInvite() *cobra.Command {
 	c.Flags().DurationVar(&f.ttl, "ttl", 72*time.Hour, "how long the code is valid, at most 720h")
 	c.Flags().StringVar(&f.request.Fingerprint, "fingerprint", "", "admit only the agent with this fingerprint, even if another has the code")
 	c.Flags().BoolVar(&f.request.Replace, "replace", false, "the invited agent replaces all agents of SITE")
+	c.Flags().StringVar(&f.request.Hub, "hub", "", "put a new pact on this hub, as named with entente agent join (default: the first hub)")
 	f.binding.add(c)
 	f.save.Add(c, "code")
 	f.save.Wrap(c)

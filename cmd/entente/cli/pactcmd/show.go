@@ -118,6 +118,9 @@ func newShow() *cobra.Command {
 
 func (s *session) writePact(w io.Writer, info *adminv1.PactInfo, self *adminv1.PactAgent) error {
 	fmt.Fprintln(w, pactview.DescribeState(info)+uploadNote(info))
+	if info.Hub != "" {
+		fmt.Fprintf(w, "it is on hub %s\n", info.Hub)
+	}
 	if info.Active != nil {
 		if err := writeActive(w, info, self); err != nil {
 			return err

@@ -125,7 +125,7 @@ func recordWaits(j *job, status *adminv1.AgentStatus) (waits []web.Banner) {
 		return waits
 	}
 	pact := status.Pacts[i]
-	if !status.Hub.GetConnected() && !status.Hub.GetConnecting() && pact.Outbox > 0 {
+	if hub := admin.HubNamed(status, pact.Hub); !hub.GetConnected() && !hub.GetConnecting() && pact.Outbox > 0 {
 		waits = append(waits, web.Banner{Tone: web.ToneWait, Text: "The records are sent when the hub is reachable again."})
 	}
 	for _, partner := range pact.Partners {

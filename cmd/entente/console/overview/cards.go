@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -159,7 +160,7 @@ func (s *snapshot) describeSystem(status *adminv1.SystemStatus) system {
 
 // partnersOf returns the partners about which the hub has reported.
 func (s *snapshot) partnersOf(p *adminv1.PactStatus) (all []partner) {
-	if !s.status.Hub.GetConnected() { // the last report may be outdated
+	if !admin.HubNamed(s.status, p.Hub).GetConnected() { // the last report may be outdated
 		return nil
 	}
 	for _, status := range p.Partners {

@@ -133,6 +133,21 @@ func (s *snapshot) problems() []problem {
 	return l.all
 }
 
+// limitToHub makes the problem of one of several hubs name that hub and its pacts.
+func (l *problemList) limitToHub(p *problem, hub string) {
+	p.Title, p.pacts = strings.Replace(p.Title, "The hub", "Hub "+cmp.Or(hub, admin.FirstHub), 1), []string{}
+	for _, pact := range l.status.Pacts {
+		if pact.Hub == hub {
+			p.pacts = append(p.pacts, pact.Pact)
+		}
+	}
+	if len(p.pacts) == 0 {
+		p.urgency, p.Text = deciding, "No active pact is on this hub, so syncing is not affected."
+	} else {
+		p.Text = "This affects only " + strings.Join(p.pacts, ", ") + ". " + p.Text
+	}
+}
+
 // addReported rewords a problem or notice of the agent's status. It leaves out those that the other
 // methods derive from more exact data.
 func (l *problemList) addReported(reported *adminv1.AgentProblem) {
@@ -148,8 +163,11 @@ func (l *problemList) addReported(reported *adminv1.AgentProblem) {
 			return
 		}
 		p.Title, p.Text = "The hub is unreachable", "Changes wait on both sides and sync when the connection is back. If this lasts, ask your network team or the hub's operator."
-		if l.status.Hub.GetRevoked() {
+		if admin.HubNamed(l.status, name).GetRevoked() {
 			p.Title, p.Text = "The hub has revoked this agent", "Nothing syncs. Ask the hub's operator for a new token."
+		}
+		if len(l.status.FurtherHubs) > 0 {
+			l.limitToHub(&p, name)
 		}
 	case adminv1.AgentProblem_KIND_AUTH_FAILED:
 		p.Title, p.Text = "The credentials of "+name+" were rejected", "Its systems do not sync until you sign in again or enter a new token. Nothing is lost."
@@ -188,7 +206,7 @@ func (l *problemList) addReported(reported *adminv1.AgentProblem) {
 		p.Text, p.Action, p.URL = "Changes wait until a partner's agent sends the key. Ask your partners to check that their agents are running.", "View partners", pactURL(name)
 	case adminv1.AgentProblem_KIND_RESEEDING:
 		p.urgency, p.pacts, p.Title = delaying, []string{name}, "The hub is recovering the data of "+name
-		p.Text = "The hub was restored from a backup. New changes sync when this agent has uploaded its copy."
+		p.Text = "The hub was restored from a backup, or the pact has moved to it. New changes sync when this agent has uploaded its copy."
 	case adminv1.AgentProblem_KIND_OPS_DELAYED:
 		p.urgency, p.pacts, p.Title = delaying, []string{name}, "The hub is delaying your changes in "+name
 		p.Text = "They are retried, and nothing is lost. If this lasts, ask the hub's operator to check its limits."

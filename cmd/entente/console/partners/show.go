@@ -120,9 +120,9 @@ func (s *summary) ownSide(status *adminv1.AgentStatus) side {
 		own.Status, own.Link, own.LinkText = state{web.ToneWarn, "Setup not finished"}, web.URL("/setup/preview", "system", unfinished), "Finish setup"
 	case s.CanResume:
 		own.Status = state{web.TonePause, "Paused"}
-	case status.Hub.GetConnecting():
+	case admin.HubNamed(status, s.Hub).GetConnecting():
 		own.Status = state{web.ToneWait, "Connecting"}
-	case !status.Hub.GetConnected():
+	case !admin.HubNamed(status, s.Hub).GetConnected():
 		own.Status = state{web.ToneWarn, "Not connected to the hub"}
 	default:
 		own.Status = state{web.ToneOK, "Connected"}

@@ -451,8 +451,9 @@ type AgentStatus struct {
 	// The agent's version.
 	Software string `protobuf:"bytes,4,opt,name=software,proto3" json:"software,omitempty"`
 	// True if there are no problems other than alarms.
-	Ready       bool                `protobuf:"varint,5,opt,name=ready,proto3" json:"ready,omitempty"`
-	Problems    []*AgentProblem     `protobuf:"bytes,6,rep,name=problems,proto3" json:"problems,omitempty"`
+	Ready    bool            `protobuf:"varint,5,opt,name=ready,proto3" json:"ready,omitempty"`
+	Problems []*AgentProblem `protobuf:"bytes,6,rep,name=problems,proto3" json:"problems,omitempty"`
+	// The first hub.
 	Hub         *UplinkStatus       `protobuf:"bytes,7,opt,name=hub,proto3" json:"hub,omitempty"`
 	Pacts       []*PactStatus       `protobuf:"bytes,8,rep,name=pacts,proto3" json:"pacts,omitempty"`
 	Systems     []*SystemStatus     `protobuf:"bytes,9,rep,name=systems,proto3" json:"systems,omitempty"`
@@ -473,11 +474,14 @@ type AgentStatus struct {
 	StoppedSystems []*SystemStatus `protobuf:"bytes,31,rep,name=stopped_systems,json=stoppedSystems,proto3" json:"stopped_systems,omitempty"`
 	// Unset unless the agent runs as one of an active and a standby copy.
 	Failover *FailoverStatus `protobuf:"bytes,40,opt,name=failover,proto3" json:"failover,omitempty"`
-	// When the agent's certificate and the hub's root CA expire. Unset if that is not known.
+	// When the first of the agent's certificates, and of its hubs' root CAs, expires. Unset if that
+	// is not known.
 	CertificateExpires *timestamppb.Timestamp `protobuf:"bytes,50,opt,name=certificate_expires,json=certificateExpires,proto3" json:"certificate_expires,omitempty"`
 	RootExpires        *timestamppb.Timestamp `protobuf:"bytes,51,opt,name=root_expires,json=rootExpires,proto3" json:"root_expires,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The hubs that the agent has joined besides the first, sorted by name.
+	FurtherHubs   []*UplinkStatus `protobuf:"bytes,60,rep,name=further_hubs,json=furtherHubs,proto3" json:"further_hubs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AgentStatus) Reset() {
@@ -650,6 +654,13 @@ func (x *AgentStatus) GetRootExpires() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *AgentStatus) GetFurtherHubs() []*UplinkStatus {
+	if x != nil {
+		return x.FurtherHubs
+	}
+	return nil
+}
+
 // FailoverStatus tells which copy of an agent is active.
 type FailoverStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -726,7 +737,7 @@ func (x *FailoverStatus) GetStandbyCopy() string {
 type AgentProblem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  AgentProblem_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=entente.admin.v1.AgentProblem_Kind" json:"kind,omitempty"`
-	// The name of the affected pact, connection or system, if any.
+	// The name of the affected pact, connection, system or further hub, if any.
 	Subject string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
 	// The line that /readyz prints for the problem.
 	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
@@ -801,7 +812,9 @@ type UplinkStatus struct {
 	// True while the hub refuses this agent's key.
 	Revoked bool `protobuf:"varint,8,opt,name=revoked,proto3" json:"revoked,omitempty"`
 	// True after a start or a reload, until the agent is connected or an attempt has failed.
-	Connecting    bool `protobuf:"varint,9,opt,name=connecting,proto3" json:"connecting,omitempty"`
+	Connecting bool `protobuf:"varint,9,opt,name=connecting,proto3" json:"connecting,omitempty"`
+	// The name of the hub in the agent's file, or empty for the first hub.
+	Name          string `protobuf:"bytes,10,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -899,6 +912,13 @@ func (x *UplinkStatus) GetConnecting() bool {
 	return false
 }
 
+func (x *UplinkStatus) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 type PactStatus struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Pact    string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
@@ -932,7 +952,9 @@ type PactStatus struct {
 	// What each member stores in the pact, in the order of the pact's members.
 	Storage []*MemberStorage `protobuf:"bytes,30,rep,name=storage,proto3" json:"storage,omitempty"`
 	// The state of the other members. It is empty while the hub cannot be asked.
-	Partners      []*PartnerStatus `protobuf:"bytes,31,rep,name=partners,proto3" json:"partners,omitempty"`
+	Partners []*PartnerStatus `protobuf:"bytes,31,rep,name=partners,proto3" json:"partners,omitempty"`
+	// UplinkStatus.name of the pact's hub.
+	Hub           string `protobuf:"bytes,40,opt,name=hub,proto3" json:"hub,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1091,6 +1113,13 @@ func (x *PactStatus) GetPartners() []*PartnerStatus {
 		return x.Partners
 	}
 	return nil
+}
+
+func (x *PactStatus) GetHub() string {
+	if x != nil {
+		return x.Hub
+	}
+	return ""
 }
 
 // PartnerStatus is the state of another site, according to the hub.
@@ -2645,7 +2674,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"suggestion\"\x17\n" +
 	"\x15GetAgentStatusRequest\"O\n" +
 	"\x16GetAgentStatusResponse\x125\n" +
-	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xf8\a\n" +
+	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xbb\b\n" +
 	"\vAgentStatus\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
@@ -2668,7 +2697,8 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x0fstopped_systems\x18\x1f \x03(\v2\x1e.entente.admin.v1.SystemStatusR\x0estoppedSystems\x12<\n" +
 	"\bfailover\x18( \x01(\v2 .entente.admin.v1.FailoverStatusR\bfailover\x12K\n" +
 	"\x13certificate_expires\x182 \x01(\v2\x1a.google.protobuf.TimestampR\x12certificateExpires\x12=\n" +
-	"\froot_expires\x183 \x01(\v2\x1a.google.protobuf.TimestampR\vrootExpires\x1a>\n" +
+	"\froot_expires\x183 \x01(\v2\x1a.google.protobuf.TimestampR\vrootExpires\x12A\n" +
+	"\ffurther_hubs\x18< \x03(\v2\x1e.entente.admin.v1.UplinkStatusR\vfurtherHubs\x1a>\n" +
 	"\x10HoldsByCodeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x82\x01\n" +
@@ -2702,7 +2732,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x14KIND_CONFIG_REJECTED\x10\x0e\x12\x14\n" +
 	"\x10KIND_PACT_NOTICE\x10\x0f\x12\x13\n" +
 	"\x0fKIND_FEED_ALARM\x10\x19\x12\x16\n" +
-	"\x12KIND_COPIES_DIFFER\x10(\"\x8f\x02\n" +
+	"\x12KIND_COPIES_DIFFER\x10(\"\xa3\x02\n" +
 	"\fUplinkStatus\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x0e\n" +
@@ -2714,7 +2744,9 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\arevoked\x18\b \x01(\bR\arevoked\x12\x1e\n" +
 	"\n" +
 	"connecting\x18\t \x01(\bR\n" +
-	"connecting\"\xc5\x05\n" +
+	"connecting\x12\x12\n" +
+	"\x04name\x18\n" +
+	" \x01(\tR\x04name\"\xd7\x05\n" +
 	"\n" +
 	"PactStatus\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x18\n" +
@@ -2735,7 +2767,8 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\rpartner_heads\x18\x1a \x03(\v2\x1d.entente.admin.v1.PartnerHeadR\fpartnerHeads\x123\n" +
 	"\x06alarms\x18\x1b \x03(\v2\x1b.entente.admin.v1.FeedAlarmR\x06alarms\x129\n" +
 	"\astorage\x18\x1e \x03(\v2\x1f.entente.admin.v1.MemberStorageR\astorage\x12;\n" +
-	"\bpartners\x18\x1f \x03(\v2\x1f.entente.admin.v1.PartnerStatusR\bpartners\"\xd3\x01\n" +
+	"\bpartners\x18\x1f \x03(\v2\x1f.entente.admin.v1.PartnerStatusR\bpartners\x12\x10\n" +
+	"\x03hub\x18( \x01(\tR\x03hub\"\xd3\x01\n" +
 	"\rPartnerStatus\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x1c\n" +
 	"\tconnected\x18\x02 \x01(\bR\tconnected\x12\x18\n" +
@@ -2944,59 +2977,60 @@ var file_entente_admin_v1_agent_proto_depIdxs = []int32{
 	8,  // 11: entente.admin.v1.AgentStatus.failover:type_name -> entente.admin.v1.FailoverStatus
 	34, // 12: entente.admin.v1.AgentStatus.certificate_expires:type_name -> google.protobuf.Timestamp
 	34, // 13: entente.admin.v1.AgentStatus.root_expires:type_name -> google.protobuf.Timestamp
-	0,  // 14: entente.admin.v1.AgentProblem.kind:type_name -> entente.admin.v1.AgentProblem.Kind
-	34, // 15: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
-	35, // 16: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
-	27, // 17: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
-	14, // 18: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
-	15, // 19: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
-	13, // 20: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
-	12, // 21: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
-	34, // 22: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
-	34, // 23: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
-	34, // 24: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
-	34, // 25: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
-	34, // 26: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
-	27, // 27: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
-	21, // 28: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
-	18, // 29: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
-	34, // 30: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
-	35, // 31: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
-	17, // 32: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
-	34, // 33: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
-	21, // 34: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
-	20, // 35: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
-	22, // 36: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
-	34, // 37: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
-	34, // 38: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
-	33, // 39: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
-	34, // 40: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
-	21, // 41: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
-	23, // 42: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
-	24, // 43: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
-	1,  // 44: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
-	34, // 45: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
-	21, // 46: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
-	34, // 47: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	34, // 48: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	34, // 49: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
-	27, // 50: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	27, // 51: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	5,  // 52: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
-	25, // 53: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
-	28, // 54: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
-	30, // 55: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
-	2,  // 56: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
-	6,  // 57: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
-	26, // 58: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
-	29, // 59: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
-	31, // 60: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
-	3,  // 61: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
-	57, // [57:62] is the sub-list for method output_type
-	52, // [52:57] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	10, // 14: entente.admin.v1.AgentStatus.further_hubs:type_name -> entente.admin.v1.UplinkStatus
+	0,  // 15: entente.admin.v1.AgentProblem.kind:type_name -> entente.admin.v1.AgentProblem.Kind
+	34, // 16: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
+	35, // 17: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
+	27, // 18: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
+	14, // 19: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
+	15, // 20: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
+	13, // 21: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
+	12, // 22: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
+	34, // 23: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
+	34, // 24: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
+	34, // 25: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
+	34, // 26: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
+	34, // 27: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
+	27, // 28: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
+	21, // 29: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
+	18, // 30: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
+	34, // 31: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
+	35, // 32: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
+	17, // 33: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
+	34, // 34: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
+	21, // 35: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
+	20, // 36: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
+	22, // 37: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
+	34, // 38: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
+	34, // 39: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
+	33, // 40: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
+	34, // 41: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
+	21, // 42: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
+	23, // 43: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
+	24, // 44: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
+	1,  // 45: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
+	34, // 46: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
+	21, // 47: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
+	34, // 48: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	34, // 49: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	34, // 50: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
+	27, // 51: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	27, // 52: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	5,  // 53: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
+	25, // 54: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
+	28, // 55: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
+	30, // 56: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
+	2,  // 57: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
+	6,  // 58: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
+	26, // 59: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
+	29, // 60: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
+	31, // 61: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
+	3,  // 62: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
+	58, // [58:63] is the sub-list for method output_type
+	53, // [53:58] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_proto_init() }

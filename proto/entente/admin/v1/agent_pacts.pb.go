@@ -43,7 +43,8 @@ const (
 	PactState_PACT_STATE_ERASED PactState = 8
 	// The pact lists this agent or its site with other keys, so it needs an invitation.
 	PactState_PACT_STATE_NOT_LISTED PactState = 9
-	// The pact does not sync until a removal is confirmed, or its file can be written.
+	// The pact does not sync until a removal is confirmed, its file can be written, or this
+	// agent has reached the hub to which the pact has moved.
 	PactState_PACT_STATE_SUSPENDED PactState = 10
 )
 
@@ -122,7 +123,9 @@ type PactInfo struct {
 	// True if the hub lacks entries of this agent and their upload has failed. It is retried.
 	UploadPending bool `protobuf:"varint,9,opt,name=upload_pending,json=uploadPending,proto3" json:"upload_pending,omitempty"`
 	// True after a start, until the hub has sent its pacts or an attempt has failed.
-	Connecting    bool `protobuf:"varint,10,opt,name=connecting,proto3" json:"connecting,omitempty"`
+	Connecting bool `protobuf:"varint,10,opt,name=connecting,proto3" json:"connecting,omitempty"`
+	// The name of the pact's hub in the agent's file, or empty for the first hub.
+	Hub           string `protobuf:"bytes,11,opt,name=hub,proto3" json:"hub,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -225,6 +228,13 @@ func (x *PactInfo) GetConnecting() bool {
 		return x.Connecting
 	}
 	return false
+}
+
+func (x *PactInfo) GetHub() string {
+	if x != nil {
+		return x.Hub
+	}
+	return ""
 }
 
 // PactVersion is a version that is proposed or has taken effect.
@@ -1009,8 +1019,10 @@ type CreateInvitationRequest struct {
 	// The default is 72 hours, and the maximum 30 days.
 	Ttl *durationpb.Duration `protobuf:"bytes,5,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	// If set, only the agent with this fingerprint can accept.
-	Fingerprint   string `protobuf:"bytes,6,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
-	Reason        string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	Fingerprint string `protobuf:"bytes,6,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	Reason      string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	// For a new pact: the name of a hub that this agent has joined. The default is the first.
+	Hub           string `protobuf:"bytes,8,opt,name=hub,proto3" json:"hub,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1090,6 +1102,13 @@ func (x *CreateInvitationRequest) GetFingerprint() string {
 func (x *CreateInvitationRequest) GetReason() string {
 	if x != nil {
 		return x.Reason
+	}
+	return ""
+}
+
+func (x *CreateInvitationRequest) GetHub() string {
+	if x != nil {
+		return x.Hub
 	}
 	return ""
 }
@@ -1482,7 +1501,10 @@ type ProposePactRequest struct {
 	// Becomes the version's comment, which the members and the hub can read.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// If set, the call fails unless this is the number of the active version.
-	BaseVersion   uint32 `protobuf:"varint,4,opt,name=base_version,json=baseVersion,proto3" json:"base_version,omitempty"`
+	BaseVersion uint32 `protobuf:"varint,4,opt,name=base_version,json=baseVersion,proto3" json:"base_version,omitempty"`
+	// If set, the version moves the pact to the hub with this name in the agent's file. The
+	// first hub is named "default".
+	Hub           string `protobuf:"bytes,5,opt,name=hub,proto3" json:"hub,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1543,6 +1565,13 @@ func (x *ProposePactRequest) GetBaseVersion() uint32 {
 		return x.BaseVersion
 	}
 	return 0
+}
+
+func (x *ProposePactRequest) GetHub() string {
+	if x != nil {
+		return x.Hub
+	}
+	return ""
 }
 
 type ProposePactResponse struct {
@@ -2344,8 +2373,10 @@ func (x *ErasePactResponse) GetPact() *PactInfo {
 type CreatePactRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its only member must be this site.
-	Document      []byte `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"`
-	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Document []byte `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"`
+	Reason   string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// As in CreateInvitationRequest.
+	Hub           string `protobuf:"bytes,3,opt,name=hub,proto3" json:"hub,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2390,6 +2421,13 @@ func (x *CreatePactRequest) GetDocument() []byte {
 func (x *CreatePactRequest) GetReason() string {
 	if x != nil {
 		return x.Reason
+	}
+	return ""
+}
+
+func (x *CreatePactRequest) GetHub() string {
+	if x != nil {
+		return x.Hub
 	}
 	return ""
 }
@@ -2584,7 +2622,7 @@ var File_entente_admin_v1_agent_pacts_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1centente/admin/v1/agent.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf0\x03\n" +
+	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1centente/admin/v1/agent.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x82\x04\n" +
 	"\bPactInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.entente.admin.v1.PactStateR\x05state\x125\n" +
@@ -2598,7 +2636,8 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\n" +
 	"connecting\x18\n" +
 	" \x01(\bR\n" +
-	"connecting\"\xfe\x03\n" +
+	"connecting\x12\x10\n" +
+	"\x03hub\x18\v \x01(\tR\x03hub\"\xfe\x03\n" +
 	"\vPactVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\tR\x04hash\x12\x1a\n" +
@@ -2661,7 +2700,7 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\"r\n" +
 	"\x0fGetPactResponse\x12.\n" +
 	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\x12/\n" +
-	"\x04self\x18\x02 \x01(\v2\x1b.entente.admin.v1.PactAgentR\x04self\"\xde\x01\n" +
+	"\x04self\x18\x02 \x01(\v2\x1b.entente.admin.v1.PactAgentR\x04self\"\xf0\x01\n" +
 	"\x17CreateInvitationRequest\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x1a\n" +
@@ -2669,7 +2708,8 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\areplace\x18\x04 \x01(\bR\areplace\x12+\n" +
 	"\x03ttl\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12 \n" +
 	"\vfingerprint\x18\x06 \x01(\tR\vfingerprint\x12\x16\n" +
-	"\x06reason\x18\a \x01(\tR\x06reason\"p\n" +
+	"\x06reason\x18\a \x01(\tR\x06reason\x12\x10\n" +
+	"\x03hub\x18\b \x01(\tR\x03hub\"p\n" +
 	"\x18CreateInvitationResponse\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12@\n" +
 	"\n" +
@@ -2697,12 +2737,13 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x04hash\x18\x03 \x01(\tR\x04hash\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\"J\n" +
 	"\x18AcceptInvitationResponse\x12.\n" +
-	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"\x84\x01\n" +
+	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"\x96\x01\n" +
 	"\x12ProposePactRequest\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\fR\bdocument\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12!\n" +
-	"\fbase_version\x18\x04 \x01(\rR\vbaseVersion\"\x80\x01\n" +
+	"\fbase_version\x18\x04 \x01(\rR\vbaseVersion\x12\x10\n" +
+	"\x03hub\x18\x05 \x01(\tR\x03hub\"\x80\x01\n" +
 	"\x13ProposePactResponse\x129\n" +
 	"\bproposal\x18\x01 \x01(\v2\x1d.entente.admin.v1.PactVersionR\bproposal\x12.\n" +
 	"\x04pact\x18\x02 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"W\n" +
@@ -2748,10 +2789,11 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x05local\x18\x03 \x01(\bR\x05local\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\"C\n" +
 	"\x11ErasePactResponse\x12.\n" +
-	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"G\n" +
+	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"Y\n" +
 	"\x11CreatePactRequest\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\fR\bdocument\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"D\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x10\n" +
+	"\x03hub\x18\x03 \x01(\tR\x03hub\"D\n" +
 	"\x12CreatePactResponse\x12.\n" +
 	"\x04pact\x18\x01 \x01(\v2\x1a.entente.admin.v1.PactInfoR\x04pact\"6\n" +
 	"\x18CheckPactBindingsRequest\x12\x1a\n" +
