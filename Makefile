@@ -1,6 +1,6 @@
 # Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
-.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-hostile test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-sql fuzz-markup peers verify
+.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-hostile test-move test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-sql fuzz-markup peers verify
 
 # The number of seeds for make sim, and the number of rounds and the random seed for
 # make crash and make crash-agent.

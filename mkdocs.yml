@@ -160,6 +160,7 @@ nav:
           - Hub: operate/hub.md
           - Agent: operate/agent.md
           - Standby agent: operate/standby.md
+          - Several hubs: operate/several-hubs.md
           - Docker Compose: operate/compose.md
           - Kubernetes: operate/kubernetes.md
           - Windows: operate/windows.md

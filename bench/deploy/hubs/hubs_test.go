@@ -1,0 +1,284 @@
+//go:build integration
+
+package hubs
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/pacts"
+	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub/hubtest"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+const shopBinding = `apiVersion: entente/v1
+kind: Binding
+metadata: {name: shop}
+pact: goods@1
+system: {name: shop, connector: memory}
+fields:
+  files: {field: attachments}
+  stock: stock
+  title: title
+`
+
+func terms(name crdt.Pact, members ...crdt.Site) []byte {
+	return (&pact.Pact{Name: name, Version: 1, Members: members, Record: "item", Fields: []pact.Field{
+		{Name: "files", Type: pact.TypeAttachments}, {Name: "stock", Type: pact.TypeCounter}, {Name: "title", Type: pact.TypeText},
+	}}).Encode()
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// site is an agent with one system, which is bound to the pact goods.
+type site struct {
+	*admin.API
+	t        *testing.T
+	name     crdt.Site
+	dir      string
+	recovery credentials.Recovery
+	shop     *memory.System
+	stop     func()
+}
+
+func newSite(t *testing.T, name crdt.Site) *site {
+	s := &site{t: t, name: name, dir: must(os.MkdirTemp("", "agent")), recovery: credentials.NewRecovery()} // the path of a socket must be short
+	t.Cleanup(func() { os.RemoveAll(s.dir) })
+	s.shop = memory.New(memory.Config{Now: time.Now, Schema: append(memory.Tickets(), connectors.FieldSchema{Name: "stock", Kind: connectors.FieldNumber})})
+	return s
+}
+
+// start runs the agent with its first hub and further ones.
+func (s *site) start(first *hubtest.Cluster, further map[string]*hubtest.Cluster) {
+	self := identity.Agent{Site: s.name, Name: "main"}
+	dialer := func(hub *hubtest.Cluster) uplink.Dialer { return config.Dialer(hub.TLS(self)) }
+	header, findings := binding.LoadHeader("shop.yaml", []byte(shopBinding), binding.Sources{})
+	if header == nil {
+		s.t.Fatal(findings)
+	}
+	const poll = 20 * time.Millisecond
+	c := agent.Config{
+		Site: s.name, Name: "main", Dir: s.dir, AdminSocket: filepath.Join(s.dir, "admin.sock"), Recovery: s.recovery, HeadInterval: poll,
+		Hub: first.Addresses(), Dial: dialer(first),
+		Systems: []agent.System{{Name: "shop", Object: s.shop.Connector(), Header: header, Poll: poll, IdlePoll: poll}},
+	}
+	clients := map[string]pacts.Hub{}
+	for name, hub := range further {
+		h := agent.Hub{Name: name, Addresses: hub.Addresses(), Dial: dialer(hub)}
+		c.FurtherHubs = append(c.FurtherHubs, h)
+		clients[name] = pacts.NewHub(func() ([]string, uplink.Dialer) { return h.Addresses, h.Dial })
+	}
+	service := must(pacts.Open(pacts.Config{
+		Dir: s.dir, Identity: (&credentials.Credentials{Agent: self, Recovery: s.recovery}).Identity(),
+		Hub: pacts.NewHub(func() ([]string, uplink.Dialer) { return c.Hub, c.Dial }),
+	}))
+	supervisor := agent.NewSupervisor(agent.SupervisorConfig{
+		Setup: agent.Setup{Config: c, Tasks: []func(context.Context){func(ctx context.Context) { service.Follow(ctx, clients) }}},
+		Pacts: service, Services: service.Handle, Tasks: []func(context.Context) error{service.Run},
+	})
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan error, 1)
+	go func() { done <- supervisor.Run(ctx) }()
+	s.stop = sync.OnceFunc(func() {
+		if s.t.Failed() {
+			status, err := s.Status(ctx)
+			s.t.Logf("%s has %s; status: %v, %v", s.name, s.content(), status, err)
+		}
+		cancel()
+		if err := <-done; err != nil {
+			s.t.Error(err)
+		}
+	})
+	s.t.Cleanup(s.stop)
+	s.API = admin.NewClient(c.AdminSocket)
+	s.awaitStatus("the agent to start", func(*adminv1.AgentStatus) bool { return true })
+}
+
+func (s *site) awaitStatus(what string, ok func(*adminv1.AgentStatus) bool) {
+	s.t.Helper()
+	hubtest.Eventually(s.t, fmt.Sprint(what, " at ", s.name), func() bool {
+		status, err := s.Status(s.t.Context())
+		return err == nil && ok(status)
+	})
+}
+
+func (s *site) awaitGoods(what string, ok func(*adminv1.PactInfo) bool) (info *adminv1.PactInfo) {
+	s.t.Helper()
+	hubtest.Eventually(s.t, fmt.Sprint(what, " at ", s.name), func() bool {
+		resp, err := s.GetPact(s.t.Context(), &adminv1.GetPactRequest{Pact: "goods"})
+		info = resp.GetPact()
+		return err == nil && ok(info)
+	})
+	return info
+}
+
+// awaitProposal waits for a proposal with a notice that contains text, and returns a function that accepts it.
+func (s *site) awaitProposal(text string) (accept func() error) {
+	s.t.Helper()
+	info := s.awaitGoods("a notice with "+text, func(p *adminv1.PactInfo) bool {
+		return slices.ContainsFunc(p.Notices, func(n *adminv1.PactNotice) bool {
+			return n.Code == "pact.proposal" && strings.Contains(n.Message, text)
+		})
+	})
+	return func() error {
+		_, err := s.AcceptProposal(s.t.Context(), &adminv1.AcceptProposalRequest{Pact: "goods", Hash: info.Proposals[0].Hash})
+		return err
+	}
+}
+
+func (s *site) move(hub string) error {
+	info := s.awaitGoods("the pact", func(p *adminv1.PactInfo) bool { return p.State == adminv1.PactState_PACT_STATE_ACTIVE })
+	_, err := s.ProposePact(s.t.Context(), &adminv1.ProposePactRequest{Document: info.Active.Document, Hub: hub})
+	return err
+}
+
+func (s *site) invite(other *site, hub string) {
+	code := must(s.CreateInvitation(s.t.Context(), &adminv1.CreateInvitationRequest{Site: string(other.name), Document: terms("goods", s.name, other.name), Hub: hub})).Code
+	must(other.AcceptInvitation(s.t.Context(), &adminv1.AcceptInvitationRequest{Code: code}))
+}
+
+// content describes all records, with their stock and the content of their files.
+func (s *site) content() string {
+	var all []string
+	for _, key := range s.shop.Keys() {
+		r, _ := s.shop.Get(key)
+		line := fmt.Sprint(r.Fields["title"].AsText(), " ", r.Fields["stock"].AsInt())
+		for _, file := range r.Children[connectors.Attachments] {
+			line += " " + string(s.shop.Content(key, file.Key))
+		}
+		all = append(all, line)
+	}
+	return strings.Join(all, "; ")
+}
+
+// sell lowers the stock of the only record.
+func (s *site) sell(n int64) {
+	key := s.shop.Keys()[0]
+	r, _ := s.shop.Get(key)
+	if err := s.shop.Edit("ana", key, map[string]value.Value{"stock": value.Int(r.Fields["stock"].AsInt() - n)}, time.Time{}); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// awaitSync waits until a site has the content, runs the pact on the given hub, and agrees with its partner.
+func (s *site) awaitSync(hub, content string) {
+	s.t.Helper()
+	s.awaitStatus(fmt.Sprintf("%q on hub %q", content, hub), func(status *adminv1.AgentStatus) bool {
+		return s.content() == content && slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool {
+			return p.Pact == "goods" && p.Hub == hub && len(p.PartnerHeads) == 1 && p.PartnerHeads[0].Digest == p.Digest && len(p.Alarms) == 0 && p.Conflicts == 0
+		})
+	})
+}
+
+func wantCode(t *testing.T, err error, code string) {
+	t.Helper()
+	if adminrpc.CodeOf(err) != code || code == "" && err != nil {
+		t.Fatalf("error = %v, want the code %q", err, code)
+	}
+}
+
+func startHub(t *testing.T) *hubtest.Cluster {
+	hub := hubtest.StartStable(t, 1, nil, nil)
+	hub.Leader()
+	return hub
+}
+
+func TestPactMovesWhileAMemberIsOffline(t *testing.T) {
+	t.Parallel()
+	west, east := startHub(t), startHub(t)
+	acme, globex := newSite(t, "acme"), newSite(t, "globex")
+	acme.start(west, map[string]*hubtest.Cluster{"east": east})
+	globex.start(west, nil)
+	acme.invite(globex, "")
+	key := acme.shop.Create("ana", map[string]value.Value{"title": value.Text("lamp"), "stock": value.Int(100)}, time.Time{})
+	globex.awaitSync("", "lamp 100")
+
+	wantCode(t, acme.move("north"), "pact.hub_unknown")
+	wantCode(t, acme.move(admin.FirstHub), "pact.unchanged")
+	wantCode(t, acme.move("east"), "")
+	wantCode(t, globex.awaitProposal("entente agent join")(), "pact.hub_unknown")
+
+	// The old hub acknowledges a sale and a file of Acme, which Globex never reads there.
+	globex.stop()
+	acme.sell(1)
+	must(acme.shop.AddAttachment("ana", key, "a.txt", []byte("manual"), false, time.Time{}))
+	acme.awaitStatus("an empty outbox", func(s *adminv1.AgentStatus) bool { return s.Systems[0].Sent >= 3 && s.Pacts[0].Outbox == 0 })
+	acme.stop()
+	globex.start(west, map[string]*hubtest.Cluster{"new": east})
+	wantCode(t, globex.awaitProposal("to hub new")(), "")
+	globex.awaitStatus("the reseed", func(s *adminv1.AgentStatus) bool { return len(s.Pacts) == 1 && s.Pacts[0].ReseedAccepted > 0 })
+	wantCode(t, globex.move(admin.FirstHub), "pact.hub_used")
+	registry := west.Leader().Hub().State().Registry()
+	if !registry.CanErase(registry.Ledgers.Get("goods")) {
+		t.Error("the old hub cannot erase the pact")
+	}
+	if registry = east.Leader().Hub().State().Registry(); registry.CanErase(registry.Ledgers.Get("goods")) {
+		t.Error("the new hub can erase the pact")
+	}
+
+	// Acme learns of the move from the new hub alone.
+	west.Nodes()[0].Kill()
+	acme.sell(4)
+	acme.start(west, map[string]*hubtest.Cluster{"east": east})
+	acme.awaitSync("east", "lamp 95 manual")
+	globex.awaitSync("new", "lamp 95 manual")
+
+	// The new hub becomes Acme's only one.
+	acme.stop()
+	globex.sell(10)
+	acme.start(east, nil)
+	acme.awaitSync("", "lamp 85 manual")
+}
+
+func TestPactBeginsOnAFurtherHub(t *testing.T) {
+	t.Parallel()
+	west, east := startHub(t), startHub(t)
+	acme, globex, initech := newSite(t, "acme"), newSite(t, "globex"), newSite(t, "initech")
+	further := map[string]*hubtest.Cluster{"east": east}
+	acme.start(west, further)
+	globex.start(east, nil)
+	acme.invite(globex, "east")
+	globex.shop.Create("ana", map[string]value.Value{"title": value.Text("lamp"), "stock": value.Int(7)}, time.Time{})
+	acme.awaitSync("east", "lamp 7")
+
+	// Another pact with the same name at the other hub can neither replace this one nor receive it.
+	initech.start(west, nil)
+	code := must(initech.CreateInvitation(t.Context(), &adminv1.CreateInvitationRequest{Site: "acme", Document: terms("goods", "acme", "initech")})).Code
+	_, err := acme.AcceptInvitation(t.Context(), &adminv1.AcceptInvitationRequest{Code: code})
+	wantCode(t, err, "pact.name_taken")
+	wantCode(t, acme.move(admin.FirstHub), "pact.name_taken")
+
+	// An agent that has lost its disk finds the pact again.
+	acme.stop()
+	if err := os.RemoveAll(acme.dir); err != nil {
+		t.Fatal(err)
+	}
+	globex.sell(2)
+	acme.start(west, further)
+	acme.awaitSync("east", "lamp 5")
+}
