@@ -225,9 +225,10 @@ func TestPactMovesWhileAMemberIsOffline(t *testing.T) {
 
 	// The old hub acknowledges a sale and a file of Acme, which Globex never reads there.
 	globex.stop()
+	sent := must(acme.Status(t.Context())).Systems[0].Sent
 	acme.sell(1)
 	must(acme.shop.AddAttachment("ana", key, "a.txt", []byte("manual"), false, time.Time{}))
-	acme.awaitStatus("an empty outbox", func(s *adminv1.AgentStatus) bool { return s.Systems[0].Sent >= 3 && s.Pacts[0].Outbox == 0 })
+	acme.awaitStatus("an empty outbox", func(s *adminv1.AgentStatus) bool { return s.Systems[0].Sent >= sent+2 && s.Pacts[0].Outbox == 0 })
 	acme.stop()
 	globex.start(west, map[string]*hubtest.Cluster{"new": east})
 	wantCode(t, globex.awaitProposal("to hub new")(), "")
@@ -278,7 +279,7 @@ func TestPactBeginsOnAFurtherHub(t *testing.T) {
 	if err := os.RemoveAll(acme.dir); err != nil {
 		t.Fatal(err)
 	}
-	globex.sell(2)
+	globex.shop.Create("ana", map[string]value.Value{"title": value.Text("desk"), "stock": value.Int(2)}, time.Time{})
 	acme.start(west, further)
-	acme.awaitSync("east", "lamp 5")
+	acme.awaitSync("east", "lamp 7; desk 2")
 }
