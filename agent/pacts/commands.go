@@ -339,7 +339,7 @@ func (s *Service) RestoreTrust(ctx context.Context, req *adminv1.RestoreTrustReq
 	if err != nil {
 		return nil, adminrpc.Invalidf("a fingerprint has 64 hexadecimal digits")
 	}
-	if err := s.awaitViews(ctx, s.link(s.hubOf(req.Pact))); err != nil {
+	if err := s.link(s.hubOf(req.Pact)).awaitViews(ctx); err != nil {
 		return nil, err
 	}
 	r, err := s.command(ctx, req.Pact, func(r *replica, caller string) error {

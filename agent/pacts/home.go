@@ -23,9 +23,10 @@ const hintJoin = "ask the operator of that hub for a token, and run entente agen
 
 // link is the service's state of one hub. Service.mu guards the fields that change.
 type link struct {
-	name   string        // in the agent's file; "" for the first hub
-	synced chan struct{} // see Service.Synced
-	wake   chan struct{} // there may be something to upload
+	service *Service
+	name    string        // in the agent's file; "" for the first hub
+	synced  chan struct{} // see Service.Synced
+	wake    chan struct{} // there may be something to upload
 
 	client   Hub                   // nil if the agent's file has no such hub
 	id       string                // as reported by the hub; "" before that
@@ -69,7 +70,7 @@ func (s *Service) link(name string) *link {
 // linkLocked returns the link with the given name, which it creates if necessary.
 func (s *Service) linkLocked(name string) *link {
 	if s.links[name] == nil {
-		s.links[name] = &link{name: name, synced: make(chan struct{}), wake: make(chan struct{}, 1)}
+		s.links[name] = &link{service: s, name: name, synced: make(chan struct{}), wake: make(chan struct{}, 1)}
 	}
 	return s.links[name]
 }
@@ -116,7 +117,7 @@ func (s *Service) findHub(ctx context.Context, name string) (*link, error) {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, codeHubUnknown, "this agent has not joined a hub named %q", name).WithHint("%s", hintJoin)
 	}
 	l := s.link(name)
-	return l, s.awaitViews(ctx, l)
+	return l, l.awaitViews(ctx)
 }
 
 func (s *Service) appendAt(ctx context.Context, hub string, name crdt.Pact, entries ...ledger.Entry) error {
@@ -155,37 +156,37 @@ func (s *Service) findInvitationAtHubs(ctx context.Context, id ledger.Invitation
 }
 
 // isHomeless reports whether nothing ties the pact's name to a hub yet.
-func (r *replica) isHomeless() bool {
+func isHomeless(r *replica) bool {
 	return r.chain.Active() == nil && r.Reply == nil && len(r.Invitations) == 0
 }
 
 // awaitsHub reports whether the pact has moved to a hub for which the agent has no name yet.
-func (r *replica) awaitsHub() bool {
+func awaitsHub(r *replica) bool {
 	v := r.chain.Active()
 	return v != nil && v.Pact.Hub != "" && v.Pact.Hub != r.HubID
 }
 
-// moveTo makes l the pact's hub. Service.mu must be held.
-func (r *replica) moveTo(l *link) {
+// adopt makes l the hub of a pact. Service.mu must be held.
+func (l *link) adopt(r *replica) {
 	r.Hub, r.HubID, r.uploadErr = l.name, l.id, nil
 	view := l.viewOf(r.name)
 	r.setView(view.Ledger, view.invalid)
 	r.hasView = l.views != nil
 }
 
-// show passes on what a hub shows of the pact. Another hub than the pact's own can only supply a pact that
+// show passes on what the hub shows of a pact. Another hub than the pact's own can only supply a pact that
 // the agent lacks, or the versions that have moved the pact there, in case the old hub is gone. Service.mu
 // must be held.
-func (r *replica) show(l *link) {
+func (l *link) show(r *replica) {
 	switch view := l.viewOf(r.name); {
 	case r.Hub == l.name:
 		r.setView(view.Ledger, view.invalid)
-	case r.isHomeless():
+	case isHomeless(r):
 		if view.HasListed(r.self) || len(r.view.Entries()) == 0 && len(view.Entries()) > 0 {
-			r.moveTo(l)
+			l.adopt(r)
 		}
 	case hasVersion(view.Ledger, activeHash(r.chain)) && view.Active().Pact.Hub == l.id && l.id != "":
-		next, _ := applyValid(r.chain, view.Lacking(r.chain)) // moveTo reports an invalid entry
+		next, _ := applyValid(r.chain, view.Lacking(r.chain)) // adopt reports an invalid entry
 		r.advance(next)
 	}
 }
@@ -194,9 +195,9 @@ func (r *replica) show(l *link) {
 // whose name in the agent's file has changed. s.mu must be held.
 func (s *Service) reconcile(r *replica) {
 	r.hubNames = s.hubNames()
-	for r.awaitsHub() || s.following && r.Hub != "" && s.linkLocked(r.Hub).client == nil {
+	for awaitsHub(r) || s.following && r.Hub != "" && s.linkLocked(r.Hub).client == nil {
 		id := r.HubID
-		if r.awaitsHub() {
+		if awaitsHub(r) {
 			id = r.chain.Active().Pact.Hub
 		}
 		name, joined := r.hubNames[id]
@@ -204,13 +205,13 @@ func (s *Service) reconcile(r *replica) {
 			break
 		}
 		r.log(audit.ByAgent, "pact moved", "", "from", hubLabel(r.Hub), "to", hubLabel(name), "hub_id", id)
-		r.moveTo(s.links[name])
+		s.links[name].adopt(r)
 	}
 	r.reconcile(s.linkLocked(r.Hub).revoked)
 }
 
 // describeMove returns the end of the notice about a proposal with the given terms.
-func (r *replica) describeMove(terms *pact.Pact) string {
+func describeMove(r *replica, terms *pact.Pact) string {
 	switch name, joined := r.hubNames[terms.Hub]; {
 	case terms.Hub == r.chain.Active().Pact.Hub:
 		return ""

@@ -176,7 +176,7 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 		return nil, err
 	}
 	hubName := req.Hub
-	if r := s.replica(o.name); hubName == "" && !r.isHomeless() {
+	if r := s.replica(o.name); hubName == "" && !isHomeless(r) {
 		hubName = r.Hub
 	}
 	hub, err := s.findHub(ctx, hubName)
@@ -187,10 +187,10 @@ func (s *Service) CreateInvitation(ctx context.Context, req *adminv1.CreateInvit
 	code := ledger.NewCode(s.self, [16]byte(secret[:]))
 	var inv *ledger.Invitation
 	if _, err := s.update(o.name, func(r *replica) (err error) {
-		if r.Hub != hub.name && !r.isHomeless() {
+		if r.Hub != hub.name && !isHomeless(r) {
 			return r.stateError("is on hub %s", hubLabel(r.Hub)).WithHint("leave out --hub, or move the pact with entente pact move")
 		} else if r.Hub != hub.name {
-			r.moveTo(hub)
+			hub.adopt(r)
 		}
 		inv, err = r.invite(o, code)
 		return err

@@ -123,7 +123,7 @@ func (r *replica) findNotices() []notice {
 	for _, v := range r.current().Proposals {
 		if r.needsAcceptance(v) {
 			all.add(codeProposal, v.Hash.String(), "version %d (%s), proposed by site %s, needs this site's signature; review it with entente pact diff %s, then accept or reject it%s",
-				v.Pact.Version, v.Hash, v.Proposer, r.name, r.describeMove(v.Pact))
+				v.Pact.Version, v.Hash, v.Proposer, r.name, describeMove(r, v.Pact))
 		}
 	}
 	if r.takesPart() {
@@ -148,7 +148,7 @@ func (l *noticeList) addState(r *replica) {
 		} else if v == nil && r.view.Invitation(r.Reply.Invitation) == nil {
 			l.add(codeLapsed, "", "the invitation by %s has expired or was canceled, or the pact changed first; ask for a new invitation, or give up with entente pact leave", r.Reply.Inviter)
 		}
-	case r.state == adminv1.PactState_PACT_STATE_SUSPENDED && r.awaitsHub():
+	case r.state == adminv1.PactState_PACT_STATE_SUSPENDED && awaitsHub(r):
 		l.add(codeHubUnknown, "", "it does not sync, because it has moved to hub %s, which this agent has not joined or cannot reach; %s", r.chain.Active().Pact.Hub, hintJoin)
 	case m.isStalled(r):
 		l.add(codeSuspended, "", "it does not sync: another version took effect before the removal that was to end it; to end it, run entente pact leave %s", r.name)

@@ -130,8 +130,8 @@ func (r *replica) setView(view *ledger.Ledger, invalid error) {
 
 // acknowledge records entries that a hub has accepted, so that nothing waits for the next view.
 func (r *replica) acknowledge(l *link, entries []ledger.Entry) {
-	if r.Hub != l.name && r.isHomeless() {
-		r.moveTo(l)
+	if r.Hub != l.name && isHomeless(r) {
+		l.adopt(r)
 	}
 	if r.Hub != l.name { // the pact has moved meanwhile
 		return
@@ -228,7 +228,7 @@ func (r *replica) membership() adminv1.PactState {
 		return adminv1.PactState_PACT_STATE_REMOVED
 	case r.chain.Ended():
 		return adminv1.PactState_PACT_STATE_ENDED
-	case r.Removal.suspends(), r.saveErr != nil, r.awaitsHub():
+	case r.Removal.suspends(), r.saveErr != nil, awaitsHub(r):
 		return adminv1.PactState_PACT_STATE_SUSPENDED
 	}
 	return adminv1.PactState_PACT_STATE_ACTIVE

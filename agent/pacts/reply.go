@@ -76,10 +76,10 @@ func (s *Service) findInvitation(ctx context.Context, text string) (crdt.Pact, l
 		return "", code, refusal(wire.Errorf(wire.ReasonHubUnreachable, "the hub has not sent the invitation"))
 	}
 	s.observe(name, func(r *replica) {
-		if r.isHomeless() {
-			r.moveTo(hub)
+		if isHomeless(r) {
+			hub.adopt(r)
 		}
-		r.show(hub)
+		hub.show(r)
 	})
 	if r := s.replica(name); r.Hub != hub.name {
 		return "", code, adminrpc.Errorf(adminrpc.Refused, codeNameTaken, "this agent has another pact named %s, on hub %s", name, hubLabel(r.Hub)).

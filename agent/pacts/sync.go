@@ -24,7 +24,7 @@ const (
 // Run syncs the pacts of the first hub until ctx ends, and then closes Config.Hub and returns nil. It logs
 // failures and retries. Only one process may run the service of a data directory.
 func (s *Service) Run(ctx context.Context) error {
-	s.serve(ctx, s.link(""), s.config.Hub)
+	s.link("").serve(ctx, s.config.Hub)
 	return nil
 }
 
@@ -41,7 +41,7 @@ func (s *Service) Follow(ctx context.Context, hubs map[string]Hub) {
 	for name, client := range hubs {
 		l := s.linkLocked(name)
 		l.client = client
-		group.Go(func() { s.serve(ctx, l, client) })
+		group.Go(func() { l.serve(ctx, client) })
 	}
 	s.following = true
 	s.mu.Unlock()
@@ -53,11 +53,11 @@ func (s *Service) Follow(ctx context.Context, hubs map[string]Hub) {
 	group.Wait()
 }
 
-func (s *Service) serve(ctx context.Context, l *link, client Hub) {
+func (l *link) serve(ctx context.Context, client Hub) {
 	defer client.Close()
 	var group sync.WaitGroup
-	group.Go(func() { s.watch(ctx, l, client) })
-	s.maintain(ctx, l)
+	group.Go(func() { l.watch(ctx, client) })
+	l.maintain(ctx)
 	group.Wait()
 }
 
@@ -66,12 +66,13 @@ func newBackoff() *retry.Backoff {
 }
 
 // watch receives a hub's views.
-func (s *Service) watch(ctx context.Context, l *link, client Hub) {
+func (l *link) watch(ctx context.Context, client Hub) {
+	s := l.service
 	backoff := newBackoff()
 	for {
 		first := true
 		err := client.Watch(ctx, func(u wire.LedgerUpdate) {
-			s.receive(l, u, first)
+			l.receive(u, first)
 			first = false
 			backoff.Reset()
 		})
@@ -91,7 +92,8 @@ func (s *Service) watch(ctx context.Context, l *link, client Hub) {
 }
 
 // receive applies an update from a hub. The first one of a stream has all views.
-func (s *Service) receive(l *link, u wire.LedgerUpdate, first bool) {
+func (l *link) receive(u wire.LedgerUpdate, first bool) {
+	s := l.service
 	views := map[crdt.Pact]hubView{}
 	for name, entries := range u.Views {
 		view, invalid := applyValid(ledger.New(name), entries)
@@ -114,13 +116,13 @@ func (s *Service) receive(l *link, u wire.LedgerUpdate, first bool) {
 		switch _, shown := u.Views[r.name]; {
 		case shown:
 		case first || slices.Contains(u.Removed, r.name):
-			s.observe(r.name, func(r *replica) { r.show(l) })
+			s.observe(r.name, l.show)
 		case revocationsChanged:
 			s.observe(r.name, func(*replica) {})
 		}
 	}
 	for name := range views {
-		s.observe(name, func(r *replica) { r.show(l) })
+		s.observe(name, l.show)
 	}
 	s.mu.Lock()
 	if l.watchErr, l.cutOff = nil, false; !l.isSynced() {
@@ -134,7 +136,8 @@ func (s *Service) receive(l *link, u wire.LedgerUpdate, first bool) {
 }
 
 // awaitViews waits until a hub has sent its views once.
-func (s *Service) awaitViews(ctx context.Context, l *link) error {
+func (l *link) awaitViews(ctx context.Context) error {
+	s := l.service
 	ctx, cancel := context.WithTimeout(ctx, hubTimeout)
 	defer cancel()
 	var cause error
@@ -153,7 +156,7 @@ func (s *Service) awaitViews(ctx context.Context, l *link) error {
 }
 
 // maintain uploads what a hub lacks, and makes the changes of its pacts that are due with time.
-func (s *Service) maintain(ctx context.Context, l *link) {
+func (l *link) maintain(ctx context.Context) {
 	backoff := newBackoff()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -164,7 +167,7 @@ func (s *Service) maintain(ctx context.Context, l *link) {
 		case <-l.wake:
 		case <-timer.C:
 		}
-		if s.check(ctx, l) {
+		if l.check(ctx) {
 			backoff.Reset()
 			timer.Reset(checkInterval)
 		} else {
@@ -174,7 +177,8 @@ func (s *Service) maintain(ctx context.Context, l *link) {
 }
 
 // check brings every pact of a hub up to date, and returns false if something must be retried.
-func (s *Service) check(ctx context.Context, l *link) (ok bool) {
+func (l *link) check(ctx context.Context) (ok bool) {
+	s := l.service
 	ok = true
 	for _, r := range s.all() {
 		if r.Hub != l.name || r.isEmpty() && len(r.uploads(s.config.IsStandby())) == 0 {

@@ -120,7 +120,7 @@ func (a *testAgent) receiveViews() {
 	if len(entries) > 0 {
 		u.Views = map[crdt.Pact][]ledger.Entry{ops: entries}
 	}
-	a.receive(a.link(""), u, true)
+	a.link("").receive(u, true)
 }
 
 func (w *world) settle() {
@@ -130,7 +130,7 @@ func (w *world) settle() {
 		for _, a := range w.agents {
 			if !a.offline {
 				a.receiveViews()
-				a.check(w.t.Context(), a.link(""))
+				a.link("").check(w.t.Context())
 			}
 		}
 		if w.ledger == before {

@@ -129,6 +129,20 @@ func TestStates(t *testing.T) {
 			},
 			want: []string{"Connecting to the hub"}, wantNot: []string{"unreachable", "nterrupted", `id="problems"`, "Up to date"},
 		},
+		"further hub": {
+			change: func(f *fake) {
+				f.report(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, "east")
+				f.FurtherHubs, f.Pacts[0].Hub = []*adminv1.UplinkStatus{{Name: "east"}}, "east"
+			},
+			want: []string{"This affects only tickets", "globex Unknown", "Not connected to hub east"}, banner: "Hub east is unreachable",
+		},
+		"hub without pacts": {
+			change: func(f *fake) {
+				f.report(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, "east")
+				f.FurtherHubs = []*adminv1.UplinkStatus{{Name: "east"}}
+			},
+			want: []string{"syncing is not affected", "Up to date", "Online"},
+		},
 		"credentials": {
 			change: func(f *fake) {
 				f.report(adminv1.AgentProblem_KIND_AUTH_FAILED, "cloud")
