@@ -40,7 +40,7 @@ func TestPactMovesUnderLoad(t *testing.T) {
 	moving.AwaitProgress(400) // the reseed then has several parts
 
 	acme.Entente("agent", "join", east.Token("acme"), "--name", "east")
-	await(t, acme, "signed version 2", "pact", "move", "tickets", "--to", "east", "--yes")
+	await(t, acme, "signed version 2", "pact", "move", "tickets", "--hub", "east", "--yes")
 	await(t, globex, "entente agent join", "pact", "accept", "tickets", "--yes")
 	globex.Entente("agent", "join", east.Token("globex"), "--name", "new")
 	await(t, globex, "It moves the pact to hub new", "pact", "show", "tickets")
@@ -65,7 +65,7 @@ func TestPactMovesUnderLoad(t *testing.T) {
 	moving.AwaitProgress(100)
 	await(t, west, "moved", "hub", "pacts")
 	west.Entente("hub", "erase", "tickets", "--yes")
-	await(t, acme, "pact.hub_used", "pact", "move", "tickets", "--to", "default", "--yes")
+	await(t, acme, "pact.hub_used", "pact", "move", "tickets", "--hub", "default", "--yes")
 	for _, agent := range []*deploytest.Server{acme, globex} {
 		out := agent.Entente("agent", "check")
 		if got := strings.Count(out, "reachable, protocol"); got != 2 {

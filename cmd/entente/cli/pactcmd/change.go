@@ -71,7 +71,7 @@ func newPropose() *cobra.Command {
 func newMove() *cobra.Command {
 	req := &adminv1.ProposePactRequest{}
 	c := withAgent(&cobra.Command{
-		Use:   "move PACT --to HUB",
+		Use:   "move PACT --hub HUB",
 		Short: "Propose to move a pact to another hub",
 		Long: "Propose a version that moves a pact to another hub. Every member must join that hub (entente agent join) and\n" +
 			"accept the version (entente pact accept). The agents then upload the pact to the new hub, and no edit is lost\n" +
@@ -79,7 +79,7 @@ func newMove() *cobra.Command {
 		Args: cobra.ExactArgs(1),
 	}, func(s *session, args []string) error {
 		if req.Hub == "" {
-			return render.Usagef("name the hub with --to")
+			return render.Usagef("name the new hub with --hub")
 		}
 		before, self, err := s.get(args[0])
 		if err != nil {
@@ -98,7 +98,7 @@ func newMove() *cobra.Command {
 		}
 		return s.reportProposal(before, resp.Proposal, describeOutcome(resp.Pact, self, resp.Proposal.Number), resp)
 	})
-	c.Flags().StringVar(&req.Hub, "to", "", "name of the hub in the agent's file, or "+admin.FirstHub+" for the first hub (required)")
+	c.Flags().StringVar(&req.Hub, "hub", "", "name of the new hub in the agent's file, or "+admin.FirstHub+" for the first hub (required)")
 	addYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
 	return c
