@@ -279,7 +279,9 @@ func TestPactBeginsOnAFurtherHub(t *testing.T) {
 	if err := os.RemoveAll(acme.dir); err != nil {
 		t.Fatal(err)
 	}
-	globex.shop.Create("ana", map[string]value.Value{"title": value.Text("desk"), "stock": value.Int(2)}, time.Time{})
+	if err := globex.shop.Edit("ana", globex.shop.Keys()[0], map[string]value.Value{"title": value.Text("desk lamp")}, time.Time{}); err != nil {
+		t.Fatal(err)
+	}
 	acme.start(west, further)
-	acme.awaitSync("east", "lamp 7; desk 2")
+	acme.awaitSync("east", "desk lamp 7")
 }
