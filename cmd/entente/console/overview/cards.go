@@ -119,7 +119,7 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []problem) card {
 		c.Tone, c.State = web.ToneWait, "Not started"
 	case has(delaying):
 		c.Tone, c.State = web.ToneWarn, "Delayed"
-	case s.status.Hub.GetConnecting():
+	case admin.HubNamed(s.status, p.Hub).GetConnecting():
 		c.Tone, c.State = web.ToneInfo, "Connecting to the hub"
 	case slices.ContainsFunc(c.Partners, func(one partner) bool { return one.problem != "" }):
 		c.Tone, c.State = web.ToneWait, "Waiting for partner"

@@ -159,7 +159,7 @@ func (l *problemList) addReported(reported *adminv1.AgentProblem) {
 	case adminv1.AgentProblem_KIND_DISK_FULL:
 		p.Title, p.Text = "The agent's disk is full", "Ask the administrator of the agent's server to free some space. Syncing then resumes by itself, and nothing is lost."
 	case adminv1.AgentProblem_KIND_HUB_DISCONNECTED, adminv1.AgentProblem_KIND_HUB_SILENT:
-		if l.status.Hub.GetConnecting() {
+		if admin.HubNamed(l.status, name).GetConnecting() {
 			return
 		}
 		p.Title, p.Text = "The hub is unreachable", "Changes wait on both sides and sync when the connection is back. If this lasts, ask your network team or the hub's operator."
@@ -329,7 +329,7 @@ func (l *problemList) addSystem(s *adminv1.SystemStatus) {
 }
 
 func (l *problemList) addSync(p *adminv1.PactStatus) {
-	if lag := p.Lag.AsDuration(); lag > maxSendDelay && !l.status.Hub.GetConnecting() && !l.has(delaying, p.Pact) {
+	if lag := p.Lag.AsDuration(); lag > maxSendDelay && !admin.HubNamed(l.status, p.Hub).GetConnecting() && !l.has(delaying, p.Pact) {
 		l.add(problem{
 			urgency: delaying, pacts: []string{p.Pact}, Title: "Your changes in " + p.Pact + " are waiting for the hub",
 			Text: "The oldest has waited for " + web.Duration(lag) + ". If this lasts, ask the hub's operator.",
