@@ -93,14 +93,13 @@ func (s *Service) CreateSetup(ctx context.Context, req *adminv1.CreateSetupReque
 	if len(rejected) > 0 {
 		return &adminv1.CreateSetupResponse{Problems: rejected}, nil
 	}
-	header, rejected := readHeader(ctx, spec, opts)
-	if len(rejected) > 0 {
+	if _, rejected = readHeader(ctx, spec, opts); len(rejected) > 0 {
 		return &adminv1.CreateSetupResponse{Problems: rejected}, nil
 	}
 	var out *generated
 	for n := 2; ; n++ {
 		if out, err = generate(ctx, opts, p); err != nil {
-			return &adminv1.CreateSetupResponse{Problems: explainDraft(spec, opts, header != nil, err)}, nil
+			return &adminv1.CreateSetupResponse{Problems: explainDraft(ctx, spec, opts, err)}, nil
 		}
 		if same := out.duplicateIn(files, p); same != nil {
 			if pending, err := s.findSetup(files, same.System()); err == nil {

@@ -53,7 +53,7 @@ func (s *Service) DescribeSource(ctx context.Context, req *adminv1.DescribeSourc
 		return resp, nil
 	}
 	if terms, err := draftTerms(ctx, opts, header); err != nil {
-		resp.Problems = explainDraft(spec, opts, false, err)
+		resp.Problems = explainDraft(ctx, spec, opts, err)
 	} else {
 		resp.Document = terms.Encode()
 	}
@@ -80,7 +80,7 @@ func readHeader(ctx context.Context, spec connectors.Spec, opts draft.Options) (
 	}
 	header, err := draft.ReadHeader(ctx, opts)
 	if err != nil {
-		return nil, explainDraft(spec, opts, false, err)
+		return nil, explainDraft(ctx, spec, opts, err)
 	}
 	if header != nil && slices.ContainsFunc(header.Key, func(name string) bool {
 		return !slices.ContainsFunc(header.Columns, func(c connectors.FieldSchema) bool { return c.Name == name })
@@ -90,9 +90,8 @@ func readHeader(ctx context.Context, spec connectors.Spec, opts draft.Options) (
 	return header, rejected
 }
 
-// explainDraft attributes an error of package draft to a field of the request. reached means that
-// the system has just answered, so that its address and credentials are not the cause.
-func explainDraft(spec connectors.Spec, opts draft.Options, reached bool, err error) (all problems) {
+// explainDraft attributes an error of package draft to a field of the request.
+func explainDraft(ctx context.Context, spec connectors.Spec, opts draft.Options, err error) (all problems) {
 	first := ""
 	if settings := describeOptions("", spec.Scope); len(settings) > 0 {
 		first = settings[0].Key
@@ -104,8 +103,13 @@ func explainDraft(spec connectors.Spec, opts draft.Options, reached bool, err er
 		all.add(map[string]string{"from": first, "record": "record"}[e.Option], "%v", e)
 	case known && cause.Message != "" && strings.HasPrefix(cause.Field, "scope."):
 		all.add(strings.TrimPrefix(cause.Field, "scope."), "%s", cause.Message)
-	case known && cause.Message != "" && reached:
-		all.add(first, "%s", cause.Message)
+	case known && cause.Message != "" && cause.Class == connectors.ClassUnavailable && cause.Status == 0 && isReachable(ctx, opts):
+		// Connectors also wait for a table or file to be corrected.
+		key := first
+		if strings.Contains(cause.Message, "scope.key") {
+			key = "key"
+		}
+		all.add(key, "%s", strings.ReplaceAll(cause.Message, "scope.key", "the setting Key"))
 	case called:
 		key := ""
 		if class := connectors.ClassOf(err); class == connectors.ClassNotFound || class == connectors.ClassInvalid {
@@ -124,6 +128,16 @@ func explainDraft(spec connectors.Spec, opts draft.Options, reached bool, err er
 		all.add(first, "%v", err)
 	}
 	return all
+}
+
+// isReachable reports whether the connection passes its test.
+func isReachable(ctx context.Context, opts draft.Options) bool {
+	c, err := config.OpenConnection(opts.AgentFile, opts.Part.Connection, opts.Runtime)
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	return test(ctx, c.Spec, c.Env).Result == adminv1.ConnectionTest_RESULT_PASSED
 }
 
 // invalidScopeKey returns the setting that a finding about the scope means, or "". The finding itself

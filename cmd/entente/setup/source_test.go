@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"database/sql"
 	"fmt"
 	"maps"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/connectors/sqlite"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -76,5 +78,28 @@ func TestPactFromFile(t *testing.T) {
 	}
 	if text := string(must(os.ReadFile(f.path("bindings/acme-csv.yaml")))); !strings.Contains(text, "\n  cost: cost\n") || !strings.Contains(text, "\n  bought: bought\n") {
 		t.Errorf("the typed columns are not mapped:\n%s", text)
+	}
+}
+
+func TestPactFromTable(t *testing.T) {
+	f := newFixture(t)
+	f.config.Runtime.Specs["sqlite"] = sqlite.Spec()
+	must(0, os.Mkdir(f.path(filesDir), 0o700))
+	db := must(sql.Open("sqlite", f.path("files/a.db")))
+	must(db.ExecContext(t.Context(), "CREATE TABLE assets (id integer PRIMARY KEY, tag text NOT NULL UNIQUE); CREATE TABLE notes (body text)"))
+	must(0, db.Close())
+	connect := func(name string) []*adminv1.SettingProblem {
+		settings := map[string]string{"url": "file://" + f.filesURLPath() + name}
+		return must(f.save(&adminv1.SaveConnectionRequest{Name: "db", Connector: "sqlite", Settings: settings})).Problems
+	}
+	wantProblem(t, connect(""), "url", "this is a directory")
+	connect("/a.db")
+	describe := func(table string) *adminv1.DescribeSourceResponse {
+		return must(f.DescribeSource(t.Context(), &adminv1.DescribeSourceRequest{Connection: "db", Scope: map[string]string{"table": table}}))
+	}
+	wantProblem(t, describe("gone").Problems, "table", "does not exist")
+	wantProblem(t, describe("notes").Problems, "key", "no primary key")
+	if terms := must(pact.Decode(describe("assets").Document)); terms.Record != "asset" || !slices.Equal(terms.Key, []crdt.Field{"tag"}) {
+		t.Errorf("drafted %+v", terms)
 	}
 }
