@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"
@@ -69,7 +70,8 @@ type Author struct {
 // Keyring holds the keys of all pacts of one agent. It is safe for concurrent use. With a nil
 // Keyring, ops are neither encrypted nor signed.
 type Keyring struct {
-	pacts map[crdt.Pact]*Pact
+	pacts    map[crdt.Pact]*Pact
+	lastLink atomic.Pointer[LinkCipher] // a cache
 }
 
 // New returns a keyring for the given pacts, which must not be modified afterward.

@@ -263,25 +263,46 @@ type LinkKey [32]byte
 // Format hides the key from every fmt verb.
 func (LinkKey) Format(f fmt.State, _ rune) { _, _ = fmt.Fprint(f, "link key ***") }
 
-// Seal is like Keyring.Seal, for a link register.
-func (k LinkKey) Seal(op *crdt.Op, v value.Value) ([]byte, error) {
-	if err := CheckSize(v); err != nil {
-		return nil, err
-	}
-	c, err := seal.NewCipher(seal.Key{ID: linkKeyID, Secret: k})
-	if err != nil {
-		return nil, err
-	}
-	return c.Seal(op, v), nil
+// LinkCipher seals and opens link registers with one LinkKey.
+type LinkCipher struct {
+	key    LinkKey
+	cipher *seal.Cipher
+	err    error
 }
 
-// Open returns the value of a link op. It fails unless k sealed that value for op.
-func (k LinkKey) Open(op *crdt.Op) (value.Value, error) {
-	c, err := seal.NewCipher(seal.Key{ID: linkKeyID, Secret: k})
-	if err != nil {
-		return value.Value{}, err
+// Format hides the key from every fmt verb.
+func (c *LinkCipher) Format(f fmt.State, verb rune) { c.key.Format(f, verb) }
+
+// LinkCipher returns the cipher for key. Deriving it takes longer than using it, so k, which may be nil,
+// keeps the last one.
+func (k *Keyring) LinkCipher(key LinkKey) *LinkCipher {
+	if k != nil {
+		if c := k.lastLink.Load(); c != nil && c.key == key {
+			return c
+		}
 	}
-	return c.Open(op)
+	c := &LinkCipher{key: key}
+	c.cipher, c.err = seal.NewCipher(seal.Key{ID: linkKeyID, Secret: key})
+	if k != nil {
+		k.lastLink.Store(c)
+	}
+	return c
+}
+
+// Seal is like Keyring.Seal, for a link register.
+func (c *LinkCipher) Seal(op *crdt.Op, v value.Value) ([]byte, error) {
+	if err := errors.Join(c.err, CheckSize(v)); err != nil {
+		return nil, err
+	}
+	return c.cipher.Seal(op, v), nil
+}
+
+// Open returns the value of a link op. It fails unless c's key sealed that value for op.
+func (c *LinkCipher) Open(op *crdt.Op) (value.Value, error) {
+	if c.err != nil {
+		return value.Value{}, c.err
+	}
+	return c.cipher.Open(op)
 }
 
 // HasLinkKey reports whether some agent's LinkKey sealed op.

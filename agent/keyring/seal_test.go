@@ -149,18 +149,19 @@ func TestSealNeverFallsBackToPlain(t *testing.T) {
 
 func TestLinkKey(t *testing.T) {
 	key, op := keyring.LinkKey{'S', 'S'}, opOn("ticket", crdt.LinkField("acme", "desk"))
+	ring := keyring.New()
 	var err error
-	if op.Value, err = key.Seal(op, secretText); err != nil {
+	if op.Value, err = ring.LinkCipher(key).Seal(op, secretText); err != nil {
 		t.Fatal(err)
 	}
-	if v, err := key.Open(op); err != nil || !v.Equal(secretText) {
+	if v, err := (*keyring.Keyring)(nil).LinkCipher(key).Open(op); err != nil || !v.Equal(secretText) {
 		t.Errorf("got %s, %v", v, err)
 	}
-	if _, err := (keyring.LinkKey{}).Open(op); err == nil {
+	if _, err := ring.LinkCipher(keyring.LinkKey{}).Open(op); err == nil {
 		t.Error("another agent opens the link")
 	}
 	wantOpen(t, keysAt(limitedPact(), "globex", 0), op, keyring.ErrNotReader)
-	if out := fmt.Sprintf("%v %x %d", key, key, crdt.IDKey(key)); strings.Contains(out, "83") || strings.Contains(out, "53") {
+	if out := fmt.Sprintf("%v %v %x %d", ring.LinkCipher(key), key, key, crdt.IDKey(key)); strings.Contains(out, "83") || strings.Contains(out, "53") {
 		t.Errorf("a key is printed: %s", out)
 	}
 }

@@ -39,6 +39,15 @@ const formatFile = "FORMAT"
 const (
 	memTableBytes = 16 << 20
 	valueBytesMax = 1 << 20
+	// A compaction builds up to five tables at once, and allocates twice their size.
+	tableBytes = 4 << 20
+	// A block holds several rows of a few KiB. With smaller blocks, building a table wastes memory.
+	blockBytes = 16 << 10
+	// Record IDs are random, so a compaction rewrites the whole next level. A base level of about the
+	// size of level 0 keeps the number of levels low.
+	baseLevelBytes = 64 << 20
+	// levelZeroTablesMax makes commits wait for compactions, which may merge these tables in memory.
+	levelZeroTablesMax = 8
 )
 
 // Badger is a Store in a directory. Every Update is synced before it returns.
@@ -109,11 +118,17 @@ func (s *Badger) open(dir string, space badgerdir.SpaceFunc) error {
 }
 
 func databaseOptions(dir string) badger.Options {
-	return badger.DefaultOptions(dir).
+	opts := badger.DefaultOptions(dir)
+	opts.TableSizeMultiplier = 1
+	return opts.
 		WithLogger(nil).
 		WithSyncWrites(true).
 		WithMemTableSize(memTableBytes).
-		WithNumMemtables(2).
+		WithNumMemtables(1).
+		WithBaseTableSize(tableBytes).
+		WithBlockSize(blockBytes).
+		WithBaseLevelSize(baseLevelBytes).
+		WithNumLevelZeroTablesStall(levelZeroTablesMax).
 		WithBlockCacheSize(0). // the data files are memory-mapped and uncompressed
 		WithMetricsEnabled(false).
 		WithNumCompactors(2).
@@ -154,6 +169,7 @@ func (s *Badger) Update(fn func(Tx) error) error {
 	for key, value := range tx.writes.rows {
 		s.cache.put(key, value)
 	}
+	releaseBuilder(s.db)
 	if err := s.syncer.sync(s.db); err != nil {
 		s.failed = fmt.Errorf("agent store: sync directory: %w", err)
 	}

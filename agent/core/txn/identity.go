@@ -44,7 +44,10 @@ func (t *Txn) LoadIdentity() (known bool, err error) {
 }
 
 // SaveIdentity stores Self.
-func (t *Txn) SaveIdentity() error { return identityRow.Put(t.Tx, t.Self) }
+func (t *Txn) SaveIdentity() error {
+	t.linkKey = nil // the seed may have changed
+	return identityRow.Put(t.Tx, t.Self)
+}
 
 // Incarnation returns the incarnation of new ops, or 0 before the first Opened.
 func Incarnation(tx store.Tx) (uint64, error) {
@@ -108,9 +111,12 @@ func (t *Txn) EntryID(system string, key connectors.Key, collection connectors.C
 	return crdt.EntryID(t.Config.Site, crdt.RecordID(t.DeriveFromSeed(purpose, system, string(key), entry)[:16]))
 }
 
-// LinkKey returns the key that seals link registers.
-func (t *Txn) LinkKey() keyring.LinkKey {
-	return keyring.LinkKey(t.DeriveFromSeed("link"))
+// LinkKey returns the cipher that seals link registers.
+func (t *Txn) LinkKey() *keyring.LinkCipher {
+	if t.linkKey == nil {
+		t.linkKey = t.Config.Keyring.LinkCipher(keyring.LinkKey(t.DeriveFromSeed("link")))
+	}
+	return t.linkKey
 }
 
 // SupersededBy returns the incarnation of the copy that has taken over, or 0 if this copy is

@@ -17,6 +17,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
@@ -44,6 +45,7 @@ type Txn struct {
 	shadows     map[shadowKey]*cachedShadow
 	shadowOrder []shadowKey            // keys of shadows in order of first use
 	pendingOps  map[crdt.Key][]crdt.Op // cache of PendingOpsOf
+	linkKey     *keyring.LinkCipher    // cache of LinkKey
 
 	effects []effect.Effect
 	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind

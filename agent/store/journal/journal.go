@@ -10,7 +10,7 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// LinesMax limits the lines of one record that have the same time. Further lines are dropped.
+// LinesMax limits the lines of one record that one step adds. Further lines are dropped.
 const LinesMax = 256
 
 // noteBytesMax limits the length of Line.Note and Line.By.
@@ -104,7 +104,7 @@ func AddAll(tx store.Tx, atMillis int64, all []RecordLines) error {
 		for n < min(len(all), stepRecordsMax) && all[n].Pact == all[0].Pact {
 			n++
 		}
-		if err := addStep(tx, all[0].Pact, max(atMillis, 0), all[:n]); err != nil {
+		if err := addStep(tx, all[0].Pact, atMillis, all[:n]); err != nil {
 			return err
 		}
 		all = all[n:]
@@ -120,17 +120,8 @@ func addStep(tx store.Tx, pact crdt.Pact, atMillis int64, all []RecordLines) err
 	index := steps.At(timePart(atMillis), string(pact), table.Number(state.Steps))
 	s := step{records: make([]crdt.RecordID, len(all)), bytes: int64(len(index.Key))}
 	for i, r := range all {
-		row, lines := linesRow(pact, r.Record, atMillis), r.Lines
-		if atMillis <= state.NewestMillis { // otherwise the row cannot exist
-			old, err := row.Load(tx)
-			if err != nil {
-				return err
-			}
-			if len(old) > 0 {
-				lines = append(old, lines...) // counted twice, which errs on the safe side
-			}
-		}
-		size, err := row.Write(tx, lines[:min(len(lines), LinesMax)])
+		row := linesRow(pact, r.Record, atMillis, state.Steps)
+		size, err := row.Write(tx, r.Lines[:min(len(r.Lines), LinesMax)])
 		if err != nil {
 			return err
 		}
@@ -140,14 +131,15 @@ func addStep(tx store.Tx, pact crdt.Pact, atMillis int64, all []RecordLines) err
 	if err := index.Put(tx, s); err != nil {
 		return err
 	}
-	state.Bytes, state.Steps, state.NewestMillis = state.Bytes+s.bytes, state.Steps+1, max(state.NewestMillis, atMillis)
+	state.Bytes += s.bytes
+	state.Steps++
 	return states.At(string(pact)).Put(tx, state)
 }
 
 // Scan calls fn for each line of a record from sinceMillis on, oldest first, until fn returns
 // store.ErrStop.
 func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, fn func(Line) error) error {
-	rows := timelines.Range(string(pact), table.ID(record)).From(linesRow(pact, record, sinceMillis).Key)
+	rows := timelines.Range(string(pact), table.ID(record)).From(linesRow(pact, record, sinceMillis, 0).Key)
 	return rows.Scan(tx, func(key table.Key, lines []Line) error {
 		for _, line := range lines {
 			line.AtMillis = int64(key.Number(2))
@@ -160,8 +152,8 @@ func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, 
 }
 
 // Prune deletes the oldest lines while they are older than beforeMillis or the journal is larger than
-// bytesMax. It stops once it has deleted rowsMax rows, each holding the lines of one record at one
-// time, and then reports whether more are due.
+// bytesMax. It stops once it has deleted rowsMax rows, each holding the lines of one record from one
+// step, and then reports whether more are due.
 func Prune(tx store.Tx, beforeMillis, bytesMax int64, rowsMax int) (more bool, err error) {
 	var bytes int64
 	err = states.Range().Scan(tx, func(_ table.Key, state *agentv1.JournalState) error {
@@ -185,7 +177,7 @@ func Prune(tx store.Tx, beforeMillis, bytesMax int64, rowsMax int) (more bool, e
 func deleteStep(tx store.Tx, key table.Key, s step) error {
 	pact := key.Text(1)
 	for _, record := range s.records {
-		if err := linesRow(crdt.Pact(pact), record, int64(key.Number(0))).Delete(tx); err != nil {
+		if err := linesRow(crdt.Pact(pact), record, int64(key.Number(0)), key.Number(2)).Delete(tx); err != nil {
 			return err
 		}
 	}
@@ -200,8 +192,8 @@ func deleteStep(tx store.Tx, key table.Key, s step) error {
 	return states.At(pact).Put(tx, state)
 }
 
-func linesRow(pact crdt.Pact, record crdt.RecordID, atMillis int64) table.Row[[]Line] {
-	return timelines.At(string(pact), table.ID(record), timePart(atMillis))
+func linesRow(pact crdt.Pact, record crdt.RecordID, atMillis int64, step uint64) table.Row[[]Line] {
+	return timelines.At(string(pact), table.ID(record), timePart(atMillis), table.Number(step))
 }
 
 // timePart converts a time to a key part. Times before 1970 become 0.

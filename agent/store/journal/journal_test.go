@@ -149,13 +149,13 @@ func TestPruneDeletesLimitedRows(t *testing.T) {
 
 func TestAddLimitsLinesAndNotes(t *testing.T) {
 	db := store.NewMemory()
-	lines := make([]Line, LinesMax-1)
+	lines := make([]Line, LinesMax+1)
 	for i := range lines {
 		lines[i] = Line{AtMillis: 1, Kind: Held, Note: strings.Repeat("n", noteBytesMax+1)}
 	}
 	n := 0
 	err := db.Update(func(tx store.Tx) error {
-		err := errors.Join(Add(tx, "p", crdt.RecordID{1}, 1, lines), Add(tx, "p", crdt.RecordID{1}, 1, lines))
+		err := Add(tx, "p", crdt.RecordID{1}, 1, lines)
 		return errors.Join(err, Scan(tx, "p", crdt.RecordID{1}, 0, func(l Line) error {
 			n++
 			if len(l.Note) != noteBytesMax || !bytes.HasPrefix([]byte(l.Note), []byte("nn")) {

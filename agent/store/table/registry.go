@@ -45,7 +45,7 @@ var (
 	NaturalIDs       = defineRefs('g', "natural IDs of unlinked records", system, localKey)
 
 	// agent/store/journal
-	JournalLines  = define[agentv1.JournalLines]('J', "journal lines", pact, record, number("time"))
+	JournalLines  = define[agentv1.JournalLines]('J', "journal lines", pact, record, number("time"), number("step"))
 	JournalTimes  = define[agentv1.JournalStep]('K', "journal times", number("time"), pact, number("step"))
 	JournalStates = define[agentv1.JournalState](':', "journal states", pact)
 

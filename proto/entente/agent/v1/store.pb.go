@@ -2070,9 +2070,8 @@ func (x *JournalStep) GetBytes() int64 {
 // JournalState summarizes the journal of one pact.
 type JournalState struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Bytes         int64                  `protobuf:"varint,1,opt,name=bytes" json:"bytes,omitempty"`                                   // the sum over its JournalSteps
-	Steps         uint64                 `protobuf:"varint,2,opt,name=steps" json:"steps,omitempty"`                                   // the number of JournalSteps ever written
-	NewestMillis  int64                  `protobuf:"varint,3,opt,name=newest_millis,json=newestMillis" json:"newest_millis,omitempty"` // no line has a later time
+	Bytes         int64                  `protobuf:"varint,1,opt,name=bytes" json:"bytes,omitempty"` // the sum over its JournalSteps
+	Steps         uint64                 `protobuf:"varint,2,opt,name=steps" json:"steps,omitempty"` // the number of JournalSteps ever written
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2117,13 +2116,6 @@ func (x *JournalState) GetBytes() int64 {
 func (x *JournalState) GetSteps() uint64 {
 	if x != nil {
 		return x.Steps
-	}
-	return 0
-}
-
-func (x *JournalState) GetNewestMillis() int64 {
-	if x != nil {
-		return x.NewestMillis
 	}
 	return 0
 }
@@ -2917,11 +2909,10 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x05lines\x18\x01 \x03(\v2\x1d.entente.agent.v1.JournalLineR\x05lines\"=\n" +
 	"\vJournalStep\x12\x18\n" +
 	"\arecords\x18\x01 \x03(\fR\arecords\x12\x14\n" +
-	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\"_\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\":\n" +
 	"\fJournalState\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x14\n" +
-	"\x05steps\x18\x02 \x01(\x04R\x05steps\x12#\n" +
-	"\rnewest_millis\x18\x03 \x01(\x03R\fnewestMillis\"\xf9\x02\n" +
+	"\x05steps\x18\x02 \x01(\x04R\x05steps\"\xf9\x02\n" +
 	"\vJournalLine\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x14\n" +
