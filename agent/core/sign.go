@@ -30,3 +30,7 @@ func SignOps(tx store.Tx, cfg *model.Config, cache *sign.Cache) error {
 	}
 	return rows.Flush()
 }
+
+// ShareRows wraps tx so that the calls of [Step] and [SignOps] that receive the result share their decoded
+// rows. Nothing else may write to tx meanwhile.
+func ShareRows(tx store.Tx) store.Tx { return table.BufferOf(tx) }
