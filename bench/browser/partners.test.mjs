@@ -96,8 +96,8 @@ test('partners pair with a one-way pact, and a site creates one of its own', asy
   await globex.type(globex.field('Invitation code'), code);
   await globex.open(globex.button('Show the invitation'));
   const shared = await globex.page.locator('table').innerText();
-  assert.match(shared, /title\s+Text\s+You receive/);
-  assert.match(shared, /comments\s+Comments\s+Both ways/);
+  assert.match(shared, /title\s+Text\s+Must have a value\.\s+You receive/);
+  assert.match(shared, /comments\s+Comments\s+None\s+Both ways/);
   assert.doesNotMatch(shared, /attachments/);
   await globex.inspect('partners-offer');
   await globex.open(globex.button('Accept and continue'));
