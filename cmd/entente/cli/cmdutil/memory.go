@@ -22,7 +22,7 @@ const (
 // An agent has a small heap and allocates a lot while it syncs in bulk, so its heap may grow further
 // between collections, up to agentHeapBytes.
 const (
-	agentHeapBytes    = 150 << 20
+	agentHeapBytes    = 96 << 20
 	maxAgentGCPercent = 300
 )
 

@@ -16,7 +16,7 @@ func TestGCPercent(t *testing.T) {
 }
 
 func TestAgentGCPercent(t *testing.T) {
-	for live, want := range map[uint64]int{0: 300, 20 << 20: 300, 75 << 20: 100, 140 << 20: 40, 640 << 20: 20} {
+	for live, want := range map[uint64]int{0: 300, 20 << 20: 300, 48 << 20: 100, 140 << 20: 40, 640 << 20: 20} {
 		if got := agentGCPercent(live); got != want {
 			t.Errorf("%d MiB live: %d %%, want %d", live>>20, got, want)
 		}
