@@ -392,10 +392,11 @@ func (s *Supervisor) awaitKeys(ctx context.Context, hub string) error {
 	case <-ctx.Done():
 	}
 	select {
-	case <-apply.done:
+	case err := <-apply.done:
+		return cmp.Or(err, ctx.Err())
 	case <-ctx.Done():
+		return ctx.Err()
 	}
-	return ctx.Err()
 }
 
 // start builds an agent and runs it. An error is also the result of s.stopAgent.
