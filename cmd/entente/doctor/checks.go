@@ -33,14 +33,14 @@ const minFreeBytes = 256 << 20
 func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 	if d.wants("tls") {
 		d.checkExpiry("agent "+string(a.Config.Site)+"/"+string(a.Config.Name), a.Credentials.Certificate().Leaf, whoUser,
-			"start the agent, which renews it; if it is running, its log says why it cannot")
+			"start the agent, which renews it; if it is running, its log has the reason")
 	}
 	for _, address := range a.Config.Hub {
 		d.checkHubPath(ctx, a.Dialer, a.Credentials.TLSConfig(), address)
 	}
 	for _, h := range a.FurtherHubs {
 		if d.wants("tls") {
-			d.checkExpiry("agent at hub "+h.Name, h.Credentials.Certificate().Leaf, whoUser, "start the agent, which renews it; if it is running, its log says why it cannot")
+			d.checkExpiry("agent at hub "+h.Name, h.Credentials.Certificate().Leaf, whoUser, "start the agent, which renews it; if it is running, its log has the reason")
 		}
 		for _, address := range h.Addresses {
 			d.checkHubPath(ctx, h.Dialer, h.Credentials.TLSConfig(), address)
