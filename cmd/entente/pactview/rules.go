@@ -12,7 +12,7 @@ const Unencrypted = "encryption is off, so the hub's operator can read all share
 
 // Rules returns sentences about the terms of p that concern no single field.
 func Rules(p *pact.Pact) (rules []string) {
-	for _, key := range []string{"record", "key", "delete", "merge", "limits", "former_members"} {
+	for _, key := range []string{"record", "key", "delete", "merge", "limits", "former_members", "hub"} {
 		rules = append(rules, Explain(p, key)...)
 	}
 	if !p.Unencrypted {
@@ -56,6 +56,8 @@ func Explain(p *pact.Pact, key string) []string {
 	case key == "delete":
 		s.add(len(p.Deletes) == 0, "Deleting a record deletes nothing at other sites.")
 		s.add(len(p.Deletes) > 0, "Deletes by %s are sent to all members; each binding decides whether to apply them.", Join(p.Deletes))
+	case key == "hub":
+		s.add(p.Hub != "", "The pact runs on the hub with the ID %s.", p.Hub)
 	case key == "merge":
 		s.add(len(p.Merges) > 0, "Duplicate records can be merged by %s.", Join(p.Merges))
 	case key == "limits":
