@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [verify, check-deploy]
+        target: [verify, test-browser, check-deploy]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     # The tests install Debian's builds of real servers as root, and mount file systems.
