@@ -102,7 +102,7 @@ func describeConnector(spec connectors.Spec) connectorInfo {
 		info.Auth = append(info.Auth, string(method))
 	}
 	for _, d := range slices.Concat(simulators.All(), simulators.Editors(), simulators.Sinks()) {
-		if d.Connector == spec.Name {
+		if d.Connector == spec.Name && !slices.Contains(info.Simulators, d.Name) {
 			info.Simulators = append(info.Simulators, d.Name)
 		}
 	}
