@@ -238,8 +238,9 @@ func (s *Service) moveTarget(ctx context.Context, r *replica, hub string) (strin
 // checkMove returns an error if terms move the pact to a hub that this agent has not joined, or that
 // cannot take the pact now. Every signer checks this, because a move cannot be taken back.
 //
-// A hub that has had the pact cannot take it again. It may have acknowledged ops that no member read there,
-// and could not tell them from edits that are concurrent with all that happened since.
+// A pact cannot return to a hub that it has left. That hub may still hold ops that no member read from its feed.
+// Their authors published them again at the next hub, where they got other origins. The old hub would
+// therefore treat later edits as concurrent with those ops, and a conflict policy could restore an old value.
 func (s *Service) checkMove(ctx context.Context, r *replica, terms *pact.Pact) error {
 	if terms.Hub == r.chain.Active().Pact.Hub {
 		return nil
