@@ -157,5 +157,5 @@ peers: ## run the hub's workload on etcd, NATS, Redis and PostgreSQL (Debian, ro
 	cd bench/perf/peers && go run . -json ../../../$(PEERS_JSON) -markdown ../../../docs/performance.md $(ARGS)
 	go run ./bench/perf/goals $(LOAD_JSON) $(AGENT_JSON) $(PEERS_JSON) docs/performance.md
 
-verify: ## run all checks that CI runs
+verify: ## linters, generated code, and the fast, integration and short system tests
 	.ci/run

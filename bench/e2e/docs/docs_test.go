@@ -25,7 +25,7 @@ var coveredElsewhere = map[string]string{
 	"make test-system":      "CI runs its short pass: .ci/run",
 	"make test-hostile":     "CI runs these tests in the first two tiers: .ci/run",
 	"make test-long":        "too slow for CI; run by hand",
-	"make check-deploy":     "too slow for CI, which runs its quick checks in the system tier",
+	"make check-deploy":     "CI runs it: .github/workflows/ci.yml",
 	"make verify":           "runs .ci/run",
 	"make run-real":         "bench/e2e/realpair: TestRunReal",
 	"make release":          "bench/deploy/release",
