@@ -32,7 +32,7 @@ func OpenPlain(envelope []byte) (value.Value, error) {
 	if err != nil {
 		return value.Value{}, err
 	}
-	if id != "" {
+	if len(id) > 0 {
 		return value.Value{}, fmt.Errorf("%w: key %q", ErrSealed, id)
 	}
 	v, err := value.Decode(body)
@@ -42,17 +42,17 @@ func OpenPlain(envelope []byte) (value.Value, error) {
 	return v, nil
 }
 
-// SplitEnvelope returns the key ID and the body, which aliases envelope. It skips the proof.
-func SplitEnvelope(envelope []byte) (keyID string, body []byte, err error) {
+// SplitEnvelope returns the key ID and the body, which alias envelope. It skips the proof.
+func SplitEnvelope(envelope []byte) (keyID, body []byte, err error) {
 	_, rest, err := splitHeader(envelope)
 	if err != nil {
-		return "", nil, err
+		return nil, nil, err
 	}
 	n := int(envelope[1] &^ signedFlag)
 	if n > KeyIDBytesMax || len(rest) < n {
-		return "", nil, fmt.Errorf("%w: key id of %d bytes", ErrEnvelope, n)
+		return nil, nil, fmt.Errorf("%w: key id of %d bytes", ErrEnvelope, n)
 	}
-	return string(rest[:n]), rest[n:], nil
+	return rest[:n:n], rest[n:], nil
 }
 
 // splitHeader returns an envelope's proof, which is nil if it has none, and the bytes after it.

@@ -1,8 +1,8 @@
 package crdt
 
 import (
-	"crypto/hmac"
 	"crypto/sha256"
+	"crypto/subtle"
 	"encoding/hex"
 	"fmt"
 	"strings"
@@ -31,7 +31,7 @@ func (k IDKey) NaturalID(pact Pact, typ Type, values []value.Value) RecordID {
 		}
 		b = v.Append(b)
 	}
-	return RecordID(k.sum(b))
+	return k.sum(b)
 }
 
 // ElementField returns the name of the register of a set element.
@@ -41,7 +41,8 @@ func (k IDKey) ElementField(pact Pact, typ Type, set Field, element string) Fiel
 	b = appendString(b, string(typ))
 	b = appendString(b, string(set))
 	b = appendString(b, element)
-	return set + "/" + Field(hex.EncodeToString(k.sum(b)[:elementHexDigits/2]))
+	sum := k.sum(b)
+	return set + "/" + Field(hex.EncodeToString(sum[:elementHexDigits/2]))
 }
 
 // CheckElement returns ErrMalformed unless key names a set element and v is null or the text that
@@ -59,8 +60,18 @@ func (k IDKey) CheckElement(key Key, v value.Value) error {
 	return nil
 }
 
-func (k IDKey) sum(message []byte) []byte {
-	mac := hmac.New(sha256.New, k[:])
-	mac.Write(message)
-	return mac.Sum(nil)
+// sum returns the truncated HMAC-SHA-256 (RFC 2104) of message. It is computed several times for each
+// record, and package hmac would allocate more than it hashes.
+func (k IDKey) sum(message []byte) RecordID {
+	var block [sha256.BlockSize + 256]byte
+	padded := func(pad byte) []byte {
+		for i := range sha256.BlockSize {
+			block[i] = pad
+		}
+		subtle.XORBytes(block[:len(k)], block[:len(k)], k[:])
+		return block[:sha256.BlockSize]
+	}
+	inner := sha256.Sum256(append(padded(0x36), message...))
+	outer := sha256.Sum256(append(padded(0x5c), inner[:]...))
+	return RecordID(outer[:])
 }

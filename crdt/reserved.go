@@ -70,6 +70,9 @@ func BackfillField(site Site, agent AgentName) Field {
 
 // Owner returns the only site that may write f, if f is a per-site register such as a link.
 func (f Field) Owner() (Site, bool) {
+	if !f.Reserved() {
+		return "", false
+	}
 	for _, prefix := range [...]string{linkPrefix, numberPrefix, cutoffPrefix, absentPrefix, heldPrefix, backfillPrefix, headPrefix} {
 		if site, _, ok := f.systemAfter(prefix); ok {
 			return site, true
@@ -80,8 +83,11 @@ func (f Field) Owner() (Site, bool) {
 
 func (f Field) systemAfter(prefix string) (site Site, system string, ok bool) {
 	rest, ok := strings.CutPrefix(string(f), prefix)
+	if !ok {
+		return "", "", false
+	}
 	name, system, cut := strings.Cut(rest, "/")
-	ok = ok && cut &&
+	ok = cut &&
 		checkName("site", name, NameBytesMax, false) == nil &&
 		checkName("system", system, NameBytesMax, false) == nil
 	if !ok {

@@ -84,7 +84,7 @@ func (k *Keyring) Seal(op *crdt.Op, v value.Value) ([]byte, error) {
 
 // CheckSize returns ErrOversize if v exceeds ValueBytesMax.
 func CheckSize(v value.Value) error {
-	if n := len(v.Canonical()); n > ValueBytesMax {
+	if n := v.Size(); n > ValueBytesMax {
 		return fmt.Errorf("%w: %d bytes, limit %d", ErrOversize, n, ValueBytesMax)
 	}
 	return nil
@@ -126,7 +126,7 @@ func (k *Keyring) KeyIDs(name crdt.Pact) []string {
 // KeyID returns the ID of the key that op's envelope names, or "" if it is plain or malformed.
 func KeyID(op *crdt.Op) string {
 	id, _ := seal.KeyID(op.Value)
-	return id
+	return string(id)
 }
 
 // Open returns the value of op. It does not verify the author. An error never means that the value
@@ -166,8 +166,8 @@ func (k *Keyring) open(op *crdt.Op) (value.Value, error) {
 
 // LacksKey reports whether Open would return ErrKeyMissing. It decrypts nothing.
 func (k *Keyring) LacksKey(op *crdt.Op) bool {
-	id := KeyID(op)
-	if id == "" {
+	id, _ := seal.KeyID(op.Value)
+	if len(id) == 0 {
 		return false
 	}
 	_, err := k.cipherFor(op, id)
@@ -176,12 +176,12 @@ func (k *Keyring) LacksKey(op *crdt.Op) bool {
 
 // cipherFor returns the cipher that opens op, whose envelope names the key id, or nil if op is
 // rightly plain.
-func (k *Keyring) cipherFor(op *crdt.Op, id string) (*seal.Cipher, error) {
-	if id == linkKeyID && HasLinkKey(op) {
+func (k *Keyring) cipherFor(op *crdt.Op, id []byte) (*seal.Cipher, error) {
+	if string(id) == linkKeyID && HasLinkKey(op) {
 		return nil, ErrNotReader
 	}
 	if k.isPlain(op.Key) {
-		if id != "" {
+		if len(id) > 0 {
 			return nil, fmt.Errorf("%w: it is encrypted, but must be plain", ErrForged)
 		}
 		return nil, nil
@@ -194,9 +194,9 @@ func (k *Keyring) cipherFor(op *crdt.Op, id string) (*seal.Cipher, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, ok := p.ciphers[id]
+	c, ok := p.ciphers[string(id)]
 	switch {
-	case id == "":
+	case len(id) == 0:
 		return nil, fmt.Errorf("%w: it is plain, but the pact requires encryption", ErrForged)
 	case !ok:
 		return nil, ErrKeyMissing
@@ -308,5 +308,6 @@ func (c *LinkCipher) Open(op *crdt.Op) (value.Value, error) {
 // HasLinkKey reports whether some agent's LinkKey sealed op.
 func HasLinkKey(op *crdt.Op) bool {
 	_, _, link := op.Key.Field.LinkOf()
-	return link && KeyID(op) == linkKeyID
+	id, _ := seal.KeyID(op.Value)
+	return link && string(id) == linkKeyID
 }

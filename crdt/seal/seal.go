@@ -12,7 +12,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash"
 	"math/bits"
+	"sync"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -48,8 +50,9 @@ func (k Key) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(k.String())) }
 // MarshalText hides the secret from JSON and structured logs. The result cannot be unmarshaled.
 func (k Key) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// KeyID returns the ID of the key that sealed envelope, or "" if it is unencrypted.
-func KeyID(envelope []byte) (string, error) {
+// KeyID returns the ID of the key that sealed envelope, which is empty if it is unencrypted. The
+// result aliases envelope.
+func KeyID(envelope []byte) ([]byte, error) {
 	id, _, err := crdt.SplitEnvelope(envelope)
 	return id, err
 }
@@ -60,9 +63,16 @@ const ValueBytesMax = crdt.ValueBytesMax - 512
 
 // Cipher seals and opens values with one key. It is safe for concurrent use.
 type Cipher struct {
-	id       string
-	aead     cipher.AEAD
-	nonceKey []byte
+	id      []byte
+	aead    cipher.AEAD
+	scratch sync.Pool
+}
+
+// scratch is the memory of one call of Seal or Open.
+type scratch struct {
+	mac         hash.Hash // with the key for nonces
+	aad, padded []byte
+	sum         [sha256.Size]byte
 }
 
 // NewCipher derives the keys for encryption and for nonces from k. It returns ErrInvalid if the key
@@ -79,23 +89,27 @@ func NewCipher(k Key) (*Cipher, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Cipher{id: k.ID, aead: aead, nonceKey: nonceKey}, nil
+	c := &Cipher{id: []byte(k.ID), aead: aead}
+	c.scratch.New = func() any { return &scratch{mac: hmac.New(sha256.New, nonceKey)} }
+	return c, nil
 }
 
 // Format hides the keys from every fmt verb.
-func (c *Cipher) Format(f fmt.State, _ rune) { _, _ = fmt.Fprint(f, Key{ID: c.id}) }
+func (c *Cipher) Format(f fmt.State, _ rune) { _, _ = fmt.Fprint(f, Key{ID: string(c.id)}) }
 
 // Seal pads v, encrypts it with AES-256-GCM and returns the envelope. All fields of op except Value
 // are authenticated, so the envelope cannot be moved to another op. The nonce is a MAC of those
 // fields and v. Sealing is therefore deterministic, and different contents never share a nonce, even
 // with the same author and sequence number.
 func (c *Cipher) Seal(op *crdt.Op, v value.Value) []byte {
-	aad, plain := additionalData(c.id, op), pad(v.Canonical())
-	nonce := c.nonce(aad, plain)
-	out := make([]byte, 0, 2+len(c.id)+nonceBytes+len(plain)+c.aead.Overhead())
+	s := c.scratch.Get().(*scratch)
+	defer c.scratch.Put(s)
+	s.aad, s.padded = c.appendAdditionalData(s.aad[:0], op), pad(v.Append(s.padded[:0]))
+	nonce := s.nonce()
+	out := make([]byte, 0, 2+len(c.id)+nonceBytes+len(s.padded)+c.aead.Overhead())
 	out = append(append(out, Format, byte(len(c.id))), c.id...)
 	out = append(out, nonce...)
-	return c.aead.Seal(out, nonce, plain, aad)
+	return c.aead.Seal(out, nonce, s.padded, s.aad)
 }
 
 // Open decrypts op.Value. It returns ErrNewer or ErrInvalid for an unreadable envelope, ErrKey if
@@ -105,17 +119,20 @@ func (c *Cipher) Open(op *crdt.Op) (value.Value, error) {
 	if err != nil {
 		return value.Value{}, err
 	}
-	if id != c.id {
+	if !bytes.Equal(id, c.id) {
 		return value.Value{}, fmt.Errorf("%w: key %q", ErrKey, id)
 	}
 	if len(body) < nonceBytes {
 		return value.Value{}, fmt.Errorf("%w: body of %d bytes", ErrInvalid, len(body))
 	}
-	padded, err := c.aead.Open(nil, body[:nonceBytes], body[nonceBytes:], additionalData(c.id, op))
+	s := c.scratch.Get().(*scratch)
+	defer c.scratch.Put(s)
+	s.aad = c.appendAdditionalData(s.aad[:0], op)
+	s.padded, err = c.aead.Open(s.padded[:0], body[:nonceBytes], body[nonceBytes:], s.aad)
 	if err != nil {
 		return value.Value{}, fmt.Errorf("%w: op %s", ErrForged, op.ID())
 	}
-	plain, ok := bytes.CutSuffix(bytes.TrimRight(padded, "\x00"), []byte{padMark})
+	plain, ok := bytes.CutSuffix(bytes.TrimRight(s.padded, "\x00"), []byte{padMark})
 	if !ok {
 		return value.Value{}, fmt.Errorf("%w: padding", ErrInvalid)
 	}
@@ -144,12 +161,12 @@ func pad(b []byte) []byte {
 	return append(b, make([]byte, max(size-len(b), 0))...)
 }
 
-// additionalData returns the authenticated data: the op's canonical encoding with the key ID in
+// appendAdditionalData appends the authenticated data: the op's canonical encoding with the key ID in
 // place of the value.
-func additionalData(keyID string, op *crdt.Op) []byte {
+func (c *Cipher) appendAdditionalData(b []byte, op *crdt.Op) []byte {
 	bare := *op
-	bare.Value = []byte(keyID)
-	return bare.AppendCanonical([]byte("entente value 1\x00"))
+	bare.Value = c.id
+	return bare.AppendCanonical(append(b, "entente value 1\x00"...))
 }
 
 const nonceBytes = 12
@@ -172,10 +189,10 @@ func (k Key) deriveAEAD(purpose string) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-func (c *Cipher) nonce(aad, plain []byte) []byte {
-	mac := hmac.New(sha256.New, c.nonceKey)
-	mac.Write(binary.BigEndian.AppendUint64(nil, uint64(len(aad))))
-	mac.Write(aad)
-	mac.Write(plain)
-	return mac.Sum(nil)[:nonceBytes]
+func (s *scratch) nonce() []byte {
+	s.mac.Reset()
+	s.mac.Write(binary.BigEndian.AppendUint64(s.sum[:0], uint64(len(s.aad))))
+	s.mac.Write(s.aad)
+	s.mac.Write(s.padded)
+	return s.mac.Sum(s.sum[:0])[:nonceBytes]
 }

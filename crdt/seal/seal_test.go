@@ -89,7 +89,7 @@ func TestSealRoundTrip(t *testing.T) {
 	if err != nil || !got.Equal(v) {
 		t.Fatalf("got %s, %v", got, err)
 	}
-	if id, err := seal.KeyID(op.Value); err != nil || id != "acme-1" {
+	if id, err := seal.KeyID(op.Value); err != nil || string(id) != "acme-1" {
 		t.Errorf("key id %q, %v", id, err)
 	}
 	if bytes.Contains(op.Value, []byte("4711")) {

@@ -12,6 +12,25 @@ const cacheGeneration = 4096
 type Cache struct {
 	mu           sync.Mutex
 	newer, older map[signedRoot]bool
+	last         branch // of the op that was verified last
+}
+
+func (c *Cache) lastBranch() branch {
+	if c == nil {
+		return branch{}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.last
+}
+
+func (c *Cache) setLastBranch(b *branch) {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.last = *b
 }
 
 func (c *Cache) has(s *signedRoot) bool {

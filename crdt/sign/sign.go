@@ -28,7 +28,7 @@ var (
 
 // TreeOpsMax is the number of ops that Sign covers with one signature. Doubling it adds 32 bytes
 // to every op and halves the time for signatures; see BenchmarkTreeSize.
-const TreeOpsMax = 16
+const TreeOpsMax = 64
 
 type hash = [sha256.Size]byte
 
@@ -47,9 +47,13 @@ func signTrees(key ed25519.PrivateKey, pactID [32]byte, ops []crdt.Op, treeOps i
 		return fmt.Errorf("sign: key of %d bytes", len(key))
 	}
 	values := make([][]byte, 0, len(ops))
+	proofs := make([]crdt.Proof, min(len(ops), treeOps))
+	buffer := make([]byte, len(proofs)*crdt.ProofBytesMax)
 	for tree := range slices.Chunk(ops, treeOps) {
-		proofs := make([]crdt.Proof, len(tree))
-		s := signedRoot{key: [32]byte(key[ed25519.SeedSize:]), pactID: pactID, root: buildTree(tree, proofs, 1, 0)}
+		for i := range tree {
+			proofs[i] = buffer[i*crdt.ProofBytesMax:][:0]
+		}
+		s := signedRoot{key: [32]byte(key[ed25519.SeedSize:]), pactID: pactID, root: buildTree(tree, proofs[:len(tree)], 1)}
 		s.signature = [ed25519.SignatureSize]byte(ed25519.Sign(key, s.message()))
 		cache.add(&s)
 		for i := range tree {
@@ -69,15 +73,15 @@ func signTrees(key ed25519.PrivateKey, pactID [32]byte, ops []crdt.Op, treeOps i
 	return nil
 }
 
-// buildTree returns the hash of the given node, whose leaves are ops. It sets each op's proof to
+// buildTree returns the hash of the given node, whose leaves are ops. To each op's proof it appends
 // its leaf number and its path up to the node.
-func buildTree(ops []crdt.Op, proofs []crdt.Proof, node byte, depth int) hash {
+func buildTree(ops []crdt.Op, proofs []crdt.Proof, node byte) hash {
 	if len(ops) == 1 {
-		proofs[0] = append(make(crdt.Proof, 0, 1+depth*sha256.Size+ed25519.SignatureSize), node)
+		proofs[0] = append(proofs[0], node)
 		return leafHash(&ops[0])
 	}
 	k := 1 << (bits.Len(uint(len(ops)-1)) - 1) // the largest power of two below len(ops)
-	left, right := buildTree(ops[:k], proofs[:k], 2*node, depth+1), buildTree(ops[k:], proofs[k:], 2*node+1, depth+1)
+	left, right := buildTree(ops[:k], proofs[:k], 2*node), buildTree(ops[k:], proofs[k:], 2*node+1)
 	for i := range proofs {
 		if i < k {
 			proofs[i] = append(proofs[i], right[:]...)
@@ -98,23 +102,55 @@ func Verify(key ed25519.PublicKey, pactID [32]byte, op *crdt.Op, cache *Cache) e
 	if len(key) != ed25519.PublicKeySize {
 		return ErrForged
 	}
-	node, path, signature := proof.Parts()
-	s := signedRoot{key: [32]byte(key), pactID: pactID, root: leafHash(op), signature: [ed25519.SignatureSize]byte(signature)}
-	for ; node > 1; node, path = node/2, path[sha256.Size:] {
+	leaf, path, signature := proof.Parts()
+	valid := cache.lastBranch()
+	b := branch{signedRoot: signedRoot{key: [32]byte(key), pactID: pactID, root: valid.root, signature: [ed25519.SignatureSize]byte(signature)}}
+	sameTree := b.signedRoot == valid.signedRoot
+	b.root = leafHash(op)
+	for node := leaf; node > 1; node, path = node/2, path[sha256.Size:] {
+		depth := bits.Len8(node) - 2
+		b.steps[depth] = step{node: node, hash: b.root, sibling: hash(path)}
+		if sameTree && b.steps[depth] == valid.steps[depth] && valid.continuesWith(depth, path[sha256.Size:]) {
+			copy(valid.steps[depth:], b.steps[depth:]) // the remaining hashes would be those of valid
+			cache.setLastBranch(&valid)
+			return nil
+		}
 		if sibling := path[:sha256.Size]; node%2 == 0 {
-			s.root = nodeHash(s.root[:], sibling)
+			b.root = nodeHash(b.root[:], sibling)
 		} else {
-			s.root = nodeHash(sibling, s.root[:])
+			b.root = nodeHash(sibling, b.root[:])
 		}
 	}
-	if cache.has(&s) {
-		return nil
+	if !cache.has(&b.signedRoot) {
+		if !ed25519.Verify(key, b.message(), signature) {
+			return ErrForged
+		}
+		cache.add(&b.signedRoot)
 	}
-	if !ed25519.Verify(key, s.message(), signature) {
-		return ErrForged
-	}
-	cache.add(&s)
+	cache.setLastBranch(&b)
 	return nil
+}
+
+// branch is the way from a leaf to a signed root. Consecutive ops share most of it.
+type branch struct {
+	signedRoot
+	steps [crdt.ProofDepthMax]step // from the root's child downward
+}
+
+// step is one node of a branch.
+type step struct {
+	node          byte
+	hash, sibling hash
+}
+
+// continuesWith reports whether path has the siblings of the steps above depth.
+func (b *branch) continuesWith(depth int, path []byte) bool {
+	for i := range depth {
+		if b.steps[depth-1-i].sibling != hash(path[i*sha256.Size:]) {
+			return false
+		}
+	}
+	return true
 }
 
 // signedRoot is everything on which the validity of a signature depends.

@@ -131,6 +131,32 @@ func TestHostileChangeOfAnyBit(t *testing.T) {
 	}
 }
 
+// Verify stops where an op's branch joins the last valid one. The rest of the proof still counts.
+func TestHostileChangeAfterValidNeighbor(t *testing.T) {
+	cache := new(Cache)
+	ops := signedOps(t, 11, nil)
+	for _, pair := range [][2]int{{2, 2}, {3, 2}, {0, 2}, {7, 2}, {10, 2}, {2, 9}, {8, 10}} {
+		genuine := ops[pair[1]].AppendCanonical(nil)
+		if err := Verify(public, pactID, &ops[pair[0]], cache); err != nil {
+			t.Fatal(err)
+		}
+		for i := range genuine {
+			changed := bytes.Clone(genuine)
+			changed[i] ^= 1
+			if op, err := crdt.DecodeOp(changed); err == nil && Verify(public, pactID, &op, cache) == nil {
+				t.Errorf("after op %d, op %d verifies with byte %d changed", pair[0], pair[1], i)
+			}
+		}
+		op := &ops[pair[1]]
+		if Verify(make([]byte, len(public)), pactID, op, cache) == nil || Verify(public, [32]byte{8}, op, cache) == nil {
+			t.Errorf("op %d verifies with another key or pact", pair[1])
+		}
+		if err := Verify(public, pactID, op, cache); err != nil {
+			t.Errorf("after op %d, op %d: %v", pair[0], pair[1], err)
+		}
+	}
+}
+
 func TestHostileProofs(t *testing.T) {
 	cache := new(Cache)
 	ops := signedOps(t, 2, cache)

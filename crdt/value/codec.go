@@ -29,14 +29,14 @@ func (v Value) Append(b []byte) []byte {
 	case KindText, KindDecimal, KindBytes:
 		b = appendText(b, v.text)
 	case KindList:
-		b = binary.AppendUvarint(b, uint64(len(v.list)))
-		for _, e := range v.list {
+		b = binary.AppendUvarint(b, uint64(len(v.list())))
+		for _, e := range v.list() {
 			b = e.Append(b)
 		}
 	case KindMap:
-		b = binary.AppendUvarint(b, uint64(len(v.list)))
-		for i, e := range v.list {
-			b = appendText(b, v.keys[i])
+		b = binary.AppendUvarint(b, uint64(len(v.list())))
+		for i, e := range v.list() {
+			b = appendText(b, v.Keys()[i])
 			b = e.Append(b)
 		}
 	}
@@ -44,7 +44,15 @@ func (v Value) Append(b []byte) []byte {
 }
 
 // Canonical returns the canonical encoding of v.
-func (v Value) Canonical() []byte { return v.Append(nil) }
+func (v Value) Canonical() []byte {
+	return v.Append(make([]byte, 0, 1+binary.MaxVarintLen64+len(v.text)))
+}
+
+// Size returns the length of the canonical encoding of v.
+func (v Value) Size() int {
+	var short [256]byte
+	return len(v.Append(short[:0]))
+}
 
 // Decode decodes b, which must be exactly one canonical value. It rejects other encodings, unknown
 // kinds, and values beyond DepthMax or BytesMax. It never panics.
@@ -94,21 +102,23 @@ func decodeListOrMap(v Value, b []byte, depth int) (Value, []byte, bool) {
 	if !ok || n > uint64(len(b)) { // each element takes at least one byte
 		return v, nil, false
 	}
+	var list []Value
+	var keys []string
 	for i := range n {
 		if v.kind == KindMap {
 			var key string
-			if key, b, ok = text(b); !ok || !utf8.ValidString(key) || i > 0 && key <= v.keys[i-1] {
+			if key, b, ok = text(b); !ok || !utf8.ValidString(key) || i > 0 && key <= keys[i-1] {
 				return v, nil, false
 			}
-			v.keys = append(v.keys, key)
+			keys = append(keys, key)
 		}
 		var e Value
 		if e, b, ok = decode(b, depth+1); !ok {
 			return v, nil, false
 		}
-		v.list = append(v.list, e)
+		list = append(list, e)
 	}
-	return v, b, true
+	return collection(v.kind, list, keys), b, true
 }
 
 func validText(v Value) bool {

@@ -40,11 +40,31 @@ func (k Kind) String() string {
 // Value is an immutable value. The zero Value is null. Slices that its methods return must not be
 // modified.
 type Value struct {
-	kind Kind
-	num  int64   // bool, int, time, date
-	text string  // text, decimal, bytes
-	list []Value // list; the values of a map
-	keys []string
+	_     [0]func() // == would compare addresses; use Equal
+	kind  Kind
+	num   int64     // bool, int, time, date
+	text  string    // text, decimal, bytes
+	parts *elements // list, map; nil if it is empty. A pointer halves the size of all other values.
+}
+
+// elements is the content of a list or a map.
+type elements struct {
+	list []Value
+	keys []string // of a map
+}
+
+func collection(kind Kind, list []Value, keys []string) Value {
+	if len(list) == 0 {
+		return Value{kind: kind}
+	}
+	return Value{kind: kind, parts: &elements{list, keys}}
+}
+
+func (v Value) list() []Value {
+	if v.parts == nil {
+		return nil
+	}
+	return v.parts.list
 }
 
 // Null returns the value of an empty field.
@@ -87,7 +107,7 @@ func Date(t time.Time) Value {
 }
 
 // List returns a list of vs.
-func List(vs ...Value) Value { return Value{kind: KindList, list: slices.Clone(vs)} }
+func List(vs ...Value) Value { return collection(KindList, slices.Clone(vs), nil) }
 
 // Map returns a map with the given entries. Invalid UTF-8 in keys is replaced as in Text; if that
 // makes two keys equal, the entry with the lesser original key is kept.
@@ -102,9 +122,9 @@ func Map(m map[string]Value) Value {
 	if !clean {
 		return cleanMap(m, names)
 	}
-	v := Value{kind: KindMap, keys: names, list: make([]Value, len(names))}
+	v := collection(KindMap, make([]Value, len(names)), names)
 	for i, k := range names {
-		v.list[i] = m[k]
+		v.list()[i] = m[k]
 	}
 	return v
 }
@@ -174,18 +194,23 @@ func (v Value) AsTime() time.Time {
 }
 
 // Len returns the number of elements of a list or map, or 0 for another kind.
-func (v Value) Len() int { return len(v.list) }
+func (v Value) Len() int { return len(v.list()) }
 
 // At returns element i of a list; it panics outside 0..Len-1.
-func (v Value) At(i int) Value { return v.list[i] }
+func (v Value) At(i int) Value { return v.list()[i] }
 
 // Keys returns the sorted keys of a map. The result must not be modified.
-func (v Value) Keys() []string { return v.keys }
+func (v Value) Keys() []string {
+	if v.parts == nil {
+		return nil
+	}
+	return v.parts.keys
+}
 
 // Get returns the entry of a map under key, and whether there is one.
 func (v Value) Get(key string) (Value, bool) {
-	if i, ok := slices.BinarySearch(v.keys, key); ok && v.kind == KindMap {
-		return v.list[i], true
+	if i, ok := slices.BinarySearch(v.Keys(), key); ok && v.kind == KindMap {
+		return v.list()[i], true
 	}
 	return Value{}, false
 }
@@ -193,7 +218,7 @@ func (v Value) Get(key string) (Value, bool) {
 // Equal reports whether v and w have the same canonical encoding.
 func (v Value) Equal(w Value) bool {
 	return v.kind == w.kind && v.num == w.num && v.text == w.text &&
-		slices.Equal(v.keys, w.keys) && slices.EqualFunc(v.list, w.list, Value.Equal)
+		slices.Equal(v.Keys(), w.Keys()) && slices.EqualFunc(v.list(), w.list(), Value.Equal)
 }
 
 // String formats v for display. The result cannot be parsed, and field values must not be logged.
@@ -216,11 +241,11 @@ func (v Value) String() string {
 	case KindDate:
 		return v.AsTime().Format(time.DateOnly)
 	}
-	parts := make([]string, len(v.list))
-	for i, e := range v.list {
+	parts := make([]string, len(v.list()))
+	for i, e := range v.list() {
 		parts[i] = e.String()
 		if v.kind == KindMap {
-			parts[i] = v.keys[i] + ": " + parts[i]
+			parts[i] = v.Keys()[i] + ": " + parts[i]
 		}
 	}
 	if v.kind == KindMap {

@@ -219,7 +219,7 @@ func checkReserved(site crdt.Site, name crdt.Field) string {
 const liveBody = "\x04\x04live"
 
 func checkLifecycle(envelope []byte, mayDelete bool) string {
-	if keyID, body, err := crdt.SplitEnvelope(envelope); err == nil && keyID == "" && string(body) == liveBody {
+	if keyID, body, err := crdt.SplitEnvelope(envelope); err == nil && len(keyID) == 0 && string(body) == liveBody {
 		return ""
 	}
 	lifecycle, err := crdt.DecodeLifecycle(envelope)

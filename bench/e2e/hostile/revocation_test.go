@@ -98,7 +98,7 @@ func wantOnlyOlderOps(t *testing.T, member *site, outsider *credentials.Credenti
 	}
 	var opened, closed int
 	for _, op := range member.impersonate().history() {
-		id := must(seal.KeyID(op.Value))
+		id := string(must(seal.KeyID(op.Value)))
 		if l.Key(id) == nil {
 			continue // a lifecycle, which is plain, or a link, which is not for partners
 		}
