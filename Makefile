@@ -140,7 +140,7 @@ bench-encryption: ## the cost of encryption and signatures for an agent, in 2 mi
 
 bench-sql: ## PostgreSQL to PostgreSQL, beside Bucardo and pglogical (Debian, root); ARGS="-rows N"
 	CI=true .ci/setup-postgres peers
-	go test -tags long -count=1 -v -timeout 120m -run '^TestReplication$$' ./bench/perf/replication -rows 100000 -rounds 3 -pgbench 10s $(ARGS)
+	go test -tags long -count=1 -v -timeout 120m -run '^TestReplication$$' ./bench/perf/replication -rows 100000 -rounds 3 -pgbench 10s -rest 30s $(ARGS)
 
 bench-caldav: ## Radicale with Xandikos, beside vdirsyncer; ARGS="-events N", default 1000
 	CI=true .ci/setup-servers caldav

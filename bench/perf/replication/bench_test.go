@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
 	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
@@ -23,6 +26,7 @@ var (
 	rounds   = flag.Int("rounds", 1, "number of rounds; the report shows their medians")
 	edits    = flag.Int("edits", 20, "single edits to time")
 	load     = flag.Duration("pgbench", 2*time.Second, "how long pgbench writes to both sides; 0 skips it")
+	rest     = flag.Duration("rest", 0, "how long the agents of the last round idle before they are measured at rest; 0 skips it")
 	only     = flag.String("tools", "Entente,Bucardo,pglogical", "the tools to run")
 	profiles = flag.String("profile", "", "directory for CPU profiles of the agents and the hub")
 	jsonFile = flag.String("json", "", "write all figures to this file")
@@ -42,10 +46,14 @@ type round struct {
 	tool           string
 	source, target *pgtest.Database
 	results        *report.Run
+	last           bool   // no round follows
+	binary         string // of Entente
 	// processes has the ID of each process whose CPU time is reported, including its descendants'.
 	processes map[string]int
 	// idle reports whether the tool has no work left. It may be nil.
 	idle func() bool
+	// finish, if set, takes the measurements that follow the workload.
+	finish func()
 	// profile, if set, starts profiles of a phase, and returns the function that ends them.
 	profile func(phase string) func()
 }
@@ -71,28 +79,42 @@ func startServer(t *testing.T) *pgtest.Server {
 
 // TestReplication runs the tools in interleaved rounds on the same two servers.
 func TestReplication(t *testing.T) {
-	results := &report.Run{Benchmark: "replication", Durability: "fsync on both servers, in both agents and at the hub", Settings: map[string]int{"rows": *rows}}
+	results := &report.Run{Benchmark: "replication", Durability: "fsync on both servers, in both agents and at the hub", Settings: map[string]int{
+		"rows": *rows, "edits": *edits, "pgbench_seconds": int(load.Seconds()), "rest_seconds": int(rest.Seconds()),
+	}}
 	dir, err := new(report.Flags).Begin(results)
 	must(t, err)
 	must(t, os.Remove(dir))
-	source, target, names := startServer(t), startServer(t), strings.Split(*only, ",")
+	names, binary := strings.Split(*only, ","), ""
+	for _, name := range names {
+		if tools[name] == nil {
+			t.Fatalf("unknown tool %q; want one of %v", name, slices.Sorted(maps.Keys(tools)))
+		}
+	}
+	if *rows < 100 || *edits < 1 {
+		t.Fatal("-rows must be at least 100, and -edits at least 1")
+	}
+	source, target := startServer(t), startServer(t)
+	if slices.Contains(names, "Entente") {
+		binary = deploytest.Binary(t)
+	}
 	for i := range *rounds {
 		for _, name := range names {
 			t.Run(fmt.Sprintf("%s-%d", name, i+1), func(t *testing.T) {
-				r := &round{T: t, tool: name, results: results, processes: map[string]int{"source database": source.PID(), "target database": target.PID()}}
-				r.source, r.target = r.newDatabase(source), r.newDatabase(target)
-				if tools[name] == nil {
-					t.Fatalf("unknown tool; want one of %v", slices.Sorted(maps.Keys(tools)))
+				r := &round{
+					T: t, tool: name, results: results, last: i == *rounds-1, binary: binary,
+					processes: map[string]int{"source database": source.PID(), "target database": target.PID()},
 				}
+				r.source, r.target = r.newDatabase(source), r.newDatabase(target)
 				tools[name](r)
 				r.run()
 			})
+			if *jsonFile != "" { // an interrupted run keeps the figures that it has
+				must(t, results.WriteJSON(*jsonFile))
+			}
 		}
 	}
 	fmt.Print(table(results, names), "\n", verdicts(results))
-	if *jsonFile != "" {
-		must(t, results.WriteJSON(*jsonFile))
-	}
 }
 
 func (r *round) newDatabase(server *pgtest.Server) *pgtest.Database {
@@ -122,6 +144,9 @@ func (r *round) run() {
 	if *load > 0 {
 		r.pgbench()
 	}
+	if r.finish != nil {
+		r.finish()
+	}
 }
 
 // bulk measures the time from the commit of a statement at the source until all rows of the target
@@ -133,7 +158,11 @@ func (r *round) bulk(phase, condition, statement string) {
 	before := cpuTimes(r.T, r.processes)
 	r.exec(r.source, statement, *rows)
 	start := time.Now()
-	r.await(phase, func() bool { return r.count(r.target, "SELECT count(*) FROM items WHERE "+condition) == *rows })
+	// Counting all rows at every poll would be a large part of the target's CPU time.
+	const samples = 20
+	count := "SELECT count(*) FROM items WHERE " + condition
+	sample := fmt.Sprintf("SELECT sum((%s AND id = %d * n / %d))::int FROM generate_series(1, %[3]d) n", count, *rows, samples)
+	r.await(phase, func() bool { return r.count(r.target, sample) == samples && r.count(r.target, count) == *rows })
 	r.add(phase, "rows/s", float64(*rows)/time.Since(start).Seconds())
 	r.awaitIdle()
 	after, total := cpuTimes(r.T, r.processes), 0.0
@@ -191,9 +220,11 @@ func (r *round) exec(db *pgtest.Database, statement string, args ...any) {
 	must(r, err)
 }
 
+// count runs a query that returns one number. It is planned anew each time, because a plan for the
+// empty table would read all rows.
 func (r *round) count(db *pgtest.Database, query string, args ...any) (n int) {
 	r.Helper()
-	must(r, db.Admin.QueryRow(r.Context(), query, args...).Scan(&n))
+	must(r, db.Admin.QueryRow(r.Context(), query, append([]any{pgx.QueryExecModeExec}, args...)...).Scan(&n))
 	return n
 }
 
@@ -213,17 +244,22 @@ func (r *round) awaitIdle() {
 	}
 }
 
-// settle waits until neither table has changed for three seconds. The tables may differ.
+// settle waits until the tables are equal, or else until neither has changed for three seconds.
 func (r *round) settle() {
-	const query = "SELECT coalesce(sum(xmin::text::bigint), 0)::bigint FROM items"
-	for last := [2]int{}; ; time.Sleep(3 * time.Second) {
+	const digest = "SELECT coalesce(sum(hashtext(items::text)), 0) FROM items"
+	var last [2]int
+	changed := time.Now()
+	r.await("the tables to stop changing", func() bool {
 		r.awaitIdle()
-		now := [2]int{r.count(r.source, query), r.count(r.target, query)}
-		if now == last {
-			return
+		if now := [2]int{r.count(r.source, digest), r.count(r.target, digest)}; now != last {
+			last, changed = now, time.Now()
 		}
-		last = now
-	}
+		if last[0] == last[1] || time.Since(changed) > 3*time.Second {
+			return true
+		}
+		time.Sleep(250 * time.Millisecond)
+		return false
+	})
 }
 
 // table formats the medians, and the ratio of the first tool to each other one.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -65,11 +66,10 @@ var (
 
 // startEntente runs a hub of one node and two agents, as separate processes with default settings.
 func startEntente(r *round) {
-	binary := deploytest.Binary(r.T)
-	hub := deploytest.StartHub(r.T, binary)
+	hub := deploytest.StartHub(r.T, r.binary)
 	servers := map[string]*deploytest.Server{"hub": hub}
 	join := func(site string, db *pgtest.Database) *deploytest.Server {
-		agent := deploytest.NewServer(r.T, binary, "agent")
+		agent := deploytest.NewServer(r.T, r.binary, "agent")
 		agent.Entente("agent", "init", hub.Token(site))
 		path := filepath.Join(agent.Dir, "agent.yaml")
 		written, err := os.ReadFile(path)
@@ -92,8 +92,7 @@ func startEntente(r *round) {
 	if *profiles != "" {
 		r.profile = func(phase string) func() { return r.startProfiles(servers, phase) }
 	}
-	r.watchResources("source agent", source)
-	r.watchResources("target agent", target)
+	r.watchResources(map[string]*deploytest.Server{"source agent": source, "target agent": target})
 }
 
 func socket(s *deploytest.Server) string { return filepath.Join(s.Dir, "data", "admin.sock") }
@@ -108,30 +107,52 @@ func (r *round) isIdle(agent *deploytest.Server) bool {
 		!slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Outbox > 0 || p.Cursor != p.Head })
 }
 
-// watchResources reports an agent's memory, without mapped files, and the size of its files on disk
-// when the round ends.
-func (r *round) watchResources(name string, agent *deploytest.Server) {
-	process, err := procfs.NewProc(agent.PID())
-	must(r, err)
-	var last, peak uint64
+// watchResources reports the agents' memory and the size of their files on disk when the round ends.
+func (r *round) watchResources(agents map[string]*deploytest.Server) {
+	peaks := map[string]float64{}
+	ctx, stop := context.WithCancel(r.Context())
 	var sampling errgroup.Group
 	sampling.Go(func() error {
-		for more := true; more; {
-			more = retry.Sleep(r.Context(), 100*time.Millisecond)
-			status, err := process.NewStatus()
-			if err != nil {
-				return err
+		for retry.Sleep(ctx, 50*time.Millisecond) {
+			for name, agent := range agents {
+				now, err := memoryMB(agent)
+				if err != nil {
+					return err
+				}
+				peaks[name] = max(peaks[name], now)
 			}
-			last, peak = status.RssAnon, max(peak, status.RssAnon)
 		}
 		return nil
 	})
-	r.Cleanup(func() {
+	r.finish = func() {
+		stop()
 		must(r, sampling.Wait())
-		r.add("memory of "+name+" at the end", "MB", float64(last)/1e6)
-		r.add("memory of "+name+" at its peak", "MB", float64(peak)/1e6)
-		r.add("disk of "+name, "B/row", float64(r.diskUsage(agent))/float64(*rows))
-	})
+		names := slices.Sorted(maps.Keys(agents))
+		for _, name := range names {
+			r.add("memory of "+name+" at its peak", "MB", peaks[name])
+			r.add("disk of "+name, "B/row", float64(r.diskUsage(agents[name]))/float64(*rows))
+		}
+		if !r.last || *rest == 0 {
+			return
+		}
+		time.Sleep(*rest)
+		for _, name := range names {
+			now, err := memoryMB(agents[name])
+			must(r, err)
+			r.add("memory of "+name+" at rest", "MB", now)
+			r.add("disk of "+name+" at rest", "B/row", float64(r.diskUsage(agents[name]))/float64(*rows))
+		}
+	}
+}
+
+// memoryMB returns the resident memory of a server, without mapped files.
+func memoryMB(s *deploytest.Server) (float64, error) {
+	process, err := procfs.NewProc(s.PID())
+	if err != nil {
+		return 0, err
+	}
+	status, err := process.NewStatus()
+	return float64(status.RssAnon) / 1e6, err
 }
 
 func (r *round) diskUsage(agent *deploytest.Server) (size int64) {

@@ -21,8 +21,8 @@ var requirements = []requirement{
 	{measure: "updates", relative: true, limit: 0.4},
 	{measure: "one edit", relative: true, atMost: true, limit: 0.1},
 	{measure: "rows that keep two concurrent edits", limit: 100},
-	{measure: "memory of source agent at the end", atMost: true, limit: 80},
-	{measure: "memory of target agent at the end", atMost: true, limit: 80},
+	{measure: "memory of source agent at rest", atMost: true, limit: 80},
+	{measure: "memory of target agent at rest", atMost: true, limit: 80},
 	{measure: "memory of source agent at its peak", atMost: true, limit: 200},
 	{measure: "memory of target agent at its peak", atMost: true, limit: 200},
 }
