@@ -12,6 +12,9 @@ type layout struct {
 	*sqlkit.Layout
 	oid     uint32
 	numbers map[string]int // attribute numbers, which are never reused
+	// baseTypes has each column's type without domains. A cast to a domain would truncate a text that is
+	// too long for it.
+	baseTypes map[string]string
 	// lastNumber is the highest attribute number, including those of dropped columns.
 	lastNumber string
 	// from is the table for FROM, UPDATE and DELETE. It excludes inheritance
@@ -51,7 +54,8 @@ WITH RECURSIVE step(attnum, type, typmod, is_array, not_null, has_default, depth
 )
 SELECT DISTINCT ON (attnum) attname, format_type(atttypid, -1), step.type, typmod, is_array, not_null, has_default,
 	attgenerated <> '' OR attidentity = 'a',
-	ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = step.type ORDER BY enumsortorder), attnum
+	ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = step.type ORDER BY enumsortorder), attnum,
+	format_type(step.type, -1) || CASE WHEN is_array THEN '[]' ELSE '' END
 FROM step JOIN pg_attribute USING (attnum) WHERE attrelid = $1
 ORDER BY attnum, depth DESC`
 
@@ -85,7 +89,7 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 
 	l := &layout{
 		oid: uint32(parseUint(r[0])), serverVersion: parseInt(r[2]), commitTimes: r.bool(3), hasCorrelations: r.bool(4), //nolint:gosec // an OID has 32 bits
-		numbers: map[string]int{}, Layout: sqlkit.NewLayout(t.scope.Table), from: t.quoted, lastNumber: r.text(10),
+		numbers: map[string]int{}, baseTypes: map[string]string{}, Layout: sqlkit.NewLayout(t.scope.Table), from: t.quoted, lastNumber: r.text(10),
 	}
 	switch kind := r.text(1); {
 	case l.serverVersion < 150000:
@@ -101,7 +105,7 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 	}
 	for _, r := range rows {
 		l.Add(newColumn(r))
-		l.numbers[r.text(0)] = parseInt(r[9])
+		l.numbers[r.text(0)], l.baseTypes[r.text(0)] = parseInt(r[9]), r.text(10)
 	}
 	if err := t.loadConstraints(ctx, s, l); err != nil {
 		return nil, err

@@ -41,6 +41,7 @@ func (l *layout) recordKey(oid uint32) []*sqlkit.Column {
 }
 
 // selectRows returns the rows in scope that match a condition, which may be followed by ORDER BY and LIMIT.
+// See loadCorrelations for the fields that it leaves empty.
 func (t *table) selectRows(ctx context.Context, s session, l *layout, sel connectors.Selection, condition string, args []string) (list []*connectors.Record, err error) {
 	if len(t.children) > 0 && s.TxStatus() == 'I' {
 		// Without a common snapshot, a row that is being deleted could be read without its children.
@@ -138,11 +139,10 @@ func (tx *transaction) lockFamilies(ctx context.Context, statements []*statement
 		if st.write.Kind == connectors.WriteCreate {
 			continue
 		}
-		parts, _ := sqlkit.SplitKey(st.write.Key, 1) // newStatement validated it
 		lock := func(from string, key *sqlkit.Column) {
 			// HAVING keeps the query from returning a row, which send would verify.
-			sql := fmt.Sprintf("SELECT FROM (SELECT FROM %s WHERE %s = %s FOR UPDATE) r HAVING count(*) < 0", from, key.Quoted, l.keyParams(1))
-			locks = append(locks, &statement{write: st.write, index: st.index, layout: l, sql: sql, params: [][]byte{[]byte(parts[0])}})
+			sql := fmt.Sprintf("SELECT FROM (SELECT FROM %s WHERE %s = %s FOR UPDATE) r HAVING count(*) < 0", from, key.Quoted, l.keyParams())
+			locks = append(locks, &statement{write: st.write, index: st.index, layout: l, lockSQL: sql, key: st.key})
 		}
 		lock(l.from, l.Key[0])
 		for i, c := range l.Children {
@@ -167,12 +167,12 @@ func (tx *transaction) lockFamilies(ctx context.Context, statements []*statement
 // appendChildStatements appends the statements for the child rows of parent's write.
 func (tx *transaction) appendChildStatements(list []*statement, parent *statement, key connectors.Key, rows []sqlkit.ChildRows) ([]*statement, error) {
 	for i, c := range tx.layout.Children {
-		ws, err := c.Plan(parent.write, key, rows[i][key])
+		ws, err := c.Plan(*parent.write, key, rows[i][key])
 		if err != nil {
 			return nil, &rejectedWrite{parent, err}
 		}
 		for _, w := range ws {
-			st, err := tx.table.children[i].newStatement(tx.layout.children[i], w)
+			st, err := tx.table.children[i].newStatement(tx.layout.children[i], &w)
 			if err != nil {
 				return nil, &rejectedWrite{parent, c.Blame(classify(err))}
 			}

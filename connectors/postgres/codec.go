@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"time"
 
@@ -113,7 +114,7 @@ func (c arrayCodec) encodeArray(v value.Value) (string, error) {
 			elements[i], err = c.encodeArray(e)
 		default:
 			elements[i], err = c.element.Format(e)
-			elements[i] = quoteElement(elements[i])
+			elements[i] = string(appendElement(nil, elements[i]))
 		}
 		if err != nil {
 			return "", err
@@ -122,18 +123,34 @@ func (c arrayCodec) encodeArray(v value.Value) (string, error) {
 	return "{" + strings.Join(elements, ",") + "}", nil
 }
 
-var elementEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
-
-func quoteElement(text string) string { return `"` + elementEscaper.Replace(text) + `"` }
+// appendElement appends text as a quoted element of an array.
+func appendElement[S ~string | ~[]byte](b []byte, text S) []byte {
+	b = append(b, '"')
+	for i := range len(text) {
+		if text[i] == '"' || text[i] == '\\' {
+			b = append(b, '\\')
+		}
+		b = append(b, text[i])
+	}
+	return append(b, '"')
+}
 
 // textArray returns the text format of a text[].
 func textArray[S ~string](elements []S) string {
-	quoted := make([]string, len(elements))
+	b := []byte{'{'}
 	for i, e := range elements {
-		quoted[i] = quoteElement(string(e))
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = appendElement(b, e)
 	}
-	return "{" + strings.Join(quoted, ",") + "}"
+	return string(append(b, '}'))
 }
+
+// arrayParam returns the expression for parameter n, which is a text[]. The subquery hides its length
+// from the planner, which assumes ten elements and looks each one up by index. For a few hundred, it
+// would read a table of up to 100,000 rows from start to end.
+func arrayParam(n int) string { return "(SELECT $" + strconv.Itoa(n) + "::text[])" }
 
 // parseTextArray reverses textArray. NULL is the empty array.
 func parseTextArray(raw []byte) []string {

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 
 // sessionSettings fix the text format of values, whatever the defaults of the
@@ -148,21 +150,18 @@ type row [][]byte
 func (r row) text(i int) string { return string(r[i]) }
 func (r row) bool(i int) bool   { return r.text(i) == "t" }
 
-func (r row) texts(from, to int) []string {
-	out := make([]string, 0, to-from)
-	for _, v := range r[from:to] {
-		out = append(out, string(v))
+// key returns the key in the n columns that start at first.
+func (r row) key(first, n int) connectors.Key {
+	parts := make([]string, 0, 4)
+	for _, v := range r[first : first+n] {
+		parts = append(parts, string(v))
 	}
-	return out
+	return sqlkit.JoinKey(parts)
 }
 
 // query runs one statement with arguments in text format.
 func (s session) query(ctx context.Context, sql string, args ...string) ([]row, error) {
-	params := make([][]byte, len(args))
-	for i, a := range args {
-		params[i] = []byte(a)
-	}
-	result := s.ExecParams(ctx, sql, params, nil, nil, nil).Read()
+	result := s.start(ctx, sql, args).Read()
 	if result.Err != nil {
 		return nil, result.Err
 	}
@@ -171,6 +170,24 @@ func (s session) query(ctx context.Context, sql string, args ...string) ([]row, 
 		rows[i] = r
 	}
 	return rows, nil
+}
+
+// forEach is like query, but passes each row to f, which must not keep it.
+func (s session) forEach(ctx context.Context, sql string, args []string, f func(row) error) (err error) {
+	result := s.start(ctx, sql, args)
+	for err == nil && result.NextRow() {
+		err = f(result.Values())
+	}
+	_, failure := result.Close()
+	return cmp.Or(failure, err)
+}
+
+func (s session) start(ctx context.Context, sql string, args []string) *pgconn.ResultReader {
+	params := make([][]byte, len(args))
+	for i, a := range args {
+		params[i] = []byte(a)
+	}
+	return s.ExecParams(ctx, sql, params, nil, nil, nil)
 }
 
 // quoteIdent quotes and joins the parts of an SQL name.

@@ -113,7 +113,11 @@ func (t *table) selectCorrelated(ctx context.Context, s session, l *layout, corr
 	for i, r := range rows {
 		keys[i] = connectors.Key(r[0])
 	}
-	return t.selectKeys(ctx, s, l, keys, sqlkit.NoFields())
+	found, err := t.selectKeys(ctx, s, l, keys, sqlkit.NoFields())
+	if err != nil {
+		return nil, err
+	}
+	return found, t.loadCorrelations(ctx, s, l, found.List())
 }
 
 // loadCorrelations sets Correlation and CreatedBy of the records that the
@@ -130,14 +134,14 @@ func (t *table) loadCorrelations(ctx context.Context, s session, l *layout, list
 // selectEntries returns an owner's entries for the keys.
 func (t *table) selectEntries(ctx context.Context, s session, owner string, keys []connectors.Key) (sqlkit.Entries, error) {
 	// A subquery per key uses the index even before the table has statistics.
-	rows, err := s.query(ctx, "SELECT (SELECT correlation FROM "+t.correlations+" WHERE owner = $1 AND row_key = k) "+
-		"FROM unnest($2::text[]) WITH ORDINALITY u(k, n) ORDER BY n", owner, textArray(keys))
-	entries := make(sqlkit.Entries, len(rows))
-	for i, r := range rows {
-		if r[0] != nil {
-			entries[keys[i]] = r.text(0)
+	sql := "SELECT k, (SELECT correlation FROM " + t.correlations + " WHERE owner = $1 AND row_key = k) FROM unnest($2::text[]) k"
+	entries := make(sqlkit.Entries, len(keys))
+	err := s.forEach(ctx, sql, []string{owner, textArray(keys)}, func(r row) error {
+		if r[1] != nil {
+			entries[connectors.Key(r[0])] = r.text(1)
 		}
-	}
+		return nil
+	})
 	return entries, err
 }
 

@@ -61,6 +61,9 @@ func (d *decoder) decode(data []byte) (changes []change, err error) {
 			err = sqlkit.Problem(connectors.ClassMalformed, "", "the server sent a truncated replication message")
 		}
 	}()
+	if kind := pglogrepl.MessageType(data[0]); d.skipping && (kind == pglogrepl.MessageTypeInsert || kind == pglogrepl.MessageTypeUpdate || kind == pglogrepl.MessageTypeDelete) {
+		return nil, nil
+	}
 	message, err := pglogrepl.Parse(data)
 	if err != nil {
 		return nil, sqlkit.Problem(connectors.ClassMalformed, "", "cannot parse a replication message of type %q", data[0])
@@ -108,7 +111,7 @@ func keyIndexes(columns []*sqlkit.Column, m *pglogrepl.RelationMessage) []int {
 // may be nil. An update of the key deletes the old key.
 func (d *decoder) rowChanges(relation uint32, before, after *pglogrepl.TupleData) []change {
 	indexes, synced := d.keyIndexes[relation]
-	if !synced || d.skipping {
+	if !synced {
 		return nil
 	}
 	child := relation != d.layout.oid

@@ -110,12 +110,11 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logica
 	if err != nil {
 		return page, next, err
 	}
-	rows, err := t.conn.query(ctx, "SELECT pg_current_wal_flush_lsn()")
+	now, err := t.takeSnapshot(ctx)
 	if err != nil {
 		return page, next, err
 	}
-	target := parseLSN(rows[0][0])
-	if err := s.await(ctx, target, catchUpTimeout); err != nil {
+	if err := s.await(ctx, now.flushed, catchUpTimeout); err != nil {
 		return page, next, t.streamFailed(ctx, err)
 	}
 	changes, next, more := s.peek(sqlkit.PageLimit(q))
@@ -123,14 +122,14 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logica
 	if gap > 0 { // list the changes before the gap first; the next call expires the cursor
 		changes, next, more = changes[:gap], changes[gap-1].position, true
 	}
-	if err := t.awaitVisible(ctx, changes); err != nil {
+	if err := t.awaitVisible(ctx, changes, now); err != nil {
 		return page, next, err
 	}
 	if gap == 0 {
 		return page, next, sqlkit.ErrExpired(changes[0].gap)
 	}
 	page.Items, err = t.items(ctx, q, changes)
-	page.More = more || next.LSN < target && at.before(next)
+	page.More = more || next.LSN < now.flushed && at.before(next)
 	return page, next, err
 }
 
@@ -195,28 +194,46 @@ func (t *logicalTable) streamFailed(ctx context.Context, err error) error {
 	return sqlkit.ErrExpired("the publication was dropped")
 }
 
+// snapshot is the progress of the server at one moment.
+type snapshot struct {
+	flushed pglogrepl.LSN // the end of the WAL on disk
+	xmax    uint32        // this transaction and all later ones have not ended
+	running []uint32      // the earlier transactions that have not ended
+}
+
+func (t *logicalTable) takeSnapshot(ctx context.Context) (snapshot, error) {
+	rows, err := t.conn.query(ctx, "SELECT pg_current_wal_flush_lsn(), pg_snapshot_xmax(s), ARRAY(SELECT pg_snapshot_xip(s)) FROM pg_current_snapshot() s")
+	if err != nil {
+		return snapshot{}, err
+	}
+	xid := func(text []byte) uint32 { return uint32(parseUint(text)) } //nolint:gosec // drops the epoch
+	s := snapshot{flushed: parseLSN(rows[0][0]), xmax: xid(rows[0][1])}
+	for _, text := range parseTextArray(rows[0][2]) {
+		s.running = append(s.running, xid([]byte(text)))
+	}
+	return s, nil
+}
+
+// hides reports whether queries did not see c yet. Transaction ids wrap around, and one from the WAL is
+// less than 2^31 old.
+func (s *snapshot) hides(c change) bool {
+	return c.xid-s.xmax < 1<<31 || slices.Contains(s.running, c.xid)
+}
+
 // awaitVisible waits until queries see the transactions of changes. The server
 // streams a commit as soon as it is in the WAL, which is earlier: by microseconds,
 // or by the wait for a synchronous standby. A read in between would return the
-// old row, and the edit would be lost.
-func (t *logicalTable) awaitVisible(ctx context.Context, changes []change) error {
+// old row, and the edit would be lost. last is any earlier snapshot.
+func (t *logicalTable) awaitVisible(ctx context.Context, changes []change, last snapshot) (err error) {
 	deadline := time.Now().Add(t.conn.env.Timeout)
-	for delay := time.Millisecond; len(changes) > 0; delay = min(2*delay, 200*time.Millisecond) {
-		rows, err := t.conn.query(ctx, "SELECT pg_snapshot_xmax(s), ARRAY(SELECT pg_snapshot_xip(s)::xid) FROM pg_current_snapshot() s")
-		if err != nil {
-			return err
-		}
-		xmax, running := uint32(parseUint(rows[0][0])), parseTextArray(rows[0][1]) //nolint:gosec // drops the epoch
-		if !slices.ContainsFunc(changes, func(c change) bool {
-			// Transaction ids wrap around. One from the WAL is less than 2^31 old.
-			return c.xid-xmax < 1<<31 || slices.Contains(running, strconv.FormatUint(uint64(c.xid), 10))
-		}) {
-			break
-		}
+	for delay := time.Duration(0); slices.ContainsFunc(changes, last.hides); delay = min(2*delay+time.Millisecond, 200*time.Millisecond) {
 		if time.Now().After(deadline) {
 			return sqlkit.Problem(connectors.ClassUnavailable, "", "a committed transaction is not visible yet; it may be waiting for a synchronous standby")
 		}
 		if err := sqlkit.Sleep(ctx, delay); err != nil {
+			return err
+		}
+		if last, err = t.takeSnapshot(ctx); err != nil {
 			return err
 		}
 	}
@@ -225,7 +242,7 @@ func (t *logicalTable) awaitVisible(ctx context.Context, changes []change) error
 
 // items reads the changed rows.
 func (t *logicalTable) items(ctx context.Context, q connectors.Query, changes []change) ([]connectors.Item, error) {
-	var list []sqlkit.Change
+	list := make([]sqlkit.Change, 0, len(changes))
 	for _, c := range changes {
 		if c.gap == "" {
 			list = append(list, c.Change)

@@ -25,16 +25,16 @@ func (t *table) Read(ctx context.Context, keys []connectors.Key, sel connectors.
 func (t *table) read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (found sqlkit.Records, err error) {
 	err = t.withLayout(ctx, sel, func(ctx context.Context, s session, l *layout) error {
 		found, err = t.selectKeys(ctx, s, l, keys, sel)
-		if !isDataError(err) {
-			return err
+		if isDataError(err) { // one key that does not fit the columns' types fails the whole query
+			if keys, err = validKeys(ctx, s, l, keys); err != nil {
+				return err
+			}
+			found, err = t.selectKeys(ctx, s, l, keys, sel)
 		}
-		// One key that does not fit the columns' types fails the whole query.
-		valid, err := validKeys(ctx, s, l, keys)
 		if err != nil {
 			return err
 		}
-		found, err = t.selectKeys(ctx, s, l, valid, sel)
-		return err
+		return t.loadCorrelations(ctx, s, l, found.List())
 	})
 	return found, err
 }
@@ -65,12 +65,13 @@ func (l *layout) keyRows(keys []connectors.Key) (sql string, args []string) {
 	}
 	var casts []string
 	for i, c := range l.Key {
-		casts = append(casts, fmt.Sprintf("unnest($%d::text[])::%s", i+1, c.Type))
+		casts = append(casts, "unnest("+arrayParam(i+1)+")::"+c.Type)
 		args = append(args, textArray(byColumn[i]))
 	}
 	return "SELECT " + strings.Join(casts, ", "), args
 }
 
+// selectKeys is selectRows for the rows that have one of the keys.
 func (t *table) selectKeys(ctx context.Context, s session, l *layout, keys []connectors.Key, sel connectors.Selection) (sqlkit.Records, error) {
 	sql, args := l.keyRows(keys)
 	list, err := t.selectRows(ctx, s, l, sel, "("+l.KeyList()+") IN ("+sql+")", args)
@@ -94,32 +95,38 @@ func (t *table) selectOwnRows(ctx context.Context, s session, l *layout, sel con
 		outputs = append(outputs, c.Quoted+` AS "?column?"`)
 	}
 	sql := fmt.Sprintf("SELECT %s FROM %s WHERE %s AND %s", strings.Join(outputs, ", "), l.from, t.filter, condition)
-	rows, err := s.query(ctx, sql, args...)
-	if err != nil {
-		return nil, err
-	}
-	list, first := make([]*connectors.Record, len(rows)), 4+len(l.Key)
-	for i, r := range rows {
-		if r.text(3) != l.lastNumber {
-			return nil, errStaleLayout
+	var list []*connectors.Record
+	var xmin, file string
+	var shared connectors.Record // by consecutive rows of one transaction and file
+	first := 4 + len(l.Key)
+	err := s.forEach(ctx, sql, args, func(r row) error {
+		if string(r[3]) != l.lastNumber {
+			return errStaleLayout
 		}
-		space, err := t.keySpace(l, r.text(2))
-		if err != nil {
-			return nil, err
+		if string(r[0]) != xmin || string(r[2]) != file {
+			xmin, file = r.text(0), r.text(2)
+			space, err := t.keySpace(l, file)
+			if err != nil {
+				return err
+			}
+			shared = connectors.Record{KeySpace: space, Revision: l.revisionPrefix(xmin) + space, Updated: parseTimestamp(r[1]), FieldSerials: l.numbers}
 		}
-		list[i] = &connectors.Record{
-			Key: sqlkit.JoinKey(r.texts(4, first)), KeySpace: space, Revision: l.revisionPrefix(r.text(0)) + space, Updated: parseTimestamp(r[1]),
-			Fields: make(map[string]value.Value, len(columns)), FieldSerials: l.numbers,
-		}
+		record := shared
+		record.Key, record.Fields = r.key(4, len(l.Key)), make(map[string]value.Value, len(columns))
 		for j, c := range columns {
 			if v, ok := c.Decode(r[first+j]); ok {
-				list[i].Fields[c.Name] = v
+				record.Fields[c.Name] = v
 			} else {
 				t.warnings.NotSynced(t.conn.env.Log, l.Table, c.Name, "a JSON value is nested too deeply or has too large a number, and is not synced; list the column in scope.as_text")
 			}
 		}
+		list = append(list, &record)
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
-	return list, t.loadCorrelations(ctx, s, l, list)
+	return list, nil
 }
 
 // Scan implements connectors.Source.
@@ -148,19 +155,22 @@ func (t *table) scan(ctx context.Context, q connectors.Query, at *sqlkit.ScanPos
 		}
 		where := condition
 		if after != nil {
-			where += " AND (" + l.KeyList() + ") > (" + l.keyParams(1) + ")"
+			where += " AND (" + l.KeyList() + ") > (" + l.keyParams() + ")"
 		}
 		list, err = t.selectRows(ctx, s, l, sel, where+" ORDER BY "+l.KeyList()+" LIMIT "+strconv.Itoa(sqlkit.PageLimit(q)), after)
-		return err
+		if err != nil {
+			return err
+		}
+		return t.loadCorrelations(ctx, s, l, list)
 	})
 	return at.Advance(list, q), err
 }
 
-// keyParams returns placeholders for the key columns, numbered from first.
-func (l *layout) keyParams(first int) string {
+// keyParams returns the parameters for the key columns, numbered from 1.
+func (l *layout) keyParams() string {
 	params := make([]string, len(l.Key))
 	for i, c := range l.Key {
-		params[i] = fmt.Sprintf("$%d::%s", first+i, c.Type)
+		params[i] = fmt.Sprintf("$%d::%s", 1+i, c.Type)
 	}
 	return strings.Join(params, ", ")
 }

@@ -11,92 +11,118 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 
-// statement is the SQL for one write. It returns whether the written row is in
-// scope and the row's key columns, or nothing if no row matched.
+// statement is one write, ready to be sent. Its SQL returns whether the written row is in scope and
+// the row's key columns, or nothing if no row matched.
 type statement struct {
-	write  connectors.Write
+	write  *connectors.Write
 	index  int // of write in its batch
 	result *connectors.WriteResult
-	sql    string
-	params [][]byte
-	fields []string // the field of each leading parameter; the key follows
 
-	layout *layout       // of the written table
+	// The parameters are values, key and revision, in that order.
+	values   []sqlkit.Assignment
+	key      []string // nil for a create
+	revision string   // "" if the statement does not compare it
+	lockSQL  string   // if set, replaces the SQL of the write
+
+	table  *table
+	layout *layout       // of table
 	child  *sqlkit.Child // set if that is a child table, and write is part of the write at index
 }
 
-// bind adds a field's parameter and returns its placeholder.
-func (st *statement) bind(field string, param []byte) string {
-	st.params, st.fields = append(st.params, param), append(st.fields, field)
-	return "$" + strconv.Itoa(len(st.params))
-}
-
-// newStatement validates w and builds its SQL.
-func (t *table) newStatement(l *layout, w connectors.Write) (*statement, error) {
-	values, err := l.Assignments(w, t.scope.Counters)
+// newStatement validates w and converts its values.
+func (t *table) newStatement(l *layout, w *connectors.Write) (*statement, error) {
+	values, err := l.Assignments(*w, t.scope.Counters)
 	if err != nil {
 		return nil, err
 	}
-	st := &statement{write: w, layout: l}
-	switch w.Kind {
-	case connectors.WriteCreate:
-		st.sql = t.insertSQL(l, st, values)
-	case connectors.WriteUpdate:
-		st.sql, err = t.updateSQL(l, st, values)
-	default:
-		st.sql, err = t.whereSQL(l, st)
-		st.sql = "DELETE FROM " + l.from + st.sql + t.returningSQL(l)
+	st := &statement{write: w, values: values, table: t, layout: l}
+	if w.Kind == connectors.WriteCreate {
+		return st, nil
 	}
-	return st, err
+	var ok bool
+	if st.key, ok = sqlkit.SplitKey(w.Key, len(l.Key)); !ok {
+		return nil, sqlkit.ErrNoRow()
+	}
+	if len(t.children) == 0 { // otherwise see lockFamilies
+		st.revision = w.IfRevision
+	}
+	return st, nil
 }
 
-func (t *table) returningSQL(l *layout) string {
-	return " RETURNING " + t.filter + " IS TRUE, " + l.KeyList()
+// appendParams appends the parameters of st.
+func (st *statement) appendParams(params [][]byte) [][]byte {
+	for _, a := range st.values {
+		params = append(params, a.Text)
+	}
+	for _, part := range st.key {
+		params = append(params, []byte(part))
+	}
+	if st.revision != "" {
+		params = append(params, []byte(st.revision))
+	}
+	return params
 }
 
-func (t *table) insertSQL(l *layout, st *statement, values []sqlkit.Assignment) string {
-	var names, params []string
-	for _, a := range values {
-		names, params = append(names, a.Column.Quoted), append(params, st.bind(a.Column.Name, a.Text))
-	}
-	if len(names) == 0 {
-		return "INSERT INTO " + t.quoted + " DEFAULT VALUES" + t.returningSQL(l)
-	}
-	return fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", t.quoted, strings.Join(names, ", "), strings.Join(params, ", ")) + t.returningSQL(l)
+// sameSQL reports whether two statements differ only in their parameters.
+func (st *statement) sameSQL(other *statement) bool {
+	return st.layout == other.layout && st.write.Kind == other.write.Kind && st.lockSQL == other.lockSQL && (st.revision == "") == (other.revision == "") &&
+		slices.EqualFunc(st.values, other.values, func(a, b sqlkit.Assignment) bool { return a.Column == b.Column && a.Delta == b.Delta })
 }
 
-func (t *table) updateSQL(l *layout, st *statement, values []sqlkit.Assignment) (string, error) {
-	var sets []string
-	for _, a := range values {
-		expression := st.bind(a.Column.Name, a.Text)
+// sql returns the text of st. If source is "", its parameters are $1, $2 and so on. Otherwise they are
+// the columns of source, which is the result of groupSource.
+func (st *statement) sql(source string) string {
+	if st.lockSQL != "" {
+		return st.lockSQL
+	}
+	t, l, n := st.table, st.layout, 0
+	next := func() string {
+		if n++; source != "" {
+			return groupColumn(n)
+		}
+		return "$" + strconv.Itoa(n)
+	}
+	var names, values, sets []string
+	for _, a := range st.values {
+		expression := next()
 		if a.Delta {
 			expression = fmt.Sprintf("coalesce(%s, 0) + %s::bigint", a.Column.Quoted, expression)
+		} else if source != "" {
+			expression += "::" + l.baseTypes[a.Column.Name]
 		}
-		sets = append(sets, a.Column.Quoted+" = "+expression)
+		names, values, sets = append(names, a.Column.Quoted), append(values, expression), append(sets, a.Column.Quoted+" = "+expression)
 	}
-	where, err := t.whereSQL(l, st)
-	if len(sets) == 0 {
-		// Nothing changes, but the row and its revision are still checked.
-		return "SELECT true, " + l.KeyList() + " FROM " + l.from + where, err
+	returning := " RETURNING " + t.filter + " IS TRUE, " + l.KeyList()
+	if st.write.Kind == connectors.WriteCreate {
+		into := "INSERT INTO " + t.quoted + " (" + strings.Join(names, ", ") + ") "
+		switch {
+		case len(names) == 0:
+			return "INSERT INTO " + t.quoted + " DEFAULT VALUES" + returning
+		case source == "":
+			return into + "VALUES (" + strings.Join(values, ", ") + ")" + returning
+		}
+		return into + "SELECT " + strings.Join(values, ", ") + " FROM " + source + " ORDER BY " + groupColumn(0) + returning
 	}
-	return "UPDATE " + l.from + " SET " + strings.Join(sets, ", ") + where + t.returningSQL(l), err
-}
 
-// whereSQL returns the clause that selects the row of an update or a delete.
-func (t *table) whereSQL(l *layout, st *statement) (string, error) {
-	parts, ok := sqlkit.SplitKey(st.write.Key, len(l.Key))
-	if !ok {
-		return "", sqlkit.ErrNoRow()
+	var key []string
+	for _, c := range l.Key {
+		key = append(key, next()+"::"+c.Type)
 	}
-	sql := fmt.Sprintf(" WHERE %s AND (%s) = (%s)", t.filter, l.KeyList(), l.keyParams(len(st.params)+1))
-	for _, p := range parts {
-		st.params = append(st.params, []byte(p))
+	where := fmt.Sprintf(" WHERE %s AND (%s) = (%s)", t.filter, l.KeyList(), strings.Join(key, ", "))
+	if st.revision != "" {
+		where += fmt.Sprintf(" AND starts_with(%s, xmin::text || '%s')", next(), l.revisionPrefix(""))
 	}
-	if st.write.IfRevision != "" && len(t.children) == 0 { // otherwise see lockFamilies
-		st.params = append(st.params, []byte(st.write.IfRevision))
-		sql += fmt.Sprintf(" AND starts_with($%d, xmin::text || '%s')", len(st.params), l.revisionPrefix(""))
+	join, ordinal := func(string) string { return "" }, ""
+	if source != "" {
+		join, ordinal = func(keyword string) string { return keyword + source }, ", "+groupColumn(0)
 	}
-	return sql, nil
+	switch {
+	case st.write.Kind == connectors.WriteDelete:
+		return "DELETE FROM " + l.from + join(" USING ") + where + returning + ordinal
+	case len(sets) == 0: // nothing changes, but the row and its revision are still checked
+		return "SELECT true, " + l.KeyList() + ordinal + " FROM " + l.from + join(", ") + where
+	}
+	return "UPDATE " + l.from + " SET " + strings.Join(sets, ", ") + join(" FROM ") + where + returning + ordinal
 }
 
 // parameterContext matches the context of an error in converting a parameter:
@@ -120,10 +146,10 @@ func (st *statement) explain(err error) *connectors.Error {
 	}
 	if m := parameterContext.FindStringSubmatch(pg.Where); m != nil {
 		n, _ := strconv.Atoi(m[1])
-		if n < 1 || n > len(st.fields) {
+		if n < 1 || n > len(st.values) {
 			return classify(sqlkit.ErrNoRow()) // the key does not fit its columns
 		}
-		e.Field = st.fields[n-1]
+		e.Field = st.values[n-1].Column.Name
 		return e
 	}
 	if st.write.Kind == connectors.WriteDelete && pg.Code == codeForeignKeyViolation {
@@ -134,35 +160,33 @@ func (st *statement) explain(err error) *connectors.Error {
 	if st.layout.ByName[pg.ColumnName] != nil {
 		columns = []string{pg.ColumnName}
 	}
-	sqlkit.Blame(e, st.write, columns)
+	sqlkit.Blame(e, *st.write, columns)
 	for _, c := range st.layout.Children {
 		if columns := c.Layout.Constraints[pg.ConstraintName]; e.Field == "" && columns != nil { // a deferred constraint
 			sqlkit.Blame(e, connectors.Write{}, columns)
 			return c.Blame(e)
 		}
 	}
-	if e.Field == "" && len(st.fields) == 1 && st.write.Kind == connectors.WriteUpdate {
-		e.Field = st.fields[0]
+	if e.Field == "" && len(st.values) == 1 && st.write.Kind == connectors.WriteUpdate {
+		e.Field = st.values[0].Column.Name
 	}
 	return e
 }
 
-// verify checks the row that st returned and returns its key.
-func (st *statement) verify(r row) (connectors.Key, error) {
-	l, parts := st.layout, r.texts(1, len(r))
+// accept checks the row that st returned, and sets the key in st's result.
+func (st *statement) accept(r row) error {
 	if !r.bool(0) {
-		return "", sqlkit.Problem(connectors.ClassInvalid, "", "the written row would not match scope.filter")
+		return sqlkit.Problem(connectors.ClassInvalid, "", "the written row would not match scope.filter")
 	}
-	if old, ok := sqlkit.SplitKey(st.write.Key, len(l.Key)); ok && st.write.Kind != connectors.WriteCreate {
-		for i, c := range l.Key {
-			switch {
-			case old[i] == parts[i]:
-			case slices.Contains(st.fields, c.Name):
-				return "", sqlkit.Problem(connectors.ClassInvalid, c.Name, "a key column cannot be changed")
-			default:
-				return "", sqlkit.ErrNoRow() // another spelling of the key, such as 007 for 7
-			}
+	for i, part := range st.key {
+		switch c := st.layout.Key[i]; {
+		case part == string(r[1+i]):
+		case slices.ContainsFunc(st.values, func(a sqlkit.Assignment) bool { return a.Column == c }):
+			return sqlkit.Problem(connectors.ClassInvalid, c.Name, "a key column cannot be changed")
+		default:
+			return sqlkit.ErrNoRow() // another spelling of the key, such as 007 for 7
 		}
 	}
-	return sqlkit.JoinKey(parts), nil
+	st.result.Key = r.key(1, len(st.layout.Key))
+	return nil
 }

@@ -21,7 +21,7 @@ import (
 
 const (
 	// maxBuffered limits the changes that a stream holds in memory.
-	maxBuffered = 100 * sqlkit.BatchSize
+	maxBuffered = 20 * sqlkit.BatchSize
 	// streamTimeout is how long either end of a stream waits for the other.
 	streamTimeout     = time.Minute
 	heartbeatInterval = 5 * time.Second
@@ -35,17 +35,18 @@ var errStreamIdle = errors.New("the replication stream was closed because it was
 type stream struct {
 	conn     net.Conn
 	frontend *pgproto3.Frontend
-	notify   func()        // called when the buffer grows
+	notify   func()        // called when the buffer has a whole transaction or a whole page
 	progress chan struct{} // signaled when the buffer grows or end advances
 	drained  chan struct{} // signaled when the buffer shrinks
 	ended    context.Context
 	stop     context.CancelCauseFunc
 
-	mu      sync.Mutex
-	start   position // the buffer holds all changes after start, up to end
-	end     position
-	changes []change
-	acked   pglogrepl.LSN
+	mu          sync.Mutex
+	start       position // the buffer holds all changes after start, up to end
+	end         position
+	changes     []change
+	acked       pglogrepl.LSN
+	unannounced int // changes since notify was last called
 }
 
 // openStream starts to read the table's slot at from. confirmed is the slot's position.
@@ -183,10 +184,16 @@ func (s *stream) add(changes []change, end position) error {
 	if s.end.before(end) {
 		s.end = end
 	}
+	s.unannounced += len(changes)
+	// Within a transaction, the position counts its changes.
+	announce := s.unannounced >= sqlkit.BatchSize || s.unannounced > 0 && end.N == 0
+	if announce {
+		s.unannounced = 0
+	}
 	full := len(s.changes) >= maxBuffered
 	s.mu.Unlock()
 	signal(s.progress)
-	if len(changes) > 0 {
+	if announce {
 		s.notify()
 	}
 	if !full {

@@ -32,8 +32,9 @@ type table struct {
 	saved   atomic.Pointer[savedIdentity]
 	// writing admits one write transaction at a time, because a replication origin
 	// can be active in only one session.
-	writing  chan struct{}
-	warnings sqlkit.Warnings
+	writing   chan struct{}
+	hasOrigin bool // the last transaction found the origin; guarded by writing
+	warnings  sqlkit.Warnings
 }
 
 func newTable(c *connection, name string, scope Scope) *table {

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -29,12 +30,15 @@ SELECT pg_replication_origin_session_reset(); SELECT pg_replication_origin_sessi
 const createOriginSQL = `
 SELECT pg_replication_origin_create('%[1]s') WHERE NOT EXISTS (SELECT FROM pg_replication_origin WHERE roname = '%[1]s')`
 
+// runDeferredSQL runs the deferred triggers and checks the deferred constraints.
+const runDeferredSQL = "SET CONSTRAINTS ALL IMMEDIATE"
+
 // transaction applies a batch of statements.
 type transaction struct {
+	writeMode
 	table   *table
 	session session
 	layout  *layout
-	dryRun  bool
 	id      string // random; see sqlkit.LastTransactionKey
 }
 
@@ -50,13 +54,13 @@ func (r *rejectedWrite) Unwrap() error { return r.err }
 
 func (tx *transaction) usesOrigin() bool { return tx.table.logical() && !tx.dryRun }
 
-// run executes the statements, fills in their results and commits.
-func (tx *transaction) run(ctx context.Context, statements []*statement) error {
+// run executes the statements for ws, fills in their results and commits.
+func (tx *transaction) run(ctx context.Context, ws []connectors.Write, statements []*statement) error {
 	if err := tx.begin(ctx); err != nil {
 		_ = tx.session.Close(ctx) // the state of its origin is unknown
 		return err
 	}
-	err := tx.execute(ctx, statements)
+	err := tx.execute(ctx, ws, statements)
 	if err == nil && !tx.dryRun {
 		return tx.commit(ctx, statements)
 	}
@@ -69,11 +73,15 @@ func (tx *transaction) run(ctx context.Context, statements []*statement) error {
 func (tx *transaction) begin(ctx context.Context) error {
 	slot, sql := tx.table.scope.Slot, "BEGIN; "+tx.table.lockSQL()
 	if tx.usesOrigin() {
-		// Create the origin in a transaction of its own: a rollback would remove it from the
-		// catalog but not from the server's shared memory.
-		sql += "; " + fmt.Sprintf(createOriginSQL, slot) + "; COMMIT; " + sql + "; " + fmt.Sprintf(setupOriginSQL, slot)
+		if !tx.table.hasOrigin {
+			// Create the origin in a transaction of its own: a rollback would remove it from the
+			// catalog but not from the server's shared memory.
+			sql += "; " + fmt.Sprintf(createOriginSQL, slot) + "; COMMIT; " + sql
+		}
+		sql += "; " + fmt.Sprintf(setupOriginSQL, slot)
 	}
 	err := tx.session.Exec(ctx, sql+"; SET LOCAL lock_timeout = '"+rowLockTimeout+"'").Close()
+	tx.table.hasOrigin = tx.usesOrigin() && err == nil // apply repeats a transaction whose origin was dropped
 	if serverError(err).Code == codeInsufficientPrivilege {
 		return tx.table.errNoOriginGrant()
 	}
@@ -88,49 +96,45 @@ func (tx *transaction) releaseSQL() string {
 	return ""
 }
 
-func (tx *transaction) execute(ctx context.Context, statements []*statement) error {
+func (tx *transaction) execute(ctx context.Context, ws []connectors.Write, statements []*statement) error {
 	t := tx.table
-	applied, err := t.loadApplied(ctx, tx.session, tx.layout, writesOf(statements))
+	applied, err := t.loadApplied(ctx, tx.session, tx.layout, ws)
 	if err != nil {
 		return err
 	}
 	statements = slices.DeleteFunc(slices.Clone(statements), func(st *statement) (repeated bool) {
-		*st.result, repeated = applied.Repeated(st.write)
+		*st.result, repeated = applied.Repeated(*st.write)
 		return repeated
 	})
-	if len(t.children) == 0 {
-		err = tx.send(ctx, statements, true)
-	} else {
+	switch {
+	case len(t.children) > 0:
 		statements, err = tx.sendFamilies(ctx, statements)
+	case tx.grouped && len(statements) > 1:
+		err = tx.sendGroups(ctx, statements)
+	default:
+		err = tx.send(ctx, statements, true)
 	}
 	if err != nil {
 		return err
 	}
+	entries := sqlkit.Collect()
+	for _, st := range statements {
+		if st.result.Key != "" {
+			entries.Add(applied, *st.write, st.result.Key)
+		}
+	}
 	if !tx.dryRun {
-		if err := tx.storeEntries(ctx, applied, statements); err != nil {
+		if err := tx.storeEntries(ctx, entries); err != nil {
 			return err
 		}
 	}
-	return tx.readBack(ctx, statements)
-}
-
-func writesOf(statements []*statement) []connectors.Write {
-	ws := make([]connectors.Write, len(statements))
-	for i, st := range statements {
-		ws[i] = st.write
-	}
-	return ws
+	return tx.readBack(ctx, statements, sqlkit.JoinSelections(ws), entries.Created)
 }
 
 // storeEntries records the transaction and its statements in the correlations table.
-func (tx *transaction) storeEntries(ctx context.Context, applied sqlkit.Applied, statements []*statement) error {
-	t, entries := tx.table, sqlkit.Collect()
+func (tx *transaction) storeEntries(ctx context.Context, entries *sqlkit.NewEntries) error {
+	t := tx.table
 	entries.Created[sqlkit.LastTransactionKey] = tx.id
-	for _, st := range statements {
-		if st.result.Key != "" {
-			entries.Add(applied, st.write, st.result.Key)
-		}
-	}
 	if err := t.deleteCorrelations(ctx, tx.session, tx.layout, entries.Deleted); err != nil {
 		return err
 	}
@@ -146,14 +150,14 @@ func (tx *transaction) storeEntries(ctx context.Context, applied sqlkit.Applied,
 func (tx *transaction) send(ctx context.Context, statements []*statement, last bool) error {
 	var batch pgconn.Batch
 	for i, st := range statements {
-		if i > 0 && st.sql == statements[i-1].sql {
-			batch.ExecPrepared("", st.params, nil, nil) // the server parses and plans the unnamed statement once
+		if i > 0 && st.sameSQL(statements[i-1]) {
+			batch.ExecPrepared("", st.appendParams(nil), nil, nil) // the server parses and plans the unnamed statement once
 		} else {
-			batch.ExecParams(st.sql, st.params, nil, nil, nil)
+			batch.ExecParams(st.sql(""), st.appendParams(nil), nil, nil, nil)
 		}
 	}
 	if last {
-		batch.ExecParams("SET CONSTRAINTS ALL IMMEDIATE", nil, nil, nil, nil)
+		batch.ExecParams(runDeferredSQL, nil, nil, nil, nil)
 	} else if len(statements) == 0 {
 		return nil
 	}
@@ -166,11 +170,9 @@ func (tx *transaction) send(ctx context.Context, statements []*statement, last b
 			return err
 		}
 		for _, r := range results[i].Rows {
-			key, err := st.verify(r)
-			if err != nil {
+			if err := st.accept(r); err != nil {
 				return &rejectedWrite{st, err}
 			}
-			st.result.Key = key
 		}
 		if st.child != nil && len(results[i].Rows) == 0 {
 			return &rejectedWrite{st, errSkipped()}
@@ -184,15 +186,21 @@ func errSkipped() error {
 }
 
 // readBack completes the results with the rows as the transaction leaves them,
-// after all triggers, and explains the statements that matched no row.
-func (tx *transaction) readBack(ctx context.Context, statements []*statement) error {
-	var keys []connectors.Key
-	for _, st := range statements {
-		keys = append(keys, st.write.Key, st.result.Key)
+// after all triggers, and explains the statements that matched no row. created has the entries of the
+// inserted rows.
+func (tx *transaction) readBack(ctx context.Context, statements []*statement, sel connectors.Selection, created sqlkit.Entries) error {
+	t, keys := tx.table, make([]connectors.Key, len(statements))
+	for i, st := range statements {
+		keys[i] = cmp.Or(st.result.Key, st.write.Key)
 	}
-	slices.Sort(keys)
-	found, err := tx.table.selectKeys(ctx, tx.session, tx.layout, slices.Compact(keys), sqlkit.JoinSelections(writesOf(statements)))
+	found, err := t.selectKeys(ctx, tx.session, tx.layout, keys, sel)
 	if err != nil {
+		return err
+	}
+	list := found.List()
+	created.Mark(list, t.conn.config.User)
+	older := slices.DeleteFunc(list, func(r *connectors.Record) bool { return r.CreatedBy.Self })
+	if err := t.loadCorrelations(ctx, tx.session, tx.layout, older); err != nil {
 		return err
 	}
 	for _, st := range statements {
@@ -232,9 +240,9 @@ func (tx *transaction) commit(ctx context.Context, statements []*statement) erro
 		return e
 	}
 	xid := row(results[0].Rows[0]).text(0)
-	at := tx.commitTime(ctx, xid)
+	at, prefix := tx.commitTime(ctx, xid), tx.layout.revisionPrefix(xid)
 	for _, st := range statements {
-		if r := st.result.Record; r != nil && len(tx.table.children) == 0 && strings.HasPrefix(r.Revision, tx.layout.revisionPrefix(xid)) {
+		if r := st.result.Record; r != nil && len(tx.table.children) == 0 && strings.HasPrefix(r.Revision, prefix) {
 			r.Updated = at
 		}
 	}

@@ -68,18 +68,29 @@ func (t *table) writeInto(ctx context.Context, ws []connectors.Write, results []
 			return err
 		}
 	}
+	mode := writeMode{dryRun: dryRun, grouped: true}
 	sqlkit.Apply(ws, results, func(ws []connectors.Write, results []connectors.WriteResult) error {
-		return t.apply(ctx, ws, results, dryRun)
+		return t.apply(ctx, ws, results, &mode)
 	})
 	return nil
 }
 
+// writeMode selects how a transaction applies its writes.
+type writeMode struct {
+	dryRun  bool
+	grouped bool // use sendGroups where it applies
+}
+
 // apply executes ws in one transaction, as an attempt of sqlkit.Apply.
-func (t *table) apply(ctx context.Context, ws []connectors.Write, results []connectors.WriteResult, dryRun bool) error {
-	statements, err := t.attempt(ctx, ws, results, dryRun)
+func (t *table) apply(ctx context.Context, ws []connectors.Write, results []connectors.WriteResult, mode *writeMode) error {
+	statements, err := t.attempt(ctx, ws, results, *mode)
 	if isSchemaError(err) {
 		t.layouts.Invalidate()
-		statements, err = t.attempt(ctx, ws, results, dryRun)
+		statements, err = t.attempt(ctx, ws, results, *mode)
+	}
+	if errors.Is(err, errGroupFailed) {
+		mode.grouped = false // for the rest of the batch, which may have more bad rows
+		return t.apply(ctx, ws, results, mode)
 	}
 	if rejected, ok := errors.AsType[*rejectedWrite](err); ok {
 		return rejected.statement.rejection(rejected.err)
@@ -94,15 +105,15 @@ func (t *table) apply(ctx context.Context, ws []connectors.Write, results []conn
 }
 
 // attempt runs one transaction. If it returns an error, results are invalid.
-func (t *table) attempt(ctx context.Context, ws []connectors.Write, results []connectors.WriteResult, dryRun bool) ([]*statement, error) {
+func (t *table) attempt(ctx context.Context, ws []connectors.Write, results []connectors.WriteResult, mode writeMode) ([]*statement, error) {
 	l, err := t.layout(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
 	clear(results)
-	var statements []*statement
-	for i, w := range ws {
-		st, err := t.newStatement(l, w)
+	statements := make([]*statement, 0, len(ws))
+	for i := range ws {
+		st, err := t.newStatement(l, &ws[i])
 		if err != nil {
 			results[i].Err = err
 			continue
@@ -115,8 +126,8 @@ func (t *table) attempt(ctx context.Context, ws []connectors.Write, results []co
 	}
 	id := rand.Text()
 	err = t.conn.session(ctx, func(ctx context.Context, s session) error {
-		tx := transaction{table: t, session: s, layout: l, dryRun: dryRun, id: id}
-		return tx.run(ctx, statements)
+		tx := transaction{writeMode: mode, table: t, session: s, layout: l, id: id}
+		return tx.run(ctx, ws, statements)
 	})
 	if err != nil && classify(err).Class == connectors.ClassAmbiguous {
 		err = sqlkit.ResolveCommit(ctx, t.conn.env.Timeout, err, func(ctx context.Context) (bool, error) { return t.committed(ctx, id) })

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -59,14 +60,23 @@ func TestColumnTypes(t *testing.T) {
 		discovered, err := f.Discover(f.Context())
 		must(f.T, err)
 		copied := f.read("1").Fields
-		copied["id"] = value.Int(2)
-		must(f.T, f.write(f.create(copied)).Err)
+		withID := func(id int64) fields {
+			values := maps.Clone(copied)
+			values["id"] = value.Int(id)
+			return values
+		}
+		must(f.T, f.write(f.create(withID(2))).Err)
+		f.exec("INSERT INTO items (id) VALUES (5), (6);" + countStatements)
+		for _, result := range f.Write(f.Context(), []connectors.Write{f.create(withID(3)), f.create(withID(4)), update("5", withID(5)), update("6", withID(6))}) {
+			must(f.T, result.Err)
+		}
+		f.want(statementsSQL, "INSERT UPDATE")
 		for i, c := range cases {
 			field := discovered.Fields[i]
 			if got := copied[field.Name].Kind(); got != c.want || field.Kind != c.kind {
 				f.Errorf("%s is a %s field with a %s value, want %s and %s", c.sqlType, field.Kind, got, c.kind, c.want)
 			}
-			f.want("SELECT "+field.Name+" FROM items WHERE id = 2", f.text("SELECT "+field.Name+" FROM items WHERE id = 1"))
+			f.want("SELECT count(DISTINCT "+field.Name+"::text) || ' ' || count("+field.Name+") FROM items", "1 6")
 		}
 	})
 }

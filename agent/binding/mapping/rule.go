@@ -211,8 +211,10 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 	if r.SafetyStock > 0 && !v.IsNull() {
 		v = value.Int(max(v.AsInt(), math.MinInt64+r.SafetyStock) - r.SafetyStock)
 	}
-	if current, p := r.Get(local); p == nil && (current.Equal(v) || r.keepsUnsubscribe(current, v)) {
-		return map[string]value.Value{}, nil
+	if local != nil {
+		if current, p := r.Get(local); p == nil && (current.Equal(v) || r.keepsUnsubscribe(current, v)) {
+			return map[string]value.Value{}, nil
+		}
 	}
 	if r.Parts != nil {
 		return r.putParts(v, local)

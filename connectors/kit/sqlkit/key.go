@@ -13,12 +13,12 @@ import (
 // separated by commas, and quoted as in Go if they are empty or contain a comma
 // or a double quote: 42, or eu,"Smith, J.".
 func JoinKey(parts []string) connectors.Key {
-	quoted := make([]string, len(parts))
-	for i, p := range parts {
+	quoted := make([]string, 0, 4)
+	for _, p := range parts {
 		if p == "" || strings.ContainsAny(p, `,"`) {
 			p = strconv.Quote(p)
 		}
-		quoted[i] = p
+		quoted = append(quoted, p)
 	}
 	return connectors.Key(strings.Join(quoted, ","))
 }

@@ -200,25 +200,33 @@ func (l *Layout) Assignments(w connectors.Write, counters []string) ([]Assignmen
 	case w.Kind == connectors.WriteDelete:
 		return nil, nil
 	}
-	fields := map[string]value.Value{}
-	// The agent leaves empty fields out of a create. If such a column is in the binding, is NOT NULL
-	// and has no default, write the empty value of its type.
-	for _, name := range w.Select.Fields {
-		if c := l.ByName[name]; w.Kind == connectors.WriteCreate && c != nil && c.NotNull && !c.HasDefault && c.Empty() != nil {
-			fields[name] = value.Null()
+	names := make([]string, 0, 16)
+	for name := range w.Fields {
+		names = append(names, name)
+	}
+	if w.Kind == connectors.WriteCreate {
+		// The agent leaves empty fields out of a create. If such a column is in the binding, is NOT NULL
+		// and has no default, write the empty value of its type.
+		for _, name := range w.Select.Fields {
+			if c := l.ByName[name]; c != nil && c.NotNull && !c.HasDefault && c.Empty() != nil {
+				names = append(names, name)
+			}
 		}
 	}
-	maps.Copy(fields, w.Fields)
-	var list []Assignment
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
+	slices.Sort(names)
+	list := make([]Assignment, 0, len(w.Fields)+len(w.Deltas))
+	for _, name := range slices.Compact(names) {
 		if l.Child(name) != nil {
 			continue
 		}
-		a, err := l.assign(name, fields[name])
+		a, err := l.assign(name, w.Fields[name])
 		if err != nil {
 			return nil, err
 		}
 		list = append(list, a)
+	}
+	if len(w.Deltas) == 0 {
+		return list, nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.Deltas)) {
 		delta := w.Deltas[name]

@@ -3,6 +3,8 @@ package sqlkit
 import (
 	"context"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,6 +31,11 @@ func ByKey(list []*connectors.Record) Records {
 		found[r.Key] = r
 	}
 	return found
+}
+
+// List returns the rows in any order.
+func (r Records) List() []*connectors.Record {
+	return slices.AppendSeq(make([]*connectors.Record, 0, len(r)), maps.Values(r))
 }
 
 // Keys returns the keys of a list of rows.
@@ -116,8 +123,7 @@ type Change struct {
 // ListChanges reads the changed rows, and returns their items and the keys of the deleted ones. A row
 // that is missing but was not deleted is out of scope, or its delete follows later in the log.
 func ListChanges(q connectors.Query, changes []Change, read func([]connectors.Key) (Records, error)) (items []connectors.Item, deleted []connectors.Key, err error) {
-	var keys []connectors.Key
-	last := map[connectors.Key]Change{}
+	keys, last := make([]connectors.Key, 0, len(changes)), make(map[connectors.Key]Change, len(changes))
 	for _, c := range changes {
 		if _, seen := last[c.Key]; !seen {
 			keys = append(keys, c.Key)
@@ -133,6 +139,7 @@ func ListChanges(q connectors.Query, changes []Change, read func([]connectors.Ke
 	if err != nil {
 		return nil, nil, err
 	}
+	items = make([]connectors.Item, 0, len(keys))
 	for _, key := range keys {
 		if r, c := found[key], last[key]; r != nil {
 			items = append(items, listed(r, q))

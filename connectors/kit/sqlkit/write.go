@@ -55,12 +55,16 @@ func Apply(ws []connectors.Write, results []connectors.WriteResult, attempt func
 
 // WrittenFields returns the fields that ws change.
 func WrittenFields(ws []connectors.Write) []string {
-	var names []string
-	for _, w := range ws {
-		names = slices.AppendSeq(slices.AppendSeq(names, maps.Keys(w.Fields)), maps.Keys(w.Deltas))
+	names := map[string]bool{}
+	for i := range ws {
+		for name := range ws[i].Fields {
+			names[name] = true
+		}
+		for name := range ws[i].Deltas {
+			names[name] = true
+		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return slices.Sorted(maps.Keys(names))
 }
 
 // JoinSelections returns a selection that covers those of all ws.

@@ -1,0 +1,100 @@
+//go:build system
+
+package postgres_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// countStatements makes statementsSQL list the committed statements that wrote to items.
+const (
+	countStatements = `CREATE TABLE statements (op text);
+		CREATE FUNCTION count_statement() RETURNS trigger SECURITY DEFINER LANGUAGE plpgsql AS $$ BEGIN INSERT INTO statements VALUES (TG_OP); RETURN NULL; END $$;
+		CREATE TRIGGER count_statement AFTER INSERT OR UPDATE OR DELETE ON items EXECUTE FUNCTION count_statement()`
+	statementsSQL = "SELECT string_agg(op, ' ' ORDER BY op) FROM statements"
+)
+
+func TestSimilarWritesShareAStatement(t *testing.T) {
+	const schema = itemsSchema + `; ALTER TABLE items ADD twice int GENERATED ALWAYS AS (2 * qty) STORED, ADD color text DEFAULT 'red';
+		INSERT INTO items (name, qty) SELECT 'old', n FROM generate_series(1, 9) n;` + countStatements
+	onEachVersion(t, schema, func(f *fixture) {
+		f.scope.Filter, f.scope.Counters = "items.qty IS DISTINCT FROM 4", []string{"qty"}
+		f.reopen()
+		ifUnchanged := func(w connectors.Write) connectors.Write {
+			w.IfRevision = f.read("1").Revision // all rows have the same
+			return w
+		}
+		add := func(key connectors.Key) connectors.Write {
+			return connectors.Write{Kind: connectors.WriteUpdate, Key: key, Deltas: map[string]connectors.Delta{"qty": {By: 10}}}
+		}
+		cases := []struct {
+			write connectors.Write
+			class connectors.Class
+			row   string // name, qty, twice and color
+		}{
+			{f.create(named(`a,"b}\`)), "", `"a,\"b}\\" null null "red"`},
+			{ifUnchanged(update("3", named("NULL"))), "", `"NULL" 3 6 "red"`},
+			{ifUnchanged(update("2", named("late"))), connectors.ClassConflict, ""},
+			{f.create(named("second")), "", `"second" null null "red"`},
+			{ifUnchanged(update("1", fields{"name": value.Null()})), "", `null 1 2 "red"`},
+			{ifUnchanged(update("4", named("hidden"))), connectors.ClassNotFound, ""},
+			{ifUnchanged(update("99", named("missing"))), connectors.ClassNotFound, ""},
+			{add("6"), "", `"old" 16 32 "red"`},
+			{add("5"), "", `"old" 15 30 "red"`},
+			{ifUnchanged(connectors.Write{Kind: connectors.WriteDelete, Key: "7"}), "", ""},
+			{ifUnchanged(connectors.Write{Kind: connectors.WriteDelete, Key: "8"}), connectors.ClassConflict, ""},
+			{update("9", nil), "", `"old" 9 18 "red"`},
+			{update("98", nil), connectors.ClassNotFound, ""},
+		}
+		f.exec("UPDATE items SET color = 'blue' WHERE id IN (2, 8); DELETE FROM statements")
+		var ws []connectors.Write
+		for _, c := range cases {
+			ws = append(ws, c.write)
+		}
+		for i, result := range f.Write(f.Context(), ws) {
+			row := ""
+			if r := result.Record; r != nil {
+				row = fmt.Sprint(r.Fields["name"], r.Fields["qty"], r.Fields["twice"], r.Fields["color"])
+				if read := f.read(result.Key); read.Revision != result.Revision || read.Correlation != ws[i].Correlation || r.Correlation != read.Correlation {
+					f.Errorf("write %d returned %+v, a read %+v", i, r, read)
+				}
+			}
+			if connectors.ClassOf(result.Err) != cases[i].class || row != cases[i].row {
+				f.Errorf("write %d: row %s, error %v; want %s and class %q", i, row, result.Err, cases[i].row, cases[i].class)
+			}
+		}
+		f.want(statementsSQL, "DELETE INSERT UPDATE UPDATE")
+		f.want("SELECT string_agg(id::text, ' ' ORDER BY id) FROM items WHERE name = 'old'", "2 4 5 6 8 9")
+	})
+}
+
+// The rows that an INSERT returns are matched with the writes by their order.
+func TestSkippedInsertDoesNotShiftKeys(t *testing.T) {
+	f := newFixture(t, 17, itemsSchema+`; CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NULL; END $$;
+		CREATE TRIGGER skip BEFORE INSERT ON items FOR EACH ROW WHEN (NEW.name = 'a') EXECUTE FUNCTION skip()`)
+	results := f.Write(t.Context(), []connectors.Write{f.create(named("a")), f.create(named("b"))})
+	f.wantError(results[0].Err, connectors.ClassDenied, "skipped")
+	must(t, results[1].Err)
+	f.want("SELECT string_agg(id || name, ' ') FROM items", string(results[1].Key)+"b")
+}
+
+func TestBatchDoesNotTruncateTexts(t *testing.T) {
+	f := newFixture(t, 17, "CREATE DOMAIN code AS varchar(3); CREATE TABLE items (id int PRIMARY KEY, name code); INSERT INTO items VALUES (1), (2)")
+	f.scope.AsText = []string{"name"} // leaves the check of the length to the server
+	f.reopen()
+	results := f.Write(t.Context(), []connectors.Write{update("1", named("abc")), update("2", named("abcd"))})
+	must(t, results[0].Err)
+	f.wantError(results[1].Err, connectors.ClassInvalid, "(field name)")
+	f.want("SELECT string_agg(name, ' ') FROM items", "abc")
+}
+
+func TestDroppedOriginIsCreatedAgain(t *testing.T) {
+	f := newFixture(t, 17, itemsSchema)
+	must(t, f.write(f.create(nil)).Err)
+	f.exec("SELECT pg_replication_origin_drop('$ROLE')")
+	must(t, f.write(f.create(nil)).Err)
+}
