@@ -229,7 +229,8 @@ func ConfirmUnsetFields(t *txn.Txn, rc *record.Context, in *intents.Intent) erro
 		case !trace.Complete && !confirmed && !isInitialStatus(rc, f, observed) && h.Code != holds.CodeDeferred:
 			val, problem := rc.Sys.Binding.Get(f, observed)
 			if problem != nil && problem.Code == holds.CodeRefUnresolved {
-				continue // no system sets a reference by default; capture holds the edit
+				markAsUnbasedEdit(t, rc, f, observed) // no system sets a reference by default; capture holds the edit
+				continue
 			}
 			isOptIn := isConsent(rc, f) && !showsUnsubscribe(rc, f, observed)
 			if problem == nil && !val.IsNull() && rc.Sys.Binding.Sends(f) && !isOptIn {

@@ -35,6 +35,9 @@ func (scalar) Share(t *txn.Txn, rc *record.Context, f crdt.Field, observed model
 		if err := emitClipped(t, rc, f, observed, when); err != nil {
 			return err
 		}
+		if problem.Code == holds.CodeRefUnresolved {
+			markAsUnbasedEdit(t, rc, f, observed)
+		}
 		return holdOutgoing(t, rc, f, problem)
 	case val.IsNull() && !hasUnmappedPerson(rc, f, observed): // else a partner's default assignee would replace that person
 		record.SetShadowField(t, rc, f, observed, shadow.Version{})

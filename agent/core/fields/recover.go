@@ -91,14 +91,23 @@ func recoverUnresolved(t *txn.Txn, rc *record.Context, f crdt.Field, observed mo
 			return err
 		}
 		record.SetShadowField(t, rc, f, nil, version)
-	default: // an edit without a base, which conflicts with the pact's value
-		empty := model.Tuple{}
-		for name := range observed {
-			empty[name] = value.Null()
-		}
-		record.SetShadowField(t, rc, f, empty, shadow.Version{})
+	default:
+		markAsUnbasedEdit(t, rc, f, observed)
 	}
 	return refs.HoldUnmappableEdit(t, rc, f, problem)
+}
+
+// markAsUnbasedEdit gives a field with an unresolved reference an empty shadow. Once it is resolved, the
+// value is an edit that conflicts with the pact's. Without a shadow, initial sync would discard one of them.
+func markAsUnbasedEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) {
+	if f.IsPart() {
+		return
+	}
+	empty := model.Tuple{}
+	for name := range observed {
+		empty[name] = value.Null()
+	}
+	record.SetShadowField(t, rc, f, empty, shadow.Version{})
 }
 
 // restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
