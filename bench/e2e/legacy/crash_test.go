@@ -7,10 +7,10 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -55,9 +55,7 @@ func TestCrashSQL(t *testing.T) {
 
 			resolved := w.operate(h, random)
 			t.Logf("equal after %v, including the operators' waits; holds resolved: %v", time.Since(deadline).Round(time.Second), resolved)
-			if err := problems(h.verify(w, w.new.dump())); err != nil {
-				t.Error(err)
-			}
+			h.verify(w)
 			w.checkIdle()
 			w.report()
 		})
@@ -79,9 +77,9 @@ func (w *world) killUntil(deadline time.Time, random *rand.Rand) (kills int) {
 }
 
 // operate waits until the sites are in sync. Whenever nothing moves, it completes the deletes that are held for
-// a reason that the history confirms. Any other hold stays, and fails the test. It counts the holds by code.
+// a reason that the history confirms. Any other hold stays, and fails the test. It counts the holds by reason.
 func (w *world) operate(h *history, random *rand.Rand) map[string]int {
-	const calm, stuck = 4 * time.Second, 90 * time.Second
+	const calm, slow, stuck = 4 * time.Second, 30 * time.Second, 90 * time.Second
 	resolved, previous, changed := map[string]int{}, map[*site]dump{}, time.Now()
 	for ; ; time.Sleep(time.Second) {
 		for _, s := range w.sites() {
@@ -99,6 +97,7 @@ func (w *world) operate(h *history, random *rand.Rand) map[string]int {
 			return resolved
 		}
 		if time.Since(changed) > stuck {
+			h.explain(w, w.differingRows(previous))
 			w.fail("the sites do not converge: %v", err)
 		}
 		if w.checkDrained() != nil {
@@ -106,73 +105,40 @@ func (w *world) operate(h *history, random *rand.Rand) map[string]int {
 		}
 		for _, s := range w.sites() {
 			for _, held := range s.holds() {
-				label := h.racedDelete(s, previous[s], held)
-				if label != "" && h.transact(s, random, "deletes", func(x *transaction) { x.remove(held.System, label) }) {
-					resolved[held.Code]++
+				label := previous[s].labelOf(held.System, held.Key)
+				if !h.deleted[s.other][label] {
+					continue
+				}
+				switch reason := h.reasonToHold(s, previous[s], label, held); {
+				case reason != "":
+					if h.transact(s, random, "deletes", func(x *transaction) { x.remove(held.System, label) }) {
+						resolved[reason]++
+					}
+				case held.Code == "record.referenced" && time.Since(changed) > slow && !previous[s].refersTo(label):
+					// The delete has waited for another held row, and its backoff can take five minutes.
+					s.agent.Entente("holds", "retry", "--system", held.System, "--record", held.Record)
+					resolved["retried"]++
 				}
 			}
 		}
 	}
 }
 
-// racedDelete returns the label of a held row if the other site deleted it without having seen all that users of s
-// wrote to it, or while they referred to it. Otherwise it returns "". d is a dump of s.
-func (h *history) racedDelete(s *site, d dump, held hold) string {
-	for label, r := range d {
-		if r.table != held.System || r.id != held.Key || !h.deleted[s.other][label] {
-			continue
+// differingRows returns the labels of the rows that differ between the sites, those that are held first.
+func (w *world) differingRows(dumps map[*site]dump) (labels []string) {
+	for _, s := range w.sites() {
+		for _, held := range s.holds() {
+			labels = append(labels, dumps[s].labelOf(held.System, held.Key))
 		}
-		for c, last := range h.last[s] {
-			// A value may not have arrived, also that of an insert: a reference is written after its target.
-			inRow := c.label == label || h.last[s][cell{c.label, "order_id"}].value == label
-			unseen := inRow && !h.seen[s.other][sighting{c, last.value}]
-			// The last value may have been seen after an earlier one lost a conflict.
-			theirs, both := h.last[s.other][c]
-			lost := strings.Contains(held.Message, "lost a conflict") && c.label == label && both && !last.insert && !theirs.insert
-			refers := last.value == label && d[c.label].values[c.column] == label
-			if held.Code == "record.deleted_elsewhere" && (unseen || lost) || held.Code == "record.referenced" && refers {
-				return label
+	}
+	for _, s := range w.sites() {
+		for label, r := range dumps[s] {
+			if !maps.Equal(r.values, dumps[s.other][label].values) {
+				labels = append(labels, label)
 			}
 		}
 	}
-	return ""
-}
-
-// verify compares a dump with the history, so that two databases that lost the same change do not pass. A row
-// must exist once unless it was deleted, and each value must be the last that one of the sites wrote.
-func (h *history) verify(w *world, d dump) (list []string) {
-	isDeleted := func(label string) bool { return h.deleted[w.old][label] || h.deleted[w.new][label] }
-	for label, table := range h.tableOf {
-		deleted := isDeleted(label)
-		for _, s := range w.sites() { // a line goes with its order
-			deleted = deleted || isDeleted(h.last[s][cell{label, "order_id"}].value)
-		}
-		if _, exists := d[label]; exists == deleted {
-			list = append(list, fmt.Sprintf("%s in %s: deleted by a user: %v, exists: %v", label, table, deleted, exists))
-		}
-	}
-	for label, r := range d {
-		if h.tableOf[label] != r.table {
-			list = append(list, "no user inserted "+label)
-			continue
-		}
-		for name, v := range r.values {
-			a, b := h.last[w.old][cell{label, name}], h.last[w.new][cell{label, name}]
-			switch {
-			case name == "stock":
-				a.value = strconv.Itoa(h.stock[label])
-			// An insert precedes every write at the other site.
-			case a.insert && b.serial > 0:
-				a = b
-			case b.insert && a.serial > 0:
-				b = a
-			}
-			if v == "" || v != a.value && v != b.value {
-				list = append(list, fmt.Sprintf("%s has the %s %q, but the users last wrote %q and %q", label, name, v, a.value, b.value))
-			}
-		}
-	}
-	return list
+	return labels
 }
 
 // checkIdle fails the test if a database is written or an op is sent during some 20 polls. Only an agent's

@@ -324,11 +324,17 @@ func (w *world) fail(format string, args ...any) {
 		holds := s.holds()
 		for _, h := range holds[:min(len(holds), 10)] {
 			w.t.Log(h)
-			for _, at := range w.sites() {
-				trace, _ := deploytest.Try(w.t, at.agent.Dir, deploytest.Binary(w.t), "record", "trace", h.Record) // it may be unknown there
-				w.t.Logf("at %s: %s", at.name, trace)
-			}
+			w.logTraces(h.Record)
 		}
 	}
 	w.t.Fatalf(format, args...)
+}
+
+// logTraces logs both agents' traces of the record with an ID.
+func (w *world) logTraces(record string) {
+	w.t.Helper()
+	for _, s := range w.sites() {
+		trace, _ := deploytest.Try(w.t, s.agent.Dir, deploytest.Binary(w.t), "record", "trace", record) // it may be unknown there
+		w.t.Logf("at %s: %s", s.name, trace)
+	}
 }

@@ -3,14 +3,14 @@
 package legacy_test
 
 import (
+	"cmp"
 	"database/sql"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-sql-driver/mysql"
@@ -22,41 +22,6 @@ const (
 	houseCustomer = "house@example.com"
 	houseProduct  = "HOUSE"
 )
-
-type cell struct{ label, column string }
-
-type sighting struct {
-	cell
-	value string
-}
-
-type write struct {
-	value  string
-	serial int64 // taken while the row is locked
-	insert bool
-}
-
-// history is what users have committed. The expected result follows from it alone.
-type history struct {
-	serial atomic.Int64
-
-	mu      sync.Mutex
-	tableOf map[string]string           // by label, for every inserted row
-	last    map[*site]map[cell]write    // the last value that a site's users wrote
-	stock   map[string]int              // by SKU
-	deleted map[*site]map[string]bool   // by label
-	seen    map[*site]map[sighting]bool // the values in the rows that a site's users have changed or deleted
-	counts  map[string]int              // transactions by kind
-}
-
-func newHistory(w *world) *history {
-	return &history{
-		tableOf: map[string]string{}, stock: map[string]int{}, counts: map[string]int{},
-		last:    map[*site]map[cell]write{w.old: {}, w.new: {}},
-		seen:    map[*site]map[sighting]bool{w.old: {}, w.new: {}},
-		deleted: map[*site]map[string]bool{w.old: {}, w.new: {}},
-	}
-}
 
 // transaction is one transaction of a user. After an error, its methods do nothing.
 type transaction struct {
@@ -168,13 +133,15 @@ func (x *transaction) value(c column) string {
 	return x.unique([]string{"Zoë O'Neil", "東京都", "🙂👩‍🔧", "مرحبا", "two\nlines", `"Straße", 5%`}[x.random.IntN(6)])
 }
 
-func (x *transaction) record(label string, values map[string]string, insert bool) {
-	serial := x.serial.Add(1)
+// record notes a write of a locked row. replaced has the row's earlier values, and is nil for an insert.
+func (x *transaction) record(label string, values, replaced map[string]string) {
+	serial, at := x.serial.Add(1), time.Now()
 	x.onCommit = append(x.onCommit, func() {
 		for name, v := range values {
-			if c := (cell{label, name}); x.last[x.site][c].serial < serial {
-				x.last[x.site][c] = write{v, serial, insert}
-			}
+			c := cell{label, name}
+			list := append(x.writes[x.site][c], write{value: v, replaced: replaced[name], serial: serial, at: at})
+			slices.SortFunc(list, func(a, b write) int { return cmp.Compare(a.serial, b.serial) })
+			x.writes[x.site][c] = list
 		}
 	})
 }
@@ -194,25 +161,31 @@ func (x *transaction) insert(table, label string, values map[string]string) {
 		names, literals = append(names, c.name), append(literals, x.literal(c, values[c.name]))
 	}
 	x.query("INSERT INTO %s (%s) VALUES (%s)", table, strings.Join(names, ", "), strings.Join(literals, ", "))
-	x.record(label, values, true)
+	x.record(label, values, nil)
 	x.onCommit = append(x.onCommit, func() { x.tableOf[label] = table })
 }
 
-// lock locks a row, notes its values as seen, and returns its id.
-func (x *transaction) lock(table, label string) string {
-	id := x.one("SELECT id FROM %s FOR UPDATE", where(table, label))
-	rows := x.query("SELECT %s FROM %s t WHERE t.id = %s", x.site.selectList(tables[table]), table, id)
-	x.onCommit = append(x.onCommit, func() {
+// lock locks a row, notes its values as seen, and returns its id and those values.
+func (x *transaction) lock(table, label string) (id string, values map[string]string) {
+	id, values = x.one("SELECT id FROM %s FOR UPDATE", where(table, label)), map[string]string{}
+	for _, texts := range x.query("SELECT %s FROM %s t WHERE t.id = %s", x.site.selectList(tables[table]), table, id) {
 		for i, c := range tables[table].columns {
-			x.seen[x.site][sighting{cell{label, c.name}, rows[0][2+i]}] = true
+			values[c.name] = texts[2+i]
+		}
+	}
+	serial := x.serial.Add(1)
+	x.onCommit = append(x.onCommit, func() {
+		for name, v := range values {
+			s := sighting{cell{label, name}, v}
+			x.seen[x.site][s] = max(x.seen[x.site][s], serial)
 		}
 	})
-	return id
+	return id, values
 }
 
 // update changes a row. Except in a line, it also sets the site's mark to a new value.
 func (x *transaction) update(table, label string, values map[string]string) {
-	id := x.lock(table, label)
+	id, replaced := x.lock(table, label)
 	// A customer refers to an older one or to itself. Rows that are deleted together with a cycle among them need a person.
 	if referrer, ok := values["referrer_id"]; ok && serialOf(referrer) > serialOf(label) {
 		values["referrer_id"] = label
@@ -227,7 +200,7 @@ func (x *transaction) update(table, label string, values map[string]string) {
 		}
 	}
 	x.query("UPDATE %s SET %s WHERE id = %s", table, strings.Join(list, ", "), id)
-	x.record(label, values, false)
+	x.record(label, values, replaced)
 }
 
 // remove deletes a row. It first deletes an order's lines, and moves other references to the house's rows.
@@ -235,7 +208,7 @@ func (x *transaction) remove(table, label string) {
 	if label == houseCustomer || label == houseProduct {
 		x.err = errGone
 	}
-	id := x.lock(table, label)
+	id, _ := x.lock(table, label)
 	for _, t := range tables {
 		for _, c := range t.columns {
 			if c.target != table {
@@ -322,7 +295,7 @@ func (x *transaction) editLines() {
 	default:
 		x.insert("order_lines", x.unique("line"), map[string]string{"order_id": number})
 	}
-	x.record(number, map[string]string{"lines": "edited"}, false)
+	x.record(number, map[string]string{"lines": "edited"}, map[string]string{"lines": "unedited"})
 }
 
 // serialOf returns the number in a label, which is higher for a newer row.
