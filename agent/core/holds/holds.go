@@ -102,7 +102,7 @@ func (h *Hold) PactField() crdt.Field {
 }
 
 // Cursor returns the value for Each to continue after h.
-func (h *Hold) Cursor() []byte { return holdRow(h.System, h.Record, h.Field).Key }
+func (h *Hold) Cursor() []byte { return holdRow(h.System, h.Record, h.Field).Key() }
 
 // OfRecord returns the holds of a record and its fields, ordered by field.
 func OfRecord(tx store.Tx, system string, record crdt.RecordID) ([]Hold, error) {

@@ -39,7 +39,7 @@ func EachResolved(tx store.Tx, system string, fn func(Hold, *Resolution) error) 
 		if !more && len(batch) == 0 {
 			return fn(h, nil)
 		}
-		key := resolutionRow(h.System, h.Record, h.Field).Key
+		key := resolutionRow(h.System, h.Record, h.Field).Key()
 		if more && bytes.Compare(key, last) > 0 {
 			clear(batch)
 			err := resolutions.Range().From(key).Scan(tx, func(k table.Key, r Resolution) error {

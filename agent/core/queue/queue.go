@@ -223,7 +223,7 @@ func NextItem(t *txn.Txn, lane Lane, system string) (it Item, due int64, ok bool
 	if it, due, ok, err = firstItem(t, rows); err != nil || !ok || !IsNotYetDue(t, due) {
 		return it, due, ok, err
 	}
-	beyond := lane.table().At(system, table.Number(uint64(latestDueTime(t)+1))).Key
+	beyond := lane.table().At(system, table.Number(uint64(latestDueTime(t)+1))).Key()
 	if late, lateDue, found, err := firstItem(t, rows.From(beyond)); err != nil || found {
 		return late, lateDue, found, err
 	}

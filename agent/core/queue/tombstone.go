@@ -43,7 +43,7 @@ func HasTombstone(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 
 // TombstoneKeys calls fn for each key after the given one that has a tombstone, in the order of the store.
 func TombstoneKeys(t *txn.Txn, system string, after connectors.Key, fn func(connectors.Key) error) error {
-	rows := table.Tombstones.Range(system).After(table.Tombstones.At(system, string(after)).Key)
+	rows := table.Tombstones.Range(system).After(table.Tombstones.At(system, string(after)).Key())
 	return rows.Keys(t.Tx, func(key table.Key) error { return fn(connectors.Key(key.Text(1))) })
 }
 

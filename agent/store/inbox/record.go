@@ -119,7 +119,7 @@ func (r *record) walk(tx store.Tx, key crdt.Key, fn func(*stored) error) (err er
 	}
 	if r.spilled {
 		parts := keyParts(key)
-		scanErr := spilled.Range(parts[:3]...).From(spilled.At(parts...).Key).Scan(tx, func(_ table.Key, s stored) error {
+		scanErr := spilled.Range(parts[:3]...).From(spilled.At(parts...).Key()).Scan(tx, func(_ table.Key, s stored) error {
 			if visitBefore(&s); err == nil {
 				err = fn(&s)
 			}
@@ -180,7 +180,7 @@ func Scan(tx store.Tx, pact crdt.Pact, from []byte, fn func(position []byte, r c
 		if err != nil {
 			return err
 		}
-		return fn(spilled.At(keyParts(r.Op.Key)...).Key, r)
+		return fn(spilled.At(keyParts(r.Op.Key)...).Key(), r)
 	})
 }
 
@@ -195,7 +195,7 @@ func Count(tx store.Tx, pact crdt.Pact, from []byte) (n uint64, err error) {
 
 // walkPact implements Scan. A position is the key that the register would have if it were spilled.
 func walkPact(tx store.Tx, pact crdt.Pact, from table.Key, fn func(*stored) error) error {
-	first := records.At(string(pact), from.Text(1), from.Text(2)).Key
+	first := records.At(string(pact), from.Text(1), from.Text(2)).Key()
 	return records.Range(string(pact)).From(first).Scan(tx, func(k table.Key, r record) error {
 		key := crdt.Key{Pact: pact, Type: crdt.Type(k.Text(1)), Record: k.ID(2)}
 		if bytes.Equal(k, first) {

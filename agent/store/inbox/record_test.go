@@ -32,14 +32,14 @@ func TestRegistersMatchModel(t *testing.T) {
 				if _, err := Put(tx, &r); err != nil {
 					return err
 				}
-				model[string(spilled.At(keyParts(op.Key)...).Key)] = r
+				model[string(spilled.At(keyParts(op.Key)...).Key())] = r
 			}
 			positions := slices.Sorted(maps.Keys(model))
 			for _, want := range model {
 				if got, err := Register(tx, want.Op.Key); err != nil || got.Digest != want.Digest {
 					t.Fatalf("%v has stamp %d (%v), want %d", want.Op.Key, got.Op.Stamp, err, want.Op.Stamp)
 				}
-				if row, _, err := tx.Get(recordRow(want.Op.Key).Key); err != nil || len(row) > RecordBytesMax*11/10 {
+				if row, _, err := tx.Get(recordRow(want.Op.Key).Key()); err != nil || len(row) > RecordBytesMax*11/10 {
 					t.Fatalf("a row of %d bytes (%v)", len(row), err)
 				}
 			}

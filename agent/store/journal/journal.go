@@ -118,7 +118,7 @@ func addStep(tx store.Tx, pact crdt.Pact, atMillis int64, all []RecordLines) err
 		return err
 	}
 	index := steps.At(timePart(atMillis), string(pact), table.Number(state.Steps))
-	s := step{records: make([]crdt.RecordID, len(all)), bytes: int64(len(index.Key))}
+	s := step{records: make([]crdt.RecordID, len(all)), bytes: int64(len(index.Key()))}
 	for i, r := range all {
 		row := linesRow(pact, r.Record, atMillis, state.Steps)
 		size, err := row.Write(tx, r.Lines[:min(len(r.Lines), LinesMax)])
@@ -126,7 +126,7 @@ func addStep(tx store.Tx, pact crdt.Pact, atMillis int64, all []RecordLines) err
 			return err
 		}
 		s.records[i] = r.Record
-		s.bytes += int64(len(row.Key) + size + len(r.Record))
+		s.bytes += int64(len(row.Key()) + size + len(r.Record))
 	}
 	if err := index.Put(tx, s); err != nil {
 		return err
@@ -139,7 +139,7 @@ func addStep(tx store.Tx, pact crdt.Pact, atMillis int64, all []RecordLines) err
 // Scan calls fn for each line of a record from sinceMillis on, oldest first, until fn returns
 // store.ErrStop.
 func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, fn func(Line) error) error {
-	rows := timelines.Range(string(pact), table.ID(record)).From(linesRow(pact, record, sinceMillis, 0).Key)
+	rows := timelines.Range(string(pact), table.ID(record)).From(linesRow(pact, record, sinceMillis, 0).Key())
 	return rows.Scan(tx, func(key table.Key, lines []Line) error {
 		for _, line := range lines {
 			line.AtMillis = int64(key.Number(2))

@@ -32,14 +32,14 @@ func ScanRecent(tx store.Tx, before Change, fn func(Change) error) error {
 	endMillis := max(before.AtMillis, 1)
 	var end table.Key
 	if before.Pact != "" {
-		end = table.JournalTimes.At(timePart(before.AtMillis + 1)).Key
+		end = table.JournalTimes.At(timePart(before.AtMillis + 1)).Key()
 	}
 	// The store scans only forward, so the index is read in windows of time. A window grows while it
 	// has few rows, and is halved while it has too many.
 	width, narrowing := int64(1000), false
 	for endMillis > 0 {
 		startMillis := max(endMillis-width, 0)
-		start := table.JournalTimes.At(timePart(startMillis)).Key
+		start := table.JournalTimes.At(timePart(startMillis)).Key()
 		var window []Change
 		tooMany := false
 		err := steps.Range().From(start).Scan(tx, func(key table.Key, s step) error {

@@ -89,9 +89,9 @@ func Erase(db store.Store, name crdt.Pact) error {
 		return err
 	}
 	// The rows that show what is left to erase are deleted last.
-	prefixes, last := table.PactPrefixes(string(name)), []table.Key{origin.Key}
+	prefixes, last := table.PactPrefixes(string(name)), []table.Key{origin.Key()}
 	for _, system := range systems {
-		prefixes, last = append(prefixes, table.SystemPrefixes(system)...), append(last, table.BoundSystems.At(system).Key)
+		prefixes, last = append(prefixes, table.SystemPrefixes(system)...), append(last, table.BoundSystems.At(system).Key())
 	}
 	for _, prefix := range prefixes {
 		if slices.ContainsFunc(last, func(key table.Key) bool { return bytes.Equal(key, prefix) }) {

@@ -19,7 +19,7 @@ func fill(t *testing.T, db store.Store, pact crdt.Pact, system string, n uint64)
 	}
 	err := db.Update(func(tx store.Tx) (err error) {
 		for _, prefix := range append(table.PactPrefixes(string(pact)), table.SystemPrefixes(system)...) {
-			if prefix[0] != table.PactOrigins.At().Key[0] && prefix[0] != table.BoundSystems.At().Key[0] {
+			if prefix[0] != table.PactOrigins.At().Key()[0] && prefix[0] != table.BoundSystems.At().Key()[0] {
 				err = errors.Join(err, tx.Set(append(prefix, 1, 'x'), nil))
 			}
 		}

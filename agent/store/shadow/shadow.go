@@ -6,7 +6,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // Version identifies the register version that a field's local values represent. The zero Version
@@ -96,9 +95,11 @@ func Get(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
 // Revision returns Record.Revision without decoding the rest of the shadow, because a listing needs
 // it for every record. It returns "" if the shadow is missing.
 func Revision(tx store.Tx, system string, id crdt.RecordID) (string, error) {
-	var m agentv1.ShadowRevision
-	err := records.At(system, table.ID(id)).Peek(tx, &m)
-	return m.Revision, err
+	r, ok, err := Get(tx, system, id)
+	if !ok {
+		return "", err
+	}
+	return r.Revision, nil
 }
 
 // ByKey returns the record that a local key is linked to.
@@ -123,7 +124,7 @@ func Put(tx store.Tx, system string, r *Record) error {
 func Keys(tx store.Tx, system string, after *connectors.Key, fn func(connectors.Key) error) error {
 	rows := links.Range(system)
 	if after != nil {
-		rows = rows.After(links.At(system, string(*after)).Key)
+		rows = rows.After(links.At(system, string(*after)).Key())
 	}
 	return rows.Keys(tx, func(key table.Key) error { return fn(connectors.Key(key.Text(1))) })
 }

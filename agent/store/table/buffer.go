@@ -5,12 +5,35 @@ import "github.com/entente-sync/entente/agent/store"
 // Buffer is a transaction that keeps the rows of [Table.Buffered] tables in decoded form. Such a row is
 // decoded once, and encoded once for each Flush, however often it is read and written. All other
 // accesses see these writes, except that a running scan may miss those of its callback.
+//
+// Most tables are empty most of the time. A Buffer detects that, and then answers their reads itself.
 type Buffer struct {
-	tx     store.Tx
-	cells  map[string]anyCell
-	dirty  []anyCell // in order of their first change, so that the writes are deterministic
-	tables [256]bool // the prefixes that occur in cells
+	tx      store.Tx
+	cells   map[string]anyCell
+	dirty   []anyCell // in order of their first change, so that the writes are deterministic
+	tables  [256]tableState
+	scratch []byte // holds a key during one call of tx
 }
+
+// tableState is the part of a Buffer that belongs to one table.
+type tableState struct {
+	last     anyCell // the cell that was used last, or nil
+	hasCells bool
+	content  content
+	misses   uint8 // reads that found no row while content was unknown
+}
+
+// content is whether a table has rows.
+type content uint8
+
+const (
+	contentUnknown content = iota
+	contentNone
+	contentSome // the table has or had a row
+)
+
+// missesMax is the number of reads without a result after which a table is checked for rows.
+const missesMax = 3
 
 // BufferOf returns tx if it is a Buffer, and otherwise a new Buffer on top of it. The caller must not
 // use the underlying transaction until it has called Flush for the last time.
@@ -32,7 +55,7 @@ func (t *Table[R]) Buffered() *Table[R] {
 // Flush writes the changed rows to the underlying transaction. They stay in the buffer.
 func (b *Buffer) Flush() error {
 	for _, c := range b.dirty {
-		if err := c.flush(b.tx); err != nil {
+		if err := c.flush(b); err != nil {
 			return err
 		}
 	}
@@ -42,108 +65,206 @@ func (b *Buffer) Flush() error {
 
 // Get implements store.Tx.
 func (b *Buffer) Get(key []byte) ([]byte, bool, error) {
+	if len(key) == 0 {
+		return b.tx.Get(nil)
+	}
+	if b.tables[key[0]].content == contentNone {
+		return nil, false, nil
+	}
 	if c := b.find(key); c != nil {
-		if err := c.flush(b.tx); err != nil {
+		if err := c.flush(b); err != nil {
 			return nil, false, err
 		}
 	}
-	return b.tx.Get(key)
+	value, ok, err := b.tx.Get(b.borrow(key))
+	if err != nil {
+		return nil, false, err
+	}
+	return value, ok, b.countRead(key[0], ok)
 }
 
 // Set implements store.Tx.
 func (b *Buffer) Set(key, value []byte) error {
-	b.forget(key)
-	return b.tx.Set(key, value)
+	if len(key) > 0 {
+		b.forget(key)
+		b.tables[key[0]].content = contentSome
+	}
+	return b.tx.Set(b.borrow(key), value)
 }
 
 // Delete implements store.Tx.
 func (b *Buffer) Delete(key []byte) error {
-	b.forget(key)
-	return b.tx.Delete(key)
+	if len(key) > 0 {
+		b.forget(key)
+		if b.tables[key[0]].content == contentNone {
+			return nil
+		}
+	}
+	return b.tx.Delete(b.borrow(key))
 }
 
 // Scan implements store.Tx.
 func (b *Buffer) Scan(prefix, from []byte, fn func(key, value []byte) error) error {
-	if len(prefix) == 0 || b.tables[prefix[0]] {
+	if len(prefix) == 0 {
 		if err := b.Flush(); err != nil {
 			return err
 		}
+		return b.tx.Scan(prefix, from, fn)
 	}
-	return b.tx.Scan(prefix, from, fn)
-}
-
-func (b *Buffer) find(key []byte) anyCell {
-	if len(key) == 0 || !b.tables[key[0]] {
+	table := &b.tables[prefix[0]]
+	if table.content == contentNone {
 		return nil
 	}
-	return b.cells[string(key)]
+	if table.hasCells {
+		if err := b.flushTable(prefix[0]); err != nil {
+			return err
+		}
+	}
+	if table.content == contentSome {
+		return b.tx.Scan(prefix, from, fn)
+	}
+	found := false
+	err := b.tx.Scan(prefix, from, func(key, value []byte) error {
+		found = true
+		return fn(key, value)
+	})
+	if err != nil {
+		return err
+	}
+	return b.countRead(prefix[0], found)
+}
+
+func (b *Buffer) flushTable(prefix byte) error {
+	for _, c := range b.dirty {
+		if c.name()[0] != prefix {
+			continue
+		}
+		if err := c.flush(b); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// countRead records whether a read of a table found a row. After missesMax reads that did not, it
+// checks whether the table has any.
+func (b *Buffer) countRead(prefix byte, found bool) error {
+	table := &b.tables[prefix]
+	if found {
+		table.content = contentSome
+	}
+	if table.content != contentUnknown {
+		return nil
+	}
+	if table.misses++; table.misses < missesMax {
+		return nil
+	}
+	result := contentNone
+	err := b.tx.Scan([]byte{prefix}, nil, func(_, _ []byte) error {
+		result = contentSome
+		return store.ErrStop
+	})
+	if err == nil {
+		table.content = result
+	}
+	return err
+}
+
+// borrow returns a copy of key that is valid until the next call. The original can then stay on its
+// caller's stack.
+func (b *Buffer) borrow(key []byte) []byte {
+	b.scratch = append(b.scratch[:0], key...)
+	return b.scratch
+}
+
+// find returns the cell of key, which must not be empty, or nil.
+func (b *Buffer) find(key []byte) anyCell {
+	table := &b.tables[key[0]]
+	if table.hasCells && (table.last == nil || table.last.name() != string(key)) {
+		table.last = b.cells[string(key)]
+	}
+	return table.last
 }
 
 func (b *Buffer) forget(key []byte) {
 	if c := b.find(key); c != nil {
 		c.discard()
-		delete(b.cells, string(key))
+		delete(b.cells, c.name())
+		b.tables[key[0]].last = nil
 	}
 }
 
 // cell is a row in a Buffer.
 type cell[R any] struct {
-	at            Row[R]
+	table         *Table[R]
+	key           string
 	row           R
 	exists, dirty bool
 }
 
 type anyCell interface {
-	flush(store.Tx) error
+	name() string
+	flush(*Buffer) error
 	discard()
 }
 
+func (c *cell[R]) name() string { return c.key }
+
 func (c *cell[R]) discard() { c.dirty = false }
 
-func (c *cell[R]) flush(tx store.Tx) error {
+func (c *cell[R]) flush(b *Buffer) error {
 	if !c.dirty {
 		return nil
 	}
 	if c.dirty = false; !c.exists {
-		return tx.Delete(c.at.Key)
+		return b.tx.Delete(b.borrow([]byte(c.key)))
 	}
-	_, err := c.at.Write(tx, c.row)
-	return err
+	e, err := c.table.marshal(c.row)
+	if err != nil {
+		return err
+	}
+	defer encoders.Put(e)
+	return b.tx.Set(b.borrow([]byte(c.key)), e.b)
 }
 
-// bufferOf returns the Buffer that keeps r, or nil.
-func (r Row[R]) bufferOf(tx store.Tx) *Buffer {
-	if b, ok := tx.(*Buffer); ok && r.table.buffered {
+// bufferOf returns the Buffer that keeps the rows of t, or nil.
+func (t *Table[R]) bufferOf(tx store.Tx) *Buffer {
+	if b, ok := tx.(*Buffer); ok && t.buffered {
 		return b
 	}
 	return nil
 }
 
-func (r Row[R]) getBuffered(b *Buffer) (row R, ok bool, err error) {
-	if c, found := b.cells[string(r.Key)].(*cell[R]); found {
+func (t *Table[R]) getBuffered(b *Buffer, key []byte) (row R, ok bool, err error) {
+	if c, found := b.find(key).(*cell[R]); found {
 		return c.row, c.exists, nil
 	}
-	if row, ok, err = r.read(b); err == nil {
-		c := r.newCell(b)
+	if row, ok, err = t.read(b, key); err == nil && b.tables[t.prefix].content != contentNone {
+		c := t.newCell(b, key)
 		c.row, c.exists = row, ok
 	}
 	return row, ok, err
 }
 
-func (r Row[R]) setBuffered(b *Buffer, row R, exists bool) {
-	c, found := b.cells[string(r.Key)].(*cell[R])
+func (t *Table[R]) setBuffered(b *Buffer, key []byte, row R, exists bool) {
+	if !exists && b.tables[t.prefix].content == contentNone {
+		return
+	}
+	c, found := b.find(key).(*cell[R])
 	if !found {
-		b.forget(r.Key) // another view of the table may have the row
-		c = r.newCell(b)
+		b.forget(key) // another view of the table may have the row
+		c = t.newCell(b, key)
 	}
 	if !c.dirty {
 		b.dirty = append(b.dirty, c)
 	}
 	c.row, c.exists, c.dirty = row, exists, true
+	b.tables[t.prefix].content = contentSome
 }
 
-func (r Row[R]) newCell(b *Buffer) *cell[R] {
-	c := &cell[R]{at: r}
-	b.cells[string(r.Key)], b.tables[r.Key[0]] = c, true
+func (t *Table[R]) newCell(b *Buffer, key []byte) *cell[R] {
+	c := &cell[R]{table: t, key: string(key)}
+	b.cells[c.key] = c
+	b.tables[t.prefix].hasCells, b.tables[t.prefix].last = true, c
 	return c
 }

@@ -2,11 +2,13 @@ package table
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
@@ -33,10 +35,10 @@ func TestBufferMatchesModel(t *testing.T) {
 				return err
 			}
 			for i := range int64(30) {
-				name := rapid.SampledFrom([]string{"a", "b"}).Draw(rt, "key")
+				name := rapid.SampledFrom([]string{"a", "b", strings.Repeat("long", 40)}).Draw(rt, "key")
 				row := views[rapid.IntRange(0, len(views)-1).Draw(rt, "view")].At(name)
 				var err error
-				switch rapid.IntRange(0, 5).Draw(rt, "action") {
+				switch rapid.IntRange(0, 6).Draw(rt, "action") {
 				case 0:
 					model[name], err = i+1, row.Put(b, i+1)
 				case 1:
@@ -52,6 +54,8 @@ func TestBufferMatchesModel(t *testing.T) {
 					err = compare(b)
 				case 5:
 					err = errors.Join(b.Flush(), compare(tx))
+				case 6:
+					b, err = BufferOf(tx), b.Flush()
 				}
 				if err != nil {
 					return err
@@ -59,5 +63,23 @@ func TestBufferMatchesModel(t *testing.T) {
 			}
 			return nil
 		})
+	})
+}
+
+func TestReadsOfEmptyTableAllocateNothing(t *testing.T) {
+	update(t, func(tx store.Tx) (err error) {
+		b, id := BufferOf(tx), crdt.RecordID{1}
+		read := func() {
+			_, _, getErr := Survivors.At("tracker", ID(id)).Get(b)
+			_, listErr := MergedRecords.Range("tracker", ID(id)).IDs(b)
+			err = errors.Join(err, getErr, listErr)
+		}
+		for range missesMax {
+			read()
+		}
+		if n := testing.AllocsPerRun(10, read); n != 0 {
+			t.Errorf("got %v allocations, want none", n)
+		}
+		return err
 	})
 }

@@ -29,6 +29,34 @@ func Join(prefix byte, parts ...string) Key {
 	return key
 }
 
+// inlineKey holds a Key. One of the usual length needs no allocation.
+type inlineKey struct {
+	long  Key // set if the key does not fit in short
+	size  uint8
+	short [79]byte
+}
+
+func (k *inlineKey) set(prefix byte, parts []string) {
+	k.short[0] = prefix
+	n := 1
+	for _, p := range parts {
+		if n+1+len(p) > len(k.short) {
+			k.long = Join(prefix, parts...)
+			return
+		}
+		k.short[n] = byte(len(p)) // a varint, because it is below 128
+		n += 1 + copy(k.short[n+1:], p)
+	}
+	k.size = uint8(n)
+}
+
+func (k *inlineKey) bytes() []byte {
+	if k.long != nil {
+		return k.long
+	}
+	return k.short[:k.size]
+}
+
 // ID returns the key part for a record ID.
 func ID(id crdt.RecordID) string { return string(id[:]) }
 

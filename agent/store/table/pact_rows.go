@@ -26,9 +26,9 @@ func prefixes(first keyPart, name string) (keys []Key) {
 // has only these rows recovers like an empty one.
 func OperatorPrefixes() [][]byte {
 	return [][]byte{
-		Pauses.At().Key, Brakes.At().Key, BindingVersions.At().Key, ActiveBindings.At().Key, PactOrigins.At().Key, BoundSystems.At().Key,
-		Jobs.At().Key, JobItems.At().Key, SelectedRecords.At().Key, BackfillTimes.At().Key,
-		JournalLines.At().Key, JournalTimes.At().Key, JournalStates.At().Key, Undos.At().Key,
+		Pauses.At().Key(), Brakes.At().Key(), BindingVersions.At().Key(), ActiveBindings.At().Key(), PactOrigins.At().Key(), BoundSystems.At().Key(),
+		Jobs.At().Key(), JobItems.At().Key(), SelectedRecords.At().Key(), BackfillTimes.At().Key(),
+		JournalLines.At().Key(), JournalTimes.At().Key(), JournalStates.At().Key(), Undos.At().Key(),
 	}
 }
 
@@ -41,12 +41,12 @@ type Filter struct {
 // PactFilters selects the rows of a pact and its systems in the tables whose keys begin with neither.
 func PactFilters(name string, systems []string) []Filter {
 	return []Filter{
-		{JournalTimes.At().Key, func(_ store.Tx, key Key) (bool, error) { return key.Text(1) == name, nil }},
-		{IntentIDs.At().Key, func(tx store.Tx, key Key) (bool, error) {
+		{JournalTimes.At().Key(), func(_ store.Tx, key Key) (bool, error) { return key.Text(1) == name, nil }},
+		{IntentIDs.At().Key(), func(tx store.Tx, key Key) (bool, error) {
 			ref, err := IntentIDs.At(key.Text(0)).Load(tx)
 			return slices.Contains(systems, ref.GetSystem()), err
 		}},
-		{Undos.At().Key, func(tx store.Tx, key Key) (bool, error) {
+		{Undos.At().Key(), func(tx store.Tx, key Key) (bool, error) {
 			undo, err := Undos.At(key.Text(0)).Load(tx)
 			return undo.GetPact() == name, err
 		}},

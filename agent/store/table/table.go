@@ -14,6 +14,7 @@
 package table
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"sync"
@@ -63,37 +64,55 @@ func Convert[R any, M proto.Message](t *Table[M], encode func(R) M, decode func(
 }
 
 // At returns the row with the given key parts.
-func (t *Table[R]) At(parts ...string) Row[R] { return Row[R]{t, Join(t.prefix, parts...)} }
+func (t *Table[R]) At(parts ...string) (r Row[R]) {
+	r.table = t
+	r.key.set(t.prefix, parts)
+	return r
+}
 
 // Range returns the rows whose keys begin with the given parts.
-func (t *Table[R]) Range(parts ...string) Range[R] {
-	return Range[R]{table: t, prefix: Join(t.prefix, parts...)}
+func (t *Table[R]) Range(parts ...string) (r Range[R]) {
+	r.table = t
+	r.prefix.set(t.prefix, parts)
+	return r
+}
+
+func (t *Table[R]) read(tx store.Tx, key []byte) (row R, ok bool, err error) {
+	b, ok, err := get(tx, key)
+	if err != nil || !ok {
+		return t.missing(), false, err
+	}
+	if row, err = t.decode(b); err != nil {
+		return t.missing(), false, t.wrap(err)
+	}
+	return row, true, nil
+}
+
+// marshal encodes a row. The caller returns the Encoder to its pool.
+func (t *Table[R]) marshal(row R) (*Encoder, error) {
+	e := encoders.Get().(*Encoder)
+	e.b, e.err = e.b[:0], nil
+	t.encode(e, row)
+	e.End(0)
+	return e, t.wrap(e.err)
 }
 
 // Row is the address of one row, which need not exist.
 type Row[R any] struct {
 	table *Table[R]
-	Key   Key
+	key   inlineKey
 }
+
+// Key returns the row's key.
+func (r Row[R]) Key() Key { return bytes.Clone(r.key.bytes()) }
 
 // Get reads the row. If it does not exist or there is an error, ok is false and row is an empty
 // message, or the zero R in a converted table.
 func (r Row[R]) Get(tx store.Tx) (row R, ok bool, err error) {
-	if b := r.bufferOf(tx); b != nil {
-		return r.getBuffered(b)
+	if b := r.table.bufferOf(tx); b != nil {
+		return r.table.getBuffered(b, r.key.bytes())
 	}
-	return r.read(tx)
-}
-
-func (r Row[R]) read(tx store.Tx) (row R, ok bool, err error) {
-	b, ok, err := tx.Get(r.Key)
-	if err != nil || !ok {
-		return r.table.missing(), false, err
-	}
-	if row, err = r.table.decode(b); err != nil {
-		return r.table.missing(), false, r.table.wrap(err)
-	}
-	return row, true, nil
+	return r.table.read(tx, r.key.bytes())
 }
 
 // Load is like Get, for callers that treat a missing row like an empty one.
@@ -102,25 +121,21 @@ func (r Row[R]) Load(tx store.Tx) (R, error) {
 	return row, err
 }
 
-// Peek decodes the row, if it exists, into a message that has a subset of the row's fields.
-func (r Row[R]) Peek(tx store.Tx, subset proto.Message) error {
-	b, ok, err := tx.Get(r.Key)
-	if err != nil || !ok {
-		return err
-	}
-	return r.table.wrap(unmarshal(b, subset))
-}
-
 // Exists reports whether the row exists, without decoding it.
 func (r Row[R]) Exists(tx store.Tx) (bool, error) {
-	_, ok, err := tx.Get(r.Key)
+	if b := r.table.bufferOf(tx); b != nil {
+		if c, found := b.find(r.key.bytes()).(*cell[R]); found {
+			return c.exists, nil
+		}
+	}
+	_, ok, err := get(tx, r.key.bytes())
 	return ok, err
 }
 
 // Put writes the row. A nil message is stored as an empty one.
 func (r Row[R]) Put(tx store.Tx, row R) error {
-	if b := r.bufferOf(tx); b != nil {
-		r.setBuffered(b, row, true)
+	if b := r.table.bufferOf(tx); b != nil {
+		r.table.setBuffered(b, r.key.bytes(), row, true)
 		return nil
 	}
 	_, err := r.Write(tx, row)
@@ -129,23 +144,36 @@ func (r Row[R]) Put(tx store.Tx, row R) error {
 
 // Write is like Put, but encodes the row at once and returns its size in bytes.
 func (r Row[R]) Write(tx store.Tx, row R) (size int, err error) {
-	e := encoders.Get().(*Encoder)
-	defer encoders.Put(e)
-	e.b, e.err = e.b[:0], nil
-	r.table.encode(e, row)
-	if e.End(0); e.err != nil {
-		return 0, r.table.wrap(e.err)
+	e, err := r.table.marshal(row)
+	if err != nil {
+		return 0, err
 	}
-	return len(e.b), tx.Set(r.Key, e.b)
+	defer encoders.Put(e)
+	if b, ok := tx.(*Buffer); ok {
+		return len(e.b), b.Set(r.key.bytes(), e.b)
+	}
+	return len(e.b), tx.Set(r.Key(), e.b)
 }
 
 // Delete deletes the row, if it exists.
 func (r Row[R]) Delete(tx store.Tx) error {
-	if b := r.bufferOf(tx); b != nil {
-		r.setBuffered(b, r.table.missing(), false)
-		return nil
+	b, ok := tx.(*Buffer)
+	if !ok {
+		return tx.Delete(r.Key())
 	}
-	return tx.Delete(r.Key)
+	if !r.table.buffered {
+		return b.Delete(r.key.bytes())
+	}
+	r.table.setBuffered(b, r.key.bytes(), r.table.missing(), false)
+	return nil
+}
+
+// get is tx.Get for a key on the stack, which a call through the interface would move to the heap.
+func get(tx store.Tx, key []byte) ([]byte, bool, error) {
+	if b, ok := tx.(*Buffer); ok {
+		return b.Get(key)
+	}
+	return tx.Get(bytes.Clone(key))
 }
 
 // Remove deletes the row and reports whether it existed. Unlike Delete, it reads first, and so
@@ -160,8 +188,16 @@ func (r Row[R]) Remove(tx store.Tx) (existed bool, err error) {
 // Range is a sequence of rows in key order. Its scans stop at the callback's first error and return
 // it, except that [store.ErrStop] becomes nil. The callback may write.
 type Range[R any] struct {
-	table         *Table[R]
-	prefix, start Key
+	table  *Table[R]
+	prefix inlineKey
+	start  Key
+}
+
+// isKnownEmpty reports whether tx has found the whole table to be empty. Scans test that before they
+// allocate anything.
+func (r *Range[R]) isKnownEmpty(tx store.Tx) bool {
+	b, ok := tx.(*Buffer)
+	return ok && b.tables[r.table.prefix].content == contentNone
 }
 
 // From returns the rows of r from key on. An empty key selects all.
@@ -185,16 +221,20 @@ func (r Range[R]) Scan(tx store.Tx, fn func(Key, R) error) error {
 
 // Filter is like Scan, but decodes and visits only the rows for whose keys match returns true.
 func (r Range[R]) Filter(tx store.Tx, match func(Key) bool, fn func(Key, R) error) error {
-	return tx.Scan(r.prefix, r.start, func(key, b []byte) error {
-		if err := r.table.checkKey(key); err != nil {
+	if r.isKnownEmpty(tx) {
+		return nil
+	}
+	t := r.table
+	return tx.Scan(bytes.Clone(r.prefix.bytes()), r.start, func(key, b []byte) error {
+		if err := t.checkKey(key); err != nil {
 			return err
 		}
 		if match != nil && !match(key) {
 			return nil
 		}
-		row, err := r.table.decode(b)
+		row, err := t.decode(b)
 		if err != nil {
-			return r.table.wrap(err)
+			return t.wrap(err)
 		}
 		return fn(key, row)
 	})
@@ -202,8 +242,12 @@ func (r Range[R]) Filter(tx store.Tx, match func(Key) bool, fn func(Key, R) erro
 
 // Keys calls fn for the key of each row, without decoding the row.
 func (r Range[R]) Keys(tx store.Tx, fn func(Key) error) error {
-	return tx.Scan(r.prefix, r.start, func(key, _ []byte) error {
-		if err := r.table.checkKey(key); err != nil {
+	if r.isKnownEmpty(tx) {
+		return nil
+	}
+	t := r.table
+	return tx.Scan(bytes.Clone(r.prefix.bytes()), r.start, func(key, _ []byte) error {
+		if err := t.checkKey(key); err != nil {
 			return err
 		}
 		return fn(key)
@@ -211,8 +255,12 @@ func (r Range[R]) Keys(tx store.Tx, fn func(Key) error) error {
 }
 
 // List returns all rows.
-func (r Range[R]) List(tx store.Tx) (rows []R, err error) {
-	err = r.Scan(tx, func(_ Key, row R) error {
+func (r Range[R]) List(tx store.Tx) ([]R, error) {
+	if r.isKnownEmpty(tx) {
+		return nil, nil
+	}
+	var rows []R
+	err := r.Scan(tx, func(_ Key, row R) error {
 		rows = append(rows, row)
 		return nil
 	})
@@ -220,9 +268,14 @@ func (r Range[R]) List(tx store.Tx) (rows []R, err error) {
 }
 
 // IDs returns the last key part of each row, which must be a record ID.
-func (r Range[R]) IDs(tx store.Tx) (ids []crdt.RecordID, err error) {
-	err = r.Keys(tx, func(key Key) error {
-		ids = append(ids, key.ID(len(r.table.key)-1))
+func (r Range[R]) IDs(tx store.Tx) ([]crdt.RecordID, error) {
+	if r.isKnownEmpty(tx) {
+		return nil, nil
+	}
+	var ids []crdt.RecordID
+	last := len(r.table.key) - 1
+	err := r.Keys(tx, func(key Key) error {
+		ids = append(ids, key.ID(last))
 		return nil
 	})
 	return ids, err

@@ -89,7 +89,7 @@ func TestRangeSelectsRows(t *testing.T) {
 				}
 			}
 		}
-		all, second := BindingVersions.Range("a"), BindingVersions.At("a", Number(1)).Key
+		all, second := BindingVersions.Range("a"), BindingVersions.At("a", Number(1)).Key()
 		for name, tc := range map[string]struct {
 			rows Range[*agentv1.BindingVersion]
 			want []uint64
@@ -109,7 +109,7 @@ func TestRangeSelectsRows(t *testing.T) {
 
 func TestCorruptRowsAndKeysAreErrors(t *testing.T) {
 	for _, table := range registry {
-		key := table.At(Map(table.key, func(p keyPart) string { return string(make([]byte, p.size)) })...).Key
+		key := table.At(Map(table.key, func(p keyPart) string { return string(make([]byte, p.size)) })...).Key()
 		rows := [][2][]byte{{key, {}}, {key, {2, 8}}, {key, {0, 0}}, {key, {1, 0xff}}, {append(slices.Clone(key), 0), {0}}}
 		for n := 1; n < len(key); n++ {
 			rows = append(rows, [2][]byte{key[:n], {0}})

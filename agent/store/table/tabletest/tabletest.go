@@ -25,7 +25,7 @@ func Check[R any](t *testing.T, tbl *table.Table[R], sample R) {
 			if err := row.Put(tx, sample); err != nil {
 				return err
 			}
-			b, _, err := tx.Get(row.Key)
+			b, _, err := tx.Get(row.Key())
 			if err != nil {
 				return err
 			}
@@ -38,7 +38,7 @@ func Check[R any](t *testing.T, tbl *table.Table[R], sample R) {
 			t.Errorf("Load = %+v, %v\nwant %+v", got, err, sample)
 		}
 		load := func(b []byte) error {
-			if err := tx.Set(row.Key, b); err != nil {
+			if err := tx.Set(row.Key(), b); err != nil {
 				return err
 			}
 			_, err := row.Load(tx)
