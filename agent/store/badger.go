@@ -13,6 +13,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
+	"github.com/dgraph-io/ristretto/v2/z"
 
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
@@ -46,20 +47,22 @@ const (
 	// Record IDs are random, so a compaction rewrites the whole next level. A base level of about the
 	// size of level 0 keeps the number of levels low.
 	baseLevelBytes = 64 << 20
-	// levelZeroTablesMax makes commits wait for compactions, which may merge these tables in memory.
-	levelZeroTablesMax = 8
+	// Level 0 is compacted once it has levelZeroTables tables, and never exceeds levelZeroTablesMax.
+	// See awaitCompactions.
+	levelZeroTables    = 8
+	levelZeroTablesMax = levelZeroTables + 3
 )
 
 // Badger is a Store in a directory. Every Update is synced before it returns.
 type Badger struct {
-	db *badger.DB
+	db       *badger.DB
+	builders *z.AllocatorPool
 	// commitMu makes a View's snapshot and viewStarts belong to the same commit.
 	commitMu   sync.RWMutex
-	viewStarts []scanStart // a copy of starts; replaced, never modified
+	viewStarts []scanStart // a copy of known.starts; replaced, never modified
 
 	update chan struct{} // held by the running update; guards the fields below
-	starts *scanStarts
-	cache  rowCache
+	known  *shortcuts
 	writes writeSet // empty between updates
 	syncer dirSyncer
 	guard  badgerdir.Guard
@@ -108,7 +111,7 @@ func (s *Badger) open(dir string, space badgerdir.SpaceFunc) error {
 	if err != nil {
 		return err
 	}
-	s.db, s.starts, s.viewStarts, s.cache = db, &scanStarts{}, nil, rowCache{}
+	s.db, s.builders, s.known, s.viewStarts = db, builderPool(db), &shortcuts{}, nil
 	s.syncer = dirSyncer{dir: filepath.Join(dir, "db"), release: func() {}}
 	s.guard = badgerdir.Guard{Dir: s.syncer.dir, Space: space}
 	if err := errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(dir)); err != nil {
@@ -128,6 +131,7 @@ func databaseOptions(dir string) badger.Options {
 		WithBaseTableSize(tableBytes).
 		WithBlockSize(blockBytes).
 		WithBaseLevelSize(baseLevelBytes).
+		WithNumLevelZeroTables(levelZeroTables).
 		WithNumLevelZeroTablesStall(levelZeroTablesMax).
 		WithBlockCacheSize(0). // the data files are memory-mapped and uncompressed
 		WithMetricsEnabled(false).
@@ -149,7 +153,10 @@ func (s *Badger) Update(fn func(Tx) error) error {
 	if s.db.IsClosed() {
 		return ErrClosed
 	}
-	tx := &badgerTx{txn: s.db.NewTransaction(true), writes: &s.writes, skipTo: map[string]string{}, starts: s.starts, cache: &s.cache}
+	if s.syncer.isFlushing() {
+		awaitCompactions(s.db)
+	}
+	tx := &badgerTx{txn: s.db.NewTransaction(true), writes: &s.writes, skipTo: map[string]string{}, shortcuts: s.known}
 	defer tx.discard()
 	defer s.writes.reset()
 	if err := fn(tx); err != nil {
@@ -163,13 +170,10 @@ func (s *Badger) Update(fn func(Tx) error) error {
 		return err
 	}
 	if err := s.commit(tx); err != nil {
-		s.cache = rowCache{} // the state of the database is unknown
+		s.known.cache = rowCache{} // it has rows that may not be in the database
 		return err
 	}
-	for key, value := range tx.writes.rows {
-		s.cache.put(key, value)
-	}
-	releaseBuilder(s.db)
+	releaseBuilders(s.builders)
 	if err := s.syncer.sync(s.db); err != nil {
 		s.failed = fmt.Errorf("agent store: sync directory: %w", err)
 	}
@@ -181,7 +185,7 @@ func (s *Badger) Update(fn func(Tx) error) error {
 func (s *Badger) commit(tx *badgerTx) error {
 	s.commitMu.Lock()
 	defer s.commitMu.Unlock()
-	s.viewStarts = slices.Concat(s.starts[:]...)
+	s.viewStarts = slices.Concat(s.known.starts[:]...)
 	return tx.commit()
 }
 
@@ -194,10 +198,10 @@ func (s *Badger) reserve(tx *badgerTx) error {
 		return nil
 	}
 	bytes := logEntryBytes // the commit's end marker
-	for key, value := range tx.writes.rows {
-		bytes += len(key) + len(value) + logEntryBytes
+	for _, r := range tx.writes.rows {
+		bytes += len(r.data) + logEntryBytes
 	}
-	return s.guard.Reserve(s.syncer.durable, min(int64(bytes), memTableBytes/4)) // larger commits fail with ErrTooBig
+	return s.guard.Reserve(s.syncer.activeLog(), min(int64(bytes), memTableBytes/4)) // larger commits fail with ErrTooBig
 }
 
 // View implements Store.

@@ -2,10 +2,8 @@ package store
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"strings"
 
@@ -16,27 +14,19 @@ import (
 // contents of such a store must not be trusted.
 var ErrDamaged = errors.New("agent store is damaged")
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// storedRow is a checksum of a key and a value, followed by that value. Badger does not detect all
-// corruption. A nil storedRow is a row that does not exist.
-type storedRow []byte
-
-const checksumBytes = 4
-
-func (r storedRow) value() []byte {
-	if r == nil {
-		return nil
-	}
-	return r[checksumBytes:len(r):len(r)]
+// shortcuts holds what updates remember about the latest commit in order to avoid calls to Badger. A
+// view cannot use it, because its snapshot may be older.
+type shortcuts struct {
+	starts  scanStarts
+	cache   rowCache
+	filters [256]keyFilter // indexed by table, which is a key's first byte
 }
 
 // badgerTx buffers the writes of one transaction on top of a database snapshot.
 type badgerTx struct {
-	txn    *badger.Txn
-	iter   *badger.Iterator // created by the first scan and reused
-	starts *scanStarts      // nil in a read-only transaction
-	cache  *rowCache        // nil in a read-only transaction, whose snapshot may be older
+	txn        *badger.Txn
+	iter       *badger.Iterator // created by the first scan and reused
+	*shortcuts                  // nil in a read-only transaction
 	// viewStarts are the start keys for the snapshot of a read-only transaction.
 	viewStarts []scanStart
 
@@ -46,80 +36,90 @@ type badgerTx struct {
 	skipTo map[string]string
 }
 
+var errEmptyKey = errors.New("agent store: empty key")
+
 func (t *badgerTx) Get(key []byte) ([]byte, bool, error) {
-	if t.writes == nil {
-		r, err := t.load(key)
-		return r.value(), r != nil, err
-	}
-	r, known := t.writes.rows[string(key)]
-	if !known {
-		r, known = t.cache.get(key)
-	}
-	if !known {
-		var err error
-		if r, err = t.load(key); err != nil {
-			return nil, false, err
-		}
-		t.cache.put(string(key), r)
-	}
-	return r.value(), r != nil, nil
+	r, err := t.get(key)
+	return r.value(), r.exists(), err
 }
 
-// load returns the committed row of key.
-func (t *badgerTx) load(key []byte) (storedRow, error) {
-	if empty, err := t.knownEmpty(string(key)); err != nil || empty {
-		return nil, err
+func (t *badgerTx) get(key []byte) (row, error) {
+	if len(key) == 0 {
+		return row{}, errEmptyKey
 	}
+	if t.writes == nil {
+		return t.load(key)
+	}
+	t.cache.isRead[key[0]] = true
+	if r, written := t.writes.get(key); written {
+		return r, nil
+	}
+	if r, known := t.committed(key, keyHash(key)); known {
+		return r, nil
+	}
+	r, err := t.load(key)
+	if err != nil {
+		return row{}, err
+	}
+	if !r.exists() {
+		r = missingRow(key)
+		if filter := &t.filters[key[0]]; filter.recordMiss() {
+			filter.build(t.iterator(), key[0])
+		}
+	}
+	t.cache.put(r)
+	return r, nil
+}
+
+// committed returns the committed row of key if that is known without a call to Badger.
+func (t *badgerTx) committed(key []byte, hash uint32) (r row, known bool) {
+	if !t.filters[key[0]].mayHave(hash) {
+		return row{}, true
+	}
+	return t.cache.get(key, hash)
+}
+
+// load reads the committed row of key from Badger.
+func (t *badgerTx) load(key []byte) (row, error) {
 	item, err := t.txn.Get(key)
 	if errors.Is(err, badger.ErrKeyNotFound) {
-		return nil, nil
+		return row{}, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("agent store: get: %w", err)
+		return row{}, fmt.Errorf("agent store: get: %w", err)
 	}
-	return checkedRow(item)
+	return readRow(item)
 }
 
-func (t *badgerTx) Set(key, value []byte) error {
-	var sum [checksumBytes]byte // set by commit
-	return t.write(key, bytes.Join([][]byte{sum[:], value}, nil))
-}
+func (t *badgerTx) Set(key, value []byte) error { return t.write(newRow(key, value)) }
 
-func (t *badgerTx) Delete(key []byte) error { return t.write(key, nil) }
+func (t *badgerTx) Delete(key []byte) error { return t.write(missingRow(key)) }
 
-func (t *badgerTx) write(key []byte, r storedRow) error {
-	if t.starts == nil {
+func (t *badgerTx) write(r row) error {
+	if t.writes == nil {
 		return ErrReadOnly
 	}
-	if len(key) == 0 {
-		return errors.New("agent store: empty key")
+	if r.keyLen == 0 {
+		return errEmptyKey
 	}
-	name := string(key)
-	t.writes.put(name, r)
-	if r != nil {
-		t.starts.recordWrite(name)
+	t.writes.put(r)
+	if r.exists() {
+		t.starts.recordWrite(r.key())
 	}
 	return nil
 }
 
 // commit writes the buffered changes to stable storage.
 func (t *badgerTx) commit() error {
-	for name, r := range t.writes.rows {
-		key := []byte(name)
-		if old, known := t.cache.get(key); known && (old == nil) == (r == nil) && bytes.Equal(old.value(), r.value()) {
+	for _, r := range t.writes.rows {
+		if old, known := t.committed(r.key(), r.hash); known && old.exists() == r.exists() && bytes.Equal(old.value(), r.value()) {
 			continue // unchanged
 		}
-		var err error
-		if r == nil {
-			err = t.txn.Delete(key)
-		} else {
-			binary.LittleEndian.PutUint32(r, checksum(key, r.value()))
-			err = t.txn.Set(key, r)
-		}
-		if errors.Is(err, badger.ErrTxnTooBig) {
+		t.filters[r.data[0]].recordWrite(r)
+		t.cache.put(r)
+		if err := t.stage(r); errors.Is(err, badger.ErrTxnTooBig) {
 			return ErrTooBig
-		}
-		if err != nil {
+		} else if err != nil {
 			return fmt.Errorf("agent store: write: %w", err)
 		}
 	}
@@ -129,10 +129,28 @@ func (t *badgerTx) commit() error {
 	return nil
 }
 
+// stage adds r to Badger's transaction.
+func (t *badgerTx) stage(r row) error {
+	if !r.exists() {
+		return t.txn.Delete(r.key())
+	}
+	r.seal()
+	return t.txn.Set(r.key(), r.stored())
+}
+
 // discard releases the transaction's resources. It cannot be committed afterward.
 func (t *badgerTx) discard() {
 	t.closeIterator()
 	t.txn.Discard()
+}
+
+// iterator returns an iterator over all versions of the committed rows.
+func (t *badgerTx) iterator() *badger.Iterator {
+	if t.iter == nil {
+		// Without AllVersions, a seek skips deleted rows far beyond its prefix.
+		t.iter = t.txn.NewIterator(badger.IteratorOptions{AllVersions: true})
+	}
+	return t.iter
 }
 
 // closeIterator closes the iterator. Badger requires that before a commit.
@@ -152,12 +170,12 @@ const (
 
 func (t *badgerTx) Scan(prefix, from []byte, fn func(key, value []byte) error) error {
 	for size := chunkMin; ; size = min(4*size, chunkMax) {
-		rows, more, err := t.collect(string(prefix), string(from), size)
+		rows, more, err := t.collect(prefix, from, size)
 		if err != nil {
 			return err
 		}
 		for _, r := range rows {
-			if err := fn([]byte(r.key), r.value); err != nil {
+			if err := fn(bytes.Clone(r.key()), r.value()); err != nil {
 				if errors.Is(err, ErrStop) {
 					return nil
 				}
@@ -167,109 +185,103 @@ func (t *badgerTx) Scan(prefix, from []byte, fn func(key, value []byte) error) e
 		if !more {
 			return nil
 		}
-		from = append([]byte(rows[len(rows)-1].key), 0)
+		from = append(rows[len(rows)-1].key(), 0)
 	}
-}
-
-type row struct {
-	key   string
-	value []byte
 }
 
 // collect returns about size rows starting at from, including buffered writes. If more is true,
 // further rows may follow and rows is not empty.
-func (t *badgerTx) collect(prefix, from string, size int) (rows []row, more bool, err error) {
-	fromStart := from <= prefix
+func (t *badgerTx) collect(prefix, from []byte, size int) (rows []row, more bool, err error) {
+	fromStart := bytes.Compare(from, prefix) <= 0
 	if fromStart {
 		from = prefix
 	}
 	if empty, err := t.knownEmpty(prefix); err != nil {
 		return nil, false, err
 	} else if !empty {
-		if rows, err = t.scanCommitted(prefix, from, fromStart, size); err != nil {
+		if rows, err = t.scanCommitted(string(prefix), string(from), fromStart, size); err != nil {
 			return nil, false, err
 		}
 	}
-	more = len(rows) == size
-	last := ""
-	if more {
-		last = rows[size-1].key
+	if more = len(rows) == size; !t.writes.changes(prefix) {
+		return rows, more, nil
 	}
 	written := 0
-	for key, r := range t.writes.scan(prefix, from) {
-		if more && key > last {
+	for r := range t.writes.scan(string(prefix), string(from)) {
+		if more && compareKeys(r, rows[size-1]) > 0 {
 			break
 		}
 		if written == size { // the rest belongs to the next chunk
-			rows, more = slices.DeleteFunc(rows, func(r row) bool { return r.key >= key }), true
+			rows, more = slices.DeleteFunc(rows, func(other row) bool { return compareKeys(other, r) >= 0 }), true
 			break
 		}
-		rows = append(rows, row{key, r.value()})
+		rows = append(rows, r)
 		written++
 	}
-	slices.SortFunc(rows, func(a, b row) int { return strings.Compare(a.key, b.key) })
+	slices.SortFunc(rows, compareKeys)
 	return rows, more, nil
 }
 
+func compareKeys(a, b row) int { return bytes.Compare(a.key(), b.key()) }
+
 // knownEmpty reports whether the database has no row with the prefix because the first row of its
-// table sorts later. That saves a lookup in the many tables that are usually empty. It may scan the
+// table sorts later. That saves a seek in the many tables that are usually empty. It may scan the
 // table to find its first row.
-func (t *badgerTx) knownEmpty(prefix string) (bool, error) {
-	if t.starts == nil || len(prefix) < 2 {
+func (t *badgerTx) knownEmpty(prefix []byte) (bool, error) {
+	if t.writes == nil || len(prefix) < 2 {
 		return false, nil
 	}
-	table := prefix[:1]
+	table := string(prefix[:1])
 	if t.starts.find(table) == nil {
 		if _, err := t.scanCommitted(table, table, true, 1); err != nil {
 			return false, err
 		}
 	}
 	start := t.starts.get(table)
-	return start > prefix && !strings.HasPrefix(start, prefix), nil
+	return start[:min(len(start), len(prefix))] > string(prefix), nil
 }
 
 // scanCommitted returns at most size committed rows that this transaction has not overwritten.
 func (t *badgerTx) scanCommitted(prefix, from string, fromStart bool, size int) (rows []row, err error) {
-	if t.iter == nil {
-		opts := badger.DefaultIteratorOptions
-		opts.PrefetchValues = false // values are stored next to their keys
-		opts.AllVersions = true     // otherwise a seek skips deleted rows far beyond prefix
-		t.iter = t.txn.NewIterator(opts)
-	}
 	for _, at := range t.viewStarts {
 		if strings.HasPrefix(prefix, at.prefix) {
 			from = max(from, at.key)
 		}
 	}
-	fromStart = fromStart && t.starts != nil
 	skipTo, skipped := t.skipTo[prefix]
-	if fromStart {
-		if from = max(t.starts.get(prefix), skipTo); !strings.HasPrefix(from, prefix) {
-			return nil, nil
-		}
+	if t.writes == nil {
+		fromStart = false
+	} else {
+		from = max(from, t.starts.get(prefix), skipTo)
 	}
-	start, key, deleted := prefixEnd(prefix), "", 0
-	for t.iter.Seek([]byte(from)); t.iter.ValidForPrefix([]byte(prefix)) && len(rows) < size; t.iter.Next() {
-		item := t.iter.Item()
-		if string(item.Key()) == key {
+	if !strings.HasPrefix(from, prefix) {
+		return nil, nil
+	}
+	start, deleted, within, iter := prefixEnd(prefix), 0, []byte(prefix), t.iterator()
+	var key []byte
+	for iter.Seek([]byte(from)); len(rows) < size && iter.ValidForPrefix(within); iter.Next() {
+		item := iter.Item()
+		if bytes.Equal(item.Key(), key) {
 			continue // an older version
 		}
-		if key = string(item.Key()); item.IsDeletedOrExpired() {
+		if key = item.KeyCopy(key); item.IsDeletedOrExpired() {
 			deleted++
 			continue
 		}
-		start = min(start, key)
-		if t.writes.has(key) {
+		if string(key) < start {
+			start = string(key)
+		}
+		if _, written := t.writes.get(key); written {
 			if fromStart && len(rows) == 0 {
-				t.skipTo[prefix] = key + "\x00"
+				t.skipTo[prefix] = string(key) + "\x00"
 			}
 			continue
 		}
-		r, err := checkedRow(item)
+		r, err := readRow(item)
 		if err != nil {
 			return nil, err
 		}
-		rows = append(rows, row{key, r.value()})
+		rows = append(rows, r)
 	}
 	if fromStart && !skipped { // not after skipTo: the rows that it skips reappear if the update fails
 		t.starts.recordScan(prefix, min(start, t.firstWritten(prefix, start)), deleted)
@@ -280,24 +292,8 @@ func (t *badgerTx) scanCommitted(prefix, from string, fromStart bool, size int) 
 // firstWritten returns the first key with the prefix that this transaction has set, or fallback if
 // there is none.
 func (t *badgerTx) firstWritten(prefix, fallback string) string {
-	for key := range t.writes.scan(prefix, prefix) {
-		return key
+	for r := range t.writes.scan(prefix, prefix) {
+		return string(r.key())
 	}
 	return fallback
-}
-
-// checkedRow returns a copy of item's value after verifying its checksum.
-func checkedRow(item *badger.Item) (storedRow, error) {
-	raw, err := item.ValueCopy(nil)
-	if err != nil {
-		return nil, fmt.Errorf("agent store: read: %w", err)
-	}
-	if len(raw) < checksumBytes || binary.LittleEndian.Uint32(raw) != checksum(item.Key(), raw[checksumBytes:]) {
-		return nil, fmt.Errorf("%w: row of %d bytes", ErrDamaged, len(raw))
-	}
-	return raw, nil
-}
-
-func checksum(key, value []byte) uint32 {
-	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, value)
 }

@@ -2,8 +2,13 @@ package store
 
 import (
 	"errors"
+	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -16,7 +21,8 @@ import (
 type dirSyncer struct {
 	dir     string
 	durable map[string]bool // file names known to be durable
-	release func()          // unpins the logs that existed at the last sync
+	logs    []int           // the numbers of the logs at the last listing, in order
+	release func()          // unpins the logs that existed at the last listing
 }
 
 // sync is called after each commit, which may have started a new log. An open iterator pins the
@@ -24,6 +30,9 @@ type dirSyncer struct {
 // previous pin only after it has synced the directory, so the tables of those logs are durable by
 // then.
 func (f *dirSyncer) sync(db *badger.DB) error {
+	if f.isCurrent() {
+		return nil
+	}
 	defer f.release()
 	txn := db.NewTransaction(false)
 	pin := txn.NewIterator(badger.IteratorOptions{SinceTs: txn.ReadTs() + 1}) // pins no table
@@ -36,8 +45,14 @@ func (f *dirSyncer) sync(db *badger.DB) error {
 		return err
 	}
 	names, err := d.Readdirnames(-1)
-	if err = errors.Join(err, d.Close()); err != nil || !slices.ContainsFunc(names, f.isUnsynced) {
+	if err = errors.Join(err, d.Close()); err != nil {
 		return err
+	}
+	if f.logs = logNumbers(names); len(f.logs) == 0 {
+		return errors.New("the write-ahead log is missing")
+	}
+	if !slices.ContainsFunc(names, f.isUnsynced) {
+		return nil
 	}
 	f.durable = make(map[string]bool, len(names))
 	for _, name := range names {
@@ -47,6 +62,41 @@ func (f *dirSyncer) sync(db *badger.DB) error {
 }
 
 func (f *dirSyncer) isUnsynced(name string) bool { return !f.durable[name] }
+
+// isCurrent reports whether the last listing had only one log, and Badger is still writing it. Then
+// there is nothing to sync, because compactions sync the directory themselves. A large database has
+// too many files to list them after each commit.
+func (f *dirSyncer) isCurrent() bool {
+	if len(f.logs) != 1 {
+		return false
+	}
+	_, errThis := os.Lstat(filepath.Join(f.dir, logName(f.logs[0])))
+	_, errNext := os.Lstat(filepath.Join(f.dir, logName(f.logs[0]+1)))
+	return errThis == nil && errors.Is(errNext, fs.ErrNotExist)
+}
+
+// isFlushing reports whether the last listing had the log of a full memtable.
+func (f *dirSyncer) isFlushing() bool { return len(f.logs) > 1 }
+
+// activeLog returns the name of the log that the last commit wrote.
+func (f *dirSyncer) activeLog() string { return logName(f.logs[len(f.logs)-1]) }
+
+// Badger numbers its logs consecutively.
+const logExt = ".mem"
+
+func logName(number int) string { return fmt.Sprintf("%05d%s", number, logExt) }
+
+func logNumbers(names []string) (numbers []int) {
+	for _, name := range names {
+		if digits, ok := strings.CutSuffix(name, logExt); ok {
+			if n, err := strconv.Atoi(digits); err == nil {
+				numbers = append(numbers, n)
+			}
+		}
+	}
+	slices.Sort(numbers)
+	return numbers
+}
 
 // close closes the database, which flushes its last table and syncs the directory. A second call
 // does nothing.

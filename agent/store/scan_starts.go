@@ -48,10 +48,10 @@ func (f *scanStarts) recordScan(prefix, key string, deleted int) {
 }
 
 // recordWrite lowers the start keys to include key, which will exist if the update commits.
-func (f *scanStarts) recordWrite(key string) {
+func (f *scanStarts) recordWrite(key []byte) {
 	for i, at := range f[key[0]] {
-		if key < at.key && strings.HasPrefix(key, at.prefix) {
-			f[key[0]][i].key = key
+		if string(key) < at.key && string(key[:min(len(key), len(at.prefix))]) == at.prefix {
+			f[key[0]][i].key = string(key)
 		}
 	}
 }

@@ -8,44 +8,75 @@ import (
 
 // writeSet holds the uncommitted writes of an update. A nil *writeSet is empty.
 type writeSet struct {
-	rows   map[string]storedRow // nil rows are deletions
-	tables [256]writtenKeys     // indexed by a key's first byte
+	rows   []row          // missing rows are deletions
+	index  map[string]int // of each key in rows
+	tables [256]writtenKeys
 }
 
-// writtenKeys lists the keys that were set in one table. Few tables are scanned, so only a scan sorts them.
-type writtenKeys struct{ sorted, added []string }
-
-func (w *writeSet) has(key string) (written bool) {
-	if w != nil {
-		_, written = w.rows[key]
-	}
-	return written
+// writtenKeys lists the keys that were set in one table, which is a key's first byte. Few tables are
+// scanned, so only a scan sorts them.
+type writtenKeys struct {
+	sorted, added []string
+	changed       bool // a row was set or deleted
 }
 
-func (w *writeSet) put(key string, r storedRow) {
-	if w.rows == nil {
-		w.rows = map[string]storedRow{}
+// changes reports whether the set may have a key with the prefix.
+func (w *writeSet) changes(prefix []byte) bool {
+	return w != nil && (len(prefix) == 0 || w.tables[prefix[0]].changed)
+}
+
+func (w *writeSet) get(key []byte) (r row, written bool) {
+	if w.changes(key) {
+		if i, ok := w.index[string(key)]; ok {
+			return w.rows[i], true
+		}
 	}
-	if t := &w.tables[key[0]]; r != nil && w.rows[key] == nil {
+	return row{}, false
+}
+
+func (w *writeSet) put(r row) {
+	i, ok := w.index[string(r.key())]
+	if ok && (w.rows[i].exists() || !r.exists()) {
+		w.rows[i] = r
+		return
+	}
+	key, t := string(r.key()), &w.tables[r.data[0]]
+	if t.changed = true; r.exists() {
 		t.added = append(t.added, key)
 	}
-	w.rows[key] = r
+	if ok {
+		w.rows[i] = r
+		return
+	}
+	if w.index == nil {
+		w.index = map[string]int{}
+	}
+	w.index[key] = len(w.rows)
+	w.rows = append(w.rows, r)
 }
 
-// reset empties the set. It keeps the map unless the update was small, because growing a map is as
-// slow as clearing a large one.
+// reset empties the set and keeps its memory, because growing the map is slow.
 func (w *writeSet) reset() {
-	const smallRows = 64
-	if len(w.rows) < smallRows {
-		w.rows = nil
+	const smallRows = 64 // for fewer rows, clearing a large map is slower than deleting them
+	for _, r := range w.rows {
+		if t := &w.tables[r.data[0]]; t.changed {
+			clear(t.added)
+			*t = writtenKeys{added: t.added[:0]}
+		}
+		if len(w.rows) < smallRows {
+			delete(w.index, string(r.key()))
+		}
+	}
+	if len(w.index) > 0 {
+		clear(w.index)
 	}
 	clear(w.rows)
-	clear(w.tables[:])
+	w.rows = w.rows[:0]
 }
 
 // scan returns the rows with a prefix that were set, in order, starting at the key from.
-func (w *writeSet) scan(prefix, from string) iter.Seq2[string, storedRow] {
-	return func(yield func(string, storedRow) bool) {
+func (w *writeSet) scan(prefix, from string) iter.Seq[row] {
+	return func(yield func(row) bool) {
 		if w == nil {
 			return
 		}
@@ -56,7 +87,7 @@ func (w *writeSet) scan(prefix, from string) iter.Seq2[string, storedRow] {
 		for t := range tables {
 			keys := tables[t].inOrder()
 			for i, _ := slices.BinarySearch(keys, from); i < len(keys) && strings.HasPrefix(keys[i], prefix); i++ {
-				if r := w.rows[keys[i]]; r != nil && !yield(keys[i], r) {
+				if r := w.rows[w.index[keys[i]]]; r.exists() && !yield(r) {
 					return
 				}
 			}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
 )
@@ -15,13 +16,16 @@ import (
 var (
 	idPattern          = regexp.MustCompile(`^[0-9A-Za-z_-]{1,32}$`) // imported and built-in ids are not always hex
 	correlationPattern = regexp.MustCompile(`^[0-9a-f]{32}$`)
-	namePattern        = regexp.MustCompile(`^[\pL\pN_][\pL\pN _.@+'\\-]{0,254}$`) // user names and e-mail addresses
+	namePattern        = regexp.MustCompile(`^[\pL\pN_][\pL\pN _.@+'\\-]*$`) // user names and e-mail addresses
 )
 
 // isID reports whether s can be a sys_id. NULL is a keyword in queries.
 func isID[S ~string](s S) bool { return idPattern.MatchString(string(s)) && s != "NULL" }
 
-func isName(s string) bool { return namePattern.MatchString(s) && s != "NULL" }
+// isName checks the length itself, because a pattern that counts Unicode letters needs megabytes.
+func isName(s string) bool {
+	return namePattern.MatchString(s) && utf8.RuneCountInString(s) <= 255 && s != "NULL"
+}
 
 // in returns the condition that a field has one of the values, which must be safe.
 func in[S ~string](field string, values ...S) string {

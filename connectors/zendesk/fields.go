@@ -261,7 +261,10 @@ func (m *metadata) decodeTags(raw any) (value.Value, error) {
 	return connectors.SetOf(slices.DeleteFunc(words(raw), func(tag string) bool { return m.fieldTags[tag] })), nil
 }
 
-var tagPattern = regexp.MustCompile(`^[\pL\pM\pN_:/.-]{1,80}$`)
+var tagPattern = regexp.MustCompile(`^[\pL\pM\pN_:/.-]+$`)
+
+// isTag checks the length itself, because a pattern that counts Unicode letters needs megabytes.
+func isTag(s string) bool { return tagPattern.MatchString(s) && utf8.RuneCountInString(s) <= 80 }
 
 // encodeTags rejects the tags that Zendesk would change or split.
 func (m *metadata) encodeTags(v value.Value) (any, error) {
@@ -271,7 +274,7 @@ func (m *metadata) encodeTags(v value.Value) (any, error) {
 	tags := connectors.Elements(v)
 	for _, tag := range tags {
 		switch {
-		case !tagPattern.MatchString(tag) || tag != strings.ToLower(tag):
+		case !isTag(tag) || tag != strings.ToLower(tag):
 			return nil, errors.New("a tag has up to 80 lower-case letters, digits and the characters _-:/. and no spaces")
 		case m.fieldTags[tag]:
 			return nil, errors.New("the tag belongs to a custom field and would change it")

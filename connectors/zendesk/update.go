@@ -173,7 +173,7 @@ func (o *object) changeTags(ctx context.Context, w connectors.Write, m *metadata
 	d, path, op := w.Deltas[fieldTags], apiPath+"tickets/"+string(w.Key)+"/tags", "update the tags of ticket "+string(w.Key)
 	// A tag that cannot be added is not on the ticket, and a comma in it would name two others.
 	remove := slices.DeleteFunc(slices.Clone(d.Remove), func(tag string) bool {
-		return tag == "" || strings.ContainsAny(tag, ", ") || m.fieldTags[tag] || !tagPattern.MatchString(tag) && !slices.Contains(s.ticket.Tags, tag)
+		return tag == "" || strings.ContainsAny(tag, ", ") || m.fieldTags[tag] || !isTag(tag) && !slices.Contains(s.ticket.Tags, tag)
 	})
 	var requests []httpx.Request
 	if len(remove) > 0 {

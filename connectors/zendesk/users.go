@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
 )
@@ -64,7 +65,12 @@ func (c *connection) usersByID(ctx context.Context, ids []int64) (map[int64]user
 }
 
 // emailAddress excludes the characters that have a meaning within a quoted search term.
-var emailAddress = regexp.MustCompile(`^[\pL\pN._%+'=-]{1,64}@[\pL\pN.-]{1,255}$`)
+var emailAddress = regexp.MustCompile(`^[\pL\pN._%+'=-]+@[\pL\pN.-]+$`)
+
+func isEmailAddress(s string) bool {
+	user, domain, _ := strings.Cut(s, "@")
+	return emailAddress.MatchString(s) && utf8.RuneCountInString(user) <= 64 && utf8.RuneCountInString(domain) <= 255
+}
 
 // agentID returns the id of the agent that a person field names.
 func (c *connection) agentID(ctx context.Context, ref string) (int64, error) {
@@ -72,7 +78,7 @@ func (c *connection) agentID(ctx context.Context, ref string) (int64, error) {
 	if id := parseID(ref); id != 0 {
 		return id, nil
 	}
-	if !emailAddress.MatchString(ref) {
+	if !isEmailAddress(ref) {
 		return 0, c.fail(connectors.ClassInvalid, op, fieldAssignee, "want an e-mail address or a user id")
 	}
 	return c.agents.Get(ctx, strings.ToLower(ref), func(ctx context.Context) (int64, error) {

@@ -111,7 +111,7 @@ func (o *object) encodePeople(ctx context.Context, e *edit) error {
 	case !ok:
 	case ref == "" || parseID(ref) != 0:
 		e.body["requester_id"] = cmp.Or(parseID(ref), e.self)
-	case emailAddress.MatchString(ref): // Zendesk finds the user, or creates one
+	case isEmailAddress(ref): // Zendesk finds the user, or creates one
 		delete(e.body, "requester_id")
 		e.body["requester"] = map[string]string{"email": ref, "name": ref[:strings.Index(ref, "@")]}
 	default:

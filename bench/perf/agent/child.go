@@ -64,6 +64,7 @@ type childConfig struct {
 	PollMillis int
 	Profile    string // directory for a profile of each request; empty for none
 	Plain      bool   // no keyring, so no encryption and no signatures
+	Bulk       bool   // see stub.bulk
 }
 
 // worker runs one agent and its stub system in a child process.
@@ -102,6 +103,7 @@ func runChild(dir string) error {
 		return err
 	}
 	s := &worker{stub: newStub(), profile: cfg.Profile, counters: prometheus.NewRegistry()}
+	s.stub.bulk = cfg.Bulk
 	if err := s.loadStub(dir); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 // Command agent benchmarks one agent. The agent runs in its own process with its store on disk, and
 // syncs an in-memory stub system through a one-node hub. A second agent applies the changes to an
-// initially empty stub. With -cost, it compares agents with and without encryption and signatures. See
+// initially empty stub. With -cost, it compares agents with and without encryption and signatures. With
+// -scale, it measures only how throughput, memory and disk space depend on the number of records. See
 // docs/performance.md.
 package main
 
@@ -28,9 +29,10 @@ func main() {
 type settings struct {
 	report.Flags
 	Records int           `json:"records"` // linked records; edits are also measured at a tenth of this
-	Large   int           `json:"large"`   // linked records at the end of the last round; 0 skips that step
+	Large   int           `json:"large"`   // linked records at the end of the scale part; 0 skips that part
 	Singles int           `json:"singles"` // edits that are timed individually
 	Window  time.Duration `json:"window_ns"`
+	Scale   bool          `json:"scale,omitempty"` // run only the scale part
 
 	// Cost compares agents with and without keys instead; see runCost. Limit is its time limit.
 	Cost  bool          `json:"cost,omitempty"`
@@ -43,9 +45,10 @@ func parse(args []string) (*settings, error) {
 	s := &settings{}
 	f := flag.NewFlagSet("agent", flag.ContinueOnError)
 	f.IntVar(&s.Records, "records", 100_000, "linked records")
-	f.IntVar(&s.Large, "large", 1_000_000, "linked records at the end of the last round; 0 for none")
+	f.IntVar(&s.Large, "large", 1_000_000, "linked records at the end of the scale part; 0 skips that part")
+	f.BoolVar(&s.Scale, "scale", false, "run only the scale part, once: throughput, memory and disk space as the store grows")
 	f.IntVar(&s.Singles, "singles", 200, "number of edits that are timed individually")
-	f.DurationVar(&s.Window, "window", 25*time.Second, "idle time before memory at rest is measured; an agent releases unused memory every 10 s")
+	f.DurationVar(&s.Window, "window", 25*time.Second, "idle time before memory at rest is measured")
 	f.StringVar(&s.profile, "profile", "", "directory for profiles of the agents")
 	f.BoolVar(&s.Cost, "cost", false, "measure only the cost of encryption and signatures")
 	f.DurationVar(&s.Limit, "limit", 2*time.Minute, "with -cost: stop after this time, and report the complete rounds")
@@ -54,6 +57,9 @@ func parse(args []string) (*settings, error) {
 	}
 	if s.Records < 100 || s.Singles < 1 {
 		return nil, errors.New("-singles must be positive, and -records at least 100")
+	}
+	if s.Scale {
+		s.Rounds = 1
 	}
 	return s, nil
 }
@@ -80,12 +86,23 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		}
 		return s.Write(out, r, "encryption", costTable(r))
 	}
+	if s.Scale {
+		if err := scale(ctx, s, r, filepath.Join(dir, "scale")); err != nil {
+			return err
+		}
+		return s.Write(out, r, "scale", table(r))
+	}
 	for i := range s.Rounds {
 		fmt.Fprintf(os.Stderr, "round %d of %d\n", i+1, s.Rounds)
 		roundDir := filepath.Join(dir, "round")
-		err := round(ctx, s, r, roundDir, i == s.Rounds-1)
+		err := round(ctx, s, r, roundDir)
 		if err = errors.Join(err, os.RemoveAll(roundDir)); err != nil {
 			return fmt.Errorf("round %d: %w", i+1, err)
+		}
+	}
+	if s.Large > 0 {
+		if err := scale(ctx, s, r, filepath.Join(dir, "scale")); err != nil {
+			return err
 		}
 	}
 	return s.Write(out, r, "agent", table(r))

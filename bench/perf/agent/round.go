@@ -22,6 +22,7 @@ type testbed struct {
 	source *process
 	target *process
 	dirs   [2]string
+	bulk   bool // see stub.bulk
 }
 
 // open starts a hub and the source agent. With plain, the agents have no keyring.
@@ -34,7 +35,7 @@ func (b *testbed) open(ctx context.Context, dir string, plain bool) (err error) 
 	}
 	for i, site := range []string{"acme", "aida"} {
 		b.dirs[i] = filepath.Join(dir, site)
-		cfg := childConfig{Site: site, Hub: b.hub.Nodes[0].Agents, PollMillis: int(pollInterval.Milliseconds()), Profile: b.s.profile, Plain: plain}
+		cfg := childConfig{Site: site, Hub: b.hub.Nodes[0].Agents, PollMillis: int(pollInterval.Milliseconds()), Profile: b.s.profile, Plain: plain, Bulk: b.bulk}
 		if err := createAgentDir(b.hub, b.dirs[i], cfg); err != nil {
 			return err
 		}
@@ -55,7 +56,7 @@ func (b *testbed) close() {
 	}
 }
 
-func round(ctx context.Context, s *settings, r *report.Run, dir string, last bool) error {
+func round(ctx context.Context, s *settings, r *report.Run, dir string) error {
 	b := &testbed{s: s, r: r}
 	defer b.close()
 	if err := b.open(ctx, dir, false); err != nil {
@@ -69,31 +70,13 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string, last boo
 		func() error { return b.capture("first capture of the remaining records", "fill", s.Records-tenth) },
 		func() error { return b.capture("captured with changes", "edit", tenth/2) },
 		b.scan,
-		func() error { return b.atRest(ctx, s.Records, "idle") },
+		func() error { return b.atRest(ctx, s.Records) },
 	} {
 		if err := part(); err != nil {
 			return err
 		}
 	}
-	if !last || s.Large <= s.Records {
-		return nil
-	}
-	return b.large(ctx, tenth/2)
-}
-
-// large grows the store to settings.Large records, in steps that each fit into requestTimeout. It
-// then repeats the measurements that should not depend on the store's size.
-func (b *testbed) large(ctx context.Context, edits int) error {
-	for linked := b.s.Records; linked < b.s.Large; linked += b.s.Records {
-		if _, err := b.source.call("fill", min(b.s.Records, b.s.Large-linked)); err != nil {
-			return err
-		}
-	}
-	at := fmt.Sprintf(" at %s linked records", report.Short(float64(b.s.Large)))
-	if err := b.atRest(ctx, b.s.Large, "idle"+at); err != nil {
-		return err
-	}
-	return b.capture("captured with changes"+at, "edit", edits)
+	return nil
 }
 
 // capture measures the rate at which changed records become ops in the agent's store, and the rate
@@ -177,7 +160,7 @@ func (b *testbed) singles() error {
 	return nil
 }
 
-func (b *testbed) atRest(ctx context.Context, linked int, idleName string) error {
+func (b *testbed) atRest(ctx context.Context, linked int) error {
 	if err := b.memory(linked, ", right after linking"); err != nil {
 		return err
 	}
@@ -185,7 +168,7 @@ func (b *testbed) atRest(ctx context.Context, linked int, idleName string) error
 	if err != nil {
 		return err
 	}
-	b.r.Add(idleName, "ms of CPU per second", idle)
+	b.r.Add("idle", "ms of CPU per second", idle)
 	return b.memory(linked, "")
 }
 

@@ -46,8 +46,9 @@ func TestSmall(t *testing.T) {
 	for _, name := range []string{
 		"captured with changes", "scanned without changes", "applied: created", "applied: changed", "memory at 200 linked records",
 		"memory at 200 linked records, right after linking, without mapped files",
-		"memory at 300 linked records, right after linking", "from an edit to the hub's ack, p50", "from the feed to the system's write, p50",
-		"from the feed to the system's write, p99", "memory at 300 linked records", "captured with changes at 300 linked records",
+		"scale: peak memory at 200 linked records", "from an edit to the hub's ack, p50", "from the feed to the system's write, p50",
+		"from the feed to the system's write, p99", "scale: memory at rest at 300 linked records",
+		"scale: changes at 300 linked records, ratio to 20", "scale: disk per record at 300 linked records",
 	} {
 		if f := r.Figure(name); f == nil || f.Median <= 0 {
 			t.Errorf("%s: %+v", name, f)

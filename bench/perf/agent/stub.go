@@ -26,9 +26,12 @@ func fields() []string { return workload.Fields()[:boundFields] }
 // generates field values on demand and stores only those that the agent wrote. It is safe for
 // concurrent use.
 type stub struct {
+	bulk bool // listings include the records and reads are batched, as with a database
+
 	mu        sync.Mutex
 	rows      []row
 	log       []uint32 // row indexes in order of change
+	edits     int      // calls of edit
 	feedTimes []int64  // arrival time of each feed batch, in Unix nanoseconds
 
 	listed atomic.Int64    // cursor of the latest listing; the agent has committed everything before it
@@ -53,8 +56,12 @@ const pageSize = 1000
 
 func newStub() *stub { return &stub{writes: make(chan writeEvent, 1<<14)} }
 
-func (*stub) Capabilities() connectors.Capabilities {
-	return connectors.Capabilities{Revisions: true, Conditional: true, WriteRevision: true, Correlation: true}
+func (d *stub) Capabilities() connectors.Capabilities {
+	c := connectors.Capabilities{Revisions: true, Conditional: true, WriteRevision: true, Correlation: true}
+	if d.bulk {
+		c.ReadBatch = pageSize / 2
+	}
+	return c
 }
 
 // add creates n records as a user.
@@ -67,13 +74,18 @@ func (d *stub) add(n int) {
 	}
 }
 
-// edit changes one field in n evenly spaced records.
+// edit changes one field in n evenly spaced records. Unless n is 1, each call takes the records next
+// to those of the previous call, so that the agent has not read them recently.
 func (d *stub) edit(n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now := time.Now().UnixNano()
+	d.edits++
 	for i := range n {
 		index := i * len(d.rows) / n
+		if n > 1 {
+			index = (index + d.edits) % len(d.rows)
+		}
 		d.rows[index].Version++
 		d.rows[index].Edited = now
 		d.log = append(d.log, uint32(index))
@@ -106,7 +118,11 @@ func (d *stub) Changes(_ context.Context, q connectors.Query) (connectors.Page, 
 	to := min(from+pageSize, len(d.log))
 	page := connectors.Page{Next: binary.BigEndian.AppendUint64(nil, uint64(to)), More: to < len(d.log)}
 	for _, index := range d.log[from:to] {
-		page.Items = append(page.Items, connectors.Item{Key: keyOf(index), Revision: revisionOf(&d.rows[index])})
+		item := connectors.Item{Key: keyOf(index), Revision: revisionOf(&d.rows[index])}
+		if d.bulk {
+			item.Record = new(recordOf(index, &d.rows[index]))
+		}
+		page.Items = append(page.Items, item)
 	}
 	return page, nil
 }
@@ -150,14 +166,18 @@ func (d *stub) read(_ context.Context, key connectors.Key, _ connectors.Selectio
 	if err != nil {
 		return connectors.Record{}, err
 	}
+	return recordOf(index, r), nil
+}
+
+func recordOf(index uint32, r *row) connectors.Record {
 	rec := connectors.Record{
-		Key: key, Revision: revisionOf(r), Correlation: r.Correlation, Fields: make(map[string]value.Value, boundFields),
+		Key: keyOf(index), Revision: revisionOf(r), Correlation: r.Correlation, Fields: make(map[string]value.Value, boundFields),
 		Created: createdAt, Updated: createdAt.Add(time.Duration(r.Version) * time.Second),
 	}
 	for i, name := range fields() {
 		rec.Fields[name] = value.Text(textOf(index, r, i))
 	}
-	return rec, nil
+	return rec
 }
 
 // createdAt is the creation time of all records.

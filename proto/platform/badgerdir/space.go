@@ -73,38 +73,32 @@ type Guard struct {
 	written   int64  // an upper bound of the bytes in that log
 	allocated int64
 	last      int64 // the size of the previous commit
-	need      int64
+	need      int64 // NeededBytes, plus the commits since that call
 }
 
 // allocationStep is how far ahead of a commit the log is allocated.
 const allocationStep = 1 << 20
 
 // Reserve makes room for a commit that adds at most the given bytes to the log, or returns an
-// error that wraps ErrDiskFull. files lists the names in Dir after the previous commit.
-func (g *Guard) Reserve(files map[string]bool, bytes int64) error {
-	newest := ""
-	for name := range files {
-		if filepath.Ext(name) == logExt && (len(name) > len(newest) || len(name) == len(newest) && name > newest) {
-			newest = name
+// error that wraps ErrDiskFull. log is the name of the newest log after the previous commit.
+func (g *Guard) Reserve(log string, bytes int64) error {
+	if log != g.log { // the previous commit started a new log
+		g.log, g.written, g.allocated, g.need = log, g.last, 0, 0
+	}
+	// NeededBytes examines every file, so it is called only for a new log, and before a refusal.
+	if g.need == 0 || CheckSpace(g.Space, g.Dir, g.need) != nil {
+		g.need = NeededBytes(g.Dir)
+		if err := CheckSpace(g.Space, g.Dir, g.need); err != nil {
+			return err
 		}
 	}
-	if newest != g.log { // the previous commit started a new log
-		g.log, g.written, g.allocated = newest, g.last, 0
-	}
 	end := g.written + bytes
-	grows := end >= g.allocated
-	if grows {
-		g.need = NeededBytes(g.Dir)
-	}
-	if err := CheckSpace(g.Space, g.Dir, g.need); err != nil {
-		return err
-	}
-	if grows {
+	if end >= g.allocated {
 		if err := allocate(filepath.Join(g.Dir, g.log), end+allocationStep); atomicfile.IsNoSpace(err) {
 			return fmt.Errorf("%w: %s: %w", ErrDiskFull, g.Dir, err)
 		} // if allocation fails for another reason, rely on CheckSpace alone
 		g.allocated = end + allocationStep
 	}
-	g.written, g.last = end, bytes
+	g.written, g.last, g.need = end, bytes, g.need+bytes
 	return nil
 }

@@ -216,6 +216,9 @@ func RSS(pid int) (int64, error) { return resident(pid, "VmRSS:") }
 // MappedRSS returns the file-backed part of RSS, which the kernel can reclaim.
 func MappedRSS(pid int) (int64, error) { return resident(pid, "RssFile:") }
 
+// AnonymousRSS returns the part of RSS that no file backs.
+func AnonymousRSS(pid int) (int64, error) { return resident(pid, "RssAnon:") }
+
 func resident(pid int, name string) (int64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

@@ -16,39 +16,50 @@ const (
 	maxGCPercent     = 40
 	maxHeadroomBytes = 128 << 20
 	minGCPercent     = 10
-	tuneInterval     = 10 * time.Second
+	tuneInterval     = 5 * time.Second
 )
 
 // An agent has a small heap and allocates a lot while it syncs in bulk, so its heap may grow further
-// between collections, up to agentHeapBytes.
+// between collections, until the Go runtime has agentMemoryBytes in total. Unlike a percentage, that
+// limit holds while the store's buffers come and go. It is raised if the live heap comes close to it.
 const (
-	agentHeapBytes    = 96 << 20
-	maxAgentGCPercent = 300
+	agentMemoryBytes   = 160 << 20
+	agentGCPercent     = 400
+	agentOverheadBytes = 16 << 20 // stacks and the runtime's own data
 )
 
-// memoryTuner adjusts the GC percentage to the live heap, unless GOGC is set, and returns free
-// memory to the operating system when the process is idle.
+// settleTicks is the number of idle ticks after a busy one at which memory is released. The store
+// frees its last buffers some seconds after the work has ended.
+const settleTicks = 5
+
+// memoryTuner adjusts the garbage collector to the live heap, unless GOGC or GOMEMLIMIT is set, and
+// returns free memory to the operating system when the process is idle.
 type memoryTuner struct {
-	percentFor         func(live uint64) int
-	percent            int // current GC percentage; 0 if GOGC is set
+	tuneGC             func(live uint64)
 	allocated          uint64
 	allocatedAtRelease uint64 // allocated, as of the last release to the OS
+	settling           int    // idle ticks that are left of settleTicks
 	samples            []metrics.Sample
 }
 
 // TuneMemory keeps the memory use of this process close to its live heap, until ctx is done.
-func TuneMemory(ctx context.Context) { newMemoryTuner(gcPercent).run(ctx, tuneInterval) }
+func TuneMemory(ctx context.Context) { newMemoryTuner(tuneHubGC).run(ctx, tuneInterval) }
 
 // TuneAgentMemory is like TuneMemory, but spends more memory while the process is busy.
-func TuneAgentMemory(ctx context.Context) { newMemoryTuner(agentGCPercent).run(ctx, tuneInterval) }
+func TuneAgentMemory(ctx context.Context) { newMemoryTuner(tuneAgentGC).run(ctx, tuneInterval) }
 
-func newMemoryTuner(percentFor func(live uint64) int) *memoryTuner {
-	m := &memoryTuner{percentFor: percentFor, samples: []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}}
-	if os.Getenv("GOGC") == "" {
-		m.percent = maxGCPercent
-		debug.SetGCPercent(m.percent)
+func tuneHubGC(live uint64) { debug.SetGCPercent(gcPercent(live)) }
+
+func tuneAgentGC(live uint64) {
+	debug.SetMemoryLimit(agentMemoryLimit(live))
+	debug.SetGCPercent(agentGCPercent)
+}
+
+func newMemoryTuner(tuneGC func(live uint64)) *memoryTuner {
+	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
+		tuneGC = func(uint64) {}
 	}
-	return m
+	return &memoryTuner{tuneGC: tuneGC, samples: []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}}
 }
 
 func (m *memoryTuner) run(ctx context.Context, interval time.Duration) {
@@ -61,7 +72,8 @@ func (m *memoryTuner) run(ctx context.Context, interval time.Duration) {
 			m.adjust()
 		case <-collected: // the live heap can double between two ticks
 			collected = afterNextGC()
-			m.setPercent()
+			live, _ := m.sample()
+			m.tuneGC(live)
 		case <-ctx.Done():
 			return
 		}
@@ -75,24 +87,18 @@ func afterNextGC() <-chan struct{} {
 	return done
 }
 
-// setPercent adapts the GC percentage, and returns the live heap and all allocations so far in bytes.
-func (m *memoryTuner) setPercent() (live, allocated uint64) {
+// sample returns the live heap and all allocations so far, in bytes.
+func (m *memoryTuner) sample() (live, allocated uint64) {
 	metrics.Read(m.samples)
-	live, allocated = m.samples[0].Value.Uint64(), m.samples[1].Value.Uint64()
-	if percent := m.percentFor(live); m.percent != 0 && m.percent != percent {
-		m.percent = percent
-		debug.SetGCPercent(percent)
-	}
-	return live, allocated
+	return m.samples[0].Value.Uint64(), m.samples[1].Value.Uint64()
 }
 
 func (m *memoryTuner) adjust() {
-	live, allocated := m.setPercent()
-	if shouldRelease(live, allocated-m.allocated, allocated-m.allocatedAtRelease) {
+	live, allocated := m.sample()
+	m.tuneGC(live)
+	if m.shouldRelease(live, allocated) {
 		debug.FreeOSMemory()
-		m.allocatedAtRelease = allocated
 	}
-	m.allocated = allocated
 }
 
 // gcPercent returns the GC percentage for a live heap of the given size.
@@ -103,15 +109,24 @@ func gcPercent(live uint64) int {
 	return int(min(max(maxHeadroomBytes*100/live, minGCPercent), maxGCPercent))
 }
 
-// agentGCPercent is like gcPercent for an agent.
-func agentGCPercent(live uint64) int {
-	return max(int(min(agentHeapBytes*100/max(live, 1), 100+maxAgentGCPercent))-100, gcPercent(live))
+// agentMemoryLimit returns an agent's soft memory limit for a live heap of the given size.
+func agentMemoryLimit(live uint64) int64 {
+	return int64(max(agentMemoryBytes, live+live*uint64(gcPercent(live))/100+agentOverheadBytes))
 }
 
-// shouldRelease reports whether the process is nearly idle and a full collection may free memory.
-// recent is the number of bytes allocated since the previous adjustment, and sinceRelease the
-// number since the last release.
-func shouldRelease(live, recent, sinceRelease uint64) bool {
-	const worthwhile = 1 << 20
-	return recent < live/4 && sinceRelease >= worthwhile
+// shouldRelease records a tick, and reports whether the process is nearly idle and a full collection may
+// free memory.
+func (m *memoryTuner) shouldRelease(live, allocated uint64) bool {
+	const worthwhile = 4 << 20
+	busy := allocated-m.allocated >= live/4
+	m.allocated = allocated
+	if busy {
+		m.settling = settleTicks
+		return false
+	}
+	if m.settling == 0 && allocated-m.allocatedAtRelease < worthwhile {
+		return false
+	}
+	m.settling, m.allocatedAtRelease = max(m.settling-1, 0), allocated
+	return true
 }

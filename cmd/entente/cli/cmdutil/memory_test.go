@@ -15,22 +15,28 @@ func TestGCPercent(t *testing.T) {
 	}
 }
 
-func TestAgentGCPercent(t *testing.T) {
-	for live, want := range map[uint64]int{0: 300, 20 << 20: 300, 48 << 20: 100, 140 << 20: 40, 640 << 20: 20} {
-		if got := agentGCPercent(live); got != want {
-			t.Errorf("%d MiB live: %d %%, want %d", live>>20, got, want)
+func TestAgentMemoryLimit(t *testing.T) {
+	for live, want := range map[uint64]int64{0: 160, 100: 160, 140: 212, 640: 784} {
+		if got := agentMemoryLimit(live<<20) >> 20; got != want {
+			t.Errorf("%d MiB live: %d MiB, want %d", live, got, want)
 		}
 	}
 }
 
 func TestShouldRelease(t *testing.T) {
 	const live = 400 << 20
-	for _, c := range []struct {
-		recent, sinceRelease uint64
-		want                 bool
-	}{{1 << 20, 200 << 20, true}, {150 << 20, 200 << 20, false}, {1000, 1000, false}} {
-		if got := shouldRelease(live, c.recent, c.sinceRelease); got != c.want {
-			t.Errorf("shouldRelease(live, %d, %d) = %v", c.recent, c.sinceRelease, got)
+	m := newMemoryTuner(tuneHubGC)
+	tick := func(allocated uint64, want bool) {
+		t.Helper()
+		if got := m.shouldRelease(live, m.allocated+allocated); got != want {
+			t.Errorf("after %d more bytes: got %v", allocated, got)
 		}
 	}
+	tick(150<<20, false)
+	for range settleTicks {
+		tick(1000, true)
+	}
+	tick(1000, false)
+	tick(10<<20, true)
+	tick(1000, false)
 }

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/entente-sync/entente/bench/perf/hub/nodes"
+	"github.com/entente-sync/entente/bench/perf/report"
+)
+
+// scalePasses is the number of times that scale changes a tenth of settings.Records at each size.
+// Together, the passes write enough to include compactions of the store.
+const scalePasses = 5
+
+// scale grows one agent's store to a tenth of settings.Records, to settings.Records and to
+// settings.Large. It makes the same number of changes at each size, spread over all records, and
+// measures their rate until the hub has acked them. It also measures memory and disk space.
+func scale(ctx context.Context, s *settings, r *report.Run, dir string) error {
+	b := &testbed{s: s, r: r, bulk: true}
+	defer b.close()
+	if err := b.open(ctx, dir, false); err != nil {
+		return err
+	}
+	peak := watchMemory(ctx, b.source)
+	defer peak.stop()
+	tenth, linked, first := s.Records/10, 0, 0.0
+	for _, size := range []int{tenth, s.Records, s.Large} {
+		if size <= linked {
+			continue
+		}
+		at := fmt.Sprintf(" at %s linked records", report.Short(float64(size)))
+		loaded, err := b.rate("fill", size-linked, s.Records)
+		if err != nil {
+			return err
+		}
+		changed, err := b.rate("edit", scalePasses*tenth, tenth)
+		if err != nil {
+			return err
+		}
+		r.Add("scale: new records, ending"+at, "records/s", loaded)
+		r.Add("scale: changes"+at, "records/s", changed)
+		if linked = size; size == tenth {
+			first = changed
+			continue
+		}
+		r.Add("scale: changes"+at+", ratio to "+report.Short(float64(tenth)), "", changed/first)
+		r.Add("scale: peak memory"+at, "MB", float64(peak.bytes.Load())/1e6)
+		if err := b.footprint(ctx, size, at); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rate creates or edits n records, at most step in each request, and returns the records per second.
+func (b *testbed) rate(action string, n, step int) (float64, error) {
+	seconds := 0.0
+	for done := 0; done < n; done += step {
+		a, err := b.source.call(action, min(step, n-done))
+		if err != nil {
+			return 0, err
+		}
+		seconds += a.Acked
+	}
+	return float64(n) / seconds, nil
+}
+
+// footprint lets the source agent rest, and then records its memory and the size of its store.
+func (b *testbed) footprint(ctx context.Context, linked int, at string) error {
+	if err := nodes.Sleep(ctx, b.s.Window); err != nil {
+		return err
+	}
+	memory, errMemory := nodes.AnonymousRSS(b.source.cmd.Process.Pid)
+	disk, errDisk := diskBytes(filepath.Join(b.dirs[0], "store"))
+	b.r.Add("scale: memory at rest"+at, "MB", float64(memory)/1e6)
+	b.r.Add("scale: disk per record"+at, "B", float64(disk)/float64(linked))
+	return errors.Join(errMemory, errDisk)
+}
+
+// diskBytes returns the space that the files in dir occupy. Badger's logs are sparse.
+func diskBytes(dir string) (bytes int64, err error) {
+	err = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error {
+		if errors.Is(err, os.ErrNotExist) { // a compaction removed the file
+			return nil
+		}
+		if err == nil {
+			bytes += 512 * info.Sys().(*syscall.Stat_t).Blocks
+		}
+		return err
+	})
+	return bytes, err
+}
+
+// peakMemory is the highest sample of a process's resident memory without mapped files.
+type peakMemory struct {
+	bytes atomic.Int64
+	stop  context.CancelFunc
+}
+
+func watchMemory(ctx context.Context, p *process) *peakMemory {
+	const interval = 20 * time.Millisecond
+	peak := new(peakMemory)
+	ctx, peak.stop = context.WithCancel(ctx)
+	go func() {
+		for nodes.Sleep(ctx, interval) == nil {
+			bytes, _ := nodes.AnonymousRSS(p.cmd.Process.Pid) // if the process has ended, its next request fails
+			peak.bytes.Store(max(peak.bytes.Load(), bytes))
+		}
+	}()
+	return peak
+}
