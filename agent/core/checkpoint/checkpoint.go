@@ -5,17 +5,22 @@
 //
 // A link register has one of these values, all sealed (encrypted) but the last:
 //
-//	{"key": key, "checkpoint": bytes}  linked, with a checkpoint
-//	key                                linked, without a checkpoint
-//	""                                 no local record; unlike [key], it does not prevent a new link
-//	[key]                              unlinked from key, and not linked to it again automatically
-//	null                               out of scope; the local key stays in the shadow
+//	[key, bytes]  linked, with a checkpoint
+//	key           linked, without a checkpoint
+//	""            no local record; unlike [key], it does not prevent a new link
+//	[key]         unlinked from key, and not linked to it again automatically
+//	null          out of scope; the local key stays in the shadow
 package checkpoint
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"encoding/binary"
+	"slices"
 
-	"github.com/entente-sync/entente/agent/core/model"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -28,8 +33,8 @@ import (
 // lost then and another site changes the field, the rebuilt agent can mistake the local value for a
 // new edit and send it again without a base, which the hub records as a conflict.
 type Checkpoint struct {
-	HistoryID string           // newest history entry that was captured
-	Fields    map[string]Field // by ShortHash of the field's name
+	HistoryID string  // newest history entry that was captured
+	fields    []Field // sorted by name; nil if there is no checkpoint
 	// Copies has a CopyHash for each comment that the agent wrote and that carries no correlation
 	// key. Their text no longer identifies them once the original is edited.
 	Copies []string
@@ -45,9 +50,8 @@ type Respelling struct {
 
 // Field is a digest of one shadow.Field.
 type Field struct {
-	Observed string // ShortHash of the local values
-	version  string // ShortHash of the op that they represent
-	Stamp    crdt.Stamp
+	name, observed, version uint64 // hashes of its name, its local values and the op that they represent
+	Stamp                   crdt.Stamp
 }
 
 // These limits keep a checkpoint below crdt.ValueBytesMax. Further set elements and older
@@ -67,18 +71,50 @@ func ShortHash(s string) string {
 // CopyHash identifies the pair of a local comment and the child record that it is a copy of.
 func CopyHash(key string, child crdt.RecordID) string { return ShortHash(string(child[:]) + key) }
 
-// NewField returns the digest of local values that represent the op with the given ID and stamp.
-func NewField(observed model.Tuple, id crdt.OpID, stamp crdt.Stamp) Field {
-	return Field{Observed: ShortHash(model.Digest(observed)), version: ShortHash(id.String()), Stamp: stamp}
+// New returns a checkpoint without fields, and with room for n.
+func New(historyID string, n int) *Checkpoint {
+	return &Checkpoint{HistoryID: historyID, fields: make([]Field, 0, n)}
+}
+
+// IsMissing reports whether c stands for a link without a checkpoint.
+func (c *Checkpoint) IsMissing() bool { return c.fields == nil }
+
+// Len returns the number of fields in c.
+func (c *Checkpoint) Len() int { return len(c.fields) }
+
+// Add adds the digest of the shadow of f, which c must not have yet.
+func (c *Checkpoint) Add(f crdt.Field, sh *shadow.Field) {
+	next := Field{name: hash([]byte(f)), observed: hash([]byte(sh.Observed)), version: hashID(sh.Version.ID), Stamp: sh.Version.Stamp}
+	i, _ := c.search(next.name)
+	c.fields = slices.Insert(c.fields, i, next)
 }
 
 // Field returns the digest of f, and whether c has one.
 func (c *Checkpoint) Field(f crdt.Field) (Field, bool) {
-	old, ok := c.Fields[ShortHash(string(f))]
-	return old, ok
+	if i, ok := c.search(hash([]byte(f))); ok {
+		return c.fields[i], true
+	}
+	return Field{}, false
 }
 
+func (c *Checkpoint) search(name uint64) (int, bool) {
+	return slices.BinarySearchFunc(c.fields, name, func(f Field, name uint64) int { return cmp.Compare(f.name, name) })
+}
+
+// HasValues reports whether the field had these local values when the checkpoint was taken.
+func (f Field) HasValues(observed shadow.Values) bool { return f.observed == hash([]byte(observed)) }
+
 // HasVersion reports whether op was the field's version when the checkpoint was taken.
-func (f Field) HasVersion(op *crdt.Op) bool {
-	return f.version == ShortHash(op.ID().String())
+func (f Field) HasVersion(op *crdt.Op) bool { return f.version == hashID(op.ID()) }
+
+// hash is ShortHash as a number.
+func hash(b []byte) uint64 {
+	sum := sha256.Sum256(b)
+	return binary.LittleEndian.Uint64(sum[:])
+}
+
+func hashID(id crdt.OpID) uint64 {
+	b := protowire.AppendString(make([]byte, 0, 128), string(id.Author.Site))
+	b = protowire.AppendString(b, string(id.Author.Agent))
+	return hash(protowire.AppendVarint(protowire.AppendVarint(b, id.Author.Incarnation), uint64(id.Seq)))
 }

@@ -2,33 +2,29 @@ package checkpoint
 
 import (
 	"bytes"
-	"maps"
-	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// checkpointVersion is the first byte of an encoded checkpoint. Varints follow, in the order of the
-// struct's fields. Strings and lists begin with their length.
+// checkpointVersion is the first byte of an encoded checkpoint. The struct's fields follow in order.
+// Strings and lists begin with their length as a varint. A Field is its three hashes, and the difference
+// between its stamp and the previous one as a signed varint.
 const checkpointVersion = 1
 
 // LinkValue returns the value of a link register that names key and holds c.
 func (c *Checkpoint) LinkValue(key connectors.Key) value.Value {
-	b := []byte{checkpointVersion}
+	b := append(make([]byte, 0, 512), checkpointVersion)
 	b = protowire.AppendString(b, c.HistoryID)
-	b = protowire.AppendVarint(b, uint64(len(c.Fields)))
-	for _, name := range slices.Sorted(maps.Keys(c.Fields)) {
-		f := c.Fields[name]
-		b = protowire.AppendString(b, name)
-		b = protowire.AppendString(b, f.Observed)
-		b = protowire.AppendString(b, f.version)
-		b = protowire.AppendVarint(b, uint64(f.Stamp))
+	b = protowire.AppendVarint(b, uint64(len(c.fields)))
+	var stamp crdt.Stamp
+	for _, f := range c.fields {
+		b = protowire.AppendFixed64(protowire.AppendFixed64(protowire.AppendFixed64(b, f.name), f.observed), f.version)
+		b, stamp = protowire.AppendVarint(b, protowire.EncodeZigZag(int64(f.Stamp-stamp))), f.Stamp
 	}
 	b = protowire.AppendVarint(b, uint64(len(c.Copies)))
 	for _, hash := range c.Copies {
@@ -39,22 +35,22 @@ func (c *Checkpoint) LinkValue(key connectors.Key) value.Value {
 		b = protowire.AppendString(b, r.Local)
 		b = protowire.AppendString(b, r.Text)
 	}
-	return value.Map(model.Tuple{"key": value.Text(string(key)), "checkpoint": value.Bytes(b)})
+	return value.List(value.Text(string(key)), value.Bytes(b))
 }
 
 // Decode returns the checkpoint in the value of a link register. It is empty if
 // there is none that this program can read.
 func Decode(link value.Value) *Checkpoint {
-	b, ok := link.Get("checkpoint")
-	if !ok {
+	if !hasCheckpoint(link) {
 		return &Checkpoint{}
 	}
-	rest, ok := bytes.CutPrefix(b.AsBytes(), []byte{checkpointVersion})
+	rest, ok := bytes.CutPrefix(link.At(1).AsBytes(), []byte{checkpointVersion})
 	r := reader{rest: rest, failed: !ok}
-	c := &Checkpoint{HistoryID: r.text(), Fields: map[string]Field{}}
-	for range r.length() {
-		name := r.text()
-		c.Fields[name] = Field{Observed: r.text(), version: r.text(), Stamp: crdt.Stamp(r.number())}
+	c := &Checkpoint{HistoryID: r.text(), fields: make([]Field, r.length())}
+	var stamp crdt.Stamp
+	for i := range c.fields {
+		c.fields[i] = Field{name: r.hash(), observed: r.hash(), version: r.hash(), Stamp: stamp + crdt.Stamp(protowire.DecodeZigZag(r.number()))}
+		stamp = c.fields[i].Stamp
 	}
 	for range r.length() {
 		c.Copies = append(c.Copies, r.text())
@@ -79,11 +75,13 @@ func ParseLinkValue(v value.Value) (key connectors.Key, unlinked bool) {
 
 // Strip returns the value of a link register without its checkpoint.
 func Strip(link value.Value) value.Value {
-	if key, ok := link.Get("key"); ok {
-		return key
+	if hasCheckpoint(link) {
+		return link.At(0)
 	}
 	return link
 }
+
+func hasCheckpoint(link value.Value) bool { return link.Kind() == value.KindList && link.Len() == 2 }
 
 // IsNullLink reports whether a link register marks its record as out of scope.
 func IsNullLink(keys *keyring.Keyring, r *crdt.Register) bool {
@@ -107,6 +105,15 @@ type reader struct {
 
 func (r *reader) number() uint64 {
 	v, n := protowire.ConsumeVarint(r.rest)
+	if r.failed = r.failed || n < 0; r.failed {
+		return 0
+	}
+	r.rest = r.rest[n:]
+	return v
+}
+
+func (r *reader) hash() uint64 {
+	v, n := protowire.ConsumeFixed64(r.rest)
 	if r.failed = r.failed || n < 0; r.failed {
 		return 0
 	}

@@ -183,7 +183,7 @@ func emitPreferred(t *txn.Txn, rc *record.Context, c *Conflict, mine value.Value
 		return err
 	}
 	if sh := rc.Shadow.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Loser.ID() {
-		record.SetShadowField(t, rc, c.Loser.Key.Field, sh.Observed, op)
+		record.SetShadowField(t, rc, c.Loser.Key.Field, sh.Observed.Tuple(), op)
 	}
 	return finishConflict(t, rc, c, &defendedEdit{Op: op.ID})
 }
@@ -246,7 +246,7 @@ func restateWinner(t *txn.Txn, rc *record.Context, c *Conflict, defended *defend
 		return err
 	}
 	if sh := rc.Shadow.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Current.Op.ID() {
-		record.SetShadowField(t, rc, c.Loser.Key.Field, sh.Observed, op)
+		record.SetShadowField(t, rc, c.Loser.Key.Field, sh.Observed.Tuple(), op)
 	}
 	next := &defendedEdit{Op: op.ID, Restates: crdt.Base{Pred: c.Current.Op.ID(), Origin: c.Current.Origin}}
 	if defended.Op == c.Current.Op.ID() { // the current version is itself a defended local edit

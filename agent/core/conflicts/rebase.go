@@ -20,7 +20,7 @@ import (
 // The shadow must keep its version after a rebased edit, so that the result gets written.
 func RebaseEdit(t *txn.Txn, rc *record.Context, field *pact.Field, val value.Value, base shadow.Version) (value.Value, *crdt.Register, error) {
 	f, sh := field.Name, rc.Shadow.Fields[field.Name]
-	if !merges(field) || sh.Observed == nil || sh.Version.ID != base.ID {
+	if !merges(field) || sh.Observed == "" || sh.Version.ID != base.ID {
 		return val, nil, nil
 	}
 	onto, err := findUnwrittenMerge(t, rc, f)
@@ -28,7 +28,7 @@ func RebaseEdit(t *txn.Txn, rc *record.Context, field *pact.Field, val value.Val
 		return val, nil, err
 	}
 	theirs, readable := txn.ReadableValue(t, rc.Pact, &onto)
-	before, problem := rc.Sys.Binding.Get(f, sh.Observed)
+	before, problem := rc.Sys.Binding.Get(f, sh.Observed.Tuple())
 	if !readable || problem != nil {
 		return val, nil, nil
 	}

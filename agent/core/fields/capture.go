@@ -41,7 +41,11 @@ func Capture(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 }
 
 func (scalar) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
-	observed, ok := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
+	locals := rc.Sys.Binding.Locals(f)
+	if isUntouched(rc, f, locals) {
+		return closeHoldIfReverted(t, rc, f)
+	}
+	observed, ok := model.TupleOf(rc.Rec.Fields, locals)
 	if !ok {
 		return nil // the system did not return the field
 	}
@@ -54,10 +58,18 @@ func (scalar) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	return captureValue(t, rc, f, observed)
 }
 
+// isUntouched reports whether f has the values of its shadow, and nothing hints at an edit that has
+// been undone. That is true of most fields.
+func isUntouched(rc *record.Context, f crdt.Field, locals []string) bool {
+	sh := rc.Shadow.Fields[f]
+	return sh.Debounce == nil && sh.Observed.Matches(rc.Rec.Fields, locals) &&
+		(len(rc.Rec.History) == 0 || !changedByUser(rc, locals) && !isConsent(rc, f))
+}
+
 // captureValue compares the local values of a field with its shadow.
 func captureValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
 	b, sh := rc.Sys.Binding, rc.Shadow.Fields[f]
-	if sh.Observed != nil && model.EqualTuple(observed, sh.Observed) {
+	if sh.Observed != "" && sh.Observed.Equal(observed) {
 		if sh.Debounce != nil { // the debounced edit was reverted
 			record.SetShadowField(t, rc, f, observed, sh.Version)
 		}
@@ -145,14 +157,14 @@ type change struct {
 func inspectChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) (c change, err error) {
 	b, sh := rc.Sys.Binding, rc.Shadow.Fields[f]
 	c.val, c.problem = outgoingValue(rc, f, observed)
-	c.Change = rules.Change{Sends: b.Sends(f), HasValue: sh.Observed != nil, HasVersion: !sh.Version.ID.IsZero(), Unmappable: c.problem != nil}
+	c.Change = rules.Change{Sends: b.Sends(f), HasValue: sh.Observed != "", HasVersion: !sh.Version.ID.IsZero(), Unmappable: c.problem != nil}
 	if c.Unmappable {
 		return c, nil
 	}
 	if c.Hidden, err = addressHidden(t, rc, f, observed); err != nil {
 		return c, err
 	}
-	c.SameValue = c.HasValue && convertsTo(rc, f, sh.Observed, c.val)
+	c.SameValue = c.HasValue && convertsTo(rc, f, sh.Observed.Tuple(), c.val)
 	if c.want, err = t.DesiredRegister(rc.Key(f)); err != nil {
 		return c, err
 	}
@@ -188,7 +200,7 @@ func checkAndEmitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed mod
 // normalized the agent's write. Other changes are edits or side effects; see captureSideEffect.
 func isEchoOfOwnWrite(t *txn.Txn, rc *record.Context, f crdt.Field, sh shadow.Field, observed model.Tuple) bool {
 	locals := rc.Sys.Binding.Locals(f)
-	if !history.Covers(&rc.Sys.Capabilities, locals) || sh.Observed == nil && sh.Version.ID.IsZero() {
+	if !history.Covers(&rc.Sys.Capabilities, locals) || sh.Observed == "" && sh.Version.ID.IsZero() {
 		return false
 	}
 	if sh.Debounce != nil || rc.Released {
@@ -204,7 +216,7 @@ func isEchoOfOwnWrite(t *txn.Txn, rc *record.Context, f crdt.Field, sh shadow.Fi
 	echo := rules.Echo{
 		ByAgent: last.Actor.Self && !siblingMayHaveWritten(rc, f, observed), ByAutomation: last.Actor.Automation, Written: sh.WroteMillis > 0,
 		Delay:      last.At.Truncate(time.Millisecond).Sub(time.UnixMilli(sh.WroteMillis)),
-		Normalized: last.Actor.Automation && differsOnlyInForm(rc, f, observed, sh.Observed),
+		Normalized: last.Actor.Automation && differsOnlyInForm(rc, f, observed, sh.Observed.Tuple()),
 	}
 	return echo.Decide(model.EchoWindow)
 }

@@ -87,10 +87,13 @@ func inspectReadBack(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.I
 
 // writtenValues returns the local values that w leaves if the system stores them unchanged.
 func writtenValues(w intents.Field, observed model.Tuple) model.Tuple {
-	if w.Before == nil { // a create
-		return model.Overlay(observed, w.Writes)
+	switch {
+	case w.Before != nil:
+		return model.Overlay(w.Before, w.Writes)
+	case model.EqualTuple(observed, w.Writes):
+		return observed
 	}
-	return model.Overlay(w.Before, w.Writes)
+	return model.Overlay(observed, w.Writes) // a create
 }
 
 // hasWrittenRevision reports whether the record has the revision that a write returned.
@@ -139,7 +142,7 @@ func captureOverwritten(t *txn.Txn, rc *record.Context, f crdt.Field, trace hist
 	if problem != nil || !b.Sends(f) {
 		return nil // it cannot be sent; the system's history keeps it
 	}
-	if old.Observed != nil && convertsTo(rc, f, old.Observed, val) {
+	if old.Observed != "" && convertsTo(rc, f, old.Observed.Tuple(), val) {
 		return nil
 	}
 	val, err := restoreTruncatedEnd(t, rc, f, trace.Overwritten, val)
@@ -191,7 +194,7 @@ func confirmUnexplained(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.
 // only to free text, because a user may well pick the same enum value twice.
 func keepEchoPair(rc *record.Context, f crdt.Field, next shadow.Field) shadow.Field {
 	was := rc.Shadow.Fields[f]
-	if was.EchoObserved == "" || was.EchoObserved != model.Digest(next.Observed) {
+	if was.EchoObserved == "" || was.EchoObserved != model.Digest(next.Observed.Tuple()) {
 		return next
 	}
 	if isFreeText(rc, f) {
@@ -209,7 +212,7 @@ func ConfirmUnsetFields(t *txn.Txn, rc *record.Context, in *intents.Intent) erro
 		}
 		locals := rc.Sys.Binding.Locals(f)
 		observed, ok := model.TupleOf(rc.Rec.Fields, locals)
-		if !ok || rc.Shadow.Fields[f].Observed != nil {
+		if !ok || rc.Shadow.Fields[f].Observed != "" {
 			continue
 		}
 		trace := history.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, "", locals, nil)

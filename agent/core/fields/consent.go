@@ -41,7 +41,7 @@ func isOverruled(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, 
 	if err != nil || !t.IsUnsubscribe(&want) {
 		return false, err
 	}
-	shown := rc.Shadow.Fields[f].Observed
+	shown := rc.Shadow.Fields[f].Observed.Tuple()
 	if val.IsNull() || base.inDoubt || shown != nil && !showsUnsubscribe(rc, f, shown) {
 		return true, nil
 	}
@@ -64,7 +64,7 @@ func overrule(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple
 // changed again before this read. The caller then captures that change as an edit which has seen it.
 func captureHiddenUnsubscribe(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
 	b, sh := rc.Sys.Binding, rc.Shadow.Fields[f]
-	if !isConsent(rc, f) || !b.Sends(f) || sh.Observed == nil {
+	if !isConsent(rc, f) || !b.Sends(f) || sh.Observed == "" {
 		return nil
 	}
 	mark := 0
@@ -92,7 +92,7 @@ func captureHiddenUnsubscribe(t *txn.Txn, rc *record.Context, f crdt.Field, obse
 	if err != nil {
 		return err
 	}
-	if showsUnsubscribe(rc, f, observed) && !model.EqualTuple(observed, sh.Observed) {
+	if showsUnsubscribe(rc, f, observed) && !sh.Observed.Equal(observed) {
 		return nil // an ordinary edit
 	}
 	if t.IsUnsubscribe(&want) && want.Op.ID() != sh.Version.ID {
@@ -103,7 +103,7 @@ func captureHiddenUnsubscribe(t *txn.Txn, rc *record.Context, f crdt.Field, obse
 
 // isUnsentUnsubscribe reports whether the observed values are an unsubscribe that the shadow lacks.
 func isUnsentUnsubscribe(rc *record.Context, f crdt.Field, observed model.Tuple) bool {
-	return showsUnsubscribe(rc, f, observed) && rc.Sys.Binding.Sends(f) && !model.EqualTuple(observed, rc.Shadow.Fields[f].Observed)
+	return showsUnsubscribe(rc, f, observed) && rc.Sys.Binding.Sends(f) && !rc.Shadow.Fields[f].Observed.Equal(observed)
 }
 
 // emitSkippedUnsubscribe emits a local unsubscribe whose hold an operator has skipped, and reports

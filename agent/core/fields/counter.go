@@ -34,10 +34,10 @@ func (c counter) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	if err != nil || held && h.Code == holds.CodeCounterAmbiguous {
 		return err
 	}
-	if sh.Observed == nil || isCounterStale(t, rc, f) {
+	if sh.Observed == "" || isCounterStale(t, rc, f) {
 		return c.initialSync(t, rc, f, observed, val)
 	}
-	change := rules.CounterChange{Sends: b.Sends(f), Previous: numberOf(rc, f, sh.Observed), Current: val.AsInt(), History: counterHistory(rc, f)}
+	change := rules.CounterChange{Sends: b.Sends(f), Previous: numberOf(rc, f, sh.Observed.Tuple()), Current: val.AsInt(), History: counterHistory(rc, f)}
 	for _, late := range rc.Unconfirmed {
 		if late.Updates(f) {
 			change.LateDeltas = append(change.LateDeltas, numberOf(rc, f, late.Fields[f].Writes)-numberOf(rc, f, late.Fields[f].Before))
@@ -49,7 +49,7 @@ func (c counter) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	case rules.CounterAmbiguous:
 		return counters.HoldAmbiguous(t, rc, f, crdt.OpID{})
 	}
-	if !model.EqualTuple(observed, sh.Observed) {
+	if !sh.Observed.Equal(observed) {
 		record.SetShadowField(t, rc, f, observed, sh.Version)
 	}
 	return closeHoldIfReverted(t, rc, f)
@@ -138,7 +138,7 @@ func (counter) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observe
 		HasSum: !c.Newest.IsZero(), Released: !sh.Version.ID.IsZero(),
 		// A number that has never been synced does not have the safety stock subtracted yet.
 		Equal: counters.ShowsSum(rc, f, c.Sum, observed) || !stale && c.Sum == val.AsInt(),
-		Stale: stale, Unaccounted: stale && (sh.Observed != nil || counters.Lags(t, rc, f, &c, observed)),
+		Stale: stale, Unaccounted: stale && (sh.Observed != "" || counters.Lags(t, rc, f, &c, observed)),
 	}
 	switch facts.Decide() {
 	case rules.InitialUseLocal:
@@ -212,7 +212,7 @@ func (counter) Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents
 	case rules.CounterFromWritten:
 		record.SetShadowField(t, rc, f, writtenValues(w, observed), w.Version)
 	case rules.CounterFromHistory:
-		if rc.Shadow.Fields[f].Observed == nil {
+		if rc.Shadow.Fields[f].Observed == "" {
 			record.SetShadowField(t, rc, f, w.Before, w.Version)
 		}
 	}

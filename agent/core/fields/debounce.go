@@ -19,7 +19,7 @@ import (
 // use is gone by the next read.
 func debounceEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) (bool, error) {
 	debounce, sh := rc.Sys.Binding.Debounce(f), rc.Shadow.Fields[f]
-	if debounce == 0 || sh.Observed == nil || isEchoOfOwnWrite(t, rc, f, sh, observed) {
+	if debounce == 0 || sh.Observed == "" || isEchoOfOwnWrite(t, rc, f, sh, observed) {
 		return false, nil
 	}
 	if d := sh.Debounce; d == nil || d.Digest != model.Digest(observed) || d.SeenMillis > t.Now {

@@ -39,7 +39,7 @@ func emitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple
 	if err != nil || !ok {
 		return err
 	}
-	rc.Shadow.Fields[f] = keepEchoPair(rc, f, shadow.Field{Observed: observed, Version: op})
+	rc.Shadow.Fields[f] = keepEchoPair(rc, f, shadow.Field{Observed: shadow.ValuesOf(observed), Version: op})
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 	return finishEdit(t, rc, f)
 }

@@ -85,7 +85,7 @@ func DetectLateUpdates(t *txn.Txn, rc *record.Context, in *intents.Intent) error
 	}
 	var overwritten []crdt.Field
 	for _, f := range rc.Sys.Binding.Fields() {
-		if unconfirmedUpdate(rc, f) == nil || !KindOf(rc.Pact, f).Versioned() || rc.Shadow.Fields[f].Observed == nil {
+		if unconfirmedUpdate(rc, f) == nil || !KindOf(rc.Pact, f).Versioned() || rc.Shadow.Fields[f].Observed == "" {
 			continue
 		}
 		detect := captureLateByValue
@@ -147,7 +147,7 @@ func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
 // captureLateByHistory reports whether the history has a change of f by the agent's account that
 // the open write does not explain. If so, it captures the edits that were overwritten.
 func captureLateByHistory(t *txn.Txn, rc *record.Context, in *intents.Intent, f crdt.Field) (bool, error) {
-	locals, observed := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f].Observed
+	locals, observed := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f].Observed.Tuple()
 	changes, _ := newChanges(rc, locals)
 	runs := ownWrites(changes, locals)
 	if len(runs) == 0 {
@@ -200,8 +200,8 @@ func captureLateByValue(t *txn.Txn, rc *record.Context, in *intents.Intent, f cr
 // lateWriterOf returns the unconfirmed update that has the observed value of a changed field, or
 // nil. If the field has a history, captureLateByHistory has already decided.
 func lateWriterOf(rc *record.Context, f crdt.Field, observed model.Tuple) *intents.Intent {
-	if _, ok := newChanges(rc, rc.Sys.Binding.Locals(f)); ok || rc.Shadow.Fields[f].Observed == nil {
-		return nil // Observed is nil after the hold was released
+	if _, ok := newChanges(rc, rc.Sys.Binding.Locals(f)); ok || rc.Shadow.Fields[f].Observed == "" {
+		return nil // Observed is empty after the hold was released
 	}
 	return writerOf(rc, f, observed, rc.Unconfirmed...)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -26,10 +27,12 @@ func (scalar) Share(t *txn.Txn, rc *record.Context, f crdt.Field, observed model
 		return err
 	}
 	when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, 0)
-	published, _ := txn.ReadableValue(t, rc.Pact, &existing)
-	unpublished := t.IsOwnAuthor(existing.Op.Author) && !published.Equal(val) && mayBeUnpublishedEdit(t, rc, f, val, when)
+	isUnpublished := func() bool {
+		published, _ := txn.ReadableValue(t, rc.Pact, &existing)
+		return t.IsOwnAuthor(existing.Op.Author) && !published.Equal(val) && mayBeUnpublishedEdit(t, rc, f, val, when)
+	}
 	switch {
-	case !existing.IsZero() && !unpublished:
+	case !existing.IsZero() && !isUnpublished():
 		return nil // partly shared before the store was restored; Capture compares it
 	case problem != nil:
 		if err := emitClipped(t, rc, f, observed, when); err != nil {
@@ -43,7 +46,7 @@ func (scalar) Share(t *txn.Txn, rc *record.Context, f crdt.Field, observed model
 		record.SetShadowField(t, rc, f, observed, shadow.Version{})
 		return nil
 	}
-	return emitInitialValue(t, rc, f, observed, editBase{})
+	return emitInitialValue(t, rc, f, observed, val, editBase{})
 }
 
 // EmitRevived emits the fields of a local record that revives a deleted one, including empty ones,
@@ -63,7 +66,8 @@ func EmitRevived(t *txn.Txn, rc *record.Context) error {
 }
 
 func emitRevivedField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
-	if _, problem := rc.Sys.Binding.Get(f, observed); problem != nil {
+	val, problem := rc.Sys.Binding.Get(f, observed)
+	if problem != nil {
 		return holdOutgoing(t, rc, f, problem)
 	}
 	last, err := t.DesiredRegister(rc.Key(f))
@@ -74,14 +78,14 @@ func emitRevivedField(t *txn.Txn, rc *record.Context, f crdt.Field, observed mod
 	if err != nil {
 		return err
 	}
-	if sh := rc.Shadow.Fields[f]; sh.Observed != nil { // no local user has seen later versions
+	if sh := rc.Shadow.Fields[f]; sh.Observed != "" { // no local user has seen later versions
 		version = sh.Version
 	}
-	return emitInitialValue(t, rc, f, observed, editBase{version: version, above: last.Op.Stamp})
+	return emitInitialValue(t, rc, f, observed, val, editBase{version: version, above: last.Op.Stamp})
 }
 
 // emitInitialValue emits one field of a new or revived record.
-func emitInitialValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, base editBase) error {
+func emitInitialValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, base editBase) error {
 	field, ok := rc.Pact.FieldForRegister(f)
 	if !ok {
 		return record.HoldLocalEdit(t, rc, f, pact.ReasonField, "the pact has no such field", false)
@@ -90,7 +94,6 @@ func emitInitialValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed mod
 		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // not an edit, so it needs no hold
 		return nil
 	}
-	val, _ := outgoingValue(rc, f, observed)
 	when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, 0)
 	version, ok, err := emitFieldOp(t, rc, f, val, base, when)
 	if err != nil || !ok {

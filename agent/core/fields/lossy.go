@@ -18,7 +18,7 @@ import (
 // value. It applies the edit to the shadow's version if that is still current. Otherwise it returns
 // val, the value mapped from the local fields alone.
 func mergeLossyEdit(t *txn.Txn, rc *record.Context, f crdt.Field, sh shadow.Field, observed model.Tuple, val value.Value, want *crdt.Register) (value.Value, *model.Problem) {
-	if hasUnmappedPerson(rc, f, observed) || sh.Observed == nil || want.Op.ID() != sh.Version.ID {
+	if hasUnmappedPerson(rc, f, observed) || sh.Observed == "" || want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
 	had, ok := txn.ReadableValue(t, rc.Pact, want)
@@ -26,13 +26,13 @@ func mergeLossyEdit(t *txn.Txn, rc *record.Context, f crdt.Field, sh shadow.Fiel
 		return val, nil
 	}
 	if field, ok := rc.Pact.Field(f); ok && field.Type.HasParts() {
-		if before, problem := rc.Sys.Binding.Get(f, sh.Observed); problem == nil {
+		if before, problem := rc.Sys.Binding.Get(f, sh.Observed.Tuple()); problem == nil {
 			val, _ = conflicts.MergeParts(field, before, val, had) // parts that the user did not change stay as in the pact
 		}
 		return val, nil
 	}
 	if m, ok := rc.Sys.Binding.(model.Merger); ok {
-		return m.Merge(f, had, sh.Observed, observed)
+		return m.Merge(f, had, sh.Observed.Tuple(), observed)
 	}
 	return val, nil
 }
@@ -93,7 +93,7 @@ func restoreTruncatedEnd(t *txn.Txn, rc *record.Context, f crdt.Field, observed 
 		return val, err
 	}
 	full, ok := txn.ReadableValue(t, rc.Pact, &current)
-	if sh := rc.Shadow.Fields[f]; !ok || sh.Observed != nil && sh.Version.ID == current.Op.ID() {
+	if sh := rc.Shadow.Fields[f]; !ok || sh.Observed != "" && sh.Version.ID == current.Op.ID() {
 		return val, nil // mergeLossyEdit has the exact base
 	}
 	short, ok := truncater.Shortened(f, full)

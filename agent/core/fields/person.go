@@ -58,7 +58,7 @@ func hasUnmappedPerson(rc *record.Context, f crdt.Field, local model.Tuple) bool
 // system has stopped showing: the value differs, but the history has no new change.
 func addressHidden(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) (bool, error) {
 	sh, locals := rc.Shadow.Fields[f], rc.Sys.Binding.Locals(f)
-	if sh.Observed == nil || sh.Debounce != nil || rc.Released || !history.Covers(&rc.Sys.Capabilities, locals) || !hasUnmappedPerson(rc, f, observed) {
+	if sh.Observed == "" || sh.Debounce != nil || rc.Released || !history.Covers(&rc.Sys.Capabilities, locals) || !hasUnmappedPerson(rc, f, observed) {
 		return false, nil
 	}
 	marked := rc.Shadow.HistoryID == ""

@@ -34,22 +34,25 @@ func (element) Plan(t *txn.Txn, rc *record.Context, f crdt.Field) (w intents.Fie
 // does not count as equivalent to the register's.
 func planRegister(t *txn.Txn, rc *record.Context, f crdt.Field, outdated bool) (w intents.Field, ok bool, err error) {
 	b := rc.Sys.Binding
-	observed, complete := model.TupleOf(rc.Rec.Fields, b.Locals(f))
-	p, err := inspectPending(t, rc, f, complete)
+	p, err := inspectPending(t, rc, f, model.HasAll(rc.Rec.Fields, b.Locals(f)))
 	if err != nil {
 		return w, false, err
 	}
-	r := &p.want
-	switch p.Decide() {
-	case rules.PlanSkip:
+	action := p.Decide()
+	if action == rules.PlanSkip || action == rules.PlanRefresh && len(rc.Rec.Attachments()) == 0 {
 		return w, false, nil
+	}
+	observed, _ := model.TupleOf(rc.Rec.Fields, b.Locals(f))
+	r := new(crdt.Register) // a copy, so that p stays on the stack
+	*r = p.want
+	switch action {
 	case rules.PlanAwaitHub:
 		return w, false, conflicts.AwaitHub(t, p.awaited)
 	case rules.PlanRevert:
 		return planRevert(t, rc, f, observed, r)
 	case rules.PlanRefresh:
 		return planImageLinks(t, rc, f, observed, r)
-	case rules.PlanApply:
+	case rules.PlanApply, rules.PlanSkip:
 	}
 	var writes model.Tuple
 	val, problem := incomingValue(t, rc, r)
@@ -160,11 +163,11 @@ func admitWrite(t *txn.Txn, rc *record.Context, f crdt.Field, observed, changed 
 func planImageLinks(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, r *crdt.Register) (w intents.Field, ok bool, err error) {
 	sh := rc.Shadow.Fields[f]
 	field, known := rc.Pact.Field(f)
-	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !model.EqualTuple(observed, sh.Observed) {
+	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !sh.Observed.Equal(observed) {
 		return w, false, nil
 	}
 	images, ok := RecordBinding(t, rc.System, rc.Rec).(model.ImageBinding)
-	if !ok || len(rc.Rec.Attachments()) == 0 {
+	if !ok {
 		return w, false, nil
 	}
 	val, _ := txn.ReadableValue(t, rc.Pact, r) // null if it is unreadable, which has no images

@@ -59,9 +59,9 @@ func closeMappingHold(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 // from the shared version.
 func remapField(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	b, sh := rc.Sys.Binding, rc.Shadow.Fields[f]
-	observed, complete := model.TupleOf(sh.Observed, b.Locals(f))
-	if sh.Observed == nil || !complete { // the rule now reads other local fields: do an initial sync
-		if sh.Observed != nil {
+	observed, complete := model.TupleOf(sh.Observed.Tuple(), b.Locals(f))
+	if sh.Observed == "" || !complete { // the rule now reads other local fields: do an initial sync
+		if sh.Observed != "" {
 			rc.Shadow.Fields[f] = shadow.Field{}
 		}
 		return nil

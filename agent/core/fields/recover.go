@@ -35,7 +35,7 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 	if was.Stamp > want.Op.Stamp {
 		return false, nil // the hub refused or lost that version
 	}
-	edited := known && was.Observed != checkpoint.ShortHash(model.Digest(observed))
+	edited := known && !was.HasValues(shadow.ValuesOf(observed))
 	sawWant := known && was.HasVersion(&want.Op)
 	if locals := rc.Sys.Binding.Locals(f); history.Covers(&rc.Sys.Capabilities, locals) {
 		mark := ""
@@ -83,7 +83,7 @@ func recoverUnresolved(t *txn.Txn, rc *record.Context, f crdt.Field, observed mo
 		return err
 	}
 	switch was, known := saved.Field(f); {
-	case known && was.Observed == checkpoint.ShortHash(model.Digest(observed)):
+	case known && was.HasValues(shadow.ValuesOf(observed)):
 		return restoreShadowField(t, rc, f, observed, was, &want)
 	case known && was.HasVersion(&want.Op):
 		version, err := t.ShadowVersionOf(&want)
@@ -114,7 +114,7 @@ func markAsUnbasedEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed mo
 // value of want, Plan then writes that. If it has this agent's losing edit of an open
 // conflict, the pact's conflict policy applies to that edit again.
 func restoreShadowField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, was checkpoint.Field, want *crdt.Register) error {
-	if was.Observed != checkpoint.ShortHash(model.Digest(observed)) {
+	if !was.HasValues(shadow.ValuesOf(observed)) {
 		record.SetShadowField(t, rc, f, observed, shadow.Version{})
 		return closeHoldIfReverted(t, rc, f)
 	}
@@ -149,12 +149,12 @@ func ReplayForgottenWrites(t *txn.Txn, rc *record.Context, open *intents.Intent)
 	for _, f := range rc.Sys.Binding.Fields() {
 		locals, sh := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f]
 		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
-		if sh.Observed == nil || !complete || isWriting(open, f) || !KindOf(rc.Pact, f).Versioned() || !history.Covers(&rc.Sys.Capabilities, locals) {
+		if sh.Observed == "" || !complete || isWriting(open, f) || !KindOf(rc.Pact, f).Versioned() || !history.Covers(&rc.Sys.Capabilities, locals) {
 			continue
 		}
 		h := historySince(t, rc, locals, rc.Shadow.HistoryID)
 		written := history.InitialValues(h.later, locals, observed)
-		if !h.wrote || h.created || len(h.later) == 0 || model.EqualTuple(written, sh.Observed) {
+		if !h.wrote || h.created || len(h.later) == 0 || sh.Observed.Equal(written) {
 			continue
 		}
 		want, err := t.DesiredRegister(rc.Key(f))
@@ -166,7 +166,7 @@ func ReplayForgottenWrites(t *txn.Txn, rc *record.Context, open *intents.Intent)
 				return err
 			}
 		}
-		rc.Shadow.Fields[f] = shadow.Field{Observed: written, Version: sh.Version, WroteMillis: model.Millis(h.wroteAt)}
+		rc.Shadow.Fields[f] = shadow.Field{Observed: shadow.ValuesOf(written), Version: sh.Version, WroteMillis: model.Millis(h.wroteAt)}
 		t.MarkShadowDirty(rc.System, rc.Shadow)
 	}
 	return nil

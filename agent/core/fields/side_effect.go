@@ -65,7 +65,7 @@ func beforeSideEffects(rc *record.Context, f crdt.Field, observed model.Tuple) *
 	if rc.Released || !rc.Sys.Binding.Receives(f) || !history.Covers(&rc.Sys.Capabilities, locals) {
 		return rc.Rec
 	}
-	stop := sh.Observed
+	stop := sh.Observed.Tuple()
 	if changedByUser(rc, locals) { // the side effect may have undone an edit that was never read
 		stop = nil
 	}
@@ -76,10 +76,10 @@ func beforeSideEffects(rc *record.Context, f crdt.Field, observed model.Tuple) *
 	// Some systems record an automation's change under the account that triggered it.
 	before, _ := model.TupleOf(rec.Fields, locals)
 	last, changed := history.LastChange(rec.History, locals)
-	_, comparable := model.TupleOf(sh.Observed, locals)
+	_, comparable := model.TupleOf(sh.Observed.Tuple(), locals)
 	isOwn := changed && last.Actor.Self && !siblingMayHaveWritten(rc, f, before)
-	if isOwn && last.New.Equal(before[last.Field]) && comparable && sh.Debounce == nil && !differsOnlyInForm(rc, f, before, sh.Observed) {
-		return withFields(rc, sh.Observed)
+	if isOwn && last.New.Equal(before[last.Field]) && comparable && sh.Debounce == nil && !differsOnlyInForm(rc, f, before, sh.Observed.Tuple()) {
+		return withFields(rc, sh.Observed.Tuple())
 	}
 	return rec
 }
@@ -108,7 +108,7 @@ func captureSideEffect(t *txn.Txn, rc *record.Context, f crdt.Field, observed mo
 	if err != nil {
 		return true, err
 	}
-	if !model.EqualTuple(rc.Shadow.Fields[f].Observed, before) {
+	if !rc.Shadow.Fields[f].Observed.Equal(before) {
 		return true, nil // a user's edit is held or debounced
 	}
 	return true, shareIfUnset(t, rc, f, observed)
@@ -199,8 +199,10 @@ func countWrite(rc *record.Context, f crdt.Field, w intents.Field) {
 // its own.
 func ResetReverts(rc *record.Context) {
 	for f, sh := range rc.Shadow.Fields { // in any order
-		sh.Reverts = 0
-		rc.Shadow.Fields[f] = sh
+		if sh.Reverts != 0 {
+			sh.Reverts = 0
+			rc.Shadow.Fields[f] = sh
+		}
 	}
 }
 
@@ -218,6 +220,9 @@ func closeRevertHold(t *txn.Txn, rc *record.Context, h *holds.Hold) error {
 // storedValue returns the local values that a write of f left, before any side effects.
 func storedValue(rc *record.Context, f crdt.Field, w intents.Field, observed model.Tuple) model.Tuple {
 	locals := rc.Sys.Binding.Locals(f)
+	if !history.Covers(&rc.Sys.Capabilities, locals) {
+		return observed
+	}
 	if actual, _ := model.TupleOf(rc.Rec.Fields, locals); !model.EqualTuple(observed, actual) {
 		return observed
 	}

@@ -69,7 +69,7 @@ func statusValue(rc *record.Context, f crdt.Field, local model.Tuple) value.Valu
 func recordIntermediateStatus(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, atMillis int64) {
 	sh := rc.Shadow.Fields[f]
 	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
-		sh.Observed = observed
+		sh.Observed = shadow.ValuesOf(observed)
 	}
 	sh.WroteMillis = atMillis
 	rc.Shadow.Fields[f] = sh

@@ -280,7 +280,7 @@ func keepDeletedRecord(t *txn.Txn, rc *record.Context, written model.Tuple) erro
 		locals := rc.Sys.Binding.Locals(f)
 		wrote := slices.ContainsFunc(locals, func(name string) bool { _, ok := written[name]; return ok })
 		if observed, complete := model.TupleOf(rc.Rec.Fields, locals); wrote && complete {
-			rc.Shadow.Fields[f] = shadow.Field{Observed: observed} // no version: resuming writes the pact's value
+			rc.Shadow.Fields[f] = shadow.Field{Observed: shadow.ValuesOf(observed)} // no version: resuming writes the pact's value
 		}
 	}
 	record.SaveRevisionOnly(t, rc)

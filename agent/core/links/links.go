@@ -20,14 +20,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Link creates a shadow and closes the holds that the two records had while unlinked. The shadow is
-// stored at once, so that a lookup by key finds it within this step. generation is the agent's, or
-// 0 if the fields must be recovered as after a lost store.
+// Link creates a shadow and closes the holds that the two records had while unlinked. generation is
+// the agent's, or 0 if the fields must be recovered as after a lost store.
 func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
 	r := &shadow.Record{
 		ID: id, Key: key, Generation: generation, Binding: t.Config.Systems[system].Binding.Revision(), Fields: map[crdt.Field]shadow.Field{},
 	}
-	t.MarkShadowDirty(system, r)
 	if _, _, err := shadow.DropUnlinked(t.Tx, system, key); err != nil {
 		return nil, err
 	}
@@ -36,7 +34,7 @@ func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, gener
 			return nil, err
 		}
 	}
-	if err := shadow.Put(t.Tx, system, r); err != nil {
+	if err := t.LinkShadow(system, r); err != nil {
 		return nil, err
 	}
 	return r, OpenAbsenceHolds(t, system, id)

@@ -21,6 +21,9 @@ import (
 // localNaturalKey returns the ID derived from a local record's natural key. ok is false if the pact
 // has no natural key or the record lacks part of it.
 func localNaturalKey(t *txn.Txn, rc *record.Context) (natural crdt.RecordID, ok bool) {
+	if len(rc.Pact.Key) == 0 {
+		return natural, false
+	}
 	values := make([]value.Value, 0, len(rc.Pact.Key))
 	for _, f := range rc.Pact.Key {
 		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
@@ -33,11 +36,14 @@ func localNaturalKey(t *txn.Txn, rc *record.Context) (natural crdt.RecordID, ok 
 		}
 		values = append(values, val)
 	}
-	return t.Config.Keyring.IDKey(rc.Pact.Name).NaturalID(rc.Pact.Name, rc.Pact.Record, values), len(values) > 0
+	return t.NaturalID(rc.Pact, values), true
 }
 
 // sharedNaturalKey is like localNaturalKey for the current values of a shared record.
 func sharedNaturalKey(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (natural crdt.RecordID, ok bool, err error) {
+	if len(p.Key) == 0 {
+		return natural, false, nil
+	}
 	values := make([]value.Value, 0, len(p.Key))
 	for _, f := range p.Key {
 		r, err := t.DesiredRegister(record.Key(p, id, f))
@@ -50,16 +56,17 @@ func sharedNaturalKey(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (natural crdt.
 		}
 		values = append(values, val)
 	}
-	return t.Config.Keyring.IDKey(p.Name).NaturalID(p.Name, p.Record, values), len(values) > 0, nil
+	return t.NaturalID(p, values), true, nil
 }
 
-// IndexNaturalKey indexes a record by its natural key if r is part of that key.
+// IndexNaturalKey indexes a record by its natural key if r is part of that key. Most records
+// need no entry, because their ID is derived from that key.
 func IndexNaturalKey(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 	if !slices.Contains(p.Key, r.Op.Key.Field) {
 		return nil
 	}
 	natural, ok, err := sharedNaturalKey(t, p, r.Op.Key.Record)
-	if err != nil || !ok {
+	if err != nil || !ok || natural == r.Op.Key.Record {
 		return err
 	}
 	return inbox.IndexNaturalKey(t.Tx, p.Name, natural, r.Op.Key.Record)
@@ -92,14 +99,22 @@ func ReindexIfKeyChanged(t *txn.Txn, p *pact.Pact, f *inbox.Feed) error {
 
 // recordsWithKey returns the shared records that currently have a natural key, sorted by ID.
 func recordsWithKey(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) ([]crdt.RecordID, error) {
+	return otherRecordsWithKey(t, p, natural, crdt.RecordID{})
+}
+
+// otherRecordsWithKey is recordsWithKey without the record except.
+func otherRecordsWithKey(t *txn.Txn, p *pact.Pact, natural, except crdt.RecordID) ([]crdt.RecordID, error) {
 	known, err := inbox.ByNaturalKey(t.Tx, p.Name, natural)
 	if err != nil {
 		return nil, err
 	}
-	known = append(known, natural) // may be this agent's record, not yet in the feed
+	known = append(known, natural) // the index omits that ID
 	slices.SortFunc(known, func(a, b crdt.RecordID) int { return slices.Compare(a[:], b[:]) })
 	var out []crdt.RecordID
 	for _, id := range slices.Compact(known) {
+		if id == except {
+			continue
+		}
 		has, ok, err := sharedNaturalKey(t, p, id)
 		if err != nil {
 			return nil, err
@@ -271,11 +286,11 @@ func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, lif
 		}
 		return true, queue.RetryLater(t, rc.System, queue.RecordItem(id), attempts, 0)
 	}
-	all, err := recordsWithKey(t, rc.Pact, natural)
+	all, err := otherRecordsWithKey(t, rc.Pact, natural, id)
 	for i := 0; err == nil && i < len(all); i++ {
 		if sh, err := t.LoadShadow(rc.System, all[i]); err != nil {
 			return false, err
-		} else if sh != nil && all[i] != id {
+		} else if sh != nil {
 			return true, holds.Open(t, holds.Hold{
 				System: rc.System, Record: id, Code: holds.CodeDuplicateKey, Version: life, Rival: sh.Key,
 				Message: "not created: local record " + cmp.Or(sh.Number, string(sh.Key)) + " has the same natural key, but is linked to another shared record",
@@ -334,7 +349,8 @@ func pollInitialScan(t *txn.Txn, system string) (bool, error) {
 	return true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.InitialScanDone = true })
 }
 
-// ForgetUnlinked removes an unlinked local record that no longer exists from the natural key index.
+// ForgetUnlinked removes an unlinked local record from the natural key index, because it no longer
+// exists or is about to be shared.
 func ForgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
 	natural, had, err := shadow.DropUnlinked(t.Tx, system, key)
 	if err != nil || !had {

@@ -58,7 +58,7 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 	sh.Key, sh.Revision = key, ""
 	t.MarkShadowDirty(system, sh)
 	for _, f := range slices.Sorted(maps.Keys(sh.Fields)) {
-		if model.IsCounter(t.PactOf(system), f) && sh.Fields[f].Observed == nil {
+		if model.IsCounter(t.PactOf(system), f) && sh.Fields[f].Observed == "" {
 			if err := counters.HoldAmbiguous(t, &record.Context{System: system, Shadow: sh}, f, crdt.OpID{}); err != nil {
 				return nil, err
 			}
@@ -117,7 +117,7 @@ func ResetRecreatedShadow(t *txn.Txn, rc *record.Context, revived bool) error {
 	for _, f := range b.Fields() {
 		observed, complete := model.TupleOf(rc.Rec.Fields, b.Locals(f))
 		was, written := rc.Shadow.Fields[f].Observed, in != nil && in.Fields[f].Writes != nil
-		if !complete || was == nil || model.EqualTuple(observed, was) && !written {
+		if !complete || was == "" || was.Equal(observed) && !written {
 			continue
 		}
 		switch val, problem := b.Get(f, observed); {

@@ -1,14 +1,13 @@
 package model
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"slices"
 	"strings"
 	"unicode"
 
-	"google.golang.org/protobuf/encoding/protowire"
-
-	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -27,6 +26,16 @@ func TupleOf(observed Tuple, locals []string) (t Tuple, ok bool) {
 		t[name] = v
 	}
 	return t, true
+}
+
+// HasAll reports whether observed has all of locals.
+func HasAll(observed Tuple, locals []string) bool {
+	for _, name := range locals {
+		if _, ok := observed[name]; !ok {
+			return false
+		}
+	}
+	return true
 }
 
 // EqualTuple reports whether two tuples have the same names and values.
@@ -125,19 +134,8 @@ func ChangedValues(writes, observed map[string]value.Value) Tuple {
 	return out
 }
 
-// Digest returns the SHA-256 of a tuple. Checkpoints at the hub contain parts of it, so the hashed
-// bytes must not change.
+// Digest returns the SHA-256 of a tuple.
 func Digest(values Tuple) string {
-	b := append(make([]byte, 0, 64), 1)
-	b = protowire.AppendVarint(b, uint64(len(values)))
-	names := make([]string, 0, len(values))
-	for name := range values {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
-		b = protowire.AppendBytes(protowire.AppendString(b, name), table.EncodeValue(values[name]))
-	}
-	sum := sha256.Sum256(b)
+	sum := sha256.Sum256([]byte(cmp.Or(shadow.ValuesOf(values), shadow.ValuesOf(Tuple{}))))
 	return string(sum[:])
 }

@@ -127,7 +127,7 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 		t.MarkShadowDirty(e.System, sh)
 	}
 	if f, ok := sh.Fields[e.Field]; ok && h.Outgoing {
-		f.Observed = nil // capture the current value as an edit again
+		f.Observed = "" // capture the current value as an edit again
 		sh.Fields[e.Field] = f
 		t.MarkShadowDirty(e.System, sh)
 	}

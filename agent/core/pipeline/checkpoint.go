@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -25,10 +24,11 @@ import (
 // currentCheckpoint returns the checkpoint of the shadow as it is now. It leaves out fields
 // whose local edit is held unpublished, so that a rebuilt store captures that edit again.
 func currentCheckpoint(t *txn.Txn, rc *record.Context) (*checkpoint.Checkpoint, error) {
-	c := &checkpoint.Checkpoint{HistoryID: history.LastMark(rc.Rec.History), Fields: map[string]checkpoint.Field{}}
-	for _, f := range rc.Sys.Binding.Fields() {
+	mapped := rc.Sys.Binding.Fields()
+	c := checkpoint.New(history.LastMark(rc.Rec.History), len(mapped))
+	for _, f := range mapped {
 		sh := rc.Shadow.Fields[f]
-		if _, element := f.ElementOf(); sh.Observed == nil || element && len(c.Fields) >= checkpoint.MaxFields {
+		if _, element := f.ElementOf(); sh.Observed == "" || element && c.Len() >= checkpoint.MaxFields {
 			continue
 		}
 		h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
@@ -36,7 +36,7 @@ func currentCheckpoint(t *txn.Txn, rc *record.Context) (*checkpoint.Checkpoint, 
 			return nil, err
 		}
 		if !held || !h.Outgoing || holds.IsConflict(&h) {
-			c.Fields[checkpoint.ShortHash(string(f))] = checkpoint.NewField(sh.Observed, sh.Version.ID, sh.Version.Stamp)
+			c.Add(f, &sh)
 		}
 	}
 	return c, nil
@@ -61,7 +61,7 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 		return nil
 	}
 	link, saved, err := record.LoadCheckpoint(t, rc)
-	if err != nil || saved == nil || unchanged && saved.Fields != nil {
+	if err != nil || saved == nil || unchanged && !saved.IsMissing() {
 		return err
 	}
 	current, err := currentCheckpoint(t, rc)
@@ -70,13 +70,15 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 	}
 	needed := force
 	for _, f := range rc.Sys.Binding.Fields() {
-		old, _ := saved.Field(f)
-		fresh, ok := current.Field(f)
 		changed := !isSameState(before[f], rc.Shadow.Fields[f])
-		if before[f].Observed == nil && fresh.Observed == old.Observed {
+		if needed || !changed && !saved.IsMissing() {
+			continue
+		}
+		old, _ := saved.Field(f)
+		if before[f].Observed == "" && old.HasValues(rc.Shadow.Fields[f].Observed) {
 			changed = false // the shadow was only rebuilt
 		}
-		if needed || !ok || fresh == old || !changed && saved.Fields != nil {
+		if fresh, ok := current.Field(f); !ok || fresh == old || !changed && !saved.IsMissing() {
 			continue
 		}
 		explained, err := historyExplains(t, rc, f, changed)
@@ -101,7 +103,7 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 }
 
 func isSameState(a, b shadow.Field) bool {
-	return a.Version.ID == b.Version.ID && model.EqualTuple(a.Observed, b.Observed)
+	return a.Version.ID == b.Version.ID && a.Observed == b.Observed
 }
 
 // listRespellings returns the value of [checkpoint.Checkpoint.Respelled].
@@ -110,9 +112,12 @@ func listRespellings(rc *record.Context) []checkpoint.Respelling {
 	size := 0
 	for _, f := range rc.Sys.Binding.Fields() {
 		set, element := f.ElementOf()
-		text, spellings := sets.DecodeElementValue(rc.Shadow.Fields[f].Observed[string(f)])
+		if !element {
+			continue
+		}
+		text, spellings := sets.DecodeElementValue(rc.Shadow.Fields[f].Observed.Get(string(f)))
 		for _, local := range spellings {
-			if r := (checkpoint.Respelling{Local: checkpoint.ShortHash(string(set) + "/" + local), Text: text}); element && local != text {
+			if r := (checkpoint.Respelling{Local: checkpoint.ShortHash(string(set) + "/" + local), Text: text}); local != text {
 				if size += len(r.Local) + len(r.Text); size > checkpoint.MaxRespelledBytes {
 					return all
 				}
@@ -171,5 +176,5 @@ func historyExplains(t *txn.Txn, rc *record.Context, f crdt.Field, changed bool)
 	if err != nil {
 		return false, err
 	}
-	return want.Op.ID() != sh.Version.ID || fields.MapsTo(t, rc, f, sh.Observed, &want), nil
+	return want.Op.ID() != sh.Version.ID || fields.MapsTo(t, rc, f, sh.Observed.Tuple(), &want), nil
 }

@@ -170,6 +170,20 @@ func admitRecord(t *txn.Txn, rc *record.Context) error {
 			return err
 		}
 	}
+	holdID := t.RecordID(rc.System, rc.Rec.Key) // holds use the ID derived from the local key
+	if eligible && problem == nil && !sendsNoFields(rc) {
+		held, err := gateNewRecord(t, rc, holdID)
+		if err != nil {
+			return err
+		}
+		if held {
+			return links.IndexUnlinked(t, rc, false)
+		}
+		if err := links.ForgetUnlinked(t, rc.System, rc.Rec.Key); err != nil {
+			return err
+		}
+		return shareNewRecord(t, rc, id)
+	}
 	if err := links.IndexUnlinked(t, rc, !eligible || problem != nil); err != nil {
 		return err
 	}
@@ -178,7 +192,6 @@ func admitRecord(t *txn.Txn, rc *record.Context) error {
 			return err
 		}
 	}
-	holdID := t.RecordID(rc.System, rc.Rec.Key) // holds use the ID derived from the local key
 	switch {
 	case problem != nil:
 		return holds.Open(t, holds.Hold{
@@ -187,13 +200,8 @@ func admitRecord(t *txn.Txn, rc *record.Context) error {
 		})
 	case !matches || sendsNoFields(rc):
 		return nil
-	case rc.IsRestricted():
-		return lifecycle.HoldRestrictedUnlinked(t, rc)
 	}
-	if held, err := gateNewRecord(t, rc, holdID); err != nil || held {
-		return err
-	}
-	return shareNewRecord(t, rc, id)
+	return lifecycle.HoldRestrictedUnlinked(t, rc)
 }
 
 // holdIfOtherAgent reports whether an unlinked record must not become record id, because another

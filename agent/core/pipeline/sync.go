@@ -280,26 +280,28 @@ func applyRemoteChanges(t *txn.Txn, rc *record.Context, reentered bool) error {
 // writeFields adopts the versions that the record already has, and starts or schedules one update
 // for the other fields. It reports whether there were any.
 func writeFields(t *txn.Txn, rc *record.Context) (outdated bool, err error) {
-	in := &intents.Intent{
-		Kind: connectors.WriteUpdate, Record: rc.Shadow.ID, Key: rc.Rec.Key,
-		Revision: rc.Rec.Revision, Mark: history.LastMark(rc.Rec.History), Fields: map[crdt.Field]intents.Field{},
-	}
+	var planned map[crdt.Field]intents.Field
 	for _, f := range rc.Sys.Binding.Fields() {
 		w, ok, err := fields.KindOf(rc.Pact, f).Plan(t, rc, f)
-		if err != nil {
+		switch {
+		case err != nil:
 			return false, err
+		case ok && planned == nil:
+			planned = map[crdt.Field]intents.Field{f: w}
+		case ok && !rc.Shadow.SplitWrites:
+			planned[f] = w
 		}
-		if !ok || rc.Shadow.SplitWrites && len(in.Fields) > 0 {
-			continue
-		}
-		in.Fields[f] = w
 	}
-	if len(in.Fields) == 0 {
+	if planned == nil {
 		if rc.Shadow.SplitWrites {
 			rc.Shadow.SplitWrites = false
 			t.MarkShadowDirty(rc.System, rc.Shadow)
 		}
 		return false, nil
+	}
+	in := &intents.Intent{
+		Kind: connectors.WriteUpdate, Record: rc.Shadow.ID, Key: rc.Rec.Key,
+		Revision: rc.Rec.Revision, Mark: history.LastMark(rc.Rec.History), Fields: planned,
 	}
 	if counters.SeparateDeltas(rc, in) {
 		return true, intents.StartDeltas(t, rc.System, rc.Attempts, in)

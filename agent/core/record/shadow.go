@@ -28,7 +28,7 @@ func SetShadowField(t *txn.Txn, rc *Context, f crdt.Field, observed model.Tuple,
 		sh.Transition = nil
 	}
 	sh.Debounce = nil
-	sh.Observed, sh.Version = observed, version
+	sh.Observed, sh.Version = shadow.ValuesOf(observed), version
 	rc.Shadow.Fields[f] = sh
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 }
@@ -98,10 +98,10 @@ func IsOlderThanShadow(rc *Context) bool {
 // DiffersFromShadow reports whether any mapped field differs from its shadow.
 func DiffersFromShadow(rc *Context) bool {
 	for f, old := range rc.Shadow.Fields { // order does not matter
-		if old.Observed == nil {
+		if old.Observed == "" {
 			continue
 		}
-		if observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f)); complete && !model.EqualTuple(observed, old.Observed) {
+		if locals := rc.Sys.Binding.Locals(f); model.HasAll(rc.Rec.Fields, locals) && !old.Observed.Matches(rc.Rec.Fields, locals) {
 			return true
 		}
 	}

@@ -27,7 +27,7 @@ func NewDryRun(tx store.Tx, cfg *model.Config, nowMillis int64) (*Txn, error) {
 // ForkDryRun returns a step on the same state whose writes and effects are discarded.
 func (t *Txn) ForkDryRun() *Txn {
 	fork := New(newOverlay(t.Tx), t.Config, t.Now)
-	fork.Self = t.Self
+	fork.Self, fork.parent = t.Self, t
 	return fork
 }
 

@@ -3,6 +3,8 @@ package txn
 import (
 	"crypto/hmac"
 	"crypto/sha256"
+	"hash"
+	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keyring"
@@ -10,7 +12,9 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Identity is the agent-wide state in the store.
@@ -45,7 +49,6 @@ func (t *Txn) LoadIdentity() (known bool, err error) {
 
 // SaveIdentity stores Self.
 func (t *Txn) SaveIdentity() error {
-	t.linkKey = nil // the seed may have changed
 	return identityRow.Put(t.Tx, t.Self)
 }
 
@@ -88,18 +91,51 @@ func RecoveryKey(tx store.Tx) (key [32]byte, ok bool, err error) {
 	return id.Seed, ok, err
 }
 
+// derivedIDs caches what a step derives repeatedly for one record.
+type derivedIDs struct {
+	seed [32]byte
+	mac  hash.Hash // keyed with seed, or nil
+
+	// The last call of RecordID.
+	system string
+	key    connectors.Key
+	record crdt.RecordID
+
+	// The last call of NaturalID.
+	pact    *pact.Pact
+	values  []value.Value
+	natural crdt.RecordID
+}
+
 // DeriveFromSeed returns 32 pseudorandom bytes that depend only on the agent's seed and the
 // arguments.
 func (t *Txn) DeriveFromSeed(purpose string, parts ...string) []byte {
-	mac := hmac.New(sha256.New, t.Self.Seed[:])
-	mac.Write(table.Join(0, append([]string{purpose}, parts...)...))
-	return mac.Sum(nil)
+	if t.ids.mac == nil || t.ids.seed != t.Self.Seed {
+		t.linkKey = nil
+		t.ids = derivedIDs{seed: t.Self.Seed, mac: hmac.New(sha256.New, t.Self.Seed[:])}
+	}
+	t.ids.mac.Reset()
+	t.ids.mac.Write(table.Join(0, append(append(make([]string, 0, 4), purpose), parts...)...))
+	return t.ids.mac.Sum(nil)
 }
 
 // RecordID derives a record ID from a local key. It is the same after a restart and in every copy
 // of the store.
 func (t *Txn) RecordID(system string, key connectors.Key) crdt.RecordID {
-	return crdt.RecordID(t.DeriveFromSeed("record", system, string(key))[:16])
+	if c := &t.ids; c.record.IsZero() || c.seed != t.Self.Seed || c.system != system || c.key != key {
+		id := crdt.RecordID(t.DeriveFromSeed("record", system, string(key))[:16])
+		c.system, c.key, c.record = system, key, id
+	}
+	return t.ids.record
+}
+
+// NaturalID returns [crdt.IDKey.NaturalID] for a record of type p.Record. values must not be modified
+// afterward.
+func (t *Txn) NaturalID(p *pact.Pact, values []value.Value) crdt.RecordID {
+	if c := &t.ids; c.pact != p || !slices.EqualFunc(c.values, values, value.Value.Equal) {
+		c.pact, c.values, c.natural = p, values, t.Config.Keyring.IDKey(p.Name).NaturalID(p.Name, p.Record, values)
+	}
+	return t.ids.natural
 }
 
 // EntryID derives the ID of the child record for a local entry. The ID belongs to this site.
@@ -113,7 +149,7 @@ func (t *Txn) EntryID(system string, key connectors.Key, collection connectors.C
 
 // LinkKey returns the cipher that seals link registers.
 func (t *Txn) LinkKey() *keyring.LinkCipher {
-	if t.linkKey == nil {
+	if t.linkKey == nil || t.ids.seed != t.Self.Seed {
 		t.linkKey = t.Config.Keyring.LinkCipher(keyring.LinkKey(t.DeriveFromSeed("link")))
 	}
 	return t.linkKey

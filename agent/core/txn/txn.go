@@ -43,9 +43,12 @@ type Txn struct {
 	Self   Identity // call SaveIdentity after changing it
 
 	shadows     map[shadowKey]*cachedShadow
-	shadowOrder []shadowKey            // keys of shadows in order of first use
+	shadowOrder []*cachedShadow        // in order of first use
+	lastShadow  *cachedShadow          // the one that was used last, or nil
 	pendingOps  map[crdt.Key][]crdt.Op // cache of PendingOpsOf
 	linkKey     *keyring.LinkCipher    // cache of LinkKey
+
+	ids derivedIDs
 
 	effects []effect.Effect
 	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
@@ -57,6 +60,7 @@ type Txn struct {
 	}
 	unscheduled []string // sorted; see RequestScheduling
 
+	parent  *Txn      // set by ForkDryRun
 	preview bool      // made by NewDryRun
 	emitted []crdt.Op // collected only in a preview
 

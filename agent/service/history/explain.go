@@ -240,7 +240,7 @@ func hasUnidentifiedPerson(tx store.Tx, p *pact.Pact, system *service.System, ke
 	if !linked {
 		return false, nil
 	}
-	observed := sh.Fields[key.Field].Observed
+	observed := sh.Fields[key.Field].Observed.Tuple()
 	isSet := slices.ContainsFunc(b.Locals(key.Field), func(name string) bool { return !model.TrimTextValue(observed[name]).IsNull() })
 	v, problem := b.Get(key.Field, observed)
 	return isSet && v.IsNull() && (problem == nil || problem.SendEmpty), nil
@@ -267,7 +267,7 @@ func compareShadow(tx store.Tx, t *timeline, system *service.System, key crdt.Ke
 			}
 			current = present
 		case adminv1.ExplainFieldResponse_SHAPE_COUNTER:
-			n, _ := system.Binding().Get(key.Field, sh.Fields[key.Field].Observed)
+			n, _ := system.Binding().Get(key.Field, sh.Fields[key.Field].Observed.Tuple())
 			present, current = !n.IsNull(), field.CounterTotal != nil && n.AsInt() == *field.CounterTotal
 		}
 		anyPresent, allCurrent = anyPresent || present, allCurrent && current

@@ -15,7 +15,8 @@ func IndexNaturalKey(tx store.Tx, pact crdt.Pact, natural, record crdt.RecordID)
 	return table.NaturalKeys.At(string(pact), table.ID(natural), table.ID(record)).Put(tx, nil)
 }
 
-// ByNaturalKey returns the records that have or once had a natural key, ordered by ID.
+// ByNaturalKey returns the records that have or once had a natural key, ordered by ID. It may
+// leave out the record whose ID is natural.
 func ByNaturalKey(tx store.Tx, pact crdt.Pact, natural crdt.RecordID) ([]crdt.RecordID, error) {
 	return table.NaturalKeys.Range(string(pact), table.ID(natural)).IDs(tx)
 }

@@ -22,8 +22,8 @@ func (v Version) Base() crdt.Base { return crdt.Base{Pred: v.ID, Origin: v.Origi
 
 // Field is the shadow of one field.
 type Field struct {
-	// Observed holds the local values as last read. It is nil if the field was never compared.
-	Observed map[string]value.Value
+	// Observed holds the local values as last read. It is "" if the field was never compared.
+	Observed Values
 	Version  Version
 	// WroteMillis is when the agent's own write produced the observed values, on the system's
 	// clock, or 0 if a local edit did.
@@ -92,30 +92,40 @@ func Get(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
 	return records.At(system, table.ID(id)).Get(tx)
 }
 
-// Revision returns Record.Revision without decoding the rest of the shadow, because a listing needs
-// it for every record. It returns "" if the shadow is missing.
-func Revision(tx store.Tx, system string, id crdt.RecordID) (string, error) {
-	r, ok, err := Get(tx, system, id)
-	if !ok {
-		return "", err
-	}
-	return r.Revision, nil
-}
-
 // ByKey returns the record that a local key is linked to.
 func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok bool, err error) {
 	l, ok, err := links.At(system, string(key)).Get(tx)
 	return l.record, ok, err
 }
 
+// Index is the part of a Record from which its link and its entry in the index of numbers follow.
+type Index struct {
+	key      connectors.Key
+	number   string
+	inactive bool
+}
+
+// Index returns the current Index of r.
+func (r *Record) Index() Index { return Index{r.Key, r.Number, r.state != Synced} }
+
 // Put stores a record's shadow and both directions of its link, and indexes its number.
 func Put(tx store.Tx, system string, r *Record) error {
+	if err := PutIndex(tx, system, r); err != nil {
+		return err
+	}
+	return PutIndexed(tx, system, r)
+}
+
+// PutIndex is the first half of Put. It links the record's key and indexes its number.
+func PutIndex(tx store.Tx, system string, r *Record) error {
 	if err := setLink(tx, system, r.Key, &link{record: r.ID, inactive: r.state != Synced}); err != nil {
 		return err
 	}
-	if err := indexNumber(tx, system, r); err != nil {
-		return err
-	}
+	return indexNumber(tx, system, r)
+}
+
+// PutIndexed is the second half of Put. It suffices if the record's Index is stored already.
+func PutIndexed(tx store.Tx, system string, r *Record) error {
 	return records.At(system, table.ID(r.ID)).Put(tx, r)
 }
 

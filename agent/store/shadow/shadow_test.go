@@ -2,14 +2,19 @@ package shadow
 
 import (
 	"errors"
+	"maps"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/store/table/tabletest"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 func sample() *Record {
@@ -17,7 +22,7 @@ func sample() *Record {
 		ID: crdt.RecordID{1, 2}, Key: "12", Revision: "r1", HistoryID: "7", Updated: -5, Created: 8, Generation: 2, SplitWrites: true, Binding: 9, state: OutOfScope, Matched: true,
 		Fields: map[crdt.Field]Field{
 			"title": {
-				Observed: map[string]value.Value{"subject": value.Text("a"), "empty": value.Null()},
+				Observed: ValuesOf(map[string]value.Value{"subject": value.Text("a"), "empty": value.Null()}),
 				Version: Version{
 					ID:    crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, Seq: 2},
 					Stamp: 3, Origin: crdt.Position{Epoch: 4, Offset: 5},
@@ -25,7 +30,7 @@ func sample() *Record {
 				WroteMillis: 6, EchoWritten: "w", EchoObserved: "s",
 			},
 			"never": {},
-			"none":  {Observed: map[string]value.Value{}},
+			"none":  {Observed: ValuesOf(map[string]value.Value{})},
 		},
 	}
 }
@@ -38,11 +43,63 @@ func TestRowsRoundTrip(t *testing.T) {
 		Debounce:   &Debounce{Digest: "\xff", SeenMillis: 3, BeforeMillis: 1, UpdatedMillis: 2},
 		Reverts:    1,
 	}
+	r.Fields["with the same source"] = Field{Version: r.Fields["title"].Version}
+	r.Fields["without a source"] = Field{Version: Version{Stamp: 1}}
 	tabletest.Check(t, records, r)
 	tabletest.Check(t, links, link{record: r.ID, inactive: true})
 	tabletest.Check(t, entryLinks, EntryLink{
 		Child: r.ID, ObservedDigest: "o", SharedDigest: "s", MissingMillis: 1, Gone: true, AtMillis: -1, CreatedHere: true, Duplicate: true,
 	})
+}
+
+func TestRowsMatchSchema(t *testing.T) {
+	r := sample()
+	r.Number, r.KeySpace, r.FieldSerial = "INC12", "space", 3
+	r.Fields["url"] = Field{Version: r.Fields["title"].Version, Reverts: 1}
+	tabletest.CheckSchema(t, records, r, table.Shadows, &agentv1.Shadow{
+		Record: r.ID[:], Key: "12", Number: "INC12", Revision: "r1", HistoryId: "7", UpdatedMillis: -5, CreatedMillis: 8, Generation: 2,
+		State: uint32(OutOfScope), Matched: true, SplitWrites: true, Binding: 9, KeySpace: "space", FieldSerial: 3,
+		Fields: []*agentv1.ShadowField{
+			{Name: "never"},
+			{Name: "none", Observed: []byte{1}},
+			{
+				Name: "title", Observed: []byte("\x01\x05empty\x01\x00\x07subject\x03\x04\x01a"),
+				Version:     &agentv1.Version{Site: "acme", Agent: "main", Incarnation: 1, Seq: 2, Stamp: 3, OriginEpoch: 4, OriginOffset: 5},
+				WroteMillis: 6, EchoWritten: "w", EchoObserved: "s",
+			},
+			{Name: "url", SameSource: true, Version: &agentv1.Version{Seq: 2, Stamp: 3, OriginOffset: 5}, Reverts: 1},
+		},
+	})
+	tabletest.CheckSchema(t, links, link{record: r.ID, inactive: true}, table.Links, &agentv1.Link{Record: r.ID[:], Inactive: true})
+}
+
+func TestValues(t *testing.T) {
+	type tuple = map[string]value.Value
+	huge := strings.Repeat("x", value.BytesMax)
+	all := []tuple{
+		{}, {"a": value.Null()}, {"b": value.Null()}, {"a": value.Int(1)}, {"a": value.Int(1), "b": value.Text(huge[:300])},
+		{"a": value.Text(huge)}, {"a": value.Text(huge + "y")},
+	}
+	for i, stored := range all {
+		v := ValuesOf(stored)
+		if ValuesOf(v.Tuple()) != v || !v.Get("b").Equal(stored["b"]) {
+			t.Errorf("tuple %d does not survive a round trip", i)
+		}
+		for j, read := range all {
+			fields := tuple{"unmapped": value.Int(2)}
+			maps.Copy(fields, read)
+			equal, matches := v.Equal(read), v.Matches(fields, slices.Collect(maps.Keys(read)))
+			if equal != (i == j) || matches != (i == j) {
+				t.Errorf("tuples %d and %d: Equal is %t, and Matches is %t", i, j, equal, matches)
+			}
+		}
+		for n := range min(len(v), 20) {
+			v[:n].Tuple() // must not panic
+		}
+	}
+	if never := ValuesOf(nil); never != "" || never.Tuple() != nil || never.Matches(nil, nil) {
+		t.Errorf("ValuesOf(nil) = %q", never)
+	}
 }
 
 func TestLinksGoBothWays(t *testing.T) {

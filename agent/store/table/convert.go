@@ -42,14 +42,17 @@ func EncodeBase(b crdt.Base) *agentv1.Base {
 }
 
 // EncodeValue returns the canonical bytes of a local value. A value above the size limit is
-// replaced by its digest: it then differs from every real value, and no op could carry it anyway.
-func EncodeValue(v value.Value) []byte {
-	b := v.Canonical()
-	if len(b) > value.BytesMax {
-		sum := sha256.Sum256(b)
-		return value.Bytes(sum[:]).Canonical()
+// replaced by its digest, because no op could carry it anyway.
+func EncodeValue(v value.Value) []byte { return AppendValue(nil, v) }
+
+// AppendValue appends the result of [EncodeValue] to b.
+func AppendValue(b []byte, v value.Value) []byte {
+	out := v.Append(b)
+	if len(out)-len(b) > value.BytesMax {
+		sum := sha256.Sum256(out[len(b):])
+		return value.Bytes(sum[:]).Append(b)
 	}
-	return b
+	return out
 }
 
 // EncodeValues converts local values to a list that is sorted by name.

@@ -118,7 +118,7 @@ func (e *Encoder) End(start int) {
 // Field is one field of an encoded message.
 type Field struct {
 	Number protowire.Number
-	Uint   uint64 // if it is a varint
+	Uint   uint64 // if it is a varint or a fixed64
 	Bytes  []byte // if it has a length; aliases the message
 }
 
@@ -147,6 +147,8 @@ func consumeField(b []byte) (f Field, n int) {
 	switch f.Number, b = number, b[tagLen:]; typ {
 	case protowire.VarintType:
 		f.Uint, n = protowire.ConsumeVarint(b)
+	case protowire.Fixed64Type:
+		f.Uint, n = protowire.ConsumeFixed64(b)
 	case protowire.BytesType:
 		f.Bytes, n = protowire.ConsumeBytes(b)
 	default:

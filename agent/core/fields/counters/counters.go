@@ -194,7 +194,7 @@ func ReportNegative(t *txn.Txn, rc *record.Context) error {
 // the local number equaled their sum.
 func AddSeen(t *txn.Txn, rc *record.Context, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
 	c, problem, err := Load(t, rc.Pact, rc.Shadow.ID, f)
-	if err != nil || problem != nil || !c.Newest.IsZero() && !ShowsSum(rc, f, c.Sum, rc.Shadow.Fields[f].Observed) {
+	if err != nil || problem != nil || !c.Newest.IsZero() && !ShowsSum(rc, f, c.Sum, rc.Shadow.Fields[f].Observed.Tuple()) {
 		return err
 	}
 	parts, err := t.PartRegisters(rc.Key(f))

@@ -145,7 +145,7 @@ func (b *expandedBinding) addShadowElements(rc *record.Context) {
 	for _, f := range slices.Sorted(maps.Keys(rc.Shadow.Fields)) {
 		if e := b.ensureElement(f); e != nil {
 			e.set.synced = e.set.synced || !rc.Recreated
-			text, items := DecodeElementValue(rc.Shadow.Fields[f].Observed[string(f)])
+			text, items := DecodeElementValue(rc.Shadow.Fields[f].Observed.Get(string(f)))
 			if e.oldItems = append(e.oldItems, items...); e.text == "" {
 				e.text = text
 			}

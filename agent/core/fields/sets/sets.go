@@ -23,6 +23,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 // maxSetElements limits the elements of one set in one record. A larger set is held.
@@ -35,6 +36,9 @@ func Expand(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 		rc.Sys, rc.Rec = b.sys, b.rec
 	}
 	refs.WrapBinding(t, rc, id)
+	if !hasSets(rc.Pact) {
+		return nil
+	}
 	b := &expandedBinding{Binding: rc.Sys.Binding, sys: rc.Sys, rec: rc.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
 	for _, f := range rc.Sys.Binding.Fields() {
 		field, ok := rc.Pact.Field(f)
@@ -69,6 +73,15 @@ func Expand(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 	slices.Sort(b.fields)
 	rc.Rec, rc.Sys = b.expandRecord(rc.Sys.Capabilities)
 	return nil
+}
+
+func hasSets(p *pact.Pact) bool {
+	for i := range p.Fields {
+		if p.Fields[i].Type.IsSet() {
+			return true
+		}
+	}
+	return false
 }
 
 // syncedBefore reports whether the record was synced under this binding before. It is always false

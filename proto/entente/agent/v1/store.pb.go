@@ -1334,71 +1334,28 @@ func (x *Shadow) GetFields() []*ShadowField {
 	return nil
 }
 
-// ShadowRevision decodes only the revision of a Shadow.
-type ShadowRevision struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Revision      string                 `protobuf:"bytes,1,opt,name=revision" json:"revision,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ShadowRevision) Reset() {
-	*x = ShadowRevision{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ShadowRevision) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ShadowRevision) ProtoMessage() {}
-
-func (x *ShadowRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ShadowRevision.ProtoReflect.Descriptor instead.
-func (*ShadowRevision) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *ShadowRevision) GetRevision() string {
-	if x != nil {
-		return x.Revision
-	}
-	return ""
-}
-
 // ShadowField is the last synced state of one field.
 type ShadowField struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
-	Compared      bool                   `protobuf:"varint,2,opt,name=compared" json:"compared,omitempty"` // false if the field was never compared, so observed is unknown
-	Observed      []*LocalValue          `protobuf:"bytes,3,rep,name=observed" json:"observed,omitempty"`
-	Version       *Version               `protobuf:"bytes,4,opt,name=version" json:"version,omitempty"`                               // the version that observed represents
-	WroteMillis   int64                  `protobuf:"varint,5,opt,name=wrote_millis,json=wroteMillis" json:"wrote_millis,omitempty"`   // when the agent's write produced observed, on the system's clock
-	EchoWritten   string                 `protobuf:"bytes,6,opt,name=echo_written,json=echoWritten" json:"echo_written,omitempty"`    // digest of the last written value, if its read-back differed
-	EchoObserved  string                 `protobuf:"bytes,7,opt,name=echo_observed,json=echoObserved" json:"echo_observed,omitempty"` // digest of that read-back
-	Transition    *Transition            `protobuf:"bytes,8,opt,name=transition" json:"transition,omitempty"`
-	Debounce      *Debounce              `protobuf:"bytes,9,opt,name=debounce" json:"debounce,omitempty"`
-	Reverts       uint64                 `protobuf:"varint,10,opt,name=reverts" json:"reverts,omitempty"` // side effects undone since the record's last other write
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Name     string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
+	Observed []byte                 `protobuf:"bytes,2,opt,name=observed" json:"observed,omitempty"` // a shadow.Values; empty if the field was never compared
+	// The site, agent, incarnation and origin_epoch of version are omitted, and are those of the
+	// previous field that has a version.
+	SameSource    bool        `protobuf:"varint,3,opt,name=same_source,json=sameSource" json:"same_source,omitempty"`
+	Version       *Version    `protobuf:"bytes,4,opt,name=version" json:"version,omitempty"`                               // the version that observed represents
+	WroteMillis   int64       `protobuf:"varint,5,opt,name=wrote_millis,json=wroteMillis" json:"wrote_millis,omitempty"`   // when the agent's write produced observed, on the system's clock
+	EchoWritten   string      `protobuf:"bytes,6,opt,name=echo_written,json=echoWritten" json:"echo_written,omitempty"`    // digest of the last written value, if its read-back differed
+	EchoObserved  string      `protobuf:"bytes,7,opt,name=echo_observed,json=echoObserved" json:"echo_observed,omitempty"` // digest of that read-back
+	Transition    *Transition `protobuf:"bytes,8,opt,name=transition" json:"transition,omitempty"`
+	Debounce      *Debounce   `protobuf:"bytes,9,opt,name=debounce" json:"debounce,omitempty"`
+	Reverts       uint64      `protobuf:"varint,10,opt,name=reverts" json:"reverts,omitempty"` // side effects undone since the record's last other write
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShadowField) Reset() {
 	*x = ShadowField{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1367,7 @@ func (x *ShadowField) String() string {
 func (*ShadowField) ProtoMessage() {}
 
 func (x *ShadowField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1380,7 @@ func (x *ShadowField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowField.ProtoReflect.Descriptor instead.
 func (*ShadowField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ShadowField) GetName() string {
@@ -1433,18 +1390,18 @@ func (x *ShadowField) GetName() string {
 	return ""
 }
 
-func (x *ShadowField) GetCompared() bool {
-	if x != nil {
-		return x.Compared
-	}
-	return false
-}
-
-func (x *ShadowField) GetObserved() []*LocalValue {
+func (x *ShadowField) GetObserved() []byte {
 	if x != nil {
 		return x.Observed
 	}
 	return nil
+}
+
+func (x *ShadowField) GetSameSource() bool {
+	if x != nil {
+		return x.SameSource
+	}
+	return false
 }
 
 func (x *ShadowField) GetVersion() *Version {
@@ -1509,7 +1466,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1521,7 +1478,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1534,7 +1491,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Transition) GetTarget() *OpID {
@@ -1571,7 +1528,7 @@ type Debounce struct {
 
 func (x *Debounce) Reset() {
 	*x = Debounce{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1540,7 @@ func (x *Debounce) String() string {
 func (*Debounce) ProtoMessage() {}
 
 func (x *Debounce) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1553,7 @@ func (x *Debounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Debounce.ProtoReflect.Descriptor instead.
 func (*Debounce) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Debounce) GetDigest() string {
@@ -1638,7 +1595,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1650,7 +1607,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1663,7 +1620,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Link) GetRecord() []byte {
@@ -1691,7 +1648,7 @@ type LinkCount struct {
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1703,7 +1660,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1716,7 +1673,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -1750,7 +1707,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +1719,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +1732,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -1844,7 +1801,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1856,7 +1813,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1869,7 +1826,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -1889,7 +1846,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1901,7 +1858,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1914,7 +1871,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -1934,7 +1891,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1946,7 +1903,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1959,7 +1916,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -1979,7 +1936,7 @@ type JournalLines struct {
 
 func (x *JournalLines) Reset() {
 	*x = JournalLines{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1991,7 +1948,7 @@ func (x *JournalLines) String() string {
 func (*JournalLines) ProtoMessage() {}
 
 func (x *JournalLines) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2004,7 +1961,7 @@ func (x *JournalLines) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
 func (*JournalLines) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JournalLines) GetLines() []*JournalLine {
@@ -2025,7 +1982,7 @@ type JournalStep struct {
 
 func (x *JournalStep) Reset() {
 	*x = JournalStep{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2037,7 +1994,7 @@ func (x *JournalStep) String() string {
 func (*JournalStep) ProtoMessage() {}
 
 func (x *JournalStep) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2050,7 +2007,7 @@ func (x *JournalStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalStep.ProtoReflect.Descriptor instead.
 func (*JournalStep) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JournalStep) GetRecords() [][]byte {
@@ -2078,7 +2035,7 @@ type JournalState struct {
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2090,7 +2047,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2060,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JournalState) GetBytes() int64 {
@@ -2142,7 +2099,7 @@ type JournalLine struct {
 
 func (x *JournalLine) Reset() {
 	*x = JournalLine{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2154,7 +2111,7 @@ func (x *JournalLine) String() string {
 func (*JournalLine) ProtoMessage() {}
 
 func (x *JournalLine) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2167,7 +2124,7 @@ func (x *JournalLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLine.ProtoReflect.Descriptor instead.
 func (*JournalLine) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JournalLine) GetKind() string {
@@ -2278,7 +2235,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2247,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2260,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2375,7 +2332,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2387,7 +2344,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2400,7 +2357,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2427,7 +2384,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2439,7 +2396,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2452,7 +2409,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2473,7 +2430,7 @@ type BoundSystem struct {
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2485,7 +2442,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2498,7 +2455,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2531,7 +2488,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2543,7 +2500,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2556,7 +2513,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -2621,7 +2578,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2633,7 +2590,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2646,7 +2603,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -2688,7 +2645,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2700,7 +2657,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2854,13 +2811,12 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\abinding\x18\f \x01(\rR\abinding\x12\x1b\n" +
 	"\tkey_space\x18\r \x01(\tR\bkeySpace\x12!\n" +
 	"\ffield_serial\x18\x0e \x01(\x03R\vfieldSerial\x125\n" +
-	"\x06fields\x18\x0f \x03(\v2\x1d.entente.agent.v1.ShadowFieldR\x06fields\",\n" +
-	"\x0eShadowRevision\x12\x1a\n" +
-	"\brevision\x18\x01 \x01(\tR\brevision\"\xa7\x03\n" +
+	"\x06fields\x18\x0f \x03(\v2\x1d.entente.agent.v1.ShadowFieldR\x06fields\"\x8e\x03\n" +
 	"\vShadowField\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
-	"\bcompared\x18\x02 \x01(\bR\bcompared\x128\n" +
-	"\bobserved\x18\x03 \x03(\v2\x1c.entente.agent.v1.LocalValueR\bobserved\x123\n" +
+	"\bobserved\x18\x02 \x01(\fR\bobserved\x12\x1f\n" +
+	"\vsame_source\x18\x03 \x01(\bR\n" +
+	"sameSource\x123\n" +
 	"\aversion\x18\x04 \x01(\v2\x19.entente.agent.v1.VersionR\aversion\x12!\n" +
 	"\fwrote_millis\x18\x05 \x01(\x03R\vwroteMillis\x12!\n" +
 	"\fecho_written\x18\x06 \x01(\tR\vechoWritten\x12#\n" +
@@ -2972,7 +2928,7 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Feed)(nil),            // 0: entente.agent.v1.Feed
 	(*Bucket)(nil),          // 1: entente.agent.v1.Bucket
@@ -2992,62 +2948,59 @@ var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*OutboxAuthor)(nil),    // 15: entente.agent.v1.OutboxAuthor
 	(*OutboxRecord)(nil),    // 16: entente.agent.v1.OutboxRecord
 	(*Shadow)(nil),          // 17: entente.agent.v1.Shadow
-	(*ShadowRevision)(nil),  // 18: entente.agent.v1.ShadowRevision
-	(*ShadowField)(nil),     // 19: entente.agent.v1.ShadowField
-	(*Transition)(nil),      // 20: entente.agent.v1.Transition
-	(*Debounce)(nil),        // 21: entente.agent.v1.Debounce
-	(*Link)(nil),            // 22: entente.agent.v1.Link
-	(*LinkCount)(nil),       // 23: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),       // 24: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),       // 25: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil), // 26: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),  // 27: entente.agent.v1.UnlinkedRecord
-	(*JournalLines)(nil),    // 28: entente.agent.v1.JournalLines
-	(*JournalStep)(nil),     // 29: entente.agent.v1.JournalStep
-	(*JournalState)(nil),    // 30: entente.agent.v1.JournalState
-	(*JournalLine)(nil),     // 31: entente.agent.v1.JournalLine
-	(*BindingVersion)(nil),  // 32: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),   // 33: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),      // 34: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),     // 35: entente.agent.v1.BoundSystem
-	(*Undo)(nil),            // 36: entente.agent.v1.Undo
-	(*UndoItem)(nil),        // 37: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),      // 38: entente.agent.v1.Usage.Site
-	(*Position)(nil),        // 39: entente.agent.v1.Position
-	(*OpID)(nil),            // 40: entente.agent.v1.OpID
-	(*Base)(nil),            // 41: entente.agent.v1.Base
-	(*LocalValue)(nil),      // 42: entente.agent.v1.LocalValue
-	(*Version)(nil),         // 43: entente.agent.v1.Version
+	(*ShadowField)(nil),     // 18: entente.agent.v1.ShadowField
+	(*Transition)(nil),      // 19: entente.agent.v1.Transition
+	(*Debounce)(nil),        // 20: entente.agent.v1.Debounce
+	(*Link)(nil),            // 21: entente.agent.v1.Link
+	(*LinkCount)(nil),       // 22: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),       // 23: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),       // 24: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil), // 25: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),  // 26: entente.agent.v1.UnlinkedRecord
+	(*JournalLines)(nil),    // 27: entente.agent.v1.JournalLines
+	(*JournalStep)(nil),     // 28: entente.agent.v1.JournalStep
+	(*JournalState)(nil),    // 29: entente.agent.v1.JournalState
+	(*JournalLine)(nil),     // 30: entente.agent.v1.JournalLine
+	(*BindingVersion)(nil),  // 31: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),   // 32: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),      // 33: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),     // 34: entente.agent.v1.BoundSystem
+	(*Undo)(nil),            // 35: entente.agent.v1.Undo
+	(*UndoItem)(nil),        // 36: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),      // 37: entente.agent.v1.Usage.Site
+	(*Position)(nil),        // 38: entente.agent.v1.Position
+	(*OpID)(nil),            // 39: entente.agent.v1.OpID
+	(*Base)(nil),            // 40: entente.agent.v1.Base
+	(*Version)(nil),         // 41: entente.agent.v1.Version
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	3,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	39, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	38, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	4,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
-	38, // 3: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	37, // 3: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	3,  // 4: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
 	6,  // 5: entente.agent.v1.RecordRegisters.registers:type_name -> entente.agent.v1.Register
-	40, // 6: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	40, // 7: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	39, // 6: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	39, // 7: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
 	14, // 8: entente.agent.v1.OutboxPage.entries:type_name -> entente.agent.v1.OutboxEntry
-	40, // 9: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
-	41, // 10: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
-	19, // 11: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
-	42, // 12: entente.agent.v1.ShadowField.observed:type_name -> entente.agent.v1.LocalValue
-	43, // 13: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
-	20, // 14: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
-	21, // 15: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
-	40, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	31, // 17: entente.agent.v1.JournalLines.lines:type_name -> entente.agent.v1.JournalLine
-	40, // 18: entente.agent.v1.JournalLine.op:type_name -> entente.agent.v1.OpID
-	40, // 19: entente.agent.v1.JournalLine.base:type_name -> entente.agent.v1.OpID
-	37, // 20: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	40, // 21: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	40, // 22: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	23, // [23:23] is the sub-list for method output_type
-	23, // [23:23] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	39, // 9: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
+	40, // 10: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
+	18, // 11: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
+	41, // 12: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
+	19, // 13: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
+	20, // 14: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
+	39, // 15: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	30, // 16: entente.agent.v1.JournalLines.lines:type_name -> entente.agent.v1.JournalLine
+	39, // 17: entente.agent.v1.JournalLine.op:type_name -> entente.agent.v1.OpID
+	39, // 18: entente.agent.v1.JournalLine.base:type_name -> entente.agent.v1.OpID
+	36, // 19: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	39, // 20: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	39, // 21: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	22, // [22:22] is the sub-list for method output_type
+	22, // [22:22] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }
@@ -3062,7 +3015,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,108 @@
+package shadow
+
+import (
+	"encoding/binary"
+	"iter"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Values holds local values by name, in their stored form. Most are only compared with a later read,
+// which needs no decoding. Equal values have equal forms, and "" stands for a nil map.
+//
+// The form is a 1, followed by each name and its [table.EncodeValue] in the order of the names. Each
+// is preceded by its length as a varint.
+type Values string
+
+// ValuesOf encodes local values.
+func ValuesOf(values map[string]value.Value) Values {
+	if values == nil {
+		return ""
+	}
+	names := make([]string, 0, 8)
+	for name := range values {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	b, scratch := append(make([]byte, 0, 256), 1), make([]byte, 0, 256)
+	for _, name := range names {
+		b = protowire.AppendBytes(protowire.AppendString(b, name), table.AppendValue(scratch, values[name]))
+	}
+	return Values(b)
+}
+
+// Tuple decodes v into a new map. An invalid value becomes null.
+func (v Values) Tuple() map[string]value.Value {
+	if v == "" {
+		return nil
+	}
+	values := map[string]value.Value{}
+	for name, encoded := range v.all() {
+		values[name], _ = value.Decode([]byte(encoded))
+	}
+	return values
+}
+
+// Get returns the value with a name, or null if there is none.
+func (v Values) Get(name string) (found value.Value) {
+	for other, encoded := range v.all() {
+		if other == name {
+			found, _ = value.Decode([]byte(encoded))
+		}
+	}
+	return found
+}
+
+// Equal reports whether v has exactly the given values.
+func (v Values) Equal(values map[string]value.Value) bool {
+	n := 0
+	for name, encoded := range v.all() {
+		if n++; !hasValue(values, name, encoded) {
+			return false
+		}
+	}
+	return n == len(values)
+}
+
+// Matches reports whether v has exactly the given names, with the values that they have in a record's
+// fields. It is false if v is "".
+func (v Values) Matches(fields map[string]value.Value, names []string) bool {
+	n := 0
+	for name, encoded := range v.all() {
+		if n++; !slices.Contains(names, name) || !hasValue(fields, name, encoded) {
+			return false
+		}
+	}
+	return v != "" && n == len(names)
+}
+
+func hasValue(values map[string]value.Value, name, encoded string) bool {
+	current, ok := values[name]
+	return ok && string(table.AppendValue(make([]byte, 0, 256), current)) == encoded
+}
+
+// all returns each name with its encoded value.
+func (v Values) all() iter.Seq2[string, string] {
+	return func(yield func(name, encoded string) bool) {
+		for rest := string(v[min(1, len(v)):]); rest != ""; {
+			var name, encoded string
+			name, rest = cutPart(rest)
+			if encoded, rest = cutPart(rest); !yield(name, encoded) {
+				return
+			}
+		}
+	}
+}
+
+// cutPart splits s after a part that begins with its length. Both results are empty if s is too short.
+func cutPart(s string) (part, rest string) {
+	size, n := binary.Uvarint([]byte(s[:min(len(s), binary.MaxVarintLen32)]))
+	if n <= 0 || size > uint64(len(s)-n) {
+		return "", ""
+	}
+	return s[n:][:size], s[n:][size:]
+}
