@@ -20,7 +20,8 @@ type layout struct {
 	// from is the table for FROM, UPDATE and DELETE. It excludes inheritance
 	// children, which the table's unique indexes do not cover.
 	from string
-	// version changes with the columns, and so with the content of every row.
+	// version changes with the columns, and so with the content of every row. It also changes with the
+	// server's timeline, because transaction ids are used again after a restore or a failover.
 	version  string
 	identity identity
 	// children has the layout of each of table.children.
@@ -37,7 +38,8 @@ SELECT c.oid, c.relkind, current_setting('server_version_num'), current_setting(
 	c.relfilenode, pg_snapshot_xmin(pg_current_snapshot()),
 	(SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid AND attisdropped),
 	(WITH RECURSIVE part(oid) AS (SELECT c.oid UNION ALL SELECT inhrelid FROM pg_inherits JOIN part ON inhparent = part.oid WHERE c.relkind = 'p')
-		SELECT array_agg(relfilenode ORDER BY oid) FROM part JOIN pg_class USING (oid)), c.relnatts
+		SELECT array_agg(relfilenode ORDER BY oid) FROM part JOIN pg_class USING (oid)), c.relnatts,
+	CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE n.nspname = $1 AND c.relname = $2`
 
@@ -111,7 +113,7 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, err
 	}
 	l.Override(t.scope.AsText, t.scope.NoRefs)
-	definition := []string{r.text(0)}
+	definition := []string{r.text(0), r.text(11)}
 	for i, c := range l.Columns {
 		definition = append(definition, c.Name, c.Type, string(c.FieldKind()), rows[i].text(8), rows[i].text(9))
 	}

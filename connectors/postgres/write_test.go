@@ -268,3 +268,16 @@ func TestEmptyValuesInNotNullColumns(t *testing.T) {
 	must(t, f.write(w).Err)
 	f.want("SELECT (name, tags) FROM items", `("",{})`)
 }
+
+func TestRevisionIsOutdatedAfterARestore(t *testing.T) {
+	f := newFixture(t, 17, itemsSchema+"; INSERT INTO items VALUES (1)")
+	w := update("1", named("x"))
+	w.IfRevision = f.read("1").Revision
+	must(t, f.db.Server.Exec(t.Context(), "ALTER SYSTEM SET restore_command = 'false'", "ALTER SYSTEM SET hot_standby = off"))
+	_, err := f.db.Server.WriteFile("recovery.signal", nil)
+	must(t, err)
+	must(t, f.db.Server.Restart())
+	f.db.Admin.Reset()
+	f.reopen()
+	f.wantError(f.write(w).Err, connectors.ClassConflict, "")
+}

@@ -172,6 +172,7 @@ func (r *round) bulk(phase, condition, statement string) {
 		total += perRow
 	}
 	r.add(phase+", CPU in total", "µs/row", total)
+	r.add(phase+", size of the target's transactions", "rows", float64(*rows)/float64(r.count(r.target, "SELECT count(DISTINCT xmin::text) FROM items")))
 }
 
 // singleEdits measures the time from the commit of one edit until the target shows it.
