@@ -71,6 +71,7 @@ type Agent struct {
 	known    map[string]bool
 	started  chan struct{} // closed when Run has started the drivers
 	draining atomic.Bool
+	batches  []func() error // opened by dispatch and not started yet; the engine serializes the accesses
 
 	// Run sets these before the first step.
 	abort func() // ends ctx, without time for the writes in progress
@@ -115,7 +116,7 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 	if err := a.loadSystems(); err != nil {
 		return nil, err
 	}
-	a.engine = engine.New(engine.Config{Store: db, Core: a.coreConfig(nil), Now: c.Now, Sink: a.dispatch, Committed: a.onCommit, Guard: a.checkLock})
+	a.engine = engine.New(engine.Config{Store: db, Core: a.coreConfig(nil), Now: c.Now, Sink: a.dispatch, Flush: a.startBatches, Committed: a.onCommit, Guard: a.checkLock})
 	a.wakeTimer = newWakeTimer(c.Now, a.engine.Step)
 	pacts := make([]crdt.Pact, len(c.Pacts))
 	for i, p := range c.Pacts {
@@ -343,7 +344,7 @@ func (a *Agent) dispatch(eff effect.Effect) {
 		logNotice(a.config.Log, e)
 	case effect.Read:
 		if s := a.systems[e.System]; s != nil && !stopping {
-			a.group.Go(func() error { return s.Poller.Read(a.ctx, e) })
+			a.addBatch(s.Poller.Read(a.ctx, e))
 		}
 	case effect.List:
 		if s := a.systems[e.System]; s != nil && !stopping {
@@ -355,10 +356,7 @@ func (a *Agent) dispatch(eff effect.Effect) {
 		// would be held. After a failure, creates are left for the next start to look up: the core is
 		// not draining then, so reporting one would make it request the next.
 		if s := a.systems[e.System]; s != nil && (!stopping || a.draining.Load() || e.Write.Kind != connectors.WriteCreate) {
-			a.group.Go(func() error {
-				s.Notes.Wait(e.Write.Key)
-				return s.writer.Write(a.ctx, e)
-			})
+			a.addBatch(s.writer.Write(a.ctx, e))
 		}
 	case effect.Find:
 		if s := a.systems[e.System]; s != nil && !stopping {
@@ -373,6 +371,21 @@ func (a *Agent) dispatch(eff effect.Effect) {
 			a.group.Go(func() error { return transfers.Fetch(a.ctx, e) })
 		}
 	}
+}
+
+// addBatch keeps a new batch of calls, unless run is nil, until the engine has dispatched the effects
+// that may join it.
+func (a *Agent) addBatch(run func() error) {
+	if run != nil {
+		a.batches = append(a.batches, run)
+	}
+}
+
+func (a *Agent) startBatches() {
+	for _, run := range a.batches {
+		a.group.Go(run)
+	}
+	a.batches = nil
 }
 
 // onCommit counts ops, and passes committed feed batches to the note writers.

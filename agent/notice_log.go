@@ -43,6 +43,16 @@ var noticeLines = map[effect.NoticeKind]noticeLine{
 }
 
 func logNotice(log *slog.Logger, n effect.Notice) {
+	line, ok := noticeLines[n.Kind]
+	if !ok {
+		line = noticeLine{slog.LevelDebug, string(n.Kind)}
+	}
+	if n.Repeated { // a hostile peer must not be able to fill the log
+		line.level = slog.LevelDebug
+	}
+	if !log.Enabled(context.Background(), line.level) {
+		return
+	}
 	attrs := []any{"kind", string(n.Kind)}
 	if n.System != "" {
 		attrs = append(attrs, "system", n.System)
@@ -61,13 +71,6 @@ func logNotice(log *slog.Logger, n effect.Notice) {
 	}
 	if n.Partner != "" {
 		attrs = append(attrs, "partner", n.Partner)
-	}
-	line, ok := noticeLines[n.Kind]
-	if !ok {
-		line = noticeLine{slog.LevelDebug, string(n.Kind)}
-	}
-	if n.Repeated { // a hostile peer must not be able to fill the log
-		line.level = slog.LevelDebug
 	}
 	log.Log(context.Background(), line.level, line.message, attrs...)
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // system is the runtime state of one configured system.
@@ -173,6 +174,7 @@ func (a *Agent) buildDrivers(s *system, files *spool.Spool) {
 	s.writer = writer.New(writer.Config{
 		System: s.Name, Connector: s.Source, WriteBatch: s.Capabilities().WriteBatch, Select: selection, Engine: a.engine, Spool: files,
 		Streak: s.Streak, Failures: s.Failures, Gate: s.Gate, Reach: writeReach, Listed: listed, Slots: slots,
+		AwaitRecord: func(key connectors.Key) { s.Notes.Wait(key) },
 	})
 	if object, ok := s.Object.(notes.Object); ok {
 		s.Notes = notes.New(notes.Config{
@@ -181,6 +183,15 @@ func (a *Agent) buildDrivers(s *system, files *spool.Spool) {
 			Binding:  func() (*binding.Binding, *connectors.Schema) { return s.withSchema(s.Binding()) },
 			Delay:    min(max(s.Poll, 100*time.Millisecond), DefaultPoll), AmbiguousWait: s.config.AmbiguousWait, Now: c.Now, Log: c.Log,
 		})
+	}
+}
+
+// paceFeed delays a bulk of changes from a pact's feed while its systems are about to have room for them.
+func (a *Agent) paceFeed(ctx context.Context, pact crdt.Pact) {
+	for _, s := range a.systems {
+		if s.Pact.Name == pact {
+			s.writer.AwaitRoom(ctx)
+		}
 	}
 }
 

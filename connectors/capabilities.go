@@ -14,6 +14,10 @@ type Capabilities struct {
 	ExactRevisions bool
 	// Conditional means that the system itself checks Write.IfRevision.
 	Conditional bool
+	// UniqueRevisions means that a revision never returns with other content: not after a restore from
+	// a backup, and not for another record with the same key. Together with Conditional, it lets the
+	// agent update a record without reading it first. A version counter does not qualify.
+	UniqueRevisions bool
 	// WriteRevision means that Receipt.Revision is set.
 	WriteRevision bool
 	// History means that Record.History has every change of the fields in

@@ -15,8 +15,9 @@ import (
 // handleFound handles the result of a lookup by correlation key, which shows whether a create took
 // effect. It links the record that was found, repeats the lookup, or retries the create.
 func handleFound(t *txn.Txn, e event.Found) error {
-	system, in, err := intents.LoadByID(t, e.Intent)
-	if err != nil || in == nil || in.State != intents.StateLookingUp || system != e.System {
+	system := e.System
+	in, err := intents.LoadByRef(t, system, e.Intent)
+	if err != nil || in == nil || in.State != intents.StateLookingUp {
 		return err
 	}
 	in.State = intents.StateInDoubt

@@ -137,6 +137,7 @@ func runWorld(t *testing.T, cfg worldConfig, seed uint64) {
 	if !caps.Conditional || seed%2 == 0 {
 		caps.Deltas, caps.IdempotentDeltas = []string{"labels", "effort"}, seed%4 < 2
 	}
+	caps.UniqueRevisions = seed%3 != 0 // no system is restored
 	w := newWorld(t, seed, caps, cfg.faults...)
 	if cfg.undeclared {
 		for _, s := range w.sites {

@@ -11,11 +11,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -57,14 +55,10 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 // syncListed syncs the leading records of a page without queuing them, and returns their number. It
 // stops at the first one that the scheduler would not start now.
 func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
-	// A reference to a record that is not queued counts as one that is not coming.
-	if !e.Current || t.Config.Draining || refs.IsTarget(t, e.System) {
+	if !e.Current {
 		return 0, nil
 	}
-	if paused, err := pauses.Refresh(t, e.System); err != nil || paused {
-		return 0, err
-	}
-	if ready, err := isReady(t, e.System); err != nil || !ready {
+	if ok, err := canSkipQueue(t, e.System); err != nil || !ok {
 		return 0, err
 	}
 	read := record.ReadInfo{ClockAhead: e.ClockAhead, ReadStartMillis: t.Now - e.Elapsed.Milliseconds()}

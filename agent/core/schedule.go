@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/jobs"
 	"github.com/entente-sync/entente/agent/core/pauses"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -100,6 +101,7 @@ func scheduleWork(t *txn.Txn, system string) error {
 	if ready, err := isReady(t, system); err != nil || !ready {
 		return err
 	}
+	t.RenewBudget()
 	for started := 0; ; started++ {
 		st, err := queue.LoadSystemState(t.Tx, system)
 		if err != nil || int(st.InFlight) >= t.Config.Capacity(system) {
@@ -108,7 +110,7 @@ func scheduleWork(t *txn.Txn, system string) error {
 		if st.Items == 0 {
 			return jobs.Advance(t, system)
 		}
-		if started == queue.MaxStartsPerStep {
+		if started == queue.MaxStartsPerStep || t.BudgetExhausted() {
 			t.AddEffect(effect.Wake{AtMillis: t.Now})
 			return nil
 		}
@@ -154,7 +156,7 @@ func pickNextItem(t *txn.Txn, system string, st *queue.SystemState) (queue.Item,
 	return backlog, backlogDue, true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.Overtaken = 0 })
 }
 
-// startWorkItem starts the read of a local record, or the create of a shared one.
+// startWorkItem starts the read or the update of a local record, or the create of a shared one.
 func startWorkItem(t *txn.Txn, system string, it queue.Item) error {
 	state, _, err := queue.Load(t, system, it)
 	if err != nil {
@@ -164,9 +166,22 @@ func startWorkItem(t *txn.Txn, system string, it queue.Item) error {
 		return queue.Unpark(t, system, it, state)
 	}
 	if it.Kind == queue.ItemRecord {
-		return startRemoteRecord(t, system, it, state)
+		if err := queue.Remove(t, system, it, state); err != nil {
+			return err
+		}
+		return startRemoteRecord(t, system, crdt.RecordID([]byte(it.Name)), state.Attempts, state.Priority(t.Now))
 	}
 	key := connectors.Key(it.Name)
+	if state.Cause == queue.CauseFeed {
+		if err := queue.Remove(t, system, it, state); err != nil {
+			return err
+		}
+		id, _, err := t.RecordByKey(system, key)
+		if err != nil {
+			return err
+		}
+		return startUpdate(t, system, id, key)
+	}
 	busy, err := intents.WriteInFlight(t, system, key)
 	if err != nil {
 		return err
@@ -185,23 +200,29 @@ func startWorkItem(t *txn.Txn, system string, it queue.Item) error {
 	return queue.StartRead(t, system, it, &state)
 }
 
-// startRemoteRecord syncs a shared record that has no local key yet. Its write gets the priority of
-// the work item.
-func startRemoteRecord(t *txn.Txn, system string, it queue.Item, state queue.State) error {
-	if err := queue.Remove(t, system, it, state); err != nil {
+// startUpdate writes new values from the feed to a linked record that is not queued. If that takes a
+// read, it queues one.
+func startUpdate(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
+	if started, err := pipeline.WriteFromShadow(t, system, id, key); err != nil || started {
 		return err
 	}
+	return queue.EnqueueNow(t, system, queue.KeyItem(key))
+}
+
+// startRemoteRecord syncs a shared record that has no local key yet and is not queued. attempts counts
+// earlier failures.
+func startRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, priority connectors.Priority) error {
 	before := len(t.Effects())
-	if err := creates.SyncRemoteRecord(t, system, crdt.RecordID([]byte(it.Name)), state.Attempts, nil); err != nil {
+	if err := creates.SyncRemoteRecord(t, system, id, attempts, nil); err != nil {
 		return err
 	}
-	if err := refs.WakeIfStalled(t, system, it); err != nil {
+	if err := refs.WakeIfStalled(t, system, queue.RecordItem(id)); err != nil {
 		return err
 	}
 	added := t.Effects()[before:]
 	for i, e := range added {
-		if w, ok := e.(effect.Write); ok {
-			w.Priority = state.Priority(t.Now)
+		if w, ok := e.(effect.Write); ok && w.Priority != priority {
+			w.Priority = priority
 			added[i] = w
 		}
 	}

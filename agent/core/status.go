@@ -105,6 +105,9 @@ func hasPendingWork(tx store.Tx, system string, id crdt.RecordID, nowMillis int6
 	if open, err := intents.WriteOpen(tx, system, id); err != nil || open {
 		return open, err
 	}
+	if st, err := queue.LoadSystemState(tx, system); err != nil || st.Items == 0 {
+		return false, err
+	}
 	if queued, err := queue.IsWaiting(tx, system, queue.RecordItem(id), nowMillis); err != nil || queued {
 		return queued, err
 	}

@@ -234,7 +234,7 @@ func describeEvent(ev event.Event) string {
 		}
 		return fmt.Sprintf("FeedBatch to %d of %d:%s", e.Cursor.Offset, e.Head, b.String())
 	case event.Written:
-		return fmt.Sprintf("Written %d %+v fault %+v record %v", e.Intent, e.Receipt, e.Fault, e.Record != nil)
+		return fmt.Sprintf("Written %d %+v fault %+v record %v", e.Intent.ID, e.Receipt, e.Fault, e.Record != nil)
 	}
 	return fmt.Sprintf("%T %+v", ev, ev)
 }

@@ -23,8 +23,9 @@ import (
 
 // handleWritten processes the result of a write.
 func handleWritten(t *txn.Txn, e event.Written) error {
-	system, in, err := intents.LoadByID(t, e.Intent)
-	if err != nil || in == nil || in.State != intents.StateInFlight || system != e.System {
+	system := e.System
+	in, err := intents.LoadByRef(t, system, e.Intent)
+	if err != nil || in == nil || in.State != intents.StateInFlight {
 		return err
 	}
 	if err := queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallWrite)); err != nil {

@@ -27,10 +27,10 @@ func (w *world) describe(a *agent, x any) string {
 	case effect.Read:
 		return "Read " + a.system(e.System).recordName(e.Key)
 	case effect.Write:
-		return fmt.Sprintf("Write %d %s %s %v %s", e.Intent, e.Write.Kind, a.system(e.System).recordName(e.Write.Key), e.Write.Fields, e.Write.Correlation)
+		return fmt.Sprintf("Write %d %s %s %v %s", e.Intent.ID, e.Write.Kind, a.system(e.System).recordName(e.Write.Key), e.Write.Fields, e.Write.Correlation)
 	case event.Written:
 		sys := a.system(e.System)
-		text := fmt.Sprintf("Written %d %s fault %+v, receipt %+v", e.Intent, sys.recordName(e.Receipt.Key), e.Fault, e.Receipt)
+		text := fmt.Sprintf("Written %d %s fault %+v, receipt %+v", e.Intent.ID, sys.recordName(e.Receipt.Key), e.Fault, e.Receipt)
 		if e.Record != nil {
 			text += fmt.Sprintf(", read back %s %s %v", sys.recordName(e.Record.Key), e.Record.Revision, e.Record.Fields)
 		}

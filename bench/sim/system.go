@@ -111,7 +111,7 @@ func (sys *system) write(e effect.Write) task {
 		sys.recordUnavoidableLosses(&e.Write, &before)
 		fault := model.FaultOf(err)
 		if sys.w.trace.Keep {
-			sys.w.trace.Logf(sys.w.nowMillis, "%s write %d: %+v, fault %+v", sys.recordName(e.Write.Key), e.Intent, receipt, fault)
+			sys.w.trace.Logf(sys.w.nowMillis, "%s write %d: %+v, fault %+v", sys.recordName(e.Write.Key), e.Intent.ID, receipt, fault)
 		}
 		ahead := sys.clockAhead()
 		var readBack *connectors.Record

@@ -44,6 +44,7 @@ func testSpec(c *check) {
 		{spec.Title == "", "Spec.Title is empty"},
 		{len(spec.Objects) == 0, "Spec.Objects is empty"},
 		{caps.Conditional && !caps.Revisions, "Conditional requires Revisions"},
+		{caps.UniqueRevisions && !caps.Revisions, "UniqueRevisions requires Revisions"},
 		{caps.WriteRevision && !caps.Revisions, "WriteRevision requires Revisions"},
 		{caps.HistoryFields != nil && !caps.History, "HistoryFields requires History"},
 		{caps.MaxStaleness < 0 || caps.ReadBatch < 0 || caps.WriteBatch < 0, "MaxStaleness, ReadBatch and WriteBatch must not be negative"},

@@ -61,6 +61,7 @@ func newTable(c *connection, name string, scope Scope) *table {
 // Capabilities implements connectors.Object.
 func (t *table) Capabilities() connectors.Capabilities {
 	c := sqlkit.Capabilities(t.scope.Counters)
+	c.UniqueRevisions = true // transaction IDs are not reused
 	if t.logical() {
 		// An asynchronous commit reaches the WAL within three times wal_writer_delay.
 		c.DeleteEvidence, c.MaxStaleness = true, time.Second

@@ -253,7 +253,7 @@ func Revisit(t *txn.Txn, system string, id crdt.RecordID, atMillis int64) error 
 // startLookUp searches for the result of a create by its correlation key.
 func startLookUp(t *txn.Txn, system string, in *intents.Intent) error {
 	in.State, in.CalledMillis = intents.StateLookingUp, t.Now
-	t.AddEffect(effect.Find{System: system, Intent: in.ID, Correlation: in.Record.String()})
+	t.AddEffect(effect.Find{System: system, Intent: in.Ref(), Correlation: in.Record.String()})
 	if err := queue.AddInFlight(t, system, t.Config.Cost(system, model.CallFind)); err != nil {
 		return err
 	}

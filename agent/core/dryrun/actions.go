@@ -37,27 +37,24 @@ func collectPlannedActions(t *txn.Txn, system string, out *Result) error {
 	for _, op := range t.CollectedOps() {
 		out.Actions = append(out.Actions, actionOfOp(t, p, &op))
 	}
-	for _, rec := range t.JournalLines() {
-		for i := range rec.Lines {
-			l := &rec.Lines[i]
-			action := PlannedAction{Kind: l.Kind, Field: p.FieldOf(crdt.Key{Type: p.Record, Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
-			switch l.Kind {
-			case journal.Shared, journal.LeftScope, journal.ReenteredScope:
-			case journal.Held:
-				h, open, err := holds.Load(t, system, rec.Record, l.Field)
-				if err != nil {
-					return err
-				}
-				action.Outgoing, action.Internal = h.Outgoing, !open
-			default:
-				continue
+	for _, l := range t.JournalLines() {
+		action := PlannedAction{Kind: l.Kind, Field: p.FieldOf(crdt.Key{Type: p.Record, Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
+		switch l.Kind {
+		case journal.Shared, journal.LeftScope, journal.ReenteredScope:
+		case journal.Held:
+			h, open, err := holds.Load(t, system, l.Record, l.Field)
+			if err != nil {
+				return err
 			}
-			out.Actions = append(out.Actions, action)
+			action.Outgoing, action.Internal = h.Outgoing, !open
+		default:
+			continue
 		}
+		out.Actions = append(out.Actions, action)
 	}
 	for _, e := range t.Effects() {
 		if w, ok := e.(effect.Write); ok {
-			_, in, err := intents.LoadByID(t, w.Intent)
+			in, err := intents.LoadByRef(t, w.System, w.Intent)
 			if err != nil {
 				return err
 			}

@@ -41,7 +41,7 @@ type Read struct {
 // have. The driver answers with Written. A record has at most one write in flight.
 type Write struct {
 	System string
-	Intent model.IntentID
+	Intent model.IntentRef
 	Write  connectors.Write
 	// Unguarded is nil unless the write can lose a user's edit.
 	Unguarded *Unguarded
@@ -61,7 +61,7 @@ type Unguarded struct {
 // Find requests Finder.Find. The driver answers with Found.
 type Find struct {
 	System      string
-	Intent      model.IntentID
+	Intent      model.IntentRef
 	Correlation string
 }
 

@@ -112,7 +112,7 @@ func (e ReadFailed) Now() int64 { return e.NowMillis }
 type Written struct {
 	NowMillis  int64
 	System     string
-	Intent     model.IntentID
+	Intent     model.IntentRef
 	Receipt    connectors.Receipt // if Fault is nil
 	Fault      *model.Fault       // nil if the write succeeded
 	Record     *connectors.Record // read back after the write, nil if that failed
@@ -138,7 +138,7 @@ func (e Results) Now() int64 { return e.NowMillis }
 type Found struct {
 	NowMillis int64
 	System    string
-	Intent    model.IntentID
+	Intent    model.IntentRef
 	Keys      []connectors.Key // if Fault is nil; empty if no record is visible yet
 	Fault     *model.Fault
 }

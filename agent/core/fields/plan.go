@@ -64,7 +64,11 @@ func planRegister(t *txn.Txn, rc *record.Context, f crdt.Field, outdated bool) (
 		writes, problem = b.Put(f, val, rc.Rec.Fields)
 	}
 	changed := model.ChangedValues(writes, rc.Rec.Fields)
-	switch (rules.Write{Equivalent: equivalent, Unmappable: problem != nil, Changes: len(changed) > 0}).Decide() {
+	decision := rules.Write{Equivalent: equivalent, Unmappable: problem != nil, Changes: len(changed) > 0}.Decide()
+	if rc.FromShadow && decision != rules.WriteValue {
+		return w, false, nil // only a write shows whether the shadow is current
+	}
+	switch decision {
 	case rules.WriteHold:
 		return w, false, holdIncoming(t, rc, f, r.Op.ID(), problem)
 	case rules.WriteAdopt:

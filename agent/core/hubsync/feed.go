@@ -274,7 +274,8 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 				return err
 			}
 		}
-		return queue.EnqueueItem(t, system, queue.RecordItem(key.Record), t.Now, fresh, queue.CauseOther)
+		t.Offer(txn.Offer{System: system, Record: key.Record, Fresh: fresh})
+		return nil
 	}
 	f, observed := sh.Fields[key.Field]
 	if observed && f.Version.ID == r.Op.ID() {
@@ -300,7 +301,11 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 	if err := noticeQueued(t, system, r, crdt.RecordID{}, a); err != nil {
 		return err
 	}
-	return queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))
+	if key.Field.Reserved() || key.Field.IsPart() {
+		return queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))
+	}
+	t.Offer(txn.Offer{System: system, Record: key.Record, Key: sh.Key})
+	return nil
 }
 
 // noticeQueued reports that a system has to apply r, if r is news. parent is zero unless r belongs

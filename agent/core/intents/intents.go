@@ -5,8 +5,7 @@
 // open until a read shows the outcome. Then it is deleted, or, if its result is ambiguous and its
 // effect is not visible, kept as an unconfirmed write (see [Abandon]).
 //
-// The package owns the tables Intents, IntentIDs, SuspendedIntents, UnconfirmedIntents and
-// BackfillTimes.
+// The package owns the tables Intents, SuspendedIntents, UnconfirmedIntents and BackfillTimes.
 package intents
 
 import (
@@ -24,7 +23,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // State is the progress of a write.
@@ -139,19 +137,22 @@ func (in *Intent) WorkItem() queue.Item {
 // AwaitsDriver reports whether a write or lookup is in flight.
 func (in *Intent) AwaitsDriver() bool { return in.State == StateInFlight || in.State == StateLookingUp }
 
-// Load returns the open intent of a record, or nil.
+// Load returns the open intent of a record, or nil. Callers share it, so one that changes it must
+// Save or Delete it.
 func Load(t *txn.Txn, system string, record crdt.RecordID) (*Intent, error) {
 	return openIntents.At(system, table.ID(record)).Load(t.Tx)
 }
 
-// LoadByID returns an open intent and its system. in is nil if there is no such intent.
-func LoadByID(t *txn.Txn, id model.IntentID) (system string, in *Intent, err error) {
-	ref, ok, err := table.IntentIDs.At(table.Number(uint64(id))).Get(t.Tx)
-	if err != nil || !ok {
-		return "", nil, err
+// Ref returns the name of in for effects.
+func (in *Intent) Ref() model.IntentRef { return model.IntentRef{ID: in.ID, Record: in.Record} }
+
+// LoadByRef returns the open intent that ref names, or nil.
+func LoadByRef(t *txn.Txn, system string, ref model.IntentRef) (*Intent, error) {
+	in, err := Load(t, system, ref.Record)
+	if in == nil || in.ID != ref.ID {
+		return nil, err
 	}
-	in, err = openIntents.At(ref.System, string(ref.Record)).Load(t.Tx)
-	return ref.System, in, err
+	return in, nil
 }
 
 // StartWrite stores a new intent and adds its Write effect. attempts counts the earlier failures of
@@ -170,7 +171,8 @@ func StartUnguardedWrite(t *txn.Txn, system string, attempts uint64, in *Intent,
 	if w.Quiet, err = isQuietWrite(t, system, in); err != nil {
 		return err
 	}
-	t.AddEffect(effect.Write{System: system, Intent: in.ID, Write: w, Unguarded: u})
+	t.AddEffect(effect.Write{System: system, Intent: in.Ref(), Write: w, Unguarded: u})
+	t.SpendBytes(in.valueBytes())
 	JournalWrite(t, system, in, journal.Writing, nil)
 	return queue.AddInFlight(t, system, t.Config.Cost(system, model.CallWrite))
 }
@@ -180,9 +182,6 @@ func Add(t *txn.Txn, system string, attempts uint64, in *Intent) error {
 	t.Self.NextIntent++
 	in.ID, in.State, in.CalledMillis, in.Attempts = t.Self.NextIntent, StateInFlight, t.Now, attempts
 	if err := t.SaveIdentity(); err != nil {
-		return err
-	}
-	if err := table.IntentIDs.At(table.Number(uint64(in.ID))).Put(t.Tx, &agentv1.IntentRef{System: system, Record: in.Record[:]}); err != nil {
 		return err
 	}
 	return Save(t, system, in)
@@ -195,10 +194,7 @@ func Save(t *txn.Txn, system string, in *Intent) error {
 
 // Delete removes an intent from the store.
 func Delete(t *txn.Txn, system string, in *Intent) error {
-	if err := openIntents.At(system, table.ID(in.Record)).Delete(t.Tx); err != nil {
-		return err
-	}
-	return table.IntentIDs.At(table.Number(uint64(in.ID))).Delete(t.Tx)
+	return openIntents.At(system, table.ID(in.Record)).Delete(t.Tx)
 }
 
 // MarkInDoubt records that a write has an ambiguous result.
@@ -233,7 +229,11 @@ func CanStartCreate(t *txn.Txn, system string) (bool, error) {
 }
 
 // SortedFields returns the names of the fields of a write, sorted.
-func SortedFields(m map[crdt.Field]Field) []crdt.Field { return slices.Sorted(maps.Keys(m)) }
+func SortedFields(m map[crdt.Field]Field) []crdt.Field {
+	names := slices.AppendSeq(make([]crdt.Field, 0, len(m)), maps.Keys(m))
+	slices.Sort(names)
+	return names
+}
 
 // WriteOpen reports whether a write to a record is planned, in progress or not yet verified.
 func WriteOpen(tx store.Tx, system string, record crdt.RecordID) (bool, error) {
@@ -248,4 +248,17 @@ func WriteInFlight(t *txn.Txn, system string, key connectors.Key) (bool, error) 
 	}
 	in, err := Load(t, system, id)
 	return in != nil && in.AwaitsDriver(), err
+}
+
+// valueBytes returns the size of the field values in an intent.
+func (in *Intent) valueBytes() (n int) {
+	for _, f := range in.Fields { // in any order
+		for _, v := range f.Before {
+			n += v.Size()
+		}
+		for _, v := range f.Writes {
+			n += v.Size()
+		}
+	}
+	return n
 }

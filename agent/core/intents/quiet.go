@@ -15,20 +15,23 @@ import (
 // crdt.BackfillField, and everything up to the stamp of that mark counts as backfill. So does
 // everything from before a system was first connected.
 
-// LoadBackfillTimes returns the times before which a system's content counts as backfill.
+var backfillTimes = table.BackfillTimes.Buffered()
+
+// LoadBackfillTimes returns the times before which a system's content counts as backfill. A caller that
+// changes them must call PutBackfillTimes.
 func LoadBackfillTimes(t *txn.Txn, system string) (*agentv1.BackfillTimes, error) {
-	return table.BackfillTimes.At(system).Load(t.Tx)
+	return backfillTimes.At(system).Load(t.Tx)
 }
 
 // PutBackfillTimes stores the backfill times of a system.
 func PutBackfillTimes(t *txn.Txn, system string, times *agentv1.BackfillTimes) error {
-	return table.BackfillTimes.At(system).Put(t.Tx, times)
+	return backfillTimes.At(system).Put(t.Tx, times)
 }
 
 // InitBackfillTimes records when a system was first connected, if that is new. A store that
 // replaces a lost one has no first load: the changes that it missed were live edits.
 func InitBackfillTimes(t *txn.Txn, system string, replacesLostStore bool) error {
-	row := table.BackfillTimes.At(system)
+	row := backfillTimes.At(system)
 	times, known, err := row.Get(t.Tx)
 	if err != nil {
 		return err

@@ -56,7 +56,7 @@ func Repeat(t *txn.Txn, system string, in *Intent) error {
 	if err := Save(t, system, in); err != nil {
 		return err
 	}
-	t.AddEffect(effect.Write{System: system, Intent: in.ID, Write: deltaWrite(in)})
+	t.AddEffect(effect.Write{System: system, Intent: in.Ref(), Write: deltaWrite(in)})
 	JournalWrite(t, system, in, journal.Writing, nil)
 	return queue.AddInFlight(t, system, t.Config.Cost(system, model.CallWrite))
 }

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	openIntents        = table.Convert(table.Intents, Encode, Decode)
+	openIntents        = table.Convert(table.Intents, Encode, Decode).Buffered()
 	suspendedIntents   = table.Convert(table.SuspendedIntents, Encode, Decode)
 	unconfirmedIntents = table.Convert(table.UnconfirmedIntents, Encode, Decode)
 )

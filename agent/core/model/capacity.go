@@ -2,7 +2,7 @@ package model
 
 // MaxBatch limits the batch size for which Window allows calls. Larger batches save few requests,
 // and every call in progress is a row in the store.
-const MaxBatch = 256
+const MaxBatch = 512
 
 // CallKind distinguishes calls by how much of a system's capacity they take.
 type CallKind uint8

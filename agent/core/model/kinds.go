@@ -1,7 +1,15 @@
 package model
 
+import "github.com/entente-sync/entente/crdt"
+
 // IntentID identifies one write. It is unique within a store.
 type IntentID uint64
+
+// IntentRef names an open write in the calls that the driver makes for it, and in their results.
+type IntentRef struct {
+	ID     IntentID
+	Record crdt.RecordID
+}
 
 // BrakeKind names the kind of change that a brake stops. It is a bounded set, usable as a metric
 // label. "Out" is from a system to its pact; "in" is from the pact to the system.

@@ -28,6 +28,14 @@ func IsFresh(t *txn.Txn, life crdt.Stamp) bool {
 	return t.Now-t.Self.AheadMillis-life.Millis() < MaxFreshAge.Milliseconds()
 }
 
+// PriorityOfCreate returns the priority of a create that starts without being queued, as one of n.
+func PriorityOfCreate(fresh bool, n int) connectors.Priority {
+	if fresh || n <= backlogMin {
+		return connectors.PriorityLive
+	}
+	return connectors.PriorityBackfill
+}
+
 // Unpark returns a due item with CauseParked to the backlog, ahead of the items that have not had a
 // turn yet. The backlog is ordered by due time alone, so an item that waited there would come after all
 // fresh ones, and after any bulk load. old is the item's current state.

@@ -58,6 +58,7 @@ const (
 	CauseSweep                // a sweep checks the record
 	CauseHint                 // a webhook named the key, which may be outside the system's scope
 	CauseParked               // a fresh item of the backlog waits in the live lane until it is due; see Unpark
+	CauseFeed                 // the feed has new values of a linked record's scalar fields
 )
 
 // SystemState is the stored state of one system.

@@ -1,6 +1,34 @@
 package txn
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Offer is a record that a system has to create or update, because of registers from the feed.
+type Offer struct {
+	System string
+	Record crdt.RecordID
+	Key    connectors.Key // "" if the record is not linked
+	Fresh  bool           // see queue.IsFresh
+}
+
+// Offer makes the step either start the write for o, or queue its record. Most writes thus need no
+// rows in the queue.
+func (t *Txn) Offer(o Offer) {
+	if !slices.Contains(t.offers[max(0, len(t.offers)-8):], o) { // a record's registers mostly arrive together
+		t.offers = append(t.offers, o)
+	}
+}
+
+// TakeOffers returns and forgets the offers of the step. They may have duplicates.
+func (t *Txn) TakeOffers() []Offer {
+	offers := t.offers
+	t.offers = nil
+	return offers
+}
 
 // RequestScheduling makes the step end by starting the due work of a system. The other systems are
 // left alone, so that a step costs the same with any number of them.

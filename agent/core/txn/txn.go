@@ -52,7 +52,8 @@ type Txn struct {
 
 	effects []effect.Effect
 	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
-	lines   []journal.RecordLines
+	journal journal.Batch
+	offers  []Offer
 
 	bound struct { // the last result of SystemsOf
 		pact    crdt.Pact
@@ -60,9 +61,10 @@ type Txn struct {
 	}
 	unscheduled []string // sorted; see RequestScheduling
 
-	parent  *Txn      // set by ForkDryRun
-	preview bool      // made by NewDryRun
-	emitted []crdt.Op // collected only in a preview
+	parent  *Txn                 // set by ForkDryRun
+	preview bool                 // made by NewDryRun
+	emitted []crdt.Op            // collected only in a preview
+	lines   []journal.RecordLine // likewise
 
 	spentBytes int
 	err        error // set by Fail
@@ -82,7 +84,7 @@ func (t *Txn) Finish() ([]effect.Effect, error) {
 	if err := t.flushShadows(); err != nil {
 		return nil, err
 	}
-	if err := journal.AddAll(t.Tx, t.Now, t.lines); err != nil {
+	if err := t.journal.Store(t.Tx, t.Now); err != nil {
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.publish)) {
@@ -117,17 +119,15 @@ func (t *Txn) AddJournalLine(name crdt.Pact, record crdt.RecordID, l journal.Lin
 	if name == "" || record.IsZero() {
 		return
 	}
-	for i := len(t.lines) - 1; i >= 0; i-- { // usually the last one
-		if r := &t.lines[i]; r.Record == record && r.Pact == name {
-			r.Lines = append(r.Lines, l)
-			return
-		}
+	if t.preview {
+		t.lines = append(t.lines, journal.RecordLine{Record: record, Line: l})
+	} else {
+		t.journal.Add(name, record, &l)
 	}
-	t.lines = append(t.lines, journal.RecordLines{Pact: name, Record: record, Lines: []journal.Line{l}})
 }
 
-// JournalLines returns the journal lines that were added so far.
-func (t *Txn) JournalLines() []journal.RecordLines { return t.lines }
+// JournalLines returns the journal lines of a preview.
+func (t *Txn) JournalLines() []journal.RecordLine { return t.lines }
 
 // SpendRow charges the rows of one op, link or hold to the step's write budget. Charge only work
 // that the next step need not repeat; otherwise that step would stop at the same place.

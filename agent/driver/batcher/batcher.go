@@ -7,10 +7,6 @@ import (
 	"time"
 )
 
-// linger is how long a batch stays open when no other batch is running. The
-// effects of one step arrive well within it.
-const linger = 2 * time.Millisecond
-
 // Batcher groups items. Set its fields before the first call of Add. It is safe
 // for concurrent use and must not be copied.
 //
@@ -27,33 +23,42 @@ type Batcher[T any] struct {
 	Slots chan struct{}
 
 	mu      sync.Mutex
-	open    *batch[T] // accepts items; nil if there is none
+	open    *Batch[T] // accepts items; nil if there is none
 	running int
 }
 
-type batch[T any] struct {
+// Batch is a group of items.
+type Batch[T any] struct {
 	items []T
 	ready chan struct{} // signaled when the batch is full or nothing else is running
 }
 
-func (b *batch[T]) signal() {
+func (b *Batch[T]) signal() {
 	select {
 	case b.ready <- struct{}{}:
 	default:
 	}
 }
 
-// Add puts item into a batch. If it is the first item, Add waits until the batch
-// is complete, calls run with it and returns run's error. Otherwise it returns nil
-// at once.
-func (b *Batcher[T]) Add(item T, run func([]T) error) error {
-	current, first := b.join(item)
-	if !first {
-		return nil
+// Add puts item into a batch, and does not block. If that is a new batch, Add returns it, and the
+// caller must pass it to Run once it has added all items that are available now.
+func (b *Batcher[T]) Add(item T) (opened *Batch[T]) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.open == nil {
+		b.open = &Batch[T]{ready: make(chan struct{}, 1)}
+		opened = b.open
 	}
-	if b.Size > 1 {
-		b.wait(current)
+	if b.open.items = append(b.open.items, item); len(b.open.items) >= b.Size {
+		b.open.signal()
+		b.open = nil
 	}
+	return opened
+}
+
+// Run waits until a batch is complete, calls run with its items and returns run's error.
+func (b *Batcher[T]) Run(current *Batch[T], run func([]T) error) error {
+	b.wait(current)
 	if b.Slots != nil {
 		b.Slots <- struct{}{}
 		defer func() { <-b.Slots }()
@@ -63,29 +68,14 @@ func (b *Batcher[T]) Add(item T, run func([]T) error) error {
 	return run(items)
 }
 
-func (b *Batcher[T]) join(item T) (current *batch[T], first bool) {
+func (b *Batcher[T]) wait(current *Batch[T]) {
 	b.mu.Lock()
-	defer b.mu.Unlock()
-	if first = b.open == nil; first {
-		b.open = &batch[T]{ready: make(chan struct{}, 1)}
-	}
-	current = b.open
-	current.items = append(current.items, item)
-	if len(current.items) >= b.Size {
-		b.open = nil
-		current.signal()
-	}
-	return current, first
-}
-
-func (b *Batcher[T]) wait(current *batch[T]) {
-	b.mu.Lock()
-	limit := linger
-	if b.running > 0 {
-		limit = b.MaxWait
-	}
+	waits := b.running > 0 && b.open == current
 	b.mu.Unlock()
-	timer := time.NewTimer(limit)
+	if !waits {
+		return
+	}
+	timer := time.NewTimer(b.MaxWait)
 	defer timer.Stop()
 	select {
 	case <-current.ready:
@@ -93,7 +83,7 @@ func (b *Batcher[T]) wait(current *batch[T]) {
 	}
 }
 
-func (b *Batcher[T]) start(current *batch[T]) []T {
+func (b *Batcher[T]) start(current *Batch[T]) []T {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.open == current {

@@ -17,17 +17,29 @@ func batchSizes(t *testing.T, size, slots int, maxWait time.Duration, arrivals .
 		b := &batcher.Batcher[int]{Size: size, MaxWait: maxWait, Slots: make(chan struct{}, slots)}
 		var mu sync.Mutex
 		var all sync.WaitGroup
+		var opened []*batcher.Batch[int]
+		began := time.Now()
 		for i, at := range arrivals {
-			all.Go(func() {
-				time.Sleep(at)
-				_ = b.Add(i, func(items []int) error {
-					mu.Lock()
-					sizes = append(sizes, len(items))
-					mu.Unlock()
-					time.Sleep(time.Second)
-					return nil
+			time.Sleep(at - time.Since(began))
+			if batch := b.Add(i); batch != nil {
+				opened = append(opened, batch)
+			}
+			if i+1 < len(arrivals) && arrivals[i+1] == at {
+				continue
+			}
+			for _, batch := range opened {
+				all.Go(func() {
+					_ = b.Run(batch, func(items []int) error {
+						mu.Lock()
+						sizes = append(sizes, len(items))
+						mu.Unlock()
+						time.Sleep(time.Second)
+						return nil
+					})
 				})
-			})
+				synctest.Wait()
+			}
+			opened = nil
 		}
 		all.Wait()
 	})

@@ -122,6 +122,7 @@ func (e *Engine) run(tx store.Tx, writes *countingTx, c *call) (err error) {
 			e.config.Sink(eff)
 		}
 	}
+	e.config.Flush()
 	return nil
 }
 
@@ -150,6 +151,9 @@ func (e *Engine) finish(calls []*call, err error) {
 				}
 			}
 		}
+	}
+	e.config.Flush()
+	for _, c := range calls {
 		close(c.done)
 	}
 }

@@ -33,6 +33,9 @@ type Config struct {
 	Core  *model.Config
 	Now   func() time.Time
 	Sink  Sink
+	// Flush, if not nil, is called whenever Sink has received all effects that are ready, so that it can
+	// start them in batches. It must not block or call Step.
+	Flush func()
 	// Committed, if not nil, is called with each event after its step is committed. It must not
 	// block or call Step.
 	Committed func(event.Event)
@@ -68,6 +71,9 @@ type call struct {
 
 // New returns an engine. It starts no goroutines.
 func New(c Config) *Engine {
+	if c.Flush == nil {
+		c.Flush = func() {}
+	}
 	return &Engine{config: c, turn: make(chan struct{}, 1), failed: make(chan struct{})}
 }
 

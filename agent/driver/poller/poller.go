@@ -84,6 +84,7 @@ type Loop struct {
 	missing       atomic.Pointer[[]string] // see MissingFields
 	pollNow       chan struct{}
 	reads         [connectors.PrioritySweep + 1]batcher.Batcher[effect.Read] // by priority
+	cached        batcher.Batcher[*connectors.Record]                        // the reads that config.Listed answers
 }
 
 // New returns a loop that is not running yet.
@@ -99,6 +100,7 @@ func New(c Config) *Loop {
 		c.Listed = &ListedRecords{}
 	}
 	l := &Loop{config: c, pollNow: make(chan struct{}, 1)}
+	l.cached.Size = maxListedRecords
 	for priority := range l.reads {
 		b := &l.reads[priority]
 		b.Size, b.Slots, b.MaxWait = c.ReadBatch, c.Slots, MaxBatchWait(connectors.Priority(priority))

@@ -270,7 +270,7 @@ func TestRead(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := &fake{read: func(context.Context) (connectors.Record, error) { return connectors.Record{}, c.err }}
-			if err := d.loop(nil).Read(t.Context(), effect.Read{System: "tracker", Key: "7"}); err != nil {
+			if err := d.loop(nil).Read(t.Context(), effect.Read{System: "tracker", Key: "7"})(); err != nil {
 				t.Fatal(err)
 			}
 			got := d.received()[0].(event.ReadFailed)
@@ -280,7 +280,7 @@ func TestRead(t *testing.T) {
 		})
 	}
 	d := &fake{ahead: time.Hour, read: func(context.Context) (connectors.Record, error) { return record, nil }}
-	if err := d.loop(nil).Read(t.Context(), effect.Read{System: "tracker", Key: "7"}); err != nil {
+	if err := d.loop(nil).Read(t.Context(), effect.Read{System: "tracker", Key: "7"})(); err != nil {
 		t.Fatal(err)
 	}
 	if got := d.received()[0].(event.Observed); got.Record.Revision != "r1" || got.ClockAhead != time.Hour {
@@ -296,7 +296,7 @@ func TestCanceledReadProducesNoEvent(t *testing.T) {
 		<-ctx.Done()
 		return connectors.Record{}, ctx.Err()
 	}}
-	if err := d.loop(nil).Read(ctx, effect.Read{System: "tracker", Key: "7"}); err != nil || len(d.received()) != 0 {
+	if err := d.loop(nil).Read(ctx, effect.Read{System: "tracker", Key: "7"})(); err != nil || len(d.received()) != 0 {
 		t.Errorf("%v, events %+v", err, d.received())
 	}
 }

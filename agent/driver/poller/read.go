@@ -13,33 +13,57 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// Read performs a read that the core requested and passes it the result. The read
-// may join a batch that another call of Read completes. A read that is cut off by
-// the end of ctx gets no answer; the core requests it again at the next start.
-func (l *Loop) Read(ctx context.Context, r effect.Read) error {
+// Read adds a read that the core requested to a batch, and does not block. If that is a new batch, it
+// returns the function that performs it and passes the core the results. The caller must run that
+// once it has added all reads that are available now. A read that is cut off by the end of ctx gets
+// no answer; the core requests it again at the next start.
+func (l *Loop) Read(ctx context.Context, r effect.Read) (run func() error) {
 	if record := l.config.Listed.take(r.Key); record != nil && r.Listed {
 		l.config.Listed.Invalidate(r.Key)
-		return l.config.Engine.StepAll(l.eventFor(r, connectors.ReadResult{Record: *record}, l.config.Select()))
+		if batch := l.cached.Add(record); batch != nil {
+			return func() error { return l.cached.Run(batch, l.reportCached) }
+		}
+		return nil
 	}
-	return l.reads[r.Priority].Add(r, func(batch []effect.Read) error {
-		keys := make([]connectors.Key, len(batch))
-		for i, r := range batch {
-			keys[i] = r.Key
+	reads := &l.reads[r.Priority]
+	if batch := reads.Add(r); batch != nil {
+		return func() error { return reads.Run(batch, func(all []effect.Read) error { return l.readBatch(ctx, all) }) }
+	}
+	return nil
+}
+
+func (l *Loop) reportCached(records []*connectors.Record) error {
+	l.noteMissingFields(records[len(records)-1], l.config.Select())
+	events := make([]func(int64) event.Event, len(records))
+	for i, record := range records {
+		events[i] = l.observed(record)
+	}
+	return Report(l.config.Engine, events)
+}
+
+func (l *Loop) readBatch(ctx context.Context, batch []effect.Read) error {
+	keys := make([]connectors.Key, len(batch))
+	for i, r := range batch {
+		keys[i] = r.Key
+	}
+	l.config.Gate.Wait(ctx)
+	sel := l.config.Select()
+	results := ReadAll(connectors.WithPriority(ctx, batch[0].Priority), l.config.Connector, keys, sel)
+	if ctx.Err() != nil {
+		return nil
+	}
+	l.config.Gate.Report(results[0].Err)
+	events := make([]func(int64) event.Event, len(batch))
+	for i, r := range batch {
+		l.config.Listed.Invalidate(r.Key)
+		if err := results[i].Err; err != nil {
+			events[i] = l.readFailed(r, err)
+		} else {
+			l.noteMissingFields(&results[i].Record, sel)
+			events[i] = l.observed(&results[i].Record)
 		}
-		l.config.Gate.Wait(ctx)
-		sel := l.config.Select()
-		results := ReadAll(connectors.WithPriority(ctx, r.Priority), l.config.Connector, keys, sel)
-		if ctx.Err() != nil {
-			return nil
-		}
-		l.config.Gate.Report(results[0].Err)
-		events := make([]func(int64) event.Event, len(batch))
-		for i, r := range batch {
-			l.config.Listed.Invalidate(r.Key)
-			events[i] = l.eventFor(r, results[i], sel)
-		}
-		return Report(l.config.Engine, events)
-	})
+	}
+	return Report(l.config.Engine, events)
 }
 
 // ReadAll calls source.Read and returns exactly one result per key. A missing
@@ -67,20 +91,22 @@ func ReadAll(ctx context.Context, source connectors.Source, keys []connectors.Ke
 	return results
 }
 
-// eventFor records the result of a read for the status, and returns the builder of its event.
-func (l *Loop) eventFor(r effect.Read, result connectors.ReadResult, sel connectors.Selection) func(nowMillis int64) event.Event {
-	ahead := ClockOffset(l.config.Connector)
-	if fault := model.FaultOf(result.Err); fault != nil {
-		if fault.Class != connectors.ClassNotFound { // not found is normal after a delete; in other cases the core opens a hold
-			l.config.Failures.Record(result.Err)
-		}
-		return func(now int64) event.Event {
-			return event.ReadFailed{NowMillis: now, System: r.System, Key: r.Key, Fault: *fault, Priority: r.Priority, ClockAhead: ahead}
-		}
+// readFailed records a failed read for the status, and returns the builder of its event.
+func (l *Loop) readFailed(r effect.Read, err error) func(nowMillis int64) event.Event {
+	ahead, fault := ClockOffset(l.config.Connector), model.FaultOf(err)
+	if fault.Class != connectors.ClassNotFound { // not found is normal after a delete; in other cases the core opens a hold
+		l.config.Failures.Record(err)
 	}
-	l.noteMissingFields(&result.Record, sel)
 	return func(now int64) event.Event {
-		return event.Observed{NowMillis: now, System: r.System, Record: result.Record, ClockAhead: ahead}
+		return event.ReadFailed{NowMillis: now, System: r.System, Key: r.Key, Fault: *fault, Priority: r.Priority, ClockAhead: ahead}
+	}
+}
+
+// observed returns the builder of the event for a record that was read.
+func (l *Loop) observed(record *connectors.Record) func(nowMillis int64) event.Event {
+	ahead := ClockOffset(l.config.Connector)
+	return func(now int64) event.Event {
+		return event.Observed{NowMillis: now, System: l.config.System, Record: *record, ClockAhead: ahead}
 	}
 }
 

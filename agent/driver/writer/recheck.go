@@ -22,13 +22,13 @@ var errEdited = errors.New("a field was edited while the write waited")
 
 // withRecheck returns a context in which the connector sends the batch only if its unguarded
 // fields were read within MaxReadAge and still had the values that the core saw.
-func (l *Loop) withRecheck(ctx context.Context, batch []effect.Write) context.Context {
-	batch = slices.DeleteFunc(slices.Clone(batch), func(w effect.Write) bool { return w.Unguarded == nil })
+func (l *Loop) withRecheck(ctx context.Context, batch []*effect.Write) context.Context {
+	batch = slices.DeleteFunc(slices.Clone(batch), func(w *effect.Write) bool { return w.Unguarded == nil })
 	if len(batch) == 0 {
 		return ctx
 	}
 	return connectors.WithPrecondition(ctx, func(ctx context.Context) error {
-		if slices.ContainsFunc(batch, func(w effect.Write) bool { return time.Since(w.Unguarded.ReadAt) > MaxReadAge }) {
+		if slices.ContainsFunc(batch, func(w *effect.Write) bool { return time.Since(w.Unguarded.ReadAt) > MaxReadAge }) {
 			return l.recheck(ctx, batch)
 		}
 		return nil
@@ -37,7 +37,7 @@ func (l *Loop) withRecheck(ctx context.Context, batch []effect.Write) context.Co
 
 // recheck reads the unguarded fields again. It returns a ClassConflict error if one of them
 // has changed, which makes the core merge that edit before it writes.
-func (l *Loop) recheck(ctx context.Context, batch []effect.Write) error {
+func (l *Loop) recheck(ctx context.Context, batch []*effect.Write) error {
 	sel := connectors.Selection{Collections: []connectors.Collection{}}
 	keys := make([]connectors.Key, len(batch))
 	for i, w := range batch {

@@ -83,7 +83,7 @@ func TestUnguardedWriteFollowsAFreshRead(t *testing.T) {
 				err = writer.New(writer.Config{System: "tracker", Connector: d, Engine: d}).Write(t.Context(), effect.Write{
 					Write:     connectors.Write{Kind: connectors.WriteUpdate, Key: "1"},
 					Unguarded: &effect.Unguarded{Fields: map[string]value.Value{"title": value.Text("read")}, ReadAt: d.start.Add(-test.queued)},
-				})
+				})()
 				if err != nil {
 					t.Fatal(err)
 				}

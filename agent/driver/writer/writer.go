@@ -42,6 +42,9 @@ type Config struct {
 	Spool *spool.Spool
 	// Streak receives the result of each write that was sent. It may be nil.
 	Streak *Streak
+	// AwaitRecord, unless it is nil, is called before each write, and blocks while the agent writes
+	// something else to that record.
+	AwaitRecord func(connectors.Key)
 
 	// The following are as in poller.Config, and may be nil.
 	Select   func() connectors.Selection
@@ -55,7 +58,8 @@ type Config struct {
 // Loop writes to one system. Its methods are safe for concurrent use.
 type Loop struct {
 	config Config
-	writes [connectors.PrioritySweep + 1]batcher.Batcher[effect.Write] // by priority
+	writes [connectors.PrioritySweep + 1]batcher.Batcher[*effect.Write] // by priority
+	pacer  pacer
 }
 
 // New returns a loop.
@@ -71,23 +75,36 @@ func New(c Config) *Loop {
 	return l
 }
 
-// Write performs a write and passes the core its outcome and the record as it is
-// afterward. The write may join a batch that another call of Write completes. If
-// ctx has ended, the write is reported as not sent.
-func (l *Loop) Write(ctx context.Context, w effect.Write) error {
-	return l.writes[w.Priority].Add(w, func(batch []effect.Write) error {
-		return l.writeBatch(connectors.WithPriority(ctx, w.Priority), batch)
-	})
+// Write adds a write to a batch, and does not block. If that is a new batch, it returns the function
+// that performs it and passes the core each outcome with the record as it is afterward. The caller
+// must run that once it has added all writes that are available now. If ctx has ended, the writes
+// are reported as not sent.
+func (l *Loop) Write(ctx context.Context, w effect.Write) (run func() error) {
+	l.pacer.add()
+	writes := &l.writes[w.Priority]
+	if batch := writes.Add(&w); batch != nil {
+		return func() error {
+			return writes.Run(batch, func(all []*effect.Write) error { return l.writeBatch(ctx, all) })
+		}
+	}
+	return nil
 }
 
-func (l *Loop) writeBatch(ctx context.Context, batch []effect.Write) error {
+func (l *Loop) writeBatch(ctx context.Context, batch []*effect.Write) error {
+	defer l.pacer.remove(len(batch))
+	ctx = connectors.WithPriority(ctx, batch[0].Priority)
+	if l.config.AwaitRecord != nil {
+		for _, w := range batch {
+			l.config.AwaitRecord(w.Write.Key)
+		}
+	}
 	waited := l.config.Gate.Wait(ctx)
 	call, cancel := withGracePeriod(ctx, stopGrace)
 	defer cancel()
 	sel := l.config.Select()
 	results := make([]connectors.WriteResult, len(batch))
-	var writes []connectors.Write
-	var sent []int // the index in batch of each element of writes
+	writes := make([]connectors.Write, 0, len(batch))
+	sent := make([]int, 0, len(batch)) // the index in batch of each element of writes
 	for i, w := range batch {
 		w.Write.Select = sel
 		switch {
@@ -110,12 +127,14 @@ func (l *Loop) writeBatch(ctx context.Context, batch []effect.Write) error {
 		writes, sent = append(writes, w.Write), append(sent, i)
 	}
 	var calls connectors.CallLog
+	began := time.Now()
 	for i, result := range l.send(l.withRecheck(connectors.WithCallLog(call, &calls), batch), writes) {
-		result.Err = errorForWrite(&batch[sent[i]], result.Err)
+		result.Err = errorForWrite(batch[sent[i]], result.Err)
 		results[sent[i]] = result
-		l.config.Streak.record(&batch[sent[i]], result.Err)
+		l.config.Streak.record(batch[sent[i]], result.Err)
 	}
 	l.readBack(call, batch, results, sel)
+	l.pacer.observe(time.Since(began))
 	return l.report(batch, results, calls.String())
 }
 
@@ -156,7 +175,7 @@ func (l *Loop) send(ctx context.Context, writes []connectors.Write) []connectors
 
 // readBack sets Record in the results of the writes that took effect, may have, or found a changed
 // record. If the read fails, the core requests another.
-func (l *Loop) readBack(ctx context.Context, batch []effect.Write, results []connectors.WriteResult, sel connectors.Selection) {
+func (l *Loop) readBack(ctx context.Context, batch []*effect.Write, results []connectors.WriteResult, sel connectors.Selection) {
 	var keys []connectors.Key
 	var indexes []int
 	for i := range results {
@@ -181,23 +200,32 @@ func (l *Loop) readBack(ctx context.Context, batch []effect.Write, results []con
 }
 
 // report passes the results to the core.
-func (l *Loop) report(batch []effect.Write, results []connectors.WriteResult, calls string) error {
+func (l *Loop) report(batch []*effect.Write, results []connectors.WriteResult, calls string) error {
 	ahead := poller.ClockOffset(l.config.Connector)
 	events := make([]func(int64) event.Event, len(batch))
+	described := ""
 	for i, w := range batch {
-		result, fault := results[i], model.FaultOf(results[i].Err)
+		result, fault := &results[i], model.FaultOf(results[i].Err)
 		if fault != nil && (fault.Class != connectors.ClassNotFound || w.Write.Kind != connectors.WriteDelete) { // not found is no failure for a delete
 			l.config.Failures.Record(result.Err)
 		}
 		l.config.Listed.Invalidate(cmp.Or(w.Write.Key, result.Key))
+		if i == 0 || !sameKeys(w.Write.Fields, batch[i-1].Write.Fields) || !sameKeys(w.Write.Deltas, batch[i-1].Write.Deltas) {
+			described = describeCalls(calls, &w.Write)
+		}
+		calls := described
 		events[i] = func(now int64) event.Event {
 			return event.Written{
 				NowMillis: now, System: w.System, Intent: w.Intent, Receipt: result.Receipt, Fault: fault,
-				Record: result.Record, ClockAhead: ahead, Calls: describeCalls(calls, &w.Write),
+				Record: result.Record, ClockAhead: ahead, Calls: calls,
 			}
 		}
 	}
 	return poller.Report(l.config.Engine, events)
+}
+
+func sameKeys[V any](a, b map[string]V) bool {
+	return maps.EqualFunc(a, b, func(V, V) bool { return true })
 }
 
 // describeCalls returns the requests of a write and the names of the fields that they carried, for

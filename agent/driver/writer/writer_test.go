@@ -116,11 +116,11 @@ func TestReadBack(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := &fake{write: c.do}
-			if err := d.loop().Write(t.Context(), effect.Write{System: "tracker", Intent: 3, Write: c.write}); err != nil {
+			if err := d.loop().Write(t.Context(), effect.Write{System: "tracker", Intent: model.IntentRef{ID: 3}, Write: c.write})(); err != nil {
 				t.Fatal(err)
 			}
 			got := d.events[0].(event.Written)
-			if got.System != "tracker" || got.Intent != 3 || got.NowMillis != 1 || got.ClockAhead != time.Minute {
+			if got.System != "tracker" || got.Intent.ID != 3 || got.NowMillis != 1 || got.ClockAhead != time.Minute {
 				t.Errorf("event %+v", got)
 			}
 			if (got.Fault == nil) != (c.class == "") || got.Fault != nil && got.Fault.Class != c.class {
@@ -142,7 +142,7 @@ func TestReadBack(t *testing.T) {
 
 func TestFaultHasAllDetails(t *testing.T) {
 	d := &fake{write: fails(connectors.ClassInvalid)}
-	if err := d.loop().Write(t.Context(), effect.Write{Write: update}); err != nil {
+	if err := d.loop().Write(t.Context(), effect.Write{Write: update})(); err != nil {
 		t.Fatal(err)
 	}
 	want := model.Fault{Class: connectors.ClassInvalid, Field: "status", Message: "no", RetryAfter: time.Second}
@@ -154,7 +154,7 @@ func TestFaultHasAllDetails(t *testing.T) {
 // A failed read-back does not fail the write.
 func TestReadBackFails(t *testing.T) {
 	d := &fake{failReads: true, write: func(context.Context) (connectors.Receipt, error) { return connectors.Receipt{Key: "7"}, nil }}
-	if err := d.loop().Write(t.Context(), effect.Write{Write: update}); err != nil {
+	if err := d.loop().Write(t.Context(), effect.Write{Write: update})(); err != nil {
 		t.Fatal(err)
 	}
 	if got := d.events[0].(event.Written); got.Fault != nil || got.Record != nil {
@@ -164,7 +164,7 @@ func TestReadBackFails(t *testing.T) {
 
 func TestFailedStepIsReturned(t *testing.T) {
 	d := &fake{fail: errors.New("no space left"), write: fails(connectors.ClassInvalid)}
-	if err := d.loop().Write(t.Context(), effect.Write{Write: update}); !errors.Is(err, d.fail) {
+	if err := d.loop().Write(t.Context(), effect.Write{Write: update})(); !errors.Is(err, d.fail) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -178,7 +178,7 @@ func TestWriteFinishesWithinGrace(t *testing.T) {
 			time.Sleep(9 * time.Second)
 			return connectors.Receipt{Key: "7"}, call.Err()
 		}}
-		if err := d.loop().Write(ctx, effect.Write{Write: update}); err != nil {
+		if err := d.loop().Write(ctx, effect.Write{Write: update})(); err != nil {
 			t.Fatal(err)
 		}
 		if got := d.events[0].(event.Written); got.Fault != nil || got.Record == nil {
@@ -197,7 +197,7 @@ func TestWriteBeyondGraceIsAmbiguous(t *testing.T) {
 			<-call.Done()
 			return connectors.Receipt{}, call.Err()
 		}}
-		if err := d.loop().Write(ctx, effect.Write{Write: update}); err != nil {
+		if err := d.loop().Write(ctx, effect.Write{Write: update})(); err != nil {
 			t.Fatal(err)
 		}
 		if took := time.Since(began); took != 10*time.Second {
@@ -218,7 +218,7 @@ func TestNoWriteStartsAfterShutdown(t *testing.T) {
 		return connectors.Receipt{}, nil
 	}}
 	for i, w := range []connectors.Write{{Kind: connectors.WriteCreate}, update} {
-		if err := d.loop().Write(ctx, effect.Write{Write: w}); err != nil || len(d.events) != i+1 {
+		if err := d.loop().Write(ctx, effect.Write{Write: w})(); err != nil || len(d.events) != i+1 {
 			t.Fatalf("%s: %v, events %+v", w.Kind, err, d.events)
 		}
 		if e, ok := d.events[i].(event.Written); !ok || e.Fault == nil || e.Fault.Class != connectors.ClassUnavailable {
@@ -229,7 +229,7 @@ func TestNoWriteStartsAfterShutdown(t *testing.T) {
 
 func TestFind(t *testing.T) {
 	d := &fake{}
-	request := effect.Find{System: "tracker", Intent: 4, Correlation: "c"}
+	request := effect.Find{System: "tracker", Intent: model.IntentRef{ID: 4}, Correlation: "c"}
 	if err := d.loop().Find(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
@@ -244,7 +244,7 @@ func TestFind(t *testing.T) {
 	if unable.Fault == nil || unable.Fault.Class != connectors.ClassInvalid || unable.Fault.Message == "" {
 		t.Errorf("connector without Find: %+v", unable)
 	}
-	if found.Fault != nil || found.Intent != 4 || len(found.Keys) != 1 || found.Keys[0] != "c" {
+	if found.Fault != nil || found.Intent.ID != 4 || len(found.Keys) != 1 || found.Keys[0] != "c" {
 		t.Errorf("event %+v", found)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

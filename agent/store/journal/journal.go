@@ -1,16 +1,25 @@
 // Package journal stores the timeline of each record: the edits that the agent captured, received,
 // wrote or held, and why. It serves diagnostics and undo; syncing never reads it. It stores no
 // field values, only the IDs of the ops that hold them. Its functions operate on a [store.Tx].
+//
+// A row costs far more than a line, so the lines of one step share a page, and each pact's pages are
+// numbered in sequence. After a number of pages, an index by record is written for all of them at
+// once. A reader looks the record up in each index, and searches the pages that follow the last one.
 package journal
 
 import (
+	"errors"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// LinesMax limits the lines of one record that one step adds. Further lines are dropped.
+// LinesMax limits the lines of one record in a page. Further lines are dropped.
 const LinesMax = 256
 
 // noteBytesMax limits the length of Line.Note and Line.By.
@@ -66,94 +75,117 @@ type Line struct {
 	Note     string // human-readable; never contains field values
 }
 
-// RecordLines holds lines of one record, in order.
-type RecordLines struct {
-	Pact   crdt.Pact
+// RecordLine is a line with its record.
+type RecordLine struct {
 	Record crdt.RecordID
-	Lines  []Line
+	Line
 }
-
-// stepRecordsMax limits the records in one row of table.JournalTimes.
-const stepRecordsMax = 256
 
 var (
-	timelines = table.ConvertWire(table.JournalLines, encodeLines, decodeLines)
-	steps     = table.Convert(table.JournalTimes, encodeStep, decodeStep)
-	states    = table.JournalStates.Buffered()
+	pages  = table.ConvertWire(table.JournalPages, encodePage, decodePage)
+	states = table.JournalStates.Buffered()
 )
 
-// step is a row of the index by time.
-type step struct {
-	records []crdt.RecordID
-	bytes   int64 // of the lines that were added with it, and of the row itself
+// Batch collects the lines of one step. The zero value is empty.
+type Batch struct {
+	pages []*pageBuilder
 }
 
-// Add appends lines that happened at atMillis to a record's timeline.
-func Add(tx store.Tx, pact crdt.Pact, record crdt.RecordID, atMillis int64, lines []Line) error {
-	if len(lines) == 0 {
-		return nil
-	}
-	return AddAll(tx, atMillis, []RecordLines{{pact, record, lines}})
-}
-
-// AddAll is like Add for several records, which must differ. It is cheaper, because they share a
-// row of the index.
-func AddAll(tx store.Tx, atMillis int64, all []RecordLines) error {
-	for len(all) > 0 {
-		n := 1
-		for n < min(len(all), stepRecordsMax) && all[n].Pact == all[0].Pact {
-			n++
+// Add appends a line to a record's timeline. It ignores l.AtMillis.
+func (b *Batch) Add(pact crdt.Pact, record crdt.RecordID, l *Line) {
+	for _, p := range slices.Backward(b.pages) {
+		if p.pact == pact {
+			if p.add(record, l) {
+				return
+			}
+			break
 		}
-		if err := addStep(tx, all[0].Pact, atMillis, all[:n]); err != nil {
+	}
+	p := &pageBuilder{pact: pact}
+	p.add(record, l)
+	b.pages = append(b.pages, p)
+}
+
+// Store writes the lines, which happened at atMillis.
+func (b *Batch) Store(tx store.Tx, atMillis int64) error {
+	for _, p := range b.pages {
+		p.atMillis = max(atMillis, 0)
+		if err := storePage(tx, p.pact, &p.page); err != nil {
 			return err
 		}
-		all = all[n:]
 	}
 	return nil
 }
 
-func addStep(tx store.Tx, pact crdt.Pact, atMillis int64, all []RecordLines) error {
+// Add stores lines that happened at atMillis in a record's timeline.
+func Add(tx store.Tx, pact crdt.Pact, record crdt.RecordID, atMillis int64, lines []Line) error {
+	var b Batch
+	for i := range lines {
+		b.Add(pact, record, &lines[i])
+	}
+	return b.Store(tx, atMillis)
+}
+
+func storePage(tx store.Tx, pact crdt.Pact, p *page) error {
 	state, err := states.At(string(pact)).Load(tx)
 	if err != nil {
 		return err
 	}
-	index := steps.At(timePart(atMillis), string(pact), table.Number(state.Steps))
-	s := step{records: make([]crdt.RecordID, len(all)), bytes: int64(len(index.Key()))}
-	for i, r := range all {
-		row := linesRow(pact, r.Record, atMillis, state.Steps)
-		size, err := row.Write(tx, r.Lines[:min(len(r.Lines), LinesMax)])
-		if err != nil {
-			return err
-		}
-		s.records[i] = r.Record
-		s.bytes += int64(len(row.Key()) + size + len(r.Record))
-	}
-	if err := index.Put(tx, s); err != nil {
+	size, err := pages.At(string(pact), table.Number(state.Parts)).Write(tx, p)
+	if err != nil {
 		return err
 	}
-	state.Bytes += s.bytes
-	state.Steps++
+	if err := addPart(tx, pact, state, p.atMillis, &agentv1.JournalPart{Bytes: int64(size + keyBytes(pact))}); err != nil {
+		return err
+	}
+	state.UnindexedRecords += uint64(p.len())
+	if state.UnindexedRecords >= unindexedRecordsMax || state.Parts-state.FirstUnindexed >= unindexedPagesMax {
+		if err := storeIndex(tx, pact, state); err != nil {
+			return err
+		}
+	}
 	return states.At(string(pact)).Put(tx, state)
 }
 
-// Scan calls fn for each line of a record from sinceMillis on, oldest first, until fn returns
-// store.ErrStop.
+// keyBytes estimates the size of a key in the journal of a pact.
+func keyBytes(pact crdt.Pact) int { return len(pact) + 16 }
+
+// addPart records for Prune that the rows with the number state.Parts were written.
+func addPart(tx store.Tx, pact crdt.Pact, state *agentv1.JournalState, atMillis int64, part *agentv1.JournalPart) error {
+	part.Bytes += int64(keyBytes(pact) + proto.Size(part))
+	row := table.JournalTimes.At(timePart(atMillis), string(pact), table.Number(state.Parts))
+	state.Bytes += part.Bytes
+	state.Parts++
+	return row.Put(tx, part)
+}
+
+// Scan calls fn for each line of a record from sinceMillis on, in the order in which they were added,
+// until fn returns store.ErrStop.
 func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, fn func(Line) error) error {
-	rows := timelines.Range(string(pact), table.ID(record)).From(linesRow(pact, record, sinceMillis, 0).Key())
-	return rows.Scan(tx, func(key table.Key, lines []Line) error {
-		for _, line := range lines {
-			line.AtMillis = int64(key.Number(2))
-			if err := fn(line); err != nil {
-				return err
-			}
+	numbers, err := findPages(tx, pact, record)
+	if err != nil {
+		return err
+	}
+	for _, number := range numbers {
+		p, ok, err := pages.At(string(pact), table.Number(number)).Get(tx)
+		if err != nil {
+			return err
 		}
-		return nil
-	})
+		if !ok || p.atMillis < sinceMillis {
+			continue
+		}
+		if err := p.scan(record, fn); errors.Is(err, store.ErrStop) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Prune deletes the oldest lines while they are older than beforeMillis or the journal is larger than
-// bytesMax. It stops once it has deleted rowsMax rows, each holding the lines of one record from one
-// step, and then reports whether more are due.
+// bytesMax. It stops once it has deleted rowsMax pages and rows of indexes, and then reports whether
+// more are due.
 func Prune(tx store.Tx, beforeMillis, bytesMax int64, rowsMax int) (more bool, err error) {
 	var bytes int64
 	err = states.Range().Scan(tx, func(_ table.Key, state *agentv1.JournalState) error {
@@ -163,23 +195,26 @@ func Prune(tx store.Tx, beforeMillis, bytesMax int64, rowsMax int) (more bool, e
 	if err != nil {
 		return false, err
 	}
-	err = steps.Range().Scan(tx, func(key table.Key, s step) error {
+	err = table.JournalTimes.Range().Scan(tx, func(key table.Key, part *agentv1.JournalPart) error {
 		due := int64(key.Number(0)) < beforeMillis || bytes > bytesMax
 		if more = due && rowsMax <= 0; more || !due {
 			return store.ErrStop
 		}
-		rowsMax, bytes = rowsMax-len(s.records), bytes-s.bytes
-		return deleteStep(tx, key, s)
+		rowsMax, bytes = rowsMax-max(len(part.Prefixes), 1), bytes-part.Bytes
+		return deletePart(tx, key, part)
 	})
 	return more, err
 }
 
-func deleteStep(tx store.Tx, key table.Key, s step) error {
-	pact := key.Text(1)
-	for _, record := range s.records {
-		if err := linesRow(crdt.Pact(pact), record, int64(key.Number(0)), key.Number(2)).Delete(tx); err != nil {
+func deletePart(tx store.Tx, key table.Key, part *agentv1.JournalPart) error {
+	pact, number := key.Text(1), key.Text(2)
+	for _, prefix := range part.Prefixes {
+		if err := table.JournalIndexes.At(pact, string(prefix), number).Delete(tx); err != nil {
 			return err
 		}
+	}
+	if err := pages.At(pact, number).Delete(tx); err != nil {
+		return err
 	}
 	if err := tx.Delete(key); err != nil {
 		return err
@@ -188,12 +223,8 @@ func deleteStep(tx store.Tx, key table.Key, s step) error {
 	if err != nil || !ok { // the pact is being erased
 		return err
 	}
-	state.Bytes -= s.bytes
+	state.Bytes -= part.Bytes
 	return states.At(pact).Put(tx, state)
-}
-
-func linesRow(pact crdt.Pact, record crdt.RecordID, atMillis int64, step uint64) table.Row[[]Line] {
-	return timelines.At(string(pact), table.ID(record), timePart(atMillis), table.Number(step))
 }
 
 // timePart converts a time to a key part. Times before 1970 become 0.

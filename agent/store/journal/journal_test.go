@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,17 +28,77 @@ func sample() []Line {
 }
 
 func TestRowsRoundTrip(t *testing.T) {
-	lines := sample()
-	lines[0].AtMillis, lines[1].AtMillis = 0, 0 // the time is in the key
-	tabletest.Check(t, timelines, lines)
-	tabletest.Check(t, steps, step{records: []crdt.RecordID{{1}, {2}}, bytes: 3})
+	var b Batch
+	for _, l := range sample() {
+		b.Add("p", crdt.RecordID{1}, &l)
+	}
+	tabletest.Check(t, pages, &b.pages[0].page)
+	var got []Line
+	err := store.NewMemory().Update(func(tx store.Tx) error {
+		return errors.Join(b.Store(tx, 5), Scan(tx, "p", crdt.RecordID{1}, 0, func(l Line) error { got = append(got, l); return nil }))
+	})
+	if err != nil || !reflect.DeepEqual(got, sample()) {
+		t.Errorf("got %+v (%v), want %+v", got, err, sample())
+	}
+}
+
+// Steps of one record fill a sparse index, and large steps a dense one.
+func TestIndexesFindAllLinesAndArePruned(t *testing.T) {
+	id := func(n int) crdt.RecordID { return crdt.RecordID{byte(n >> 8), byte(n)} }
+	want := map[crdt.RecordID][]int64{}
+	err := store.NewMemory().Update(func(tx store.Tx) error {
+		at := int64(0)
+		for _, run := range []struct{ steps, records int }{{2*unindexedPagesMax + 5, 1}, {40, 600}, {unindexedPagesMax + 9, 2}} {
+			for range run.steps {
+				var b Batch
+				at++
+				for i := range run.records {
+					record := id((int(at)*7 + i) % 700)
+					b.Add("p", record, &Line{Kind: Edited, Intent: uint64(at)})
+					want[record] = append(want[record], at)
+				}
+				if err := b.Store(tx, at); err != nil {
+					return err
+				}
+			}
+		}
+		for _, before := range []int64{0, 2*unindexedPagesMax + 20} {
+			if err := prune(tx, before, 1<<20); err != nil {
+				return err
+			}
+			for n := 0; n < 700; n += 9 {
+				var got []int64
+				err := Scan(tx, "p", id(n), 0, func(l Line) error { got = append(got, int64(l.Intent)); return nil })
+				last, lastErr := LastMillis(tx, "p", id(n))
+				kept := slices.DeleteFunc(slices.Clone(want[id(n)]), func(at int64) bool { return at < before })
+				if err != nil || lastErr != nil || !slices.Equal(got, kept) || last != kept[len(kept)-1] {
+					t.Fatalf("record %d: got %v, the last at %d (%v, %v), want %v", n, got, last, err, lastErr, kept)
+				}
+			}
+		}
+		rows := 0
+		err := errors.Join(prune(tx, at+1, 1<<20), tx.Scan(nil, nil, func(_, _ []byte) error { rows++; return nil }))
+		if state, _ := states.At("p").Load(tx); rows != 1 || state.Bytes != 0 {
+			t.Errorf("%d rows and %d bytes are left, want only the state", rows, state.Bytes)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 func TestPruneKeepsTheNewestLinesWithinTheSizeLimit(t *testing.T) {
 	const limit = 20_000
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		for at := range int64(100) {
-			if err := AddAll(tx, at, []RecordLines{{"p", crdt.RecordID{1}, sample()}, {"p", crdt.RecordID{2}, sample()}, {"q", crdt.RecordID{1}, sample()}}); err != nil {
+			var b Batch
+			for _, l := range sample() {
+				b.Add("p", crdt.RecordID{1}, &l)
+				b.Add("p", crdt.RecordID{2}, &l)
+				b.Add("q", crdt.RecordID{1}, &l)
+			}
+			if err := b.Store(tx, at); err != nil {
 				return err
 			}
 		}

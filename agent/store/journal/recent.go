@@ -42,15 +42,19 @@ func ScanRecent(tx store.Tx, before Change, fn func(Change) error) error {
 		start := table.JournalTimes.At(timePart(startMillis)).Key()
 		var window []Change
 		tooMany := false
-		err := steps.Range().From(start).Scan(tx, func(key table.Key, s step) error {
+		err := table.JournalTimes.Range().From(start).Keys(tx, func(key table.Key) error {
 			if end != nil && bytes.Compare(key, end) >= 0 {
 				return store.ErrStop
 			}
 			if tooMany = len(window) >= windowRows && width > 1; tooMany {
 				return store.ErrStop
 			}
-			for _, record := range s.records {
-				if c := (Change{int64(key.Number(0)), crdt.Pact(key.Text(1)), record}); before.Pact == "" || compare(c, before) < 0 {
+			p, ok, err := pages.At(key.Text(1), key.Text(2)).Get(tx)
+			if err != nil || !ok { // an index
+				return err
+			}
+			for i := range p.len() {
+				if c := (Change{int64(key.Number(0)), crdt.Pact(key.Text(1)), p.record(i)}); before.Pact == "" || compare(c, before) < 0 {
 					window = append(window, c)
 				}
 			}
@@ -81,10 +85,19 @@ func ScanRecent(tx store.Tx, before Change, fn func(Change) error) error {
 }
 
 // LastMillis returns the time of a record's newest line, or 0 if it has none.
-func LastMillis(tx store.Tx, pact crdt.Pact, record crdt.RecordID) (last int64, err error) {
-	err = table.JournalLines.Range(string(pact), table.ID(record)).Keys(tx, func(key table.Key) error {
-		last = int64(key.Number(2))
-		return nil
-	})
-	return last, err
+func LastMillis(tx store.Tx, pact crdt.Pact, record crdt.RecordID) (int64, error) {
+	numbers, err := findPages(tx, pact, record)
+	if err != nil {
+		return 0, err
+	}
+	for _, number := range slices.Backward(numbers) {
+		p, ok, err := pages.At(string(pact), table.Number(number)).Get(tx)
+		if err != nil {
+			return 0, err
+		}
+		if ok && p.find(record) >= 0 {
+			return p.atMillis, nil
+		}
+	}
+	return 0, nil
 }

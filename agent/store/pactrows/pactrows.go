@@ -101,7 +101,7 @@ func Erase(db store.Store, name crdt.Pact) error {
 			return err
 		}
 	}
-	for _, filter := range table.PactFilters(string(name), systems) {
+	for _, filter := range table.PactFilters(string(name)) {
 		if err := deleteRows(db, filter.Prefix, filter.Match); err != nil {
 			return err
 		}

@@ -1,8 +1,6 @@
 package table
 
 import (
-	"slices"
-
 	"github.com/entente-sync/entente/agent/store"
 )
 
@@ -28,7 +26,7 @@ func OperatorPrefixes() [][]byte {
 	return [][]byte{
 		Pauses.At().Key(), Brakes.At().Key(), BindingVersions.At().Key(), ActiveBindings.At().Key(), PactOrigins.At().Key(), BoundSystems.At().Key(),
 		Jobs.At().Key(), JobItems.At().Key(), SelectedRecords.At().Key(), BackfillTimes.At().Key(),
-		JournalLines.At().Key(), JournalTimes.At().Key(), JournalStates.At().Key(), Undos.At().Key(),
+		JournalPages.At().Key(), JournalIndexes.At().Key(), JournalTimes.At().Key(), JournalStates.At().Key(), Undos.At().Key(),
 	}
 }
 
@@ -38,14 +36,10 @@ type Filter struct {
 	Match  func(store.Tx, Key) (bool, error)
 }
 
-// PactFilters selects the rows of a pact and its systems in the tables whose keys begin with neither.
-func PactFilters(name string, systems []string) []Filter {
+// PactFilters selects the rows of a pact in the tables whose keys begin with neither a pact nor a system.
+func PactFilters(name string) []Filter {
 	return []Filter{
 		{JournalTimes.At().Key(), func(_ store.Tx, key Key) (bool, error) { return key.Text(1) == name, nil }},
-		{IntentIDs.At().Key(), func(tx store.Tx, key Key) (bool, error) {
-			ref, err := IntentIDs.At(key.Text(0)).Load(tx)
-			return slices.Contains(systems, ref.GetSystem()), err
-		}},
 		{Undos.At().Key(), func(tx store.Tx, key Key) (bool, error) {
 			undo, err := Undos.At(key.Text(0)).Load(tx)
 			return undo.GetPact() == name, err

@@ -45,9 +45,10 @@ var (
 	NaturalIDs       = defineRefs('g', "natural IDs of unlinked records", system, localKey)
 
 	// agent/store/journal
-	JournalLines  = define[agentv1.JournalLines]('J', "journal lines", pact, record, number("time"), number("step"))
-	JournalTimes  = define[agentv1.JournalStep]('K', "journal times", number("time"), pact, number("step"))
-	JournalStates = define[agentv1.JournalState](':', "journal states", pact)
+	JournalPages   = define[agentv1.JournalPage]('J', "journal pages", pact, number("part"))
+	JournalIndexes = define[agentv1.JournalIndex]('j', "journal indexes", pact, text("hash prefix"), number("part"))
+	JournalTimes   = define[agentv1.JournalPart]('K', "journal times", number("time"), pact, number("part"))
+	JournalStates  = define[agentv1.JournalState](':', "journal states", pact)
 
 	// agent/store/revision
 	BindingVersions = define[agentv1.BindingVersion]('v', "binding versions", system, number("number"))
@@ -82,7 +83,6 @@ var (
 
 	// agent/core/intents
 	Intents            = define[agentv1.Intent]('i', "intents", system, record)
-	IntentIDs          = define[agentv1.IntentRef]('j', "intent IDs", number("intent"))
 	SuspendedIntents   = define[agentv1.Intent]('I', "suspended intents", system, record)
 	UnconfirmedIntents = define[agentv1.Intent]('~', "unconfirmed intents", system, record, number("intent"))
 	BackfillTimes      = define[agentv1.BackfillTimes]('%', "backfill times", system)

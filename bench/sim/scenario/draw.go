@@ -34,7 +34,19 @@ func Draw(seed uint64, rng *rand.Rand) Plan {
 	p.drawLateWrites(seed)
 	p.drawTriggers(seed)
 	p.KeyDelay = []int{0, 3, 15, 100}[Rand(seed, 1<<33+19).IntN(4)]
+	p.drawUniqueRevisions(Rand(seed, 1<<33+41))
 	return p
+}
+
+// drawUniqueRevisions lets agents update some systems without reading them first. A simulated system
+// reuses revisions only after a restore.
+func (p *Plan) drawUniqueRevisions(rng *rand.Rand) {
+	for i := range p.Systems {
+		if s := &p.Systems[i]; rng.IntN(2) == 0 && s.Caps.Conditional && p.FollowUp != SystemRestore {
+			s.Caps.UniqueRevisions = true
+			s.traits = append(s.traits, "unique revisions")
+		}
+	}
 }
 
 func drawBase(rng *rand.Rand) Plan {

@@ -1287,59 +1287,6 @@ func (x *EntryInput) GetBytes() int64 {
 	return 0
 }
 
-// IntentRef is the key of an Intent.
-type IntentRef struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	System        string                 `protobuf:"bytes,1,opt,name=system" json:"system,omitempty"`
-	Record        []byte                 `protobuf:"bytes,2,opt,name=record" json:"record,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *IntentRef) Reset() {
-	*x = IntentRef{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *IntentRef) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*IntentRef) ProtoMessage() {}
-
-func (x *IntentRef) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use IntentRef.ProtoReflect.Descriptor instead.
-func (*IntentRef) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
-}
-
-func (x *IntentRef) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *IntentRef) GetRecord() []byte {
-	if x != nil {
-		return x.Record
-	}
-	return nil
-}
-
 // BackfillTimes holds the times before which a system's content counts as backfill.
 type BackfillTimes struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -1351,7 +1298,7 @@ type BackfillTimes struct {
 
 func (x *BackfillTimes) Reset() {
 	*x = BackfillTimes{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1363,7 +1310,7 @@ func (x *BackfillTimes) String() string {
 func (*BackfillTimes) ProtoMessage() {}
 
 func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1376,7 +1323,7 @@ func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillTimes.ProtoReflect.Descriptor instead.
 func (*BackfillTimes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BackfillTimes) GetConnectedMillis() int64 {
@@ -1405,7 +1352,7 @@ type Duplicate struct {
 
 func (x *Duplicate) Reset() {
 	*x = Duplicate{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1364,7 @@ func (x *Duplicate) String() string {
 func (*Duplicate) ProtoMessage() {}
 
 func (x *Duplicate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1377,7 @@ func (x *Duplicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Duplicate.ProtoReflect.Descriptor instead.
 func (*Duplicate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Duplicate) GetCreate() *Intent {
@@ -1467,7 +1414,7 @@ type DefendedEdit struct {
 
 func (x *DefendedEdit) Reset() {
 	*x = DefendedEdit{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1479,7 +1426,7 @@ func (x *DefendedEdit) String() string {
 func (*DefendedEdit) ProtoMessage() {}
 
 func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1492,7 +1439,7 @@ func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefendedEdit.ProtoReflect.Descriptor instead.
 func (*DefendedEdit) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DefendedEdit) GetOp() *OpID {
@@ -1535,7 +1482,7 @@ type Ancestor struct {
 
 func (x *Ancestor) Reset() {
 	*x = Ancestor{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1494,7 @@ func (x *Ancestor) String() string {
 func (*Ancestor) ProtoMessage() {}
 
 func (x *Ancestor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1507,7 @@ func (x *Ancestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ancestor.ProtoReflect.Descriptor instead.
 func (*Ancestor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Ancestor) GetOp() *OpID {
@@ -1594,7 +1541,7 @@ type RefRewrite struct {
 
 func (x *RefRewrite) Reset() {
 	*x = RefRewrite{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1553,7 @@ func (x *RefRewrite) String() string {
 func (*RefRewrite) ProtoMessage() {}
 
 func (x *RefRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1566,7 @@ func (x *RefRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefRewrite.ProtoReflect.Descriptor instead.
 func (*RefRewrite) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RefRewrite) GetFrom() string {
@@ -1640,7 +1587,7 @@ type FileSum struct {
 
 func (x *FileSum) Reset() {
 	*x = FileSum{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1652,7 +1599,7 @@ func (x *FileSum) String() string {
 func (*FileSum) ProtoMessage() {}
 
 func (x *FileSum) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1665,7 +1612,7 @@ func (x *FileSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSum.ProtoReflect.Descriptor instead.
 func (*FileSum) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FileSum) GetSha256() []byte {
@@ -1712,7 +1659,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1671,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1684,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Job) GetKind() uint32 {
@@ -1903,7 +1850,7 @@ type JobCounts struct {
 
 func (x *JobCounts) Reset() {
 	*x = JobCounts{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1915,7 +1862,7 @@ func (x *JobCounts) String() string {
 func (*JobCounts) ProtoMessage() {}
 
 func (x *JobCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1928,7 +1875,7 @@ func (x *JobCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCounts.ProtoReflect.Descriptor instead.
 func (*JobCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JobCounts) GetShared() uint64 {
@@ -1993,7 +1940,7 @@ type WriteCounts struct {
 
 func (x *WriteCounts) Reset() {
 	*x = WriteCounts{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2005,7 +1952,7 @@ func (x *WriteCounts) String() string {
 func (*WriteCounts) ProtoMessage() {}
 
 func (x *WriteCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2018,7 +1965,7 @@ func (x *WriteCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteCounts.ProtoReflect.Descriptor instead.
 func (*WriteCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WriteCounts) GetRecords() uint64 {
@@ -2063,7 +2010,7 @@ type JobItem struct {
 
 func (x *JobItem) Reset() {
 	*x = JobItem{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2022,7 @@ func (x *JobItem) String() string {
 func (*JobItem) ProtoMessage() {}
 
 func (x *JobItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2035,7 @@ func (x *JobItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobItem.ProtoReflect.Descriptor instead.
 func (*JobItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JobItem) GetIssued() bool {
@@ -2146,7 +2093,7 @@ type Sweep struct {
 
 func (x *Sweep) Reset() {
 	*x = Sweep{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2158,7 +2105,7 @@ func (x *Sweep) String() string {
 func (*Sweep) ProtoMessage() {}
 
 func (x *Sweep) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2171,7 +2118,7 @@ func (x *Sweep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sweep.ProtoReflect.Descriptor instead.
 func (*Sweep) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Sweep) GetDueMillis() int64 {
@@ -2251,7 +2198,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2263,7 +2210,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2276,7 +2223,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -2326,7 +2273,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2285,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2298,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -2393,7 +2340,7 @@ type HeadState struct {
 
 func (x *HeadState) Reset() {
 	*x = HeadState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2405,7 +2352,7 @@ func (x *HeadState) String() string {
 func (*HeadState) ProtoMessage() {}
 
 func (x *HeadState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2418,7 +2365,7 @@ func (x *HeadState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeadState.ProtoReflect.Descriptor instead.
 func (*HeadState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HeadState) GetDelivered() []uint64 {
@@ -2501,7 +2448,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2513,7 +2460,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2526,7 +2473,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PartnerHead) GetMatchedMillis() int64 {
@@ -2596,7 +2543,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2608,7 +2555,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2621,7 +2568,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -2767,10 +2714,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\binternal\x18\x04 \x01(\bR\binternal\x12\x18\n" +
 	"\aseconds\x18\x05 \x01(\x03R\aseconds\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x14\n" +
-	"\x05bytes\x18\a \x01(\x03R\x05bytes\";\n" +
-	"\tIntentRef\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
-	"\x06record\x18\x02 \x01(\fR\x06record\"_\n" +
+	"\x05bytes\x18\a \x01(\x03R\x05bytes\"_\n" +
 	"\rBackfillTimes\x12)\n" +
 	"\x10connected_millis\x18\x01 \x01(\x03R\x0fconnectedMillis\x12#\n" +
 	"\rbefore_millis\x18\x02 \x01(\x03R\fbeforeMillis\"~\n" +
@@ -2897,7 +2841,7 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),      // 0: entente.agent.v1.Identity
 	(*SystemState)(nil),   // 1: entente.agent.v1.SystemState
@@ -2913,49 +2857,48 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Intent)(nil),        // 11: entente.agent.v1.Intent
 	(*IntentField)(nil),   // 12: entente.agent.v1.IntentField
 	(*EntryInput)(nil),    // 13: entente.agent.v1.EntryInput
-	(*IntentRef)(nil),     // 14: entente.agent.v1.IntentRef
-	(*BackfillTimes)(nil), // 15: entente.agent.v1.BackfillTimes
-	(*Duplicate)(nil),     // 16: entente.agent.v1.Duplicate
-	(*DefendedEdit)(nil),  // 17: entente.agent.v1.DefendedEdit
-	(*Ancestor)(nil),      // 18: entente.agent.v1.Ancestor
-	(*RefRewrite)(nil),    // 19: entente.agent.v1.RefRewrite
-	(*FileSum)(nil),       // 20: entente.agent.v1.FileSum
-	(*Job)(nil),           // 21: entente.agent.v1.Job
-	(*JobCounts)(nil),     // 22: entente.agent.v1.JobCounts
-	(*WriteCounts)(nil),   // 23: entente.agent.v1.WriteCounts
-	(*JobItem)(nil),       // 24: entente.agent.v1.JobItem
-	(*Sweep)(nil),         // 25: entente.agent.v1.Sweep
-	(*Pause)(nil),         // 26: entente.agent.v1.Pause
-	(*SyncLoop)(nil),      // 27: entente.agent.v1.SyncLoop
-	(*HeadState)(nil),     // 28: entente.agent.v1.HeadState
-	(*PartnerHead)(nil),   // 29: entente.agent.v1.PartnerHead
-	(*LostOp)(nil),        // 30: entente.agent.v1.LostOp
-	(*OpID)(nil),          // 31: entente.agent.v1.OpID
-	(*LocalValue)(nil),    // 32: entente.agent.v1.LocalValue
-	(*Version)(nil),       // 33: entente.agent.v1.Version
-	(*Base)(nil),          // 34: entente.agent.v1.Base
-	(*Position)(nil),      // 35: entente.agent.v1.Position
+	(*BackfillTimes)(nil), // 14: entente.agent.v1.BackfillTimes
+	(*Duplicate)(nil),     // 15: entente.agent.v1.Duplicate
+	(*DefendedEdit)(nil),  // 16: entente.agent.v1.DefendedEdit
+	(*Ancestor)(nil),      // 17: entente.agent.v1.Ancestor
+	(*RefRewrite)(nil),    // 18: entente.agent.v1.RefRewrite
+	(*FileSum)(nil),       // 19: entente.agent.v1.FileSum
+	(*Job)(nil),           // 20: entente.agent.v1.Job
+	(*JobCounts)(nil),     // 21: entente.agent.v1.JobCounts
+	(*WriteCounts)(nil),   // 22: entente.agent.v1.WriteCounts
+	(*JobItem)(nil),       // 23: entente.agent.v1.JobItem
+	(*Sweep)(nil),         // 24: entente.agent.v1.Sweep
+	(*Pause)(nil),         // 25: entente.agent.v1.Pause
+	(*SyncLoop)(nil),      // 26: entente.agent.v1.SyncLoop
+	(*HeadState)(nil),     // 27: entente.agent.v1.HeadState
+	(*PartnerHead)(nil),   // 28: entente.agent.v1.PartnerHead
+	(*LostOp)(nil),        // 29: entente.agent.v1.LostOp
+	(*OpID)(nil),          // 30: entente.agent.v1.OpID
+	(*LocalValue)(nil),    // 31: entente.agent.v1.LocalValue
+	(*Version)(nil),       // 32: entente.agent.v1.Version
+	(*Base)(nil),          // 33: entente.agent.v1.Base
+	(*Position)(nil),      // 34: entente.agent.v1.Position
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
-	31, // 0: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
-	31, // 1: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
-	31, // 2: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
-	31, // 3: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
+	30, // 0: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	30, // 1: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
+	30, // 2: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
+	30, // 3: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
 	12, // 4: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
 	13, // 5: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
-	31, // 6: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	32, // 7: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
-	32, // 8: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
-	33, // 9: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
+	30, // 6: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
+	31, // 7: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
+	31, // 8: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
+	32, // 9: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
 	11, // 10: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	31, // 11: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	34, // 12: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	18, // 13: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	31, // 14: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	35, // 15: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	22, // 16: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
-	23, // 17: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
-	31, // 18: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	30, // 11: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	33, // 12: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	17, // 13: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	30, // 14: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	34, // 15: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	21, // 16: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
+	22, // 17: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
+	30, // 18: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
 	19, // [19:19] is the sub-list for method output_type
 	19, // [19:19] is the sub-list for method input_type
 	19, // [19:19] is the sub-list for extension type_name
@@ -2975,7 +2918,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   31,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1926,28 +1926,33 @@ func (x *UnlinkedRecord) GetOutOfScope() bool {
 	return false
 }
 
-// JournalLines holds the events of one record that have the same time.
-type JournalLines struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Lines         []*JournalLine         `protobuf:"bytes,1,rep,name=lines" json:"lines,omitempty"`
+// JournalPage holds the lines that one step added for up to 256 records of a pact.
+type JournalPage struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	AtMillis  int64                  `protobuf:"varint,1,opt,name=at_millis,json=atMillis" json:"at_millis,omitempty"`
+	Records   []byte                 `protobuf:"bytes,2,opt,name=records" json:"records,omitempty"` // their IDs, 16 bytes each
+	Templates []*JournalTemplate     `protobuf:"bytes,3,rep,name=templates" json:"templates,omitempty"`
+	// Seven varints for each line: the positions of its record and its template, the seqs of its op
+	// and its base, the op's stamp and uncertainty in milliseconds, and the write concerned.
+	Lines         []byte `protobuf:"bytes,4,opt,name=lines" json:"lines,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *JournalLines) Reset() {
-	*x = JournalLines{}
+func (x *JournalPage) Reset() {
+	*x = JournalPage{}
 	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *JournalLines) String() string {
+func (x *JournalPage) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*JournalLines) ProtoMessage() {}
+func (*JournalPage) ProtoMessage() {}
 
-func (x *JournalLines) ProtoReflect() protoreflect.Message {
+func (x *JournalPage) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1959,83 +1964,153 @@ func (x *JournalLines) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
-func (*JournalLines) Descriptor() ([]byte, []int) {
+// Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
+func (*JournalPage) Descriptor() ([]byte, []int) {
 	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *JournalLines) GetLines() []*JournalLine {
+func (x *JournalPage) GetAtMillis() int64 {
 	if x != nil {
-		return x.Lines
+		return x.AtMillis
 	}
-	return nil
+	return 0
 }
 
-// JournalStep lists records that got journal lines in one step.
-type JournalStep struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Records       [][]byte               `protobuf:"bytes,1,rep,name=records" json:"records,omitempty"`
-	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes" json:"bytes,omitempty"` // the size of those lines and of this row
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *JournalStep) Reset() {
-	*x = JournalStep{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *JournalStep) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*JournalStep) ProtoMessage() {}
-
-func (x *JournalStep) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use JournalStep.ProtoReflect.Descriptor instead.
-func (*JournalStep) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
-}
-
-func (x *JournalStep) GetRecords() [][]byte {
+func (x *JournalPage) GetRecords() []byte {
 	if x != nil {
 		return x.Records
 	}
 	return nil
 }
 
-func (x *JournalStep) GetBytes() int64 {
+func (x *JournalPage) GetTemplates() []*JournalTemplate {
+	if x != nil {
+		return x.Templates
+	}
+	return nil
+}
+
+func (x *JournalPage) GetLines() []byte {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
+// JournalIndex lists the pages that may have lines of the records whose hashes share a prefix.
+type JournalIndex struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// For each record of a page: the CRC-32C of its ID in 4 bytes, and as a varint the difference
+	// between the number of this index and that of the page.
+	Entries       []byte `protobuf:"bytes,1,opt,name=entries" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalIndex) Reset() {
+	*x = JournalIndex{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalIndex) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalIndex) ProtoMessage() {}
+
+func (x *JournalIndex) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalIndex.ProtoReflect.Descriptor instead.
+func (*JournalIndex) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *JournalIndex) GetEntries() []byte {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+// JournalPart describes a JournalPage, or the JournalIndex rows that have the same number.
+type JournalPart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bytes         int64                  `protobuf:"varint,1,opt,name=bytes" json:"bytes,omitempty"`      // the size of those rows and of this one
+	Prefixes      [][]byte               `protobuf:"bytes,2,rep,name=prefixes" json:"prefixes,omitempty"` // of the JournalIndex rows; empty for a page
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalPart) Reset() {
+	*x = JournalPart{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalPart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalPart) ProtoMessage() {}
+
+func (x *JournalPart) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalPart.ProtoReflect.Descriptor instead.
+func (*JournalPart) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *JournalPart) GetBytes() int64 {
 	if x != nil {
 		return x.Bytes
 	}
 	return 0
 }
 
+func (x *JournalPart) GetPrefixes() [][]byte {
+	if x != nil {
+		return x.Prefixes
+	}
+	return nil
+}
+
 // JournalState summarizes the journal of one pact.
 type JournalState struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Bytes         int64                  `protobuf:"varint,1,opt,name=bytes" json:"bytes,omitempty"` // the sum over its JournalSteps
-	Steps         uint64                 `protobuf:"varint,2,opt,name=steps" json:"steps,omitempty"` // the number of JournalSteps ever written
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Bytes            int64                  `protobuf:"varint,1,opt,name=bytes" json:"bytes,omitempty"`                                               // the sum over its JournalParts
+	Parts            uint64                 `protobuf:"varint,2,opt,name=parts" json:"parts,omitempty"`                                               // the number of JournalParts ever written
+	FirstUnindexed   uint64                 `protobuf:"varint,3,opt,name=first_unindexed,json=firstUnindexed" json:"first_unindexed,omitempty"`       // the number of the first page that no index covers
+	UnindexedRecords uint64                 `protobuf:"varint,4,opt,name=unindexed_records,json=unindexedRecords" json:"unindexed_records,omitempty"` // the sum over the pages from that one on
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +2122,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +2135,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JournalState) GetBytes() int64 {
@@ -2070,48 +2145,59 @@ func (x *JournalState) GetBytes() int64 {
 	return 0
 }
 
-func (x *JournalState) GetSteps() uint64 {
+func (x *JournalState) GetParts() uint64 {
 	if x != nil {
-		return x.Steps
+		return x.Parts
 	}
 	return 0
 }
 
-// JournalLine is one event in a record's timeline. It contains no field values.
-type JournalLine struct {
-	state             protoimpl.MessageState `protogen:"open.v1"`
-	Kind              string                 `protobuf:"bytes,1,opt,name=kind" json:"kind,omitempty"` // see journal.Kind
-	System            string                 `protobuf:"bytes,2,opt,name=system" json:"system,omitempty"`
-	Field             string                 `protobuf:"bytes,3,opt,name=field" json:"field,omitempty"`
-	Op                *OpID                  `protobuf:"bytes,4,opt,name=op" json:"op,omitempty"`
-	Base              *OpID                  `protobuf:"bytes,5,opt,name=base" json:"base,omitempty"`                                                     // the op that op was based on or lost to
-	Stamp             uint64                 `protobuf:"fixed64,6,opt,name=stamp" json:"stamp,omitempty"`                                                 // of op
-	EvidenceClass     uint32                 `protobuf:"varint,7,opt,name=evidence_class,json=evidenceClass" json:"evidence_class,omitempty"`             // see crdt.EvidenceClass
-	UncertaintyMillis uint32                 `protobuf:"varint,8,opt,name=uncertainty_millis,json=uncertaintyMillis" json:"uncertainty_millis,omitempty"` // a duration
-	By                string                 `protobuf:"bytes,9,opt,name=by" json:"by,omitempty"`                                                         // the editing user
-	Binding           uint32                 `protobuf:"varint,10,opt,name=binding" json:"binding,omitempty"`                                             // revision of the binding that was applied
-	Intent            uint64                 `protobuf:"varint,11,opt,name=intent" json:"intent,omitempty"`                                               // the write concerned
-	Code              string                 `protobuf:"bytes,12,opt,name=code" json:"code,omitempty"`                                                    // of a hold, refusal or fault
-	Note              string                 `protobuf:"bytes,13,opt,name=note" json:"note,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+func (x *JournalState) GetFirstUnindexed() uint64 {
+	if x != nil {
+		return x.FirstUnindexed
+	}
+	return 0
 }
 
-func (x *JournalLine) Reset() {
-	*x = JournalLine{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+func (x *JournalState) GetUnindexedRecords() uint64 {
+	if x != nil {
+		return x.UnindexedRecords
+	}
+	return 0
+}
+
+// JournalTemplate is what similar lines of a JournalPage have in common. It contains no field values.
+type JournalTemplate struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind" json:"kind,omitempty"` // see journal.Kind
+	System        string                 `protobuf:"bytes,2,opt,name=system" json:"system,omitempty"`
+	Field         string                 `protobuf:"bytes,3,opt,name=field" json:"field,omitempty"`
+	Op            *OpID                  `protobuf:"bytes,4,opt,name=op" json:"op,omitempty"`                                             // without seq
+	Base          *OpID                  `protobuf:"bytes,5,opt,name=base" json:"base,omitempty"`                                         // the op that op was based on or lost to, without seq
+	EvidenceClass uint32                 `protobuf:"varint,6,opt,name=evidence_class,json=evidenceClass" json:"evidence_class,omitempty"` // see crdt.EvidenceClass
+	By            string                 `protobuf:"bytes,7,opt,name=by" json:"by,omitempty"`                                             // the editing user
+	Binding       uint32                 `protobuf:"varint,8,opt,name=binding" json:"binding,omitempty"`                                  // revision of the binding that was applied
+	Code          string                 `protobuf:"bytes,9,opt,name=code" json:"code,omitempty"`                                         // of a hold, refusal or fault
+	Note          string                 `protobuf:"bytes,10,opt,name=note" json:"note,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalTemplate) Reset() {
+	*x = JournalTemplate{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *JournalLine) String() string {
+func (x *JournalTemplate) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*JournalLine) ProtoMessage() {}
+func (*JournalTemplate) ProtoMessage() {}
 
-func (x *JournalLine) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,96 +2208,75 @@ func (x *JournalLine) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use JournalLine.ProtoReflect.Descriptor instead.
-func (*JournalLine) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+// Deprecated: Use JournalTemplate.ProtoReflect.Descriptor instead.
+func (*JournalTemplate) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
-func (x *JournalLine) GetKind() string {
+func (x *JournalTemplate) GetKind() string {
 	if x != nil {
 		return x.Kind
 	}
 	return ""
 }
 
-func (x *JournalLine) GetSystem() string {
+func (x *JournalTemplate) GetSystem() string {
 	if x != nil {
 		return x.System
 	}
 	return ""
 }
 
-func (x *JournalLine) GetField() string {
+func (x *JournalTemplate) GetField() string {
 	if x != nil {
 		return x.Field
 	}
 	return ""
 }
 
-func (x *JournalLine) GetOp() *OpID {
+func (x *JournalTemplate) GetOp() *OpID {
 	if x != nil {
 		return x.Op
 	}
 	return nil
 }
 
-func (x *JournalLine) GetBase() *OpID {
+func (x *JournalTemplate) GetBase() *OpID {
 	if x != nil {
 		return x.Base
 	}
 	return nil
 }
 
-func (x *JournalLine) GetStamp() uint64 {
-	if x != nil {
-		return x.Stamp
-	}
-	return 0
-}
-
-func (x *JournalLine) GetEvidenceClass() uint32 {
+func (x *JournalTemplate) GetEvidenceClass() uint32 {
 	if x != nil {
 		return x.EvidenceClass
 	}
 	return 0
 }
 
-func (x *JournalLine) GetUncertaintyMillis() uint32 {
-	if x != nil {
-		return x.UncertaintyMillis
-	}
-	return 0
-}
-
-func (x *JournalLine) GetBy() string {
+func (x *JournalTemplate) GetBy() string {
 	if x != nil {
 		return x.By
 	}
 	return ""
 }
 
-func (x *JournalLine) GetBinding() uint32 {
+func (x *JournalTemplate) GetBinding() uint32 {
 	if x != nil {
 		return x.Binding
 	}
 	return 0
 }
 
-func (x *JournalLine) GetIntent() uint64 {
-	if x != nil {
-		return x.Intent
-	}
-	return 0
-}
-
-func (x *JournalLine) GetCode() string {
+func (x *JournalTemplate) GetCode() string {
 	if x != nil {
 		return x.Code
 	}
 	return ""
 }
 
-func (x *JournalLine) GetNote() string {
+func (x *JournalTemplate) GetNote() string {
 	if x != nil {
 		return x.Note
 	}
@@ -2235,7 +2300,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2247,7 +2312,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2260,7 +2325,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2332,7 +2397,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2344,7 +2409,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2357,7 +2422,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2384,7 +2449,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2396,7 +2461,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2409,7 +2474,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2430,7 +2495,7 @@ type BoundSystem struct {
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2442,7 +2507,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2455,7 +2520,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2488,7 +2553,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2565,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2578,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -2578,7 +2643,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2590,7 +2655,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2603,7 +2668,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -2645,7 +2710,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2657,7 +2722,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2860,30 +2925,34 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\"2\n" +
 	"\x0eUnlinkedRecord\x12 \n" +
 	"\fout_of_scope\x18\x01 \x01(\bR\n" +
-	"outOfScope\"C\n" +
-	"\fJournalLines\x123\n" +
-	"\x05lines\x18\x01 \x03(\v2\x1d.entente.agent.v1.JournalLineR\x05lines\"=\n" +
-	"\vJournalStep\x12\x18\n" +
-	"\arecords\x18\x01 \x03(\fR\arecords\x12\x14\n" +
-	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\":\n" +
+	"outOfScope\"\x9b\x01\n" +
+	"\vJournalPage\x12\x1b\n" +
+	"\tat_millis\x18\x01 \x01(\x03R\batMillis\x12\x18\n" +
+	"\arecords\x18\x02 \x01(\fR\arecords\x12?\n" +
+	"\ttemplates\x18\x03 \x03(\v2!.entente.agent.v1.JournalTemplateR\ttemplates\x12\x14\n" +
+	"\x05lines\x18\x04 \x01(\fR\x05lines\"(\n" +
+	"\fJournalIndex\x12\x18\n" +
+	"\aentries\x18\x01 \x01(\fR\aentries\"?\n" +
+	"\vJournalPart\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1a\n" +
+	"\bprefixes\x18\x02 \x03(\fR\bprefixes\"\x90\x01\n" +
 	"\fJournalState\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x14\n" +
-	"\x05steps\x18\x02 \x01(\x04R\x05steps\"\xf9\x02\n" +
-	"\vJournalLine\x12\x12\n" +
+	"\x05parts\x18\x02 \x01(\x04R\x05parts\x12'\n" +
+	"\x0ffirst_unindexed\x18\x03 \x01(\x04R\x0efirstUnindexed\x12+\n" +
+	"\x11unindexed_records\x18\x04 \x01(\x04R\x10unindexedRecords\"\xa0\x02\n" +
+	"\x0fJournalTemplate\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12&\n" +
 	"\x02op\x18\x04 \x01(\v2\x16.entente.agent.v1.OpIDR\x02op\x12*\n" +
-	"\x04base\x18\x05 \x01(\v2\x16.entente.agent.v1.OpIDR\x04base\x12\x14\n" +
-	"\x05stamp\x18\x06 \x01(\x06R\x05stamp\x12%\n" +
-	"\x0eevidence_class\x18\a \x01(\rR\revidenceClass\x12-\n" +
-	"\x12uncertainty_millis\x18\b \x01(\rR\x11uncertaintyMillis\x12\x0e\n" +
-	"\x02by\x18\t \x01(\tR\x02by\x12\x18\n" +
-	"\abinding\x18\n" +
-	" \x01(\rR\abinding\x12\x16\n" +
-	"\x06intent\x18\v \x01(\x04R\x06intent\x12\x12\n" +
-	"\x04code\x18\f \x01(\tR\x04code\x12\x12\n" +
-	"\x04note\x18\r \x01(\tR\x04note\"\xc9\x01\n" +
+	"\x04base\x18\x05 \x01(\v2\x16.entente.agent.v1.OpIDR\x04base\x12%\n" +
+	"\x0eevidence_class\x18\x06 \x01(\rR\revidenceClass\x12\x0e\n" +
+	"\x02by\x18\a \x01(\tR\x02by\x12\x18\n" +
+	"\abinding\x18\b \x01(\rR\abinding\x12\x12\n" +
+	"\x04code\x18\t \x01(\tR\x04code\x12\x12\n" +
+	"\x04note\x18\n" +
+	" \x01(\tR\x04note\"\xc9\x01\n" +
 	"\x0eBindingVersion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\rR\brevision\x12\x1b\n" +
@@ -2928,7 +2997,7 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Feed)(nil),            // 0: entente.agent.v1.Feed
 	(*Bucket)(nil),          // 1: entente.agent.v1.Bucket
@@ -2957,45 +3026,46 @@ var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*ChildLink)(nil),       // 24: entente.agent.v1.ChildLink
 	(*LeftoverEntries)(nil), // 25: entente.agent.v1.LeftoverEntries
 	(*UnlinkedRecord)(nil),  // 26: entente.agent.v1.UnlinkedRecord
-	(*JournalLines)(nil),    // 27: entente.agent.v1.JournalLines
-	(*JournalStep)(nil),     // 28: entente.agent.v1.JournalStep
-	(*JournalState)(nil),    // 29: entente.agent.v1.JournalState
-	(*JournalLine)(nil),     // 30: entente.agent.v1.JournalLine
-	(*BindingVersion)(nil),  // 31: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),   // 32: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),      // 33: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),     // 34: entente.agent.v1.BoundSystem
-	(*Undo)(nil),            // 35: entente.agent.v1.Undo
-	(*UndoItem)(nil),        // 36: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),      // 37: entente.agent.v1.Usage.Site
-	(*Position)(nil),        // 38: entente.agent.v1.Position
-	(*OpID)(nil),            // 39: entente.agent.v1.OpID
-	(*Base)(nil),            // 40: entente.agent.v1.Base
-	(*Version)(nil),         // 41: entente.agent.v1.Version
+	(*JournalPage)(nil),     // 27: entente.agent.v1.JournalPage
+	(*JournalIndex)(nil),    // 28: entente.agent.v1.JournalIndex
+	(*JournalPart)(nil),     // 29: entente.agent.v1.JournalPart
+	(*JournalState)(nil),    // 30: entente.agent.v1.JournalState
+	(*JournalTemplate)(nil), // 31: entente.agent.v1.JournalTemplate
+	(*BindingVersion)(nil),  // 32: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),   // 33: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),      // 34: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),     // 35: entente.agent.v1.BoundSystem
+	(*Undo)(nil),            // 36: entente.agent.v1.Undo
+	(*UndoItem)(nil),        // 37: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),      // 38: entente.agent.v1.Usage.Site
+	(*Position)(nil),        // 39: entente.agent.v1.Position
+	(*OpID)(nil),            // 40: entente.agent.v1.OpID
+	(*Base)(nil),            // 41: entente.agent.v1.Base
+	(*Version)(nil),         // 42: entente.agent.v1.Version
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	3,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	38, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	39, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	4,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
-	37, // 3: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	38, // 3: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	3,  // 4: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
 	6,  // 5: entente.agent.v1.RecordRegisters.registers:type_name -> entente.agent.v1.Register
-	39, // 6: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	39, // 7: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	40, // 6: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	40, // 7: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
 	14, // 8: entente.agent.v1.OutboxPage.entries:type_name -> entente.agent.v1.OutboxEntry
-	39, // 9: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
-	40, // 10: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
+	40, // 9: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
+	41, // 10: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
 	18, // 11: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
-	41, // 12: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
+	42, // 12: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
 	19, // 13: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
 	20, // 14: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
-	39, // 15: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	30, // 16: entente.agent.v1.JournalLines.lines:type_name -> entente.agent.v1.JournalLine
-	39, // 17: entente.agent.v1.JournalLine.op:type_name -> entente.agent.v1.OpID
-	39, // 18: entente.agent.v1.JournalLine.base:type_name -> entente.agent.v1.OpID
-	36, // 19: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	39, // 20: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	39, // 21: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	40, // 15: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	31, // 16: entente.agent.v1.JournalPage.templates:type_name -> entente.agent.v1.JournalTemplate
+	40, // 17: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
+	40, // 18: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
+	37, // 19: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	40, // 20: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	40, // 21: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
 	22, // [22:22] is the sub-list for method output_type
 	22, // [22:22] is the sub-list for method input_type
 	22, // [22:22] is the sub-list for extension type_name
@@ -3015,7 +3085,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   38,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

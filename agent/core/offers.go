@@ -1,0 +1,117 @@
+package core
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/pauses"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+)
+
+// handleOffers starts the writes for the records that the feed has changed in this step, and queues the
+// records that must wait or be read.
+func handleOffers(t *txn.Txn) error {
+	offers := t.TakeOffers()
+	if len(offers) == 0 {
+		return nil
+	}
+	// Starting a record may look for others in the queue, so those that are certain to wait go first.
+	var updates, creates []txn.Offer
+	seen, idle := make(map[txn.Offer]bool, len(offers)), map[string]bool{}
+	for _, o := range offers {
+		if seen[o] {
+			continue
+		}
+		seen[o] = true
+		var err error
+		if _, known := idle[o.System]; !known {
+			if idle[o.System], err = isCaughtUp(t, o.System); err != nil {
+				return err
+			}
+		}
+		switch sys := t.Config.Systems[o.System]; {
+		case idle[o.System] && o.Key != "" && pipeline.CanWriteFromShadow(&sys.Capabilities):
+			updates = append(updates, o)
+		case idle[o.System] && o.Key == "" && sys.Capabilities.Correlation: // otherwise creates take turns
+			creates = append(creates, o)
+		default:
+			if err := enqueueOffer(t, o); err != nil {
+				return err
+			}
+		}
+	}
+	t.RenewBudget()
+	for _, o := range slices.Concat(updates, creates) {
+		if err := startOffer(t, o, len(creates)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// canSkipQueue reports whether a system may sync a record that is not queued.
+func canSkipQueue(t *txn.Txn, system string) (bool, error) {
+	// A reference to a record that is not queued counts as one that is not coming.
+	if t.Config.Draining || t.Self.Superseded != 0 || refs.IsTarget(t, system) {
+		return false, nil
+	}
+	if paused, err := pauses.Refresh(t, system); err != nil || paused {
+		return false, err
+	}
+	return isReady(t, system)
+}
+
+// isCaughtUp reports whether a system can start new work without overtaking a queued item.
+func isCaughtUp(t *txn.Txn, system string) (bool, error) {
+	if ok, err := canSkipQueue(t, system); err != nil || !ok {
+		return false, err
+	}
+	if st, err := queue.LoadSystemState(t.Tx, system); err != nil || st.Items == 0 {
+		return err == nil, err
+	}
+	for _, lane := range []queue.Lane{queue.Live, queue.Backlog} {
+		if _, due, ok, err := queue.NextItem(t, lane, system); err != nil || ok && !queue.IsNotYetDue(t, due) {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// startOffer starts the write for o, unless the system or the step is full or the record has other
+// work pending. creates is the number of creates that the step was offered.
+func startOffer(t *txn.Txn, o txn.Offer, creates int) error {
+	st, err := queue.LoadSystemState(t.Tx, o.System)
+	if err != nil {
+		return err
+	}
+	waits := t.BudgetExhausted() || int(st.InFlight) >= t.Config.Capacity(o.System)
+	if !waits && st.Items > 0 {
+		if _, waits, err = queue.Load(t, o.System, itemOf(o)); err != nil {
+			return err
+		}
+	}
+	switch {
+	case waits:
+		return enqueueOffer(t, o)
+	case o.Key != "":
+		return startUpdate(t, o.System, o.Record, o.Key)
+	}
+	return startRemoteRecord(t, o.System, o.Record, 0, queue.PriorityOfCreate(o.Fresh, creates))
+}
+
+func enqueueOffer(t *txn.Txn, o txn.Offer) error {
+	cause := queue.CauseOther
+	if sys := t.Config.Systems[o.System]; o.Key != "" && pipeline.CanWriteFromShadow(&sys.Capabilities) {
+		cause = queue.CauseFeed
+	}
+	return queue.EnqueueItem(t, o.System, itemOf(o), t.Now, o.Fresh, cause)
+}
+
+func itemOf(o txn.Offer) queue.Item {
+	if o.Key == "" {
+		return queue.RecordItem(o.Record)
+	}
+	return queue.KeyItem(o.Key)
+}

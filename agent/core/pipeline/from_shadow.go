@@ -1,0 +1,123 @@
+package pipeline
+
+import (
+	"maps"
+
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// CanWriteFromShadow reports whether a system rejects every update that was planned from an outdated
+// shadow.
+func CanWriteFromShadow(c *connectors.Capabilities) bool { return c.Conditional && c.UniqueRevisions }
+
+// WriteFromShadow starts the update of a linked record without reading it, and reports whether it did.
+// If not, the caller must queue a read. The record must have no other work pending.
+//
+// The update is planned as if a read had returned the shadow, and is conditional on the shadow's
+// revision, so it fails if the record has an edit that is not captured. Whatever its result, a read
+// follows and goes through all stages.
+func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) (started bool, err error) {
+	rc := record.NewContext(t, system)
+	if rc.Shadow, err = t.LoadShadow(system, id); err != nil || rc.Shadow == nil || rc.Shadow.Key != key {
+		return false, err
+	}
+	if settled, err := isSettled(t, rc); err != nil || !settled {
+		return false, err
+	}
+	sh := rc.Shadow
+	rc.Rec, rc.FromShadow = &connectors.Record{Key: key, Revision: sh.Revision}, true
+	outdated, err := listOutdated(t, rc)
+	if err != nil || len(outdated) == 0 {
+		return false, err
+	}
+	in := &intents.Intent{Kind: connectors.WriteUpdate, Record: id, Key: key, Revision: sh.Revision, Mark: sh.HistoryID, Fields: map[crdt.Field]intents.Field{}}
+	update := connectors.Write{Kind: connectors.WriteUpdate, Key: key, IfRevision: sh.Revision, Fields: model.Tuple{}}
+	for _, f := range outdated {
+		rc.Rec.Fields = sh.Fields[f].Observed.Tuple()
+		w, ok, err := fields.KindOf(rc.Pact, f).Plan(t, rc, f)
+		if err != nil || !ok {
+			return false, err
+		}
+		for name := range w.Writes {
+			if _, known := rc.Rec.Fields[name]; !known { // the rule sets a further field, unless that has the value
+				return false, nil
+			}
+		}
+		in.Fields[f] = w
+		maps.Copy(update.Fields, w.Writes)
+	}
+	return true, intents.StartWrite(t, system, 0, in, update)
+}
+
+// isSettled reports whether the last read of a record left nothing open, so that another read of the
+// same revision would only apply newer registers.
+func isSettled(t *txn.Txn, rc *record.Context) (bool, error) {
+	sh := rc.Shadow
+	if !CanWriteFromShadow(&rc.Sys.Capabilities) || sh.Revision == "" || sh.State() != shadow.Synced || sh.SplitWrites ||
+		sh.Generation != t.Self.Generation || sh.Binding != rc.Sys.Binding.Revision() {
+		return false, nil
+	}
+	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
+	if err != nil || life.IsZero() || lifecycle.IsDeleted(&life) {
+		return false, err
+	}
+	if open, err := intents.Load(t, rc.System, sh.ID); err != nil || open != nil {
+		return false, err
+	}
+	if late, err := intents.UnconfirmedWrites(t, rc.System, sh.ID); err != nil || len(late) > 0 {
+		return false, err
+	}
+	if held, err := holds.OfRecord(t.Tx, rc.System, sh.ID); err != nil || len(held) > 0 {
+		return false, err
+	}
+	conflicts, err := inbox.ConflictsOf(t.Tx, life.Op.Key)
+	return len(conflicts) == 0, err
+}
+
+// listOutdated returns the received scalar fields whose shadows lack the pact's version. It returns
+// none if one of them cannot be planned without a read.
+func listOutdated(t *txn.Txn, rc *record.Context) (outdated []crdt.Field, err error) {
+	for _, f := range rc.Sys.Binding.Fields() {
+		want, err := t.DesiredRegister(rc.Key(f))
+		if err != nil {
+			return nil, err
+		}
+		sh := rc.Shadow.Fields[f]
+		if want.IsZero() || want.Op.ID() == sh.Version.ID || !rc.Sys.Binding.Receives(f) {
+			continue
+		}
+		if sh.Observed == "" || sh.Debounce != nil || !isSelfContained(rc, f) {
+			return nil, nil
+		}
+		outdated = append(outdated, f)
+	}
+	return outdated, nil
+}
+
+// isSelfContained reports whether the write of f depends only on its register and its local values,
+// and not on a conflict policy, a workflow, other records or entries.
+func isSelfContained(rc *record.Context, f crdt.Field) bool {
+	field, ok := rc.Pact.Field(f)
+	if !ok || field.Policy() != pact.PolicyNewest || rc.Sys.Binding.UsesTransitions(f) {
+		return false
+	}
+	switch field.Type {
+	case pact.TypeText, pact.TypeNumber, pact.TypeDecimal, pact.TypeBool, pact.TypeDate, pact.TypeDateTime, pact.TypeJSON,
+		pact.TypeEmail, pact.TypeMoney, pact.TypeTextList:
+		return true
+	case pact.TypeEnum, pact.TypeRichText: // entries are written before a status, and images refer to attachments
+		return len(rc.Sys.Binding.Collections()) == 0
+	}
+	return false
+}
