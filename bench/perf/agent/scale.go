@@ -36,16 +36,17 @@ func scale(ctx context.Context, s *settings, r *report.Run, dir string) error {
 			continue
 		}
 		at := fmt.Sprintf(" at %s linked records", report.Short(float64(size)))
-		loaded, err := b.rate("fill", size-linked, s.Records)
+		loaded, _, err := b.rate("fill", size-linked, s.Records)
 		if err != nil {
 			return err
 		}
-		changed, err := b.rate("edit", scalePasses*tenth, tenth)
+		changed, cpu, err := b.rate("edit", scalePasses*tenth, tenth)
 		if err != nil {
 			return err
 		}
 		r.Add("scale: new records, ending"+at, "records/s", loaded)
 		r.Add("scale: changes"+at, "records/s", changed)
+		r.Add("scale: CPU time per change"+at, "µs", 1e6*cpu)
 		if linked = size; size == tenth {
 			first = changed
 			continue
@@ -59,17 +60,18 @@ func scale(ctx context.Context, s *settings, r *report.Run, dir string) error {
 	return nil
 }
 
-// rate creates or edits n records, at most step in each request, and returns the records per second.
-func (b *testbed) rate(action string, n, step int) (float64, error) {
+// rate creates or edits n records, at most step in each request. It returns the records per second,
+// and the agent's seconds of CPU time per record.
+func (b *testbed) rate(action string, n, step int) (perSecond, cpu float64, err error) {
 	seconds := 0.0
 	for done := 0; done < n; done += step {
 		a, err := b.source.call(action, min(step, n-done))
 		if err != nil {
-			return 0, err
+			return 0, 0, err
 		}
-		seconds += a.Acked
+		seconds, cpu = seconds+a.Acked, cpu+a.CPU
 	}
-	return float64(n) / seconds, nil
+	return float64(n) / seconds, cpu / float64(n), nil
 }
 
 // footprint lets the source agent rest, and then records its memory and the size of its store.
