@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"slices"
+
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -57,6 +59,7 @@ func (r storeReader) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int) 
 			return nil // a reseed precedes all new ops, and a superseded agent sends none
 		}
 		entries, err := outbox.Unacked(tx, pact, from, maxOps)
+		ops = slices.Grow(ops, len(entries))
 		bytes := 0
 		for i := range entries {
 			e := &entries[i]

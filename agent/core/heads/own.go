@@ -78,28 +78,18 @@ func lostKey(name crdt.Pact, k table.Key) crdt.Key {
 
 // isMissing reports whether the inbox has neither the op on key nor a greater version.
 func (l lostOp) isMissing(tx store.Tx, key crdt.Key) (bool, error) {
-	r, err := inbox.Register(tx, key)
+	r, err := inbox.Unsigned(tx, key)
 	return txn.IsOlderThan(&r, l.stamp, l.id.Author), err
 }
 
-// CheckCovered raises an alarm unless the inbox reflects the given entries of the outbox. The hub
-// must have acknowledged them, and the feed must be complete up to their offsets.
-func CheckCovered(t *txn.Txn, covered []outbox.Entry) error {
-	for i := range covered {
-		op := &covered[i].Op
-		index, ok := inbox.BucketOf(op.Key)
-		if !ok {
-			continue
-		}
-		missing, err := lostOp{op.ID(), op.Stamp}.isMissing(t.Tx, op.Key)
-		if err == nil && missing {
-			err = recordLostOp(t, op, index)
-		}
-		if err != nil {
-			return err
-		}
+// CheckCovered raises an alarm unless received, the version in the inbox, is op or a greater one. The hub
+// must have acknowledged op, and the feed must be complete up to its offset.
+func CheckCovered(t *txn.Txn, op *crdt.Op, received *crdt.Register) error {
+	index, ok := inbox.BucketOf(op.Key)
+	if !ok || !txn.IsOlderThan(received, op.Stamp, op.Author) {
+		return nil
 	}
-	return nil
+	return recordLostOp(t, op, index)
 }
 
 // recordLostOp raises the alarm for op, unless this agent has dropped ops of its bucket.

@@ -23,6 +23,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -83,7 +85,7 @@ func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
 // caughtUp means that the feed had been read to its head before.
 func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp bool) error {
 	key := r.Op.Key
-	undeleted, err := isUndelete(t, r)
+	stored, err := inbox.Unsigned(t.Tx, key)
 	if err != nil {
 		return err
 	}
@@ -96,9 +98,18 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp 
 	if err := endReplacedKeyWait(t, r); err != nil {
 		return err
 	}
-	changed, err := inbox.PutCounted(t.Tx, r, usage)
+	changed, err := txn.StoreRegister(t, r, usage)
 	if err != nil {
 		return err
+	}
+	applied, err := isAppliedEcho(t, r)
+	if err != nil {
+		return err
+	}
+	if changed && !applied {
+		if err := saveReplacedOrigin(t, &stored); err != nil {
+			return err
+		}
 	}
 	if changed && caughtUp && !key.IsHead() {
 		journalReceived(t, r)
@@ -116,7 +127,50 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp 
 	if t.LacksKey(r) {
 		return awaitKey(t, p, r, caughtUp)
 	}
-	return processRegister(t, p, r, arrival{changed: changed, caughtUp: caughtUp, undeleted: undeleted, unseen: changed && old.Op.ID() != r.Op.ID()})
+	return processRegister(t, p, r, arrival{
+		changed: changed, caughtUp: caughtUp, undeleted: isUndelete(&stored, r), unseen: changed && old.Op.ID() != r.Op.ID(), applied: applied,
+	})
+}
+
+// isAppliedEcho reports whether r is this agent's op and all systems had its version when it was emitted.
+// Whatever has changed a shadow since then has also queued the work that this required.
+func isAppliedEcho(t *txn.Txn, r *crdt.Register) (bool, error) {
+	if f := r.Op.Key.Field; r.Op.Author != t.Author() || f.Reserved() && f != crdt.FieldLifecycle {
+		return false, nil
+	}
+	e, ok, err := outbox.Peek(t.Tx, r.Op.Key.Pact, r.Op.ID())
+	return ok && e.Applied && e.Op.Key == r.Op.Key && e.Op.Stamp == r.Op.Stamp, err
+}
+
+// saveReplacedOrigin copies the origin of this agent's version old, which the inbox no longer has, to
+// the shadows that still have that version; see [txn.Txn.FillVersionOrigin].
+func saveReplacedOrigin(t *txn.Txn, old *crdt.Register) error {
+	key := old.Op.Key
+	if old.Origin.IsZero() || key.Field.Reserved() || !t.IsOwnAuthor(old.Op.Author) {
+		return nil
+	}
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err != nil {
+			return err
+		}
+		if sh != nil {
+			saveOrigin(t, system, sh, old)
+		}
+	}
+	return nil
+}
+
+// saveOrigin stores the origin of r in a shadow that has r's version, and reports whether that changed it.
+func saveOrigin(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Register) bool {
+	f := sh.Fields[r.Op.Key.Field]
+	if f.Version.ID != r.Op.ID() || f.Version.Origin == r.Origin {
+		return false
+	}
+	f.Version.Origin = r.Origin
+	sh.Fields[r.Op.Key.Field] = f
+	t.MarkShadowDirty(system, sh)
+	return true
 }
 
 // arrival describes how a register came to be processed.
@@ -124,6 +178,7 @@ type arrival struct {
 	changed   bool // it replaced the version in the inbox
 	unseen    bool // it is not a pending op of this agent either
 	undeleted bool // see isUndelete
+	applied   bool // see isAppliedEcho
 	caughtUp  bool // the feed had been read to its head before
 }
 
@@ -167,6 +222,11 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 	} else if !target.IsZero() { // the author had not seen the merge
 		return links.CopyToMergeTarget(t, p, key.Record, target, false)
 	}
+	if a.applied && !a.undeleted {
+		if open, err := inbox.ConflictsOf(t.Tx, key); err != nil || len(open) == 0 {
+			return err // only the policies of conflicts wait for the origin
+		}
+	}
 	for _, system := range t.SystemsFor(key.Pact, key.Type) {
 		if a.undeleted && a.changed {
 			if err := links.UnlinkIfDetached(t, system, key.Record); err != nil {
@@ -180,27 +240,23 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 	return nil
 }
 
-// isUndelete reports whether r marks a record as live that the inbox has as deleted.
-func isUndelete(t *txn.Txn, r *crdt.Register) (bool, error) {
-	if r.Op.Key.Field != crdt.FieldLifecycle {
-		return false, nil
-	}
-	old, err := inbox.Register(t.Tx, r.Op.Key)
-	if err != nil || old.IsZero() {
-		return false, err
+// isUndelete reports whether r marks a record as live that its version old in the inbox has as deleted.
+func isUndelete(old, r *crdt.Register) bool {
+	if r.Op.Key.Field != crdt.FieldLifecycle || old.IsZero() {
+		return false
 	}
 	before, err := crdt.DecodeLifecycle(old.Op.Value)
 	if err != nil || !before.Deleted {
-		return false, nil
+		return false
 	}
 	now, err := crdt.DecodeLifecycle(r.Op.Value)
-	return err == nil && !now.Deleted, nil
+	return err == nil && !now.Deleted
 }
 
 // receiveChild indexes a child record. Once it is complete, receiveChild enqueues its parent in
 // each system whose copy is missing or outdated.
 func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
-	content, err := inbox.Register(t.Tx, r.Op.Key.Sibling(pact.FieldEntry))
+	content, err := inbox.Unsigned(t.Tx, r.Op.Key.Sibling(pact.FieldEntry))
 	if err != nil {
 		return err
 	}
@@ -217,7 +273,7 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 	if err := inbox.AddChild(t.Tx, key.Pact, parent, key.Record); err != nil {
 		return err
 	}
-	life, err := inbox.Register(t.Tx, key.Sibling(crdt.FieldLifecycle))
+	life, err := inbox.Unsigned(t.Tx, key.Sibling(crdt.FieldLifecycle))
 	if err != nil || life.IsZero() {
 		return err
 	}
@@ -277,14 +333,10 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 		t.Offer(txn.Offer{System: system, Record: key.Record, Fresh: fresh})
 		return nil
 	}
-	f, observed := sh.Fields[key.Field]
-	if observed && f.Version.ID == r.Op.ID() {
-		if f.Version.Origin == r.Origin {
+	if f, observed := sh.Fields[key.Field]; observed && f.Version.ID == r.Op.ID() {
+		if !saveOrigin(t, system, sh, r) {
 			return nil
 		}
-		f.Version.Origin = r.Origin
-		sh.Fields[key.Field] = f
-		t.MarkShadowDirty(system, sh)
 		return conflicts.EnqueueIfConflicted(t, system, sh, key)
 	}
 	if key.Field == crdt.FieldLifecycle && !sh.State().IsPaused() {

@@ -47,7 +47,11 @@ func HandleAcked(t *txn.Txn, e event.Acked) error {
 		return err
 	}
 	for _, result := range e.Results {
-		entry, ok, err := outbox.Find(t.Tx, e.Pact, result.Op)
+		find := outbox.Find
+		if result.Outcome == event.OutcomeApplied {
+			find = outbox.Peek
+		}
+		entry, ok, err := find(t.Tx, e.Pact, result.Op)
 		if err != nil {
 			return err
 		}
@@ -75,26 +79,29 @@ func HandleAcked(t *txn.Txn, e event.Acked) error {
 	return trimOutbox(t, &f, e.Pact)
 }
 
-// trimOutbox removes the acknowledged ops that the feed has covered. It waits until the feed is
-// caught up: before that, the version that replaced an op may still lie ahead, and losing the hub
-// would lose both.
+// trimOutbox removes the acknowledged ops that the feed has covered. Until the feed is caught up, it
+// stops at an op that is not in the inbox: the version that replaced it may still lie ahead, and losing
+// the hub would lose both.
 func trimOutbox(t *txn.Txn, f *inbox.Feed, name crdt.Pact) error {
-	if f.Offset < max(f.Head, f.MaxHead) {
-		return nil
-	}
-	covered, more, err := outbox.DropCovered(t.Tx, name, f.Offset)
-	if err != nil {
-		return err
-	}
+	complete := f.Offset >= max(f.Head, f.MaxHead)
+	more, err := outbox.DropCovered(t.Tx, name, f.Offset, func(e *outbox.Entry) (bool, error) {
+		r, err := inbox.Unsigned(t.Tx, e.Op.Key)
+		if err != nil {
+			return false, err
+		}
+		id := e.Op.ID()
+		if received := r.Op.ID() == id || r.Op.Author == id.Author && r.Op.Base.Pred == id; !received && !complete {
+			return false, nil
+		}
+		if err := conflicts.WakeAwaitingRecord(t, e); err != nil {
+			return false, err
+		}
+		return true, heads.CheckCovered(t, &e.Op, &r)
+	})
 	if more {
 		t.AddEffect(effect.Wake{AtMillis: t.Now})
 	}
-	for i := range covered {
-		if err := conflicts.WakeAwaitingRecord(t, &covered[i]); err != nil {
-			return err
-		}
-	}
-	return heads.CheckCovered(t, covered)
+	return err
 }
 
 // HandleWoken continues the trimming of outboxes that did not fit in earlier steps, and emits the

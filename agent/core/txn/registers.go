@@ -122,12 +122,12 @@ func (t *Txn) PartRegisters(key crdt.Key) ([]crdt.Register, error) {
 }
 
 // FillVersionOrigin returns v with its origin, if the feed has delivered that version since v was
-// stored.
+// stored. A shadow gets the origin of this agent's own op only when the inbox replaces that op.
 func (t *Txn) FillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version, error) {
 	if v.ID.IsZero() {
 		return v, nil
 	}
-	r, err := inbox.Register(t.Tx, key)
+	r, err := t.ReceivedRegister(key)
 	if err == nil && r.Op.ID() == v.ID && !r.Origin.IsZero() {
 		v.Origin = r.Origin
 	}
@@ -148,6 +148,9 @@ func (t *Txn) ShadowVersionOf(r *crdt.Register) (shadow.Version, error) {
 func (t *Txn) BaseCovers(base crdt.Base, r *crdt.Register) (bool, error) {
 	if r.IsZero() {
 		return false, nil
+	}
+	if base.HasSeen(r, nil) { // the lineage only adds to that
+		return true, nil
 	}
 	f, err := inbox.GetFeed(t.Tx, r.Op.Key.Pact)
 	return base.HasSeen(r, f.Lineage), err
@@ -239,61 +242,6 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 		out = append(out, r)
 	}
 	return slices.DeleteFunc(out, func(r crdt.Register) bool { return r.IsZero() }), nil
-}
-
-// DesiredRegister is like [Desired], but reads the outbox only once per record and step. It is
-// called repeatedly for every field, and few fields have pending ops.
-func (t *Txn) DesiredRegister(key crdt.Key) (crdt.Register, error) {
-	r, err := inbox.Register(t.Tx, key)
-	if err != nil {
-		return r, err
-	}
-	ops, err := t.PendingOpsOf(key.Sibling(""))
-	for i := range ops {
-		if ops[i].Key.Field == key.Field && ops[i].Stamp >= r.Op.Stamp { // an older op is not worth hashing
-			pending := crdt.NewRegister(ops[i], crdt.Position{})
-			r = *crdt.Join(&r, &pending)
-		}
-	}
-	return r, err
-}
-
-// PendingOpsOf returns a record's ops in the outbox, oldest first within each field.
-func (t *Txn) PendingOpsOf(record crdt.Key) ([]crdt.Op, error) {
-	if ops, known := t.pendingOps[record]; known {
-		return ops, nil
-	}
-	entries, err := outbox.PendingOf(t.Tx, record)
-	if err != nil {
-		return nil, err
-	}
-	ops := make([]crdt.Op, len(entries))
-	for i := range entries {
-		ops[i] = entries[i].Op
-	}
-	if t.pendingOps == nil {
-		t.pendingOps = map[crdt.Key][]crdt.Op{}
-	}
-	t.pendingOps[record] = ops
-	return ops, nil
-}
-
-// AppendOp calls [outbox.Append] and updates the cache of pending ops. New ops go through ops.Emit.
-func (t *Txn) AppendOp(op crdt.Op, finish func(*crdt.Op) error) (crdt.Op, error) {
-	op, err := outbox.Append(t.Tx, op, t.Now, finish)
-	if err != nil {
-		return op, err
-	}
-	if ops, known := t.pendingOps[op.Key.Sibling("")]; known {
-		t.pendingOps[op.Key.Sibling("")] = append(ops, op)
-	}
-	return op, nil
-}
-
-// DropOp calls [outbox.Drop] and updates the cache of pending ops.
-func (t *Txn) DropOp(e outbox.Entry) error {
-	delete(t.pendingOps, e.Op.Key.Sibling(""))
-	return outbox.Drop(t.Tx, e)
 }
 
 // AffectsSync reports whether the sync of a record at this site may depend on its register f. It

@@ -43,10 +43,10 @@ type Txn struct {
 	Self   Identity // call SaveIdentity after changing it
 
 	shadows     map[shadowKey]*cachedShadow
-	shadowOrder []*cachedShadow        // in order of first use
-	lastShadow  *cachedShadow          // the one that was used last, or nil
-	pendingOps  map[crdt.Key][]crdt.Op // cache of PendingOpsOf
-	linkKey     *keyring.LinkCipher    // cache of LinkKey
+	shadowOrder []*cachedShadow // in order of first use
+	lastShadow  *cachedShadow   // the one that was used last, or nil
+	registers   registerCache
+	linkKey     *keyring.LinkCipher // cache of LinkKey
 
 	ids derivedIDs
 
@@ -80,6 +80,9 @@ func New(tx store.Tx, cfg *model.Config, now int64) *Txn {
 func (t *Txn) Finish() ([]effect.Effect, error) {
 	if t.err != nil {
 		return nil, t.err
+	}
+	if err := markAppliedOps(t); err != nil {
+		return nil, err
 	}
 	if err := t.flushShadows(); err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -78,7 +79,7 @@ func (l *Loop) publish(ctx context.Context, client *wire.Client, epoch crdt.Epoc
 	}
 	// The first error cancels ctx, which ends the stream and the other goroutine.
 	group.Go(func() error { return p.send(ctx) })
-	group.Go(func() error { return p.receive(ctx) })
+	group.Go(func() error { return p.receive(ctx, cancel) })
 	return group.Wait()
 }
 
@@ -101,7 +102,7 @@ func (p *publisher) send(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return ctx.Err()
+			return context.Cause(ctx)
 		case <-p.loop.wake:
 		case <-retryDue:
 		}
@@ -129,13 +130,13 @@ func (p *publisher) sendOne(ctx context.Context, pact crdt.Pact) (bool, error) {
 	select {
 	case p.inFlight <- s:
 	case <-ctx.Done():
-		return false, ctx.Err()
+		return false, context.Cause(ctx)
 	}
 	p.addOutstanding(1)
 	batch := wire.Batch{ID: s.id, Pact: pact, Epoch: p.epoch, After: after, Ops: ops}
 	if err := p.stream.Send(batch); errors.Is(err, io.EOF) {
 		<-ctx.Done() // the stream broke; receive reports the cause
-		return false, ctx.Err()
+		return false, context.Cause(ctx)
 	} else if err != nil {
 		return false, fmt.Errorf("publish: %w", err)
 	}
@@ -192,42 +193,70 @@ func (p *publisher) addOutstanding(n int) {
 	}
 }
 
-func (p *publisher) receive(ctx context.Context) error {
-	for {
-		result, err := p.stream.Recv()
-		if err != nil {
-			if cause := context.Cause(ctx); cause != nil {
-				err = cause
-			} else if errors.Is(err, io.EOF) {
-				err = errors.New("the hub ended the stream")
-			}
-			return fmt.Errorf("publish: %w", markIfHandshakeNeeded(err))
-		}
-		p.loop.recordContact()
-		var s sentBatch
-		select {
-		case s = <-p.inFlight:
-		default:
-			return errors.New("publish: the hub answered a batch that was not sent")
-		}
-		p.addOutstanding(-1)
-		if result.Batch != s.id || len(result.Results) != len(s.ops) {
-			return fmt.Errorf("publish: the hub answered batch %d with %d results, want batch %d with %d",
-				result.Batch, len(result.Results), s.id, len(s.ops))
-		}
-		if err := p.handleResult(s, &result); err != nil {
-			return err
-		}
-	}
+// answer is a batch with its result.
+type answer struct {
+	sent   sentBatch
+	result wire.BatchResult
 }
 
-// handleResult passes the results of a batch to the core. If the batch was sent before the latest
-// rewind, its gap and retry results are ignored, because those ops are sent again anyway.
-func (p *publisher) handleResult(s sentBatch, result *wire.BatchResult) error {
+func (p *publisher) receive(ctx context.Context, cancel context.CancelCauseFunc) error {
+	var failure error // the cause with which send ends too
+	recv := func() (answer, error) { return p.receiveOne(ctx) }
+	return readAhead(func() { cancel(failure) }, recv, func(answers []answer) error {
+		failure = p.handleAnswers(answers)
+		return failure
+	})
+}
+
+func (p *publisher) receiveOne(ctx context.Context) (a answer, err error) {
+	if a.result, err = p.stream.Recv(); err != nil {
+		return a, fmt.Errorf("publish: %w", streamError(ctx, err))
+	}
+	p.loop.recordContact()
+	select {
+	case a.sent = <-p.inFlight:
+	default:
+		return a, errors.New("publish: the hub answered a batch that was not sent")
+	}
+	p.addOutstanding(-1)
+	if a.result.Batch != a.sent.id || len(a.result.Results) != len(a.sent.ops) {
+		return a, fmt.Errorf("publish: the hub answered batch %d with %d results, want batch %d with %d",
+			a.result.Batch, len(a.result.Results), a.sent.id, len(a.sent.ops))
+	}
+	return a, nil
+}
+
+// handleAnswers passes results to the core. Any result but "applied" may make the core request a rewind,
+// so it is committed before the next answer is examined.
+func (p *publisher) handleAnswers(answers []answer) error {
+	var steps []func(int64) event.Event
+	for i := range answers {
+		a := &answers[i]
+		acked, err := p.toEvent(a.sent, &a.result)
+		if err == nil && len(acked.Results) > 0 {
+			steps = append(steps, func(now int64) event.Event {
+				acked.NowMillis = now
+				return acked
+			})
+		}
+		if i+1 < len(answers) && !slices.ContainsFunc(a.result.Results, func(r wire.OpResult) bool { return r.Outcome != wire.OutcomeApplied }) {
+			continue
+		}
+		if err := cmp.Or(asLocalError(p.loop.config.Engine.StepAll(steps...)), err); err != nil {
+			return err
+		}
+		steps = nil
+	}
+	return nil
+}
+
+// toEvent converts the results of a batch. If the batch was sent before the latest rewind, its gap and
+// retry results are ignored, because those ops are sent again anyway.
+func (p *publisher) toEvent(s sentBatch, result *wire.BatchResult) (event.Acked, error) {
 	p.loop.mu.Lock()
 	stale := p.senders[s.pact].generation != s.generation || p.loop.rewind[s.pact]
 	p.loop.mu.Unlock()
-	acked := event.Acked{HubMillis: result.TimeMillis, Pact: s.pact, Epoch: p.epoch}
+	acked := event.Acked{HubMillis: result.TimeMillis, Pact: s.pact, Epoch: p.epoch, Results: make([]event.OpResult, 0, len(s.ops))}
 	var delayed wire.Reason // reason for the first deferred op
 	var limit wire.Reason   // the storage limit for which an op was refused
 	progress := false
@@ -235,10 +264,10 @@ func (p *publisher) handleResult(s sentBatch, result *wire.BatchResult) error {
 		resend := r.Outcome == wire.OutcomeRetry || r.Outcome == wire.OutcomeGap
 		if resend && r.Reason == wire.ReasonLeaderMoved {
 			p.loop.leader = result.Leader
-			return errLeaderMoved
+			return acked, errLeaderMoved
 		}
 		if resend && r.Reason == wire.ReasonEpochChanged {
-			return errRestart
+			return acked, errRestart
 		}
 		if resend && stale {
 			continue
@@ -257,16 +286,13 @@ func (p *publisher) handleResult(s sentBatch, result *wire.BatchResult) error {
 		})
 	}
 	if len(acked.Results) == 0 {
-		return nil
+		return acked, nil
 	}
 	if limit != "" {
 		p.loop.updatePact(s.pact, func(at *PactStatus) { at.Waiting = limit })
 	}
 	p.updateBackoff(s.pact, progress, delayed, result.RetryAfter) // before the core requests a rewind
-	return asLocalError(p.loop.config.Engine.Step(func(now int64) event.Event {
-		acked.NowMillis = now
-		return acked
-	}))
+	return acked, nil
 }
 
 // updateBackoff delays a pact whose ops were deferred and records the reason in the status. Other

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
@@ -42,23 +41,17 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 	}
 	timeout := time.AfterFunc(idleTimeout, func() { cancel(errFeedTimeout) })
 	defer timeout.Stop()
-	for {
+	recv := func() (*wire.FeedBatch, error) {
 		timeout.Reset(idleTimeout)
 		batch, err := stream.Recv()
 		timeout.Stop() // local processing does not count toward the timeout
 		if err != nil {
-			if cause := context.Cause(ctx); cause != nil {
-				err = cause
-			} else if errors.Is(err, io.EOF) {
-				err = errors.New("the hub ended the stream")
-			}
-			return fmt.Errorf("subscribe to %s: %w", pact, markIfHandshakeNeeded(err))
+			return nil, fmt.Errorf("subscribe to %s: %w", pact, streamError(ctx, err))
 		}
 		l.recordContact()
-		if err := l.deliverFeedBatch(pact, &batch); err != nil {
-			return err
-		}
+		return &batch, nil
 	}
+	return readAhead(func() { cancel(nil) }, recv, func(batches []*wire.FeedBatch) error { return l.deliverFeedBatch(pact, batches...) })
 }
 
 // Limits of one feed event, which must fit in a transaction of the agent's store.
@@ -83,40 +76,53 @@ func chunkLen(entries []wire.Entry) int {
 	return len(entries)
 }
 
-// deliverFeedBatch passes a batch to the core in chunks. A batch without entries (a heartbeat) is
-// passed on too, because it has the cursor and the head, which is the feed's newest offset. It
-// returns keyring.ErrNewerVersion if it has stopped before an op that cannot be verified yet.
-func (l *Loop) deliverFeedBatch(pact crdt.Pact, batch *wire.FeedBatch) error {
-	var steps []func(int64) event.Event
-	rest := batch.Entries
-	for {
+// deliverFeedBatch passes consecutive batches to the core in chunks. A batch without entries (a
+// heartbeat) is passed on too, because it has the cursor and the head, which is the feed's newest
+// offset. It returns keyring.ErrNewerVersion if it has stopped before an op that cannot be verified yet.
+func (l *Loop) deliverFeedBatch(pact crdt.Pact, batches ...*wire.FeedBatch) error {
+	var events []event.FeedBatch
+	var awaited *wire.Entry
+	for _, batch := range batches {
+		if events, awaited = l.appendChunks(events, pact, batch); awaited != nil {
+			break
+		}
+	}
+	steps := make([]func(int64) event.Event, len(events))
+	for i, ev := range events {
+		steps[i] = func(now int64) event.Event {
+			ev.NowMillis = now
+			return ev
+		}
+	}
+	if err := l.config.Engine.StepAll(steps...); err != nil {
+		return asLocalError(err)
+	}
+	last, version := &events[len(events)-1], uint32(0)
+	if awaited != nil {
+		version = awaited.Register.Op.PactVersion
+	}
+	l.updatePact(pact, func(p *PactStatus) { p.Head, p.Cursor, p.AwaitedVersion = last.Head, last.Cursor.Offset, version })
+	if awaited != nil {
+		return keyring.ErrNewerVersion
+	}
+	l.updateFull(pact, batches[len(batches)-1].Full)
+	return nil
+}
+
+// appendChunks appends at least one event for a batch. It stops at an entry that addVerified returns.
+func (l *Loop) appendChunks(events []event.FeedBatch, pact crdt.Pact, batch *wire.FeedBatch) (_ []event.FeedBatch, awaited *wire.Entry) {
+	for rest := batch.Entries; ; {
 		n := chunkLen(rest)
 		ev := event.FeedBatch{Pact: pact, Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
-		awaited := l.addVerified(&ev, rest[:n])
-		if awaited != nil {
+		if awaited = l.addVerified(&ev, rest[:n]); awaited != nil {
 			ev.Cursor.Offset, ev.Head = awaited.Offset-1, max(ev.Head, awaited.Offset)
 		} else if n < len(rest) {
 			ev.Cursor.Offset = rest[n-1].Offset
 		}
-		steps = append(steps, func(now int64) event.Event {
-			ev.NowMillis = now
-			return ev
-		})
-		if rest = rest[n:]; len(rest) > 0 && awaited == nil {
-			continue
+		events = append(events, ev)
+		if rest = rest[n:]; len(rest) == 0 || awaited != nil {
+			return events, awaited
 		}
-		if err := l.config.Engine.StepAll(steps...); err != nil {
-			return asLocalError(err)
-		}
-		if awaited != nil {
-			l.updatePact(pact, func(p *PactStatus) {
-				p.Head, p.Cursor, p.AwaitedVersion = ev.Head, ev.Cursor.Offset, awaited.Register.Op.PactVersion
-			})
-			return keyring.ErrNewerVersion
-		}
-		l.updatePact(pact, func(p *PactStatus) { p.Head, p.Cursor, p.AwaitedVersion = batch.Head, batch.Cursor.Offset, 0 })
-		l.updateFull(pact, batch.Full)
-		return nil
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // NumBuckets is the number of parts into which the records of a pact are divided.
@@ -35,12 +34,11 @@ func BucketOf(key crdt.Key) (index int, ok bool) {
 
 // Buckets returns all buckets of a pact.
 func Buckets(tx store.Tx, pact crdt.Pact) (all [NumBuckets]Bucket, err error) {
-	for i := range all {
-		if all[i], err = bucketRow(pact, i).Load(tx); err != nil {
-			return all, err
-		}
+	stored, err := buckets.At(string(pact)).Load(tx)
+	if stored != nil {
+		all = *stored
 	}
-	return all, nil
+	return all, err
 }
 
 // updateBucket replaces the version old, which may be zero, by the greater version r.
@@ -49,11 +47,15 @@ func updateBucket(tx store.Tx, old, r *crdt.Register) error {
 	if !ok {
 		return nil
 	}
-	row := bucketRow(r.Op.Key.Pact, index)
-	b, err := row.Load(tx)
+	row := buckets.At(string(r.Op.Key.Pact))
+	all, err := row.Load(tx)
 	if err != nil {
 		return err
 	}
+	if all == nil {
+		all = new([NumBuckets]Bucket)
+	}
+	b := &all[index]
 	if !old.IsZero() {
 		b.Ops.Remove(old.Digest)
 	}
@@ -61,22 +63,48 @@ func updateBucket(tx store.Tx, old, r *crdt.Register) error {
 	var carry uint64
 	b.Stamps.Low, carry = bits.Add64(b.Stamps.Low, uint64(r.Op.Stamp-old.Op.Stamp), 0)
 	b.Stamps.High += carry
-	return row.Put(tx, b)
+	return row.Put(tx, all)
 }
 
-var buckets = table.Convert(table.Buckets, encodeBucket, decodeBucket).Buffered()
+var buckets = table.ConvertWire(table.Buckets, encodeBuckets, decodeBuckets).Buffered()
 
-func bucketRow(pact crdt.Pact, index int) table.Row[Bucket] {
-	return buckets.At(string(pact), table.Number(uint64(index)))
+// encodeBuckets writes an agentv1.Buckets.
+func encodeBuckets(e *table.Encoder, all *[NumBuckets]Bucket) {
+	for i := range all {
+		start, ops := e.Begin(1), all[i].Ops.Bytes()
+		e.Bytes(1, ops[:])
+		e.Uint(2, all[i].Stamps.High)
+		e.Uint(3, all[i].Stamps.Low)
+		e.End(start)
+	}
 }
 
-func encodeBucket(b Bucket) *agentv1.Bucket {
-	ops := b.Ops.Bytes()
-	return &agentv1.Bucket{Ops: ops[:], StampsHigh: b.Stamps.High, StampsLow: b.Stamps.Low}
+func decodeBuckets(d *table.Decoder, b []byte) *[NumBuckets]Bucket {
+	all, n := new([NumBuckets]Bucket), 0
+	for f := range d.Fields(b) {
+		if n < NumBuckets {
+			all[n] = decodeBucket(d, f.Bytes)
+		}
+		n++
+	}
+	if n != NumBuckets {
+		d.Fail("wrong number of buckets")
+	}
+	return all
 }
 
-func decodeBucket(d *table.Decoder, m *agentv1.Bucket) Bucket {
-	var ops [crdt.MultisetBytes]byte
-	d.Fixed(ops[:], m.Ops)
-	return Bucket{Ops: crdt.MultisetFrom(ops), Stamps: StampSum{m.StampsHigh, m.StampsLow}}
+func decodeBucket(d *table.Decoder, b []byte) (out Bucket) {
+	for f := range d.Fields(b) {
+		switch f.Number {
+		case 1:
+			var ops [crdt.MultisetBytes]byte
+			d.Fixed(ops[:], f.Bytes)
+			out.Ops = crdt.MultisetFrom(ops)
+		case 2:
+			out.Stamps.High = f.Uint
+		case 3:
+			out.Stamps.Low = f.Uint
+		}
+	}
+	return out
 }

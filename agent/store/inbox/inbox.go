@@ -107,13 +107,13 @@ func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 
 // PutCounted is like Put, and updates usage, which the caller must store.
 func PutCounted(tx store.Tx, r *crdt.Register, usage *Usage) (changed bool, err error) {
-	row := recordRow(r.Op.Key)
+	row := recordRow(&r.Op.Key)
 	rec, err := row.Load(tx)
 	if err != nil {
 		return false, err
 	}
-	old, err := rec.get(tx, r.Op.Key)
-	if err != nil {
+	var old crdt.Register
+	if err := rec.get(tx, &r.Op.Key, true, &old); err != nil {
 		return false, err
 	}
 	joined := crdt.Join(&old, r)
@@ -132,7 +132,7 @@ func PutCounted(tx store.Tx, r *crdt.Register, usage *Usage) (changed bool, err 
 			return false, err
 		}
 	}
-	if err := rec.put(tx, *joined, !old.IsZero()); err != nil {
+	if err := rec.put(tx, joined, !old.IsZero()); err != nil {
 		return false, err
 	}
 	err = row.Put(tx, rec)

@@ -117,11 +117,17 @@ func TestChildren(t *testing.T) {
 func TestRowsRoundTrip(t *testing.T) {
 	tabletest.Check(t, feeds, feed())
 	r := register(5, 7)
-	s := stored{field: []byte("title"), op: r.Op.AppendCanonical(nil), origin: r.Origin}
-	tabletest.Check(t, spilled, s)
-	tabletest.Check(t, records, record{registers: []stored{s, s}, spilled: true})
-	tabletest.CheckSchema(t, records, record{registers: []stored{s}, spilled: true}, table.Records, &agentv1.RecordRegisters{
-		Registers: []*agentv1.Register{{Op: s.op, OriginEpoch: 1, OriginOffset: 7, Field: "title"}}, Spilled: true,
+	r.Op.Value = sign(t, r.Op)[0].Value
+	var row Record
+	row.registers = []packed{row.pack(new(inUse), &r)}
+	row.ownsHashes = false
+	tabletest.Check(t, spilled, row)
+	row.spilled = true
+	tabletest.Check(t, records, row)
+	by := r.Op.Author
+	tabletest.CheckSchema(t, records, row, table.Records, &agentv1.RecordRegisters{
+		Registers: [][]byte{row.registers[0]}, Spilled: true, Hashes: crdt.ProofOf(r.Op.Value)[1:],
+		Sources: []*agentv1.RecordRegisters_Source{{Site: string(by.Site), Agent: string(by.Agent), Incarnation: by.Incarnation, Epoch: 1}, {}},
 	})
 }
 
@@ -155,5 +161,11 @@ func TestBucketsSummarizeTheNewestVersions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	tabletest.Check(t, buckets, want[1])
+	tabletest.Check(t, buckets, &want)
+	schema := new(agentv1.Buckets)
+	for _, b := range want {
+		ops := b.Ops.Bytes()
+		schema.Buckets = append(schema.Buckets, &agentv1.Bucket{Ops: ops[:], StampsHigh: b.Stamps.High, StampsLow: b.Stamps.Low})
+	}
+	tabletest.CheckSchema(t, buckets, &want, table.Buckets, schema)
 }

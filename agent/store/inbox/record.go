@@ -3,7 +3,6 @@ package inbox
 import (
 	"bytes"
 	"cmp"
-	"crypto/sha256"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -14,114 +13,120 @@ import (
 // The registers of a record are usually read together, so they share a row. Any change rewrites that
 // row, so its size is limited, and the registers that do not fit are spilled to rows of their own.
 const (
-	// RecordBytesMax limits the ops in the row of one record.
+	// RecordBytesMax limits the row of one record.
 	RecordBytesMax = 6 << 10
-	inlineBytesMax = 1 << 10 // of one op
+	inlineBytesMax = 1 << 10 // of one value without its proof
 )
 
 var (
 	records = table.ConvertWire(table.Records, encodeRecord, decodeRecord).Buffered()
-	spilled = table.ConvertWire(table.Registers, encodeStored, decodeStored)
+	spilled = table.ConvertWire(table.Registers, encodeRecord, decodeSpilled)
 )
 
-// record is the row of one record.
-type record struct {
-	registers []stored // ordered by compareFields
-	spilled   bool     // the record has rows in the table spilled
-}
-
-// stored is a register whose op is decoded on first use.
-type stored struct {
-	field, op []byte
-	origin    crdt.Position
-	decoded   *crdt.Register
-}
-
-func (s *stored) register() (crdt.Register, error) {
-	if s.decoded == nil {
-		op, err := table.Decode(s.op, (*table.Decoder).Op)
-		if err != nil {
-			return crdt.Register{}, err
-		}
-		s.decoded = &crdt.Register{Op: op, Digest: sha256.Sum256(s.op), Origin: s.origin} // Op.Digest would encode the op again
-	}
-	return *s.decoded, nil
+// Record is the row of one record. It is valid until the next [Put] on that record.
+type Record struct {
+	registers []packed // ordered by compareFields
+	shared
+	spilled bool // the record has rows in the table spilled
 }
 
 // compareFields orders names as the keys of a table do.
 func compareFields(a, b []byte) int { return cmp.Or(cmp.Compare(len(a), len(b)), bytes.Compare(a, b)) }
 
-func recordRow(key crdt.Key) table.Row[record] {
+func recordRow(key *crdt.Key) table.Row[Record] {
 	return records.At(string(key.Pact), string(key.Type), table.ID(key.Record))
 }
 
+// LoadRecord returns the row of key's record, which is empty if the inbox has none of its registers.
+func LoadRecord(tx store.Tx, key crdt.Key) (Record, error) { return recordRow(&key).Load(tx) }
+
 // index returns the index of a field in r.registers, or -1.
-func (r *record) index(field crdt.Field) int {
-	for i := range r.registers {
-		if string(r.registers[i].field) == string(field) {
+func (r *Record) index(field crdt.Field) int {
+	for i, p := range r.registers {
+		if (int(p[0]) == len(field) || p[0] >= 0x80) && string(p.field()) == string(field) { // p[0] starts the name's length
 			return i
 		}
 	}
 	return -1
 }
 
-func (r *record) get(tx store.Tx, key crdt.Key) (crdt.Register, error) {
-	if i := r.index(key.Field); i >= 0 {
-		return r.registers[i].register()
+// get sets out to a register of r, unless that is unwritten. signed selects unpackSigned.
+func (r *Record) get(tx store.Tx, key *crdt.Key, signed bool, out *crdt.Register) error {
+	i := r.index(key.Field)
+	if i < 0 {
+		if !r.spilled {
+			return nil
+		}
+		row, ok, err := spilled.At(keyParts(*key)...).Get(tx)
+		if !ok {
+			return err
+		}
+		r, i = &row, 0
 	}
-	if !r.spilled {
-		return crdt.Register{}, nil
+	if signed {
+		return r.unpackSigned(r.registers[i], key, out)
 	}
-	s, ok, err := spilled.At(keyParts(key)...).Get(tx)
-	if !ok {
-		return crdt.Register{}, err
-	}
-	return s.register()
+	return r.unpack(r.registers[i], key, out)
+}
+
+// Unsigned is like the function [Unsigned] for a register of r.
+func (r *Record) Unsigned(tx store.Tx, key crdt.Key) (out crdt.Register, err error) {
+	err = r.get(tx, &key, false, &out)
+	return out, err
 }
 
 // put adds or replaces a register. The caller must store r. A spilled register stays spilled.
-func (r *record) put(tx store.Tx, next crdt.Register, existed bool) error {
-	const headerBytes = 128 // enough for most ops
-	key := next.Op.Key
-	s := stored{field: []byte(key.Field), origin: next.Origin, decoded: &next}
-	s.op = next.Op.AppendCanonical(make([]byte, 0, headerBytes+len(next.Op.Value)))
+func (r *Record) put(tx store.Tx, next *crdt.Register, existed bool) error {
+	const headerBytes = 64 // enough for most packed registers, without name and value
+	key, proof := next.Op.Key, crdt.ProofOf(next.Op.Value)
 	i := r.index(key.Field)
 	if i >= 0 {
 		r.registers = slices.Delete(r.registers, i, i+1)
 	}
-	size := len(s.op)
-	for j := range r.registers {
-		size += len(r.registers[j].op)
+	var used inUse
+	valueBytes := len(next.Op.Value) - len(proof)
+	size := headerBytes + len(key.Field) + valueBytes
+	for _, p := range r.registers {
+		used.add(p)
+		size += len(p)
 	}
-	if existed && i < 0 || len(s.op) > inlineBytesMax || size > RecordBytesMax {
+	if existed && i < 0 || valueBytes > inlineBytesMax || size+r.sizeWith(&used, proof) > RecordBytesMax {
 		r.spilled = true
-		return spilled.At(keyParts(key)...).Put(tx, s)
+		var row Record
+		row.registers = []packed{row.pack(new(inUse), next)}
+		return spilled.At(keyParts(key)...).Put(tx, row)
 	}
 	if r.registers == nil {
-		r.registers = make([]stored, 0, usualRegisters)
+		fresh := newRecord()
+		r.registers, r.sources = fresh.registers, fresh.sources
 	}
-	i, _ = slices.BinarySearchFunc(r.registers, s, func(a, b stored) int { return compareFields(a.field, b.field) })
-	r.registers = slices.Insert(r.registers, i, s)
+	p := r.pack(&used, next)
+	i, _ = slices.BinarySearchFunc(r.registers, p, func(a, b packed) int { return compareFields(a.field(), b.field()) })
+	r.registers = slices.Insert(r.registers, i, p)
 	return nil
 }
 
+// visitor is called with a register and the row that has its shared parts.
+type visitor func(key crdt.Key, p packed, row *Record) error
+
 // walk calls fn for the registers of r, which is key's record, in order and from key.Field on. It
 // returns any error of fn, including store.ErrStop.
-func (r *record) walk(tx store.Tx, key crdt.Key, fn func(*stored) error) (err error) {
+func (r *Record) walk(tx store.Tx, key crdt.Key, fn visitor) (err error) {
 	rest := r.registers
-	for len(rest) > 0 && compareFields(rest[0].field, []byte(key.Field)) < 0 {
+	for len(rest) > 0 && compareFields(rest[0].field(), []byte(key.Field)) < 0 {
 		rest = rest[1:]
 	}
-	visitBefore := func(limit *stored) { // visits all if limit is nil
-		for ; err == nil && len(rest) > 0 && (limit == nil || compareFields(rest[0].field, limit.field) < 0); rest = rest[1:] {
-			err = fn(&rest[0])
+	visit := func(p packed, row *Record) { err = fn(key.Sibling(crdt.Field(p.field())), p, row) }
+	visitBefore := func(limit packed) { // visits all if limit is nil
+		for ; err == nil && len(rest) > 0 && (limit == nil || compareFields(rest[0].field(), limit.field()) < 0); rest = rest[1:] {
+			visit(rest[0], r)
 		}
 	}
 	if r.spilled {
 		parts := keyParts(key)
-		scanErr := spilled.Range(parts[:3]...).From(spilled.At(parts...).Key()).Scan(tx, func(_ table.Key, s stored) error {
-			if visitBefore(&s); err == nil {
-				err = fn(&s)
+		scanErr := spilled.Range(parts[:3]...).From(spilled.At(parts...).Key()).Scan(tx, func(_ table.Key, row Record) error {
+			if visitBefore(row.registers[0]); err == nil {
+				visit(row.registers[0], &row)
 			}
 			return err
 		})
@@ -131,26 +136,36 @@ func (r *record) walk(tx store.Tx, key crdt.Key, fn func(*stored) error) (err er
 	return err
 }
 
-// Register returns the newest version of a register, or the zero Register if there is none.
-func Register(tx store.Tx, key crdt.Key) (crdt.Register, error) {
-	r, err := recordRow(key).Load(tx)
-	if err != nil {
-		return crdt.Register{}, err
+// Register returns the newest version of a register as it was received, or the zero Register if there
+// is none.
+func Register(tx store.Tx, key crdt.Key) (out crdt.Register, err error) {
+	r, err := recordRow(&key).Load(tx)
+	if err == nil {
+		err = r.get(tx, &key, true, &out)
 	}
-	return r.get(tx, key)
+	return out, err
 }
 
-// OfRecord returns the registers of key's record, ordered by field.
+// Unsigned is like [Register], but much faster, because the result has no digest and its value no
+// proof. It cannot be verified, sent, or compared with another copy of its op by [crdt.Register.Compare].
+func Unsigned(tx store.Tx, key crdt.Key) (out crdt.Register, err error) {
+	r, err := recordRow(&key).Load(tx)
+	if err == nil {
+		err = r.get(tx, &key, false, &out)
+	}
+	return out, err
+}
+
+// OfRecord returns the registers of key's record as [Unsigned] does, ordered by field.
 func OfRecord(tx store.Tx, key crdt.Key) (all []crdt.Register, err error) {
-	r, err := recordRow(key).Load(tx)
+	r, err := recordRow(&key).Load(tx)
 	if err != nil {
 		return nil, err
 	}
 	all = slices.Grow(all, len(r.registers))
-	err = r.walk(tx, key.Sibling(""), func(s *stored) error {
-		next, err := s.register()
-		all = append(all, next)
-		return err
+	err = r.walk(tx, key.Sibling(""), func(key crdt.Key, p packed, row *Record) error {
+		all = append(all, crdt.Register{})
+		return row.unpack(p, &key, &all[len(all)-1])
 	})
 	return all, err
 }
@@ -158,35 +173,35 @@ func OfRecord(tx store.Tx, key crdt.Key) (all []crdt.Register, err error) {
 // PartsOf returns the names of the registers of key's record that are set elements or counter
 // parts, in unspecified order.
 func PartsOf(tx store.Tx, key crdt.Key) (names []crdt.Field, err error) {
-	r, err := recordRow(key).Load(tx)
+	r, err := recordRow(&key).Load(tx)
 	if err != nil {
 		return nil, err
 	}
-	err = r.walk(tx, key.Sibling(""), func(s *stored) error {
-		if name := crdt.Field(s.field); name.IsPart() {
-			names = append(names, name)
+	err = r.walk(tx, key.Sibling(""), func(key crdt.Key, _ packed, _ *Record) error {
+		if key.Field.IsPart() {
+			names = append(names, key.Field)
 		}
 		return nil
 	})
 	return names, err
 }
 
-// Scan calls fn for each register of a pact, starting at the position from (nil for the first),
-// until fn returns store.ErrStop. fn also receives the register's position. Positions ascend in byte
-// order.
+// Scan calls fn for each register of a pact as it was received, starting at the position from (nil
+// for the first), until fn returns store.ErrStop. fn also receives the register's position. Positions
+// ascend in byte order.
 func Scan(tx store.Tx, pact crdt.Pact, from []byte, fn func(position []byte, r crdt.Register) error) error {
-	return walkPact(tx, pact, from, func(s *stored) error {
-		r, err := s.register()
-		if err != nil {
+	return walkPact(tx, pact, from, func(key crdt.Key, p packed, row *Record) error {
+		var r crdt.Register
+		if err := row.unpackSigned(p, &key, &r); err != nil {
 			return err
 		}
-		return fn(spilled.At(keyParts(r.Op.Key)...).Key(), r)
+		return fn(spilled.At(keyParts(key)...).Key(), r)
 	})
 }
 
 // Count returns the number of registers that Scan would visit. It reads all of them.
 func Count(tx store.Tx, pact crdt.Pact, from []byte) (n uint64, err error) {
-	err = walkPact(tx, pact, from, func(*stored) error {
+	err = walkPact(tx, pact, from, func(crdt.Key, packed, *Record) error {
 		n++
 		return nil
 	})
@@ -194,63 +209,13 @@ func Count(tx store.Tx, pact crdt.Pact, from []byte) (n uint64, err error) {
 }
 
 // walkPact implements Scan. A position is the key that the register would have if it were spilled.
-func walkPact(tx store.Tx, pact crdt.Pact, from table.Key, fn func(*stored) error) error {
+func walkPact(tx store.Tx, pact crdt.Pact, from table.Key, fn visitor) error {
 	first := records.At(string(pact), from.Text(1), from.Text(2)).Key()
-	return records.Range(string(pact)).From(first).Scan(tx, func(k table.Key, r record) error {
+	return records.Range(string(pact)).From(first).Scan(tx, func(k table.Key, r Record) error {
 		key := crdt.Key{Pact: pact, Type: crdt.Type(k.Text(1)), Record: k.ID(2)}
 		if bytes.Equal(k, first) {
 			key.Field = crdt.Field(from.Text(3))
 		}
 		return r.walk(tx, key, fn)
 	})
-}
-
-// usualRegisters is the capacity with which a record's list starts.
-const usualRegisters = 10
-
-// encodeRecord writes an agentv1.RecordRegisters.
-func encodeRecord(e *table.Encoder, r record) {
-	for i := range r.registers {
-		start := e.Begin(1)
-		encodeStored(e, r.registers[i])
-		e.End(start)
-	}
-	e.Bool(2, r.spilled)
-}
-
-func decodeRecord(d *table.Decoder, b []byte) record {
-	r := record{registers: make([]stored, 0, usualRegisters)}
-	for f := range d.Fields(b) {
-		switch f.Number {
-		case 1:
-			r.registers = append(r.registers, decodeStored(d, f.Bytes))
-		case 2:
-			r.spilled = f.Uint != 0
-		}
-	}
-	return r
-}
-
-// encodeStored writes an agentv1.Register.
-func encodeStored(e *table.Encoder, s stored) {
-	e.Bytes(1, s.op)
-	e.Uint(2, uint64(s.origin.Epoch))
-	e.Uint(3, uint64(s.origin.Offset))
-	e.Bytes(4, s.field)
-}
-
-func decodeStored(d *table.Decoder, b []byte) (s stored) {
-	for f := range d.Fields(b) {
-		switch f.Number {
-		case 1:
-			s.op = f.Bytes
-		case 2:
-			s.origin.Epoch = crdt.Epoch(f.Uint)
-		case 3:
-			s.origin.Offset = crdt.Offset(f.Uint)
-		case 4:
-			s.field = f.Bytes
-		}
-	}
-	return s
 }

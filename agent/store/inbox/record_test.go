@@ -2,7 +2,10 @@ package inbox
 
 import (
 	"bytes"
+	"crypto/ed25519"
+	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -12,10 +15,47 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	signing "github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Whether a register is spilled affects no result. The model maps positions to registers.
+// sign signs ops as one tree, and returns them.
+func sign(t rapid.TB, ops ...crdt.Op) []crdt.Op {
+	if err := signing.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops, nil); err != nil {
+		t.Fatal(err)
+	}
+	return ops
+}
+
+// The ops of a new record share most of their proofs, and replaced ops leave nothing behind.
+func TestRowIsCompact(t *testing.T) {
+	const fields = 8
+	err := store.NewMemory().Update(func(tx store.Tx) error {
+		for round := range 20 {
+			ops := make([]crdt.Op, signing.TreeOpsMax)
+			for i := range ops {
+				ops[i] = register(crdt.Stamp(round+1), 0).Op
+				ops[i].Key.Field, ops[i].Author.Incarnation = crdt.Field(fmt.Sprint("f", i)), uint64(round+1)
+			}
+			whole := 0
+			for _, op := range sign(t, ops...)[:fields] {
+				if _, err := Put(tx, new(crdt.NewRegister(op, crdt.Position{}))); err != nil {
+					return err
+				}
+				whole += len(op.AppendCanonical(nil))
+			}
+			if row, _, err := tx.Get(recordRow(&ops[0].Key).Key()); err != nil || len(row) > whole/2 {
+				t.Fatalf("round %d: ops of %d bytes take %d (%v)", round, whole, len(row), err)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Every register is restored exactly. Whether it is spilled affects no result. The model maps positions to registers.
 func TestRegistersMatchModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		err := store.NewMemory().Update(func(tx store.Tx) error {
@@ -23,12 +63,24 @@ func TestRegistersMatchModel(t *testing.T) {
 				tx = table.BufferOf(tx)
 			}
 			model := map[string]crdt.Register{}
+			var ops []crdt.Op
 			for i := range rapid.SampledFrom([]int{3, 60}).Draw(t, "puts") {
 				op := register(crdt.Stamp(i+1), 0).Op
 				op.Key.Record[0] = rapid.ByteRange(1, 2).Draw(t, "record")
 				op.Key.Field = crdt.Field(rapid.StringMatching("[a-d]{1,2}").Draw(t, "field"))
 				op.Value = crdt.Plain(value.Text(strings.Repeat("x", rapid.SampledFrom([]int{900, 900, 1, 2000}).Draw(t, "size"))))
-				r := crdt.NewRegister(op, crdt.Position{})
+				op.Author.Incarnation, op.Seq, op.Binding = rapid.Uint64Range(1, 9).Draw(t, "author"), crdt.Seq(1000+i), uint32(i)
+				if i > 0 && rapid.Bool().Draw(t, "based") {
+					op.Base = crdt.Base{Pred: ops[i-1].ID(), Origin: crdt.Position{Epoch: 2, Offset: 3}}
+				}
+				op.Evidence.UncertaintyMillis = 77
+				ops = append(ops, op)
+			}
+			for tree := range slices.Chunk(ops[1:], rapid.SampledFrom([]int{5, 64}).Draw(t, "tree")) {
+				sign(t, tree...)
+			}
+			for i, op := range ops {
+				r := crdt.NewRegister(op, crdt.Position{Epoch: crdt.Epoch(i % 3), Offset: crdt.Offset(i)})
 				if _, err := Put(tx, &r); err != nil {
 					return err
 				}
@@ -36,10 +88,14 @@ func TestRegistersMatchModel(t *testing.T) {
 			}
 			positions := slices.Sorted(maps.Keys(model))
 			for _, want := range model {
-				if got, err := Register(tx, want.Op.Key); err != nil || got.Digest != want.Digest {
-					t.Fatalf("%v has stamp %d (%v), want %d", want.Op.Key, got.Op.Stamp, err, want.Op.Stamp)
+				if got, err := Register(tx, want.Op.Key); err != nil || !reflect.DeepEqual(got, want) {
+					t.Fatalf("Register = %+v, %v, want %+v", got, err, want)
 				}
-				if row, _, err := tx.Get(recordRow(want.Op.Key).Key()); err != nil || len(row) > RecordBytesMax*11/10 {
+				want.Digest, want.Op.Value = crdt.Digest{}, crdt.WithoutProof(want.Op.Value)
+				if got, err := Unsigned(tx, want.Op.Key); err != nil || !reflect.DeepEqual(got, want) {
+					t.Fatalf("Unsigned = %+v, %v, want %+v", got, err, want)
+				}
+				if row, _, err := tx.Get(recordRow(&want.Op.Key).Key()); err != nil || len(row) > RecordBytesMax*11/10 {
 					t.Fatalf("a row of %d bytes (%v)", len(row), err)
 				}
 			}

@@ -32,7 +32,7 @@ var usages = table.Convert(table.Usages,
 	},
 	func(_ *table.Decoder, m *agentv1.Usage) Usage {
 		return Usage{table.Map(m.Sites, func(s *agentv1.Usage_Site) SiteUsage { return SiteUsage{crdt.Site(s.Site), s.Bytes, s.DroppingAt} })}
-	})
+	}).Buffered()
 
 // GetUsage returns the usage of a pact's inbox.
 func GetUsage(tx store.Tx, pact crdt.Pact) (Usage, error) { return usages.At(string(pact)).Load(tx) }

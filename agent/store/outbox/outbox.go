@@ -9,13 +9,13 @@
 package outbox
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -34,6 +34,7 @@ type State struct {
 	FirstUnsigned uint64
 	// No entry precedes the position first, and no unacknowledged one precedes firstUnacked.
 	first, firstUnacked uint64
+	indexed             uint64 // entries that have no tag; see index.go
 }
 
 // Entry is one op in the outbox.
@@ -53,6 +54,8 @@ type Entry struct {
 	Rebase *crdt.Base
 	// Awaited reports whether a write is waiting for the hub's result for this op.
 	Awaited bool
+	// Applied reports whether all of this agent's systems had the op's version when it was emitted.
+	Applied bool
 }
 
 // Base returns the base that the op would have if it were reissued.
@@ -105,8 +108,7 @@ func Append(tx store.Tx, op crdt.Op, nowMillis int64, finish func(*crdt.Op) erro
 	}
 	e := Entry{Position: s.Next, Op: op, SinceMillis: nowMillis, After: s.Last}
 	s.Next, s.Last = s.Next+1, op.ID()
-	s.Len++
-	if err := addEntry(tx, &e); err != nil {
+	if err := addEntry(tx, &s, &e); err != nil {
 		return op, err
 	}
 	return op, putState(tx, op.Key.Pact, s)
@@ -141,14 +143,48 @@ func SignNew(tx store.Tx, pact crdt.Pact, sign func([]crdt.Op) error) error {
 	return putState(tx, pact, s)
 }
 
-// Find returns the entry of the op with the given ID.
-func Find(tx store.Tx, pact crdt.Pact, id crdt.OpID) (Entry, bool, error) {
-	author, ok, err := authorRow(pact, id.Author).Get(tx)
-	if err != nil || !ok {
-		return Entry{}, false, err
+// findSlot returns the slot of the op with the given ID, or nil.
+func findSlot(tx store.Tx, pact crdt.Pact, id crdt.OpID) (*slot, error) {
+	s, err := GetState(tx, pact)
+	if err != nil || s.Len == 0 {
+		return nil, err
 	}
-	e, ok, err := getEntry(tx, pact, author.FirstPosition+uint64(id.Seq)-1) // an author's ops have consecutive positions
-	return e, ok && e.Op.ID() == id, err
+	first := s.Next - uint64(s.Seq) // an author's ops have consecutive positions
+	if id.Author != s.Author {
+		author, ok, err := authorRow(pact, id.Author).Get(tx)
+		if err != nil || !ok {
+			return nil, err
+		}
+		first = author.FirstPosition
+	}
+	position := first + uint64(id.Seq) - 1
+	if position < s.first {
+		return nil, nil
+	}
+	at, err := getSlot(tx, pact, position)
+	if at == nil || at.Op.ID() != id {
+		return nil, err
+	}
+	return at, nil
+}
+
+// Find returns the entry of the op with the given ID.
+func Find(tx store.Tx, pact crdt.Pact, id crdt.OpID) (e Entry, ok bool, err error) {
+	at, err := findSlot(tx, pact, id)
+	if at == nil {
+		return e, false, err
+	}
+	e, err = at.load(tx)
+	return e, err == nil, err
+}
+
+// Peek is like Find, but faster, because the entry's op has no value.
+func Peek(tx store.Tx, pact crdt.Pact, id crdt.OpID) (e Entry, ok bool, err error) {
+	at, err := findSlot(tx, pact, id)
+	if at == nil {
+		return e, false, err
+	}
+	return at.Entry, true, nil
 }
 
 // Pending returns the entries of one register, oldest first.
@@ -159,25 +195,30 @@ func Pending(tx store.Tx, key crdt.Key) ([]Entry, error) {
 
 // PendingOf returns the entries of key's record, oldest first. It ignores key.Field.
 func PendingOf(tx store.Tx, key crdt.Key) (out []Entry, err error) {
-	if s, err := GetState(tx, key.Pact); err != nil || s.Len == 0 {
-		return nil, err
-	}
-	index, err := recordRow(key).Load(tx)
-	if err != nil {
-		return nil, err
-	}
-	out = slices.Grow(out, len(index.Positions))
-	for _, at := range index.Positions {
-		e, ok, err := getEntry(tx, key.Pact, at)
+	slots, err := slotsOf(tx, key)
+	out = slices.Grow(out, len(slots))
+	for _, at := range slots {
+		e, err := at.load(tx)
 		if err != nil {
 			return nil, err
 		}
-		if !ok {
-			return nil, fmt.Errorf("%w: outbox entry %d is missing", table.ErrCorrupt, at)
-		}
 		out = append(out, e)
 	}
-	return out, nil
+	return out, err
+}
+
+// OpsOf returns the ops of the entries that PendingOf returns.
+func OpsOf(tx store.Tx, key crdt.Key) (out []crdt.Op, err error) {
+	slots, err := slotsOf(tx, key)
+	out = slices.Grow(out, len(slots))
+	for _, at := range slots {
+		e, err := at.load(tx)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, e.Op)
+	}
+	return out, err
 }
 
 // Unacked returns at most limit unacknowledged entries, starting at position from (0 for the first).
@@ -215,27 +256,37 @@ func Ack(tx store.Tx, e Entry, offset crdt.Offset) error {
 	if err != nil {
 		return err
 	}
-	return advance(tx, pact, s)
-}
-
-// advance moves the lower bounds in s up to the entries that they describe, and stores s.
-func advance(tx store.Tx, pact crdt.Pact, s State) error {
-	seek := func(bound *uint64, match func(*slot) bool) error {
-		from := *bound
-		*bound = s.Next
-		return walk(tx, pact, from, s.Next, func(at *slot) error {
-			if !match(at) {
-				return nil
-			}
-			*bound = at.Position
-			return store.ErrStop
-		})
-	}
-	err := errors.Join(seek(&s.first, func(*slot) bool { return true }), seek(&s.firstUnacked, func(at *slot) bool { return !at.Acked }))
-	if err != nil {
+	if err := seek(tx, pact, &s.firstUnacked, s.Next, isUnacked); err != nil {
 		return err
 	}
 	return putState(tx, pact, s)
+}
+
+func isUnacked(at *slot) bool { return !at.Acked }
+
+// seek moves *position up to the first entry that matches, or to end if there is none.
+func seek(tx store.Tx, pact crdt.Pact, position *uint64, end uint64, match func(*slot) bool) error {
+	from := *position
+	*position = end
+	return walk(tx, pact, from, end, func(at *slot) error {
+		if !match(at) {
+			return nil
+		}
+		*position = at.Position
+		return store.ErrStop
+	})
+}
+
+// MarkApplied sets Entry.Applied for the op with the given ID, if it is in the outbox.
+func MarkApplied(tx store.Tx, pact crdt.Pact, id crdt.OpID) error {
+	at, err := findSlot(tx, pact, id)
+	if at == nil {
+		return err
+	}
+	return update(tx, pact, at.Position, func(at *slot) error {
+		at.Applied = true
+		return nil
+	})
 }
 
 // MarkAwaited records that a write is waiting for the hub's result for e's op.
@@ -255,49 +306,57 @@ func Rebase(tx store.Tx, e Entry, base crdt.Base) error {
 }
 
 // Drop removes an entry.
-func Drop(tx store.Tx, e Entry) error { return dropAll(tx, e.Op.Key.Pact, []Entry{e}) }
+func Drop(tx store.Tx, e Entry) error { return dropRange(tx, e.Op.Key.Pact, e.Position, e.Position+1) }
 
-func dropAll(tx store.Tx, pact crdt.Pact, entries []Entry) error {
+// dropRange removes the entries from the position from up to but excluding end.
+func dropRange(tx store.Tx, pact crdt.Pact, from, end uint64) error {
 	s, err := GetState(tx, pact)
 	if err != nil {
 		return err
 	}
-	for i := range entries {
-		if existed, err := removeEntry(tx, &entries[i]); err != nil {
-			return err
-		} else if existed {
-			s.Len--
-		}
+	if err := removeEntries(tx, pact, &s, from, end); err != nil {
+		return err
 	}
-	return advance(tx, pact, s)
+	oldFirst := s.first
+	if err := seek(tx, pact, &s.first, s.Next, func(*slot) bool { return true }); err != nil {
+		return err
+	}
+	if err := seek(tx, pact, &s.firstUnacked, s.Next, isUnacked); err != nil {
+		return err
+	}
+	if err := dropTags(tx, pact, &s, oldFirst); err != nil {
+		return err
+	}
+	return putState(tx, pact, s)
 }
 
 // dropMax limits the entries that one call of DropCovered removes.
-const dropMax = 1024
+const dropMax = 2048
 
-// DropCovered removes the leading acknowledged entries that the feed cursor has passed; the inbox
-// now holds their outcome. It removes a limited number, returns them, and reports whether more may
-// remain.
-func DropCovered(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) (covered []Entry, more bool, err error) {
+// DropCovered removes the leading acknowledged entries that the feed cursor has passed. It first passes
+// each to release, without its op's value, and stops if that returns false. release must not change
+// the outbox or keep the entry. DropCovered removes a limited number, and reports whether it reached
+// that limit.
+func DropCovered(tx store.Tx, pact crdt.Pact, cursor crdt.Offset, release func(*Entry) (bool, error)) (more bool, err error) {
 	s, err := GetState(tx, pact)
 	if err != nil {
-		return nil, false, err
+		return false, err
 	}
+	end, n := s.first, 0
 	err = walk(tx, pact, s.first, s.firstUnacked, func(at *slot) error {
-		if at.Offset > cursor || len(covered) >= dropMax {
+		if at.Offset > cursor || n == dropMax {
 			return store.ErrStop
 		}
-		if covered == nil {
-			covered = make([]Entry, 0, min(s.firstUnacked-s.first, dropMax))
+		if ok, err := release(&at.Entry); !ok || err != nil {
+			return cmp.Or(err, store.ErrStop)
 		}
-		e, err := at.load(tx)
-		covered = append(covered, e)
-		return err
+		end, n = at.Position+1, n+1
+		return nil
 	})
-	if err != nil || len(covered) == 0 {
-		return nil, false, err
+	if err != nil || n == 0 {
+		return false, err
 	}
-	return covered, len(covered) == dropMax, dropAll(tx, pact, covered)
+	return n == dropMax, dropRange(tx, pact, s.first, end)
 }
 
 // First returns the oldest entry, or the zero Entry if the outbox is empty.

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"bytes"
+	"crypto/ed25519"
 	"errors"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -26,10 +28,12 @@ func op(field crdt.Field, incarnation uint64) crdt.Op {
 	}
 }
 
+func releaseAll(*Entry) (bool, error) { return true, nil }
+
 func sample() Entry {
 	o := op("title", 1)
-	o.Seq = 1
-	return Entry{Position: 3, Op: o, After: o.ID(), SinceMillis: 4, Acked: true, Offset: 9, Awaited: true, Rebase: &crdt.Base{Pred: o.ID()}}
+	o.Seq, o.Value = 1, nil
+	return Entry{Position: 3, Op: o, After: o.ID(), SinceMillis: 4, Acked: true, Offset: 9, Awaited: true, Applied: true, Rebase: &crdt.Base{Pred: o.ID()}}
 }
 
 // TestOutboxIsAQueue compares the outbox with a slice. Sequence numbers are contiguous per author,
@@ -97,7 +101,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 					for len(model) > 0 && model[0].Acked && model[0].Offset <= cursor {
 						model = model[1:]
 					}
-					if _, _, err := DropCovered(tx, "ops", cursor); err != nil {
+					if _, err := DropCovered(tx, "ops", cursor, releaseAll); err != nil {
 						return err
 					}
 				case 5:
@@ -168,10 +172,78 @@ func TestOlderAuthorIsRefused(t *testing.T) {
 
 func TestRowsRoundTrip(t *testing.T) {
 	e := sample()
-	tabletest.Check(t, pages, page{{Entry: e, spilled: true}, {Entry: Entry{Op: e.Op}}, {Entry: Entry{Op: e.Op, After: previousID(&e.Op)}}})
-	tabletest.CheckSchema(t, pages, page{{Entry: e, spilled: true}}, table.OutboxPages, &agentv1.OutboxPage{Entries: []*agentv1.OutboxEntry{{
+	tabletest.Check(t, pages, page{{Entry: e, spilled: true, indexed: true}, {Entry: Entry{Op: e.Op}}, {Entry: Entry{Op: e.Op, After: previousID(&e.Op)}}})
+	tabletest.CheckSchema(t, pages, page{{Entry: e, spilled: true, indexed: true}}, table.OutboxPages, &agentv1.OutboxPage{Entries: []*agentv1.OutboxEntry{{
 		Position: 3, Op: e.Op.AppendCanonical(nil), SinceMillis: 4, After: table.EncodeOpID(e.After), Acked: true, Offset: 9,
-		Rebase: table.EncodeBase(*e.Rebase), Awaited: true, Spilled: true,
+		Rebase: table.EncodeBase(*e.Rebase), Awaited: true, Spilled: true, Indexed: true, Applied: true,
 	}}})
-	tabletest.Check(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1, first: 2, firstUnacked: 3})
+	tabletest.Check(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1, first: 2, firstUnacked: 3, indexed: 1})
+
+	ops := []crdt.Op{op("a", 1), op("b", 1), op("c", 1)}
+	if err := sign.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops[:2], nil); err != nil {
+		t.Fatal(err)
+	}
+	a, b, plain := ops[0].Value, ops[1].Value, ops[2].Value
+	all, end := &[pageSize][]byte{1: a, 2: b, 31: plain}, proofStart+len(crdt.ProofOf(a))
+	tabletest.Check(t, values, all)
+	tabletest.CheckSchema(t, values, all, table.OutboxPageValues, &agentv1.OutboxPageValues{Values: []*agentv1.OutboxPageValues_Value{
+		{Index: 1, Start: a[:end], Rest: a[end:]},
+		{Index: 2, Start: b[:end-ed25519.SignatureSize], Shared: ed25519.SignatureSize, Rest: b[end:]},
+		{Index: 31, Start: plain[:proofStart], Rest: plain[proofStart:]},
+	}})
+	tabletest.Check(t, tags, []byte("abcd"))
+	tabletest.CheckSchema(t, tags, []byte("abcd"), table.OutboxTags, &agentv1.OutboxTags{Tags: []byte("abcd")})
+}
+
+// While a long outbox drains and grows, its entries alternate between tagged and indexed.
+func TestLongOutboxFindsTheOpsOfEachRecord(t *testing.T) {
+	// The first record has the tag of a gap, and the next two have the same tag.
+	ids := []crdt.RecordID{{0: 1, 4: 1}, {0: 2}, {4: 2}, {0: 3}}
+	err := store.NewMemory().Update(func(raw store.Tx) error {
+		tx := table.BufferOf(raw)
+		var model []crdt.Op
+		for _, n := range []struct{ appended, dropped int }{{taggedMax + 100, 700}, {1000, taggedMax}, {10, 0}, {0, 410}} {
+			for i := range n.appended {
+				o := op("title", 1)
+				o.Key.Record = ids[i/3%len(ids)]
+				o, err := Append(tx, o, 0, nil)
+				if err != nil {
+					return err
+				}
+				model = append(model, o)
+			}
+			for _, o := range model[:n.dropped] {
+				e, _, err := Peek(tx, "ops", o.ID())
+				if err := errors.Join(err, Ack(tx, e, 1)); err != nil {
+					return err
+				}
+			}
+			for more := true; more; {
+				var err error
+				if more, err = DropCovered(tx, "ops", 1, releaseAll); err != nil {
+					return err
+				}
+			}
+			if err := tx.Flush(); err != nil {
+				return err
+			}
+			model, tx = model[n.dropped:], table.BufferOf(raw)
+			for _, id := range ids {
+				want := slices.DeleteFunc(slices.Clone(model), func(o crdt.Op) bool { return o.Key.Record != id })
+				got, err := OpsOf(tx, crdt.Key{Pact: "ops", Type: "ticket", Record: id})
+				if err != nil || !slices.EqualFunc(got, want, func(a, b crdt.Op) bool { return a.ID() == b.ID() }) {
+					t.Fatalf("after %+v, record %s has %d ops, want %d (%v)", n, id, len(got), len(want), err)
+				}
+			}
+		}
+		rows := 0
+		err := raw.Scan(nil, nil, func(_, _ []byte) error { rows++; return nil })
+		if rows != 2 {
+			t.Errorf("the empty outbox has %d rows, want its state and its author", rows)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 }

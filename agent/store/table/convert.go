@@ -99,6 +99,11 @@ func (*Decoder) OpID(m *agentv1.OpID) crdt.OpID {
 	return crdt.OpID{Author: author, Seq: crdt.Seq(m.GetSeq())}
 }
 
+// Author returns the author with the given parts. It does not keep site or agent.
+func (d *Decoder) Author(site, agent []byte, incarnation uint64) crdt.Author {
+	return d.names.Author(site, agent, incarnation)
+}
+
 // Position reverses EncodePosition.
 func (*Decoder) Position(m *agentv1.Position) crdt.Position {
 	return crdt.Position{Epoch: crdt.Epoch(m.GetEpoch()), Offset: crdt.Offset(m.GetOffset())}

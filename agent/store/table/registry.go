@@ -13,8 +13,8 @@ var (
 	// agent/store/inbox
 	Feeds         = define[agentv1.Feed]('F', "feeds", pact)
 	Records       = define[agentv1.RecordRegisters]('@', "records", pact, text("type"), record)
-	Registers     = define[agentv1.Register]('f', "spilled registers", pact, text("type"), record, field)
-	Buckets       = define[agentv1.Bucket]('(', "buckets", pact, number("bucket"))
+	Registers     = define[agentv1.RecordRegisters]('f', "spilled registers", pact, text("type"), record, field)
+	Buckets       = define[agentv1.Buckets]('(', "buckets", pact)
 	Usages        = define[agentv1.Usage]('=', "usages", pact)
 	OpenConflicts = define[agentv1.OpenConflict]('x', "open conflicts", pact, text("type"), record, field)
 	Children      = define[agentv1.Marker]('k', "children", pact, id("parent"), id("child"))
@@ -26,11 +26,13 @@ var (
 	KeyWaitCounts = define[agentv1.KeyWaitCounts]('$', "key wait counts", pact)
 
 	// agent/store/outbox
-	OutboxStates  = define[agentv1.OutboxState]('O', "outbox states", pact)
-	OutboxPages   = define[agentv1.OutboxPage]('o', "outbox pages", pact, number("page"))
-	OutboxValues  = define[agentv1.OutboxValue]('_', "outbox values", pact, number("position"))
-	OutboxAuthors = define[agentv1.OutboxAuthor]('n', "outbox authors", pact, text("site"), text("agent"), number("incarnation"))
-	OutboxRecords = define[agentv1.OutboxRecord]('p', "outbox records", pact, text("type"), record)
+	OutboxStates     = define[agentv1.OutboxState]('O', "outbox states", pact)
+	OutboxPages      = define[agentv1.OutboxPage]('o', "outbox pages", pact, number("page"))
+	OutboxPageValues = define[agentv1.OutboxPageValues]('1', "outbox page values", pact, number("page"))
+	OutboxTags       = define[agentv1.OutboxTags]('2', "outbox tags", pact, number("row"))
+	OutboxValues     = define[agentv1.OutboxValue]('_', "outbox values", pact, number("position"))
+	OutboxAuthors    = define[agentv1.OutboxAuthor]('n', "outbox authors", pact, text("site"), text("agent"), number("incarnation"))
+	OutboxRecords    = define[agentv1.OutboxRecord]('p', "outbox records", pact, text("type"), record)
 
 	// agent/store/shadow
 	Shadows          = define[agentv1.Shadow]('r', "shadows", system, record)

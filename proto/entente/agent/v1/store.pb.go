@@ -191,19 +191,64 @@ func (x *Feed) GetClosedVersion() uint32 {
 	return 0
 }
 
+// Buckets summarizes the registers of a pact.
+type Buckets struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Buckets       []*Bucket              `protobuf:"bytes,1,rep,name=buckets" json:"buckets,omitempty"` // 16
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Buckets) Reset() {
+	*x = Buckets{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Buckets) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Buckets) ProtoMessage() {}
+
+func (x *Buckets) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Buckets.ProtoReflect.Descriptor instead.
+func (*Buckets) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Buckets) GetBuckets() []*Bucket {
+	if x != nil {
+		return x.Buckets
+	}
+	return nil
+}
+
 // Bucket summarizes the registers of a part of a pact's records.
 type Bucket struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ops           []byte                 `protobuf:"bytes,1,opt,name=ops" json:"ops,omitempty"`                                   // crdt.Multiset of their digests
-	StampsHigh    uint64                 `protobuf:"fixed64,2,opt,name=stamps_high,json=stampsHigh" json:"stamps_high,omitempty"` // 128-bit sum of their stamps
-	StampsLow     uint64                 `protobuf:"fixed64,3,opt,name=stamps_low,json=stampsLow" json:"stamps_low,omitempty"`
+	Ops           []byte                 `protobuf:"bytes,1,opt,name=ops" json:"ops,omitempty"`                                  // crdt.Multiset of their digests
+	StampsHigh    uint64                 `protobuf:"varint,2,opt,name=stamps_high,json=stampsHigh" json:"stamps_high,omitempty"` // 128-bit sum of their stamps
+	StampsLow     uint64                 `protobuf:"varint,3,opt,name=stamps_low,json=stampsLow" json:"stamps_low,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Bucket) Reset() {
 	*x = Bucket{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[1]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -215,7 +260,7 @@ func (x *Bucket) String() string {
 func (*Bucket) ProtoMessage() {}
 
 func (x *Bucket) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[1]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -228,7 +273,7 @@ func (x *Bucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bucket.ProtoReflect.Descriptor instead.
 func (*Bucket) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{1}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Bucket) GetOps() []byte {
@@ -262,7 +307,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[2]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -274,7 +319,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[2]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -287,7 +332,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{2}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Usage) GetSites() []*Usage_Site {
@@ -310,7 +355,7 @@ type Fork struct {
 
 func (x *Fork) Reset() {
 	*x = Fork{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[3]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -322,7 +367,7 @@ func (x *Fork) String() string {
 func (*Fork) ProtoMessage() {}
 
 func (x *Fork) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[3]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -335,7 +380,7 @@ func (x *Fork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fork.ProtoReflect.Descriptor instead.
 func (*Fork) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{3}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Fork) GetChild() uint64 {
@@ -381,7 +426,7 @@ type Reseed struct {
 
 func (x *Reseed) Reset() {
 	*x = Reseed{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[4]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -393,7 +438,7 @@ func (x *Reseed) String() string {
 func (*Reseed) ProtoMessage() {}
 
 func (x *Reseed) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[4]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -406,7 +451,7 @@ func (x *Reseed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseed.ProtoReflect.Descriptor instead.
 func (*Reseed) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{4}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Reseed) GetActive() bool {
@@ -451,18 +496,22 @@ func (x *Reseed) GetRefused() uint64 {
 	return 0
 }
 
-// RecordRegisters holds the registers of one record, as far as they fit.
+// RecordRegisters holds the newest received versions of the registers of one record, as far as they
+// fit, or one register that did not.
 type RecordRegisters struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Registers     []*Register            `protobuf:"bytes,1,rep,name=registers" json:"registers,omitempty"` // sorted by the length of the name, then by the name
-	Spilled       bool                   `protobuf:"varint,2,opt,name=spilled" json:"spilled,omitempty"`    // further registers have rows of their own
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Packed as in docs/develop/formats.md, and sorted by the length of the name, then by the name.
+	Registers     [][]byte                  `protobuf:"bytes,1,rep,name=registers" json:"registers,omitempty"`
+	Spilled       bool                      `protobuf:"varint,2,opt,name=spilled" json:"spilled,omitempty"` // further registers have rows of their own
+	Sources       []*RecordRegisters_Source `protobuf:"bytes,3,rep,name=sources" json:"sources,omitempty"`
+	Hashes        []byte                    `protobuf:"bytes,4,opt,name=hashes" json:"hashes,omitempty"` // 32 bytes each; the pieces of the registers' proofs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecordRegisters) Reset() {
 	*x = RecordRegisters{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -474,7 +523,7 @@ func (x *RecordRegisters) String() string {
 func (*RecordRegisters) ProtoMessage() {}
 
 func (x *RecordRegisters) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -487,10 +536,10 @@ func (x *RecordRegisters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordRegisters.ProtoReflect.Descriptor instead.
 func (*RecordRegisters) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{5}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *RecordRegisters) GetRegisters() []*Register {
+func (x *RecordRegisters) GetRegisters() [][]byte {
 	if x != nil {
 		return x.Registers
 	}
@@ -504,73 +553,18 @@ func (x *RecordRegisters) GetSpilled() bool {
 	return false
 }
 
-// Register is the newest received version of a register.
-type Register struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Op            []byte                 `protobuf:"bytes,1,opt,name=op" json:"op,omitempty"` // canonical encoding of package crdt
-	OriginEpoch   uint64                 `protobuf:"varint,2,opt,name=origin_epoch,json=originEpoch" json:"origin_epoch,omitempty"`
-	OriginOffset  uint64                 `protobuf:"varint,3,opt,name=origin_offset,json=originOffset" json:"origin_offset,omitempty"`
-	Field         string                 `protobuf:"bytes,4,opt,name=field" json:"field,omitempty"` // the register's name, so that op need not be decoded to find it
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Register) Reset() {
-	*x = Register{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Register) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Register) ProtoMessage() {}
-
-func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+func (x *RecordRegisters) GetSources() []*RecordRegisters_Source {
 	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Register.ProtoReflect.Descriptor instead.
-func (*Register) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *Register) GetOp() []byte {
-	if x != nil {
-		return x.Op
+		return x.Sources
 	}
 	return nil
 }
 
-func (x *Register) GetOriginEpoch() uint64 {
+func (x *RecordRegisters) GetHashes() []byte {
 	if x != nil {
-		return x.OriginEpoch
+		return x.Hashes
 	}
-	return 0
-}
-
-func (x *Register) GetOriginOffset() uint64 {
-	if x != nil {
-		return x.OriginOffset
-	}
-	return 0
-}
-
-func (x *Register) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
+	return nil
 }
 
 // KeyFields lists the fields from which a pact's natural key index was built.
@@ -805,6 +799,7 @@ type OutboxState struct {
 	FirstUnsigned uint64                 `protobuf:"varint,5,opt,name=first_unsigned,json=firstUnsigned" json:"first_unsigned,omitempty"` // position at which signing continues
 	First         uint64                 `protobuf:"varint,6,opt,name=first" json:"first,omitempty"`                                      // no entry precedes this position
 	FirstUnacked  uint64                 `protobuf:"varint,7,opt,name=first_unacked,json=firstUnacked" json:"first_unacked,omitempty"`    // no unacknowledged entry precedes this position
+	Indexed       uint64                 `protobuf:"varint,8,opt,name=indexed" json:"indexed,omitempty"`                                  // number of entries that are in an OutboxRecord
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -888,7 +883,14 @@ func (x *OutboxState) GetFirstUnacked() uint64 {
 	return 0
 }
 
-// OutboxPage holds the entries at 16 consecutive positions.
+func (x *OutboxState) GetIndexed() uint64 {
+	if x != nil {
+		return x.Indexed
+	}
+	return 0
+}
+
+// OutboxPage holds the entries at 32 consecutive positions.
 type OutboxPage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Entries       []*OutboxEntry         `protobuf:"bytes,1,rep,name=entries" json:"entries,omitempty"` // sorted by position
@@ -933,7 +935,97 @@ func (x *OutboxPage) GetEntries() []*OutboxEntry {
 	return nil
 }
 
-// OutboxValue is the value of an op that is too large for its page.
+// OutboxPageValues holds the values of the ops of an OutboxPage.
+type OutboxPageValues struct {
+	state         protoimpl.MessageState    `protogen:"open.v1"`
+	Values        []*OutboxPageValues_Value `protobuf:"bytes,1,rep,name=values" json:"values,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutboxPageValues) Reset() {
+	*x = OutboxPageValues{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OutboxPageValues) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OutboxPageValues) ProtoMessage() {}
+
+func (x *OutboxPageValues) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OutboxPageValues.ProtoReflect.Descriptor instead.
+func (*OutboxPageValues) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *OutboxPageValues) GetValues() []*OutboxPageValues_Value {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+// OutboxTags locates the ops of records among 512 consecutive positions.
+type OutboxTags struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tags          []byte                 `protobuf:"bytes,1,opt,name=tags" json:"tags,omitempty"` // for each position, the exclusive or of the four quarters of the record ID
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutboxTags) Reset() {
+	*x = OutboxTags{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OutboxTags) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OutboxTags) ProtoMessage() {}
+
+func (x *OutboxTags) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OutboxTags.ProtoReflect.Descriptor instead.
+func (*OutboxTags) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *OutboxTags) GetTags() []byte {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+// OutboxValue is the value of an op that is too large for OutboxPageValues.
 type OutboxValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Value         []byte                 `protobuf:"bytes,1,opt,name=value" json:"value,omitempty"`
@@ -943,7 +1035,7 @@ type OutboxValue struct {
 
 func (x *OutboxValue) Reset() {
 	*x = OutboxValue{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1047,7 @@ func (x *OutboxValue) String() string {
 func (*OutboxValue) ProtoMessage() {}
 
 func (x *OutboxValue) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1060,7 @@ func (x *OutboxValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxValue.ProtoReflect.Descriptor instead.
 func (*OutboxValue) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OutboxValue) GetValue() []byte {
@@ -982,21 +1074,23 @@ func (x *OutboxValue) GetValue() []byte {
 type OutboxEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Position      uint64                 `protobuf:"varint,1,opt,name=position" json:"position,omitempty"`
-	Op            []byte                 `protobuf:"bytes,2,opt,name=op" json:"op,omitempty"`                                       // canonical encoding of package crdt
+	Op            []byte                 `protobuf:"bytes,2,opt,name=op" json:"op,omitempty"`                                       // canonical encoding of package crdt, with an empty value
 	SinceMillis   int64                  `protobuf:"varint,3,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // when the op entered the outbox
 	After         *OpID                  `protobuf:"bytes,4,opt,name=after" json:"after,omitempty"`                                 // the preceding op; if absent, the previous one of the same author
 	Acked         bool                   `protobuf:"varint,5,opt,name=acked" json:"acked,omitempty"`                                // the hub has applied the op
 	Offset        uint64                 `protobuf:"varint,6,opt,name=offset" json:"offset,omitempty"`                              // where the feed covers the op, if acked
 	Rebase        *Base                  `protobuf:"bytes,7,opt,name=rebase" json:"rebase,omitempty"`                               // if present, replaces the op's base when the op is reissued
 	Awaited       bool                   `protobuf:"varint,8,opt,name=awaited" json:"awaited,omitempty"`                            // a write is waiting for the hub's result
-	Spilled       bool                   `protobuf:"varint,9,opt,name=spilled" json:"spilled,omitempty"`                            // op lacks its value, which is in an OutboxValue
+	Spilled       bool                   `protobuf:"varint,9,opt,name=spilled" json:"spilled,omitempty"`                            // the value is in an OutboxValue
+	Indexed       bool                   `protobuf:"varint,10,opt,name=indexed" json:"indexed,omitempty"`                           // the entry is in an OutboxRecord instead of an OutboxTags
+	Applied       bool                   `protobuf:"varint,11,opt,name=applied" json:"applied,omitempty"`                           // the systems need no read when the feed returns the op
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OutboxEntry) Reset() {
 	*x = OutboxEntry{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1102,7 @@ func (x *OutboxEntry) String() string {
 func (*OutboxEntry) ProtoMessage() {}
 
 func (x *OutboxEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1115,7 @@ func (x *OutboxEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxEntry.ProtoReflect.Descriptor instead.
 func (*OutboxEntry) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OutboxEntry) GetPosition() uint64 {
@@ -1087,6 +1181,20 @@ func (x *OutboxEntry) GetSpilled() bool {
 	return false
 }
 
+func (x *OutboxEntry) GetIndexed() bool {
+	if x != nil {
+		return x.Indexed
+	}
+	return false
+}
+
+func (x *OutboxEntry) GetApplied() bool {
+	if x != nil {
+		return x.Applied
+	}
+	return false
+}
+
 // OutboxAuthor locates the ops of one author, which have consecutive positions.
 type OutboxAuthor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1097,7 +1205,7 @@ type OutboxAuthor struct {
 
 func (x *OutboxAuthor) Reset() {
 	*x = OutboxAuthor{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1109,7 +1217,7 @@ func (x *OutboxAuthor) String() string {
 func (*OutboxAuthor) ProtoMessage() {}
 
 func (x *OutboxAuthor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1122,7 +1230,7 @@ func (x *OutboxAuthor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxAuthor.ProtoReflect.Descriptor instead.
 func (*OutboxAuthor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OutboxAuthor) GetFirstPosition() uint64 {
@@ -1132,7 +1240,7 @@ func (x *OutboxAuthor) GetFirstPosition() uint64 {
 	return 0
 }
 
-// OutboxRecord locates the ops of one record.
+// OutboxRecord locates the ops of one record that were appended to a long outbox.
 type OutboxRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Positions     []uint64               `protobuf:"varint,1,rep,packed,name=positions" json:"positions,omitempty"` // ascending
@@ -1142,7 +1250,7 @@ type OutboxRecord struct {
 
 func (x *OutboxRecord) Reset() {
 	*x = OutboxRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1262,7 @@ func (x *OutboxRecord) String() string {
 func (*OutboxRecord) ProtoMessage() {}
 
 func (x *OutboxRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1275,7 @@ func (x *OutboxRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRecord.ProtoReflect.Descriptor instead.
 func (*OutboxRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *OutboxRecord) GetPositions() []uint64 {
@@ -1201,7 +1309,7 @@ type Shadow struct {
 
 func (x *Shadow) Reset() {
 	*x = Shadow{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1213,7 +1321,7 @@ func (x *Shadow) String() string {
 func (*Shadow) ProtoMessage() {}
 
 func (x *Shadow) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1226,7 +1334,7 @@ func (x *Shadow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shadow.ProtoReflect.Descriptor instead.
 func (*Shadow) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Shadow) GetRevision() string {
@@ -1355,7 +1463,7 @@ type ShadowField struct {
 
 func (x *ShadowField) Reset() {
 	*x = ShadowField{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1475,7 @@ func (x *ShadowField) String() string {
 func (*ShadowField) ProtoMessage() {}
 
 func (x *ShadowField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1488,7 @@ func (x *ShadowField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowField.ProtoReflect.Descriptor instead.
 func (*ShadowField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ShadowField) GetName() string {
@@ -1466,7 +1574,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1478,7 +1586,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1491,7 +1599,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Transition) GetTarget() *OpID {
@@ -1528,7 +1636,7 @@ type Debounce struct {
 
 func (x *Debounce) Reset() {
 	*x = Debounce{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1540,7 +1648,7 @@ func (x *Debounce) String() string {
 func (*Debounce) ProtoMessage() {}
 
 func (x *Debounce) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1553,7 +1661,7 @@ func (x *Debounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Debounce.ProtoReflect.Descriptor instead.
 func (*Debounce) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Debounce) GetDigest() string {
@@ -1595,7 +1703,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1607,7 +1715,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1620,7 +1728,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Link) GetRecord() []byte {
@@ -1648,7 +1756,7 @@ type LinkCount struct {
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1660,7 +1768,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1673,7 +1781,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -1707,7 +1815,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1827,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1840,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -1801,7 +1909,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1813,7 +1921,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1826,7 +1934,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -1846,7 +1954,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1858,7 +1966,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1871,7 +1979,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -1891,7 +1999,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +2011,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +2024,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -1941,7 +2049,7 @@ type JournalPage struct {
 
 func (x *JournalPage) Reset() {
 	*x = JournalPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1953,7 +2061,7 @@ func (x *JournalPage) String() string {
 func (*JournalPage) ProtoMessage() {}
 
 func (x *JournalPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1966,7 +2074,7 @@ func (x *JournalPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
 func (*JournalPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JournalPage) GetAtMillis() int64 {
@@ -2009,7 +2117,7 @@ type JournalIndex struct {
 
 func (x *JournalIndex) Reset() {
 	*x = JournalIndex{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2021,7 +2129,7 @@ func (x *JournalIndex) String() string {
 func (*JournalIndex) ProtoMessage() {}
 
 func (x *JournalIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2034,7 +2142,7 @@ func (x *JournalIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalIndex.ProtoReflect.Descriptor instead.
 func (*JournalIndex) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JournalIndex) GetEntries() []byte {
@@ -2055,7 +2163,7 @@ type JournalPart struct {
 
 func (x *JournalPart) Reset() {
 	*x = JournalPart{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2067,7 +2175,7 @@ func (x *JournalPart) String() string {
 func (*JournalPart) ProtoMessage() {}
 
 func (x *JournalPart) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2080,7 +2188,7 @@ func (x *JournalPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPart.ProtoReflect.Descriptor instead.
 func (*JournalPart) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JournalPart) GetBytes() int64 {
@@ -2110,7 +2218,7 @@ type JournalState struct {
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2122,7 +2230,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2135,7 +2243,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JournalState) GetBytes() int64 {
@@ -2185,7 +2293,7 @@ type JournalTemplate struct {
 
 func (x *JournalTemplate) Reset() {
 	*x = JournalTemplate{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2305,7 @@ func (x *JournalTemplate) String() string {
 func (*JournalTemplate) ProtoMessage() {}
 
 func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2318,7 @@ func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalTemplate.ProtoReflect.Descriptor instead.
 func (*JournalTemplate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *JournalTemplate) GetKind() string {
@@ -2300,7 +2408,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2312,7 +2420,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2325,7 +2433,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2397,7 +2505,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2409,7 +2517,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2422,7 +2530,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2449,7 +2557,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2461,7 +2569,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2474,7 +2582,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2495,7 +2603,7 @@ type BoundSystem struct {
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2507,7 +2615,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2520,7 +2628,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2553,7 +2661,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2565,7 +2673,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2578,7 +2686,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -2643,7 +2751,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2655,7 +2763,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2668,7 +2776,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -2710,7 +2818,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2722,7 +2830,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2735,7 +2843,7 @@ func (x *Usage_Site) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage_Site.ProtoReflect.Descriptor instead.
 func (*Usage_Site) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{2, 0}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{3, 0}
 }
 
 func (x *Usage_Site) GetSite() string {
@@ -2757,6 +2865,144 @@ func (x *Usage_Site) GetDroppingAt() int64 {
 		return x.DroppingAt
 	}
 	return 0
+}
+
+// Source is the author of a version and the epoch of its origin.
+type RecordRegisters_Source struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Site          string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`
+	Agent         string                 `protobuf:"bytes,2,opt,name=agent" json:"agent,omitempty"`
+	Incarnation   uint64                 `protobuf:"varint,3,opt,name=incarnation" json:"incarnation,omitempty"`
+	Epoch         uint64                 `protobuf:"varint,4,opt,name=epoch" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordRegisters_Source) Reset() {
+	*x = RecordRegisters_Source{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordRegisters_Source) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordRegisters_Source) ProtoMessage() {}
+
+func (x *RecordRegisters_Source) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordRegisters_Source.ProtoReflect.Descriptor instead.
+func (*RecordRegisters_Source) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6, 0}
+}
+
+func (x *RecordRegisters_Source) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *RecordRegisters_Source) GetAgent() string {
+	if x != nil {
+		return x.Agent
+	}
+	return ""
+}
+
+func (x *RecordRegisters_Source) GetIncarnation() uint64 {
+	if x != nil {
+		return x.Incarnation
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Source) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+// Value is an envelope. The proofs of consecutive ops mostly end with the same bytes.
+type OutboxPageValues_Value struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint32                 `protobuf:"varint,1,opt,name=index" json:"index,omitempty"`   // the entry's position modulo 32
+	Start         []byte                 `protobuf:"bytes,2,opt,name=start" json:"start,omitempty"`    // the envelope up to the shared end of its proof
+	Shared        uint32                 `protobuf:"varint,3,opt,name=shared" json:"shared,omitempty"` // how many bytes follow that also end the previous proof
+	Rest          []byte                 `protobuf:"bytes,4,opt,name=rest" json:"rest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutboxPageValues_Value) Reset() {
+	*x = OutboxPageValues_Value{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OutboxPageValues_Value) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OutboxPageValues_Value) ProtoMessage() {}
+
+func (x *OutboxPageValues_Value) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OutboxPageValues_Value.ProtoReflect.Descriptor instead.
+func (*OutboxPageValues_Value) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13, 0}
+}
+
+func (x *OutboxPageValues_Value) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *OutboxPageValues_Value) GetStart() []byte {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *OutboxPageValues_Value) GetShared() uint32 {
+	if x != nil {
+		return x.Shared
+	}
+	return 0
+}
+
+func (x *OutboxPageValues_Value) GetRest() []byte {
+	if x != nil {
+		return x.Rest
+	}
+	return nil
 }
 
 var File_entente_agent_v1_store_proto protoreflect.FileDescriptor
@@ -2783,13 +3029,15 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\bmax_head\x18\r \x01(\x04R\amaxHead\x12*\n" +
 	"\x11caught_up_version\x18\x14 \x01(\rR\x0fcaughtUpVersion\x12(\n" +
 	"\x10caught_up_millis\x18\x15 \x01(\x03R\x0ecaughtUpMillis\x12%\n" +
-	"\x0eclosed_version\x18\x16 \x01(\rR\rclosedVersion\"Z\n" +
+	"\x0eclosed_version\x18\x16 \x01(\rR\rclosedVersion\"=\n" +
+	"\aBuckets\x122\n" +
+	"\abuckets\x18\x01 \x03(\v2\x18.entente.agent.v1.BucketR\abuckets\"Z\n" +
 	"\x06Bucket\x12\x10\n" +
 	"\x03ops\x18\x01 \x01(\fR\x03ops\x12\x1f\n" +
-	"\vstamps_high\x18\x02 \x01(\x06R\n" +
+	"\vstamps_high\x18\x02 \x01(\x04R\n" +
 	"stampsHigh\x12\x1d\n" +
 	"\n" +
-	"stamps_low\x18\x03 \x01(\x06R\tstampsLow\"\x8e\x01\n" +
+	"stamps_low\x18\x03 \x01(\x04R\tstampsLow\"\x8e\x01\n" +
 	"\x05Usage\x122\n" +
 	"\x05sites\x18\x01 \x03(\v2\x1c.entente.agent.v1.Usage.SiteR\x05sites\x1aQ\n" +
 	"\x04Site\x12\x12\n" +
@@ -2808,15 +3056,17 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x04head\x18\x03 \x01(\x04R\x04head\x129\n" +
 	"\fprev_lineage\x18\x04 \x03(\v2\x16.entente.agent.v1.ForkR\vprevLineage\x12\x1a\n" +
 	"\baccepted\x18\x05 \x01(\x04R\baccepted\x12\x18\n" +
-	"\arefused\x18\x06 \x01(\x04R\arefused\"e\n" +
-	"\x0fRecordRegisters\x128\n" +
-	"\tregisters\x18\x01 \x03(\v2\x1a.entente.agent.v1.RegisterR\tregisters\x12\x18\n" +
-	"\aspilled\x18\x02 \x01(\bR\aspilled\"x\n" +
-	"\bRegister\x12\x0e\n" +
-	"\x02op\x18\x01 \x01(\fR\x02op\x12!\n" +
-	"\forigin_epoch\x18\x02 \x01(\x04R\voriginEpoch\x12#\n" +
-	"\rorigin_offset\x18\x03 \x01(\x04R\foriginOffset\x12\x14\n" +
-	"\x05field\x18\x04 \x01(\tR\x05field\"#\n" +
+	"\arefused\x18\x06 \x01(\x04R\arefused\"\x91\x02\n" +
+	"\x0fRecordRegisters\x12\x1c\n" +
+	"\tregisters\x18\x01 \x03(\fR\tregisters\x12\x18\n" +
+	"\aspilled\x18\x02 \x01(\bR\aspilled\x12B\n" +
+	"\asources\x18\x03 \x03(\v2(.entente.agent.v1.RecordRegisters.SourceR\asources\x12\x16\n" +
+	"\x06hashes\x18\x04 \x01(\fR\x06hashes\x1aj\n" +
+	"\x06Source\x12\x12\n" +
+	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
+	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
+	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x14\n" +
+	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\"#\n" +
 	"\tKeyFields\x12\x16\n" +
 	"\x06fields\x18\x01 \x03(\tR\x06fields\"&\n" +
 	"\fHiddenScopes\x12\x16\n" +
@@ -2829,7 +3079,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\bcatch_up\x18\x02 \x01(\x03R\acatchUp\x12!\n" +
 	"\fnatural_keys\x18\x03 \x01(\x03R\vnaturalKeys\x12\x18\n" +
 	"\aentries\x18\x04 \x01(\x03R\aentries\x12&\n" +
-	"\x0fcatch_up_millis\x18\x05 \x01(\x03R\rcatchUpMillis\"\xf1\x01\n" +
+	"\x0fcatch_up_millis\x18\x05 \x01(\x03R\rcatchUpMillis\"\x8b\x02\n" +
 	"\vOutboxState\x12\x12\n" +
 	"\x04next\x18\x01 \x01(\x04R\x04next\x12.\n" +
 	"\x06newest\x18\x02 \x01(\v2\x16.entente.agent.v1.OpIDR\x06newest\x12*\n" +
@@ -2837,12 +3087,23 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x03len\x18\x04 \x01(\x04R\x03len\x12%\n" +
 	"\x0efirst_unsigned\x18\x05 \x01(\x04R\rfirstUnsigned\x12\x14\n" +
 	"\x05first\x18\x06 \x01(\x04R\x05first\x12#\n" +
-	"\rfirst_unacked\x18\a \x01(\x04R\ffirstUnacked\"E\n" +
+	"\rfirst_unacked\x18\a \x01(\x04R\ffirstUnacked\x12\x18\n" +
+	"\aindexed\x18\b \x01(\x04R\aindexed\"E\n" +
 	"\n" +
 	"OutboxPage\x127\n" +
-	"\aentries\x18\x01 \x03(\v2\x1d.entente.agent.v1.OutboxEntryR\aentries\"#\n" +
+	"\aentries\x18\x01 \x03(\v2\x1d.entente.agent.v1.OutboxEntryR\aentries\"\xb5\x01\n" +
+	"\x10OutboxPageValues\x12@\n" +
+	"\x06values\x18\x01 \x03(\v2(.entente.agent.v1.OutboxPageValues.ValueR\x06values\x1a_\n" +
+	"\x05Value\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\rR\x05index\x12\x14\n" +
+	"\x05start\x18\x02 \x01(\fR\x05start\x12\x16\n" +
+	"\x06shared\x18\x03 \x01(\rR\x06shared\x12\x12\n" +
+	"\x04rest\x18\x04 \x01(\fR\x04rest\" \n" +
+	"\n" +
+	"OutboxTags\x12\x12\n" +
+	"\x04tags\x18\x01 \x01(\fR\x04tags\"#\n" +
 	"\vOutboxValue\x12\x14\n" +
-	"\x05value\x18\x01 \x01(\fR\x05value\"\x9c\x02\n" +
+	"\x05value\x18\x01 \x01(\fR\x05value\"\xd0\x02\n" +
 	"\vOutboxEntry\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x0e\n" +
 	"\x02op\x18\x02 \x01(\fR\x02op\x12!\n" +
@@ -2852,7 +3113,10 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x06offset\x18\x06 \x01(\x04R\x06offset\x12.\n" +
 	"\x06rebase\x18\a \x01(\v2\x16.entente.agent.v1.BaseR\x06rebase\x12\x18\n" +
 	"\aawaited\x18\b \x01(\bR\aawaited\x12\x18\n" +
-	"\aspilled\x18\t \x01(\bR\aspilled\"5\n" +
+	"\aspilled\x18\t \x01(\bR\aspilled\x12\x18\n" +
+	"\aindexed\x18\n" +
+	" \x01(\bR\aindexed\x12\x18\n" +
+	"\aapplied\x18\v \x01(\bR\aapplied\"5\n" +
 	"\fOutboxAuthor\x12%\n" +
 	"\x0efirst_position\x18\x01 \x01(\x04R\rfirstPosition\",\n" +
 	"\fOutboxRecord\x12\x1c\n" +
@@ -2997,80 +3261,86 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_entente_agent_v1_store_proto_goTypes = []any{
-	(*Feed)(nil),            // 0: entente.agent.v1.Feed
-	(*Bucket)(nil),          // 1: entente.agent.v1.Bucket
-	(*Usage)(nil),           // 2: entente.agent.v1.Usage
-	(*Fork)(nil),            // 3: entente.agent.v1.Fork
-	(*Reseed)(nil),          // 4: entente.agent.v1.Reseed
-	(*RecordRegisters)(nil), // 5: entente.agent.v1.RecordRegisters
-	(*Register)(nil),        // 6: entente.agent.v1.Register
-	(*KeyFields)(nil),       // 7: entente.agent.v1.KeyFields
-	(*HiddenScopes)(nil),    // 8: entente.agent.v1.HiddenScopes
-	(*KeyWait)(nil),         // 9: entente.agent.v1.KeyWait
-	(*KeyWaitCounts)(nil),   // 10: entente.agent.v1.KeyWaitCounts
-	(*OutboxState)(nil),     // 11: entente.agent.v1.OutboxState
-	(*OutboxPage)(nil),      // 12: entente.agent.v1.OutboxPage
-	(*OutboxValue)(nil),     // 13: entente.agent.v1.OutboxValue
-	(*OutboxEntry)(nil),     // 14: entente.agent.v1.OutboxEntry
-	(*OutboxAuthor)(nil),    // 15: entente.agent.v1.OutboxAuthor
-	(*OutboxRecord)(nil),    // 16: entente.agent.v1.OutboxRecord
-	(*Shadow)(nil),          // 17: entente.agent.v1.Shadow
-	(*ShadowField)(nil),     // 18: entente.agent.v1.ShadowField
-	(*Transition)(nil),      // 19: entente.agent.v1.Transition
-	(*Debounce)(nil),        // 20: entente.agent.v1.Debounce
-	(*Link)(nil),            // 21: entente.agent.v1.Link
-	(*LinkCount)(nil),       // 22: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),       // 23: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),       // 24: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil), // 25: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),  // 26: entente.agent.v1.UnlinkedRecord
-	(*JournalPage)(nil),     // 27: entente.agent.v1.JournalPage
-	(*JournalIndex)(nil),    // 28: entente.agent.v1.JournalIndex
-	(*JournalPart)(nil),     // 29: entente.agent.v1.JournalPart
-	(*JournalState)(nil),    // 30: entente.agent.v1.JournalState
-	(*JournalTemplate)(nil), // 31: entente.agent.v1.JournalTemplate
-	(*BindingVersion)(nil),  // 32: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),   // 33: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),      // 34: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),     // 35: entente.agent.v1.BoundSystem
-	(*Undo)(nil),            // 36: entente.agent.v1.Undo
-	(*UndoItem)(nil),        // 37: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),      // 38: entente.agent.v1.Usage.Site
-	(*Position)(nil),        // 39: entente.agent.v1.Position
-	(*OpID)(nil),            // 40: entente.agent.v1.OpID
-	(*Base)(nil),            // 41: entente.agent.v1.Base
-	(*Version)(nil),         // 42: entente.agent.v1.Version
+	(*Feed)(nil),                   // 0: entente.agent.v1.Feed
+	(*Buckets)(nil),                // 1: entente.agent.v1.Buckets
+	(*Bucket)(nil),                 // 2: entente.agent.v1.Bucket
+	(*Usage)(nil),                  // 3: entente.agent.v1.Usage
+	(*Fork)(nil),                   // 4: entente.agent.v1.Fork
+	(*Reseed)(nil),                 // 5: entente.agent.v1.Reseed
+	(*RecordRegisters)(nil),        // 6: entente.agent.v1.RecordRegisters
+	(*KeyFields)(nil),              // 7: entente.agent.v1.KeyFields
+	(*HiddenScopes)(nil),           // 8: entente.agent.v1.HiddenScopes
+	(*KeyWait)(nil),                // 9: entente.agent.v1.KeyWait
+	(*KeyWaitCounts)(nil),          // 10: entente.agent.v1.KeyWaitCounts
+	(*OutboxState)(nil),            // 11: entente.agent.v1.OutboxState
+	(*OutboxPage)(nil),             // 12: entente.agent.v1.OutboxPage
+	(*OutboxPageValues)(nil),       // 13: entente.agent.v1.OutboxPageValues
+	(*OutboxTags)(nil),             // 14: entente.agent.v1.OutboxTags
+	(*OutboxValue)(nil),            // 15: entente.agent.v1.OutboxValue
+	(*OutboxEntry)(nil),            // 16: entente.agent.v1.OutboxEntry
+	(*OutboxAuthor)(nil),           // 17: entente.agent.v1.OutboxAuthor
+	(*OutboxRecord)(nil),           // 18: entente.agent.v1.OutboxRecord
+	(*Shadow)(nil),                 // 19: entente.agent.v1.Shadow
+	(*ShadowField)(nil),            // 20: entente.agent.v1.ShadowField
+	(*Transition)(nil),             // 21: entente.agent.v1.Transition
+	(*Debounce)(nil),               // 22: entente.agent.v1.Debounce
+	(*Link)(nil),                   // 23: entente.agent.v1.Link
+	(*LinkCount)(nil),              // 24: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),              // 25: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),              // 26: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil),        // 27: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),         // 28: entente.agent.v1.UnlinkedRecord
+	(*JournalPage)(nil),            // 29: entente.agent.v1.JournalPage
+	(*JournalIndex)(nil),           // 30: entente.agent.v1.JournalIndex
+	(*JournalPart)(nil),            // 31: entente.agent.v1.JournalPart
+	(*JournalState)(nil),           // 32: entente.agent.v1.JournalState
+	(*JournalTemplate)(nil),        // 33: entente.agent.v1.JournalTemplate
+	(*BindingVersion)(nil),         // 34: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),          // 35: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),             // 36: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),            // 37: entente.agent.v1.BoundSystem
+	(*Undo)(nil),                   // 38: entente.agent.v1.Undo
+	(*UndoItem)(nil),               // 39: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),             // 40: entente.agent.v1.Usage.Site
+	(*RecordRegisters_Source)(nil), // 41: entente.agent.v1.RecordRegisters.Source
+	(*OutboxPageValues_Value)(nil), // 42: entente.agent.v1.OutboxPageValues.Value
+	(*Position)(nil),               // 43: entente.agent.v1.Position
+	(*OpID)(nil),                   // 44: entente.agent.v1.OpID
+	(*Base)(nil),                   // 45: entente.agent.v1.Base
+	(*Version)(nil),                // 46: entente.agent.v1.Version
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
-	3,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	39, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
-	4,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
-	38, // 3: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
-	3,  // 4: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
-	6,  // 5: entente.agent.v1.RecordRegisters.registers:type_name -> entente.agent.v1.Register
-	40, // 6: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	40, // 7: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
-	14, // 8: entente.agent.v1.OutboxPage.entries:type_name -> entente.agent.v1.OutboxEntry
-	40, // 9: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
-	41, // 10: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
-	18, // 11: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
-	42, // 12: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
-	19, // 13: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
-	20, // 14: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
-	40, // 15: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	31, // 16: entente.agent.v1.JournalPage.templates:type_name -> entente.agent.v1.JournalTemplate
-	40, // 17: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
-	40, // 18: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
-	37, // 19: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	40, // 20: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	40, // 21: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	22, // [22:22] is the sub-list for method output_type
-	22, // [22:22] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	4,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
+	43, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	5,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
+	2,  // 3: entente.agent.v1.Buckets.buckets:type_name -> entente.agent.v1.Bucket
+	40, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	4,  // 5: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
+	41, // 6: entente.agent.v1.RecordRegisters.sources:type_name -> entente.agent.v1.RecordRegisters.Source
+	44, // 7: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	44, // 8: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	16, // 9: entente.agent.v1.OutboxPage.entries:type_name -> entente.agent.v1.OutboxEntry
+	42, // 10: entente.agent.v1.OutboxPageValues.values:type_name -> entente.agent.v1.OutboxPageValues.Value
+	44, // 11: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
+	45, // 12: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
+	20, // 13: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
+	46, // 14: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
+	21, // 15: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
+	22, // 16: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
+	44, // 17: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	33, // 18: entente.agent.v1.JournalPage.templates:type_name -> entente.agent.v1.JournalTemplate
+	44, // 19: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
+	44, // 20: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
+	39, // 21: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	44, // 22: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	44, // 23: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }
@@ -3085,7 +3355,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
