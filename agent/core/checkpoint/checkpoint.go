@@ -16,6 +16,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"hash/fnv"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -84,14 +85,14 @@ func (c *Checkpoint) Len() int { return len(c.fields) }
 
 // Add adds the digest of the shadow of f, which c must not have yet.
 func (c *Checkpoint) Add(f crdt.Field, sh *shadow.Field) {
-	next := Field{name: hash([]byte(f)), observed: hash([]byte(sh.Observed)), version: hashID(sh.Version.ID), Stamp: sh.Version.Stamp}
+	next := Field{name: hashName([]byte(f)), observed: hashValues(sh.Observed), version: hashID(sh.Version.ID), Stamp: sh.Version.Stamp}
 	i, _ := c.search(next.name)
 	c.fields = slices.Insert(c.fields, i, next)
 }
 
 // Field returns the digest of f, and whether c has one.
 func (c *Checkpoint) Field(f crdt.Field) (Field, bool) {
-	if i, ok := c.search(hash([]byte(f))); ok {
+	if i, ok := c.search(hashName([]byte(f))); ok {
 		return c.fields[i], true
 	}
 	return Field{}, false
@@ -102,19 +103,26 @@ func (c *Checkpoint) search(name uint64) (int, bool) {
 }
 
 // HasValues reports whether the field had these local values when the checkpoint was taken.
-func (f Field) HasValues(observed shadow.Values) bool { return f.observed == hash([]byte(observed)) }
+func (f Field) HasValues(observed shadow.Values) bool { return f.observed == hashValues(observed) }
 
 // HasVersion reports whether op was the field's version when the checkpoint was taken.
 func (f Field) HasVersion(op *crdt.Op) bool { return f.version == hashID(op.ID()) }
 
-// hash is ShortHash as a number.
-func hash(b []byte) uint64 {
-	sum := sha256.Sum256(b)
+func hashValues(v shadow.Values) uint64 {
+	sum := sha256.Sum256(append(make([]byte, 0, 256), v...))
 	return binary.LittleEndian.Uint64(sum[:])
+}
+
+// hashName hashes the name of a field or an op. A fast hash suffices, because only a member who could
+// overwrite the field anyway could choose colliding names.
+func hashName(name []byte) uint64 {
+	h := fnv.New64a()
+	h.Write(name)
+	return h.Sum64()
 }
 
 func hashID(id crdt.OpID) uint64 {
 	b := protowire.AppendString(make([]byte, 0, 128), string(id.Author.Site))
 	b = protowire.AppendString(b, string(id.Author.Agent))
-	return hash(protowire.AppendVarint(protowire.AppendVarint(b, id.Author.Incarnation), uint64(id.Seq)))
+	return hashName(protowire.AppendVarint(protowire.AppendVarint(b, id.Author.Incarnation), uint64(id.Seq)))
 }

@@ -115,7 +115,10 @@ func Load(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (Ho
 }
 
 // Get returns the hold of a field, or of the whole record if field is "".
-func Get(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
+func Get(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) (h Hold, ok bool, err error) {
+	if holdTable.IsKnownEmpty(tx) {
+		return h, false, nil
+	}
 	return holdRow(system, record, field).Get(tx)
 }
 

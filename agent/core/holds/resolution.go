@@ -85,8 +85,12 @@ func Resolve(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field, 
 }
 
 // SkippedFields returns the fields of a record that have a resolution with Skip, in order.
-func SkippedFields(tx store.Tx, system string, record crdt.RecordID) (fields []crdt.Field, err error) {
-	err = resolutions.Range(system, table.ID(record)).Scan(tx, func(key table.Key, r Resolution) error {
+func SkippedFields(tx store.Tx, system string, record crdt.RecordID) ([]crdt.Field, error) {
+	if resolutions.IsKnownEmpty(tx) {
+		return nil, nil
+	}
+	var fields []crdt.Field
+	err := resolutions.Range(system, table.ID(record)).Scan(tx, func(key table.Key, r Resolution) error {
 		if r.Skip {
 			fields = append(fields, crdt.Field(key.Text(2)))
 		}

@@ -110,7 +110,10 @@ func emitAbsence(t *txn.Txn, system string, id crdt.RecordID, val value.Value) e
 	if err != nil {
 		return err
 	}
-	if current, unreadable := t.Open(&r.Op); current.Equal(val) && (unreadable == nil || r.IsZero()) {
+	if r.IsZero() && val.IsNull() {
+		return nil
+	}
+	if current, unreadable := t.Open(&r.Op); unreadable == nil && current.Equal(val) {
 		return nil
 	}
 	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: val, System: system, When: history.EditTime{Class: crdt.EvidencePoll}})
@@ -133,15 +136,13 @@ func OpenAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 	if p == nil {
 		return nil
 	}
-	registers, err := inbox.OfRecord(t.Tx, record.Key(p, id, ""))
+	reports, err := inbox.FieldsOf(t.Tx, record.Key(p, id, ""), IsAbsence)
 	if err != nil {
 		return err
 	}
-	for i := range registers {
-		if f := registers[i].Op.Key.Field; IsAbsence(f) {
-			if err := UpdateAbsenceHold(t, system, id, f); err != nil {
-				return err
-			}
+	for _, f := range reports {
+		if err := UpdateAbsenceHold(t, system, id, f); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -77,12 +77,14 @@ func EmitLinkValue(t *txn.Txn, system string, id crdt.RecordID, link value.Value
 	if err != nil || isOfOtherAgent(t, &r) {
 		return err
 	}
-	old, unreadable := t.LinkKey().Open(&r.Op)
-	if unreadable == nil && checkpoint.Strip(old).Equal(checkpoint.Strip(link)) {
-		return nil
-	}
-	if err := preserveUnlink(t, system, old); err != nil {
-		return err
+	if !r.IsZero() {
+		old, unreadable := t.LinkKey().Open(&r.Op)
+		if unreadable == nil && checkpoint.Strip(old).Equal(checkpoint.Strip(link)) {
+			return nil
+		}
+		if err := preserveUnlink(t, system, old); err != nil {
+			return err
+		}
 	}
 	_, err = record.Overwrite(t, &r, ops.Spec{Key: key, Value: link, Private: true, System: system, When: history.EditTime{Class: crdt.EvidencePoll}})
 	return err

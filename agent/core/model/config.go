@@ -134,11 +134,11 @@ const DefaultSweepInterval = 24 * time.Hour
 // PactOf returns the view of a system's pact for its record type. It returns nil if the system or
 // its pact is not configured.
 func (c *Config) PactOf(system string) *pact.Pact {
-	sys, ok := c.Systems[system]
-	if !ok {
+	b := c.Systems[system].Binding // without copying the System
+	if b == nil {
 		return nil
 	}
-	return c.View(sys.Binding.Pact(), sys.Record)
+	return c.View(b.Pact(), c.Systems[system].Record)
 }
 
 // View returns [pact.Pact.ViewFor] of a pact, or nil if that is not configured.

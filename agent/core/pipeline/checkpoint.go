@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -53,10 +52,30 @@ func emitFirstCheckpoint(t *txn.Txn, rc *record.Context) error {
 	return links.EmitLinkValue(t, rc.System, rc.Shadow.ID, first.LinkValue(rc.Rec.Key))
 }
 
+// fieldState is the part of a field's shadow that a checkpoint describes.
+type fieldState struct {
+	field    crdt.Field
+	observed shadow.Values
+	version  crdt.OpID
+}
+
+func stateOf(rc *record.Context, f crdt.Field) fieldState {
+	sh := rc.Shadow.Fields[f]
+	return fieldState{f, sh.Observed, sh.Version.ID}
+}
+
+// appendStates appends the state of each mapped field.
+func appendStates(states []fieldState, rc *record.Context) []fieldState {
+	for _, f := range rc.Sys.Binding.Fields() {
+		states = append(states, stateOf(rc, f))
+	}
+	return states
+}
+
 // saveCheckpoint publishes a new checkpoint if a rebuilt store would need it, or if force is
-// set. before holds the shadow's fields as they were before this read.
-func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow.Field, force bool) error {
-	unchanged := !force && maps.EqualFunc(before, rc.Shadow.Fields, isSameState)
+// set. before is the result of appendStates before this read.
+func saveCheckpoint(t *txn.Txn, rc *record.Context, before []fieldState, force bool) error {
+	unchanged := !force && !slices.ContainsFunc(before, func(was fieldState) bool { return stateOf(rc, was.field) != was })
 	if unchanged && rc.Checkpointed {
 		return nil
 	}
@@ -69,13 +88,14 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 		return err
 	}
 	needed := force
-	for _, f := range rc.Sys.Binding.Fields() {
-		changed := !isSameState(before[f], rc.Shadow.Fields[f])
+	for _, was := range before {
+		f, now := was.field, stateOf(rc, was.field)
+		changed := now != was
 		if needed || !changed && !saved.IsMissing() {
 			continue
 		}
 		old, _ := saved.Field(f)
-		if before[f].Observed == "" && old.HasValues(rc.Shadow.Fields[f].Observed) {
+		if was.observed == "" && old.HasValues(now.observed) {
 			changed = false // the shadow was only rebuilt
 		}
 		if fresh, ok := current.Field(f); !ok || fresh == old || !changed && !saved.IsMissing() {
@@ -100,10 +120,6 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow
 		When: history.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCommit},
 	})
 	return err
-}
-
-func isSameState(a, b shadow.Field) bool {
-	return a.Version.ID == b.Version.ID && a.Observed == b.Observed
 }
 
 // listRespellings returns the value of [checkpoint.Checkpoint.Respelled].

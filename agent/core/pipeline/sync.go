@@ -50,7 +50,7 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if err := findSibling(t, rc); err != nil {
 		return err
 	}
-	before := maps.Clone(rc.Shadow.Fields)
+	before := appendStates(make([]fieldState, 0, 16), rc) // no later stage changes the binding's fields
 
 	open, forceCheckpoint, err := confirmWrites(t, rc)
 	if err != nil {
@@ -60,7 +60,7 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 		if err := emitFirstCheckpoint(t, rc); err != nil {
 			return err
 		}
-		before = maps.Clone(rc.Shadow.Fields)
+		before = appendStates(before[:0], rc)
 	}
 	scope, err := lifecycle.UpdateScope(t, rc, open)
 	if err != nil || scope == lifecycle.Excluded {

@@ -41,9 +41,14 @@ func ListConflicts(tx store.Tx, pact crdt.Pact) (all []OpenConflict, err error) 
 }
 
 // ConflictsOf returns the open conflict records of key's record, ordered by field.
-func ConflictsOf(tx store.Tx, key crdt.Key) (out []crdt.Register, err error) {
-	err = table.OpenConflicts.Range(keyParts(key)[:3]...).Keys(tx, func(k table.Key) error {
-		r, err := Register(tx, key.Sibling(crdt.Field(k.Text(3))))
+func ConflictsOf(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
+	if table.OpenConflicts.IsKnownEmpty(tx) {
+		return nil, nil
+	}
+	var out []crdt.Register
+	record := key
+	err := table.OpenConflicts.Range(keyParts(key)[:3]...).Keys(tx, func(k table.Key) error {
+		r, err := Register(tx, record.Sibling(crdt.Field(k.Text(3))))
 		out = append(out, r)
 		return err
 	})

@@ -172,13 +172,18 @@ func OfRecord(tx store.Tx, key crdt.Key) (all []crdt.Register, err error) {
 
 // PartsOf returns the names of the registers of key's record that are set elements or counter
 // parts, in unspecified order.
-func PartsOf(tx store.Tx, key crdt.Key) (names []crdt.Field, err error) {
+func PartsOf(tx store.Tx, key crdt.Key) ([]crdt.Field, error) {
+	return FieldsOf(tx, key, crdt.Field.IsPart)
+}
+
+// FieldsOf returns the names of the registers of key's record for which match returns true.
+func FieldsOf(tx store.Tx, key crdt.Key, match func(crdt.Field) bool) (names []crdt.Field, err error) {
 	r, err := recordRow(&key).Load(tx)
 	if err != nil {
 		return nil, err
 	}
 	err = r.walk(tx, key.Sibling(""), func(key crdt.Key, _ packed, _ *Record) error {
-		if key.Field.IsPart() {
+		if match(key.Field) {
 			names = append(names, key.Field)
 		}
 		return nil

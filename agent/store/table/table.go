@@ -77,6 +77,13 @@ func (t *Table[R]) Range(parts ...string) (r Range[R]) {
 	return r
 }
 
+// IsKnownEmpty reports whether tx is a [Buffer] that has found t to be empty. Frequent readers test that
+// before they build a key or a callback.
+func (t *Table[R]) IsKnownEmpty(tx store.Tx) bool {
+	b, ok := tx.(*Buffer)
+	return ok && b.tables[t.prefix].content == contentNone
+}
+
 func (t *Table[R]) read(tx store.Tx, key []byte) (row R, ok bool, err error) {
 	b, ok, err := get(tx, key)
 	if err != nil || !ok {
@@ -193,13 +200,6 @@ type Range[R any] struct {
 	start  Key
 }
 
-// isKnownEmpty reports whether tx has found the whole table to be empty. Scans test that before they
-// allocate anything.
-func (r *Range[R]) isKnownEmpty(tx store.Tx) bool {
-	b, ok := tx.(*Buffer)
-	return ok && b.tables[r.table.prefix].content == contentNone
-}
-
 // From returns the rows of r from key on. An empty key selects all.
 func (r Range[R]) From(key Key) Range[R] {
 	r.start = key
@@ -221,7 +221,7 @@ func (r Range[R]) Scan(tx store.Tx, fn func(Key, R) error) error {
 
 // Filter is like Scan, but decodes and visits only the rows for whose keys match returns true.
 func (r Range[R]) Filter(tx store.Tx, match func(Key) bool, fn func(Key, R) error) error {
-	if r.isKnownEmpty(tx) {
+	if r.table.IsKnownEmpty(tx) {
 		return nil
 	}
 	t := r.table
@@ -242,7 +242,7 @@ func (r Range[R]) Filter(tx store.Tx, match func(Key) bool, fn func(Key, R) erro
 
 // Keys calls fn for the key of each row, without decoding the row.
 func (r Range[R]) Keys(tx store.Tx, fn func(Key) error) error {
-	if r.isKnownEmpty(tx) {
+	if r.table.IsKnownEmpty(tx) {
 		return nil
 	}
 	t := r.table
@@ -256,7 +256,7 @@ func (r Range[R]) Keys(tx store.Tx, fn func(Key) error) error {
 
 // List returns all rows.
 func (r Range[R]) List(tx store.Tx) ([]R, error) {
-	if r.isKnownEmpty(tx) {
+	if r.table.IsKnownEmpty(tx) {
 		return nil, nil
 	}
 	var rows []R
@@ -269,7 +269,7 @@ func (r Range[R]) List(tx store.Tx) ([]R, error) {
 
 // IDs returns the last key part of each row, which must be a record ID.
 func (r Range[R]) IDs(tx store.Tx) ([]crdt.RecordID, error) {
-	if r.isKnownEmpty(tx) {
+	if r.table.IsKnownEmpty(tx) {
 		return nil, nil
 	}
 	var ids []crdt.RecordID
