@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -60,14 +61,12 @@ func findOwnVersion(t *txn.Txn, key crdt.Key, id crdt.OpID) (crdt.Register, erro
 	if r, err := inbox.Register(t.Tx, key); err != nil || r.Op.ID() == id {
 		return r, err
 	}
-	pending, err := t.PendingOpsOf(key.Sibling(""))
+	e, pending, err := outbox.Find(t.Tx, key.Pact, id)
 	if err != nil {
 		return crdt.Register{}, err
 	}
-	for i := range pending {
-		if pending[i].ID() == id {
-			return crdt.NewRegister(pending[i], crdt.Position{}), nil
-		}
+	if pending {
+		return crdt.NewRegister(e.Op, crdt.Position{}), nil
 	}
 	c, found, err := findConflictByLoser(t, key, id)
 	if !found || c.State != crdt.ConflictOpen {

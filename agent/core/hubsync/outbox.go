@@ -84,7 +84,7 @@ func HandleAcked(t *txn.Txn, e event.Acked) error {
 // the hub would lose both.
 func trimOutbox(t *txn.Txn, f *inbox.Feed, name crdt.Pact) error {
 	complete := f.Offset >= max(f.Head, f.MaxHead)
-	more, err := outbox.DropCovered(t.Tx, name, f.Offset, func(e *outbox.Entry) (bool, error) {
+	more, err := txn.TrimOutbox(t, name, f.Offset, func(e *outbox.Entry) (bool, error) {
 		r, err := inbox.Unsigned(t.Tx, e.Op.Key)
 		if err != nil {
 			return false, err

@@ -68,10 +68,16 @@ func (t *Txn) DesiredRegister(key crdt.Key) (r crdt.Register, err error) {
 		return r, err
 	}
 	ops, err := t.PendingOpsOf(key)
+	var newest *crdt.Op
 	for i := range ops {
 		if op := &ops[i]; op.Key.Field == key.Field && isNewer(op, &r.Op) {
-			r = crdt.Register{Op: *op}
+			r, newest = crdt.Register{Op: *op}, op
 		}
+	}
+	if newest != nil && newest.Value == nil {
+		var e outbox.Entry
+		e, _, err = outbox.Find(t.Tx, key.Pact, newest.ID())
+		r.Op.Value, newest.Value = e.Op.Value, e.Op.Value
 	}
 	return r, err
 }
@@ -81,13 +87,14 @@ func isNewer(a, b *crdt.Op) bool {
 	return cmp.Or(cmp.Compare(a.Stamp, b.Stamp), a.Author.Compare(b.Author), cmp.Compare(a.Seq, b.Seq)) > 0
 }
 
-// PendingOpsOf returns the ops of key's record in the outbox, oldest first. It ignores key.Field.
+// PendingOpsOf returns the ops of key's record in the outbox, oldest first. They may lack their values.
+// It ignores key.Field.
 func (t *Txn) PendingOpsOf(key crdt.Key) ([]crdt.Op, error) {
 	c := t.registers.of(&key)
 	if c.hasPending {
 		return c.pending, nil
 	}
-	ops, err := outbox.OpsOf(t.Tx, key)
+	ops, err := outbox.PeekOps(t.Tx, key)
 	c.pending, c.hasPending = ops, err == nil
 	return ops, err
 }
@@ -114,6 +121,15 @@ func (t *Txn) DropOp(e outbox.Entry) error {
 	c := t.registers.of(&e.Op.Key)
 	c.hasPending, c.numAppended = false, 0
 	return outbox.Drop(t.Tx, e)
+}
+
+// TrimOutbox calls [outbox.DropCovered] and updates the cache.
+func TrimOutbox(t *Txn, name crdt.Pact, cursor crdt.Offset, release func(*outbox.Entry) (bool, error)) (more bool, err error) {
+	more, err = outbox.DropCovered(t.Tx, name, cursor, release)
+	for _, c := range t.registers.records { // order does not matter
+		c.hasPending, c.numAppended = false, 0
+	}
+	return more, err
 }
 
 // markAppliedOps sets [outbox.Entry.Applied] for the step's ops. Their echo in the feed then need not

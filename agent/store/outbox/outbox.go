@@ -16,6 +16,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -196,30 +197,27 @@ func Pending(tx store.Tx, key crdt.Key) ([]Entry, error) {
 // PendingOf returns the entries of key's record, oldest first. It ignores key.Field.
 func PendingOf(tx store.Tx, key crdt.Key) (out []Entry, err error) {
 	slots, err := slotsOf(tx, key)
-	out = slices.Grow(out, len(slots))
-	for _, at := range slots {
-		e, err := at.load(tx)
-		if err != nil {
+	if len(slots) == 0 {
+		return nil, err
+	}
+	tx, out = sharePages(tx), make([]Entry, len(slots))
+	for i, at := range slots {
+		if out[i], err = at.load(tx); err != nil {
 			return nil, err
 		}
-		out = append(out, e)
 	}
-	return out, err
+	return out, nil
 }
 
-// OpsOf returns the ops of the entries that PendingOf returns.
-func OpsOf(tx store.Tx, key crdt.Key) (out []crdt.Op, err error) {
+// PeekOps returns the ops of the entries that PendingOf returns, without their values.
+func PeekOps(tx store.Tx, key crdt.Key) ([]crdt.Op, error) {
 	slots, err := slotsOf(tx, key)
-	out = slices.Grow(out, len(slots))
-	for _, at := range slots {
-		e, err := at.load(tx)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, e.Op)
-	}
-	return out, err
+	return table.Map(slots, func(at *slot) crdt.Op { return at.Op }), err
 }
+
+// sharePages returns a transaction in which reading several entries decodes each row once, even if tx
+// is a view. It must not be used for writes.
+func sharePages(tx store.Tx) store.Tx { return table.BufferOf(tx) }
 
 // Unacked returns at most limit unacknowledged entries, starting at position from (0 for the first).
 func Unacked(tx store.Tx, pact crdt.Pact, from uint64, limit int) ([]Entry, error) {
@@ -227,6 +225,7 @@ func Unacked(tx store.Tx, pact crdt.Pact, from uint64, limit int) ([]Entry, erro
 	if from = max(from, s.firstUnacked); err != nil || from >= s.Next {
 		return nil, err
 	}
+	tx = sharePages(tx)
 	out := make([]Entry, 0, min(uint64(limit), s.Next-from))
 	err = walk(tx, pact, from, s.Next, func(at *slot) error {
 		if at.Acked {
@@ -408,9 +407,10 @@ func List(tx store.Tx, pact crdt.Pact) ([]Entry, error) { return list(tx, pact, 
 
 func list(tx store.Tx, pact crdt.Pact, limit int) (out []Entry, err error) {
 	s, err := GetState(tx, pact)
-	if err != nil {
+	if err != nil || s.Len == 0 {
 		return nil, err
 	}
+	tx = sharePages(tx)
 	err = walk(tx, pact, s.first, s.Next, func(at *slot) error {
 		e, err := at.load(tx)
 		if out = append(out, e); err == nil && len(out) == limit {

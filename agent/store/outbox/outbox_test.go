@@ -230,7 +230,7 @@ func TestLongOutboxFindsTheOpsOfEachRecord(t *testing.T) {
 			model, tx = model[n.dropped:], table.BufferOf(raw)
 			for _, id := range ids {
 				want := slices.DeleteFunc(slices.Clone(model), func(o crdt.Op) bool { return o.Key.Record != id })
-				got, err := OpsOf(tx, crdt.Key{Pact: "ops", Type: "ticket", Record: id})
+				got, err := PeekOps(tx, crdt.Key{Pact: "ops", Type: "ticket", Record: id})
 				if err != nil || !slices.EqualFunc(got, want, func(a, b crdt.Op) bool { return a.ID() == b.ID() }) {
 					t.Fatalf("after %+v, record %s has %d ops, want %d (%v)", n, id, len(got), len(want), err)
 				}
@@ -240,6 +240,37 @@ func TestLongOutboxFindsTheOpsOfEachRecord(t *testing.T) {
 		err := raw.Scan(nil, nil, func(_, _ []byte) error { rows++; return nil })
 		if rows != 2 {
 			t.Errorf("the empty outbox has %d rows, want its state and its author", rows)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// countingTx counts the rows that are read.
+type countingTx struct {
+	store.Tx
+	gets int
+}
+
+func (c *countingTx) Get(key []byte) ([]byte, bool, error) {
+	c.gets++
+	return c.Tx.Get(key)
+}
+
+// The uplink reads batches from a view, which caches nothing.
+func TestBatchReadsEachRowOnce(t *testing.T) {
+	err := store.NewMemory().Update(func(tx store.Tx) error {
+		for range pageSize - 1 {
+			if _, err := Append(tx, op("title", 1), 0, nil); err != nil {
+				return err
+			}
+		}
+		view := &countingTx{Tx: tx}
+		_, err := Unacked(view, "ops", 0, pageSize)
+		if view.gets != 3 {
+			t.Errorf("%d reads, want those of the state, the page and its values", view.gets)
 		}
 		return err
 	})
