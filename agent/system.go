@@ -187,10 +187,10 @@ func (a *Agent) buildDrivers(s *system, files *spool.Spool) {
 }
 
 // paceFeed delays a bulk of changes from a pact's feed while its systems are about to have room for them.
-func (a *Agent) paceFeed(ctx context.Context, pact crdt.Pact) {
+func (a *Agent) paceFeed(pact crdt.Pact) {
 	for _, s := range a.systems {
 		if s.Pact.Name == pact {
-			s.writer.AwaitRoom(ctx)
+			s.writer.AwaitRoom(a.ctx)
 		}
 	}
 }

@@ -87,14 +87,7 @@ func (l *Loop) deliverFeedBatch(pact crdt.Pact, batches ...*wire.FeedBatch) erro
 			break
 		}
 	}
-	steps := make([]func(int64) event.Event, len(events))
-	for i, ev := range events {
-		steps[i] = func(now int64) event.Event {
-			ev.NowMillis = now
-			return ev
-		}
-	}
-	if err := l.config.Engine.StepAll(steps...); err != nil {
+	if err := l.stepFeed(pact, events); err != nil {
 		return asLocalError(err)
 	}
 	last, version := &events[len(events)-1], uint32(0)

@@ -71,6 +71,9 @@ type Config struct {
 	// AwaitKeys, unless it is nil, is called before the engine gets a handshake, which lets it emit
 	// ops. An error ends the session.
 	AwaitKeys func(context.Context) error
+	// Pace, unless it is nil, is called before the engine gets a bulk of changes from a pact's feed. It
+	// may block briefly.
+	Pace func(crdt.Pact)
 	// OnRevoked, unless it is nil, is called whenever the hub refuses this agent's key.
 	OnRevoked func()
 	Now       func() time.Time
