@@ -45,10 +45,12 @@
 //
 // # From the hub to a system
 //
-//  1. FeedBatch delivers a register. [hubsync.HandleFeedBatch] stores it in the inbox and enqueues
-//     its record. If the record has no link yet, package creates plans a create, and step 3 follows.
-//  2. The record is read and ingested as above. Local edits are captured first, so that the write
-//     overwrites none.
+//  1. FeedBatch delivers a register. [hubsync.HandleFeedBatch] stores it in the inbox and offers its
+//     record to the systems. handleOffers enqueues the record, unless a write can start at once.
+//     Package creates plans the create of a record without a link, and [pipeline.WriteFromShadow]
+//     plans some updates; step 3 then follows.
+//  2. Otherwise the record is read and ingested as above. Local edits are captured first, so that
+//     the write overwrites none.
 //  3. [intents.StartWrite] stores an intent, and the step returns a Write.
 //  4. Written returns the result and the record as read back. Ingesting that record confirms the
 //     write, updates the shadow and deletes the intent.

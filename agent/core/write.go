@@ -81,7 +81,7 @@ func readBackWrite(t *txn.Txn, e event.Written, in *intents.Intent, attempts uin
 	if e.Record == nil || in.Key == "" || e.Record.Key != in.Key || t.PactOf(e.System) == nil {
 		return queue.EnqueueNow(t, e.System, in.WorkItem())
 	}
-	return pipeline.IngestRecord(t, e.System, e.Record, record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: attempts})
+	return pipeline.IngestWritten(t, e.System, in.Record, e.Record, record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: attempts})
 }
 
 // handleWriteFailure handles a write that failed or has an ambiguous result.

@@ -15,5 +15,7 @@
 // or natural key, or shared as a new record, and then goes through the same stages. Otherwise it is
 // held or ignored.
 //
+// [WriteFromShadow] runs stage 6 for scalar fields ahead of the read, if the system can reject that write.
+//
 // The package owns the table SelectedRecords.
 package pipeline

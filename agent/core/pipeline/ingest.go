@@ -43,6 +43,21 @@ func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read record
 	return syncRecord(t, rc)
 }
 
+// IngestWritten is IngestRecord for the record that was read back after a write to the shared record id.
+// It saves the lookup of the link.
+func IngestWritten(t *txn.Txn, system string, id crdt.RecordID, rec *connectors.Record, read record.ReadInfo) error {
+	sh, err := t.LoadShadow(system, id)
+	if err != nil {
+		return err
+	}
+	if sh == nil || sh.Key != rec.Key {
+		return IngestRecord(t, system, rec, read)
+	}
+	rc := newContext(t, system, rec, read)
+	rc.Shadow = sh
+	return syncRecord(t, rc)
+}
+
 // IngestCreated links and syncs the record that was read back after the create in.
 func IngestCreated(t *txn.Txn, system string, in *intents.Intent, rec *connectors.Record, read record.ReadInfo) (err error) {
 	if err := creates.LinkUnpublished(t, system, in, rec.Key); err != nil {

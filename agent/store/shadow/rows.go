@@ -38,26 +38,6 @@ func decodeLink(d *table.Decoder, b []byte) (l link) {
 	return l
 }
 
-// EncodeVersion converts v to its stored form. The zero Version becomes nil.
-func EncodeVersion(v Version) *agentv1.Version {
-	if v == (Version{}) {
-		return nil
-	}
-	return &agentv1.Version{
-		Site: string(v.ID.Author.Site), Agent: string(v.ID.Author.Agent), Incarnation: v.ID.Author.Incarnation, Seq: uint64(v.ID.Seq),
-		Stamp: uint64(v.Stamp), OriginEpoch: uint64(v.Origin.Epoch), OriginOffset: uint64(v.Origin.Offset),
-	}
-}
-
-// DecodeVersion reverses EncodeVersion.
-func DecodeVersion(m *agentv1.Version) Version {
-	author := crdt.Author{Site: crdt.Site(m.GetSite()), Agent: crdt.AgentName(m.GetAgent()), Incarnation: m.GetIncarnation()}
-	return Version{
-		ID: crdt.OpID{Author: author, Seq: crdt.Seq(m.GetSeq())}, Stamp: crdt.Stamp(m.GetStamp()),
-		Origin: crdt.Position{Epoch: crdt.Epoch(m.GetOriginEpoch()), Offset: crdt.Offset(m.GetOriginOffset())},
-	}
-}
-
 // encodeEntryLink omits Collection and Key, which are in the row's key.
 func encodeEntryLink(e EntryLink) *agentv1.EntryLink {
 	return &agentv1.EntryLink{
