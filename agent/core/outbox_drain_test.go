@@ -18,7 +18,7 @@ func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	w.runUntilIdle()
 	acme := w.sites[0]
-	for w.hub.head < 1500 { // more ops than one step removes from the outbox
+	for w.hub.head < 2500 { // more ops than one step removes from the outbox
 		acme.sys.Create("jane", fields("title", "printer", "status", "new"), time.Time{})
 		w.now += time.Minute.Milliseconds()
 		acme.list()
@@ -37,4 +37,46 @@ func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
 		}
 		return err
 	})
+}
+
+// The outbox stays short although the feed never reaches its head.
+func TestOpLeavesTheOutboxOnceTheInboxHasIt(t *testing.T) {
+	w, acme, _, a, _ := newSharedTicket(t, nil)
+	cursor := crdt.Position{Epoch: w.hub.epoch, Offset: w.hub.head}
+	for _, field := range []string{"title", "description"} {
+		acme.edit(a, field, "changed")
+		acme.list()
+		for acme.work() || acme.publish() {
+			continue
+		}
+	}
+	acme.step(w.hub.feed("ops", cursor, 1, acme.clock()))
+	if left := acme.pending(); len(left) != 1 || left[0].Op.Key.Field != "description" {
+		t.Errorf("the outbox has %+v, want only the edit that the feed has not delivered", left)
+	}
+}
+
+// The echo of an edit does not store its origin in the shadow, but a later edit is still based on it.
+func TestBaseHasTheOriginOfAReplacedOwnEdit(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	acme.edit(a, "title", "first")
+	w.runUntilIdle()
+	first := *acme.register(a, "title")
+	globex.edit(b, "title", "second")
+	globex.list()
+	for globex.work() || globex.publish() {
+		continue
+	}
+	acme.edit(a, "title", "third")
+	for acme.feed() {
+		continue
+	}
+	acme.list()
+	for acme.work() {
+		continue
+	}
+	want := crdt.Base{Pred: first.Op.ID(), Origin: first.Origin}
+	if edits := acme.pending(); len(edits) != 1 || edits[0].Op.Base != want {
+		t.Errorf("the outbox has %+v, want one edit on %+v", edits, want)
+	}
 }
