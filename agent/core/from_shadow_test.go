@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-func uniqueRevisions(c *connectors.Capabilities) { c.UniqueRevisions = true }
+func uniqueRevisions(c *connectors.Capabilities) { c.UniqueRevisions, c.History = true, false }
 
 // callsAfterEdit edits a record at another site, delivers the ops to s in one batch, and returns the
 // kinds of the calls that this step starts.

@@ -43,9 +43,11 @@ const (
 	idleFraction = 10
 	// maxItemsPerStep keeps a large page within the limits of one transaction.
 	maxItemsPerStep = 1000
-	// maxRecordsPerStep is the limit if the core syncs the records in that step. Each transaction has one
-	// such step, and one batch of acks and of the feed, which must keep up with the ops.
-	maxRecordsPerStep = 100
+	// maxRecordsPerStep is the limit if the core syncs the records in that step.
+	maxRecordsPerStep = 125
+	// stepsPerTurn is how many steps of a page the engine gets at once. It handles acks and the feed in
+	// between, which must keep up with the ops.
+	stepsPerTurn = 2
 )
 
 // Config configures the loop of one system.
@@ -238,23 +240,43 @@ func (l *Loop) commit(cursor connectors.Cursor, page *connectors.Page, began tim
 		limit = maxRecordsPerStep
 		l.noteMissingFields(page.Items[len(page.Items)-1].Record, l.config.Select())
 	}
-	for rest := page.Items; ; {
-		e := event.Listed{System: l.config.System, Items: rest, Next: page.Next, More: page.More, Rescan: rescan, ClockAhead: ClockOffset(l.config.Connector)}
-		last := len(rest) <= limit
-		if !last {
+	var parts []*event.Listed
+	for rest, last := page.Items, false; !last; {
+		e := &event.Listed{System: l.config.System, Items: rest, Next: page.Next, More: page.More, Rescan: rescan, ClockAhead: ClockOffset(l.config.Connector)}
+		if last = len(rest) <= limit; !last {
 			e.Items, e.Next, e.More, rest = slices.Clip(rest[:limit]), cursor, true, rest[limit:]
 		}
-		err := l.config.Engine.StepAll(func(now int64) event.Event {
-			e.NowMillis, e.Elapsed, e.Current = now, l.config.Now().Sub(began), current && l.config.Listed.holdsAll(e.Items)
-			return e
-		})
-		if err == nil && e.Current {
-			err = l.forgetSynced(e.Items)
-		}
-		if err != nil || last {
+		parts = append(parts, e)
+	}
+	for turn := range slices.Chunk(parts, stepsPerTurn) {
+		if err := l.commitParts(turn, began, current); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// commitParts passes parts of a page to the core. current means that all its items have records.
+func (l *Loop) commitParts(parts []*event.Listed, began time.Time, current bool) error {
+	steps := make([]func(int64) event.Event, len(parts))
+	for i, e := range parts {
+		steps[i] = func(now int64) event.Event {
+			e.NowMillis, e.Elapsed, e.Current = now, l.config.Now().Sub(began), current && l.config.Listed.holdsAll(e.Items)
+			return *e
+		}
+	}
+	if err := l.config.Engine.StepAll(steps...); err != nil {
+		return err
+	}
+	for _, e := range parts {
+		if !e.Current {
+			continue
+		}
+		if err := l.forgetSynced(e.Items); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // forgetSynced removes the records from the cache that the core will not ask for.
