@@ -1,5 +1,6 @@
 // Command hub benchmarks a hub of three nodes, each in its own process on this machine, with mutual
-// TLS over loopback and data below -dir. This process generates the load with the agents' client.
+// TLS over loopback and data below -dir. This process generates the load with the agents' client,
+// and encrypts and signs the ops as agents do.
 // Throughput is also reported relative to R, the rate at which the same Raft setup commits with a
 // no-op state machine in the same round. See docs/performance.md.
 package main
@@ -15,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/bench/perf/hub/client"
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
 )
@@ -35,12 +37,12 @@ type settings struct {
 	Seed      uint64        `json:"seed"`
 	Parts     string        `json:"parts"`
 
-	profile, scale           string
+	profile, scale, sites    string
 	checkpoint, warmUp, idle time.Duration
 }
 
 // allParts lists the parts in the order in which they run.
-const allParts = "core,ceiling," + filledParts + ",neighbor,scale"
+const allParts = "core,ceiling," + filledParts + ",neighbor,sites,scale"
 
 // filledParts share one hub, which is filled first.
 const filledParts = "throughput,latency,fanout,contested,catchup,restart,idle,snapshot"
@@ -57,6 +59,7 @@ func parse(args []string) (*settings, error) {
 	f.DurationVar(&s.warmUp, "warm-up", time.Second, "warm-up time before each measurement")
 	f.DurationVar(&s.idle, "idle", 25*time.Second, "idle time before memory at rest is measured; a hub releases unused memory every 10 s")
 	f.StringVar(&s.scale, "scale", "10000,100000,10000000", "register counts for the scale part; those above 2 million run only in the first round")
+	f.StringVar(&s.sites, "sites", "100,1000", "numbers of sites for the sites part, which has a pact for each pair")
 	f.IntVar(&s.Contested, "contested", 100, "in the contested part, one in this many ops is concurrent with another")
 	f.DurationVar(&s.checkpoint, "checkpoint", 0, "checkpoint interval (default: the hub's)")
 	f.Uint64Var(&s.Seed, "seed", 1, "seed of the workload")
@@ -90,6 +93,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+	r.Note("%s", client.SealingNote)
 	for i := range s.Rounds {
 		fmt.Fprintf(os.Stderr, "round %d of %d\n", i+1, s.Rounds)
 		if err := roundWithRetry(ctx, s, r, filepath.Join(dir, "round")); err != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/perf/workload"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
 )
 
@@ -24,25 +23,23 @@ const (
 func measureNeighbor(ctx context.Context, s *settings, r *report.Run, dir string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 4*s.Window+setupTimeout)
 	defer cancel()
-	b := &testbed{cancel: cancel}
-	if b.cluster, err = nodes.NewShared(dir, s.Nodes); err != nil {
+	b, err := newSharedTestbed(ctx, cancel, s, dir)
+	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, b.close()) }()
-	if err := b.cluster.Start(ctx); err != nil {
-		return err
-	}
-	if b.leader, err = b.cluster.Leader(ctx); err != nil {
-		return err
-	}
 	var senders [2]*client.Sender
-	for i, pact := range []crdt.Pact{nodes.OtherPact, workload.Pact} {
+	for i, pact := range []string{nodes.OtherPact, workload.Pact} {
 		author := workload.Author(i)
 		c, err := b.client(b.leader, identity.Agent{Site: author.Site, Name: author.Agent})
 		if err != nil {
 			return err
 		}
-		if senders[i], err = client.NewSender(ctx, c, pact, i); err != nil {
+		sealer, err := b.cluster.Sealer(pact, i)
+		if err != nil {
+			return err
+		}
+		if senders[i], err = client.NewSender(ctx, c, sealer, s.Seed); err != nil {
 			return err
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/bench/perf/hub/client"
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
@@ -27,11 +28,11 @@ import (
 // of those creates a conflict record.
 func measureContested(ctx context.Context, r *report.Run, b *testbed) error {
 	for _, p := range b.publishers {
-		p.Contest(b.s.Contested)
+		p.Writer().Contest(b.s.Contested)
 	}
 	got, err := b.throughput(ctx, b.s.Window)
 	for _, p := range b.publishers {
-		p.Contest(0)
+		p.Writer().Contest(0)
 	}
 	if err == nil {
 		r.Add(fmt.Sprintf("merged, 1 op in %d concurrent", b.s.Contested), "ops/s", got.rate)
@@ -71,7 +72,7 @@ func (b *testbed) fanOut(ctx context.Context, r *report.Run, n int) error {
 		}
 		return nil
 	}
-	sending, stop := b.publishers.Start(ctx, b.publishers.PaceFor(1_000, 1))
+	sending, stop := b.publishers.Start(ctx, client.PaceFor(1_000, 1, len(b.publishers)))
 	var got client.Latencies
 	err = errors.Join(nodes.Sleep(ctx, b.s.warmUp), waitForAll())
 	recordLatencies(subscribers, &got)
@@ -121,7 +122,7 @@ func (b *testbed) subscribeMany(streams context.Context, n int) ([]*client.Subsc
 	}
 	var out []*client.Subscriber
 	for i := range n {
-		s, err := client.Subscribe(streams, clients[i%len(clients)], b.position(), b.clock)
+		s, err := client.Subscribe(streams, clients[i%len(clients)], workload.Pact, b.position(), b.clock)
 		if err != nil {
 			return nil, err
 		}
@@ -163,12 +164,15 @@ func measureRestart(ctx context.Context, r *report.Run, b *testbed) error {
 }
 
 // measureIdle measures the memory of the largest node when all values are on disk and there is no
-// load.
+// load, and the leader's disk use.
 func measureIdle(ctx context.Context, r *report.Run, b *testbed) error {
 	each, err := b.memoryAtRest(ctx)
-	if err == nil {
-		r.Add("memory per register at rest", "B", each)
+	if err != nil {
+		return err
 	}
+	r.Add("memory per register at rest", "B", each)
+	disk, err := b.leader.StateBytes()
+	r.Add("disk per register", "B", float64(disk)/float64(b.s.Registers))
 	return err
 }
 

@@ -62,6 +62,11 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string) error {
 			return fmt.Errorf("neighbor: %w", err)
 		}
 	}
+	if s.has("sites") {
+		if err := measureSites(ctx, s, r, filepath.Join(dir, "sites")); err != nil {
+			return err
+		}
+	}
 	if s.has("scale") {
 		return measureScale(ctx, s, r, dir)
 	}

@@ -28,7 +28,7 @@ func TestSmall(t *testing.T) {
 	defer cancel()
 	err := run(ctx, []string{
 		"-dir", dir, "-rounds", "1", "-registers", "2000", "-window", "100ms", "-warm-up", "100ms", "-idle", "0s", "-checkpoint", "200ms",
-		"-parts", strings.TrimPrefix(allParts, "core,"), "-scale", "3000", "-json", figures, "-markdown", doc,
+		"-parts", strings.TrimPrefix(allParts, "core,"), "-scale", "3000", "-sites", "6", "-json", figures, "-markdown", doc,
 	}, io.Discard)
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func TestSmall(t *testing.T) {
 	for _, name := range []string{
 		"ceiling", "fill", "merged", "p99 at half of maximum, follower", "catch-up of a new subscriber", "burst to 100 subscribers",
 		"restart after kill -9 until ready", "memory per register at rest", "restore, from the file to disk and memory", "merged, 3000 registers",
-		"p99 during a flood, relative to alone",
+		"p99 during a flood, relative to alone", "merged, 6 sites", "disk per register",
 	} {
 		if f := r.Figure(name); f == nil || f.Median <= 0 {
 			t.Errorf("%s: %+v", name, f)

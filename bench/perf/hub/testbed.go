@@ -51,6 +51,21 @@ func newTestbed(ctx context.Context, s *settings, dir string) (b *testbed, err e
 	return b, nil
 }
 
+// newSharedTestbed starts a hub with default limits and without clients. Closing it calls cancel.
+func newSharedTestbed(ctx context.Context, cancel context.CancelFunc, s *settings, dir string) (b *testbed, err error) {
+	b = &testbed{s: s, cancel: cancel}
+	if b.cluster, err = nodes.NewShared(dir, s.Nodes); err != nil {
+		return nil, err
+	}
+	if err := b.cluster.Start(ctx); err != nil {
+		return nil, err
+	}
+	if b.leader, err = b.cluster.Leader(ctx); err != nil {
+		return nil, errors.Join(err, b.close())
+	}
+	return b, nil
+}
+
 func (b *testbed) start(ctx context.Context) error {
 	if err := b.cluster.Start(ctx); err != nil {
 		return err
@@ -66,7 +81,11 @@ func (b *testbed) start(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		p, err := client.NewPublisher(b.streams, c, b.shape, i, b.clock)
+		sealer, err := b.cluster.Sealer(workload.Pact, i)
+		if err != nil {
+			return err
+		}
+		p, err := client.NewPublisher(b.streams, c, sealer, b.shape, i, b.clock)
 		if err != nil {
 			return err
 		}
@@ -97,7 +116,7 @@ func (b *testbed) subscribe(n *nodes.Node, from crdt.Position) (*client.Subscrib
 	if err != nil {
 		return nil, err
 	}
-	return client.Subscribe(b.streams, c, from, b.clock)
+	return client.Subscribe(b.streams, c, workload.Pact, from, b.clock)
 }
 
 func (b *testbed) close() error {
@@ -125,7 +144,7 @@ func (b *testbed) memory() ([]float64, error) {
 }
 
 // fill writes every register once and returns the ops per second, timed until the subscriber has
-// received them all.
+// received them all. That includes encrypting and signing them.
 func (b *testbed) fill(ctx context.Context) (float64, error) {
 	const each = 50 * time.Microsecond // timeout per register
 	ctx, cancel := context.WithTimeout(ctx, setupTimeout+each*time.Duration(b.s.Registers))
@@ -146,64 +165,32 @@ type throughput struct {
 	leader, follower, clients float64 // CPU time in µs/op
 }
 
-// throughput runs full load for one window. It divides the acked ops by the time that it took to
-// ack them or to deliver them to the subscriber, whichever is longer. The window is extended until
-// an op is acked, because one disk sync can outlast a short window.
+// throughput measures one window at full load.
 func (b *testbed) throughput(ctx context.Context, window time.Duration) (throughput, error) {
 	ctx, cancel := context.WithTimeout(ctx, window+setupTimeout)
 	defer cancel()
-	sending, stop := b.publishers.Start(ctx, client.FullSpeed())
-	got, err := b.window(sending, window)
-	return got, errors.Join(err, stop())
-}
-
-func (b *testbed) window(ctx context.Context, window time.Duration) (throughput, error) {
-	if err := nodes.Sleep(ctx, b.s.warmUp); err != nil {
-		return throughput{}, err
-	}
-	profiled := b.profile(ctx, window)
-	before, err := b.sample(ctx)
+	var before [3]time.Duration
+	var errBefore error
+	var profiled func() error
+	got, err := b.publishers.Throughput(ctx, b.subscriber, b.s.warmUp, window, func() {
+		profiled = b.profile(ctx, window)
+		before, errBefore = b.cpu()
+	})
 	if err != nil {
 		return throughput{}, err
 	}
-	if err := nodes.Sleep(ctx, window-time.Since(before.acked)); err != nil {
-		return throughput{}, err
-	}
-	for b.publishers.Acked() == before.ops {
-		if err := nodes.Sleep(ctx, 10*time.Millisecond); err != nil {
-			return throughput{}, fmt.Errorf("nothing was acked: %w", err)
-		}
-	}
-	after, err := b.sample(ctx)
-	if err != nil {
-		return throughput{}, err
-	}
-	ops := float64(after.ops - before.ops)
-	took := max(after.acked.Sub(before.acked), after.delivered.Sub(before.delivered))
-	perOp := func(i int) float64 { return (after.cpu[i] - before.cpu[i]).Seconds() * 1e6 / ops }
-	return throughput{ops / took.Seconds(), perOp(0), perOp(1), perOp(2)}, profiled()
+	after, err := b.cpu()
+	perOp := func(i int) float64 { return (after[i] - before[i]).Seconds() * 1e6 / float64(got.Ops) }
+	return throughput{got.Rate(), perOp(0), perOp(1), perOp(2)}, errors.Join(errBefore, err, profiled())
 }
 
-// sample is the progress of a run at one moment.
-type sample struct {
-	ops              int64
-	acked, delivered time.Time
-	cpu              [3]time.Duration // leader, follower, this process
-}
-
-func (b *testbed) sample(ctx context.Context) (s sample, err error) {
-	s.acked, s.ops = time.Now(), b.publishers.Acked()
-	head := b.publishers.Head()
-	for i, of := range []func() (time.Duration, error){
-		b.leader.CPU, b.follower.CPU, func() (time.Duration, error) { return nodes.CPU(os.Getpid()) },
-	} {
-		if s.cpu[i], err = of(); err != nil {
-			return s, err
-		}
-	}
-	err = b.subscriber.WaitFor(ctx, head)
-	s.delivered = time.Now()
-	return s, err
+// cpu returns the CPU times of the leader, a follower and this process.
+func (b *testbed) cpu() (used [3]time.Duration, err error) {
+	var errs [3]error
+	used[0], errs[0] = b.leader.CPU()
+	used[1], errs[1] = b.follower.CPU()
+	used[2], errs[2] = nodes.CPU(os.Getpid())
+	return used, errors.Join(errs[:]...)
 }
 
 // profile starts CPU and heap profiles of all nodes, if -profile is set. done waits until they are
@@ -245,7 +232,7 @@ func quantilesOf(l *client.Latencies) quantiles {
 func (b *testbed) latency(ctx context.Context, rate float64, batch int, window time.Duration) (leader, follower quantiles, err error) {
 	ctx, cancel := context.WithTimeout(ctx, window+setupTimeout)
 	defer cancel()
-	sending, stop := b.publishers.Start(ctx, b.publishers.PaceFor(rate, batch))
+	sending, stop := b.publishers.Start(ctx, client.PaceFor(rate, batch, len(b.publishers)))
 	atFollower, err := b.subscribe(b.follower, b.position())
 	if err != nil {
 		return leader, follower, errors.Join(err, stop())

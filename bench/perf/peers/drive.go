@@ -64,8 +64,9 @@ func (w *writer) filled() bool {
 	return w.w.Filled()
 }
 
-// drive fills the store, measures one window at full load, and verifies a sample of registers.
-func drive(ctx context.Context, s *settings, to store, l load) (float64, error) {
+// drive fills the store, measures one window at full load and, for a watchedStore, one of latency. It
+// then verifies a sample of registers.
+func drive(ctx context.Context, s *settings, to store, l load) (result, error) {
 	shape := s.shape()
 	writers := make([]*writer, shape.Writers)
 	for i := range writers {
@@ -96,19 +97,25 @@ func drive(ctx context.Context, s *settings, to store, l load) (float64, error) 
 	}
 	_, filled := apply(func(w *writer) bool { return !w.filled() })
 	if err := filled(); err != nil {
-		return 0, fmt.Errorf("fill: %w", err)
+		return result{}, fmt.Errorf("fill: %w", err)
 	}
 	var stopped atomic.Bool
 	applying, wait := apply(func(*writer) bool { return !stopped.Load() })
 	rate, err := measureWindow(applying, s.Window, &acked)
 	stopped.Store(true)
 	if err := wait(); err != nil {
-		return 0, err
+		return result{}, err
 	}
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
-	return rate, verify(ctx, shape, writers, to)
+	got := result{rate: rate}
+	if watched, ok := to.(watchedStore); ok {
+		if got.latencies, err = measureLatency(ctx, s, writers, watched); err != nil {
+			return result{}, fmt.Errorf("latency: %w", err)
+		}
+	}
+	return got, verify(ctx, shape, writers, to)
 }
 
 // measureWindow returns the ops per second over d, extended until an op is acked.

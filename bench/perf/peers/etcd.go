@@ -17,14 +17,14 @@ import (
 func etcdSystems() []system {
 	row := func(name string, with func(*etcd) store, l load) system {
 		return system{
-			name: "etcd, " + name, nodes: 3, durability: majority,
-			measure: func(ctx context.Context, s *settings, dir string) (float64, error) {
+			name: "etcd, " + name, nodes: 3, durability: majority, short: true,
+			measure: func(ctx context.Context, s *settings, dir string) (result, error) {
 				return measureEtcd(ctx, s, dir, with, l)
 			},
 		}
 	}
 	return []system{
-		row("put, 256 clients", func(e *etcd) store { return etcdPut{e} }, load{clients: 256, batch: 1}),
+		row("put, 256 clients", func(e *etcd) store { return etcdWatched{etcdPut{e}} }, load{clients: 256, batch: 1}),
 		row("compare and put (last writer wins), 256 clients", func(e *etcd) store { return etcdSwap{e} }, load{clients: 256, batch: 1}),
 		row("transactions of 128 puts", func(e *etcd) store { return etcdPut{e} }, load{clients: 16, batch: 128}),
 	}
@@ -59,12 +59,12 @@ type etcd struct {
 	client *clientv3.Client
 }
 
-func measureEtcd(ctx context.Context, s *settings, dir string, with func(*etcd) store, l load) (float64, error) {
+func measureEtcd(ctx context.Context, s *settings, dir string, with func(*etcd) store, l load) (result, error) {
 	p := &processes{dir: dir}
 	defer p.kill()
 	ports, err := startThree(p, "etcd", true)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
 	var endpoints []string
 	for _, port := range ports {
@@ -72,7 +72,7 @@ func measureEtcd(ctx context.Context, s *settings, dir string, with func(*etcd) 
 	}
 	c, err := clientv3.New(clientv3.Config{Endpoints: endpoints, DialTimeout: 10 * time.Second, Context: ctx})
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
 	defer c.Close()
 	for { // wait for a leader
@@ -83,10 +83,51 @@ func measureEtcd(ctx context.Context, s *settings, dir string, with func(*etcd) 
 			break
 		}
 		if ctx.Err() != nil {
-			return 0, fmt.Errorf("etcd is not ready: %w%s", err, p.logs())
+			return result{}, fmt.Errorf("etcd is not ready: %w%s", err, p.logs())
 		}
 	}
-	return drive(ctx, s, with(&etcd{s.shape(), c}), l)
+	leader, err := etcdLeader(ctx, c)
+	if err != nil {
+		return result{}, err
+	}
+	direct, err := clientv3.New(clientv3.Config{Endpoints: []string{leader}, DialTimeout: 10 * time.Second, Context: ctx})
+	if err != nil {
+		return result{}, err
+	}
+	defer direct.Close()
+	return drive(ctx, s, with(&etcd{s.shape(), direct}), l)
+}
+
+// etcdLeader returns the leader's endpoint. The hub's clients use the leader too, which saves a hop.
+func etcdLeader(ctx context.Context, c *clientv3.Client) (string, error) {
+	for _, endpoint := range c.Endpoints() {
+		status, err := c.Status(ctx, endpoint)
+		if err != nil {
+			return "", err
+		}
+		if status.Leader == status.Header.MemberId {
+			return endpoint, nil
+		}
+	}
+	return "", errors.New("etcd has lost its leader")
+}
+
+// etcdWatched is etcdPut with a watch on all keys.
+type etcdWatched struct{ etcdPut }
+
+func (e etcdWatched) Watch(ctx context.Context, seen func(value []byte)) error {
+	responses := e.client.Watch(ctx, workload.Pact, clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+	if first := <-responses; !first.Created {
+		return errors.Join(errors.New("the watch was not created"), first.Err())
+	}
+	go func() {
+		for response := range responses {
+			for _, event := range response.Events {
+				seen(event.Kv.Value)
+			}
+		}
+	}()
+	return nil
 }
 
 // etcdPut writes unconditionally, so the last op to arrive wins.

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/entente-sync/entente/bench/perf/hub/client"
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
@@ -22,29 +21,30 @@ func hubSystems() []system {
 	return []system{
 		{
 			name: "ceiling R: Entente's Raft with a no-op state machine", nodes: 3, durability: majority,
-			measure: func(ctx context.Context, s *settings, dir string) (float64, error) {
-				return nodes.MeasureCeiling(ctx, dir, 3, s.Window)
+			measure: func(ctx context.Context, s *settings, dir string) (result, error) {
+				rate, err := nodes.MeasureCeiling(ctx, dir, 3, s.Window)
+				return result{rate: rate}, err
 			},
 		},
-		{name: hubName, nodes: 3, durability: majority, measure: measureHub},
+		{name: hubName, nodes: 3, durability: majority, short: true, measure: measureHub},
 	}
 }
 
 // measureHub counts the ops that were acked and have reached the subscriber.
-func measureHub(ctx context.Context, s *settings, dir string) (rate float64, err error) {
+func measureHub(ctx context.Context, s *settings, dir string) (got result, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c, err := nodes.New(dir, 3, 0)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
 	if err := c.Start(ctx); err != nil {
-		return 0, err
+		return result{}, err
 	}
 	defer func() { err = errors.Join(err, c.Kill()) }()
 	leader, err := c.Leader(ctx)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
 	var publishers client.Publishers
 	connect := func(agent identity.Agent) (*wire.Client, error) {
@@ -55,51 +55,47 @@ func measureHub(ctx context.Context, s *settings, dir string) (rate float64, err
 		context.AfterFunc(ctx, func() { conn.Close() })
 		return wire.NewClient(conn), nil
 	}
-	shape := s.shape()
+	shape, clock := s.shape(), client.NewClock()
 	for i := range shape.Writers {
 		author := workload.Author(i)
 		w, err := connect(identity.Agent{Site: author.Site, Name: author.Agent})
 		if err != nil {
-			return 0, err
+			return result{}, err
 		}
-		p, err := client.NewPublisher(ctx, w, shape, i, nil)
+		sealer, err := c.Sealer(workload.Pact, i)
 		if err != nil {
-			return 0, err
+			return result{}, err
+		}
+		p, err := client.NewPublisher(ctx, w, sealer, shape, i, clock)
+		if err != nil {
+			return result{}, err
 		}
 		publishers = append(publishers, p)
 	}
 	w, err := connect(identity.Agent{Site: workload.Author(0).Site, Name: "reader"})
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
-	subscriber, err := client.Subscribe(ctx, w, crdt.Position{}, nil)
+	subscriber, err := client.Subscribe(ctx, w, workload.Pact, crdt.Position{}, clock)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
-	if rate, err = drivePublishers(ctx, s, publishers, subscriber); err != nil {
-		return 0, err
+	if got, err = drivePublishers(ctx, s, publishers, subscriber); err != nil {
+		return result{}, err
 	}
 	_, _, err = client.CatchUp(ctx, w, publishers)
-	return rate, err
+	return got, err
 }
 
-func drivePublishers(ctx context.Context, s *settings, publishers client.Publishers, subscriber *client.Subscriber) (float64, error) {
+func drivePublishers(ctx context.Context, s *settings, publishers client.Publishers, subscriber *client.Subscriber) (result, error) {
 	if err := publishers.Fill(ctx); err != nil {
-		return 0, err
+		return result{}, err
 	}
-	_, stop := publishers.Start(ctx, client.FullSpeed())
-	sample := func() (ops int64, acked, delivered time.Time, err error) {
-		ops, head := publishers.Acked(), publishers.Head()
-		acked = time.Now()
-		err = subscriber.WaitFor(ctx, head)
-		return ops, acked, time.Now(), err
+	window, err := publishers.Throughput(ctx, subscriber, warmUp, s.Window, nil)
+	if err != nil {
+		return result{}, err
 	}
-	err := nodes.Sleep(ctx, warmUp)
-	before, acked, delivered, err2 := sample()
-	err = errors.Join(err, err2, nodes.Sleep(ctx, s.Window))
-	after, ackedEnd, deliveredEnd, err2 := sample()
-	if err := errors.Join(err, err2, stop()); err != nil {
-		return 0, err
-	}
-	return float64(after-before) / max(ackedEnd.Sub(acked), deliveredEnd.Sub(delivered)).Seconds(), nil
+	sending, stop := publishers.Start(ctx, client.PaceFor(latencyRate, 1, len(publishers)))
+	latencies, err := recordLatencies(sending, s, subscriber.Record)
+	return result{window.Rate(), latencies}, errors.Join(err, stop())
 }

@@ -4,8 +4,11 @@
 // register is written once before the window starts. Afterwards, systems that merge by version must
 // return the expected winners for a sample of registers.
 //
-// The hub does more work than the others: it uses mutual TLS on every connection, and an op counts
-// only once a subscriber has received it.
+// The hub, etcd and NATS KV then get a window of single ops, whose latency is measured.
+//
+// The hub does more work than the others: it uses mutual TLS on every connection, its values are
+// encrypted and signed, which makes them larger, and an op counts only once a subscriber has
+// received it.
 package main
 
 import (
@@ -20,6 +23,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/bench/perf/hub/client"
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/perf/workload"
@@ -38,6 +42,7 @@ type settings struct {
 	Window    time.Duration `json:"window_ns"`
 	Seed      uint64        `json:"seed"`
 	Only      string        `json:"only"`
+	Short     bool          `json:"short"`
 }
 
 func (s *settings) shape() workload.Shape {
@@ -51,6 +56,7 @@ func parse(args []string) (*settings, error) {
 	f.DurationVar(&s.Window, "window", 5*time.Second, "duration of each measurement")
 	f.Uint64Var(&s.Seed, "seed", 1, "seed of the workload")
 	f.StringVar(&s.Only, "only", "", "run only systems with these name prefixes, separated by semicolons")
+	f.BoolVar(&s.Short, "short", false, "run only the hub, etcd, and NATS KV with fsync always")
 	if err := s.Parse(f, args); err != nil {
 		return nil, err
 	}
@@ -74,10 +80,35 @@ type system struct {
 	name       string
 	nodes      int
 	durability string // which disks are synced before an ack
+	short      bool   // selected by -short
 	// missing, if set, returns an error if the system is not installed.
 	missing func() error
-	// measure runs the system in an empty directory and returns its ops per second.
-	measure func(ctx context.Context, s *settings, dir string) (float64, error)
+	// measure runs the system in an empty directory.
+	measure func(ctx context.Context, s *settings, dir string) (result, error)
+}
+
+// result holds the figures of one system in one round.
+type result struct {
+	rate      float64           // ops/s
+	latencies *client.Latencies // nil if they were not measured
+}
+
+// latencyName returns the name of the figure for a percentile of a system's latency.
+func latencyName(percentile int, system string) string {
+	return fmt.Sprintf("p%d at 1 k ops/s: %s", percentile, system)
+}
+
+// percentiles are the reported percentiles of latency.
+var percentiles = []int{50, 99}
+
+func (got result) addTo(r *report.Run, system string) {
+	r.Add(system, "ops/s", got.rate)
+	if got.latencies == nil {
+		return
+	}
+	for _, p := range percentiles {
+		r.Add(latencyName(p, system), "ms", got.latencies.Quantile(float64(p)/100).Seconds()*1e3)
+	}
 }
 
 // setupTimeout is the time allowed for one system in one round, in addition to the window.
@@ -101,24 +132,26 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if len(all) == 0 {
 		return fmt.Errorf("no installed system matches %q", s.Only)
 	}
+	r.Note("%s", client.SealingNote)
+	r.Note("%s", latencyNote)
 	for i := range s.Rounds {
 		for _, system := range all {
 			fmt.Fprintf(os.Stderr, "round %d of %d: %s\n", i+1, s.Rounds, system.name)
-			rate, err := measureOnce(ctx, s, system, filepath.Join(dir, "round"))
+			got, err := measureOnce(ctx, s, system, filepath.Join(dir, "round"))
 			if err != nil {
 				return fmt.Errorf("%s: %w", system.name, err)
 			}
-			r.Add(system.name, "ops/s", rate)
+			got.addTo(r, system.name)
 		}
 	}
 	return s.Write(out, r, "peers", table(s, r, all))
 }
 
-// selectSystems returns the systems that match -only. It skips those that are not installed, with a
-// warning and a note.
+// selectSystems returns the systems that match -only and -short. It skips those that are not installed,
+// with a warning and a note.
 func selectSystems(s *settings, r *report.Run) (all []system) {
 	for _, system := range systems() {
-		if !s.selects(system.name) {
+		if !s.selects(system.name) || s.Short && !system.short {
 			continue
 		}
 		if system.missing != nil {
@@ -137,11 +170,11 @@ func systems() []system {
 	return slices.Concat(hubSystems(), etcdSystems(), natsSystems(), redisSystems(), postgresSystems())
 }
 
-func measureOnce(ctx context.Context, s *settings, system system, dir string) (rate float64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, s.Window+setupTimeout)
+func measureOnce(ctx context.Context, s *settings, system system, dir string) (got result, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*s.Window+setupTimeout)
 	defer cancel()
 	if err := os.Mkdir(dir, 0o755); err != nil {
-		return 0, err
+		return result{}, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	return system.measure(ctx, s, dir)
@@ -152,14 +185,20 @@ func table(s *settings, r *report.Run, all []system) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s.\n%d writers, %s registers, keys of %d and values of %d bytes, %d rounds, windows of %s.\n\n",
 		r.Machine, workload.MaxWriters, report.Short(float64(s.Registers)), workload.KeyBytes, workload.ValueBytes, s.Rounds, s.Window)
-	rows := [][]string{{"system", "nodes", "durability before the ack", "ops/s", "spread", "hub/system"}}
+	rows := [][]string{{"system", "nodes", "durability before the ack", "ops/s", "spread", "hub/system", "p50", "p99"}}
 	hub := r.Figure(hubName)
 	for _, system := range all {
 		f, ratio := r.Figure(system.name), ""
 		if hub != nil {
 			ratio = fmt.Sprintf("%.2f", hub.Median/f.Median)
 		}
-		rows = append(rows, []string{system.name, fmt.Sprint(system.nodes), system.durability, report.Short(f.Median), f.FormatSpread(), ratio})
+		row := []string{system.name, fmt.Sprint(system.nodes), system.durability, report.Short(f.Median), f.FormatSpread(), ratio}
+		for _, p := range percentiles {
+			if f := r.Figure(latencyName(p, system.name)); f != nil {
+				row = append(row, f.String()+" "+f.FormatSpread())
+			}
+		}
+		rows = append(rows, row)
 	}
 	b.WriteString(report.Table(rows))
 	return b.String()

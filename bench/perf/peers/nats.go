@@ -25,7 +25,8 @@ func natsSystems() []system {
 		}
 		return system{
 			name: "NATS JetStream, " + name + map[bool]string{true: "", false: ", default sync"}[syncAlways], nodes: 3, durability: durability,
-			measure: func(ctx context.Context, s *settings, dir string) (float64, error) {
+			short: syncAlways && kind != natsStream,
+			measure: func(ctx context.Context, s *settings, dir string) (result, error) {
 				return measureNATS(ctx, s, dir, kind, syncAlways, l)
 			},
 		}
@@ -76,23 +77,18 @@ type natsStore struct {
 	batch atomic.Uint64
 }
 
-func measureNATS(ctx context.Context, s *settings, dir string, kind natsKind, syncAlways bool, l load) (float64, error) {
+func measureNATS(ctx context.Context, s *settings, dir string, kind natsKind, syncAlways bool, l load) (result, error) {
 	p := &processes{dir: dir}
 	defer p.kill()
 	ports, err := startThree(p, "nats", syncAlways)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
-	conn, err := nats.Connect(fmt.Sprintf("nats://127.0.0.1:%d", ports[0]), nats.RetryOnFailedConnect(true),
-		nats.MaxReconnects(-1), nats.ReconnectWait(100*time.Millisecond))
+	first, err := connectNATS(ports[0])
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
-	defer conn.Close()
-	js, err := jetstream.New(conn, jetstream.WithPublishAsyncMaxPending(8192))
-	if err != nil {
-		return 0, err
-	}
+	defer first.conn.Close()
 	cfg := jetstream.StreamConfig{
 		Name: "KV_bench", Subjects: []string{natsSubject + ">"}, Replicas: 3, Storage: jetstream.FileStorage,
 		Discard: jetstream.DiscardNew, AllowAtomicPublish: kind == natsBatches,
@@ -100,22 +96,73 @@ func measureNATS(ctx context.Context, s *settings, dir string, kind natsKind, sy
 	if kind != natsStream {
 		cfg.MaxMsgsPerSubject, cfg.AllowDirect, cfg.AllowRollup = 1, true, true
 	}
+	var stream jetstream.Stream
 	for { // wait until the cluster has formed
 		try, cancel := context.WithTimeout(ctx, 5*time.Second)
-		_, err := js.CreateStream(try, cfg)
+		stream, err = first.js.CreateStream(try, cfg)
 		cancel()
 		if err == nil {
 			break
 		}
 		if nodes.Sleep(ctx, 200*time.Millisecond) != nil {
-			return 0, fmt.Errorf("NATS is not ready: %w%s", err, p.logs())
+			return result{}, fmt.Errorf("NATS is not ready: %w%s", err, p.logs())
 		}
 	}
-	rate, err := drive(ctx, s, &natsStore{shape: s.shape(), kind: kind, js: js, conn: conn}, l)
-	if err != nil || kind == natsStream {
-		return rate, err
+	var leader int
+	if _, err := fmt.Sscanf(stream.CachedInfo().Cluster.Leader, "n%d", &leader); err != nil {
+		return result{}, fmt.Errorf("find the stream's leader: %w", err)
 	}
-	return rate, verifyKeyCount(ctx, js, uint64(s.Registers))
+	n, err := connectNATS(ports[leader-1])
+	if err != nil {
+		return result{}, err
+	}
+	defer n.conn.Close()
+	n.shape, n.kind = s.shape(), kind
+	var to store = n
+	if kind == natsKV && syncAlways {
+		to = natsWatched{n}
+	}
+	got, err := drive(ctx, s, to, l)
+	if err != nil || kind == natsStream {
+		return got, err
+	}
+	return got, verifyKeyCount(ctx, n.js, uint64(s.Registers))
+}
+
+func connectNATS(port int) (*natsStore, error) {
+	conn, err := nats.Connect(fmt.Sprintf("nats://127.0.0.1:%d", port), nats.RetryOnFailedConnect(true),
+		nats.MaxReconnects(-1), nats.ReconnectWait(100*time.Millisecond))
+	if err != nil {
+		return nil, err
+	}
+	js, err := jetstream.New(conn, jetstream.WithPublishAsyncMaxPending(8192))
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return &natsStore{js: js, conn: conn}, nil
+}
+
+// natsWatched is a bucket with a watcher of all keys. NATS chooses the node that serves the watcher.
+type natsWatched struct{ *natsStore }
+
+func (n natsWatched) Watch(ctx context.Context, seen func(value []byte)) error {
+	bucket, err := n.js.KeyValue(ctx, "bench")
+	if err != nil {
+		return err
+	}
+	watcher, err := bucket.WatchAll(ctx, jetstream.UpdatesOnly())
+	if err != nil {
+		return err
+	}
+	go func() {
+		for entry := range watcher.Updates() {
+			if entry != nil {
+				seen(entry.Value())
+			}
+		}
+	}()
+	return nil
 }
 
 // verifyKeyCount checks that the bucket has one message for each key.

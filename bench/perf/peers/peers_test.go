@@ -43,9 +43,9 @@ func (m *memory) Read(_ context.Context, register uint32) (workload.Version, err
 
 func TestDriveDetectsWrongWinners(t *testing.T) {
 	s := &settings{Registers: 300, Window: 50 * time.Millisecond, Seed: 1}
-	rate, err := drive(t.Context(), s, &memory{rows: map[uint32][]byte{}}, load{clients: 8, batch: 16})
-	if err != nil || rate <= 0 {
-		t.Errorf("%v ops/s, %v", rate, err)
+	got, err := drive(t.Context(), s, &memory{rows: map[uint32][]byte{}}, load{clients: 8, batch: 16})
+	if err != nil || got.rate <= 0 {
+		t.Errorf("%v ops/s, %v", got.rate, err)
 	}
 	_, err = drive(t.Context(), s, &memory{keepFirst: true, rows: map[uint32][]byte{}}, load{clients: 8, batch: 16})
 	if err == nil || !strings.Contains(err.Error(), " has ") {
@@ -102,5 +102,36 @@ func TestSystemsAndArgumentsAreValidated(t *testing.T) {
 		if err := run(t.Context(), args, os.Stdout); err == nil {
 			t.Errorf("run accepted %v", args)
 		}
+	}
+}
+
+// delayed is a watchedStore that reports each value after a delay.
+type delayed struct {
+	memory
+	delay time.Duration
+	seen  func([]byte)
+}
+
+func (d *delayed) Watch(_ context.Context, seen func([]byte)) error {
+	d.seen = seen
+	return nil
+}
+
+func (d *delayed) Apply(ctx context.Context, ops []workload.Op) error {
+	if d.seen != nil {
+		time.AfterFunc(d.delay, func() { d.seen(encode(&ops[0])) })
+	}
+	return d.memory.Apply(ctx, ops)
+}
+
+func TestLatencyEndsAtTheWatcher(t *testing.T) {
+	s := &settings{Registers: 300, Window: 50 * time.Millisecond, Seed: 1}
+	to := &delayed{memory: memory{rows: map[uint32][]byte{}}, delay: 20 * time.Millisecond}
+	got, err := drive(t.Context(), s, to, load{clients: 8, batch: 16})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if fastest := got.latencies.Quantile(0); fastest < to.delay {
+		t.Errorf("the lowest latency is %s, want at least %s", fastest, to.delay)
 	}
 }

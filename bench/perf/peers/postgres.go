@@ -28,7 +28,7 @@ func postgresSystems() []system {
 		return system{
 			name: "PostgreSQL, upsert where newer, 256 rows per transaction, " + name, nodes: size, durability: durability,
 			missing: postgresMissing,
-			measure: func(ctx context.Context, s *settings, dir string) (float64, error) {
+			measure: func(ctx context.Context, s *settings, dir string) (result, error) {
 				return measurePostgres(ctx, s, dir, size == 2)
 			},
 		}
@@ -105,38 +105,38 @@ func (p *postgres) serve(name string, port int, settings ...string) error {
 	return p.start(name, p.command(context.Background(), "postgres", args...))
 }
 
-func measurePostgres(ctx context.Context, s *settings, dir string, standby bool) (float64, error) {
+func measurePostgres(ctx context.Context, s *settings, dir string, standby bool) (result, error) {
 	p, err := newPostgres(dir)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
 	defer p.kill()
 	ports, err := freePorts(2)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
 	if err := p.run(ctx, "initdb", "-D", filepath.Join(dir, "one"), "-U", "postgres", "-A", "trust", "-E", "UTF8"); err != nil {
-		return 0, err
+		return result{}, err
 	}
 	if err := p.serve("one", ports[0]); err != nil {
-		return 0, err
+		return result{}, err
 	}
 	pool, err := pgxpool.New(ctx, fmt.Sprintf("postgres://postgres@127.0.0.1:%d/postgres?sslmode=disable&pool_max_conns=12", ports[0]))
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
 	defer pool.Close()
 	if err := p.waitFor(ctx, "ready", func() bool { return pool.Ping(ctx) == nil }); err != nil {
-		return 0, err
+		return result{}, err
 	}
 	if standby {
 		if err := p.addStandby(ctx, pool, ports); err != nil {
-			return 0, err
+			return result{}, err
 		}
 	}
 	_, err = pool.Exec(ctx, `CREATE TABLE registers (key text PRIMARY KEY, stamp bigint NOT NULL, author smallint NOT NULL, value bytea NOT NULL)`)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
 	return drive(ctx, s, &postgresStore{s.shape(), pool}, load{clients: 8, batch: workload.Batch})
 }

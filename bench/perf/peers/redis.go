@@ -19,7 +19,7 @@ func redisSystems() []system {
 		return system{
 			name: "Redis, Lua last writer wins, pipelines of 256, " + policy, nodes: 1, durability: durability,
 			missing: onPath("redis-server"),
-			measure: func(ctx context.Context, s *settings, dir string) (float64, error) {
+			measure: func(ctx context.Context, s *settings, dir string) (result, error) {
 				return measureRedis(ctx, s, dir, policy)
 			},
 		}
@@ -41,28 +41,28 @@ type redisStore struct {
 	client *redis.Client
 }
 
-func measureRedis(ctx context.Context, s *settings, dir, policy string) (float64, error) {
+func measureRedis(ctx context.Context, s *settings, dir, policy string) (result, error) {
 	p := &processes{dir: dir}
 	defer p.kill()
 	ports, err := freePorts(1)
 	if err != nil {
-		return 0, err
+		return result{}, err
 	}
 	cmd := exec.Command("redis-server", "--port", strconv.Itoa(ports[0]), "--bind", "127.0.0.1", "--dir", dir,
 		"--appendonly", "yes", "--appendfsync", policy, "--save", "")
 	cmd.Env = append(os.Environ(), "LC_ALL=C") // Lua's string comparison depends on the locale
 	if err := p.start("redis", cmd); err != nil {
-		return 0, err
+		return result{}, err
 	}
 	c := redis.NewClient(&redis.Options{Addr: fmt.Sprintf("127.0.0.1:%d", ports[0]), MaxRetries: -1})
 	defer c.Close()
 	for c.Ping(ctx).Err() != nil {
 		if nodes.Sleep(ctx, pollInterval) != nil {
-			return 0, errors.New("Redis is not ready" + p.logs())
+			return result{}, errors.New("Redis is not ready" + p.logs())
 		}
 	}
 	if err := redisMerge.Load(ctx, c).Err(); err != nil {
-		return 0, err
+		return result{}, err
 	}
 	return drive(ctx, s, &redisStore{s.shape(), c}, load{clients: 8, batch: workload.Batch})
 }

@@ -12,6 +12,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
+	"sync"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -130,7 +131,7 @@ type Writer struct {
 func (s Shape) Writer(number int) *Writer {
 	return &Writer{
 		shape: s, number: number, random: rand.New(rand.NewPCG(s.Seed, uint64(number))),
-		values: valuePool(s.Seed), last: make([]uint32, s.owned(number)), foreign: map[uint32]uint64{},
+		values: valuePool(), last: make([]uint32, s.owned(number)), foreign: map[uint32]uint64{},
 	}
 }
 
@@ -198,11 +199,11 @@ func Winner(writers []*Writer, register uint32) (v Version) {
 	return v
 }
 
-// valuePool generates text values that each encode to exactly ValueBytes bytes.
-func valuePool(seed uint64) [][]byte {
+// valuePool returns text values that each encode to exactly ValueBytes bytes.
+var valuePool = sync.OnceValue(func() [][]byte {
 	const letters = "abcdefghijklmnopqrstuvwxyz ABCDEFGHIJKLMNOPQRSTUVWXYZ 0123456789"
 	overhead := len(crdt.Plain(value.Text(string(make([]byte, ValueBytes/2))))) - ValueBytes/2
-	random := rand.New(rand.NewPCG(seed, 0xda7a))
+	random := rand.New(rand.NewPCG(1, 0xda7a))
 	text := make([]byte, ValueBytes-overhead)
 	all := make([][]byte, poolSize)
 	for i := range all {
@@ -212,7 +213,7 @@ func valuePool(seed uint64) [][]byte {
 		all[i] = crdt.Plain(value.Text(string(text)))
 	}
 	return all
-}
+})
 
 // mix is the finalizer of splitmix64.
 func mix(x uint64) uint64 {

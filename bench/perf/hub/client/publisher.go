@@ -27,31 +27,22 @@ func markDisturbed(err error) error {
 	return err
 }
 
-// Pace is the batch size and schedule of a publisher.
-type Pace struct {
-	Batch int           // ops per batch
-	Every time.Duration // interval between batches; 0 sends as fast as the hub responds
-	First time.Duration // delay before the first batch
-}
-
 // Publisher sends the ops of one writer over one stream, with as many batches in flight as the
 // protocol allows. It is not safe for concurrent use.
 type Publisher struct {
 	writer *workload.Writer
 	shape  workload.Shape
-	author crdt.Author
+	sealer *workload.Sealer
 	number int
 	epoch  crdt.Epoch
 	clock  *Clock
 	stream *wire.PublishClient
 
-	ops         []crdt.Op
-	omitOrigins bool            // send ops without origins; see Contest
-	origins     []atomic.Uint64 // offset of the latest acked version of each owned register
-	slots       chan struct{}   // semaphore for the batches in flight
-	inFlight    chan sentBatch
-	failed      chan struct{} // closed when err is set
-	err         error
+	prepared []wire.Batch  // generated but not yet sent, oldest first
+	slots    chan struct{} // semaphore for the batches in flight
+	inFlight chan sentBatch
+	failed   chan struct{} // closed when err is set
+	err      error
 
 	acked atomic.Int64
 	head  atomic.Uint64
@@ -59,15 +50,13 @@ type Publisher struct {
 
 // sentBatch is a batch that awaits its result.
 type sentBatch struct {
-	id        uint64
-	registers []uint32
+	id  uint64
+	ops int
 }
 
-// NewPublisher opens a publish stream for a writer. The stream ends with ctx. clock may be nil if
-// latency is not measured.
-func NewPublisher(ctx context.Context, c *wire.Client, shape workload.Shape, number int, clock *Clock) (*Publisher, error) {
-	author := workload.Author(number)
-	w, err := handshake(ctx, c, wire.HandshakeRequest{Software: "bench", Incarnation: author.Incarnation, Pacts: []crdt.Pact{workload.Pact}})
+// NewPublisher opens a publish stream for a writer. The stream ends with ctx.
+func NewPublisher(ctx context.Context, c *wire.Client, sealer *workload.Sealer, shape workload.Shape, number int, clock *Clock) (*Publisher, error) {
+	w, err := handshake(ctx, c, sealer)
 	if err != nil {
 		return nil, err
 	}
@@ -76,10 +65,8 @@ func NewPublisher(ctx context.Context, c *wire.Client, shape workload.Shape, num
 		return nil, fmt.Errorf("publish: %w", err)
 	}
 	p := &Publisher{
-		writer: shape.Writer(number), shape: shape, author: author, number: number, epoch: w.Epoch, clock: clock,
-		stream: stream, ops: make([]crdt.Op, 0, wire.MaxBatchOps),
-		origins: make([]atomic.Uint64, shape.Registers/shape.Writers+1),
-		slots:   make(chan struct{}, wire.MaxInFlight), inFlight: make(chan sentBatch, wire.MaxInFlight),
+		writer: shape.Writer(number), shape: shape, sealer: sealer, number: number, epoch: w.Epoch, clock: clock, stream: stream,
+		slots: make(chan struct{}, wire.MaxInFlight), inFlight: make(chan sentBatch, wire.MaxInFlight),
 		failed: make(chan struct{}),
 	}
 	go p.receive()
@@ -88,7 +75,8 @@ func NewPublisher(ctx context.Context, c *wire.Client, shape workload.Shape, num
 
 // handshake retries while the pact is unknown, because a hub's first leader activates it shortly
 // after becoming ready.
-func handshake(ctx context.Context, c *wire.Client, req wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+func handshake(ctx context.Context, c *wire.Client, sealer *workload.Sealer) (wire.HandshakeResponse, error) {
+	req := wire.HandshakeRequest{Software: "bench", Incarnation: sealer.Author.Incarnation, Pacts: []crdt.Pact{sealer.Pact()}}
 	const maxAttempts, every = 1000, 10 * time.Millisecond
 	for try := 1; ; try++ {
 		w, err := c.Handshake(ctx, req)
@@ -110,31 +98,24 @@ func handshake(ctx context.Context, c *wire.Client, req wire.HandshakeRequest) (
 	}
 }
 
-// Writer returns the op generator. Do not use it while Send generates ops.
+// Writer returns the op generator. Do not use it during Publishers.Send, except in the function more.
 func (p *Publisher) Writer() *workload.Writer { return p.writer }
-
-// Contest makes one in oneIn ops concurrent; 0 turns that off. After the first call, ops name their
-// base version but not its origin, because the offset in a result is the origin only if the op won.
-// Do not call Contest during Send.
-func (p *Publisher) Contest(oneIn int) {
-	p.writer.Contest(oneIn)
-	p.omitOrigins = true
-}
 
 // Epoch returns the hub's epoch at the handshake.
 func (p *Publisher) Epoch() crdt.Epoch { return p.epoch }
 
-// Send sends batches while more returns true, and then waits for their results.
-func (p *Publisher) Send(ctx context.Context, pace Pace, more func() bool) error {
-	due := time.Now().Add(pace.First)
+// send sends batches while more returns true, and then waits for their results. It uses the prepared
+// batches first.
+func (p *Publisher) send(ctx context.Context, schedule *Schedule, more func() bool) error {
 	for more() {
-		began := time.Now()
-		if pace.Every > 0 {
-			var err error
-			if began, err = p.waitUntil(ctx, due); err != nil {
+		if len(p.prepared) == 0 {
+			if err := p.prepare(1, schedule.Batch); err != nil {
 				return err
 			}
-			due = due.Add(pace.Every)
+		}
+		began, err := schedule.Wait(ctx)
+		if err != nil {
+			return err
 		}
 		select {
 		case p.slots <- struct{}{}:
@@ -143,60 +124,40 @@ func (p *Publisher) Send(ctx context.Context, pace Pace, more func() bool) error
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		if err := p.sendBatch(pace.Batch, began); err != nil {
+		if err := p.sendNext(began); err != nil {
 			return err
 		}
 	}
 	return p.flush(ctx)
 }
 
-// waitUntil waits until due and returns the time from which the batch's latency counts. That is
-// normally the wake-up time, because timer delay is not the hub's fault. If earlier batches have
-// already delayed this one, it is due.
-func (p *Publisher) waitUntil(ctx context.Context, due time.Time) (time.Time, error) {
-	wait := time.Until(due)
-	if wait <= 0 {
-		return due, nil
+// prepare generates, encrypts and signs batches of n ops.
+func (p *Publisher) prepare(batches, n int) error {
+	for range batches {
+		b := wire.Batch{Pact: p.sealer.Pact(), Epoch: p.epoch, Ops: make([]crdt.Op, 0, n)}
+		if before := p.writer.Seq(); before > 0 {
+			b.After = crdt.OpID{Author: p.sealer.Author, Seq: crdt.Seq(before)}
+		}
+		filling := !p.writer.Filled()
+		for len(b.Ops) < n && (!filling || !p.writer.Filled()) { // the fill ends with its last register
+			b.Ops = append(b.Ops, p.shape.CRDT(p.writer.Next(), p.sealer.Author))
+		}
+		if err := p.sealer.Seal(b.Ops); err != nil {
+			return err
+		}
+		b.ID = p.writer.Seq()
+		p.prepared = append(p.prepared, b)
 	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return time.Now(), nil
-	case <-p.failed:
-		return due, p.err
-	case <-ctx.Done():
-		return due, context.Cause(ctx)
-	}
+	return nil
 }
 
-func (p *Publisher) sendBatch(n int, began time.Time) error {
-	b := wire.Batch{Pact: workload.Pact, Epoch: p.epoch}
-	if before := p.writer.Seq(); before > 0 {
-		b.After = crdt.OpID{Author: p.author, Seq: crdt.Seq(before)}
+func (p *Publisher) sendNext(began time.Time) error {
+	b := p.prepared[0]
+	p.prepared[0], p.prepared = wire.Batch{}, p.prepared[1:]
+	for i := range b.Ops {
+		p.clock.recordSend(p.number, uint64(b.Ops[i].Seq), began)
 	}
-	p.ops = p.ops[:0]
-	registers := make([]uint32, 0, n)
-	filling := !p.writer.Filled()
-	for len(p.ops) < n {
-		op := p.writer.Next()
-		var origin crdt.Position
-		if op.Pred > 0 && !p.omitOrigins {
-			if at := p.origins[int(op.Register)/p.shape.Writers].Load(); at > 0 {
-				origin = crdt.Position{Epoch: p.epoch, Offset: crdt.Offset(at)}
-			}
-		}
-		p.ops = append(p.ops, p.shape.CRDT(op, p.author, origin))
-		registers = append(registers, op.Register)
-		if p.clock != nil {
-			p.clock.recordSend(p.number, op.Seq, began)
-		}
-		if filling && p.writer.Filled() {
-			break // the fill ends with its last register
-		}
-	}
-	b.ID, b.Ops = p.writer.Seq(), p.ops
-	p.inFlight <- sentBatch{b.ID, registers} // never blocks: it has the capacity of slots
+	p.inFlight <- sentBatch{b.ID, len(b.Ops)} // never blocks: it has the capacity of slots
 	if err := p.stream.Send(b); err != nil {
 		<-p.failed // Recv returns the cause
 		return p.err
@@ -239,9 +200,9 @@ func (p *Publisher) receive() {
 }
 
 func (p *Publisher) handleResult(f sentBatch, result wire.BatchResult) error {
-	if result.Batch != f.id || len(result.Results) != len(f.registers) {
+	if result.Batch != f.id || len(result.Results) != f.ops {
 		return fmt.Errorf("got a response to batch %d with %d results, want batch %d with %d",
-			result.Batch, len(result.Results), f.id, len(f.registers))
+			result.Batch, len(result.Results), f.id, f.ops)
 	}
 	for i, r := range result.Results {
 		if r.Outcome == wire.OutcomeRetry {
@@ -249,9 +210,6 @@ func (p *Publisher) handleResult(f sentBatch, result wire.BatchResult) error {
 		}
 		if r.Outcome != wire.OutcomeApplied {
 			return fmt.Errorf("op %d of batch %d: %s %s", i, f.id, r.Outcome, r.Reason)
-		}
-		if register := int(f.registers[i]); register%p.shape.Writers == p.number {
-			p.origins[register/p.shape.Writers].Store(uint64(r.Offset))
 		}
 		p.head.Store(max(p.head.Load(), uint64(r.Offset)))
 	}

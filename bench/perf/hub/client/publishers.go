@@ -3,11 +3,9 @@ package client
 import (
 	"context"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -15,14 +13,12 @@ import (
 // called while they send.
 type Publishers []*Publisher
 
-// Send calls Send on all publishers concurrently, and returns a function that waits
-// for them. If pace.Every is set, their batches are staggered evenly.
+// Send makes each publisher send batches while more returns true, and returns a function
+// that waits for their results.
 func (ps Publishers) Send(ctx context.Context, pace Pace, more func(*Publisher) bool) (wait func() error) {
 	group, ctx := errgroup.WithContext(ctx)
 	for i, p := range ps {
-		own := pace
-		own.First += pace.Every * time.Duration(i) / time.Duration(len(ps))
-		group.Go(func() error { return p.Send(ctx, own, func() bool { return more(p) }) })
+		group.Go(func() error { return p.send(ctx, pace.Schedule(i, len(ps)), func() bool { return more(p) }) })
 	}
 	return group.Wait
 }
@@ -40,14 +36,6 @@ func (ps Publishers) Start(ctx context.Context, pace Pace) (sending context.Cont
 	sending, cancel := context.WithCancelCause(ctx)
 	go func() { cancel(wait()) }()
 	return sending, func() error { stopped.Store(true); return wait() }
-}
-
-// FullSpeed returns the pace of full batches without pauses.
-func FullSpeed() Pace { return Pace{Batch: workload.Batch} }
-
-// PaceFor returns the pace at which all publishers together send rate ops per second.
-func (ps Publishers) PaceFor(rate float64, batch int) Pace {
-	return Pace{Batch: batch, Every: time.Duration(float64(batch*len(ps)) / rate * float64(time.Second))}
 }
 
 // Acked returns the total number of applied ops.

@@ -21,18 +21,18 @@ const senderRegisters = 10_000
 // use.
 type Sender struct {
 	client  *wire.Client
-	pact    crdt.Pact
+	sealer  *workload.Sealer
 	epoch   crdt.Epoch
-	author  crdt.Author
 	shape   workload.Shape
 	first   workload.Op
 	applied atomic.Uint64 // sequence number of the last applied op
 }
 
-// NewSender performs the handshake for a writer that has not yet published to pact.
-func NewSender(ctx context.Context, c *wire.Client, pact crdt.Pact, writer int) (*Sender, error) {
-	s := &Sender{client: c, pact: pact, author: workload.Author(writer), shape: workload.Shape{Registers: senderRegisters, Writers: 1}}
-	w, err := handshake(ctx, c, wire.HandshakeRequest{Software: "bench", Incarnation: s.author.Incarnation, Pacts: []crdt.Pact{pact}})
+// NewSender performs the handshake for an author that has not yet published to the sealer's pact. The
+// seed determines the records.
+func NewSender(ctx context.Context, c *wire.Client, sealer *workload.Sealer, seed uint64) (*Sender, error) {
+	s := &Sender{client: c, sealer: sealer, shape: workload.Shape{Registers: senderRegisters, Writers: 1, Seed: seed}}
+	w, err := handshake(ctx, c, sealer)
 	s.epoch, s.first = w.Epoch, s.shape.Writer(0).Next()
 	return s, err
 }
@@ -41,20 +41,36 @@ func NewSender(ctx context.Context, c *wire.Client, pact crdt.Pact, writer int) 
 func (s *Sender) Applied() uint64 { return s.applied.Load() }
 
 // batch returns the n ops that follow the sequence number after, which is also the batch's ID.
-func (s *Sender) batch(after uint64, n int) wire.Batch {
-	b := wire.Batch{ID: after, Pact: s.pact, Epoch: s.epoch, Ops: make([]crdt.Op, n)}
+func (s *Sender) batch(after uint64, n int) (wire.Batch, error) {
+	b := wire.Batch{ID: after, Pact: s.sealer.Pact(), Epoch: s.epoch, Ops: make([]crdt.Op, n)}
 	if after > 0 {
-		b.After = crdt.OpID{Author: s.author, Seq: crdt.Seq(after)}
+		b.After = crdt.OpID{Author: s.sealer.Author, Seq: crdt.Seq(after)}
 	}
 	for i := range b.Ops {
 		op := s.first
 		op.Seq = after + 1 + uint64(i)
 		op.Stamp += op.Seq
 		op.Register, op.Pred = uint32(op.Seq%senderRegisters), op.Seq-min(op.Seq, senderRegisters)
-		b.Ops[i] = s.shape.CRDT(op, s.author, crdt.Position{})
-		b.Ops[i].Key.Pact = s.pact
+		b.Ops[i] = s.shape.CRDT(op, s.sealer.Author)
 	}
-	return b
+	return b, s.sealer.Seal(b.Ops)
+}
+
+// roundTrip sends b and returns the offset of its last op.
+func (s *Sender) roundTrip(stream *wire.PublishClient, b wire.Batch) (head crdt.Offset, err error) {
+	_ = stream.Send(b) // Recv returns the cause
+	result, err := stream.Recv()
+	if err != nil {
+		return 0, fmt.Errorf("%w: %w", ErrDisturbed, err)
+	}
+	for _, r := range result.Results {
+		if r.Outcome != wire.OutcomeApplied {
+			return 0, fmt.Errorf("%w: %s %s", ErrDisturbed, r.Outcome, r.Reason)
+		}
+		head = r.Offset
+	}
+	s.applied.Add(uint64(len(b.Ops)))
+	return head, nil
 }
 
 // Trickle sends n single ops, each after a pause, and adds their ack latencies to took.
@@ -66,18 +82,16 @@ func (s *Sender) Trickle(ctx context.Context, n int, pause time.Duration, took *
 		return err
 	}
 	for range n {
+		b, err := s.batch(s.Applied(), 1)
+		if err != nil {
+			return err
+		}
 		time.Sleep(pause)
 		began := time.Now()
-		_ = stream.Send(s.batch(s.Applied(), 1)) // Recv returns the cause
-		result, err := stream.Recv()
-		if err != nil {
-			return fmt.Errorf("%w: %w", ErrDisturbed, err)
-		}
-		if r := result.Results[0]; r.Outcome != wire.OutcomeApplied {
-			return fmt.Errorf("%w: %s %s", ErrDisturbed, r.Outcome, r.Reason)
+		if _, err := s.roundTrip(stream, b); err != nil {
+			return err
 		}
 		took.Add(time.Since(began))
-		s.applied.Add(1)
 	}
 	return nil
 }
@@ -103,7 +117,11 @@ func (s *Sender) Flood(ctx context.Context, more func() bool) error {
 			if resend.Swap(false) {
 				after = s.Applied()
 			}
-			_ = stream.Send(s.batch(after, wire.MaxBatchOps)) // Recv returns the cause
+			b, err := s.batch(after, wire.MaxBatchOps)
+			if err != nil {
+				return err
+			}
+			_ = stream.Send(b) // Recv returns the cause
 		}
 		return nil
 	})

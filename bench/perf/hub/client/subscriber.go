@@ -23,8 +23,8 @@ type Subscriber struct {
 }
 
 // Subscribe starts reading after cursor. clock may be nil if latency is not measured.
-func Subscribe(ctx context.Context, c *wire.Client, cursor crdt.Position, clock *Clock) (*Subscriber, error) {
-	feed, err := c.Subscribe(ctx, workload.Pact, cursor)
+func Subscribe(ctx context.Context, c *wire.Client, pact crdt.Pact, cursor crdt.Position, clock *Clock) (*Subscriber, error) {
+	feed, err := c.Subscribe(ctx, pact, cursor)
 	if err != nil {
 		return nil, fmt.Errorf("subscribe: %w", err)
 	}
@@ -35,7 +35,7 @@ func Subscribe(ctx context.Context, c *wire.Client, cursor crdt.Position, clock 
 		// A node that lags behind the leader rejects subscriptions, so retry.
 		for s.err = s.follow(feed); isTemporary(s.err) && s.entries.Load() == 0; {
 			time.Sleep(10 * time.Millisecond)
-			if feed, s.err = c.Subscribe(ctx, workload.Pact, cursor); s.err == nil {
+			if feed, s.err = c.Subscribe(ctx, pact, cursor); s.err == nil {
 				s.err = s.follow(feed)
 			}
 		}
@@ -97,9 +97,12 @@ func (s *Subscriber) follow(feed *wire.FeedClient) error {
 	}
 }
 
+// verifyOneIn is odd, so that the sample has the registers of all writers.
+const verifyOneIn = 1001
+
 // CatchUp reads the whole feed as a new subscriber and compares every register with its expected
-// winner. It returns the number of entries, including conflict records, and the time it took to
-// read them.
+// winner. It also verifies and decrypts a sample of the ops. It returns the number of entries,
+// including conflict records, and the time it took to read them.
 func CatchUp(ctx context.Context, c *wire.Client, publishers Publishers) (int, time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -111,6 +114,7 @@ func CatchUp(ctx context.Context, c *wire.Client, publishers Publishers) (int, t
 	found := make([]workload.Version, shape.Registers)
 	sites := workload.Sites()
 	entries := 0
+	var sample []crdt.Op
 	began := time.Now()
 	for {
 		batch, err := feed.Recv()
@@ -126,6 +130,9 @@ func CatchUp(ctx context.Context, c *wire.Client, publishers Publishers) (int, t
 			if !ok {
 				return 0, 0, fmt.Errorf("catch up: the feed contains the unknown key %s", op.Key)
 			}
+			if register%verifyOneIn == 0 {
+				sample = append(sample, *op)
+			}
 			found[register] = workload.Version{Stamp: uint64(op.Stamp), Writer: slices.Index(sites, string(op.Author.Site))}
 		}
 		entries += len(batch.Entries)
@@ -134,6 +141,11 @@ func CatchUp(ctx context.Context, c *wire.Client, publishers Publishers) (int, t
 		}
 	}
 	took := time.Since(began)
+	for i := range sample {
+		if err := publishers[0].sealer.Verify(&sample[i]); err != nil {
+			return 0, 0, fmt.Errorf("catch up: op %s: %w", sample[i].ID(), err)
+		}
+	}
 	var writers []*workload.Writer
 	for _, p := range publishers {
 		writers = append(writers, p.writer)

@@ -19,7 +19,6 @@ import (
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/cmd/entente/cli"
 	"github.com/entente-sync/entente/cmd/entente/config"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 )
 
@@ -62,6 +61,7 @@ func servePprof(address string) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
+	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	server := &http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: 10 * time.Second}
 	if err := server.ListenAndServe(); err != nil {
 		fmt.Fprintln(os.Stderr, "bench: cannot serve profiles:", err)
@@ -106,7 +106,10 @@ func ceilingNode(ctx context.Context, file string) error {
 			return node.close()
 		}
 	}
-	entry := ceilingEntry()
+	entry, err := ceilingEntry()
+	if err != nil {
+		return err
+	}
 	result := commit(node, entry, time.Second) // warm up
 	if result.Error == "" {
 		result = commit(node, entry, window)
@@ -123,16 +126,23 @@ func ceilingNode(ctx context.Context, file string) error {
 }
 
 // ceilingEntry returns a log entry with one batch, encoded as the hub would.
-func ceilingEntry() []byte {
+func ceilingEntry() ([]byte, error) {
 	shape := workload.Shape{Registers: 1 << 20, Writers: 1}
 	w := shape.Writer(0)
 	author := workload.Author(0)
 	c := &command.Publish{Site: author.Site, Agent: author.Agent, Pact: workload.Pact, Epoch: 1}
 	for range workload.Batch {
-		c.Ops = append(c.Ops, shape.CRDT(w.Next(), author, crdt.Position{Epoch: 1, Offset: 1 << 20}))
+		c.Ops = append(c.Ops, shape.CRDT(w.Next(), author))
+	}
+	sealer, err := new(Cluster).Sealer(workload.Pact, 0)
+	if err != nil {
+		return nil, err
+	}
+	if err := sealer.Seal(c.Ops); err != nil {
+		return nil, err
 	}
 	e := command.Entry{TimeMillis: 1, Commands: []command.Command{c}}
-	return e.Encode()
+	return e.Encode(), nil
 }
 
 func commit(node *bareRaft, entry []byte, d time.Duration) ceilingResult {

@@ -188,11 +188,11 @@ func (n *Node) get(ctx context.Context, address, path string) ([]byte, error) {
 	return text, err
 }
 
-// Profile writes a pprof profile to file. The kind "profile" samples the CPU for d; other kinds,
-// such as "heap", are taken at once.
+// Profile writes a pprof profile to file. The kinds "profile", for the CPU, and "trace" cover d.
+// Other kinds, such as "heap", are taken at once.
 func (n *Node) Profile(ctx context.Context, kind string, d time.Duration, file string) error {
 	path := "/debug/pprof/" + kind
-	if kind == "profile" {
+	if kind == "profile" || kind == "trace" {
 		path += "?seconds=" + strconv.Itoa(max(1, int(d.Seconds())))
 	}
 	text, err := n.get(ctx, n.pprof, path)
@@ -200,6 +200,18 @@ func (n *Node) Profile(ctx context.Context, kind string, d time.Duration, file s
 		return err
 	}
 	return os.WriteFile(file, text, 0o600)
+}
+
+// StateBytes returns the disk space that the node's checkpoints take. It excludes the log, whose size
+// does not depend on the state.
+func (n *Node) StateBytes() (total int64, err error) {
+	err = filepath.Walk(filepath.Join(n.Dir(), "store", "state"), func(_ string, info os.FileInfo, err error) error {
+		if err == nil {
+			total += 512 * info.Sys().(*syscall.Stat_t).Blocks // Badger's files are sparse
+		}
+		return err
+	})
+	return total, err
 }
 
 // RSS returns the node's resident memory, in bytes.

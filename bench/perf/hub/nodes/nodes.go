@@ -34,7 +34,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Cluster is a hub on this machine. It is not safe for concurrent use.
+// Cluster is a hub on this machine. Only Connect and Found are safe for concurrent use.
 type Cluster struct {
 	Nodes []*Node
 
@@ -92,10 +92,10 @@ func createFiles(c *Cluster, size int) (*Cluster, error) {
 	return c, nil
 }
 
-func pactText(name string) string {
+func pactText(name string, members []string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Pact\nmetadata: {name: %s, version: 1}\nmembers: [%s]\nrecord: %s\ndelete: {grant: []}\nfields:\n",
-		name, strings.Join(workload.Sites(), ", "), workload.Type)
+		name, strings.Join(members, ", "), workload.Type)
 	for _, f := range workload.Fields() {
 		fmt.Fprintf(&b, "  %s: {type: text, max: 255}\n", f)
 	}
@@ -155,7 +155,11 @@ func (c *Cluster) Start(ctx context.Context) error {
 		pacts = append(pacts, OtherPact)
 	}
 	for _, name := range pacts {
-		if err := c.found(ctx, name); err != nil {
+		l, err := c.ledger(name)
+		if err == nil {
+			err = c.Found(ctx, l)
+		}
+		if err != nil {
 			return errors.Join(fmt.Errorf("found pact %s: %w", name, err), c.Kill())
 		}
 	}
@@ -165,23 +169,34 @@ func (c *Cluster) Start(ctx context.Context) error {
 // ledger returns a pact's ledger, which is the same in every call. Each member has the agents "main"
 // and "reader", and one more for each node, which is named like the node.
 func (c *Cluster) ledger(name string) (*ledger.Ledger, error) {
-	p, findings := pactfile.Load("pact.yaml", []byte(pactText(name)))
-	if len(findings) > 0 {
-		return nil, yamlfile.Err(findings)
-	}
 	agents := []crdt.AgentName{"main", "reader"}
 	for _, n := range c.Nodes {
 		agents = append(agents, crdt.AgentName(n.Name))
 	}
+	return NewLedger(name, workload.Sites(), agents...)
+}
+
+// NewLedger returns the ledger of a pact with the workload's fields, in which each member has the given
+// agents.
+func NewLedger(name string, members []string, agents ...crdt.AgentName) (*ledger.Ledger, error) {
+	p, findings := pactfile.Load("pact.yaml", []byte(pactText(name, members)))
+	if len(findings) > 0 {
+		return nil, yamlfile.Err(findings)
+	}
 	return ledgertest.FoundWithoutKeys(p, agents...), nil
 }
 
-// found uploads a pact's ledger.
-func (c *Cluster) found(ctx context.Context, name string) error {
-	l, err := c.ledger(name)
+// Sealer returns the sealer of one of the workload's writers, for its pact or OtherPact.
+func (c *Cluster) Sealer(pact string, writer int) (*workload.Sealer, error) {
+	l, err := c.ledger(pact)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	return workload.NewSealer(l, workload.Author(writer))
+}
+
+// Found uploads a pact's ledger as the agent "main" of its first member.
+func (c *Cluster) Found(ctx context.Context, l *ledger.Ledger) error {
 	var conns []*grpc.ClientConn
 	for _, n := range c.Nodes {
 		conn, err := c.Connect(n, identity.Agent{Site: l.Active().Pact.Members[0], Name: "main"})
