@@ -203,7 +203,11 @@ func (c *Publish) Split(maxBytes int) []*Publish {
 	overhead := len(c.appendHead(nil)) + 256 // allows for a longer After
 	var out []*Publish
 	part := *c
-	part.encoded = make([]byte, 0, min(maxBytes, typicalOpBytes*len(c.Ops)))
+	size := 0
+	for i := range c.Ops {
+		size += len(c.Ops[i].Value) + len(c.Ops[i].Key.Field) + typicalOpOverhead
+	}
+	part.encoded = make([]byte, 0, size) // shared by all parts
 	first := 0
 	for i := range c.Ops {
 		at := len(part.encoded)
@@ -213,7 +217,7 @@ func (c *Publish) Split(maxBytes int) []*Publish {
 			done.Ops, done.encoded = c.Ops[first:i], part.encoded[:at:at]
 			out = append(out, &done)
 			part.After = c.Ops[i-1].ID()
-			part.encoded = append([]byte(nil), part.encoded[at:]...)
+			part.encoded = part.encoded[at:]
 			first = i
 		}
 	}
@@ -221,8 +225,8 @@ func (c *Publish) Split(maxBytes int) []*Publish {
 	return append(out, &part)
 }
 
-// typicalOpBytes estimates the size of an encoded op.
-const typicalOpBytes = 256
+// typicalOpOverhead estimates the size of an encoded op without its field name and value.
+const typicalOpOverhead = 160
 
 func (*Audit) appendBody(b []byte) []byte { return b }
 

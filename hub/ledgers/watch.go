@@ -71,7 +71,7 @@ func (s *Service) Watch(ctx context.Context, site crdt.Site, send func(wire.Ledg
 // watcher holds what one stream has sent.
 type watcher struct {
 	site    crdt.Site
-	views   map[crdt.Pact]view // of every ledger
+	views   map[crdt.Pact]view // of every ledger that names the site
 	revoked []wire.Revocation
 }
 
@@ -85,7 +85,7 @@ type view struct {
 func (w *watcher) update(r state.Registry) (u wire.LedgerUpdate, isNews bool) {
 	u = wire.LedgerUpdate{Views: map[crdt.Pact][]ledger.Entry{}, Hub: r.Hub.String(), Epoch: r.Epoch}
 	views := make(map[crdt.Pact]view, len(w.views))
-	for _, name := range r.Ledgers.Names() {
+	for _, name := range r.Ledgers.NamesOf(w.site) {
 		v := w.views[name]
 		if l := r.Ledgers.Get(name); l != v.of {
 			v = view{of: l, ledger: l.ViewOf(w.site)}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/codec"
@@ -62,6 +63,7 @@ type Ledgers struct {
 	byName map[crdt.Pact]*LedgerState
 	expiry int64 // the earliest of all ledgers
 	erased int
+	bySite func() map[crdt.Site][]crdt.Pact // computed at the first call
 }
 
 func newLedgers(byName map[crdt.Pact]*LedgerState) *Ledgers {
@@ -72,7 +74,34 @@ func newLedgers(byName map[crdt.Pact]*LedgerState) *Ledgers {
 			ls.erased++
 		}
 	}
+	ls.bySite = sync.OnceValue(ls.indexSites)
 	return ls
+}
+
+// NamesOf returns the sorted names of the ledgers in which a version, a proposal or an invitation names
+// a site. The site has no view of any other ledger, and has written no op in its pact. The result must
+// not be modified.
+func (ls *Ledgers) NamesOf(site crdt.Site) []crdt.Pact { return ls.bySite()[site] }
+
+func (ls *Ledgers) indexSites() map[crdt.Site][]crdt.Pact {
+	bySite := map[crdt.Site][]crdt.Pact{}
+	for _, name := range ls.Names() {
+		add := func(sites ...crdt.Site) {
+			for _, site := range sites {
+				if names := bySite[site]; len(names) == 0 || names[len(names)-1] != name {
+					bySite[site] = append(names, name)
+				}
+			}
+		}
+		s := ls.Get(name)
+		for _, v := range slices.Concat(s.Versions, s.Proposals) {
+			add(v.Pact.Members...)
+		}
+		for _, inv := range s.Invitations {
+			add(inv.Site, inv.Signer.Site)
+		}
+	}
+	return bySite
 }
 
 // Get returns the ledger of a pact, or nil.

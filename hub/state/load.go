@@ -286,7 +286,8 @@ func (m *Machine) replace(l *Loader, archive Archive, source Source, cacheBytes 
 	m.membership, m.ledgers = l.membership, l.ledgers
 	m.auditIndex, m.auditPacts = l.meta.AuditIndex, l.meta.AuditPacts
 	m.clock, m.historyPacts, m.archive, m.archiveTaken = l.meta.ClockMillis, 0, archive, false
-	for _, p := range l.pacts {
+	for name, p := range l.pacts {
+		m.fullPacts[name] = true // until the next entry
 		if p.history != nil {
 			m.historyPacts++
 		}

@@ -43,6 +43,8 @@ type Machine struct {
 	epoch crdt.Epoch
 	pacts map[crdt.Pact]*pactState
 
+	fullPacts map[crdt.Pact]bool // includes every pact in which a site is full
+
 	membership *Membership // never nil
 	ledgers    *Ledgers    // never nil
 
@@ -74,7 +76,7 @@ type Machine struct {
 
 // New returns an empty state at index 0.
 func New() *Machine {
-	return &Machine{pacts: map[crdt.Pact]*pactState{}, membership: &Membership{}, ledgers: newLedgers(nil)}
+	return &Machine{pacts: map[crdt.Pact]*pactState{}, fullPacts: map[crdt.Pact]bool{}, membership: &Membership{}, ledgers: newLedgers(nil)}
 }
 
 // Index returns the index of the last applied entry, or 0.

@@ -22,11 +22,12 @@ func newVersion(op crdt.Op) *version {
 
 // merger applies published and reseeded ops to a pact. It is used only by Prepare and Apply.
 type merger struct {
-	epoch  crdt.Epoch
-	clock  int64 // log time, for history
-	dirty  *dirty
-	pacts  map[crdt.Pact]*pactState
-	budget budget // of the site whose op is being merged
+	epoch   crdt.Epoch
+	clock   int64 // log time, for history
+	dirty   *dirty
+	pacts   map[crdt.Pact]*pactState
+	ledgers *Ledgers
+	budget  budget // of the site whose op is being merged
 
 	historyBytes int                   // memory that the current entry added to histories
 	preloaded    map[versionKey][]byte // canonical ops that Prepare read from evicted pages
@@ -37,7 +38,7 @@ type merger struct {
 // beginMerge returns the merger, updated for the command being applied.
 func (m *Machine) beginMerge() *merger {
 	m.merger.epoch, m.merger.clock, m.merger.dirty = m.epoch, m.clock, &m.dirty
-	m.merger.pacts, m.merger.budget = m.pacts, budget{}
+	m.merger.pacts, m.merger.ledgers, m.merger.budget = m.pacts, m.ledgers, budget{}
 	return &m.merger
 }
 

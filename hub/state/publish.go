@@ -17,7 +17,7 @@ func (m *Machine) publish(c *command.Publish, e *command.Entry, res *Result) Com
 	}
 	head, prev := p.table.Head(), c.After
 	mg, locs := m.beginMerge(), m.locate(p, c)
-	mg.budget = newBudget(m.pacts, p, c.Site, e)
+	mg.budget = newBudget(m.pacts, m.ledgers, p, c.Site, e)
 	code := mg.budget.usage.Code
 	i := 0
 	for op, canonical := range c.All() {
@@ -29,7 +29,7 @@ func (m *Machine) publish(c *command.Publish, e *command.Entry, res *Result) Com
 		i++
 	}
 	if now := mg.budget.usage.Code; now != code {
-		out.Filled = now
+		out.Filled, m.fullPacts[c.Pact] = now, true
 	}
 	if p.table.Head() != head || out.Filled != "" {
 		m.advance(p.pact.Name, res)

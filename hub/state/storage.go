@@ -154,12 +154,12 @@ type budget struct {
 }
 
 // newBudget returns the budget of a site in p, which is one of pacts.
-func newBudget(pacts map[crdt.Pact]*pactState, p *pactState, site crdt.Site, e *command.Entry) budget {
+func newBudget(pacts map[crdt.Pact]*pactState, ledgers *Ledgers, p *pactState, site crdt.Site, e *command.Entry) budget {
 	b := budget{storage: &p.storage, usage: p.storage.site(site), limit: e.SiteStoredBytes}
 	b.pact, b.member = p.pact.StorageLimits()
-	for _, other := range pacts {
-		if u := other.storage.sites[site]; u != nil && other != p {
-			b.elsewhere += u.bytes()
+	for _, name := range ledgers.NamesOf(site) {
+		if other := pacts[name]; other != nil && other != p && other.storage.sites[site] != nil {
+			b.elsewhere += other.storage.sites[site].bytes()
 		}
 	}
 	return b
@@ -240,7 +240,7 @@ func (p *pactState) isDelete(loc table.Location, op *crdt.Op) bool {
 func (mg *merger) checkReseedStorage(p *pactState, r *reseeded, e *command.Entry) Reason {
 	site := r.authored.Author.Site
 	if mg.budget.usage == nil || mg.budget.usage.Site != site {
-		mg.budget = newBudget(mg.pacts, p, site, e)
+		mg.budget = newBudget(mg.pacts, mg.ledgers, p, site, e)
 	}
 	code := mg.budget.exceeded(quota.Size(&r.Op), false, quota.Merged)
 	if code == "" {
@@ -254,9 +254,14 @@ func (mg *merger) checkReseedStorage(p *pactState, r *reseeded, e *command.Entry
 
 // releaseFullSites clears the mark of each full site that has room again or is no longer a member.
 func releaseFullSites(m *Machine, e *command.Entry, res *Result) {
-	for name, p := range m.pacts { // the order does not matter, since no usage changes
+	for name := range m.fullPacts { // the order does not matter, since no usage changes
+		p := m.pacts[name]
+		if p == nil || len(p.storage.full) == 0 {
+			delete(m.fullPacts, name)
+			continue
+		}
 		for _, f := range p.storage.full {
-			b := newBudget(m.pacts, p, f.Site, e)
+			b := newBudget(m.pacts, m.ledgers, p, f.Site, e)
 			if !p.pact.IsMember(f.Site) || b.exceeded(b.usage.Needed, f.Code == quota.CodeOrphans, lessMargin) == "" {
 				p.storage.setFull(b.usage, "", 0)
 				m.advance(name, res)

@@ -21,6 +21,7 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/hub/codec"
+	"github.com/entente-sync/entente/hub/unlink"
 )
 
 // A file consists of magic, the format byte, and the pages.
@@ -229,7 +230,7 @@ func (s *Set) Remove(n uint64) error {
 		delete(s.open, n)
 	}
 	delete(s.full, n)
-	return errors.Join(closeErr, os.Remove(s.path(n)))
+	return errors.Join(closeErr, unlink.Gradually(s.path(n)))
 }
 
 // Close closes all files, without syncing.
