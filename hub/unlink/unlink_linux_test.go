@@ -12,7 +12,7 @@ import (
 func largeFile(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(path, make([]byte, 3*stepBytes), 0o600); err != nil {
+	if err := os.WriteFile(path, make([]byte, 2*stepBytes), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return path
@@ -31,9 +31,9 @@ func TestGraduallyRemovesAndShrinks(t *testing.T) {
 	if err := Gradually(path); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("second removal: %v, want %v", err, fs.ErrNotExist)
 	}
-	for deadline := time.Now().Add(time.Minute); unlinkedSize(observer) != stepBytes; time.Sleep(pause) {
+	for deadline := time.Now().Add(time.Minute); unlinkedSize(observer) > 0; time.Sleep(pause) {
 		if time.Now().After(deadline) {
-			t.Fatalf("the file has %d bytes, want %d", unlinkedSize(observer), stepBytes)
+			t.Fatalf("the file has %d bytes, want 0", unlinkedSize(observer))
 		}
 	}
 }
@@ -44,8 +44,11 @@ func TestShrinkKeepsFileWithAnotherLink(t *testing.T) {
 	if err := errors.Join(os.Link(path, path+".copy"), os.Remove(path)); err != nil {
 		t.Fatal(err)
 	}
-	shrink(f)
-	if data, err := os.ReadFile(path + ".copy"); err != nil || len(data) != 3*stepBytes {
+	if size := unlinkedSize(f); size != 0 {
+		t.Errorf("%d bytes would be freed", size)
+	}
+	release(f)
+	if data, err := os.ReadFile(path + ".copy"); err != nil || len(data) != 2*stepBytes {
 		t.Errorf("the other link has %d bytes, %v", len(data), err)
 	}
 }

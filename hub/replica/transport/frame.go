@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/entente-sync/entente/hub/command"
 )
@@ -136,7 +137,7 @@ func (f *frame) readBytes(in io.Reader, n uint64) error {
 	}
 	for n > 0 {
 		from, step := len(f.bytes), int(min(n, readChunkBytes))
-		f.bytes = append(f.bytes, make([]byte, step)...)
+		f.bytes = slices.Grow(f.bytes, step)[:from+step]
 		if _, err := io.ReadFull(in, f.bytes[from:]); err != nil {
 			return unexpectedEOF(err)
 		}

@@ -48,7 +48,7 @@ func TuneMemory(ctx context.Context) { newMemoryTuner(tuneHubGC).run(ctx, tuneIn
 // TuneAgentMemory is like TuneMemory, but spends more memory while the process is busy.
 func TuneAgentMemory(ctx context.Context) { newMemoryTuner(tuneAgentGC).run(ctx, tuneInterval) }
 
-func tuneHubGC(live uint64) { debug.SetGCPercent(gcPercent(live)) }
+func tuneHubGC(live uint64) { debug.SetGCPercent(hubGCPercent(live)) }
 
 func tuneAgentGC(live uint64) {
 	debug.SetMemoryLimit(agentMemoryLimit(live))
@@ -107,6 +107,13 @@ func gcPercent(live uint64) int {
 		return maxGCPercent
 	}
 	return int(min(max(maxHeadroomBytes*100/live, minGCPercent), maxGCPercent))
+}
+
+// hubGCPercent is gcPercent, but leaves a small heap minHubHeadroomBytes. A hub under load would
+// otherwise collect many times a second, and each collection delays the ops that it overlaps.
+func hubGCPercent(live uint64) int {
+	const minHubHeadroomBytes, maxPercent = 64 << 20, 400
+	return max(gcPercent(live), int(min(minHubHeadroomBytes*100/max(live, 1), maxPercent)))
 }
 
 // agentMemoryLimit returns an agent's soft memory limit for a live heap of the given size.

@@ -15,6 +15,14 @@ func TestGCPercent(t *testing.T) {
 	}
 }
 
+func TestHubGCPercent(t *testing.T) {
+	for live, want := range map[uint64]int{0: 400, 32: 200, 320: 40, 640: 20} {
+		if got := hubGCPercent(live << 20); got != want {
+			t.Errorf("%d MiB live: %d %%, want %d", live, got, want)
+		}
+	}
+}
+
 func TestAgentMemoryLimit(t *testing.T) {
 	for live, want := range map[uint64]int64{0: 160, 100: 160, 140: 212, 640: 784} {
 		if got := agentMemoryLimit(live<<20) >> 20; got != want {
