@@ -108,7 +108,7 @@ func (c Config) WithDefaults() Config {
 	setDefault(&c.CheckpointBytes, 64<<20)
 	setDefault(&c.TrailingBytes, 64<<20)
 	setDefault(&c.SegmentBytes, 64<<20)
-	setDefault(&c.MaxInFlight, 8)
+	setDefault(&c.MaxInFlight, 24)
 	setDefault(&c.QueueBytes, 64<<20)
 	setDefault(&c.PactQueueBytes, 16<<20)
 	setDefault(&c.PactFlightBytes, 128<<10)
