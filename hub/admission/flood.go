@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// floodBytes is the lowest load that can count as a flood: about 700 small ops per second, and
+	// floodBytes is the lowest load that can count as a flood: about 400 small ops per second, and
 	// no more than one batch with the maximum number of ops.
 	floodBytes = 192 << 10
 	// floodRatio is the factor by which a flooding pact's load exceeds that of another pact.
