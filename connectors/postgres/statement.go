@@ -33,6 +33,9 @@ type statement struct {
 func (t *table) newStatement(l *layout, w *connectors.Write) (*statement, error) {
 	values, err := l.Assignments(*w, t.scope.Counters)
 	if err != nil {
+		if w.IfRevision != "" && !strings.Contains(w.IfRevision, l.revisionPrefix("")) {
+			return nil, sqlkit.ErrConflict() // w was planned for the table's earlier columns
+		}
 		return nil, err
 	}
 	st := &statement{write: w, values: values, table: t, layout: l}

@@ -242,6 +242,9 @@ func TestSchemaChanges(t *testing.T) {
 		results := f.Write(f.Context(), []connectors.Write{update("1", fields{"qty": value.Int(2)}), f.create(fields{"id": value.Int(2)})})
 		f.wantError(results[0].Err, connectors.ClassInvalid, "(field qty): the table has no such column")
 		must(f.T, results[1].Err)
+		outdated := update("1", fields{"qty": value.Int(2)})
+		outdated.IfRevision = before
+		f.wantError(f.write(outdated).Err, connectors.ClassConflict, "")
 		f.untilExpired("columns")
 		r := f.until("1")["1"].Record
 		if _, present := r.Fields["qty"]; present || r.Fields["name"].AsText() != "b" {
