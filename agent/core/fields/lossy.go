@@ -92,9 +92,12 @@ func restoreTruncatedEnd(t *txn.Txn, rc *record.Context, f crdt.Field, observed 
 	if err != nil {
 		return val, err
 	}
-	full, ok := txn.ReadableValue(t, rc.Pact, &current)
-	if sh := rc.Shadow.Fields[f]; !ok || sh.Observed != "" && sh.Version.ID == current.Op.ID() {
+	if sh := rc.Shadow.Fields[f]; sh.Observed != "" && sh.Version.ID == current.Op.ID() {
 		return val, nil // mergeLossyEdit has the exact base
+	}
+	full, ok := txn.ReadableValue(t, rc.Pact, &current)
+	if !ok {
+		return val, nil
 	}
 	short, ok := truncater.Shortened(f, full)
 	if !ok {

@@ -41,12 +41,17 @@ func localNaturalKey(t *txn.Txn, rc *record.Context) (natural crdt.RecordID, ok 
 
 // sharedNaturalKey is like localNaturalKey for the current values of a shared record.
 func sharedNaturalKey(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (natural crdt.RecordID, ok bool, err error) {
+	return naturalKeyIn(t, p, id, t.DesiredRegister)
+}
+
+// naturalKeyIn is sharedNaturalKey for the registers that load returns.
+func naturalKeyIn(t *txn.Txn, p *pact.Pact, id crdt.RecordID, load func(crdt.Key) (crdt.Register, error)) (natural crdt.RecordID, ok bool, err error) {
 	if len(p.Key) == 0 {
 		return natural, false, nil
 	}
 	values := make([]value.Value, 0, len(p.Key))
 	for _, f := range p.Key {
-		r, err := t.DesiredRegister(record.Key(p, id, f))
+		r, err := load(record.Key(p, id, f))
 		if err != nil {
 			return natural, false, err
 		}
@@ -65,7 +70,7 @@ func IndexNaturalKey(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 	if !slices.Contains(p.Key, r.Op.Key.Field) {
 		return nil
 	}
-	natural, ok, err := sharedNaturalKey(t, p, r.Op.Key.Record)
+	natural, ok, err := naturalKeyIn(t, p, r.Op.Key.Record, t.ReceivedRegister) // a pending op is indexed at its echo
 	if err != nil || !ok || natural == r.Op.Key.Record {
 		return err
 	}
