@@ -3,6 +3,7 @@ package txn
 import (
 	"maps"
 
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -20,73 +21,42 @@ type cachedShadow struct {
 	dirty  bool
 }
 
-// LoadShadow returns the cached shadow of a record in a system, or nil if it is not linked. Call
-// MarkShadowDirty after changing it.
-func (t *Txn) LoadShadow(system string, id crdt.RecordID) (*shadow.Record, error) {
-	at := shadowKey{system, id}
-	if c := t.findShadow(at); c != nil {
-		return c.record, nil
-	}
-	if t.parent != nil { // the parent stores its shadows only at its end
-		if c := t.parent.findShadow(at); c != nil && c.dirty {
-			r := *c.record
-			r.Fields = maps.Clone(r.Fields)
-			return t.setShadow(system, &r).record, nil
-		}
-	}
-	r, ok, err := shadow.Get(t.Tx, system, id)
-	if err != nil {
-		return nil, err
-	}
-	c := t.addShadow(at)
-	if ok {
-		c.record, c.stored = r, r.Index()
-	}
-	return c.record, nil
+// shadowCache holds the shadows that a step has used.
+type shadowCache struct {
+	byKey map[shadowKey]*cachedShadow
+	all   []*cachedShadow // in order of first use
+	last  *cachedShadow   // the one that was used last, or nil
 }
 
-// MarkShadowDirty marks r to be stored at the end of the step.
-func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) { t.setShadow(system, r) }
-
-// LinkShadow is MarkShadowDirty for a new shadow. It stores the link at once, so that a lookup by key
-// finds it within this step.
-func (t *Txn) LinkShadow(system string, r *shadow.Record) error {
-	t.setShadow(system, r).stored = r.Index()
-	return shadow.PutIndex(t.Tx, system, r)
-}
-
-// ForgetShadow marks a record as unlinked in the cache, so that its shadow is not stored again.
-func (t *Txn) ForgetShadow(system string, id crdt.RecordID) {
-	if c := t.findShadow(shadowKey{system, id}); c != nil {
-		*c = cachedShadow{at: c.at}
+func (s *shadowCache) find(at shadowKey) *cachedShadow {
+	if s.last == nil || s.last.at != at {
+		s.last = s.byKey[at]
 	}
+	return s.last
 }
 
-func (t *Txn) findShadow(at shadowKey) *cachedShadow {
-	if t.lastShadow == nil || t.lastShadow.at != at {
-		t.lastShadow = t.shadows[at]
+func (s *shadowCache) add(at shadowKey) *cachedShadow {
+	if s.byKey == nil {
+		s.byKey = map[shadowKey]*cachedShadow{}
 	}
-	return t.lastShadow
-}
-
-func (t *Txn) addShadow(at shadowKey) *cachedShadow {
 	c := &cachedShadow{at: at}
-	t.shadows[at], t.shadowOrder, t.lastShadow = c, append(t.shadowOrder, c), c
+	s.byKey[at], s.all, s.last = c, append(s.all, c), c
 	return c
 }
 
-func (t *Txn) setShadow(system string, r *shadow.Record) *cachedShadow {
+func (s *shadowCache) set(system string, r *shadow.Record) *cachedShadow {
 	at := shadowKey{system, r.ID}
-	c := t.findShadow(at)
+	c := s.find(at)
 	if c == nil {
-		c = t.addShadow(at)
+		c = s.add(at)
 	}
 	c.record, c.dirty = r, true
 	return c
 }
 
-func (t *Txn) flushShadows() error {
-	for _, c := range t.shadowOrder {
+// flush stores the changed shadows.
+func (s *shadowCache) flush(tx store.Tx) error {
+	for _, c := range s.all {
 		if !c.dirty {
 			continue
 		}
@@ -94,11 +64,53 @@ func (t *Txn) flushShadows() error {
 		if c.stored == c.record.Index() {
 			put = shadow.PutIndexed
 		}
-		if err := put(t.Tx, c.at.system, c.record); err != nil {
+		if err := put(tx, c.at.system, c.record); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// LoadShadow returns the cached shadow of a record in a system, or nil if it is not linked. Call
+// MarkShadowDirty after changing it.
+func (t *Txn) LoadShadow(system string, id crdt.RecordID) (*shadow.Record, error) {
+	at := shadowKey{system, id}
+	if c := t.shadows.find(at); c != nil {
+		return c.record, nil
+	}
+	if t.parent != nil { // the parent stores its shadows only at its end
+		if c := t.parent.shadows.find(at); c != nil && c.dirty {
+			r := *c.record
+			r.Fields = maps.Clone(r.Fields)
+			return t.shadows.set(system, &r).record, nil
+		}
+	}
+	r, ok, err := shadow.Get(t.Tx, system, id)
+	if err != nil {
+		return nil, err
+	}
+	c := t.shadows.add(at)
+	if ok {
+		c.record, c.stored = r, r.Index()
+	}
+	return c.record, nil
+}
+
+// MarkShadowDirty marks r to be stored at the end of the step.
+func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) { t.shadows.set(system, r) }
+
+// LinkShadow is MarkShadowDirty for a new shadow. It stores the link at once, so that a lookup by key
+// finds it within this step.
+func (t *Txn) LinkShadow(system string, r *shadow.Record) error {
+	t.shadows.set(system, r).stored = r.Index()
+	return shadow.PutIndex(t.Tx, system, r)
+}
+
+// ForgetShadow marks a record as unlinked in the cache, so that its shadow is not stored again.
+func (t *Txn) ForgetShadow(system string, id crdt.RecordID) {
+	if c := t.shadows.find(shadowKey{system, id}); c != nil {
+		*c = cachedShadow{at: c.at}
+	}
 }
 
 // RecordByKey returns the shared record that a local key is linked to, if any.

@@ -42,7 +42,7 @@ func TestChangedShadowUpdatesItsIndex(t *testing.T) {
 		}
 		sh.Number = "OPS-12"
 		step.MarkShadowDirty("tracker", sh)
-		if err := errors.Join(sh.Apply(shadow.OnLeftScope), step.flushShadows()); err != nil {
+		if err := errors.Join(sh.Apply(shadow.OnLeftScope), step.shadows.flush(tx)); err != nil {
 			return err
 		}
 		_, inactive, countErr := shadow.Count(tx, "tracker")

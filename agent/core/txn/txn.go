@@ -42,11 +42,9 @@ type Txn struct {
 	Now    int64    // the event's time, in Unix milliseconds
 	Self   Identity // call SaveIdentity after changing it
 
-	shadows     map[shadowKey]*cachedShadow
-	shadowOrder []*cachedShadow // in order of first use
-	lastShadow  *cachedShadow   // the one that was used last, or nil
-	registers   registerCache
-	linkKey     *keyring.LinkCipher // cache of LinkKey
+	shadows   shadowCache
+	registers registerCache
+	linkKey   *keyring.LinkCipher // cache of LinkKey
 
 	ids derivedIDs
 
@@ -73,7 +71,7 @@ type Txn struct {
 // New returns the state for a step at the time now, in Unix milliseconds. A caller that only reads
 // registers may pass a nil cfg.
 func New(tx store.Tx, cfg *model.Config, now int64) *Txn {
-	return &Txn{Tx: tx, Config: cfg, Now: now, shadows: map[shadowKey]*cachedShadow{}}
+	return &Txn{Tx: tx, Config: cfg, Now: now}
 }
 
 // Finish stores the changed shadows and the journal lines, and returns the step's effects.
@@ -84,7 +82,7 @@ func (t *Txn) Finish() ([]effect.Effect, error) {
 	if err := markAppliedOps(t); err != nil {
 		return nil, err
 	}
-	if err := t.flushShadows(); err != nil {
+	if err := t.shadows.flush(t.Tx); err != nil {
 		return nil, err
 	}
 	if err := t.journal.Store(t.Tx, t.Now); err != nil {
