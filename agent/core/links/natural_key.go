@@ -70,7 +70,8 @@ func IndexNaturalKey(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 	if !slices.Contains(p.Key, r.Op.Key.Field) {
 		return nil
 	}
-	natural, ok, err := naturalKeyIn(t, p, r.Op.Key.Record, t.ReceivedRegister) // a pending op is indexed at its echo
+	received := func(key crdt.Key) (crdt.Register, error) { return txn.ReceivedRegister(t, key) }
+	natural, ok, err := naturalKeyIn(t, p, r.Op.Key.Record, received) // a pending op is indexed at its echo
 	if err != nil || !ok || natural == r.Op.Key.Record {
 		return err
 	}

@@ -41,8 +41,8 @@ func (c *registerCache) of(key *crdt.Key) *cachedRecord {
 	return c.last
 }
 
-// receivedRegister returns the result of [inbox.Unsigned].
-func receivedRegister(t *Txn, key crdt.Key) (r crdt.Register, err error) {
+// ReceivedRegister returns the result of [inbox.Unsigned].
+func ReceivedRegister(t *Txn, key crdt.Key) (r crdt.Register, err error) {
 	c := t.registers.of(&key)
 	if !c.hasReceived {
 		if c.received, err = inbox.LoadRecord(t.Tx, key); err != nil {
@@ -64,7 +64,7 @@ func StoreRegister(t *Txn, r *crdt.Register, usage *inbox.Usage) (changed bool, 
 // DesiredRegister is like [Desired], but much faster. Its result has no digest and may lack the proof;
 // see [inbox.Unsigned].
 func (t *Txn) DesiredRegister(key crdt.Key) (r crdt.Register, err error) {
-	if r, err = receivedRegister(t, key); err != nil {
+	if r, err = ReceivedRegister(t, key); err != nil {
 		return r, err
 	}
 	ops, err := t.PendingOpsOf(key)

@@ -127,7 +127,7 @@ func (t *Txn) FillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version,
 	if v.ID.IsZero() {
 		return v, nil
 	}
-	r, err := receivedRegister(t, key)
+	r, err := ReceivedRegister(t, key)
 	if err == nil && r.Op.ID() == v.ID && !r.Origin.IsZero() {
 		v.Origin = r.Origin
 	}
