@@ -169,11 +169,9 @@ const (
 )
 
 func (t *badgerTx) Scan(prefix, from []byte, fn func(key, value []byte) error) error {
-	for size := chunkMin; ; size = min(4*size, chunkMax) {
-		rows, more, err := t.collect(prefix, from, size)
-		if err != nil {
-			return err
-		}
+	rows, err := t.knownFirst(prefix, from)
+	more := true
+	for size := chunkMin; err == nil; size = min(4*size, chunkMax) {
 		for _, r := range rows {
 			if err := fn(bytes.Clone(r.key()), r.value()); err != nil {
 				if errors.Is(err, ErrStop) {
@@ -185,8 +183,29 @@ func (t *badgerTx) Scan(prefix, from []byte, fn func(key, value []byte) error) e
 		if !more {
 			return nil
 		}
-		from = append(rows[len(rows)-1].key(), 0)
+		if len(rows) > 0 {
+			from = append(rows[len(rows)-1].key(), 0)
+		}
+		rows, more, err = t.collect(prefix, from, size)
 	}
+	return err
+}
+
+// knownFirst returns the first row of a scan if that row has the prefix's start key. It is then usually
+// cached, which saves a seek in every level.
+func (t *badgerTx) knownFirst(prefix, from []byte) ([]row, error) {
+	if t.writes == nil {
+		return nil, nil
+	}
+	at := t.starts.find(string(prefix))
+	if at == nil || !strings.HasPrefix(at.key, at.prefix) || at.key < string(from) {
+		return nil, nil
+	}
+	r, err := t.get([]byte(at.key))
+	if !r.exists() {
+		return nil, err
+	}
+	return []row{r}, nil
 }
 
 // collect returns about size rows starting at from, including buffered writes. If more is true,
