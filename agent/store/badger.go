@@ -42,8 +42,8 @@ const (
 	valueBytesMax = 1 << 20
 	// A compaction holds up to 13 tables in memory, and allocates twice their size.
 	tableBytes = 2 << 20
-	// A block holds several rows of a few KiB. With smaller blocks, building a table wastes memory.
-	blockBytes = 16 << 10
+	// A block holds several rows of about 1 KiB. With smaller blocks, building a table wastes memory.
+	blockBytes = 8 << 10
 	// Record IDs are random, so a compaction rewrites the whole next level. A base level of about the
 	// size of level 0 keeps the number of levels low.
 	baseLevelBytes = 64 << 20
@@ -53,9 +53,6 @@ const (
 	levelZeroTablesMax = levelZeroTables + 3
 )
 
-// bulkInterval is the longest time between two flushes of a memtable during a bulk load.
-const bulkInterval = 5 * time.Second
-
 // Badger is a Store in a directory. Every Update is synced before it returns.
 type Badger struct {
 	db       *badger.DB
@@ -64,13 +61,12 @@ type Badger struct {
 	commitMu   sync.RWMutex
 	viewStarts []scanStart // a copy of known.starts; replaced, never modified
 
-	update  chan struct{} // held by the running update; guards the fields below
-	known   *shortcuts
-	writes  writeSet // empty between updates
-	syncer  dirSyncer
-	guard   badgerdir.Guard
-	flushed time.Time // when a memtable was last being flushed
-	failed  error     // set when a directory sync fails, after which writes may not be durable
+	update chan struct{} // held by the running update; guards the fields below
+	known  *shortcuts
+	writes writeSet // empty between updates
+	syncer dirSyncer
+	guard  badgerdir.Guard
+	failed error // set when a directory sync fails, after which writes may not be durable
 }
 
 // Open opens or creates the store in dir. Only one process may have it open. Open verifies Badger's
@@ -159,7 +155,6 @@ func (s *Badger) Update(fn func(Tx) error) error {
 	}
 	if s.syncer.isFlushing() {
 		awaitCompactions(s.db)
-		s.flushed = time.Now()
 	}
 	tx := &badgerTx{txn: s.db.NewTransaction(true), writes: &s.writes, skipTo: map[string]string{}, shortcuts: s.known}
 	defer tx.discard()
@@ -178,7 +173,7 @@ func (s *Badger) Update(fn func(Tx) error) error {
 		s.known.cache = rowCache{} // it has rows that may not be in the database
 		return err
 	}
-	releaseBuilders(s.builders, time.Since(s.flushed) < bulkInterval)
+	releaseBuilders(s.builders)
 	if err := s.syncer.sync(s.db); err != nil {
 		s.failed = fmt.Errorf("agent store: sync directory: %w", err)
 	}

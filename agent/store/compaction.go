@@ -28,20 +28,11 @@ func isBehind(levels []badger.LevelInfo) bool {
 
 // releaseBuilders frees the memory of the table builders that Badger has finished with. Badger keeps eight
 // for reuse, and each grows to more than a memtable, so they would hold over 200 MB while updates
-// continue. With keepLargest, one is left for the next flush, because fresh memory is slow. Badger
-// frees that one when updates stop. The pool's database must be open.
-func releaseBuilders(pool *z.AllocatorPool, keepLargest bool) {
-	var largest *z.Allocator
-	for {
+// continue. The pool's database must be open.
+func releaseBuilders(pool *z.AllocatorPool) {
+	for pooled := true; pooled; {
 		builder := pool.Get(0, "")
-		if builder.Allocated() < blockBytes { // an empty pool returns a tiny new one
-			builder.Release()
-			pool.Return(largest)
-			return
-		}
-		if keepLargest && (largest == nil || builder.Allocated() > largest.Allocated()) {
-			builder, largest = largest, builder
-		}
+		pooled = builder.Allocated() >= blockBytes // an empty pool returns a tiny new one
 		builder.Release()
 	}
 }

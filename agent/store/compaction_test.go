@@ -45,18 +45,3 @@ func TestIsBehind(t *testing.T) {
 		}
 	}
 }
-
-func TestLargestBuilderIsKeptDuringBulkLoad(t *testing.T) {
-	pool, largest := z.NewAllocatorPool(8), z.NewAllocator(2<<20, "")
-	defer pool.Release()
-	for _, builder := range []*z.Allocator{z.NewAllocator(1<<20, ""), largest, z.NewAllocator(1<<20, "")} {
-		pool.Return(builder)
-	}
-	releaseBuilders(pool, true)
-	first, second := pool.Get(0, ""), pool.Get(0, "")
-	defer first.Release()
-	defer second.Release()
-	if first != largest || second.Allocated() >= 1<<20 {
-		t.Errorf("the pool has builders of %d and %d bytes", first.Allocated(), second.Allocated())
-	}
-}
