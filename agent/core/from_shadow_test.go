@@ -1,14 +1,18 @@
 package core_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
 )
 
 func uniqueRevisions(c *connectors.Capabilities) { c.UniqueRevisions, c.History = true, false }
@@ -95,5 +99,61 @@ func TestUpdateInDoubtIsReadFirst(t *testing.T) {
 			w.runUntilIdle()
 			globex.wantField(b, c.field, c.value)
 		})
+	}
+}
+
+// Few edits of the other random worlds qualify, because most of their records have work pending. Here
+// users also edit titles often. Without a history, only the revision protects those edits.
+func TestRandomUpdatesFromShadow(t *testing.T) {
+	rejected := 0
+	for seed := uint64(1); seed <= seeds(t); seed++ {
+		caps := memory.All()
+		caps.Deltas, caps.MaxStaleness = nil, 4*time.Second
+		uniqueRevisions(&caps)
+		w := newWorld(t, seed, caps)
+		for i := range 4 {
+			w.sites[i%2].sys.Create("jane", fields("title", "t", "description", "d", "status", "new"), time.Time{})
+		}
+		w.runUntilIdle()
+		if seed%3 == 0 {
+			for _, s := range w.sites {
+				s.sys.SetFaults(flakyFaults...)
+			}
+		}
+		for i := range 40 {
+			s := w.sites[w.rng.IntN(2)]
+			key := s.sys.Keys()[w.rng.IntN(4)]
+			rec, _ := s.sys.Get(key)
+			title := fmt.Sprintf("%s-title%d", s.name, i)
+			w.edits[title] = &edit{value: title, previous: rec.Fields["title"].AsText(), field: "title"}
+			s.edit(key, "title", title)
+			if w.rng.IntN(2) == 0 { // otherwise the shadow stays outdated for a while
+				s.list()
+				for s.work() || s.publish() {
+					continue
+				}
+				for _, other := range w.sites {
+					for other.feed() || other.work() {
+						continue
+					}
+				}
+			}
+			w.runRandomSteps(5, seed%2 == 1)
+		}
+		w.clearFaults()
+		w.runUntilIdle()
+		w.checkInvariants(worldConfig{})
+		for _, s := range w.sites {
+			for _, key := range s.sys.Keys() {
+				for _, l := range s.journalLines(key) {
+					if l.Kind == journal.Failed && l.Code == "system.conflict" {
+						rejected++
+					}
+				}
+			}
+		}
+	}
+	if rejected == 0 {
+		t.Error("no update was planned from an outdated shadow")
 	}
 }

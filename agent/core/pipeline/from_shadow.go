@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"maps"
 
 	"github.com/entente-sync/entente/agent/core/fields"
@@ -81,7 +82,10 @@ func isSettled(t *txn.Txn, rc *record.Context) (bool, error) {
 	if held, err := holds.OfRecord(t.Tx, rc.System, sh.ID); err != nil || len(held) > 0 {
 		return false, err
 	}
-	conflicts, err := inbox.ConflictsOf(t.Tx, life.Op.Key)
+	if cmp.Or(rc.Sys.OnInitialSync, model.InitialSyncNewest) == model.InitialSyncNewest {
+		return true, nil
+	}
+	conflicts, err := inbox.ConflictsOf(t.Tx, life.Op.Key) // that policy may restore the local value of any field
 	return len(conflicts) == 0, err
 }
 

@@ -42,7 +42,7 @@ func Draw(seed uint64, rng *rand.Rand) Plan {
 // reuses revisions only after a restore.
 func (p *Plan) drawUniqueRevisions(rng *rand.Rand) {
 	for i := range p.Systems {
-		if s := &p.Systems[i]; rng.IntN(2) == 0 && s.Caps.Conditional && p.FollowUp != SystemRestore {
+		if s := &p.Systems[i]; rng.IntN(4) > 0 && s.Caps.Conditional && p.FollowUp != SystemRestore {
 			s.Caps.UniqueRevisions = true
 			s.traits = append(s.traits, "unique revisions")
 		}
