@@ -104,13 +104,13 @@ func (s *shared) addSource(used *inUse, next source) byte {
 }
 
 func (s *shared) addHash(used *inUse, hash []byte) byte {
-	at := len(s.hashes) - hashBytes
-	for at >= 0 && (s.hashes[at] != hash[0] || !bytes.Equal(s.hashes[at:at+hashBytes], hash)) {
+	at, first := len(s.hashes)-hashBytes, hash[0]
+	for all := s.hashes; at >= 0 && (all[at] != first || !bytes.Equal(all[at:at+hashBytes], hash)); {
 		at -= hashBytes
 	}
 	if at < 0 {
 		if !s.ownsHashes {
-			s.hashes, s.ownsHashes = append(make([]byte, 0, len(s.hashes)+2*crdt.ProofBytesMax), s.hashes...), true
+			s.hashes, s.ownsHashes = append(make([]byte, 0, max(len(s.hashes), 2*crdt.ProofBytesMax)+crdt.ProofBytesMax), s.hashes...), true
 		}
 		if at = slices.Index(used.hashes[:], false) * hashBytes; at == len(s.hashes) {
 			s.hashes = append(s.hashes, hash...)

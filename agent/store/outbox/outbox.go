@@ -123,10 +123,10 @@ func SignNew(tx store.Tx, pact crdt.Pact, sign func([]crdt.Op) error) error {
 	if err != nil || first == s.Next {
 		return err
 	}
-	ops, positions := make([]crdt.Op, 0, s.Next-first), make([]uint64, 0, s.Next-first)
+	ops, slots := make([]crdt.Op, 0, s.Next-first), make([]*slot, 0, s.Next-first)
 	err = walk(tx, pact, first, s.Next, func(at *slot) error {
 		e, err := at.load(tx)
-		ops, positions = append(ops, e.Op), append(positions, e.Position)
+		ops, slots = append(ops, e.Op), append(slots, at)
 		return err
 	})
 	if err != nil {
@@ -135,8 +135,13 @@ func SignNew(tx store.Tx, pact crdt.Pact, sign func([]crdt.Op) error) error {
 	if err := sign(ops); err != nil {
 		return err
 	}
-	for i := range ops {
-		if err := update(tx, pact, positions[i], func(at *slot) error { return at.setValue(tx, ops[i].Value) }); err != nil {
+	for i, at := range slots {
+		if v := ops[i].Value; len(v) > inlineBytesMax {
+			err = update(tx, pact, at.Position, func(at *slot) error { return at.setValue(tx, v) })
+		} else {
+			err = at.setValue(tx, v)
+		}
+		if err != nil {
 			return err
 		}
 	}

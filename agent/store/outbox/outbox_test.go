@@ -278,3 +278,29 @@ func TestBatchReadsEachRowOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// A proof may make a value too large for the row that it shares.
+func TestSignNewStoresEveryValue(t *testing.T) {
+	err := store.NewMemory().Update(func(tx store.Tx) error {
+		for _, size := range []int{1, inlineBytesMax - 10, inlineBytesMax} {
+			o := op("title", 1)
+			o.Value = crdt.Plain(value.Text(strings.Repeat("x", size)))
+			if _, err := Append(tx, o, 0, nil); err != nil {
+				return err
+			}
+		}
+		var want []crdt.Op
+		err := SignNew(tx, "ops", func(ops []crdt.Op) error {
+			want = ops
+			return sign.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops, nil)
+		})
+		got, listErr := List(tx, "ops")
+		if len(got) != 3 || !slices.EqualFunc(got, want, func(e Entry, o crdt.Op) bool { return e.Op.Digest() == o.Digest() }) {
+			t.Errorf("the outbox has %+v, want %+v", got, want)
+		}
+		return errors.Join(err, listErr)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}

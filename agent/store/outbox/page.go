@@ -56,7 +56,7 @@ func (s *slot) load(tx store.Tx) (e Entry, err error) {
 	return e, err
 }
 
-// setValue stores the value of the entry. The caller must store the page.
+// setValue stores the value of the entry. If it exceeds inlineBytesMax, the caller must store the page.
 func (s *slot) setValue(tx store.Tx, value []byte) error {
 	if s.spilled = s.spilled || len(value) > inlineBytesMax; s.spilled {
 		return s.spilledRow().Put(tx, &agentv1.OutboxValue{Value: value})
