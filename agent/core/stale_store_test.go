@@ -2,12 +2,14 @@ package core_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -130,4 +132,31 @@ func TestCommandsAreRefusedBeforeHandshake(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The backup has the create's intent, but not the later write that the user undoes.
+func TestStaleStoreWithOpenCreateKeepsRemovedLabel(t *testing.T) {
+	w := newWorld(t, 1, memory.All())
+	acme, globex := w.sites[0], w.sites[1]
+	w.runUntilIdle()
+	b := globex.sys.Create("jane", fields("title", "printer", "description", "smokes", "status", "new"), time.Time{})
+	globex.list()
+	for globex.work() || globex.publish() || acme.feed() {
+		continue
+	}
+	if !acme.hasOpenIntent() {
+		t.Fatal("the create has not started")
+	}
+	backup := acme.store.(*store.Memory).Clone()
+	w.runUntilIdle()
+	globex.setLabels(b, "urgent")
+	w.runUntilIdle()
+
+	a := acme.sys.Keys()[0]
+	acme.setLabels(a)
+	acme.store = backup
+	acme.restart()
+	w.runUntilIdle()
+	acme.wantLabels(a)
+	globex.wantLabels(b)
 }

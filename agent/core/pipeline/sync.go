@@ -190,6 +190,9 @@ func confirmWrites(t *txn.Txn, rc *record.Context) (open *intents.Intent, forceC
 	}
 	forceCheckpoint = needsCheckpoint(rc, in)
 	open, err = confirmWrite(t, rc, in)
+	if err == nil && in.Kind == connectors.WriteCreate && rc.IsRebuilding() { // the intent is from a backup, and other writes followed
+		err = fields.ReplayForgottenWrites(t, rc, nil)
+	}
 	return open, forceCheckpoint && open == nil, err
 }
 
