@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 
@@ -38,8 +39,7 @@ SELECT c.oid, c.relkind, current_setting('server_version_num'), current_setting(
 	c.relfilenode, pg_snapshot_xmin(pg_current_snapshot()),
 	(SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid AND attisdropped),
 	(WITH RECURSIVE part(oid) AS (SELECT c.oid UNION ALL SELECT inhrelid FROM pg_inherits JOIN part ON inhparent = part.oid WHERE c.relkind = 'p')
-		SELECT array_agg(relfilenode ORDER BY oid) FROM part JOIN pg_class USING (oid)), c.relnatts,
-	CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END
+		SELECT array_agg(relfilenode ORDER BY oid) FROM part JOIN pg_class USING (oid)), c.relnatts
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE n.nspname = $1 AND c.relname = $2`
 
@@ -113,7 +113,11 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, err
 	}
 	l.Override(t.scope.AsText, t.scope.NoRefs)
-	definition := []string{r.text(0), r.text(11)}
+	timeline, err := readTimeline(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	definition := []string{r.text(0), timeline}
 	for i, c := range l.Columns {
 		definition = append(definition, c.Name, c.Type, string(c.FieldKind()), rows[i].text(8), rows[i].text(9))
 	}
@@ -132,6 +136,19 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 	}
 	l.Contents = sqlkit.Digest(r.text(0), l.KeyList(), t.scope.Filter, r.text(8), files, strconv.FormatBool(t.scope.StableKeys))
 	return l, t.loadChildLayouts(ctx, s, l)
+}
+
+// readTimeline returns the server's timeline, or "" if the server rejects the WAL functions. A standby
+// does, and so does Amazon Aurora. s must not be in a transaction.
+func readTimeline(ctx context.Context, s session) (string, error) {
+	rows, err := s.query(ctx, "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)")
+	if err == nil {
+		return rows[0].text(0), nil
+	}
+	if serverError(err).Code == codeWrongState || classify(err).Class != connectors.ClassUnavailable {
+		return "", nil
+	}
+	return "", err
 }
 
 // newColumn converts a row of columnsSQL.

@@ -17,6 +17,7 @@ const (
 	codeInvalidSchemaName     = "3F000"
 	codeUndefinedObject       = "42704"
 	codeForeignKeyViolation   = "23503"
+	codeWrongState            = "55000"
 	codeLockNotAvailable      = "55P03"
 	codeDeadlockDetected      = "40P01"
 )

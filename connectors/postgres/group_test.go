@@ -4,9 +4,11 @@ package postgres_test
 
 import (
 	"fmt"
+	"maps"
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/postgres"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -97,4 +99,59 @@ func TestDroppedOriginIsCreatedAgain(t *testing.T) {
 	must(t, f.write(f.create(nil)).Err)
 	f.exec("SELECT pg_replication_origin_drop('$ROLE')")
 	must(t, f.write(f.create(nil)).Err)
+}
+
+// Amazon Aurora rejects the WAL functions unless logical replication is on.
+func TestPollingNeedsNoWALFunctions(t *testing.T) {
+	f := newFixture(t, 17, itemsSchema+"; REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn FROM PUBLIC")
+	f.env.Options = postgres.Options{Mode: postgres.ModePoll}
+	f.reopen()
+	result := f.write(f.create(named("a")))
+	must(t, result.Err)
+	if got := f.read(result.Key).Revision; got != result.Revision {
+		t.Errorf("revision %q, want %q", got, result.Revision)
+	}
+}
+
+// The server rejects a statement whose trigger changes a row that the statement has yet to update.
+func TestTriggerChangesAnotherRowOfTheBatch(t *testing.T) {
+	f := newFixture(t, 17, itemsSchema+`; INSERT INTO items (qty) VALUES (1), (2);
+		CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN UPDATE items SET qty = 7 WHERE id = 2; RETURN NEW; END $$;
+		CREATE TRIGGER touch BEFORE UPDATE ON items FOR EACH ROW WHEN (NEW.id = 1) EXECUTE FUNCTION touch()`)
+	ws := []connectors.Write{update("1", named("a")), update("2", named("b"))}
+	ws[0].IfRevision, ws[1].IfRevision = f.read("1").Revision, f.read("2").Revision
+	results := f.Write(t.Context(), ws)
+	must(t, results[0].Err)
+	f.wantError(results[1].Err, connectors.ClassConflict, "")
+	f.want("SELECT string_agg(concat(name, qty), ' ' ORDER BY id) FROM items", "a1 7")
+}
+
+func TestBatchKeepsValuesOfAllTypes(t *testing.T) {
+	f := newFixture(t, 17, `CREATE TYPE mood AS ENUM ('NULL', 'a"b'); CREATE DOMAIN code AS varchar(5); CREATE TYPE pair AS (a int, b text);
+		CREATE TABLE items (region char(3), id int, mood mood, moods mood[], codes code[], doc json, bits bit(3), letter "char", data bytea,
+			span interval day, spot point, pair pair, amount numeric(5, 2), PRIMARY KEY (region, id)) PARTITION BY HASH (id);
+		CREATE TABLE even PARTITION OF items FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+		CREATE TABLE odd PARTITION OF items FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+		INSERT INTO items VALUES ('e,', 0, 'NULL', '{"NULL",NULL,"a\"b"}', '{"a\\b",""}', '{"a": "\"}"}', '101', 'x', '\x005c22', '3 days',
+			'(1,2)', '(1,"a b")', 1.5);
+		INSERT INTO items (region, id) VALUES ('e,', 1), ('e,', 2);`+countStatements)
+	f.env.Options = postgres.Options{Mode: postgres.ModePoll}
+	f.reopen()
+	values := f.read(`"e, ",0`).Fields
+	delete(values, "region")
+	delete(values, "id")
+	ws := []connectors.Write{update(`"e, ",1`, values), update(`"e, ",2`, values)}
+	for id := range int64(4) {
+		w := f.create(maps.Clone(values))
+		w.Fields["region"], w.Fields["id"] = value.Text("e,"), value.Int(3+id)
+		ws = append(ws, w)
+	}
+	for i, result := range f.Write(t.Context(), ws) {
+		must(t, result.Err)
+		if want := connectors.Key(fmt.Sprint(`"e, ",`, i+1)); result.Key != want {
+			t.Errorf("write %d has key %s, want %s", i, result.Key, want)
+		}
+	}
+	f.want(statementsSQL, "INSERT UPDATE")
+	f.want("SELECT count(DISTINCT to_jsonb(items) - 'id')::text FROM items", "1")
 }
