@@ -3,6 +3,7 @@ package core_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 func uniqueRevisions(c *connectors.Capabilities) { c.UniqueRevisions, c.History = true, false }
@@ -99,6 +101,66 @@ func TestUpdateInDoubtIsReadFirst(t *testing.T) {
 			w.runUntilIdle()
 			globex.wantField(b, c.field, c.value)
 		})
+	}
+}
+
+// The revision in the shadow covers an edit that the read did not return, such as a JSON value that
+// cannot be converted.
+func TestUpdateFromShadowKeepsUnreadableEdit(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, uniqueRevisions)
+	globex.conn = renamedFieldClient{globex.sys.Connector(), "title"}
+	globex.edit(b, "title", "unreadable")
+	w.runUntilIdle()
+	if calls := globex.callsAfterEdit(acme, a, "title", "new"); !slices.Equal(calls, []string{"read"}) {
+		t.Errorf("calls = %v, want one read", calls)
+	}
+	w.runUntilIdle()
+	globex.wantField(b, "title", "unreadable")
+	if h := globex.holds(); len(h) > 0 {
+		t.Errorf("holds %+v", h)
+	}
+}
+
+// newPlainTextTicket returns a ticket whose description, like its title, can be written from the shadow.
+func newPlainTextTicket(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
+	t.Helper()
+	w, acme, globex, a, b = newSharedTicket(t, uniqueRevisions)
+	for _, s := range w.sites {
+		p := tickets()
+		pactField(p, "description").Type = pact.TypeText
+		s.cfg.Pacts["ops"] = p
+	}
+	return w, acme, globex, a, b
+}
+
+// If the step of a read is too large for the store, the record is held. If that of the feed is, the
+// agent stops.
+func TestLargeUpdateIsReadFirst(t *testing.T) {
+	w, acme, globex, a, b := newPlainTextTicket(t)
+	acme.edit(a, "description", strings.Repeat("a", 40<<10))
+	w.runUntilIdle()
+	text := strings.Repeat("b", 40<<10)
+	if calls := globex.callsAfterEdit(acme, a, "description", text); !slices.Equal(calls, []string{"read"}) {
+		t.Errorf("calls = %v, want one read", calls)
+	}
+	w.runUntilIdle()
+	globex.wantField(b, "description", text)
+}
+
+func TestBrakeCountsUpdateFromShadowOnce(t *testing.T) {
+	for _, c := range []struct{ edited, reverted string }{{"title", "description"}, {"description", "title"}} {
+		w, acme, globex, a, b := newPlainTextTicket(t)
+		globex.setBrakeLimit(model.BrakeChangeIn, 2)
+		rec, _ := acme.sys.Get(a)
+		acme.edit(a, c.reverted, "other")
+		acme.readAndPublish(a)
+		globex.callsAfterEdit(acme, a, c.edited, "first", c.reverted, rec.Fields[c.reverted].AsText()) // the revert requires a read
+		w.runUntilIdle()
+		for _, text := range []string{"second", "third"} {
+			globex.callsAfterEdit(acme, a, c.edited, text)
+			w.runUntilIdle()
+			globex.wantField(b, c.edited, "second")
+		}
 	}
 }
 

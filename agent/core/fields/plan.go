@@ -143,12 +143,10 @@ func incomingValue(t *txn.Txn, rc *record.Context, r *crdt.Register) (value.Valu
 // admitWrite returns the write of the version in r, or the next transition toward it. It holds the
 // field instead if the brake is engaged or there is no transition.
 func admitWrite(t *txn.Txn, rc *record.Context, f crdt.Field, observed, changed model.Tuple, r *crdt.Register) (w intents.Field, ok bool, err error) {
-	stopped, err := brakes.Apply(t, model.BrakeChangeIn, holds.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Version: r.Op.ID(),
-		Message: "incoming edits exceeded the brake's hourly limit",
-	})
-	if err != nil || stopped {
-		return w, false, err
+	if !rc.FromShadow { // otherwise the caller applies the brake, once it has planned all fields
+		if stopped, err := ApplyIncomingBrake(t, rc, f, r.Op.ID()); err != nil || stopped {
+			return w, false, err
+		}
 	}
 	changed, problem := nextTransition(t, rc, f, r.Op.ID(), changed)
 	if problem != nil {
@@ -159,6 +157,14 @@ func admitWrite(t *txn.Txn, rc *record.Context, f crdt.Field, observed, changed 
 		return w, false, err
 	}
 	return intents.Field{Before: observed, Writes: changed, Version: version}, true, nil
+}
+
+// ApplyIncomingBrake counts the write of a version of f. If the brake stops it, the field is held.
+func ApplyIncomingBrake(t *txn.Txn, rc *record.Context, f crdt.Field, version crdt.OpID) (stopped bool, err error) {
+	return brakes.Apply(t, model.BrakeChangeIn, holds.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Version: version,
+		Message: "incoming edits exceeded the brake's hourly limit",
+	})
 }
 
 // planImageLinks returns the write that adds URLs to the images of a field that already has the

@@ -3,6 +3,7 @@ package pipeline
 import (
 	"cmp"
 	"maps"
+	"slices"
 
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/holds"
@@ -17,6 +18,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 )
+
+// maxFromShadowBytes limits the old and new values of an update that is planned without a read. The step
+// of a read holds a record that is too large for a transaction; other steps would stop the agent.
+const maxFromShadowBytes = 64 << 10
 
 // CanWriteFromShadow reports whether a system rejects every update that was planned from an outdated
 // shadow.
@@ -58,6 +63,11 @@ func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors
 		in.Fields[f] = w
 		maps.Copy(update.Fields, w.Writes)
 	}
+	for _, f := range outdated { // last, because a read would count the changes again
+		if stopped, err := fields.ApplyIncomingBrake(t, rc, f, in.Fields[f].Version.ID); err != nil || stopped {
+			return false, err
+		}
+	}
 	return true, intents.StartWrite(t, system, 0, in, update)
 }
 
@@ -65,7 +75,7 @@ func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors
 // same revision would only apply newer registers.
 func isSettled(t *txn.Txn, rc *record.Context) (bool, error) {
 	sh := rc.Shadow
-	if !CanWriteFromShadow(&rc.Sys.Capabilities) || sh.Revision == "" || sh.State() != shadow.Synced || sh.SplitWrites ||
+	if !CanWriteFromShadow(&rc.Sys.Capabilities) || sh.Revision == "" || sh.State() != shadow.Synced || sh.SplitWrites || sh.Partial ||
 		sh.Generation != t.Self.Generation || sh.Binding != rc.Sys.Binding.Revision() {
 		return false, nil
 	}
@@ -89,9 +99,17 @@ func isSettled(t *txn.Txn, rc *record.Context) (bool, error) {
 	return len(conflicts) == 0, err
 }
 
+// lacksSyncedField reports whether a read lacks a mapped field that has values in the shadow.
+func lacksSyncedField(rc *record.Context) bool {
+	return slices.ContainsFunc(rc.Sys.Binding.Fields(), func(f crdt.Field) bool {
+		return !model.HasAll(rc.Rec.Fields, rc.Sys.Binding.Locals(f)) && rc.Shadow.Fields[f].Observed != ""
+	})
+}
+
 // listOutdated returns the received scalar fields whose shadows lack the pact's version. It returns
 // none if one of them cannot be planned without a read.
 func listOutdated(t *txn.Txn, rc *record.Context) (outdated []crdt.Field, err error) {
+	size := 0
 	for _, f := range rc.Sys.Binding.Fields() {
 		want, err := t.DesiredRegister(rc.Key(f))
 		if err != nil {
@@ -101,7 +119,8 @@ func listOutdated(t *txn.Txn, rc *record.Context) (outdated []crdt.Field, err er
 		if want.IsZero() || want.Op.ID() == sh.Version.ID || !rc.Sys.Binding.Receives(f) {
 			continue
 		}
-		if sh.Observed == "" || sh.Debounce != nil || !isSelfContained(rc, f) {
+		size += len(sh.Observed) + len(want.Op.Value)
+		if sh.Observed == "" || sh.Debounce != nil || size > maxFromShadowBytes || !isSelfContained(rc, f) {
 			return nil, nil
 		}
 		outdated = append(outdated, f)

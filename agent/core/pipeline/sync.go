@@ -254,7 +254,7 @@ func captureLocalChanges(t *txn.Txn, rc *record.Context, open *intents.Intent) e
 	sh := rc.Shadow
 	sh.Revision, sh.HistoryID = record.ReliableRevision(t, rc), history.LastMark(rc.Rec.History)
 	sh.Created, sh.Updated = model.Millis(rc.Rec.Created), model.Millis(rc.Rec.Updated)
-	sh.Generation = t.Self.Generation
+	sh.Generation, sh.Partial = t.Self.Generation, lacksSyncedField(rc)
 	t.MarkShadowDirty(rc.System, sh)
 	return nil
 }

@@ -40,6 +40,7 @@ func encodeRecord(e *table.Encoder, r *Record) {
 		encodeField(e, name, &f, &previous)
 		e.End(start)
 	}
+	e.Bool(16, r.Partial)
 }
 
 func decodeRecord(d *table.Decoder, b []byte) *Record {
@@ -80,6 +81,8 @@ func decodeRecord(d *table.Decoder, b []byte) *Record {
 		case 15:
 			name, f := decodeField(d, m.Bytes, &previous)
 			r.Fields[name] = f
+		case 16:
+			r.Partial = protowire.DecodeBool(m.Uint)
 		}
 	}
 	if r.ID.IsZero() {

@@ -76,6 +76,9 @@ type Record struct {
 	// SplitWrites means that the system rejected a write of several fields without naming the
 	// cause, so fields are written one at a time.
 	SplitWrites bool
+	// Partial means that the last read lacked a field that was synced before, so Fields may be older
+	// than Revision.
+	Partial bool
 	// Binding is the binding revision with which the fields were last compared, or 0 if unknown.
 	Binding uint32
 	// KeySpace is connectors.Record.KeySpace as last accepted; "" accepts any. A change means that

@@ -54,11 +54,11 @@ func TestRowsRoundTrip(t *testing.T) {
 
 func TestRowsMatchSchema(t *testing.T) {
 	r := sample()
-	r.Number, r.KeySpace, r.FieldSerial = "INC12", "space", 3
+	r.Number, r.KeySpace, r.FieldSerial, r.Partial = "INC12", "space", 3, true
 	r.Fields["url"] = Field{Version: r.Fields["title"].Version, Reverts: 1}
 	tabletest.CheckSchema(t, records, r, table.Shadows, &agentv1.Shadow{
 		Record: r.ID[:], Key: "12", Number: "INC12", Revision: "r1", HistoryId: "7", UpdatedMillis: -5, CreatedMillis: 8, Generation: 2,
-		State: uint32(OutOfScope), Matched: true, SplitWrites: true, Binding: 9, KeySpace: "space", FieldSerial: 3,
+		State: uint32(OutOfScope), Matched: true, SplitWrites: true, Binding: 9, KeySpace: "space", FieldSerial: 3, Partial: true,
 		Fields: []*agentv1.ShadowField{
 			{Name: "never"},
 			{Name: "none", Observed: []byte{1}},

@@ -1303,6 +1303,7 @@ type Shadow struct {
 	KeySpace      string                 `protobuf:"bytes,13,opt,name=key_space,json=keySpace" json:"key_space,omitempty"`                // as last accepted; empty accepts any
 	FieldSerial   int64                  `protobuf:"varint,14,opt,name=field_serial,json=fieldSerial" json:"field_serial,omitempty"`      // highest field serial as last read
 	Fields        []*ShadowField         `protobuf:"bytes,15,rep,name=fields" json:"fields,omitempty"`                                    // sorted by name
+	Partial       bool                   `protobuf:"varint,16,opt,name=partial" json:"partial,omitempty"`                                 // the last read lacked a field that was synced before
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1440,6 +1441,13 @@ func (x *Shadow) GetFields() []*ShadowField {
 		return x.Fields
 	}
 	return nil
+}
+
+func (x *Shadow) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
 }
 
 // ShadowField is the last synced state of one field.
@@ -3120,7 +3128,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\fOutboxAuthor\x12%\n" +
 	"\x0efirst_position\x18\x01 \x01(\x04R\rfirstPosition\",\n" +
 	"\fOutboxRecord\x12\x1c\n" +
-	"\tpositions\x18\x01 \x03(\x04R\tpositions\"\xd7\x03\n" +
+	"\tpositions\x18\x01 \x03(\x04R\tpositions\"\xf1\x03\n" +
 	"\x06Shadow\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\tR\brevision\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\fR\x06record\x12\x10\n" +
@@ -3140,7 +3148,8 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\abinding\x18\f \x01(\rR\abinding\x12\x1b\n" +
 	"\tkey_space\x18\r \x01(\tR\bkeySpace\x12!\n" +
 	"\ffield_serial\x18\x0e \x01(\x03R\vfieldSerial\x125\n" +
-	"\x06fields\x18\x0f \x03(\v2\x1d.entente.agent.v1.ShadowFieldR\x06fields\"\x8e\x03\n" +
+	"\x06fields\x18\x0f \x03(\v2\x1d.entente.agent.v1.ShadowFieldR\x06fields\x12\x18\n" +
+	"\apartial\x18\x10 \x01(\bR\apartial\"\x8e\x03\n" +
 	"\vShadowField\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bobserved\x18\x02 \x01(\fR\bobserved\x12\x1f\n" +
