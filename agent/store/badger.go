@@ -174,11 +174,17 @@ func (s *Badger) Update(fn func(Tx) error) error {
 		return err
 	}
 	releaseBuilders(s.builders)
+	if slices.ContainsFunc(s.writes.rows, isInValueLog) {
+		s.syncer.invalidate() // the commit may have started a new value log
+	}
 	if err := s.syncer.sync(s.db); err != nil {
 		s.failed = fmt.Errorf("agent store: sync directory: %w", err)
 	}
 	return s.failed
 }
+
+// isInValueLog reports whether Badger stores r in its value log instead of a table.
+func isInValueLog(r row) bool { return len(r.stored()) >= valueBytesMax }
 
 // commit commits tx, and passes the start keys on to later views. Badger makes a new snapshot wait
 // for a running commit anyway.

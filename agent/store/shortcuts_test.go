@@ -104,3 +104,21 @@ func TestEveryNewLogIsSynced(t *testing.T) {
 		}
 	}
 }
+
+// Badger stores a large row in its value log, which may start a new file at any such commit.
+func TestEveryNewValueLogIsSynced(t *testing.T) {
+	s := openStore(t, t.TempDir())
+	value := make([]byte, valueBytesMax)
+	for i, logs := 0, []string(nil); len(logs) < 2; i++ {
+		err := s.Update(func(tx Tx) error { return tx.Set(fmt.Append(nil, i), value) })
+		if err != nil {
+			t.Fatal(err)
+		}
+		if logs, err = filepath.Glob(filepath.Join(s.syncer.dir, "*.vlog")); err != nil {
+			t.Fatal(err)
+		}
+		if newest := filepath.Base(slices.Max(logs)); !s.syncer.durable[newest] {
+			t.Fatalf("%s is not synced", newest)
+		}
+	}
+}

@@ -13,7 +13,8 @@ var ErrClosed = errors.New("agent store is closed")
 var ErrTooBig = errors.New("agent store: transaction is too large")
 
 // Tx reads and writes within one transaction. It copies the keys and values that it receives. The
-// values that it returns stay valid, but must not be modified. A Tx is not safe for concurrent use and is invalid after its transaction ends.
+// values that it returns stay valid, but must not be modified. A Tx is not safe for concurrent use and
+// is invalid after its transaction ends.
 type Tx interface {
 	// Get returns the value of key. ok is false if there is none.
 	Get(key []byte) (value []byte, ok bool, err error)

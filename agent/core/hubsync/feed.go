@@ -133,7 +133,7 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp 
 }
 
 // isAppliedEcho reports whether r is this agent's op and all systems had its version when it was emitted.
-// Whatever has changed a shadow since then has also queued the work that this required.
+// Any step that has changed a shadow since then has also queued the necessary work.
 func isAppliedEcho(t *txn.Txn, r *crdt.Register) (bool, error) {
 	if f := r.Op.Key.Field; r.Op.Author != t.Author() || f.Reserved() && f != crdt.FieldLifecycle {
 		return false, nil

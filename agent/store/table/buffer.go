@@ -45,7 +45,7 @@ func BufferOf(tx store.Tx) *Buffer {
 }
 
 // Buffered returns a view of t whose rows a [Buffer] keeps. All readers then share the memory that a row
-// refers to, so whoever modifies it must Put the row.
+// refers to, so a caller that modifies it must Put the row.
 func (t *Table[R]) Buffered() *Table[R] {
 	view := *t
 	view.buffered = true

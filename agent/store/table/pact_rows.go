@@ -20,7 +20,7 @@ func prefixes(first keyPart, name string) (keys []Key) {
 }
 
 // OperatorPrefixes returns the key prefixes of the tables that hold the operator's settings, jobs and
-// logs. The hub cannot rebuild them, and they say nothing about the state of a record, so a store that
+// logs. The hub cannot rebuild them, and they hold no state of a record, so a store that
 // has only these rows recovers like an empty one.
 func OperatorPrefixes() [][]byte {
 	return [][]byte{
