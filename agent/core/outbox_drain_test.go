@@ -80,3 +80,25 @@ func TestBaseHasTheOriginOfAReplacedOwnEdit(t *testing.T) {
 		t.Errorf("the outbox has %+v, want one edit on %+v", edits, want)
 	}
 }
+
+// The echo of an op is the only event that queues its record in a system that was added after the op.
+func TestAddedSystemGetsARecordFromTheOutbox(t *testing.T) {
+	w := newWorld(t, 1, memory.All())
+	w.runUntilIdle()
+	acme := w.sites[0]
+	acme.observe(acme.createRecord("", "shared while the hub is unreachable"))
+	for acme.work() {
+		continue
+	}
+	caps := memory.All()
+	added := memory.New(memory.Config{Name: "added", Capabilities: &caps, Now: func() time.Time { return time.UnixMilli(w.now).UTC() }})
+	acme.cfg.Systems["added"], acme.related = acme.cfg.Systems["desk"], map[string]memory.Client{"added": added.Connector()}
+	acme.step(event.Opened{NowMillis: acme.clock(), Reload: true})
+	acme.step(event.RereadFeed{NowMillis: acme.clock(), Pact: "ops"})
+	acme.handshake()
+	acme.applyFeedOnly()
+	w.runUntilIdle()
+	if keys := added.Keys(); len(keys) != 1 {
+		t.Errorf("the added system has the records %v, want one", keys)
+	}
+}

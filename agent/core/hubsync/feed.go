@@ -138,8 +138,7 @@ func isAppliedEcho(t *txn.Txn, r *crdt.Register) (bool, error) {
 	if f := r.Op.Key.Field; r.Op.Author != t.Author() || f.Reserved() && f != crdt.FieldLifecycle {
 		return false, nil
 	}
-	e, ok, err := outbox.Peek(t.Tx, r.Op.Key.Pact, r.Op.ID())
-	return ok && e.Applied && e.Op.Key == r.Op.Key && e.Op.Stamp == r.Op.Stamp, err
+	return outbox.IsApplied(t.Tx, &r.Op)
 }
 
 // saveReplacedOrigin copies the origin of this agent's version old, which the inbox no longer has, to

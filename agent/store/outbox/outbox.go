@@ -36,6 +36,7 @@ type State struct {
 	// No entry precedes the position first, and no unacknowledged one precedes firstUnacked.
 	first, firstUnacked uint64
 	indexed             uint64 // entries that have no tag; see index.go
+	appliedFrom         uint64 // Entry.Applied is outdated before this position
 }
 
 // Entry is one op in the outbox.
@@ -56,6 +57,7 @@ type Entry struct {
 	// Awaited reports whether a write is waiting for the hub's result for this op.
 	Awaited bool
 	// Applied reports whether all of this agent's systems had the op's version when it was emitted.
+	// It may be outdated; see IsApplied.
 	Applied bool
 }
 
@@ -291,6 +293,28 @@ func MarkApplied(tx store.Tx, pact crdt.Pact, id crdt.OpID) error {
 		at.Applied = true
 		return nil
 	})
+}
+
+// IsApplied reports whether op is in the outbox and MarkApplied has marked it, unless ForgetApplied was
+// called after the op was appended.
+func IsApplied(tx store.Tx, op *crdt.Op) (bool, error) {
+	at, err := findSlot(tx, op.Key.Pact, op.ID())
+	if at == nil || !at.Applied || at.Op.Key != op.Key || at.Op.Stamp != op.Stamp {
+		return false, err
+	}
+	s, err := GetState(tx, op.Key.Pact)
+	return err == nil && at.Position >= s.appliedFrom, err
+}
+
+// ForgetApplied makes IsApplied false for all current entries. It must be called when the agent's systems
+// may have changed.
+func ForgetApplied(tx store.Tx, pact crdt.Pact) error {
+	s, err := GetState(tx, pact)
+	if err != nil || s.Len == 0 {
+		return err
+	}
+	s.appliedFrom = s.Next
+	return putState(tx, pact, s)
 }
 
 // MarkAwaited records that a write is waiting for the hub's result for e's op.

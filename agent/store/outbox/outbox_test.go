@@ -177,7 +177,7 @@ func TestRowsRoundTrip(t *testing.T) {
 		Position: 3, Op: e.Op.AppendCanonical(nil), SinceMillis: 4, After: table.EncodeOpID(e.After), Acked: true, Offset: 9,
 		Rebase: table.EncodeBase(*e.Rebase), Awaited: true, Spilled: true, Indexed: true, Applied: true,
 	}}})
-	tabletest.Check(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1, first: 2, firstUnacked: 3, indexed: 1})
+	tabletest.Check(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1, first: 2, firstUnacked: 3, indexed: 1, appliedFrom: 3})
 
 	ops := []crdt.Op{op("a", 1), op("b", 1), op("c", 1)}
 	if err := sign.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops[:2], nil); err != nil {

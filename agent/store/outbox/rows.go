@@ -43,7 +43,7 @@ func encodeState(s State) *agentv1.OutboxState {
 	newest := crdt.OpID{Author: s.Author, Seq: s.Seq}
 	return &agentv1.OutboxState{
 		Next: s.Next, Newest: table.EncodeOpID(newest), Last: table.EncodeOpID(s.Last), Len: s.Len, FirstUnsigned: s.FirstUnsigned,
-		First: s.first, FirstUnacked: s.firstUnacked, Indexed: s.indexed,
+		First: s.first, FirstUnacked: s.firstUnacked, Indexed: s.indexed, AppliedFrom: s.appliedFrom,
 	}
 }
 
@@ -51,7 +51,7 @@ func decodeState(d *table.Decoder, m *agentv1.OutboxState) State {
 	newest := d.OpID(m.Newest)
 	return State{
 		Next: m.Next, Author: newest.Author, Seq: newest.Seq, Last: d.OpID(m.Last), Len: m.Len, FirstUnsigned: m.FirstUnsigned,
-		first: m.First, firstUnacked: m.FirstUnacked, indexed: m.Indexed,
+		first: m.First, firstUnacked: m.FirstUnacked, indexed: m.Indexed, appliedFrom: m.AppliedFrom,
 	}
 }
 

@@ -800,6 +800,7 @@ type OutboxState struct {
 	First         uint64                 `protobuf:"varint,6,opt,name=first" json:"first,omitempty"`                                      // no entry precedes this position
 	FirstUnacked  uint64                 `protobuf:"varint,7,opt,name=first_unacked,json=firstUnacked" json:"first_unacked,omitempty"`    // no unacknowledged entry precedes this position
 	Indexed       uint64                 `protobuf:"varint,8,opt,name=indexed" json:"indexed,omitempty"`                                  // number of entries that are in an OutboxRecord
+	AppliedFrom   uint64                 `protobuf:"varint,9,opt,name=applied_from,json=appliedFrom" json:"applied_from,omitempty"`       // "applied" is outdated in the entries before this position
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -886,6 +887,13 @@ func (x *OutboxState) GetFirstUnacked() uint64 {
 func (x *OutboxState) GetIndexed() uint64 {
 	if x != nil {
 		return x.Indexed
+	}
+	return 0
+}
+
+func (x *OutboxState) GetAppliedFrom() uint64 {
+	if x != nil {
+		return x.AppliedFrom
 	}
 	return 0
 }
@@ -3087,7 +3095,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\bcatch_up\x18\x02 \x01(\x03R\acatchUp\x12!\n" +
 	"\fnatural_keys\x18\x03 \x01(\x03R\vnaturalKeys\x12\x18\n" +
 	"\aentries\x18\x04 \x01(\x03R\aentries\x12&\n" +
-	"\x0fcatch_up_millis\x18\x05 \x01(\x03R\rcatchUpMillis\"\x8b\x02\n" +
+	"\x0fcatch_up_millis\x18\x05 \x01(\x03R\rcatchUpMillis\"\xae\x02\n" +
 	"\vOutboxState\x12\x12\n" +
 	"\x04next\x18\x01 \x01(\x04R\x04next\x12.\n" +
 	"\x06newest\x18\x02 \x01(\v2\x16.entente.agent.v1.OpIDR\x06newest\x12*\n" +
@@ -3096,7 +3104,8 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x0efirst_unsigned\x18\x05 \x01(\x04R\rfirstUnsigned\x12\x14\n" +
 	"\x05first\x18\x06 \x01(\x04R\x05first\x12#\n" +
 	"\rfirst_unacked\x18\a \x01(\x04R\ffirstUnacked\x12\x18\n" +
-	"\aindexed\x18\b \x01(\x04R\aindexed\"E\n" +
+	"\aindexed\x18\b \x01(\x04R\aindexed\x12!\n" +
+	"\fapplied_from\x18\t \x01(\x04R\vappliedFrom\"E\n" +
 	"\n" +
 	"OutboxPage\x127\n" +
 	"\aentries\x18\x01 \x03(\v2\x1d.entente.agent.v1.OutboxEntryR\aentries\"\xb5\x01\n" +
