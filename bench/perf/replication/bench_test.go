@@ -114,7 +114,7 @@ func TestReplication(t *testing.T) {
 			}
 		}
 	}
-	fmt.Print(table(results, names), "\n", verdicts(results))
+	fmt.Print(table(results, names))
 }
 
 func (r *round) newDatabase(server *pgtest.Server) *pgtest.Database {
