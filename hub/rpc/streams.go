@@ -13,7 +13,7 @@ import (
 // limits leave room for their replacements.
 const (
 	maxPublishStreams = 16
-	maxSubscriptions  = 128
+	maxSubscriptions  = wire.MaxPacts + 64
 	maxHistoryCalls   = 16
 	maxBlobWatches    = 4
 	maxBlobPuts       = 16

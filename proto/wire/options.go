@@ -10,7 +10,7 @@ import (
 // Connection settings. gRPC closes a connection that pings too often, so a hub allows twice the
 // rate at which agents ping.
 const (
-	maxStreams      = 64
+	maxStreams      = MaxPacts + 64 // one subscription for each pact, and all other calls
 	pingInterval    = 20 * time.Second
 	minPingInterval = 10 * time.Second
 	pingTimeout     = 10 * time.Second

@@ -462,3 +462,25 @@ func TestReasonTable(t *testing.T) {
 		t.Errorf("an unknown code is %+v", d)
 	}
 }
+
+// A call beyond the connection's limit would wait without an error.
+func TestOneConnectionCarriesAllPacts(t *testing.T) {
+	c := wire.NewClient(dial(t, hub{
+		handshake: func(context.Context, wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+			return wire.HandshakeResponse{Hub: strings.Repeat("a", 32), Epoch: 7, MaxDrift: time.Minute}, nil
+		},
+		subscribe: func(ctx context.Context, _ crdt.Pact, _ crdt.Position, _ wire.FeedStream) error {
+			<-ctx.Done()
+			return nil
+		},
+	}))
+	ctx := testContext(t)
+	for i := range wire.MaxPacts {
+		if _, err := c.Subscribe(ctx, crdt.Pact(fmt.Sprint("pact-", i)), crdt.Position{Epoch: 7}); err != nil {
+			t.Fatalf("subscription %d: %v", i+1, err)
+		}
+	}
+	if _, err := c.Handshake(ctx, wire.HandshakeRequest{Software: "test"}); err != nil {
+		t.Fatalf("a call beside the subscriptions: %v", err)
+	}
+}
