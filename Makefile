@@ -1,17 +1,16 @@
 # Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
-.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-hostile test-move test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-sql fuzz-markup peers verify
+.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-hostile test-move test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-scale bench-sql fuzz-markup peers verify
 
 # The number of seeds for make sim, and the number of rounds and the random seed for
 # make crash and make crash-agent.
 SEEDS ?= 200
 ROUNDS ?= 20
 SEED ?= 1
-# The result files of make bench and make peers. ARGS passes flags to the hub and peer
-# benchmarks, and AGENT_ARGS to the agent benchmark.
-LOAD_JSON = docs/performance-load.json
-AGENT_JSON = docs/performance-agent.json
-PEERS_JSON = docs/performance-peers.json
+# Where benchmarks store their results and tables. ARGS passes flags to a benchmark, and AGENT_ARGS to the
+# agent's part of make bench.
+RESULTS = $(CURDIR)/bench/perf/results
+TABLES = $(CURDIR)/docs/develop/benchmarks.md
 # How long make fuzz-markup runs each reader.
 FUZZTIME ?= 5m
 # Regular expression that selects the mutants for make mutants.
@@ -129,18 +128,23 @@ crash-store: ## 1,000 sales in a simulated store and a PostgreSQL warehouse whil
 mutants: ## inject one bug at a time and check that a test fails; MUTANT=regexp
 	MUTANT='$(MUTANT)' go test -tags long -count=1 -v -timeout 60m -run '^TestMutantsAreKilled$$' ./bench/checks/mutants
 
-bench: ## benchmark merging, mapping, a hub and an agent; updates docs/performance.md
+bench: ## benchmark merging, mapping, a hub and an agent
 	go test -run '^$$' -bench . -benchmem ./crdt/... ./agent/binding
-	go run ./bench/perf/hub -json $(LOAD_JSON) -markdown docs/performance.md $(ARGS)
-	go run ./bench/perf/agent -json $(AGENT_JSON) -markdown docs/performance.md $(AGENT_ARGS)
-	go run ./bench/perf/goals $(LOAD_JSON) $(AGENT_JSON) $(PEERS_JSON) docs/performance.md
+	go run ./bench/perf/hub $(ARGS)
+	go run ./bench/perf/agent $(AGENT_ARGS)
 
-bench-encryption: ## the cost of encryption and signatures for an agent, in 2 minutes; updates docs/performance.md
-	go run ./bench/perf/agent -cost -rounds 9 -records 2000 -singles 100 -markdown docs/performance.md $(AGENT_ARGS)
+bench-encryption: ## the cost of encryption and signatures for an agent, in 2 minutes
+	go run ./bench/perf/agent -cost -rounds 9 -records 2000 -singles 100 $(ARGS)
 
-bench-sql: ## PostgreSQL to PostgreSQL, beside Bucardo and pglogical (Debian, root); ARGS="-rows N"
+bench-sql: ## PostgreSQL to PostgreSQL, beside Bucardo and pglogical (Debian, root); updates the docs
 	CI=true .ci/setup-postgres peers
-	go test -tags long -count=1 -v -timeout 120m -run '^TestReplication$$' ./bench/perf/replication -rows 100000 -rounds 3 -pgbench 10s -rest 30s $(ARGS)
+	go test -tags long -count=1 -v -timeout 120m -run '^TestReplication$$' ./bench/perf/replication \
+		-rows 100000 -rounds 3 -pgbench 10s -rest 30s -json $(RESULTS)/replication.json -markdown $(TABLES) $(ARGS)
+	go run ./bench/perf/summary
+
+bench-scale: ## one agent's rate, memory and disk space with up to a million records; updates the docs
+	go run ./bench/perf/agent -scale -json $(RESULTS)/scale.json -markdown $(TABLES) $(ARGS)
+	go run ./bench/perf/summary
 
 bench-caldav: ## Radicale with Xandikos, beside vdirsyncer; ARGS="-events N", default 1000
 	CI=true .ci/setup-servers caldav
@@ -150,12 +154,12 @@ bench-api: ## API calls per edit, per loaded record and per idle hour, on simula
 	@go run ./bench/perf/api $(ARGS)
 
 bench-console: ## response time of each console page with 100,000 records and 10,000 holds; ARGS="-state DIR"
-	go run ./bench/perf/console -rounds 15 -markdown docs/performance.md $(ARGS)
+	go run ./bench/perf/console -rounds 15 -markdown $(TABLES) $(ARGS)
 
-peers: ## run the hub's workload on etcd, NATS, Redis and PostgreSQL (Debian, root)
+peers: ## run the hub's workload on etcd, NATS, Redis and PostgreSQL (Debian, root); updates the docs
 	.ci/setup-peers
-	cd bench/perf/peers && go run . -json ../../../$(PEERS_JSON) -markdown ../../../docs/performance.md $(ARGS)
-	go run ./bench/perf/goals $(LOAD_JSON) $(AGENT_JSON) $(PEERS_JSON) docs/performance.md
+	cd bench/perf/peers && go run . -json $(RESULTS)/peers.json -markdown $(TABLES) $(ARGS)
+	go run ./bench/perf/summary
 
 verify: ## linters, generated code, and the fast, integration and short system tests
 	.ci/run

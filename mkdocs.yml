@@ -184,6 +184,7 @@ nav:
       - architecture.md
       - develop/write-a-connector.md
       - develop/testing.md
+      - develop/benchmarks.md
       - develop/documentation.md
       - develop/formats.md
       - dependencies.md

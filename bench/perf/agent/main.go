@@ -2,7 +2,7 @@
 // syncs an in-memory stub system through a one-node hub. A second agent applies the changes to an
 // initially empty stub. With -cost, it compares agents with and without encryption and signatures. With
 // -scale, it measures only how throughput, memory and disk space depend on the number of records. See
-// docs/performance.md.
+// docs/develop/benchmarks.md.
 package main
 
 import (

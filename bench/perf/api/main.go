@@ -1,6 +1,6 @@
 // Command api measures how many API calls a sync costs, and how long an edit takes
 // with webhooks. It runs a real hub and two real agents between two simulators of
-// each vendor. It exits with status 1 if a target is missed. docs/performance.md
+// each vendor. It exits with status 1 if a target is missed. docs/develop/benchmarks.md
 // describes the method.
 package main
 

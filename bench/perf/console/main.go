@@ -1,7 +1,7 @@
 // Command console measures how long an agent's web console takes to answer each of its pages when
 // the agent has many records, holds and conflicts. It runs the entente binary, so it must be started
 // in the root of the repository. It exits with status 1 if the median of a page exceeds the limit.
-// docs/performance.md describes the method.
+// docs/develop/benchmarks.md describes the method.
 package main
 
 import (

@@ -2,7 +2,7 @@
 // TLS over loopback and data below -dir. This process generates the load with the agents' client,
 // and encrypts and signs the ops as agents do.
 // Throughput is also reported relative to R, the rate at which the same Raft setup commits with a
-// no-op state machine in the same round. See docs/performance.md.
+// no-op state machine in the same round. See docs/develop/benchmarks.md.
 package main
 
 import (

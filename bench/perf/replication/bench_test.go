@@ -30,6 +30,7 @@ var (
 	only     = flag.String("tools", "Entente,Bucardo,pglogical", "the tools to run")
 	profiles = flag.String("profile", "", "directory for CPU profiles of the agents and the hub")
 	jsonFile = flag.String("json", "", "write all figures to this file")
+	markdown = flag.String("markdown", "", "replace the table in this Markdown file")
 )
 
 // tools start a two-way sync of the empty table items, which ends with the test.
@@ -115,6 +116,9 @@ func TestReplication(t *testing.T) {
 		}
 	}
 	fmt.Print(table(results, names))
+	if *markdown != "" {
+		must(t, report.Insert(*markdown, "replication", table(results, names)))
+	}
 }
 
 func (r *round) newDatabase(server *pgtest.Server) *pgtest.Database {
