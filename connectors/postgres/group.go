@@ -35,7 +35,7 @@ func groupStatements(statements []*statement) []group {
 
 // groupColumn returns the name of the column that holds parameter n. Column 0 numbers the rows from 1.
 // The names must differ from those of the table, which scope.filter does not qualify.
-func groupColumn(n int) string { return fmt.Sprintf(`"entente parameter %d"`, n) }
+func groupColumn(n int) string { return fmt.Sprintf(`"entente_parameter_%d"`, n) }
 
 // groupSource returns a FROM item that turns the given number of arrays into rows.
 func groupSource(params int) string {
@@ -43,7 +43,7 @@ func groupSource(params int) string {
 	for n := 1; n <= params; n++ {
 		arrays, columns = append(arrays, arrayParam(n)), append(columns, groupColumn(n))
 	}
-	return fmt.Sprintf(`unnest(%s) WITH ORDINALITY "entente parameters"(%s, %s)`, strings.Join(arrays, ", "), strings.Join(columns, ", "), groupColumn(0))
+	return fmt.Sprintf(`unnest(%s) WITH ORDINALITY "entente_parameters"(%s, %s)`, strings.Join(arrays, ", "), strings.Join(columns, ", "), groupColumn(0))
 }
 
 // query returns the SQL and the parameters for all of g.

@@ -32,7 +32,7 @@ func readAhead[M any](stop func(), recv func() (M, error), handle func([]M) erro
 		}
 		if err := handle(messages); err != nil {
 			stop()
-			for range waiting { //nolint:revive // drains the channel until the goroutine has ended
+			for range waiting { // drains the channel until the goroutine has ended
 			}
 			return err
 		}

@@ -160,7 +160,7 @@ func (s *shared) unpack(p packed, key *crdt.Key, r *crdt.Register) error {
 	op.Stamp, rest = crdt.Stamp(binary.BigEndian.Uint64(rest[1:])), rest[fixedBytes:]
 	var n [packedNumbers]uint64
 	for i := range n {
-		size := 0
+		var size int
 		if n[i], size = binary.Uvarint(rest); size <= 0 {
 			return errPacked
 		}

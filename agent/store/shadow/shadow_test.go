@@ -77,8 +77,13 @@ func TestValues(t *testing.T) {
 	type tuple = map[string]value.Value
 	huge := strings.Repeat("x", value.BytesMax)
 	all := []tuple{
-		{}, {"a": value.Null()}, {"b": value.Null()}, {"a": value.Int(1)}, {"a": value.Int(1), "b": value.Text(huge[:300])},
-		{"a": value.Text(huge)}, {"a": value.Text(huge + "y")},
+		{},
+		{"a": value.Null()},
+		{"b": value.Null()},
+		{"a": value.Int(1)},
+		{"a": value.Int(1), "b": value.Text(huge[:300])},
+		{"a": value.Text(huge)},
+		{"a": value.Text(huge + "y")},
 	}
 	for i, stored := range all {
 		v := ValuesOf(stored)

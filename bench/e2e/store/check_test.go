@@ -125,6 +125,11 @@ func (w *world) check(p plan) error {
 	if err := errors.Join(w.checkStock(p.stock(), p.stock()), w.checkOrders(p.sales)); err != nil {
 		return err
 	}
+	return w.checkNoWork()
+}
+
+// checkNoWork reports whether the agents have no holds and no work left.
+func (w *world) checkNoWork() error {
 	for _, agent := range w.agents() {
 		for _, name := range []string{"outbox_ops", "feed_behind_offsets", "reads_waiting", "writes_waiting", "writes_in_doubt"} {
 			if n := w.metric(agent, name); n != 0 {

@@ -5,9 +5,11 @@ package store_test
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -131,5 +133,13 @@ func TestOversellingAndSafetyStock(t *testing.T) {
 	sellMugs("fourth", 3, true)
 	w.store.Start()
 	await(stock(-3, 5), stock(2, 10), "no holds")
+	w.await("the orders", func() error {
+		notes := []string{"first", "second", "third", "fourth"}
+		return errors.Join(
+			compare("the store's orders", slices.Collect(maps.Values(w.column("order", "order", "note"))), notes),
+			compare("the warehouse's orders", w.query("SELECT note FROM orders"), notes),
+			w.checkNoWork(),
+		)
+	})
 	w.checkIdle(10)
 }
