@@ -44,7 +44,7 @@ var targets = []target{
 	},
 	{
 		name:    "Agent's changes per second with 1 million records, ratio to 10,000",
-		figures: []string{"scale: changes at 1 M linked records, ratio to 10.0 k"}, required: 0.7, goal: 0.9,
+		figures: []string{"scale: changes at 1 M linked records, ratio to 10 k"}, required: 0.7, goal: 0.9,
 	},
 	{name: "Hub's ops per second, ratio to etcd's best", figures: []string{hub}, against: []string{etcdPut, etcdBatches}, required: 3, goal: 7},
 	{name: "Hub's ops per second, ratio to NATS KV's best", figures: []string{hub}, against: []string{natsPut, natsBatches}, required: 3, goal: 7},
