@@ -138,7 +138,7 @@ bench-encryption: ## the cost of encryption and signatures for an agent, in 2 mi
 
 bench-sql: ## PostgreSQL to PostgreSQL, beside Bucardo and pglogical (Debian, root); updates the docs
 	CI=true .ci/setup-postgres peers
-	go test -tags long -count=1 -v -timeout 120m -run '^TestReplication$$' ./bench/perf/replication \
+	go test -tags long -count=1 -v -timeout 120m -run '^TestReplication$$' ./bench/perf/replication -args \
 		-rows 100000 -rounds 3 -pgbench 10s -rest 30s -json $(RESULTS)/replication.json -markdown $(TABLES) $(ARGS)
 	go run ./bench/perf/summary
 
