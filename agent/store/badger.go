@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -9,12 +10,14 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
 	"github.com/dgraph-io/ristretto/v2/z"
 
+	"github.com/entente-sync/entente/agent/store/valuelog"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
@@ -38,38 +41,53 @@ const formatFile = "FORMAT"
 
 // These sizes are small because an agent shares its machine with other programs.
 const (
-	memTableBytes = 16 << 20
-	valueBytesMax = 1 << 20
+	memTableBytes = 8 << 20
 	// A compaction holds up to 13 tables in memory, and allocates twice their size.
 	tableBytes = 2 << 20
-	// A block holds several rows of about 1 KiB. With smaller blocks, building a table wastes memory.
-	blockBytes = 8 << 10
+	blockBytes = 4 << 10
 	// Record IDs are random, so a compaction rewrites the whole next level. A base level of about the
 	// size of level 0 keeps the number of levels low.
-	baseLevelBytes = 64 << 20
+	baseLevelBytes = 32 << 20
 	// Level 0 is compacted once it has levelZeroTables tables, and never exceeds levelZeroTablesMax.
 	// See awaitCompactions.
-	levelZeroTables    = 8
+	levelZeroTables    = 4
 	levelZeroTablesMax = levelZeroTables + 3
+)
+
+// A commit of at least bulkBytesMin stores its rows of at least loggedBytesMin in the value log, where no
+// compaction copies them. That takes a second sync, which would only delay a small commit.
+const (
+	bulkBytesMin   = 64 << 10
+	loggedBytesMin = 192
+	valueFileBytes = 32 << 20
+	commitBytesMax = 16 << 20
 )
 
 // Badger is a Store in a directory. Every Update is synced before it returns.
 type Badger struct {
+	dir      string // of the database
+	space    badgerdir.SpaceFunc
 	db       *badger.DB
+	values   *valuelog.Log
 	builders *z.AllocatorPool
-	// commitMu makes a View's snapshot and viewStarts belong to the same commit.
+
+	stopCollector func()
+	written       atomic.Int64 // about the garbage that updates have caused since the collector last checked
+
+	// commitMu makes a View's snapshot and the two fields below belong to the same commit.
 	commitMu   sync.RWMutex
-	viewStarts []scanStart // a copy of known.starts; replaced, never modified
+	viewStarts []scanStart     // a copy of known.starts; replaced, never modified
+	views      *sync.WaitGroup // the running views that began after the last removal of files
 
 	update chan struct{} // held by the running update; guards the fields below
 	known  *shortcuts
 	writes writeSet // empty between updates
 	syncer dirSyncer
 	guard  badgerdir.Guard
-	failed error // set when a directory sync fails, after which writes may not be durable
+	failed error // set when the files may differ from the state in memory
 }
 
-// Open opens or creates the store in dir. Only one process may have it open. Open verifies Badger's
+// Open opens or creates the store in dir. Only one process may have it open. Open verifies the
 // data files and returns ErrDamaged if they are corrupt. The caller must Close the store.
 func Open(dir string) (*Badger, error) { return OpenWithSpace(dir, atomicfile.Space) }
 
@@ -90,31 +108,51 @@ func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 		return nil, err
 	}
 	defer unlock()
-	s := &Badger{update: make(chan struct{}, 1)}
-	if err := s.open(dir, space); err != nil {
+	s := newBadger(filepath.Join(dir, "db"), space)
+	if err := s.openVerified(); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
-// open opens the database of the store in dir, which the caller has locked.
-func (s *Badger) open(dir string, space badgerdir.SpaceFunc) error {
-	if err := finishRewrite(dir); err != nil {
+func newBadger(dir string, space badgerdir.SpaceFunc) *Badger {
+	return &Badger{dir: dir, space: space, update: make(chan struct{}, 1), views: new(sync.WaitGroup), stopCollector: func() {}}
+}
+
+// openVerified repairs, opens and verifies the database. The caller has locked the store.
+func (s *Badger) openVerified() error {
+	if err := finishRewrite(filepath.Dir(s.dir)); err != nil {
 		return fmt.Errorf("agent store: %w", err)
 	}
-	if err := badgerdir.RepairVerified(filepath.Join(dir, "db")); errors.Is(err, badgerdir.ErrDamaged) {
+	if err := badgerdir.RepairVerified(s.dir); errors.Is(err, badgerdir.ErrDamaged) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	} else if err != nil {
 		return fmt.Errorf("agent store: %w", err)
 	}
-	db, err := openDatabase(databaseOptions(filepath.Join(dir, "db")))
+	if err := s.open(); err != nil {
+		return err
+	}
+	if err := s.verifyValues(); err != nil {
+		return errors.Join(err, s.Close())
+	}
+	s.startCollector()
+	return nil
+}
+
+// open opens or creates the database.
+func (s *Badger) open() error {
+	db, err := openDatabase(databaseOptions(s.dir))
 	if err != nil {
 		return err
 	}
-	s.db, s.builders, s.known, s.viewStarts = db, builderPool(db), &shortcuts{}, nil
-	s.syncer = dirSyncer{dir: filepath.Join(dir, "db"), release: func() {}}
-	s.guard = badgerdir.Guard{Dir: s.syncer.dir, Space: space}
-	if err := errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(dir)); err != nil {
+	values, err := valuelog.Open(s.dir, valueFileBytes)
+	if err != nil {
+		return errors.Join(fmt.Errorf("agent store: %w", err), db.Close())
+	}
+	s.db, s.values, s.builders, s.known, s.viewStarts = db, values, builderPool(db), &shortcuts{}, nil
+	s.syncer = dirSyncer{dir: s.dir, release: func() {}}
+	s.guard = badgerdir.Guard{Dir: s.dir, Space: s.space}
+	if err := errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(filepath.Dir(s.dir))); err != nil {
 		return errors.Join(fmt.Errorf("agent store: %w", err), s.Close())
 	}
 	return nil
@@ -136,78 +174,94 @@ func databaseOptions(dir string) badger.Options {
 		WithBlockCacheSize(0). // the data files are memory-mapped and uncompressed
 		WithMetricsEnabled(false).
 		WithNumCompactors(2).
-		WithValueThreshold(valueBytesMax).
-		WithValueLogFileSize(16 << 20).
+		WithValueThreshold(2 * bulkBytesMin). // leaves Badger's own value log unused
+		WithValueLogFileSize(1 << 20).
 		WithCompression(options.None).
 		WithDetectConflicts(false) // updates are serialized
 }
 
-// Update implements Store. The writes of fn must fit in one Badger transaction, about 2 MB (15% of
-// a memtable); otherwise Update returns ErrTooBig.
+// Update implements Store. It returns ErrTooBig if fn writes more than 16 MiB, or more than fits in one
+// Badger transaction, which is about 10,000 rows.
 func (s *Badger) Update(fn func(Tx) error) error {
 	if s.db.IsClosed() { // a hung Close never releases s.update
 		return ErrClosed
 	}
-	s.update <- struct{}{}
-	defer func() { <-s.update }()
+	return s.locked(context.Background(), func() error {
+		tx := s.beginUpdate()
+		defer tx.discard()
+		defer s.writes.reset()
+		if err := fn(tx); err != nil {
+			return err
+		}
+		tx.closeIterator()
+		size := s.writes.size()
+		if size > commitBytesMax {
+			return ErrTooBig
+		}
+		defer s.values.Discard()
+		err := tx.stageWrites(size >= bulkBytesMin)
+		if err == nil {
+			err = s.commit(tx, size)
+		}
+		if err != nil {
+			s.known.cache = rowCache{} // it has rows that may not be in the database
+			return err
+		}
+		s.written.Add(int64(size + len(s.writes.rows)*loggedBytesMin)) // a deletion leaves garbage too
+		return nil
+	})
+}
+
+// locked calls fn while no update runs, unless ctx ends first or the store is closed or has failed.
+func (s *Badger) locked(ctx context.Context, fn func() error) error {
+	select {
+	case s.update <- struct{}{}:
+		defer func() { <-s.update }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	if s.db.IsClosed() {
 		return ErrClosed
-	}
-	if s.syncer.isFlushing() {
-		awaitCompactions(s.db)
-	}
-	tx := &badgerTx{txn: s.db.NewTransaction(true), writes: &s.writes, skipTo: map[string]string{}, shortcuts: s.known}
-	defer tx.discard()
-	defer s.writes.reset()
-	if err := fn(tx); err != nil {
-		return err
 	}
 	if s.failed != nil {
 		return s.failed
 	}
-	tx.closeIterator()
-	if err := s.reserve(tx); err != nil {
-		return err
+	return fn()
+}
+
+// beginUpdate returns a transaction that can write. The caller must hold s.update.
+func (s *Badger) beginUpdate() *badgerTx {
+	if s.syncer.isFlushing() {
+		awaitCompactions(s.db)
 	}
-	if err := s.commit(tx); err != nil {
-		s.known.cache = rowCache{} // it has rows that may not be in the database
-		return err
+	return &badgerTx{txn: s.db.NewTransaction(true), values: s.values, writes: &s.writes, skipTo: map[string]string{}, shortcuts: s.known}
+}
+
+// commit makes the staged rows of tx durable. size is an upper bound of their bytes.
+func (s *Badger) commit(tx *badgerTx, size int) error {
+	if tx.stagedBytes > 0 {
+		if err := s.guard.Reserve(s.syncer.activeLog(), int64(tx.stagedBytes+logEntryBytes), int64(size)); err != nil {
+			return err
+		}
+	}
+	if err := s.values.Commit(); atomicfile.IsNoSpace(err) {
+		return fmt.Errorf("%w: %w", ErrDiskFull, err)
+	} else if err != nil {
+		return fmt.Errorf("agent store: write values: %w", err)
+	}
+	s.commitMu.Lock() // Badger makes a new snapshot wait for a running commit anyway
+	s.viewStarts = slices.Concat(s.known.starts[:]...)
+	err := tx.txn.Commit()
+	s.commitMu.Unlock()
+	if err != nil {
+		s.failed = fmt.Errorf("agent store: commit: %w", err)
+		return s.failed
 	}
 	releaseBuilders(s.builders)
-	if slices.ContainsFunc(s.writes.rows, isInValueLog) {
-		s.syncer.invalidate() // the commit may have started a new value log
-	}
 	if err := s.syncer.sync(s.db); err != nil {
 		s.failed = fmt.Errorf("agent store: sync directory: %w", err)
 	}
 	return s.failed
-}
-
-// isInValueLog reports whether Badger stores r in its value log instead of a table.
-func isInValueLog(r row) bool { return len(r.stored()) >= valueBytesMax }
-
-// commit commits tx, and passes the start keys on to later views. Badger makes a new snapshot wait
-// for a running commit anyway.
-func (s *Badger) commit(tx *badgerTx) error {
-	s.commitMu.Lock()
-	defer s.commitMu.Unlock()
-	s.viewStarts = slices.Concat(s.known.starts[:]...)
-	return tx.commit()
-}
-
-// logEntryBytes is an upper bound on the write-ahead log's overhead per row.
-const logEntryBytes = 64
-
-// reserve reserves disk space for the commit of tx.
-func (s *Badger) reserve(tx *badgerTx) error {
-	if len(tx.writes.rows) == 0 {
-		return nil
-	}
-	bytes := logEntryBytes // the commit's end marker
-	for _, r := range tx.writes.rows {
-		bytes += len(r.data) + logEntryBytes
-	}
-	return s.guard.Reserve(s.syncer.activeLog(), min(int64(bytes), memTableBytes/4)) // larger commits fail with ErrTooBig
 }
 
 // View implements Store.
@@ -216,7 +270,9 @@ func (s *Badger) View(fn func(Tx) error) error {
 		return ErrClosed
 	}
 	s.commitMu.RLock()
-	tx := &badgerTx{txn: s.db.NewTransaction(false), viewStarts: s.viewStarts}
+	tx := &badgerTx{txn: s.db.NewTransaction(false), values: s.values, viewStarts: s.viewStarts}
+	s.views.Add(1)
+	defer s.views.Done()
 	s.commitMu.RUnlock()
 	defer tx.discard()
 	return fn(tx)
@@ -233,11 +289,12 @@ func (s *Badger) Close() error {
 		s.update <- struct{}{}
 		defer func() { <-s.update }()
 		if !s.db.IsClosed() { // closing writes a data file
-			if err := badgerdir.CheckSpace(s.guard.Space, s.guard.Dir, badgerdir.NeededBytes(s.guard.Dir)); err != nil {
+			if err := badgerdir.CheckSpace(s.space, s.dir, badgerdir.NeededBytes(s.dir)); err != nil {
 				return err
 			}
 		}
-		return s.syncer.close(s.db)
+		s.stopCollector()
+		return errors.Join(s.syncer.close(s.db), s.values.Close())
 	})
 	if err != nil {
 		return fmt.Errorf("agent store: close: %w", err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dgraph-io/badger/v4"
+	"github.com/entente-sync/entente/agent/store/valuelog"
 )
 
 // ErrDamaged means that a row or file does not match its checksum, or that a file is missing. The
@@ -25,6 +26,7 @@ type shortcuts struct {
 // badgerTx buffers the writes of one transaction on top of a database snapshot.
 type badgerTx struct {
 	txn        *badger.Txn
+	values     *valuelog.Log
 	iter       *badger.Iterator // created by the first scan and reused
 	*shortcuts                  // nil in a read-only transaction
 	// viewStarts are the start keys for the snapshot of a read-only transaction.
@@ -34,6 +36,8 @@ type badgerTx struct {
 	// skipTo maps a scanned prefix to the key at which its next scan may start: this transaction
 	// has overwritten or deleted every stored row before that key.
 	skipTo map[string]string
+	// stagedBytes is an upper bound of what the staged rows add to Badger's write-ahead log.
+	stagedBytes int
 }
 
 var errEmptyKey = errors.New("agent store: empty key")
@@ -88,7 +92,7 @@ func (t *badgerTx) load(key []byte) (row, error) {
 	if err != nil {
 		return row{}, fmt.Errorf("agent store: get: %w", err)
 	}
-	return readRow(item)
+	return readRow(t.values, item)
 }
 
 func (t *badgerTx) Set(key, value []byte) error { return t.write(newRow(key, value)) }
@@ -109,33 +113,46 @@ func (t *badgerTx) write(r row) error {
 	return nil
 }
 
-// commit writes the buffered changes to stable storage.
-func (t *badgerTx) commit() error {
+// stageWrites stages the buffered changes. bulk selects the value log for the large ones.
+func (t *badgerTx) stageWrites(bulk bool) error {
 	for _, r := range t.writes.rows {
 		if old, known := t.committed(r.key(), r.hash); known && old.exists() == r.exists() && bytes.Equal(old.value(), r.value()) {
 			continue // unchanged
 		}
+		if r.exists() {
+			r.seal()
+		}
 		t.filters[r.data[0]].recordWrite(r)
 		t.cache.put(r)
-		if err := t.stage(r); errors.Is(err, badger.ErrTxnTooBig) {
-			return ErrTooBig
-		} else if err != nil {
-			return fmt.Errorf("agent store: write: %w", err)
+		if err := t.stage(r, bulk && len(r.stored()) >= loggedBytesMin); err != nil {
+			return err
 		}
-	}
-	if err := t.txn.Commit(); err != nil {
-		return fmt.Errorf("agent store: commit: %w", err)
 	}
 	return nil
 }
 
-// stage adds r to Badger's transaction.
-func (t *badgerTx) stage(r row) error {
-	if !r.exists() {
-		return t.txn.Delete(r.key())
+// logEntryBytes is an upper bound on the write-ahead log's overhead per row.
+const logEntryBytes = 64
+
+// stage adds r to Badger's transaction. If logged is set, it adds r to the value log, and only a
+// pointer to the transaction.
+func (t *badgerTx) stage(r row, logged bool) (err error) {
+	t.stagedBytes += int(r.keyLen) + logEntryBytes
+	switch {
+	case !r.exists():
+		err = t.txn.Delete(r.key())
+	case logged:
+		err = t.txn.SetEntry(&badger.Entry{Key: r.key(), Value: t.values.Add(r.stored()).Bytes(), UserMeta: metaPointer})
+	default:
+		t.stagedBytes += len(r.stored())
+		err = t.txn.Set(r.key(), r.stored())
 	}
-	r.seal()
-	return t.txn.Set(r.key(), r.stored())
+	if errors.Is(err, badger.ErrTxnTooBig) {
+		return ErrTooBig
+	} else if err != nil {
+		return fmt.Errorf("agent store: write: %w", err)
+	}
+	return nil
 }
 
 // discard releases the transaction's resources. It cannot be committed afterward.
@@ -296,7 +313,7 @@ func (t *badgerTx) scanCommitted(prefix, from string, fromStart bool, size int) 
 			}
 			continue
 		}
-		r, err := readRow(item)
+		r, err := readRow(t.values, item)
 		if err != nil {
 			return nil, err
 		}

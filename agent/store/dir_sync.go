@@ -75,9 +75,6 @@ func (f *dirSyncer) isCurrent() bool {
 	return errThis == nil && errors.Is(errNext, fs.ErrNotExist)
 }
 
-// invalidate makes the next sync list the directory. Until then, activeLog must not be called.
-func (f *dirSyncer) invalidate() { f.logs = nil }
-
 // isFlushing reports whether the last listing had the log of a full memtable.
 func (f *dirSyncer) isFlushing() bool { return len(f.logs) > 1 }
 

@@ -1,13 +1,12 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-
-	"github.com/dgraph-io/badger/v4"
 
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
@@ -29,13 +28,10 @@ func (s *Badger) Rewrite() error { return s.KeepOnly([][]byte{nil}) }
 // KeepOnly is like [Badger.Rewrite], but keeps only the rows whose keys begin with one of the prefixes.
 // It deletes either all other rows or none.
 func (s *Badger) KeepOnly(prefixes [][]byte) error {
-	if s.db.IsClosed() {
-		return ErrClosed
+	if err := s.locked(context.Background(), func() error { return nil }); err != nil {
+		return err
 	}
-	if s.failed != nil {
-		return s.failed
-	}
-	dir := filepath.Dir(s.syncer.dir)
+	dir := filepath.Dir(s.dir)
 	unlock, err := lockStore(dir)
 	if err != nil {
 		return err
@@ -48,55 +44,70 @@ func (s *Badger) KeepOnly(prefixes [][]byte) error {
 	if err := s.Close(); err != nil {
 		return errors.Join(err, os.RemoveAll(staged))
 	}
-	if err := atomicfile.Rename(s.syncer.dir, filepath.Join(dir, oldDB)); err != nil {
+	if err := atomicfile.Rename(s.dir, filepath.Join(dir, oldDB)); err != nil {
 		return fmt.Errorf("agent store: rewrite: %w", err)
 	}
-	return s.open(dir, s.guard.Space)
+	return s.openVerified()
 }
 
 // copyTo writes the rows with the prefixes to a new, durable database in dir.
 func (s *Badger) copyTo(dir string, prefixes [][]byte) error {
-	// Badger crashes on a full disk. The copy needs its tables, its logs and room for a compaction.
-	need := 2*badgerdir.NeededBytes(s.guard.Dir) + 3*memTableBytes
+	_, live, err := measureUse(context.Background(), s.db)
+	if err != nil {
+		return err
+	}
+	// Badger crashes on a full disk. The copy needs its values, tables and logs, and room for a compaction.
+	need := live + 2*badgerdir.NeededBytes(s.dir) + 3*memTableBytes
 	for _, table := range s.db.Tables() {
 		need += int64(table.OnDiskSize)
 	}
-	if err := badgerdir.CheckSpace(s.guard.Space, s.guard.Dir, need); err != nil {
+	if err := badgerdir.CheckSpace(s.space, s.dir, need); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}
-	db, err := badger.Open(databaseOptions(dir))
-	if err != nil {
+	to := newBadger(dir, s.space)
+	if err := to.open(); err != nil {
 		return err
 	}
-	if err := errors.Join(copyRows(db, s.db, prefixes), db.Close()); err != nil {
+	if err := errors.Join(s.View(func(from Tx) error { return copyRows(to, from, prefixes) }), to.Close()); err != nil {
 		return err
 	}
-	return errors.Join(atomicfile.SyncDir(dir), atomicfile.SyncDir(filepath.Dir(dir)))
+	return atomicfile.SyncDir(dir)
 }
 
-// copyRows copies the current version of each row with one of the prefixes, with its checksum.
-func copyRows(to, from *badger.DB, prefixes [][]byte) error {
-	batch := to.NewWriteBatch()
-	defer batch.Cancel()
-	return from.View(func(txn *badger.Txn) error {
-		rows := txn.NewIterator(badger.IteratorOptions{})
-		defer rows.Close()
-		for _, prefix := range prefixes {
-			for rows.Seek(prefix); rows.ValidForPrefix(prefix); rows.Next() {
-				raw, err := rows.Item().ValueCopy(nil)
-				if err != nil {
-					return err
-				}
-				if err := batch.Set(rows.Item().KeyCopy(nil), raw); err != nil {
+// copyRows copies the rows with one of the prefixes.
+func copyRows(to Store, from Tx, prefixes [][]byte) error {
+	var batch [][2][]byte
+	size := 0
+	commit := func() error {
+		defer func() { batch, size = batch[:0], 0 }()
+		return to.Update(func(tx Tx) error {
+			for _, r := range batch {
+				if err := tx.Set(r[0], r[1]); err != nil {
 					return err
 				}
 			}
+			return nil
+		})
+	}
+	for _, prefix := range prefixes {
+		err := from.Scan(prefix, nil, func(key, value []byte) error {
+			next := len(key) + len(value) + loggedBytesMin // the last term limits the number of rows
+			if size+next > moveCommitBytes {
+				if err := commit(); err != nil {
+					return err
+				}
+			}
+			batch, size = append(batch, [2][]byte{key, value}), size+next
+			return nil
+		})
+		if err != nil {
+			return err
 		}
-		return batch.Flush()
-	})
+	}
+	return commit()
 }
 
 // finishRewrite installs the copy of a Rewrite that has committed, and removes what any Rewrite has left.

@@ -3,18 +3,20 @@ package store
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"hash/maphash"
 
 	"github.com/dgraph-io/badger/v4"
+	"github.com/entente-sync/entente/agent/store/valuelog"
 )
 
 // row is a key and its value, or a key that has none. One allocation serves the write set, the
 // commit and the cache.
 type row struct {
 	// data is the key. If the row exists, a checksum of key and value follows, and then the value.
-	// Badger stores these two, because it does not detect all corruption.
+	// These two are stored, because Badger does not detect all corruption.
 	data   []byte
 	keyLen uint32
 	hash   uint32 // keyHash of the key
@@ -43,15 +45,60 @@ func joinRow(key, sum, value []byte) row {
 	return row{bytes.Join([][]byte{key, sum, value}, nil), uint32(len(key)), keyHash(key)}
 }
 
-// readRow returns a copy of item after verifying its checksum.
-func readRow(item *badger.Item) (r row, err error) {
+// metaPointer marks an item of Badger whose value is a valuelog.Pointer to the stored bytes.
+const metaPointer = 1
+
+// readRow returns a copy of the row in item after verifying its checksum.
+func readRow(values *valuelog.Log, item *badger.Item) (r row, err error) {
+	if item.UserMeta() == metaPointer {
+		p, err := pointerOf(item)
+		if err != nil {
+			return row{}, err
+		}
+		return readPointed(values, item.Key(), p)
+	}
 	err = item.Value(func(stored []byte) error {
 		r = joinRow(item.Key(), nil, stored)
 		return nil
 	})
 	if err != nil {
-		return row{}, fmt.Errorf("agent store: read: %w", err)
+		return row{}, readError(err)
 	}
+	return r.verified()
+}
+
+func pointerOf(item *badger.Item) (p valuelog.Pointer, err error) {
+	err = item.Value(func(b []byte) (err error) {
+		p, err = valuelog.ParsePointer(b)
+		return err
+	})
+	if err != nil {
+		return p, readError(err)
+	}
+	return p, nil
+}
+
+// readPointed returns a row from the value log after verifying its checksum.
+func readPointed(values *valuelog.Log, key []byte, p valuelog.Pointer) (row, error) {
+	if p.Size > commitBytesMax {
+		return row{}, fmt.Errorf("%w: row of %d bytes", ErrDamaged, p.Size)
+	}
+	data, err := values.AppendValue(append(make([]byte, 0, len(key)+int(p.Size)), key...), p)
+	if err != nil {
+		return row{}, readError(err)
+	}
+	return row{data, uint32(len(key)), keyHash(key)}.verified()
+}
+
+func readError(err error) error {
+	if errors.Is(err, valuelog.ErrDamaged) {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	return fmt.Errorf("agent store: read: %w", err)
+}
+
+// verified returns r if it matches its checksum.
+func (r row) verified() (row, error) {
 	if stored := r.stored(); len(stored) < checksumBytes || binary.LittleEndian.Uint32(stored) != r.checksum() {
 		return row{}, fmt.Errorf("%w: row of %d bytes", ErrDamaged, len(stored))
 	}

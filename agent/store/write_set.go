@@ -55,6 +55,14 @@ func (w *writeSet) put(r row) {
 	w.rows = append(w.rows, r)
 }
 
+// size returns the bytes of all rows.
+func (w *writeSet) size() (n int) {
+	for _, r := range w.rows {
+		n += len(r.data)
+	}
+	return n
+}
+
 // reset empties the set and keeps its memory, because growing the map is slow.
 func (w *writeSet) reset() {
 	const smallRows = 64 // for fewer rows, clearing a large map is slower than deleting them
