@@ -25,9 +25,11 @@ import (
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/status"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // system is the runtime state of one configured system.
@@ -170,6 +172,7 @@ func (a *Agent) buildDrivers(s *system, files *spool.Spool) {
 	s.Poller = poller.New(poller.Config{
 		System: s.Name, Connector: s.Source, ReadBatch: s.Capabilities().ReadBatch, Select: selection, Poll: s.Poll, IdlePoll: s.IdlePoll,
 		Engine: a.engine, Cursors: storeReader{a.store}, Now: c.Now, Log: c.Log, Failures: s.Failures, Gate: readGate, Reach: readReach, Listed: listed, Slots: slots,
+		Pace: func() { a.paceListing(s.Pact.Name) },
 	})
 	s.writer = writer.New(writer.Config{
 		System: s.Name, Connector: s.Source, WriteBatch: s.Capabilities().WriteBatch, Select: selection, Engine: a.engine, Spool: files,
@@ -191,6 +194,22 @@ func (a *Agent) paceFeed(pact crdt.Pact) {
 	for _, s := range a.systems {
 		if s.Pact.Name == pact {
 			s.writer.AwaitRoom(a.ctx)
+		}
+	}
+}
+
+// paceListing delays a bulk of local changes while the hub is working off a pact's outbox. A long outbox
+// costs more per op, and delays the edits that follow.
+func (a *Agent) paceListing(pact crdt.Pact) {
+	const opsMax, interval, checksMax = 6000, 5 * time.Millisecond, 40
+	for range checksMax {
+		var state outbox.State
+		err := a.store.View(func(tx store.Tx) (err error) {
+			state, err = outbox.GetState(tx, pact)
+			return err
+		})
+		if err != nil || state.Len <= opsMax || !a.hubs.of(pact).uplink.Status().Connected || !retry.Sleep(a.ctx, interval) {
+			return // the next step reports a failing store
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/amendments"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -66,10 +67,17 @@ func runStep(t *txn.Txn, ev event.Event) ([]effect.Effect, error) {
 		return nil, err
 	}
 	if t.Self.Superseded != 0 { // store the state, but discard all other effects
-		_, err := t.Finish()
+		_, err := finish(t)
 		return []effect.Effect{effect.Notice{Kind: effect.NoticeSuperseded}, effect.Wake{AtMillis: t.Now}}, err
 	}
 	if err := schedule(t, ev); err != nil {
+		return nil, err
+	}
+	return finish(t)
+}
+
+func finish(t *txn.Txn) ([]effect.Effect, error) {
+	if err := amendments.Publish(t); err != nil {
 		return nil, err
 	}
 	return t.Finish()

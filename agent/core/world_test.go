@@ -114,6 +114,9 @@ func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ..
 			Site: name, Agent: "main", Pacts: map[crdt.Pact]*pact.Pact{"ops": tickets()},
 			Systems: map[string]model.System{"desk": {Capabilities: s.sys.Capabilities(), Binding: testBinding{}}},
 		}
+		if seed%4 < 2 { // few steps have several records
+			s.cfg.UnbatchedCheckpoints = -1
+		}
 		w.sites = append(w.sites, s)
 		s.restart()
 	}

@@ -307,7 +307,6 @@ func (c *LinkCipher) Open(op *crdt.Op) (value.Value, error) {
 
 // HasLinkKey reports whether some agent's LinkKey sealed op.
 func HasLinkKey(op *crdt.Op) bool {
-	_, _, link := op.Key.Field.LinkOf()
 	id, _ := seal.KeyID(op.Value)
-	return link && string(id) == linkKeyID
+	return string(id) == linkKeyID && op.Key.Field.IsPrivate()
 }

@@ -59,9 +59,11 @@ const (
 const (
 	bulkBytesMin   = 64 << 10
 	loggedBytesMin = 192
-	valueFileBytes = 32 << 20
 	commitBytesMax = 16 << 20
 )
+
+// valueFileBytes is the size of a file of the value log. Tests lower it.
+var valueFileBytes int64 = 32 << 20
 
 // Badger is a Store in a directory. Every Update is synced before it returns.
 type Badger struct {
@@ -149,7 +151,7 @@ func (s *Badger) open() error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("agent store: %w", err), db.Close())
 	}
-	s.db, s.values, s.builders, s.known, s.viewStarts = db, values, builderPool(db), &shortcuts{}, nil
+	s.db, s.values, s.builders, s.known, s.viewStarts = db, values, builderPool(db), &shortcuts{locations: locations{}}, nil
 	s.syncer = dirSyncer{dir: s.dir, release: func() {}}
 	s.guard = badgerdir.Guard{Dir: s.dir, Space: s.space}
 	if err := errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(filepath.Dir(s.dir))); err != nil {
@@ -204,7 +206,7 @@ func (s *Badger) Update(fn func(Tx) error) error {
 			err = s.commit(tx, size)
 		}
 		if err != nil {
-			s.known.cache = rowCache{} // it has rows that may not be in the database
+			s.known.forgetRows()
 			return err
 		}
 		s.written.Add(int64(size + len(s.writes.rows)*loggedBytesMin)) // a deletion leaves garbage too

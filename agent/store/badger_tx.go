@@ -18,10 +18,14 @@ var ErrDamaged = errors.New("agent store is damaged")
 // shortcuts holds what updates remember about the latest commit in order to avoid calls to Badger. A
 // view cannot use it, because its snapshot may be older.
 type shortcuts struct {
-	starts  scanStarts
-	cache   rowCache
-	filters [256]keyFilter // indexed by table, which is a key's first byte
+	starts    scanStarts
+	cache     rowCache
+	locations locations
+	filters   [256]keyFilter // indexed by table, which is a key's first byte
 }
+
+// forgetRows is called after a failed commit, whose rows may not be in the database.
+func (s *shortcuts) forgetRows() { s.cache, s.locations = rowCache{}, locations{} }
 
 // badgerTx buffers the writes of one transaction on top of a database snapshot.
 type badgerTx struct {
@@ -83,8 +87,13 @@ func (t *badgerTx) committed(key []byte, hash uint32) (r row, known bool) {
 	return t.cache.get(key, hash)
 }
 
-// load reads the committed row of key from Badger.
+// load reads the committed row of key from the disk.
 func (t *badgerTx) load(key []byte) (row, error) {
+	if t.writes != nil {
+		if p, ok := t.locations.get(key); ok {
+			return readPointed(t.values, key, p)
+		}
+	}
 	item, err := t.txn.Get(key)
 	if errors.Is(err, badger.ErrKeyNotFound) {
 		return row{}, nil
@@ -119,9 +128,6 @@ func (t *badgerTx) stageWrites(bulk bool) error {
 		if old, known := t.committed(r.key(), r.hash); known && old.exists() == r.exists() && bytes.Equal(old.value(), r.value()) {
 			continue // unchanged
 		}
-		if r.exists() {
-			r.seal()
-		}
 		t.filters[r.data[0]].recordWrite(r)
 		t.cache.put(r)
 		if err := t.stage(r, bulk && len(r.stored()) >= loggedBytesMin); err != nil {
@@ -140,10 +146,14 @@ func (t *badgerTx) stage(r row, logged bool) (err error) {
 	t.stagedBytes += int(r.keyLen) + logEntryBytes
 	switch {
 	case !r.exists():
+		t.locations.forget(r.key())
 		err = t.txn.Delete(r.key())
 	case logged:
-		err = t.txn.SetEntry(&badger.Entry{Key: r.key(), Value: t.values.Add(r.stored()).Bytes(), UserMeta: metaPointer})
+		p := t.values.Add(r.stored())
+		t.locations.put(r.key(), p)
+		err = t.txn.SetEntry(&badger.Entry{Key: r.key(), Value: p.Bytes(), UserMeta: metaPointer})
 	default:
+		t.locations.forget(r.key())
 		t.stagedBytes += len(r.stored())
 		err = t.txn.Set(r.key(), r.stored())
 	}

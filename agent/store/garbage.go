@@ -26,11 +26,11 @@ const (
 	// A file is collected if less than this percentage of it is live. Moving more would slow down a
 	// bulk change, whose next pass may make the same files obsolete anyway.
 	livePercentIdle = 70
-	livePercentBusy = 20
+	livePercentBusy = 10
 	// Collections are at least this many written bytes apart. A large store waits longer, so that
 	// reading its pointers stays cheap in relation to its updates.
 	collectAfterIdleBytes = 8 << 20
-	collectAfterBusyBytes = 256 << 20
+	collectAfterBusyBytes = 512 << 20
 	// One collection moves at most moveBytesMax, in commits of moveCommitBytes.
 	moveBytesMax    = 256 << 20
 	moveCommitBytes = 512 << 10
@@ -62,10 +62,14 @@ func scanPointers(ctx context.Context, db *badger.DB, fn func(key []byte, p valu
 	})
 }
 
-// measureUse returns the use of each file that has live values, and the bytes of all these values.
-func measureUse(ctx context.Context, db *badger.DB) (uses map[uint32]fileUse, live int64, err error) {
+// measureUse returns the use of each file that has live values, and the bytes of all these values. It
+// adds their pointers to found, unless that is nil.
+func measureUse(ctx context.Context, db *badger.DB, found locations) (uses map[uint32]fileUse, live int64, err error) {
 	uses = map[uint32]fileUse{}
-	err = scanPointers(ctx, db, func(_ []byte, p valuelog.Pointer) error {
+	err = scanPointers(ctx, db, func(key []byte, p valuelog.Pointer) error {
+		if found != nil {
+			found.put(key, p)
+		}
 		u := uses[p.File]
 		uses[p.File] = fileUse{u.bytes + int64(p.Size), max(u.end, p.Offset+p.Size)}
 		live += int64(p.Size)
@@ -76,7 +80,7 @@ func measureUse(ctx context.Context, db *badger.DB) (uses map[uint32]fileUse, li
 
 // verifyValues checks that the value log has every value that a row points to.
 func (s *Badger) verifyValues() error {
-	uses, _, err := measureUse(context.Background(), s.db)
+	uses, _, err := measureUse(context.Background(), s.db, s.known.locations)
 	if err != nil {
 		return err
 	}
@@ -97,11 +101,12 @@ func (s *Badger) startCollector() {
 		running.Wait()
 	}
 	running.Go(func() {
-		err := s.runCollector(ctx)
-		_ = s.locked(ctx, func() error { // fails only if the store is closing or has failed already
-			s.failed = fmt.Errorf("agent store: collect garbage: %w", err) // the next update reports it
-			return nil
-		})
+		if err := s.runCollector(ctx); ctx.Err() == nil {
+			_ = s.locked(ctx, func() error { // fails only if the store is closing or has failed already
+				s.failed = fmt.Errorf("agent store: collect garbage: %w", err) // the next update reports it
+				return nil
+			})
+		}
 	})
 }
 
@@ -158,7 +163,7 @@ func (s *Badger) collect(ctx context.Context, livePercent int64) (result collect
 	if err != nil || len(sizes) == 0 {
 		return result, err
 	}
-	uses, live, err := measureUse(ctx, s.db)
+	uses, live, err := measureUse(ctx, s.db, nil)
 	if err != nil {
 		return result, err
 	}
@@ -218,7 +223,13 @@ func (s *Badger) moveValues(ctx context.Context, files []uint32) error {
 	var batch []movedRow
 	size := 0
 	commit := func() error {
-		err := s.locked(ctx, func() error { return s.commitMoves(batch, size) })
+		err := s.locked(ctx, func() error {
+			err := s.commitMoves(batch, size)
+			if err != nil {
+				s.known.forgetRows()
+			}
+			return err
+		})
 		batch, size = batch[:0], 0
 		return err
 	}

@@ -52,7 +52,7 @@ func (s *Badger) KeepOnly(prefixes [][]byte) error {
 
 // copyTo writes the rows with the prefixes to a new, durable database in dir.
 func (s *Badger) copyTo(dir string, prefixes [][]byte) error {
-	_, live, err := measureUse(context.Background(), s.db)
+	_, live, err := measureUse(context.Background(), s.db, nil)
 	if err != nil {
 		return err
 	}

@@ -32,10 +32,12 @@ var (
 // keyHash returns a hash that is valid only within this process.
 func keyHash(key []byte) uint32 { return uint32(maphash.Bytes(hashSeed, key)) }
 
-// newRow returns a row that exists. Its checksum is set by seal.
+// newRow returns a row that exists.
 func newRow(key, value []byte) row {
 	var sum [checksumBytes]byte
-	return joinRow(key, sum[:], value)
+	r := joinRow(key, sum[:], value)
+	binary.LittleEndian.PutUint32(r.stored(), r.checksum())
+	return r
 }
 
 // missingRow returns a row that does not exist.
@@ -119,6 +121,3 @@ func (r row) value() []byte {
 func (r row) checksum() uint32 {
 	return crc32.Update(crc32.Checksum(r.key(), castagnoli), castagnoli, r.value())
 }
-
-// seal sets the checksum of a row that exists.
-func (r row) seal() { binary.LittleEndian.PutUint32(r.stored(), r.checksum()) }

@@ -89,7 +89,7 @@ func TestGetMatchesMapWhileFiltersAreBuilt(t *testing.T) {
 // The syncer skips the listing unless a commit starts a log, so it must predict that log's name.
 func TestEveryNewLogIsSynced(t *testing.T) {
 	s := openStore(t, t.TempDir())
-	seen, value := map[string]bool{}, make([]byte, valueBytesMax/2)
+	seen, value := map[string]bool{}, make([]byte, bulkBytesMin-100) // stays in Badger
 	for i := 0; len(seen) < 3; i++ {
 		if err := s.Update(func(tx Tx) error { return tx.Set(fmt.Append(nil, i), value) }); err != nil {
 			t.Fatal(err)
@@ -101,24 +101,6 @@ func TestEveryNewLogIsSynced(t *testing.T) {
 		newest := filepath.Base(slices.Max(logs))
 		if seen[newest] = true; !s.syncer.durable[newest] || s.syncer.activeLog() != newest {
 			t.Fatalf("%s is not synced; the active log is %s", newest, s.syncer.activeLog())
-		}
-	}
-}
-
-// Badger stores a large row in its value log, which may start a new file at any such commit.
-func TestEveryNewValueLogIsSynced(t *testing.T) {
-	s := openStore(t, t.TempDir())
-	value := make([]byte, valueBytesMax)
-	for i, logs := 0, []string(nil); len(logs) < 2; i++ {
-		err := s.Update(func(tx Tx) error { return tx.Set(fmt.Append(nil, i), value) })
-		if err != nil {
-			t.Fatal(err)
-		}
-		if logs, err = filepath.Glob(filepath.Join(s.syncer.dir, "*.vlog")); err != nil {
-			t.Fatal(err)
-		}
-		if newest := filepath.Base(slices.Max(logs)); !s.syncer.durable[newest] {
-			t.Fatalf("%s is not synced", newest)
 		}
 	}
 }

@@ -81,6 +81,15 @@ func (p *Pact) firstType() RecordType {
 
 // Field returns the shared field with the given name.
 func (t RecordType) Field(name crdt.Field) (*Field, bool) {
+	const fewFields = 16 // testing them all for equality is faster than a binary search
+	if len(t.Fields) <= fewFields {
+		for i := range t.Fields {
+			if t.Fields[i].Name == name {
+				return &t.Fields[i], true
+			}
+		}
+		return nil, false
+	}
 	i, ok := sort.Find(len(t.Fields), func(i int) int { // by index, to avoid copying a Field
 		return strings.Compare(string(name), string(t.Fields[i].Name))
 	})

@@ -20,12 +20,7 @@ const checkpointVersion = 1
 func (c *Checkpoint) LinkValue(key connectors.Key) value.Value {
 	b := append(make([]byte, 0, 512), checkpointVersion)
 	b = protowire.AppendString(b, c.HistoryID)
-	b = protowire.AppendVarint(b, uint64(len(c.fields)))
-	var stamp crdt.Stamp
-	for _, f := range c.fields {
-		b = protowire.AppendFixed64(protowire.AppendFixed64(protowire.AppendFixed64(b, f.name), f.observed), f.version)
-		b, stamp = protowire.AppendVarint(b, protowire.EncodeZigZag(int64(f.Stamp-stamp))), f.Stamp
-	}
+	b = appendFields(b, c.fields)
 	b = protowire.AppendVarint(b, uint64(len(c.Copies)))
 	for _, hash := range c.Copies {
 		b = protowire.AppendString(b, hash)
@@ -38,6 +33,16 @@ func (c *Checkpoint) LinkValue(key connectors.Key) value.Value {
 	return value.List(value.Text(string(key)), value.Bytes(b))
 }
 
+func appendFields(b []byte, fields []Field) []byte {
+	b = protowire.AppendVarint(b, uint64(len(fields)))
+	var stamp crdt.Stamp
+	for _, f := range fields {
+		b = protowire.AppendFixed64(protowire.AppendFixed64(protowire.AppendFixed64(b, f.name), f.observed), f.version)
+		b, stamp = protowire.AppendVarint(b, protowire.EncodeZigZag(int64(f.Stamp-stamp))), f.Stamp
+	}
+	return b
+}
+
 // Decode returns the checkpoint in the value of a link register. It is empty if
 // there is none that this program can read.
 func Decode(link value.Value) *Checkpoint {
@@ -46,12 +51,7 @@ func Decode(link value.Value) *Checkpoint {
 	}
 	rest, ok := bytes.CutPrefix(link.At(1).AsBytes(), []byte{checkpointVersion})
 	r := reader{rest: rest, failed: !ok}
-	c := &Checkpoint{HistoryID: r.text(), fields: make([]Field, r.length())}
-	var stamp crdt.Stamp
-	for i := range c.fields {
-		c.fields[i] = Field{name: r.hash(), observed: r.hash(), version: r.hash(), Stamp: stamp + crdt.Stamp(protowire.DecodeZigZag(r.number()))}
-		stamp = c.fields[i].Stamp
-	}
+	c := &Checkpoint{HistoryID: r.text(), fields: r.fields()}
 	for range r.length() {
 		c.Copies = append(c.Copies, r.text())
 	}
@@ -89,12 +89,11 @@ func IsNullLink(keys *keyring.Keyring, r *crdt.Register) bool {
 	return !r.IsZero() && err == nil && v.IsNull()
 }
 
-// IsCheckpointOp reports whether an op only replaces the checkpoint of a link. Other sites cannot
+// IsCheckpointOp reports whether an op only replaces or amends checkpoints. Other sites cannot
 // open its value, so it is marked by its evidence class; every other link op has EvidencePoll.
 // Checkpoints stay out of the journal and of plans.
 func IsCheckpointOp(op *crdt.Op) bool {
-	_, _, link := op.Key.Field.LinkOf()
-	return link && op.Evidence.Class == crdt.EvidenceCommit
+	return op.Evidence.Class == crdt.EvidenceCommit && op.Key.Field.IsPrivate()
 }
 
 // reader decodes a checkpoint. After a failure it returns zeros.
@@ -134,4 +133,14 @@ func (r *reader) text() string {
 	s := string(r.rest[:n])
 	r.rest = r.rest[n:]
 	return s
+}
+
+func (r *reader) fields() []Field {
+	fields := make([]Field, r.length())
+	var stamp crdt.Stamp
+	for i := range fields {
+		fields[i] = Field{name: r.hash(), observed: r.hash(), version: r.hash(), Stamp: stamp + crdt.Stamp(protowire.DecodeZigZag(r.number()))}
+		stamp = fields[i].Stamp
+	}
+	return fields
 }

@@ -10,6 +10,7 @@ package hubsync
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/amendments"
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/conflicts"
@@ -205,10 +206,13 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 				return err
 			}
 		}
-		if site != t.Config.Site || r.Op.Author == t.Author() || !slices.Contains(t.SystemsFor(key.Pact, key.Type), system) {
+		if !isOfEarlierRun(t, r, site, system) {
 			return nil
 		}
 		return links.RestoreLink(t, system, key)
+	}
+	if site, system, ok := key.Field.AmendmentsOf(); ok && isOfEarlierRun(t, r, site, system) {
+		return amendments.Receive(t, system, key.Record)
 	}
 	if _, owned := key.Field.Owner(); owned {
 		return nil // numbers, cutoffs and hold reports change nothing in a system
@@ -237,6 +241,12 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 		}
 	}
 	return nil
+}
+
+// isOfEarlierRun reports whether r, a register of the given site and system, belongs to one of this
+// agent's systems and was not written by this incarnation.
+func isOfEarlierRun(t *txn.Txn, r *crdt.Register, site crdt.Site, system string) bool {
+	return site == t.Config.Site && r.Op.Author != t.Author() && slices.Contains(t.SystemsFor(r.Op.Key.Pact, r.Op.Key.Type), system)
 }
 
 // isUndelete reports whether r marks a record as live that its version old in the inbox has as deleted.

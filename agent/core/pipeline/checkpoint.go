@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/amendments"
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/fields"
@@ -79,7 +80,8 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before []fieldState, force b
 	if unchanged && rc.Checkpointed {
 		return nil
 	}
-	link, saved, err := record.LoadCheckpoint(t, rc)
+	published, err := record.LoadCheckpoint(t, rc)
+	saved := published.Current
 	if err != nil || saved == nil || unchanged && !saved.IsMissing() {
 		return err
 	}
@@ -114,9 +116,23 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before []fieldState, force b
 	if current.Copies, err = keylessCopies(t, rc); err != nil {
 		return err
 	}
+	return publishCheckpoint(t, rc, &published, current)
+}
+
+// publishCheckpoint publishes c as an amendment or in the link register.
+func publishCheckpoint(t *txn.Txn, rc *record.Context, old *record.Published, c *checkpoint.Checkpoint) error {
+	link := &old.Link
+	// An amendment names the op of the link, whose ID may change until the hub has accepted it.
+	if a, ok := c.AmendmentTo(old.InLink, link.Op.ID()); ok && !link.Origin.IsZero() {
+		if added, err := amendments.Add(t, rc.System, rc.Shadow, a); err != nil || added {
+			return err
+		}
+	}
+	rc.Shadow.Carrier = crdt.RecordID{}
+	t.MarkShadowDirty(rc.System, rc.Shadow)
 	// The stamp stays in the same millisecond, because other code reads it as the time of linking.
-	_, err = record.Overwrite(t, &link, ops.Spec{
-		Key: link.Op.Key, Value: current.LinkValue(rc.Shadow.Key), Private: true, System: rc.System,
+	_, err := record.Overwrite(t, link, ops.Spec{
+		Key: link.Op.Key, Value: c.LinkValue(rc.Shadow.Key), Private: true, System: rc.System,
 		When: history.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCommit},
 	})
 	return err

@@ -331,7 +331,10 @@ func holdIfLinksUnreadable(t *txn.Txn, rc *record.Context, holdID crdt.RecordID)
 // reports that the pact has a record with the same natural key.
 func identifyRecord(t *txn.Txn, rc *record.Context) (id crdt.RecordID, keyMatch bool, err error) {
 	own := t.RecordID(rc.System, rc.Rec.Key)
-	if named, err := crdt.ParseRecordID(rc.Rec.Correlation); err == nil && !named.IsZero() && rc.Rec.CreatedBy.Self {
+	if !rc.Rec.CreatedBy.Self {
+		return links.MatchByKey(t, rc, own)
+	}
+	if named, err := crdt.ParseRecordID(rc.Rec.Correlation); err == nil && !named.IsZero() {
 		foreign, err := isOfOtherType(t, rc.Pact, named)
 		if err != nil {
 			return own, false, err

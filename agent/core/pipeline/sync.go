@@ -3,6 +3,7 @@ package pipeline
 import (
 	"maps"
 
+	"github.com/entente-sync/entente/agent/core/amendments"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/creates"
@@ -29,6 +30,9 @@ import (
 // edits, and then applies remote changes. Confirming comes first so that the agent's own write is not
 // taken for an edit, and capture precedes the next write so that no edit is overwritten.
 func syncRecord(t *txn.Txn, rc *record.Context) error {
+	if err := amendments.Recover(t, rc.System, rc.Shadow); err != nil {
+		return err
+	}
 	if usable, err := screenRead(t, rc); err != nil || !usable {
 		return err
 	}

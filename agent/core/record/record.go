@@ -5,8 +5,10 @@
 package record
 
 import (
+	"cmp"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/amendments"
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/intents"
@@ -122,18 +124,25 @@ func SetRegister(t *txn.Txn, rc *Context, f crdt.Field, val value.Value) error {
 	return err
 }
 
-// LoadCheckpoint returns the record's link register and its checkpoint. The checkpoint is nil
-// if the register does not name this local record.
-func LoadCheckpoint(t *txn.Txn, rc *Context) (crdt.Register, *checkpoint.Checkpoint, error) {
-	r, err := t.DesiredRegister(rc.Key(crdt.LinkField(t.Config.Site, rc.System)))
-	if err != nil {
-		return r, nil, err
+// Published is what the pact has about a record's link.
+type Published struct {
+	Link crdt.Register
+	// InLink is the checkpoint in Link, and Current is that checkpoint with its amendment. Both are nil if
+	// Link does not name this local record.
+	InLink, Current *checkpoint.Checkpoint
+}
+
+// LoadCheckpoint returns the record's link register and its checkpoint.
+func LoadCheckpoint(t *txn.Txn, rc *Context) (p Published, err error) {
+	if p.Link, err = t.DesiredRegister(rc.Key(crdt.LinkField(t.Config.Site, rc.System))); err != nil {
+		return p, err
 	}
-	link, unreadable := t.LinkKey().Open(&r.Op)
+	link, unreadable := t.LinkKey().Open(&p.Link.Op)
 	if key, unlinked := checkpoint.ParseLinkValue(link); unreadable == nil && !unlinked && key == rc.Shadow.Key {
-		return r, checkpoint.Decode(link), nil
+		p.InLink = checkpoint.Decode(link)
+		p.Current, err = amendments.Apply(t, rc.System, rc.Shadow, p.InLink, p.Link.Op.ID())
 	}
-	return r, nil, nil
+	return p, err
 }
 
 // SavedCheckpoint returns the record's checkpoint, which may be empty, and caches it in rc.
@@ -141,13 +150,10 @@ func SavedCheckpoint(t *txn.Txn, rc *Context) (*checkpoint.Checkpoint, error) {
 	if rc.checkpoint != nil {
 		return rc.checkpoint, nil
 	}
-	_, saved, err := LoadCheckpoint(t, rc)
+	p, err := LoadCheckpoint(t, rc)
 	if err != nil {
 		return nil, err
 	}
-	if saved == nil {
-		saved = &checkpoint.Checkpoint{}
-	}
-	rc.checkpoint = saved
-	return saved, nil
+	rc.checkpoint = cmp.Or(p.Current, &checkpoint.Checkpoint{})
+	return rc.checkpoint, nil
 }

@@ -10,11 +10,13 @@ package txn
 import (
 	"cmp"
 	"errors"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keyring"
@@ -52,6 +54,7 @@ type Txn struct {
 	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
 	journal journal.Batch
 	offers  []Offer
+	batches map[string]*checkpoint.Batch // by system
 
 	bound struct { // the last result of SystemsOf
 		pact    crdt.Pact
@@ -113,6 +116,28 @@ func (t *Txn) RequestPublish(name crdt.Pact, rewind bool) {
 		t.publish = map[crdt.Pact]bool{}
 	}
 	t.publish[name] = t.publish[name] || rewind
+}
+
+// AmendmentBatch returns the step's batch for a system. Package amendments fills and publishes it.
+func (t *Txn) AmendmentBatch(system string) *checkpoint.Batch {
+	if t.batches == nil {
+		t.batches = map[string]*checkpoint.Batch{}
+	}
+	if t.batches[system] == nil {
+		t.batches[system] = new(checkpoint.Batch)
+	}
+	return t.batches[system]
+}
+
+// AmendmentBatches returns the results of AmendmentBatch, ordered by system.
+func (t *Txn) AmendmentBatches() iter.Seq2[string, *checkpoint.Batch] {
+	return func(yield func(string, *checkpoint.Batch) bool) {
+		for _, system := range slices.Sorted(maps.Keys(t.batches)) {
+			if !yield(system, t.batches[system]) {
+				return
+			}
+		}
+	}
 }
 
 // AddJournalLine buffers a journal line. A failed step or a dry run stores no lines.

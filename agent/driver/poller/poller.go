@@ -74,6 +74,8 @@ type Config struct {
 	Reach    *Reachability
 	// Slots limits the calls in progress by its capacity.
 	Slots chan struct{}
+	// Pace, unless it is nil, is called before the parts of a large page. It may block briefly.
+	Pace func()
 }
 
 // Loop reads one system. Its methods are safe for concurrent use.
@@ -249,6 +251,9 @@ func (l *Loop) commit(cursor connectors.Cursor, page *connectors.Page, began tim
 		parts = append(parts, e)
 	}
 	for turn := range slices.Chunk(parts, stepsPerTurn) {
+		if l.config.Pace != nil && len(parts) > 1 {
+			l.config.Pace()
+		}
 		if err := l.commitParts(turn, began, current); err != nil {
 			return err
 		}

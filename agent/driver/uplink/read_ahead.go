@@ -7,7 +7,7 @@ import (
 )
 
 // readAheadMax limits the messages that wait while the core handles earlier ones.
-const readAheadMax = 4
+const readAheadMax = 8
 
 // readAhead calls recv in a goroutine, and passes the messages to handle in order, until either fails.
 // Messages that arrive during one call of handle are passed to the next together, so that they can

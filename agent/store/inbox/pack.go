@@ -104,8 +104,8 @@ func (s *shared) addSource(used *inUse, next source) byte {
 }
 
 func (s *shared) addHash(used *inUse, hash []byte) byte {
-	at, first := len(s.hashes)-hashBytes, hash[0]
-	for all := s.hashes; at >= 0 && (all[at] != first || !bytes.Equal(all[at:at+hashBytes], hash)); {
+	at, first := len(s.hashes)-hashBytes, [8]byte(hash)
+	for all := s.hashes; at >= 0 && ([8]byte(all[at:]) != first || !bytes.Equal(all[at:at+hashBytes], hash)); {
 		at -= hashBytes
 	}
 	if at < 0 {

@@ -41,6 +41,9 @@ func encodeRecord(e *table.Encoder, r *Record) {
 		e.End(start)
 	}
 	e.Bool(16, r.Partial)
+	if !r.Carrier.IsZero() {
+		e.Bytes(17, r.Carrier[:])
+	}
 }
 
 func decodeRecord(d *table.Decoder, b []byte) *Record {
@@ -83,6 +86,8 @@ func decodeRecord(d *table.Decoder, b []byte) *Record {
 			r.Fields[name] = f
 		case 16:
 			r.Partial = protowire.DecodeBool(m.Uint)
+		case 17:
+			r.Carrier = d.ID(m.Bytes)
 		}
 	}
 	if r.ID.IsZero() {

@@ -87,7 +87,9 @@ type Record struct {
 	// FieldSerial is the highest of connectors.Record.FieldSerials as last read, or 0 if unknown. A
 	// field with a higher serial was added to the system since.
 	FieldSerial int
-	Fields      map[crdt.Field]Field
+	// Carrier is the record whose register has the amendment to this record's checkpoint, or zero.
+	Carrier crdt.RecordID
+	Fields  map[crdt.Field]Field
 }
 
 // Get returns the shadow of a record in one system.

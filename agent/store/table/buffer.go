@@ -18,6 +18,7 @@ type Buffer struct {
 // tableState is the part of a Buffer that belongs to one table.
 type tableState struct {
 	last     anyCell // the cell that was used last, or nil
+	lastKey  string
 	hasCells bool
 	content  content
 	misses   uint8 // reads that found no row while content was unknown
@@ -180,8 +181,10 @@ func (b *Buffer) borrow(key []byte) []byte {
 // find returns the cell of key, which must not be empty, or nil.
 func (b *Buffer) find(key []byte) anyCell {
 	table := &b.tables[key[0]]
-	if table.hasCells && (table.last == nil || table.last.name() != string(key)) {
-		table.last = b.cells[string(key)]
+	if table.hasCells && (table.last == nil || table.lastKey != string(key)) {
+		if table.last = b.cells[string(key)]; table.last != nil {
+			table.lastKey = table.last.name()
+		}
 	}
 	return table.last
 }
@@ -265,6 +268,7 @@ func (t *Table[R]) setBuffered(b *Buffer, key []byte, row R, exists bool) {
 func (t *Table[R]) newCell(b *Buffer, key []byte) *cell[R] {
 	c := &cell[R]{table: t, key: string(key)}
 	b.cells[c.key] = c
-	b.tables[t.prefix].hasCells, b.tables[t.prefix].last = true, c
+	table := &b.tables[t.prefix]
+	table.hasCells, table.last, table.lastKey = true, c, c.key
 	return c
 }

@@ -140,6 +140,16 @@ func (d *Decoder) Fields(b []byte) iter.Seq[Field] {
 
 // consumeField returns the first field in b and its length, which is negative if it is invalid.
 func consumeField(b []byte) (f Field, n int) {
+	if len(b) > 1 && b[0]|b[1] < 0x80 && b[0] >= 1<<3 { // most tags and lengths have one byte
+		switch number, n := protowire.Number(b[0]>>3), 2+int(b[1]); protowire.Type(b[0] & 7) {
+		case protowire.VarintType:
+			return Field{Number: number, Uint: uint64(b[1])}, 2
+		case protowire.BytesType:
+			if n <= len(b) {
+				return Field{Number: number, Bytes: b[2:n:n]}, n
+			}
+		}
+	}
 	number, typ, tagLen := protowire.ConsumeTag(b)
 	if tagLen < 0 {
 		return f, tagLen

@@ -26,13 +26,17 @@ const (
 	ackedFile = "acked" // its size is the number of committed updates
 )
 
-// rowsOf returns the rows of update i. Nine of the large updates fill a memtable.
-func rowsOf(i int) (keys [3][]byte, value []byte) {
-	size := 700
+// rowsOf returns the rows of update i. Nine updates with long keys fill a memtable, and their values go
+// to the value log.
+func rowsOf(i int) (keys [][]byte, value []byte) {
+	rows, keyBytes := 3, 0
 	if i >= 4 && i < 13 {
-		size = 700 << 10
+		rows, keyBytes = 18, 60_000
 	}
-	return [3][]byte{{'a', byte(i)}, {'b', byte(i)}, {'c', byte(i)}}, bytes.Repeat([]byte{byte(i + 1)}, size)
+	for row := range rows {
+		keys = append(keys, append([]byte{byte('a' + row), byte(i)}, make([]byte, keyBytes)...))
+	}
+	return keys, bytes.Repeat([]byte{byte(i + 1)}, 700)
 }
 
 // fillAgentStore continues the updates of the previous process up to n. Unless closes is set, it
@@ -49,8 +53,11 @@ func fillAgentStore(root string, n int, closes bool) error {
 	}
 	for i := int(info.Size()); i < n; i++ {
 		keys, value := rowsOf(i)
-		err := s.Update(func(tx store.Tx) error {
-			return errors.Join(tx.Set(keys[0], value), tx.Set(keys[1], value), tx.Set(keys[2], value))
+		err := s.Update(func(tx store.Tx) (err error) {
+			for _, key := range keys {
+				err = errors.Join(err, tx.Set(key, value))
+			}
+			return err
 		})
 		if err = errors.Join(err, os.Truncate(acked, int64(i+1))); err != nil {
 			return err
@@ -109,7 +116,7 @@ func checkUpdates(dir string, acked int) error {
 			found := 0
 			for _, key := range keys {
 				if got, ok, err := tx.Get(key); err != nil || ok && !bytes.Equal(got, want) {
-					return errors.Join(err, fmt.Errorf("row %q has the wrong value", key))
+					return errors.Join(err, fmt.Errorf("row %q has the wrong value", key[:2]))
 				} else if ok {
 					found++
 				}

@@ -38,15 +38,15 @@ func Layers() [][]string {
 			"hub/admission", "hub/ledgers", "hub/fanout", "hub/webhookrelay", "hub/locks", "hub/gateway", "hub/presence", "hub/rpc", "hub/admin", "hub/enroll", "hub/cluster", "hub/metrics", "hub", "hub/hubtest",
 		},
 		{
-			"agent/audit", "agent/keyring", "agent/store", "agent/store/table", "agent/threeway", "agent/notemark", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/store/pactrows", "agent/core", "agent/binding",
+			"agent/audit", "agent/keyring", "agent/store/valuelog", "agent/store", "agent/store/table", "agent/threeway", "agent/notemark", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/store/pactrows", "agent/core", "agent/binding",
 			"agent/driver/engine", "agent/driver/batcher", "agent/driver/authgate", "agent/driver/mirror", "agent/driver/poller", "agent/driver/writer", "agent/driver/uplink", "agent/driver/presence", "agent/lag", "agent/activity", "agent/admin",
 			"agent/notes", "agent/driver/webhook", "agent/service", "agent/service/lookup", "agent/service/pairing", "agent/service/plan",
 			"agent/service/holds", "agent/service/conflicts", "agent/service/history", "agent/service/undo", "agent/service/jobs",
 			"agent/bindingfile", "agent/service/editor", "agent/service/bindings", "agent/service/records", "agent/service/status", "agent/monitor", "agent/failover", "agent/pacts", "agent",
 		},
 		{
-			"agent/core/model", "agent/core/history", "agent/core/notifiers", "agent/core/effect", "agent/core/event", "agent/core/txn", "agent/core/checkpoint", "agent/core/queue",
-			"agent/core/holds", "agent/core/brakes", "agent/core/intents", "agent/core/ops", "agent/core/record", "agent/core/heads", "agent/core/refs",
+			"agent/core/model", "agent/core/history", "agent/core/notifiers", "agent/core/effect", "agent/core/event", "agent/core/checkpoint", "agent/core/txn", "agent/core/queue",
+			"agent/core/holds", "agent/core/brakes", "agent/core/intents", "agent/core/ops", "agent/core/amendments", "agent/core/record", "agent/core/heads", "agent/core/refs",
 			"agent/core/conflicts", "agent/core/loops", "agent/core/fields/rules", "agent/core/fields/sets", "agent/core/fields/counters",
 			"agent/core/fields", "agent/core/links", "agent/core/children", "agent/core/lifecycle",
 			"agent/core/creates", "agent/core/published", "agent/core/pipeline", "agent/core/dryrun", "agent/core/jobs", "agent/core/pauses", "agent/core/hubsync",

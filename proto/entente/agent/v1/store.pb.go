@@ -1312,6 +1312,7 @@ type Shadow struct {
 	FieldSerial   int64                  `protobuf:"varint,14,opt,name=field_serial,json=fieldSerial" json:"field_serial,omitempty"`      // highest field serial as last read
 	Fields        []*ShadowField         `protobuf:"bytes,15,rep,name=fields" json:"fields,omitempty"`                                    // sorted by name
 	Partial       bool                   `protobuf:"varint,16,opt,name=partial" json:"partial,omitempty"`                                 // the last read lacked a field that was synced before
+	Carrier       []byte                 `protobuf:"bytes,17,opt,name=carrier" json:"carrier,omitempty"`                                  // the record whose register has the amendment to this record's checkpoint
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1456,6 +1457,13 @@ func (x *Shadow) GetPartial() bool {
 		return x.Partial
 	}
 	return false
+}
+
+func (x *Shadow) GetCarrier() []byte {
+	if x != nil {
+		return x.Carrier
+	}
+	return nil
 }
 
 // ShadowField is the last synced state of one field.
@@ -3137,7 +3145,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\fOutboxAuthor\x12%\n" +
 	"\x0efirst_position\x18\x01 \x01(\x04R\rfirstPosition\",\n" +
 	"\fOutboxRecord\x12\x1c\n" +
-	"\tpositions\x18\x01 \x03(\x04R\tpositions\"\xf1\x03\n" +
+	"\tpositions\x18\x01 \x03(\x04R\tpositions\"\x8b\x04\n" +
 	"\x06Shadow\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\tR\brevision\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\fR\x06record\x12\x10\n" +
@@ -3158,7 +3166,8 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\tkey_space\x18\r \x01(\tR\bkeySpace\x12!\n" +
 	"\ffield_serial\x18\x0e \x01(\x03R\vfieldSerial\x125\n" +
 	"\x06fields\x18\x0f \x03(\v2\x1d.entente.agent.v1.ShadowFieldR\x06fields\x12\x18\n" +
-	"\apartial\x18\x10 \x01(\bR\apartial\"\x8e\x03\n" +
+	"\apartial\x18\x10 \x01(\bR\apartial\x12\x18\n" +
+	"\acarrier\x18\x11 \x01(\fR\acarrier\"\x8e\x03\n" +
 	"\vShadowField\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bobserved\x18\x02 \x01(\fR\bobserved\x12\x1f\n" +

@@ -1,0 +1,151 @@
+package core_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// newBulkWorld returns a world without histories in which acme has shared n records. They have the
+// same keys at both sites.
+func newBulkWorld(t *testing.T, seed uint64, n int) (w *world, keys []connectors.Key) {
+	caps := memory.All()
+	caps.History = false
+	w = newWorld(t, seed, caps)
+	for _, s := range w.sites {
+		s.cfg.UnbatchedCheckpoints = 0
+	}
+	for i := range n {
+		keys = append(keys, w.sites[0].createRecord("", fmt.Sprint("record ", i)))
+		w.runUntilIdle()
+	}
+	return w, keys
+}
+
+// editAtOnce sets a field of several records, and syncs them in one step.
+func (s *site) editAtOnce(keys []connectors.Key, field, text string) {
+	var items []connectors.Item
+	for _, key := range keys {
+		s.edit(key, field, text)
+		rec, err := s.conn.ReadOne(s.w.t.Context(), key)
+		s.w.must(err)
+		items = append(items, connectors.Item{Key: key, Revision: rec.Revision, Record: &rec})
+	}
+	s.step(event.Listed{NowMillis: s.clock(), System: "desk", Items: items, Current: true})
+}
+
+// countBatches returns the number of a site's registers that hold amendments.
+func (w *world) countBatches(site crdt.Site) (n int) {
+	const nullBytesMax = 100 // of a sealed null
+	for key, r := range w.hub.registers {
+		if key.Field == crdt.AmendmentsField(site, "desk") && len(crdt.WithoutProof(r.Op.Value)) > nullBytesMax {
+			n++
+		}
+	}
+	return n
+}
+
+func TestBulkEditPublishesOneOpForItsCheckpoints(t *testing.T) {
+	w, keys := newBulkWorld(t, 2, 20)
+	acme, before := w.sites[0], w.hub.head
+	acme.editAtOnce(keys, "title", "second")
+	for acme.publish() {
+		continue
+	}
+	if got, want := int(w.hub.head-before), len(keys)+acme.cfg.UnbatchedCheckpointsOrDefault()+1; got != want {
+		t.Errorf("published %d ops, want %d", got, want)
+	}
+}
+
+// Only the newest checkpoint distinguishes a value that the partner has replaced from one that a user has
+// set back. An older one would cause a conflict in the first case, and lose the edit in the second.
+func TestRebuiltStoreFindsAmendedCheckpoints(t *testing.T) {
+	for seed := range 2 * seeds(t) {
+		w, keys := newBulkWorld(t, seed, 16)
+		acme, globex := w.sites[0], w.sites[1]
+		names, current, previous := []string{"title", "description"}, map[string]string{}, map[string]string{}
+		set := func(key connectors.Key, field, text string) {
+			at := string(key) + field
+			previous[at], current[at] = current[at], text
+		}
+		editSome := func(s *site, text string) {
+			some, field := slices.Clone(keys), names[w.rng.IntN(2)]
+			w.rng.Shuffle(len(some), func(i, j int) { some[i], some[j] = some[j], some[i] })
+			some = some[:1+w.rng.IntN(len(some))]
+			s.editAtOnce(some, field, text)
+			for _, key := range some {
+				set(key, field, text)
+			}
+		}
+		for round := range 4 {
+			var backup *store.Memory
+			for pass := range 6 {
+				if pass == 2 {
+					backup = acme.store.(*store.Memory).Clone()
+				}
+				editSome(w.sites[w.rng.IntN(2)], fmt.Sprint("edit ", round, pass))
+				w.runUntilIdle()
+			}
+			// While acme is down, each field gets one change or none.
+			for _, key := range keys {
+				for _, field := range names {
+					switch before := previous[string(key)+field]; w.rng.IntN(3) {
+					case 0:
+						globex.editAtOnce([]connectors.Key{key}, field, fmt.Sprint("meanwhile ", round))
+						set(key, field, fmt.Sprint("meanwhile ", round))
+					case 1:
+						if before != "" {
+							acme.edit(key, field, before)
+							set(key, field, before)
+						}
+					}
+				}
+			}
+			for globex.publish() {
+				continue
+			}
+			if w.rng.IntN(2) == 0 {
+				acme.loseStore()
+			} else {
+				w.now += 2000
+				acme.store = backup
+				acme.restart()
+			}
+			w.runUntilIdle()
+			for _, key := range keys {
+				for _, field := range names {
+					if want := current[string(key)+field]; want != "" {
+						acme.wantField(key, field, want)
+						globex.wantField(key, field, want)
+					}
+				}
+			}
+			if len(w.hub.lostValues) > 0 {
+				w.fatalf("seed %d: conflicts: %v", seed, w.hub.lostValues)
+			}
+		}
+	}
+}
+
+func TestOldBatchesAreEmptied(t *testing.T) {
+	w, keys := newBulkWorld(t, 2, 24)
+	acme := w.sites[0]
+	for part := range slices.Chunk(keys, 6) {
+		acme.editAtOnce(part, "title", "second")
+		w.runUntilIdle()
+	}
+	if n := w.countBatches("acme"); n != 4 {
+		t.Errorf("%d batches after four steps", n)
+	}
+	acme.editAtOnce(keys, "description", "third")
+	w.runUntilIdle()
+	if n := w.countBatches("acme"); n != 1 {
+		t.Errorf("%d batches after a step with all records", n)
+	}
+}

@@ -1,0 +1,112 @@
+package checkpoint
+
+import (
+	"bytes"
+	"iter"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Amendment is the difference between a checkpoint and the one in the record's link register. It is
+// the hash of that register's op ID, followed by the fields that differ. It is void once the register
+// has another version.
+type Amendment []byte
+
+// AmendmentTo returns the amendment that turns base, the checkpoint in the op link, into c. ok is false
+// unless the two differ only in the digests of their fields.
+func (c *Checkpoint) AmendmentTo(base *Checkpoint, link crdt.OpID) (a Amendment, ok bool) {
+	sameName := func(a, b Field) bool { return a.name == b.name }
+	if base.IsMissing() || c.HistoryID != base.HistoryID || !slices.Equal(c.Copies, base.Copies) ||
+		!slices.Equal(c.Respelled, base.Respelled) || !slices.EqualFunc(c.fields, base.fields, sameName) {
+		return nil, false
+	}
+	changed := make([]Field, 0, 8)
+	for i, f := range c.fields {
+		if f != base.fields[i] {
+			changed = append(changed, f)
+		}
+	}
+	return appendFields(protowire.AppendFixed64(make([]byte, 0, 48), hashID(link)), changed), true
+}
+
+// Amended returns a copy of c, the checkpoint in the op link, with a applied. It returns c itself if a is
+// void or invalid.
+func (c *Checkpoint) Amended(a Amendment, link crdt.OpID) *Checkpoint {
+	r := reader{rest: a}
+	id, changed := r.hash(), r.fields()
+	if r.failed || id != hashID(link) {
+		return c
+	}
+	out := *c
+	out.fields = slices.Clone(c.fields)
+	for _, f := range changed {
+		if i, ok := c.search(f.name); ok {
+			out.fields[i] = f
+		}
+	}
+	return &out
+}
+
+// Batch collects the amendments of several records for one op.
+type Batch struct {
+	// Carrier is the record whose register gets that op, or zero while the batch is empty.
+	Carrier crdt.RecordID
+	// Emptied lists further records whose batches this one replaces.
+	Emptied []crdt.RecordID
+	// Offered counts the checkpoints that could have been added.
+	Offered int
+
+	records    []crdt.RecordID // in the order of their first Put
+	amendments map[crdt.RecordID]Amendment
+	size       int
+}
+
+// EntrySize returns an upper bound for the bytes that a takes in a Batch.
+func (a Amendment) EntrySize() int { return len(crdt.RecordID{}) + protowire.SizeBytes(len(a)) }
+
+// Size returns an upper bound for the bytes of all entries.
+func (b *Batch) Size() int { return b.size }
+
+// Get returns the amendment of a record, or nil.
+func (b *Batch) Get(record crdt.RecordID) Amendment { return b.amendments[record] }
+
+// Put adds or replaces the amendment of a record.
+func (b *Batch) Put(record crdt.RecordID, a Amendment) {
+	if b.amendments == nil {
+		b.amendments = map[crdt.RecordID]Amendment{}
+	}
+	if old := b.amendments[record]; old != nil {
+		b.size -= old.EntrySize()
+	} else {
+		b.records = append(b.records, record)
+	}
+	b.amendments[record], b.size = a, b.size+a.EntrySize()
+}
+
+// Value returns the value of the op: checkpointVersion, then each record's ID and its amendment as a string.
+func (b *Batch) Value() value.Value {
+	out := append(make([]byte, 0, 1+b.size), checkpointVersion)
+	for _, record := range b.records {
+		out = protowire.AppendBytes(append(out, record[:]...), b.amendments[record])
+	}
+	return value.Bytes(out)
+}
+
+// Amendments returns the entries in the result of [Batch.Value], as far as they are valid.
+func Amendments(batch value.Value) iter.Seq2[crdt.RecordID, Amendment] {
+	return func(yield func(crdt.RecordID, Amendment) bool) {
+		const idBytes = len(crdt.RecordID{})
+		rest, ok := bytes.CutPrefix(batch.AsBytes(), []byte{checkpointVersion})
+		for ok && len(rest) > idBytes {
+			a, n := protowire.ConsumeBytes(rest[idBytes:])
+			if n < 0 || !yield(crdt.RecordID(rest), a) {
+				return
+			}
+			rest = rest[idBytes+n:]
+		}
+	}
+}
