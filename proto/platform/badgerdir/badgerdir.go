@@ -21,6 +21,8 @@ import (
 	"path/filepath"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // ErrDamaged means that the directory has lost data that was on stable storage.
@@ -40,13 +42,55 @@ func Repair(dir string) error {
 // and returns ErrDamaged, now and on later calls, if a table fails its checksums. It also does so
 // if a table is missing from the directory or from the manifest, and the log with its data is gone.
 // The database must not use Badger's managed mode, and a compaction of its newest tables must never
-// produce empty output.
+// produce empty output. RepairVerified also removes the logs that were already flushed.
 func RepairVerified(dir string) error {
 	tables, _ := tablesIn(dir) // listed first, because the manifest is created before any table
 	if _, err := os.Stat(filepath.Join(dir, badger.ManifestFilename)); errors.Is(err, fs.ErrNotExist) && len(tables) > 0 {
 		return fmt.Errorf("%w: %s is missing", ErrDamaged, badger.ManifestFilename) // Badger would delete all tables
 	}
-	return repair(dir, func(tables, lost []uint64) error { return verify(dir, tables, lost) })
+	return repair(dir, func(tables, lost []uint64) error {
+		last, err := verify(dir, tables, lost)
+		if err != nil {
+			return err
+		}
+		return removeFlushedLogs(dir, last)
+	})
+}
+
+// removeFlushedLogs removes the logs whose commits are in the tables, the newest of which is last. An
+// open iterator keeps such a log while later ones are removed. Badger would replay it into level 0,
+// above the tombstones of its rows, and a row would return once a compaction drops its tombstone.
+func removeFlushedLogs(dir string, last uint64) error {
+	files, err := os.ReadDir(dir)
+	for _, file := range files {
+		if filepath.Ext(file.Name()) != logExt {
+			continue
+		}
+		path := filepath.Join(dir, file.Name())
+		first, err := firstCommit(path)
+		if err != nil {
+			return err
+		}
+		if first == 0 || first > last {
+			continue
+		}
+		if err := syncTableList(dir); err != nil {
+			return err
+		}
+		if err := os.Remove(path); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// syncTableList syncs the manifest and the directory, which a killed process may not have done.
+func syncTableList(dir string) error {
+	f, err := os.OpenFile(filepath.Join(dir, badger.ManifestFilename), os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close(), atomicfile.SyncDir(dir))
 }
 
 func repair(dir string, check func(tables, lost []uint64) error) error {

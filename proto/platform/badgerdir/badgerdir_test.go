@@ -131,3 +131,28 @@ func TestAnOpenDatabaseIsLeftAlone(t *testing.T) {
 	check(t, badgerdir.Repair(dir))
 	check(t, os.Remove(log))
 }
+
+// An open iterator keeps a flushed log while later logs are removed, so a crash can leave that log behind.
+func TestFlushedLogDoesNotRestoreADeletedRow(t *testing.T) {
+	dir, key := t.TempDir(), []byte("deleted")
+	db := open(t, dir)
+	check(t, db.Update(func(txn *badger.Txn) error { return txn.Set(key, nil) }))
+	log := read(t, dir)["00001.mem"]
+	check(t, db.Close())
+
+	db, err := badger.Open(db.Opts().WithCompactL0OnClose(true)) // the compaction drops the row and its tombstone
+	check(t, err)
+	check(t, db.Update(func(txn *badger.Txn) error { return txn.Delete(key) }))
+	for range 2 { // a compaction keeps the versions that the last transaction could read
+		check(t, db.Update(func(txn *badger.Txn) error { return txn.Set([]byte("other"), nil) }))
+	}
+	check(t, db.Close())
+
+	check(t, os.WriteFile(filepath.Join(dir, "00001.mem"), log, 0o600))
+	check(t, badgerdir.RepairVerified(dir))
+	db = open(t, dir)
+	defer db.Close()
+	if err := db.View(func(txn *badger.Txn) error { _, err := txn.Get(key); return err }); !errors.Is(err, badger.ErrKeyNotFound) {
+		t.Errorf("got %v, want no row", err)
+	}
+}

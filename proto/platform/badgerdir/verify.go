@@ -18,29 +18,29 @@ import (
 
 // verify checks the tables' checksums, because Badger treats a damaged table as ending early. It
 // also requires a log for each lost table, which is one that the manifest lists but that does not
-// exist. The first of these logs must start with the commit after the last one in the tables.
-func verify(dir string, tables, lost []uint64) error {
-	var last uint64
+// exist. The first of these logs must start with the commit after the last one in the tables,
+// which verify returns.
+func verify(dir string, tables, lost []uint64) (last uint64, err error) {
 	for _, id := range tables {
 		version, err := lastCommit(table.NewFilename(id, dir))
 		if err != nil {
-			return err
+			return 0, err
 		}
 		last = max(last, version)
 	}
 	firsts, err := firstCommits(dir)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if err := verifyUnlisted(dir, slices.Max(append([]uint64{0}, tables...)), last, firsts); err != nil || len(lost) == 0 {
-		return err
+		return last, err
 	}
 	at := slices.Index(firsts, last+1)
 	laterTableExists := slices.ContainsFunc(tables, func(id uint64) bool { return id > lost[0] }) // a crash would have lost later tables too
 	if laterTableExists || at < 0 || len(firsts[at:]) < len(lost) || slices.Contains(firsts[at:][:len(lost)], 0) {
-		return fmt.Errorf("%w: %s is missing, and no log has its data", ErrDamaged, table.IDToFilename(lost[0]))
+		return 0, fmt.Errorf("%w: %s is missing, and no log has its data", ErrDamaged, table.IDToFilename(lost[0]))
 	}
-	return nil
+	return last, nil
 }
 
 // verifyUnlisted checks the tables that are newer than all in the manifest, which Badger will
