@@ -183,7 +183,7 @@ func databaseOptions(dir string) badger.Options {
 }
 
 // Update implements Store. It returns ErrTooBig if fn writes more than 16 MiB, or more than fits in one
-// Badger transaction, which is about 10,000 rows.
+// Badger transaction, which is 13,000 rows, or 1.2 MB of keys and of values below 192 bytes.
 func (s *Badger) Update(fn func(Tx) error) error {
 	if s.db.IsClosed() { // a hung Close never releases s.update
 		return ErrClosed
@@ -209,7 +209,7 @@ func (s *Badger) Update(fn func(Tx) error) error {
 			s.known.forgetRows()
 			return err
 		}
-		s.written.Add(int64(size + len(s.writes.rows)*loggedBytesMin)) // a deletion leaves garbage too
+		s.written.Add(int64(size + max(tx.freedBytes, len(s.writes.rows)*loggedBytesMin))) // a deletion leaves garbage too
 		return nil
 	})
 }

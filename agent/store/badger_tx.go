@@ -42,6 +42,8 @@ type badgerTx struct {
 	skipTo map[string]string
 	// stagedBytes is an upper bound of what the staged rows add to Badger's write-ahead log.
 	stagedBytes int
+	// freedBytes is the known size of the values in the value log whose rows were deleted or left the log.
+	freedBytes int
 }
 
 var errEmptyKey = errors.New("agent store: empty key")
@@ -146,14 +148,14 @@ func (t *badgerTx) stage(r row, logged bool) (err error) {
 	t.stagedBytes += int(r.keyLen) + logEntryBytes
 	switch {
 	case !r.exists():
-		t.locations.forget(r.key())
+		t.freedBytes += t.locations.forget(r.key())
 		err = t.txn.Delete(r.key())
 	case logged:
 		p := t.values.Add(r.stored())
 		t.locations.put(r.key(), p)
 		err = t.txn.SetEntry(&badger.Entry{Key: r.key(), Value: p.Bytes(), UserMeta: metaPointer})
 	default:
-		t.locations.forget(r.key())
+		t.freedBytes += t.locations.forget(r.key())
 		t.stagedBytes += len(r.stored())
 		err = t.txn.Set(r.key(), r.stored())
 	}

@@ -182,24 +182,30 @@ func (s *Badger) collect(ctx context.Context, livePercent int64) (result collect
 			result.unfinished = len(unused)+len(sparse) > 0
 		}
 	}
-	if err := s.removeFiles(unused); err != nil {
+	if err := s.removeFiles(ctx, unused); err != nil {
 		return result, err
 	}
 	if err := s.moveValues(ctx, sparse); err != nil {
 		return result, err
 	}
-	return result, s.removeFiles(sparse)
+	return result, s.removeFiles(ctx, sparse)
 }
 
 // removeFiles removes files to which no committed row points, once no view can read them.
-func (s *Badger) removeFiles(files []uint32) error {
+func (s *Badger) removeFiles(ctx context.Context, files []uint32) error {
 	if len(files) == 0 {
 		return nil
 	}
-	s.commitMu.Lock()
-	older := s.views
-	s.views = new(sync.WaitGroup)
-	s.commitMu.Unlock()
+	var older *sync.WaitGroup
+	err := s.locked(ctx, func() error { // a commit is visible before its update has synced the directory
+		s.commitMu.Lock()
+		defer s.commitMu.Unlock()
+		older, s.views = s.views, new(sync.WaitGroup)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
 	older.Wait()
 	for _, file := range files {
 		if err := s.values.Remove(file); err != nil {

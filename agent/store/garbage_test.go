@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"github.com/entente-sync/entente/agent/store/valuelog"
 )
 
 // useSmallValueFiles makes the stores of a test start a new file after about every second bulk commit.
@@ -241,5 +243,51 @@ func TestRefusedCommitLeavesNoPointer(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 		check(t, s.Update(func(tx Tx) error { return hasExactly(tx, rows) }))
+	}
+}
+
+// On Windows, a file cannot be removed while a virus scanner or a backup program has it open.
+func TestCollectionRetriesAFailedRemoval(t *testing.T) {
+	useSmallValueFiles(t)
+	s := openStore(t, t.TempDir())
+	s.stopCollector()
+	check(t, errors.Join(writeRows(s, numberedRows(300, 1)), writeRows(s, numberedRows(300, 2))))
+	paths, _ := valueFiles(t, s)
+	check(t, errors.Join(s.values.Close(), os.Remove(paths[0]), os.MkdirAll(filepath.Join(paths[0], "obstacle"), 0o700)))
+	var err error
+	s.values, err = valuelog.Open(s.dir, valueFileBytes)
+	check(t, err)
+	if result, err := s.collect(t.Context(), livePercentIdle); err != nil {
+		t.Fatalf("got %+v, %v", result, err)
+	}
+	check(t, os.Remove(filepath.Join(paths[0], "obstacle")))
+	_, err = s.collect(t.Context(), livePercentIdle)
+	if left, _ := valueFiles(t, s); err != nil || len(left) != 1 {
+		t.Errorf("left: %v, error: %v", left, err)
+	}
+}
+
+// The collector runs only after enough garbage. A backlog of large rows is deleted with few written bytes.
+func TestDeletedRowsCountAsGarbage(t *testing.T) {
+	s := openStore(t, t.TempDir())
+	s.stopCollector()
+	check(t, writeRows(s, map[string][]byte{"deleted": make([]byte, 1<<20), "shrunk": make([]byte, 1<<20)}))
+	s.written.Store(0)
+	check(t, writeRows(s, map[string][]byte{"deleted": nil, "shrunk": {1}}))
+	if got := s.written.Load(); got < 2<<20 {
+		t.Errorf("counted %d bytes", got)
+	}
+}
+
+// A commit is visible before the directory entry of its write-ahead log is durable.
+func TestFailedStoreKeepsItsFiles(t *testing.T) {
+	useSmallValueFiles(t)
+	s := openStore(t, t.TempDir())
+	s.stopCollector()
+	check(t, errors.Join(writeRows(s, numberedRows(300, 1)), writeRows(s, numberedRows(300, 2))))
+	s.failed = errors.New("the directory was not synced")
+	err := s.removeFiles(t.Context(), []uint32{1})
+	if left, _ := valueFiles(t, s); !errors.Is(err, s.failed) || len(left) != 2 {
+		t.Errorf("left: %v, error: %v", left, err)
 	}
 }

@@ -27,4 +27,12 @@ func (l locations) put(key []byte, p valuelog.Pointer) {
 	}
 }
 
-func (l locations) forget(key []byte) { delete(l, maphash.Bytes(hashSeed, key)) }
+// forget removes the pointer of key and returns the size of its value, or 0 if there was none.
+func (l locations) forget(key []byte) int {
+	hash := maphash.Bytes(hashSeed, key)
+	p, ok := l[hash]
+	if ok {
+		delete(l, hash)
+	}
+	return int(p.Size)
+}

@@ -222,7 +222,8 @@ func (l *Log) FullFiles() (map[uint32]int64, error) {
 	return sizes, nil
 }
 
-// Remove deletes one of the FullFiles. The file may reappear after a power loss.
+// Remove deletes one of the FullFiles. The file may reappear after a power loss. If it cannot be deleted
+// now, as on Windows while another program has it open, it stays one of the FullFiles.
 func (l *Log) Remove(file uint32) error {
 	l.mu.Lock()
 	f := l.files[file]
@@ -231,7 +232,17 @@ func (l *Log) Remove(file uint32) error {
 	if err := f.Close(); err != nil { // first, because Windows cannot delete an open file
 		return err
 	}
-	return os.Remove(f.Name())
+	if err := os.Remove(f.Name()); err == nil || errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	f, err := os.Open(f.Name())
+	if err != nil {
+		return nil //nolint:nilerr // the file is only garbage, and the next Open lists it again
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.files[file] = f
+	return nil
 }
 
 // Close closes the files.
