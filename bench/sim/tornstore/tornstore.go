@@ -1,6 +1,6 @@
 // Package tornstore wraps a real agent store so that a simulated crash becomes a power loss
 // during a commit, in which only some sectors of the update are written. Only the database's
-// write-ahead logs survive. They contain all data, because no simulator run fills a memtable.
+// write-ahead logs and the value log survive. They contain all data, because no simulator run fills a memtable.
 package tornstore
 
 import (
@@ -92,10 +92,25 @@ func (s *Store) Update(fn func(store.Tx) error) error {
 		return err
 	}
 	s.logs[path] = s.tear(before, after)
+	if err := s.saveValueLog(); err != nil {
+		return err
+	}
 	if err := s.start(); err != nil {
 		return err
 	}
 	return ErrCrash
+}
+
+// saveValueLog saves the files of the value log. They are never torn, because the store syncs them
+// before it writes the write-ahead log.
+func (s *Store) saveValueLog() error {
+	paths, err := filepath.Glob(filepath.Join(s.dir, "db", "*.values"))
+	for _, path := range paths {
+		if s.logs[path], err = os.ReadFile(path); err != nil {
+			return err
+		}
+	}
+	return err
 }
 
 // maxLogBytes is more than any run writes.
