@@ -229,6 +229,9 @@ func (a *Agent) readSelection(s *system) connectors.Selection {
 	return sel
 }
 
+// maxHintsPerStep keeps the queue rows of one step within a transaction.
+const maxHintsPerStep = 512
+
 // Hint makes the systems of a connection read the hinted records, or poll if a
 // hint names no record. It blocks until the hints are stored. Call it only while
 // Run is running.
@@ -252,13 +255,12 @@ func (a *Agent) Hint(connection string, hints []connectors.Hint) error {
 				revisions[h.Key] = "" // the hints disagree, and revisions cannot be ordered
 			}
 		}
-		if len(keys) == 0 {
-			continue
-		}
-		if err := a.engine.Step(func(now int64) event.Event {
-			return event.Hinted{NowMillis: now, System: s.Name, Keys: keys, Revisions: revisions}
-		}); err != nil {
-			return err
+		for part := range slices.Chunk(keys, maxHintsPerStep) {
+			if err := a.engine.Step(func(now int64) event.Event {
+				return event.Hinted{NowMillis: now, System: s.Name, Keys: part, Revisions: revisions}
+			}); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

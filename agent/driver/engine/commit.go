@@ -16,6 +16,13 @@ import (
 // single step may nearly fill a transaction by itself.
 const txBytesMax = 512 << 10
 
+// The store also limits the number of rows. A transaction certainly fits if its keys and values, with
+// rowOverheadBytes for each written or deleted row, stay below safeBytesMax.
+const (
+	rowOverheadBytes = 96
+	safeBytesMax     = 1 << 20
+)
+
 // An open transaction accepts newly queued steps only up to these limits, for two reasons. The
 // caller of its first step waits for all of them. And the uplink submits acks and feed batches one
 // at a time, so they get one step per transaction, and would fall behind the ops that the reads of
@@ -113,7 +120,7 @@ func (e *Engine) run(tx store.Tx, writes *countingTx, c *call) (err error) {
 	if c.effects, err = core.Step(tx, e.config.Core, c.event); err != nil {
 		return err
 	}
-	if c.readsStarted || writes.bytes >= txBytesMax {
+	if c.readsStarted || writes.bytes >= txBytesMax || writes.bytes+writes.overhead >= safeBytesMax {
 		return nil
 	}
 	c.readsStarted = true
@@ -167,10 +174,17 @@ func (e *Engine) stopErr() error {
 // countingTx counts the bytes written.
 type countingTx struct {
 	store.Tx
-	bytes int
+	bytes    int
+	overhead int // rowOverheadBytes for each row, and the keys of deleted rows
 }
 
 func (c *countingTx) Set(key, value []byte) error {
 	c.bytes += len(key) + len(value)
+	c.overhead += rowOverheadBytes
 	return c.Tx.Set(key, value)
+}
+
+func (c *countingTx) Delete(key []byte) error {
+	c.overhead += len(key) + rowOverheadBytes
+	return c.Tx.Delete(key)
 }

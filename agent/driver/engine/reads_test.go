@@ -101,3 +101,24 @@ func TestOversizeResultsAreSplit(t *testing.T) {
 		t.Errorf("%d steps, want 4: %v", steps, err)
 	}
 }
+
+// The store also limits the number of rows, which a step can exceed with few bytes.
+func TestResultsWithManySmallRowsAreSplit(t *testing.T) {
+	disk, err := store.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer disk.Close()
+	e := newReadingEngine(t, &faultyStore{Store: disk}, func(connectors.Key) {})
+	var results event.Results
+	for part := range 7 {
+		hinted := event.Hinted{System: "tracker"}
+		for i := range 1000 {
+			hinted.Keys = append(hinted.Keys, connectors.Key(strconv.Itoa(part*1000+i)))
+		}
+		results.Events = append(results.Events, hinted)
+	}
+	if err := e.Step(func(int64) event.Event { return results }); err != nil {
+		t.Error(err)
+	}
+}
