@@ -196,7 +196,9 @@ func (mg *merger) checkStorage(p *pactState, b *budget, op *crdt.Op) Reason {
 	loc := p.table.Locate(&op.Key)
 	orphan := loc.Record == 0 || !p.table.HasLifecycle(loc.Record) && op.Key.Field != crdt.FieldLifecycle
 	privileged := op.Key.Record == crdt.LeaseRecord() || p.isDelete(loc, op)
-	if loc.Row != 0 && mg.replacesWithoutConflict(p, loc, op) {
+	// A smaller batch of amendments omits those that moved to earlier ops, which a full site has not stored.
+	_, _, amends := op.Key.Field.AmendmentsOf()
+	if loc.Row != 0 && (!amends || u.Code == "") && mg.replacesWithoutConflict(p, loc, op) {
 		owner, old := p.owner(loc.Row)
 		privileged = privileged || size < old
 		if owner == u && !p.keepsHistory(&op.Key) {
