@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/quota"
 )
 
 // newBulkWorld returns a world without histories in which acme has shared n records. They have the
@@ -147,5 +148,68 @@ func TestOldBatchesAreEmptied(t *testing.T) {
 	w.runUntilIdle()
 	if n := w.countBatches("acme"); n != 1 {
 		t.Errorf("%d batches after a step with all records", n)
+	}
+}
+
+// wantRevertSurvivesLostStore checks that acme's rebuilt store captures an edit that sets a title back to
+// "second". An outdated amendment would hide that edit.
+func (w *world) wantRevertSurvivesLostStore(key connectors.Key) {
+	w.t.Helper()
+	w.sites[0].edit(key, "title", "second")
+	w.sites[0].loseStore()
+	w.runUntilIdle()
+	w.sites[1].wantField(key, "title", "second")
+}
+
+func TestReissuedBatchStaysOlder(t *testing.T) {
+	w, keys := newBulkWorld(t, 2, 8)
+	acme := w.sites[0]
+	acme.editAtOnce(keys, "title", "second")
+	all := acme.outbox()
+	batch := all[len(all)-1].Op.ID()
+	w.hub.refused[batch] = quota.CodeFreed
+	for _, e := range all[:len(all)-1] {
+		w.hub.publish(e, w.now)
+	}
+	w.hub.authors[batch.Author] = batch.Seq
+	acme.editAtOnce(keys[4:], "title", "third") // with another carrier, before the refusal arrives
+	w.runUntilIdle()
+	w.wantRevertSurvivesLostStore(keys[7])
+}
+
+func TestBatchOfRenamedAgentIsNewer(t *testing.T) {
+	w, keys := newBulkWorld(t, 2, 8)
+	acme := w.sites[0]
+	acme.editAtOnce(keys, "title", "second")
+	w.runUntilIdle()
+	w.sites = append(w.sites, &site{name: "acme", cfg: new(*acme.cfg)})
+	acme.cfg.Agent = "backup" // sorts before "main"
+	w.listAgents(w.sites[:2]...)
+	w.sites = w.sites[:2]
+	acme.loseStore()
+	w.runUntilIdle()
+	acme.editAtOnce(keys[4:], "title", "third")
+	w.runUntilIdle()
+	w.wantRevertSurvivesLostStore(keys[7])
+}
+
+// A record that leads every bulk change would collect the amendments of all others until its batch is full.
+func TestFullBatchDoesNotEndBatching(t *testing.T) {
+	const leading, perStep = 3, 100
+	w, keys := newBulkWorld(t, 2, leading)
+	w.sites = w.sites[:1]
+	acme := w.sites[0]
+	for step := range 6 {
+		keys = keys[:leading]
+		for range perStep {
+			keys = append(keys, acme.createRecord("", "first"))
+		}
+		acme.editAtOnce(keys[leading:], "title", "shared")
+		w.runUntilIdle()
+		before := len(acme.outbox())
+		acme.editAtOnce(keys, "title", fmt.Sprint("edit ", step))
+		if n := len(acme.outbox()) - before - len(keys); n > leading+1 {
+			t.Fatalf("step %d has %d ops for checkpoints", step, n)
+		}
 	}
 }

@@ -12,7 +12,6 @@
 package amendments
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -20,13 +19,14 @@ import (
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// batchBytesMax limits the size up to which a batch takes new amendments. Moved ones may double it.
+// batchBytesMax limits the size of a batch. The last amendment that is added may exceed it.
 const batchBytesMax = 24 << 10
 
 // Add adds the amendment of a record to the step's batch, and reports whether it did. If not, the caller
@@ -58,7 +58,7 @@ func absorbBatchOf(t *txn.Txn, system string, b *checkpoint.Batch, id crdt.Recor
 	if id == b.Carrier || slices.Contains(b.Emptied, id) {
 		return nil
 	}
-	_, old, err := load(t, system, id)
+	old, err := load(t, system, id)
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func absorbBatchOf(t *txn.Txn, system string, b *checkpoint.Batch, id crdt.Recor
 		}
 	}
 	switch {
-	case size > batchBytesMax && !b.Carrier.IsZero():
+	case size > batchBytesMax, b.Carrier.IsZero() && size > batchBytesMax/2: // leave room for the step's amendments
 		return nil
 	case b.Carrier.IsZero():
 		b.Carrier = id
@@ -97,7 +97,11 @@ func Publish(t *txn.Txn) error {
 		if b.Carrier.IsZero() {
 			continue
 		}
-		if err := emit(t, system, b.Carrier, b.Value()); err != nil {
+		st, err := outbox.GetState(t.Tx, t.PactOf(system).Name)
+		if err != nil {
+			return err
+		}
+		if err := emit(t, system, b.Carrier, b.Value(t.Self.Incarnation, st.Next)); err != nil {
 			return err
 		}
 		for _, id := range b.Emptied { // last, so that the hub always has each amendment
@@ -131,27 +135,27 @@ func registerKey(t *txn.Txn, system string, carrier crdt.RecordID) crdt.Key {
 	return crdt.Key{Pact: p.Name, Type: p.Record, Record: carrier, Field: crdt.AmendmentsField(t.Config.Site, system)}
 }
 
-// load returns the op in the register of a carrier, and its batch, which is null if there is no readable one.
-func load(t *txn.Txn, system string, carrier crdt.RecordID) (op crdt.OpID, batch value.Value, err error) {
+// load returns the batch of a carrier, which is null if there is no readable one.
+func load(t *txn.Txn, system string, carrier crdt.RecordID) (batch value.Value, err error) {
 	r, err := t.DesiredRegister(registerKey(t, system, carrier))
 	if err == nil && !r.IsZero() {
 		batch, _ = t.LinkKey().Open(&r.Op)
 	}
-	return r.Op.ID(), batch, err
+	return batch, err
 }
 
-// find returns the amendment of a record that a carrier has published, or nil, and the op that has it.
-func find(t *txn.Txn, system string, carrier, id crdt.RecordID) (checkpoint.Amendment, crdt.OpID, error) {
+// find returns the amendment of a record that a carrier has published, or nil, and the batch that has it.
+func find(t *txn.Txn, system string, carrier, id crdt.RecordID) (checkpoint.Amendment, value.Value, error) {
 	if carrier.IsZero() {
-		return nil, crdt.OpID{}, nil
+		return nil, value.Null(), nil
 	}
-	op, batch, err := load(t, system, carrier)
+	batch, err := load(t, system, carrier)
 	for record, a := range checkpoint.Amendments(batch) {
 		if record == id {
-			return a, op, nil
+			return a, batch, nil
 		}
 	}
-	return nil, crdt.OpID{}, err
+	return nil, value.Null(), err
 }
 
 // Apply returns c, the checkpoint in the op link, with the record's current amendment.
@@ -169,7 +173,7 @@ func Apply(t *txn.Txn, system string, sh *shadow.Record, c *checkpoint.Checkpoin
 // Receive indexes the batch that the feed has delivered for a carrier, for those of its records whose
 // shadows are lost or stale.
 func Receive(t *txn.Txn, system string, carrier crdt.RecordID) error {
-	_, batch, err := load(t, system, carrier)
+	batch, err := load(t, system, carrier)
 	if err != nil {
 		return err
 	}
@@ -216,12 +220,12 @@ func Recover(t *txn.Txn, system string, sh *shadow.Record) error {
 
 // newerCarrier returns a, unless b has published a newer amendment of the record id.
 func newerCarrier(t *txn.Txn, system string, id, a, b crdt.RecordID) (crdt.RecordID, error) {
-	_, opB, err := find(t, system, b, id)
-	if err != nil || opB.IsZero() {
+	_, batchB, err := find(t, system, b, id)
+	if err != nil || batchB.IsNull() {
 		return a, err
 	}
-	_, opA, err := find(t, system, a, id)
-	if cmp.Or(opA.Author.Compare(opB.Author), cmp.Compare(opA.Seq, opB.Seq)) < 0 {
+	_, batchA, err := find(t, system, a, id)
+	if batchA.IsNull() || checkpoint.IsOlderBatch(batchA, batchB) {
 		return b, err
 	}
 	return a, err

@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"bytes"
+	"encoding/binary"
 	"iter"
 	"slices"
 
@@ -87,21 +88,33 @@ func (b *Batch) Put(record crdt.RecordID, a Amendment) {
 	b.amendments[record], b.size = a, b.size+a.EntrySize()
 }
 
-// Value returns the value of the op: checkpointVersion, then each record's ID and its amendment as a string.
-func (b *Batch) Value() value.Value {
-	out := append(make([]byte, 0, 1+b.size), checkpointVersion)
+// headerBytes is the size of the start of a batch's value, before its entries.
+const headerBytes = 1 + 8 + 8
+
+// Value returns the value of the op: checkpointVersion, the agent's incarnation and the op's position in the
+// outbox as big-endian numbers of 8 bytes, then each record's ID and its amendment as a string.
+func (b *Batch) Value(incarnation, position uint64) value.Value {
+	out := append(make([]byte, 0, headerBytes+b.size), checkpointVersion)
+	out = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(out, incarnation), position)
 	for _, record := range b.records {
 		out = protowire.AppendBytes(append(out, record[:]...), b.amendments[record])
 	}
 	return value.Bytes(out)
 }
 
+// IsOlderBatch reports whether a was collected before b. Both are results of [Batch.Value], so their headers
+// decide. The IDs of their ops could not, because a refused op is reissued after newer ones.
+func IsOlderBatch(a, b value.Value) bool { return bytes.Compare(a.AsBytes(), b.AsBytes()) < 0 }
+
 // Amendments returns the entries in the result of [Batch.Value], as far as they are valid.
 func Amendments(batch value.Value) iter.Seq2[crdt.RecordID, Amendment] {
 	return func(yield func(crdt.RecordID, Amendment) bool) {
 		const idBytes = len(crdt.RecordID{})
-		rest, ok := bytes.CutPrefix(batch.AsBytes(), []byte{checkpointVersion})
-		for ok && len(rest) > idBytes {
+		rest := batch.AsBytes()
+		if len(rest) < headerBytes || rest[0] != checkpointVersion {
+			return
+		}
+		for rest = rest[headerBytes:]; len(rest) > idBytes; {
 			a, n := protowire.ConsumeBytes(rest[idBytes:])
 			if n < 0 || !yield(crdt.RecordID(rest), a) {
 				return
