@@ -23,9 +23,19 @@ type system struct {
 
 func newSystem(d simkit.Definition) *system {
 	s := &system{}
-	s.Server = simkit.New(d, simkit.Config{Quota: -1, Now: func() time.Time { return time.Now().Add(time.Duration(s.offset.Load())) }})
+	s.Server = simkit.New(d, simkit.Config{Quota: -1, Now: s.now})
 	s.http = httptest.NewServer(s.Server)
 	return s
+}
+
+// now is the simulator's clock. It skips whole seconds. Jira Data Center's connector takes such a time for
+// a rounded one, and reads the issue at every poll for two seconds, which pollUntilQuiet would multiply.
+func (s *system) now() time.Time {
+	now := time.Now().Add(time.Duration(s.offset.Load()))
+	if now.UnixMilli()%1000 == 0 {
+		return now.Add(time.Millisecond)
+	}
+	return now
 }
 
 func (s *system) close() {
