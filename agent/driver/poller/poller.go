@@ -42,7 +42,7 @@ const (
 	// time since the last change, within Poll and IdlePoll.
 	idleFraction = 10
 	// maxItemsPerStep keeps a large page within the limits of one transaction.
-	maxItemsPerStep = 1000
+	maxItemsPerStep = 500
 	// maxRecordsPerStep is the limit if the core syncs the records in that step.
 	maxRecordsPerStep = 125
 	// stepsPerTurn is how many steps of a page the engine gets at once. It handles acks and the feed in
