@@ -31,8 +31,8 @@ const (
 	// reading its pointers stays cheap in relation to its updates.
 	collectAfterIdleBytes = 8 << 20
 	collectAfterBusyBytes = 512 << 20
-	// One collection moves at most moveBytesMax, in commits of moveCommitBytes.
-	moveBytesMax    = 256 << 20
+	// One collection moves up to moveBytesMin or a quarter of the live bytes, in commits of moveCommitBytes.
+	moveBytesMin    = 256 << 20
 	moveCommitBytes = 512 << 10
 )
 
@@ -113,44 +113,59 @@ func (s *Badger) startCollector() {
 func (s *Badger) runCollector(ctx context.Context) error {
 	tick := time.NewTicker(collectInterval)
 	defer tick.Stop()
-	var last collection
-	sinceIdle, sinceAny := int64(collectAfterIdleBytes), int64(0) // an earlier run may have left garbage
+	plan := schedule{sinceThorough: collectAfterIdleBytes} // an earlier run may have left garbage
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
 		}
-		written := s.written.Swap(0)
-		sinceIdle, sinceAny = sinceIdle+written, sinceAny+written
-		thorough := written < idleBytesMax || s.spareBytes() < last.live+sinceIdle
-		livePercent := int64(livePercentBusy)
-		if thorough && (last.unfinished || sinceIdle >= max(collectAfterIdleBytes, last.live/8)) {
-			livePercent, sinceIdle = livePercentIdle, 0
-		} else if sinceAny < max(collectAfterBusyBytes, last.live) {
+		livePercent := plan.next(s.written.Swap(0), s.freeBytes())
+		if livePercent == 0 {
 			continue
 		}
-		sinceAny = 0
 		var err error
-		if last, err = s.collect(ctx, livePercent); err != nil && !errors.Is(err, ErrDiskFull) {
+		if plan.last, err = s.collect(ctx, livePercent); err != nil && !errors.Is(err, ErrDiskFull) {
 			return err
 		}
 	}
 }
 
-// spareBytes returns the free disk space that a collection may use.
-func (s *Badger) spareBytes() int64 {
+// schedule decides when to collect.
+type schedule struct {
+	last                    collection
+	sinceAny, sinceThorough int64 // bytes written since the last collection, and since the last with livePercentIdle
+}
+
+// next records the bytes written in one collectInterval. It returns the livePercent of the collection that is
+// due, or 0. A busy store is collected like an idle one if it may have more garbage than the disk has free bytes.
+func (p *schedule) next(written, free int64) (livePercent int64) {
+	p.sinceAny, p.sinceThorough = p.sinceAny+written, p.sinceThorough+written
+	thorough := written < idleBytesMax || free < p.last.garbage+p.sinceAny
+	switch {
+	case thorough && (p.last.unfinished || p.sinceThorough >= max(collectAfterIdleBytes, p.last.live/8)):
+		p.sinceAny, p.sinceThorough = 0, 0
+		return livePercentIdle
+	case p.sinceAny >= max(collectAfterBusyBytes, p.last.live):
+		p.sinceAny = 0
+		return livePercentBusy
+	}
+	return 0
+}
+
+// freeBytes returns the free disk space, which is unlimited if it is unknown.
+func (s *Badger) freeBytes() int64 {
 	free, total, err := s.space(s.dir)
 	if err != nil || total == 0 {
 		return math.MaxInt64
 	}
-	return free / 4
+	return free
 }
 
 // collection is the result of one collection.
 type collection struct {
-	live       int64 // bytes in the value log
-	unfinished bool  // it removed files, and had to leave others
+	live, garbage int64 // bytes that it has left in the value log
+	unfinished    bool  // it removed files, and had to leave others
 }
 
 // collect removes files of the value log of which less than livePercent is live, the emptiest first.
@@ -169,16 +184,18 @@ func (s *Badger) collect(ctx context.Context, livePercent int64) (result collect
 	}
 	result.live = live
 	var unused, sparse []uint32
-	budget := min(moveBytesMax, s.spareBytes())
+	budget := min(max(moveBytesMin, live/4), s.freeBytes()/4)
 	byUse := func(a, b uint32) int { return cmp.Compare(uses[a].bytes, uses[b].bytes) }
 	for _, file := range slices.SortedFunc(maps.Keys(sizes), byUse) {
 		switch used := uses[file].bytes; {
 		case used == 0:
 			unused = append(unused, file)
 		case used*100 >= sizes[file]*livePercent:
+			result.garbage += sizes[file] - used
 		case used <= budget:
 			sparse, budget = append(sparse, file), budget-used
 		default:
+			result.garbage += sizes[file] - used
 			result.unfinished = len(unused)+len(sparse) > 0
 		}
 	}

@@ -291,3 +291,25 @@ func TestFailedStoreKeepsItsFiles(t *testing.T) {
 		t.Errorf("left: %v, error: %v", left, err)
 	}
 }
+
+func TestSchedule(t *testing.T) {
+	const mib, gib = 1 << 20, 1 << 30
+	large := collection{live: 3 * gib, garbage: 4 * gib}
+	for name, c := range map[string]struct {
+		schedule
+		written, free, want int64
+	}{
+		"idle and clean":              {schedule{}, 0, gib, 0},
+		"idle after a bulk change":    {schedule{sinceThorough: 20 * mib}, 0, gib, livePercentIdle},
+		"idle, with files left":       {schedule{last: collection{unfinished: true}}, 0, gib, livePercentIdle},
+		"idle, large, few changes":    {schedule{last: large, sinceThorough: 20 * mib}, 0, gib, 0},
+		"busy":                        {schedule{}, 100 * mib, gib, 0},
+		"busy for long":               {schedule{sinceAny: 500 * mib}, 100 * mib, gib, livePercentBusy},
+		"busy and large":              {schedule{last: large, sinceAny: gib, sinceThorough: 8 * gib}, 100 * mib, 9 * gib, 0},
+		"busy, with little free disk": {schedule{last: large, sinceThorough: gib}, 100 * mib, 4 * gib, livePercentIdle},
+	} {
+		if got := c.next(c.written, c.free); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
+}
