@@ -26,7 +26,6 @@ const (
 	agentMemoryBytes   = 160 << 20
 	agentGCPercent     = 400
 	agentOverheadBytes = 16 << 20 // stacks and the runtime's own data
-	maxHeadroomPercent = 20       // of a live heap that comes close to the limit
 )
 
 // settleTicks is the number of idle ticks after a busy one at which memory is released. The store
@@ -119,7 +118,7 @@ func hubGCPercent(live uint64) int {
 
 // agentMemoryLimit returns an agent's soft memory limit for a live heap of the given size.
 func agentMemoryLimit(live uint64) int64 {
-	return int64(max(agentMemoryBytes, live+live*uint64(min(gcPercent(live), maxHeadroomPercent))/100+agentOverheadBytes))
+	return int64(max(agentMemoryBytes, live+live*uint64(gcPercent(live))/100+agentOverheadBytes))
 }
 
 // shouldRelease records a tick, and reports whether the process is nearly idle and a full collection may
