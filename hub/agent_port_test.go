@@ -198,13 +198,14 @@ func TestMoreStreamsThanAllowed(t *testing.T) {
 	p := newPortFixture(t)
 	checkStateUnchanged(t, p.c, func() {
 		r := dialRaw(t, p.c, p.leader, acme)
-		for range 65 { // without a request, each stream stays open
+		const allowed = wire.MaxPacts + 64
+		for range allowed + 1 { // without a request, each stream stays open
 			if _, err := r.open("Subscribe"); err != nil {
 				t.Fatal(err)
 			}
 		}
-		r.readUntil("refusal of the 65th", func(f http2.Frame) bool {
-			return isReset(http2.ErrCodeRefusedStream)(f) && f.Header().StreamID == 2*64+1 // clients use odd stream IDs
+		r.readUntil("refusal of the last one", func(f http2.Frame) bool {
+			return isReset(http2.ErrCodeRefusedStream)(f) && f.Header().StreamID == 2*allowed+1 // clients use odd stream IDs
 		})
 		p.checkServing()
 	})
