@@ -19,6 +19,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -98,6 +99,8 @@ type connection struct {
 	pubsubTokens *auth.TokenSource
 	// pollers counts the objects whose Changes method was called.
 	pollers atomic.Int64
+	// leadFollowers maps each watched Contact *object to its func(); see followLeads.
+	leadFollowers sync.Map
 
 	self    cache.Value[identity]
 	users   cache.Map[string, connectors.Actor] // by id

@@ -27,8 +27,9 @@ const (
 
 // Watch implements connectors.Watcher with Change Data Capture. It does not replay
 // missed events, because polling finds their changes. Without Options.PubSubURL it
-// only waits for ctx to end.
+// only reports the changes of leads to contacts; see followLeads.
 func (o *object) Watch(ctx context.Context, notify func()) error {
+	o.followLeads(ctx, notify)
 	if o.pubsubURL == nil {
 		<-ctx.Done()
 		return &connectors.Error{Class: connectors.ClassUnavailable, System: o.env.Name, Op: opWatch, Err: ctx.Err()}
