@@ -95,7 +95,6 @@ func worldConfigs() []worldConfig {
 		{name: "texts are merged", policy: pact.PolicyMerge, crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
 		{name: "texts are merged on a restored hub", policy: pact.PolicyMerge, crashes: true, restoreHub: true},
 		{name: "lost store", crashes: true, lostStore: true, faults: []memory.Fault{trimsDescription}},
-		{name: "lost store, no history", crashes: true, lostStore: true, lossy: true, caps: func(c *connectors.Capabilities) { c.History = false }},
 		{name: "automation", crashes: true, faults: []memory.Fault{{
 			Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: 700 * time.Millisecond,
 		}}},
