@@ -300,6 +300,26 @@ func TestOptOutBoolean(t *testing.T) {
 	})
 }
 
+// The agent receives another consent before it reads that a user has cleared the opt-out.
+func TestClearedOptOutAfterAConcurrentEdit(t *testing.T) {
+	for _, edits := range [][]value.Value{{subscribed}, {subscribed, unsubscribed}} {
+		w := newContactWorld(t, 1, memory.All(), consentRule, optOutRule)
+		mailer, crm := w.sites[0], w.sites[1]
+		crm.createAnn("opted_out", value.Bool(true))
+		w.runUntilIdle()
+		for _, consent := range edits {
+			mailer.setAnn("consent", consent)
+			mailer.readAndPublish(ann)
+		}
+		crm.setAnn("opted_out", value.Bool(false))
+		crm.applyFeedOnly()
+		w.runUntilIdle()
+		last := edits[len(edits)-1]
+		mailer.wantAnn("consent", last)
+		crm.wantAnn("opted_out", value.Bool(last.Equal(unsubscribed)))
+	}
+}
+
 // The systems of one agent sync with each other while the hub is unreachable.
 func TestConsentInTwoSystemsOfOneAgent(t *testing.T) {
 	for _, order := range [][]string{{"desk", "mailer"}, {"mailer", "desk"}} {

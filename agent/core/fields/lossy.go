@@ -18,6 +18,9 @@ import (
 // value. It applies the edit to the shadow's version if that is still current. Otherwise it returns
 // val, the value mapped from the local fields alone.
 func mergeLossyEdit(t *txn.Txn, rc *record.Context, f crdt.Field, sh shadow.Field, observed model.Tuple, val value.Value, want *crdt.Register) (value.Value, *model.Problem) {
+	if m, ok := rc.Sys.Binding.(model.Merger); ok && sh.Observed != "" && isConsent(rc, f) {
+		return m.Merge(f, value.Null(), sh.Observed.Tuple(), observed) // a cleared opt-out is an opt-in, whatever the pact has now
+	}
 	if hasUnmappedPerson(rc, f, observed) || sh.Observed == "" || want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
