@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 	"github.com/dgraph-io/ristretto/v2/z"
 
-	"github.com/entente-sync/entente/agent/store/valuelog"
+	"github.com/entente-sync/entente/agent/store/rowlog"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
@@ -54,39 +55,43 @@ const (
 	levelZeroTablesMax = levelZeroTables + 3
 )
 
-// A commit of at least bulkBytesMin stores its rows of at least loggedBytesMin in the value log, where no
-// compaction copies them. That takes a second sync, which would only delay a small commit.
-const (
-	bulkBytesMin   = 64 << 10
-	loggedBytesMin = 192
-	commitBytesMax = 16 << 20
-)
+// commitBytesMax leaves room in a frame of the log for the header and checksum of the last row.
+const commitBytesMax = rowlog.FrameBytesMax - 64
 
-// valueFileBytes is the size of a file of the value log. Tests lower it.
-var valueFileBytes int64 = 32 << 20
+// logFileBytes is the size of a file of the row log. Tests lower it.
+var logFileBytes int64 = 32 << 20
 
-// Badger is a Store in a directory. Every Update is synced before it returns.
+// Badger is a Store in a directory. Every Update is synced before it returns. The rows are in a
+// [rowlog.Log], and a Badger database is their ordered index.
 type Badger struct {
-	dir      string // of the database
+	dir      string // of the database and the log
 	space    badgerdir.SpaceFunc
 	db       *badger.DB
-	values   *valuelog.Log
+	log      *rowlog.Log
 	builders *z.AllocatorPool
 
 	stopCollector func()
-	written       atomic.Int64 // about the garbage that updates have caused since the collector last checked
+	written       atomic.Int64 // bytes that updates have written since the collector last checked
 
-	// commitMu makes a View's snapshot and the two fields below belong to the same commit.
-	commitMu   sync.RWMutex
-	viewStarts []scanStart     // a copy of known.starts; replaced, never modified
-	views      *sync.WaitGroup // the running views that began after the last removal of files
+	// viewMu makes a view's snapshot of Badger no newer than the two fields below.
+	viewMu    sync.RWMutex
+	committed *committed
+	views     *sync.WaitGroup // the running views that began after the last removal of files
 
-	update chan struct{} // held by the running update; guards the fields below
-	known  *shortcuts
-	writes writeSet // empty between updates
-	syncer dirSyncer
-	guard  badgerdir.Guard
-	failed error // set when the files may differ from the state in memory
+	update       chan struct{} // held by the running update; guards the fields below
+	index        *index
+	moves        []move          // memory for updateTx.moves
+	checkpointed rowlog.Position // Badger has all commits before it
+	backlog      backlog
+	syncer       dirSyncer
+	guard        badgerdir.Guard
+	failed       error // set when the files may differ from the state in memory
+}
+
+// committed is the part of the index that views need, as of the last commit. It is never modified.
+type committed struct {
+	changes changes
+	starts  startList
 }
 
 // Open opens or creates the store in dir. Only one process may have it open. Open verifies the
@@ -134,9 +139,6 @@ func (s *Badger) openVerified() error {
 	if err := s.open(); err != nil {
 		return err
 	}
-	if err := s.verifyValues(); err != nil {
-		return errors.Join(err, s.Close())
-	}
 	s.startCollector()
 	return nil
 }
@@ -147,15 +149,22 @@ func (s *Badger) open() error {
 	if err != nil {
 		return err
 	}
-	values, err := valuelog.Open(s.dir, valueFileBytes)
+	log, err := rowlog.Open(s.dir, logFileBytes)
 	if err != nil {
 		return errors.Join(fmt.Errorf("agent store: %w", err), db.Close())
 	}
-	s.db, s.values, s.builders, s.known, s.viewStarts = db, values, builderPool(db), &shortcuts{locations: locations{}}, nil
+	s.db, s.log, s.builders = db, log, builderPool(db)
+	s.index, s.checkpointed, s.backlog = &index{liveBytes: map[uint32]int64{}}, rowlog.Position{}, backlog{}
 	s.syncer = dirSyncer{dir: s.dir, release: func() {}}
 	s.guard = badgerdir.Guard{Dir: s.dir, Space: s.space}
-	if err := errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(filepath.Dir(s.dir))); err != nil {
-		return errors.Join(fmt.Errorf("agent store: %w", err), s.Close())
+	if err = errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(filepath.Dir(s.dir))); err != nil {
+		err = fmt.Errorf("agent store: %w", err)
+	} else {
+		err = s.load()
+	}
+	if err != nil {
+		s.failed = err // so that Close makes no checkpoint
+		return errors.Join(err, s.Close())
 	}
 	return nil
 }
@@ -176,41 +185,21 @@ func databaseOptions(dir string) badger.Options {
 		WithBlockCacheSize(0). // the data files are memory-mapped and uncompressed
 		WithMetricsEnabled(false).
 		WithNumCompactors(2).
-		WithValueThreshold(2 * bulkBytesMin). // leaves Badger's own value log unused
+		WithValueThreshold(1 << 10). // leaves Badger's own value log unused
 		WithValueLogFileSize(1 << 20).
 		WithCompression(options.None).
 		WithDetectConflicts(false) // updates are serialized
 }
 
-// Update implements Store. It returns ErrTooBig if fn writes more than 16 MiB, or more than fits in one
-// Badger transaction, which is 13,000 rows, or 1.2 MB of keys and of values below 192 bytes.
+// Update implements Store. It returns ErrTooBig if fn writes more than 16 MiB.
 func (s *Badger) Update(fn func(Tx) error) error {
 	if s.db.IsClosed() { // a hung Close never releases s.update
 		return ErrClosed
 	}
 	return s.locked(context.Background(), func() error {
-		tx := s.beginUpdate()
-		defer tx.discard()
-		defer s.writes.reset()
-		if err := fn(tx); err != nil {
-			return err
-		}
-		tx.closeIterator()
-		size := s.writes.size()
-		if size > commitBytesMax {
-			return ErrTooBig
-		}
-		defer s.values.Discard()
-		err := tx.stageWrites(size >= bulkBytesMin)
-		if err == nil {
-			err = s.commit(tx, size)
-		}
-		if err != nil {
-			s.known.forgetRows()
-			return err
-		}
-		s.written.Add(int64(size + max(tx.freedBytes, len(s.writes.rows)*loggedBytesMin))) // a deletion leaves garbage too
-		return nil
+		size, err := s.runUpdate(func(tx *updateTx) error { return fn(tx) })
+		s.written.Add(int64(size))
+		return err
 	})
 }
 
@@ -232,38 +221,59 @@ func (s *Badger) locked(ctx context.Context, fn func() error) error {
 }
 
 // beginUpdate returns a transaction that can write. The caller must hold s.update.
-func (s *Badger) beginUpdate() *badgerTx {
-	if s.syncer.isFlushing() {
-		awaitCompactions(s.db)
-	}
-	return &badgerTx{txn: s.db.NewTransaction(true), values: s.values, writes: &s.writes, skipTo: map[string]string{}, shortcuts: s.known}
+func (s *Badger) beginUpdate() *updateTx {
+	tx := &updateTx{log: s.log, index: s.index, moves: s.moves[:0]}
+	tx.viewTx = viewTx{db: s.db, changes: &s.index.changes, starts: tx, read: s.log.ReadLatest}
+	return tx
 }
 
-// commit makes the staged rows of tx durable. size is an upper bound of their bytes.
-func (s *Badger) commit(tx *badgerTx, size int) error {
-	if tx.stagedBytes > 0 {
-		if err := s.guard.Reserve(s.syncer.activeLog(), int64(tx.stagedBytes+logEntryBytes), int64(size)); err != nil {
-			return err
+// runUpdate commits the writes of fn, and returns their size. The caller must hold s.update.
+func (s *Badger) runUpdate(fn func(*updateTx) error) (size int, err error) {
+	if s.backlog.isFull() {
+		if err := s.checkpoint(); err != nil {
+			return 0, err
 		}
 	}
-	if err := s.values.Commit(); atomicfile.IsNoSpace(err) {
-		return fmt.Errorf("%w: %w", ErrDiskFull, err)
+	tx := s.beginUpdate()
+	defer tx.discard()
+	defer tx.rollBack(&s.committed.changes) // also after a panic
+	if err := cmp.Or(fn(tx), tx.failed); err != nil {
+		return 0, err
+	}
+	if size = s.log.PendingBytes(); size > 0 {
+		if err := s.commit(size); err != nil {
+			return 0, err
+		}
+	}
+	s.backlog.writes, s.backlog.bytes = s.backlog.writes+len(tx.moves), s.backlog.bytes+size
+	s.moves, tx.moves = tx.moves, nil
+	s.publish()
+	return size, nil
+}
+
+// commit makes the log's next frame durable, if the disk also has room for the next checkpoint.
+func (s *Badger) commit(size int) error {
+	if err := s.guard.Reserve(s.syncer.activeLog(), 0, int64(size+2*indexEntryBytes*s.backlog.writes)); err != nil {
+		return err
+	}
+	err := s.log.Commit()
+	if atomicfile.IsNoSpace(err) {
+		err = fmt.Errorf("%w: %w", ErrDiskFull, err)
 	} else if err != nil {
-		return fmt.Errorf("agent store: write values: %w", err)
+		err = fmt.Errorf("agent store: commit: %w", err)
 	}
-	s.commitMu.Lock() // Badger makes a new snapshot wait for a running commit anyway
-	s.viewStarts = slices.Concat(s.known.starts[:]...)
-	err := tx.txn.Commit()
-	s.commitMu.Unlock()
-	if err != nil {
-		s.failed = fmt.Errorf("agent store: commit: %w", err)
-		return s.failed
+	if errors.Is(err, rowlog.ErrUncertain) {
+		s.failed = err
 	}
-	releaseBuilders(s.builders)
-	if err := s.syncer.sync(s.db); err != nil {
-		s.failed = fmt.Errorf("agent store: sync directory: %w", err)
-	}
-	return s.failed
+	return err
+}
+
+// publish makes later views read the current index. The caller must hold s.update.
+func (s *Badger) publish() {
+	next := &committed{s.index.changes, slices.Concat(s.index.starts[:]...)}
+	s.viewMu.Lock()
+	defer s.viewMu.Unlock()
+	s.committed = next
 }
 
 // View implements Store.
@@ -271,11 +281,12 @@ func (s *Badger) View(fn func(Tx) error) error {
 	if s.db.IsClosed() {
 		return ErrClosed
 	}
-	s.commitMu.RLock()
-	tx := &badgerTx{txn: s.db.NewTransaction(false), values: s.values, viewStarts: s.viewStarts}
+	s.viewMu.RLock()
+	changes := s.committed.changes // a copy, because a search may sort a table
+	tx := &viewTx{txn: s.db.NewTransaction(false), changes: &changes, starts: s.committed.starts, read: s.log.Read}
 	s.views.Add(1)
 	defer s.views.Done()
-	s.commitMu.RUnlock()
+	s.viewMu.RUnlock()
 	defer tx.discard()
 	return fn(tx)
 }
@@ -290,13 +301,21 @@ func (s *Badger) Close() error {
 	err := atomicfile.CloseWithin(closeTimeout, func() error {
 		s.update <- struct{}{}
 		defer func() { <-s.update }()
-		if !s.db.IsClosed() { // closing writes a data file
-			if err := badgerdir.CheckSpace(s.space, s.dir, badgerdir.NeededBytes(s.dir)); err != nil {
-				return err
-			}
+		if s.db.IsClosed() {
+			return nil
+		}
+		if err := badgerdir.CheckSpace(s.space, s.dir, badgerdir.NeededBytes(s.dir)); err != nil {
+			return err // closing writes a data file
 		}
 		s.stopCollector()
-		return errors.Join(s.syncer.close(s.db), s.values.Close())
+		var err error
+		if s.failed == nil {
+			err = s.checkpoint() // Open then detects the loss of any commit
+		}
+		if errors.Is(err, ErrDiskFull) {
+			return err
+		}
+		return errors.Join(err, s.syncer.close(s.db), s.log.Close())
 	})
 	if err != nil {
 		return fmt.Errorf("agent store: close: %w", err)

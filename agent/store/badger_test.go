@@ -84,7 +84,6 @@ func TestBadgerRefusesUnknownFormat(t *testing.T) {
 	}
 }
 
-// The checksum detects a row that was stored under the wrong key.
 func TestBadgerDetectsMovedRow(t *testing.T) {
 	s := openBadger(t, t.TempDir())
 	if err := s.Update(func(tx store.Tx) error { return tx.Set([]byte("k"), []byte("v")) }); err != nil {
@@ -108,7 +107,6 @@ func TestBadgerDetectsMovedRow(t *testing.T) {
 	}
 }
 
-// The writes overflow the row cache several times.
 func TestBadgerReadsLatestWrite(t *testing.T) {
 	s := openBadger(t, t.TempDir())
 	var want [5]byte

@@ -8,7 +8,7 @@ import (
 	"github.com/dgraph-io/ristretto/v2/z"
 )
 
-func TestUpdateReleasesPooledBuilder(t *testing.T) {
+func TestCheckpointReleasesPooledBuilder(t *testing.T) {
 	s, err := Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -19,6 +19,7 @@ func TestUpdateReleasesPooledBuilder(t *testing.T) {
 	}
 	pool.Return(pooled)
 	err = s.Update(func(tx Tx) error { return tx.Set([]byte("k"), nil) })
+	err = errors.Join(err, s.locked(t.Context(), s.checkpoint))
 	next := pool.Get(0, "")
 	defer next.Release()
 	if err := errors.Join(err, s.Close()); err != nil || next == pooled {

@@ -12,13 +12,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dgraph-io/badger/v4"
-
-	"github.com/entente-sync/entente/agent/store/valuelog"
+	"github.com/entente-sync/entente/agent/store/rowlog"
 )
 
-// Overwritten and deleted rows stay in the value log. A collection reads all pointers to find the files
-// that have few live values, moves those values to the newest file, and removes the old files.
+// Overwritten and deleted rows stay in the log. The collector moves the live rows of files that have few
+// to the newest file, and removes the old files.
 const (
 	collectInterval = 5 * time.Second
 	// The store is idle if its updates write less than idleBytesMax in collectInterval.
@@ -27,70 +25,12 @@ const (
 	// bulk change, whose next pass may make the same files obsolete anyway.
 	livePercentIdle = 70
 	livePercentBusy = 10
-	// Collections are at least this many written bytes apart. A large store waits longer, so that
-	// reading its pointers stays cheap in relation to its updates.
-	collectAfterIdleBytes = 8 << 20
-	collectAfterBusyBytes = 512 << 20
-	// One collection moves up to moveBytesMin or a quarter of the live bytes, in commits of moveCommitBytes.
-	moveBytesMin    = 256 << 20
+	// One collection takes up to collectFilesMax files, and commits once for each moveCommitBytes of them.
+	collectFilesMax = 8
 	moveCommitBytes = 512 << 10
+	// An idle store makes a checkpoint, to free their memory, if it has this many changes.
+	idleCheckpointWrites = 4096
 )
-
-// fileUse describes the live values in one file of the value log.
-type fileUse struct {
-	bytes int64
-	end   uint32 // the offset after the last one
-}
-
-// scanPointers calls fn for each row that is in the value log. The key is valid only during the call.
-func scanPointers(ctx context.Context, db *badger.DB, fn func(key []byte, p valuelog.Pointer) error) error {
-	return db.View(func(txn *badger.Txn) error {
-		rows := txn.NewIterator(badger.IteratorOptions{})
-		defer rows.Close()
-		for rows.Rewind(); rows.Valid() && ctx.Err() == nil; rows.Next() {
-			if item := rows.Item(); item.UserMeta() == metaPointer {
-				p, err := pointerOf(item)
-				if err != nil {
-					return err
-				}
-				if err := fn(item.Key(), p); err != nil {
-					return err
-				}
-			}
-		}
-		return ctx.Err()
-	})
-}
-
-// measureUse returns the use of each file that has live values, and the bytes of all these values. It
-// adds their pointers to found, unless that is nil.
-func measureUse(ctx context.Context, db *badger.DB, found locations) (uses map[uint32]fileUse, live int64, err error) {
-	uses = map[uint32]fileUse{}
-	err = scanPointers(ctx, db, func(key []byte, p valuelog.Pointer) error {
-		if found != nil {
-			found.put(key, p)
-		}
-		u := uses[p.File]
-		uses[p.File] = fileUse{u.bytes + int64(p.Size), max(u.end, p.Offset+p.Size)}
-		live += int64(p.Size)
-		return nil
-	})
-	return uses, live, err
-}
-
-// verifyValues checks that the value log has every value that a row points to.
-func (s *Badger) verifyValues() error {
-	uses, _, err := measureUse(context.Background(), s.db, s.known.locations)
-	if err != nil {
-		return err
-	}
-	for _, file := range slices.Sorted(maps.Keys(uses)) {
-		if err := s.values.Verify(file, uses[file].end); err != nil {
-			return readError(err)
-		}
-	}
-	return nil
-}
 
 // startCollector collects garbage in the background until s.stopCollector is called.
 func (s *Badger) startCollector() {
@@ -113,44 +53,89 @@ func (s *Badger) startCollector() {
 func (s *Badger) runCollector(ctx context.Context) error {
 	tick := time.NewTicker(collectInterval)
 	defer tick.Stop()
-	plan := schedule{sinceThorough: collectAfterIdleBytes} // an earlier run may have left garbage
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
 		}
-		livePercent := plan.next(s.written.Swap(0), s.freeBytes())
-		if livePercent == 0 {
-			continue
-		}
-		var err error
-		if plan.last, err = s.collect(ctx, livePercent); err != nil && !errors.Is(err, ErrDiskFull) {
+		wasBusy := s.written.Swap(0) >= idleBytesMax
+		isBusy := func() bool { return wasBusy || s.written.Load() >= idleBytesMax }
+		if err := s.collect(ctx, isBusy); err != nil && !errors.Is(err, ErrDiskFull) {
 			return err
 		}
 	}
 }
 
-// schedule decides when to collect.
-type schedule struct {
-	last                    collection
-	sinceAny, sinceThorough int64 // bytes written since the last collection, and since the last with livePercentIdle
+// collect removes the files that are worth it, and makes a checkpoint if the store is idle.
+func (s *Badger) collect(ctx context.Context, isBusy func() bool) error {
+	done := map[uint32]bool{} // a removal may fail
+	for {
+		var emptied []uint32
+		for len(emptied) < collectFilesMax {
+			file, err := s.emptyFile(ctx, isBusy(), done)
+			if errors.Is(err, ErrDiskFull) {
+				return cmp.Or(s.removeFiles(ctx, emptied), err)
+			} else if err != nil {
+				return err
+			} else if file == 0 {
+				break
+			}
+			emptied, done[file] = append(emptied, file), true
+		}
+		if err := s.removeFiles(ctx, emptied); err != nil {
+			return err
+		}
+		if len(emptied) < collectFilesMax {
+			break
+		}
+	}
+	return s.locked(ctx, func() error {
+		if isBusy() || s.backlog.writes < idleCheckpointWrites {
+			return nil
+		}
+		return s.checkpoint()
+	})
 }
 
-// next records the bytes written in one collectInterval. It returns the livePercent of the collection that is
-// due, or 0. A busy store is collected like an idle one if it may have more garbage than the disk has free bytes.
-func (p *schedule) next(written, free int64) (livePercent int64) {
-	p.sinceAny, p.sinceThorough = p.sinceAny+written, p.sinceThorough+written
-	thorough := written < idleBytesMax || free < p.last.garbage+p.sinceAny
-	switch {
-	case thorough && (p.last.unfinished || p.sinceThorough >= max(collectAfterIdleBytes, p.last.live/8)):
-		p.sinceAny, p.sinceThorough = 0, 0
-		return livePercentIdle
-	case p.sinceAny >= max(collectAfterBusyBytes, p.last.live):
-		p.sinceAny = 0
-		return livePercentBusy
+// emptyFile moves the live rows out of the emptiest file that is not done, and returns its number. It
+// returns 0 if no file is worth it.
+func (s *Badger) emptyFile(ctx context.Context, busy bool, done map[uint32]bool) (file uint32, err error) {
+	var live int64
+	err = s.locked(ctx, func() error {
+		sizes := s.log.FullFiles()
+		maps.DeleteFunc(sizes, func(file uint32, _ int64) bool { return done[file] })
+		file = chooseFile(sizes, s.index.liveBytes, busy, s.freeBytes())
+		live = s.index.liveBytes[file]
+		return nil
+	})
+	if err != nil || file == 0 || live == 0 {
+		return file, err
 	}
-	return 0
+	return file, s.moveRows(ctx, file)
+}
+
+// chooseFile returns the file to collect, or 0. A busy store is treated like an idle one if it has more
+// garbage than the disk has free bytes.
+func chooseFile(sizes, live map[uint32]int64, busy bool, free int64) uint32 {
+	if len(sizes) == 0 {
+		return 0
+	}
+	garbage := int64(0)
+	for file, size := range sizes {
+		garbage += size - live[file]
+	}
+	limit := int64(livePercentIdle)
+	if busy && garbage < free {
+		limit = livePercentBusy
+	}
+	sizeMin := logFileBytes / 32 // every start begins a file, so small ones must be combined
+	percent := func(file uint32) int64 { return 100 * live[file] / max(sizes[file], sizeMin) }
+	file := slices.MinFunc(slices.Sorted(maps.Keys(sizes)), func(a, b uint32) int { return cmp.Compare(percent(a), percent(b)) })
+	if percent(file) >= limit {
+		return 0
+	}
+	return file
 }
 
 // freeBytes returns the free disk space, which is unlimited if it is unknown.
@@ -162,113 +147,31 @@ func (s *Badger) freeBytes() int64 {
 	return free
 }
 
-// collection is the result of one collection.
-type collection struct {
-	live, garbage int64 // bytes that it has left in the value log
-	unfinished    bool  // it removed files, and had to leave others
-}
-
-// collect removes files of the value log of which less than livePercent is live, the emptiest first.
-func (s *Badger) collect(ctx context.Context, livePercent int64) (result collection, err error) {
-	var sizes map[uint32]int64
-	err = s.locked(ctx, func() (err error) { // no later commit points to these files
-		sizes, err = s.values.FullFiles()
-		return err
-	})
-	if err != nil || len(sizes) == 0 {
-		return result, err
-	}
-	uses, live, err := measureUse(ctx, s.db, nil)
-	if err != nil {
-		return result, err
-	}
-	result.live = live
-	var unused, sparse []uint32
-	budget := min(max(moveBytesMin, live/4), s.freeBytes()/4)
-	byUse := func(a, b uint32) int { return cmp.Compare(uses[a].bytes, uses[b].bytes) }
-	for _, file := range slices.SortedFunc(maps.Keys(sizes), byUse) {
-		switch used := uses[file].bytes; {
-		case used == 0:
-			unused = append(unused, file)
-		case used*100 >= sizes[file]*livePercent:
-			result.garbage += sizes[file] - used
-		case used <= budget:
-			sparse, budget = append(sparse, file), budget-used
-		default:
-			result.garbage += sizes[file] - used
-			result.unfinished = len(unused)+len(sparse) > 0
-		}
-	}
-	if err := s.removeFiles(ctx, unused); err != nil {
-		return result, err
-	}
-	if err := s.moveValues(ctx, sparse); err != nil {
-		return result, err
-	}
-	return result, s.removeFiles(ctx, sparse)
-}
-
-// removeFiles removes files to which no committed row points, once no view can read them.
-func (s *Badger) removeFiles(ctx context.Context, files []uint32) error {
-	if len(files) == 0 {
-		return nil
-	}
-	var older *sync.WaitGroup
-	err := s.locked(ctx, func() error { // a commit is visible before its update has synced the directory
-		s.commitMu.Lock()
-		defer s.commitMu.Unlock()
-		older, s.views = s.views, new(sync.WaitGroup)
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	older.Wait()
-	for _, file := range files {
-		if err := s.values.Remove(file); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// movedRow is a row that was read from the location from.
+// movedRow is a row that was read at the pointer from.
 type movedRow struct {
-	row
-	from valuelog.Pointer
+	rowlog.Row
+	from rowlog.Pointer
 }
 
-// moveValues moves the live values of files to the newest file.
-func (s *Badger) moveValues(ctx context.Context, files []uint32) error {
-	if len(files) == 0 {
-		return nil
-	}
+// moveRows moves the live rows of a file to the newest file, in their order.
+func (s *Badger) moveRows(ctx context.Context, file uint32) error {
 	var batch []movedRow
 	size := 0
 	commit := func() error {
-		err := s.locked(ctx, func() error {
-			err := s.commitMoves(batch, size)
-			if err != nil {
-				s.known.forgetRows()
-			}
-			return err
-		})
-		batch, size = batch[:0], 0
-		return err
+		defer func() { batch, size = batch[:0], 0 }()
+		return s.locked(ctx, func() error { return s.commitMoves(batch) })
 	}
-	err := scanPointers(ctx, s.db, func(key []byte, p valuelog.Pointer) error {
-		if !slices.Contains(files, p.File) {
+	_, err := s.log.Walk(file, func(r rowlog.Row, at rowlog.Pointer) error {
+		if r.Deleted {
 			return nil
 		}
-		r, err := readPointed(s.values, key, p)
-		if err != nil {
-			return err
+		if size+int(at.Size) > moveCommitBytes {
+			if err := commit(); err != nil {
+				return err
+			}
 		}
-		batch = append(batch, movedRow{r, p})
-		if size += len(r.data); size < moveCommitBytes {
-			return nil
-		}
-		return commit()
+		batch, size = append(batch, movedRow{rowlog.Row{Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value)}, at}), size+int(at.Size)
+		return nil
 	})
 	if err != nil {
 		return err
@@ -276,27 +179,53 @@ func (s *Badger) moveValues(ctx context.Context, files []uint32) error {
 	return commit()
 }
 
-// commitMoves stores those rows again that no update has changed since they were read.
-func (s *Badger) commitMoves(rows []movedRow, size int) error {
-	tx := s.beginUpdate()
-	defer tx.discard()
-	defer s.values.Discard()
-	for _, r := range rows {
-		item, err := tx.txn.Get(r.key())
-		if errors.Is(err, badger.ErrKeyNotFound) {
-			continue
-		} else if err != nil {
+// commitMoves stores those rows again that are still current.
+func (s *Badger) commitMoves(rows []movedRow) error {
+	_, err := s.runUpdate(func(tx *updateTx) error {
+		for _, r := range rows {
+			hash := keyHash(r.Key)
+			at, _, err := tx.locate(r.Row, hash)
+			if err != nil {
+				return err
+			}
+			if at == r.from {
+				tx.apply(r.Row, hash, at, s.log.Add(r.Row))
+			}
+		}
+		return nil
+	})
+	return err
+}
+
+// removeFiles removes files without live rows, once neither a replay nor a view can read them.
+func (s *Badger) removeFiles(ctx context.Context, files []uint32) error {
+	if len(files) == 0 {
+		return nil
+	}
+	var older *sync.WaitGroup
+	err := s.locked(ctx, func() error {
+		if slices.ContainsFunc(files, func(file uint32) bool { return s.index.liveBytes[file] != 0 }) {
+			return fmt.Errorf("%w: a file of the row log does not match its checksums", ErrDamaged)
+		}
+		if err := s.checkpoint(); err != nil {
 			return err
 		}
-		current, err := item.ValueCopy(nil)
-		if err != nil {
-			return err
-		}
-		if item.UserMeta() == metaPointer && bytes.Equal(current, r.from.Bytes()) {
-			if err := tx.stage(r.row, true); err != nil {
+		s.viewMu.Lock()
+		defer s.viewMu.Unlock()
+		older, s.views = s.views, new(sync.WaitGroup)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	older.Wait()
+	return s.locked(ctx, func() error {
+		for _, file := range files {
+			delete(s.index.liveBytes, file)
+			if err := s.log.Remove(file); err != nil {
 				return err
 			}
 		}
-	}
-	return s.commit(tx, size)
+		return nil
+	})
 }

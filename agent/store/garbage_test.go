@@ -11,14 +11,20 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/store/valuelog"
+	"github.com/entente-sync/entente/agent/store/rowlog"
+	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
-// useSmallValueFiles makes the stores of a test start a new file after about every second bulk commit.
-func useSmallValueFiles(t *testing.T) {
-	before := valueFileBytes
-	valueFileBytes = 3 * bulkBytesMin
-	t.Cleanup(func() { valueFileBytes = before })
+// useSmallFiles makes the stores of a test start a new file after about 200 numberedRows.
+func useSmallFiles(t *testing.T) { setForTest(t, &logFileBytes, 192<<10) }
+
+func isIdle() bool { return false }
+
+func editFile(change func([]byte) []byte) func(path string) error {
+	return func(path string) error {
+		b, err := os.ReadFile(path)
+		return errors.Join(err, os.WriteFile(path, change(b), 0o600))
+	}
 }
 
 func check(t *testing.T, err error) {
@@ -67,8 +73,8 @@ func hasExactly(tx Tx, rows map[string][]byte) error {
 	return err
 }
 
-func valueFiles(t *testing.T, s *Badger) (paths []string, size int64) {
-	paths, err := filepath.Glob(filepath.Join(s.dir, "*.values"))
+func logFiles(t *testing.T, dir string) (paths []string, size int64) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*.rows"))
 	check(t, err)
 	for _, path := range paths {
 		info, err := os.Stat(path)
@@ -78,16 +84,16 @@ func valueFiles(t *testing.T, s *Badger) (paths []string, size int64) {
 	return paths, size
 }
 
-// Updates run while the collector moves their rows. Some are small, so rows also move between Badger and
-// the value log.
+// Updates run while the collector moves their rows.
 func TestCollectionKeepsRowsAndFreesSpace(t *testing.T) {
-	useSmallValueFiles(t)
+	useSmallFiles(t)
 	dir, rng, model := t.TempDir(), rand.New(rand.NewPCG(3, 4)), map[string][]byte{}
 	s := openStore(t, dir)
 	for round := range 12 {
+		s.stopCollector()
 		var collecting sync.WaitGroup
 		collecting.Go(func() {
-			if _, err := s.collect(t.Context(), 100); err != nil {
+			if err := s.collect(t.Context(), isIdle); err != nil {
 				t.Error(err)
 			}
 		})
@@ -107,13 +113,15 @@ func TestCollectionKeepsRowsAndFreesSpace(t *testing.T) {
 			check(t, s.Close())
 			s = openStore(t, dir)
 		}
-		s.known.cache = rowCache{} // so that the update reads through the locations
 		check(t, errors.Join(s.View(func(tx Tx) error { return hasExactly(tx, model) }), s.Update(func(tx Tx) error { return hasExactly(tx, model) })))
 	}
-	result, err := s.collect(t.Context(), livePercentIdle)
-	check(t, err)
-	if _, size := valueFiles(t, s); result.live == 0 || size*livePercentIdle > result.live*100 {
-		t.Errorf("the files have %d bytes, of which %d are live", size, result.live)
+	check(t, s.collect(t.Context(), isIdle))
+	live := int64(0)
+	for _, value := range model {
+		live += int64(len(value)) + 16
+	}
+	if _, size := logFiles(t, s.dir); (size-logFileBytes)*livePercentIdle > live*100 {
+		t.Errorf("the files have %d bytes, of which %d are live", size, live)
 	}
 }
 
@@ -121,47 +129,40 @@ func TestMoveKeepsANewerWrite(t *testing.T) {
 	s, rows := openStore(t, t.TempDir()), numberedRows(100, 1)
 	check(t, writeRows(s, rows))
 	var read []movedRow
-	for _, key := range []string{"k0", "k1", "k2", "k3"} {
-		p, _ := s.known.locations.get([]byte(key))
-		r, err := readPointed(s.values, []byte(key), p)
-		check(t, err)
-		read = append(read, movedRow{r, p})
-	}
-	small, bulk := map[string][]byte{"k0": nil, "k1": {2}}, map[string][]byte{"k2": make([]byte, bulkBytesMin)}
-	check(t, errors.Join(writeRows(s, small), writeRows(s, bulk)))
-	check(t, s.locked(t.Context(), func() error { return s.commitMoves(read, 0) }))
-	maps.Copy(rows, small)
-	maps.Copy(rows, bulk)
+	_, err := s.log.Walk(1, func(r rowlog.Row, at rowlog.Pointer) error {
+		read = append(read, movedRow{rowlog.Row{Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value)}, at})
+		return nil
+	})
+	newer := map[string][]byte{"k0": nil, "k1": {2}}
+	check(t, errors.Join(err, writeRows(s, newer), s.locked(t.Context(), func() error { return s.commitMoves(read) })))
+	maps.Copy(rows, newer)
 	check(t, s.View(func(tx Tx) error { return hasExactly(tx, rows) }))
 }
 
 func TestViewReadsCollectedFiles(t *testing.T) {
-	useSmallValueFiles(t)
+	useSmallFiles(t)
 	s, old := openStore(t, t.TempDir()), numberedRows(300, 1)
 	check(t, writeRows(s, old))
 	collected := make(chan error, 1)
 	check(t, s.View(func(tx Tx) error {
 		views := s.views
 		check(t, writeRows(s, numberedRows(300, 2)))
-		go func() {
-			_, err := s.collect(t.Context(), livePercentBusy)
-			collected <- err
-		}()
+		go func() { collected <- s.collect(t.Context(), isIdle) }()
 		for waiting := false; !waiting; { // until the collector is about to remove the first file
-			s.commitMu.RLock()
+			s.viewMu.RLock()
 			waiting = s.views != views
-			s.commitMu.RUnlock()
+			s.viewMu.RUnlock()
 		}
 		return hasExactly(tx, old)
 	}))
 	check(t, <-collected)
-	if paths, _ := valueFiles(t, s); len(paths) != 1 {
+	if paths, _ := logFiles(t, s.dir); len(paths) != 1 {
 		t.Errorf("left: %v", paths)
 	}
 }
 
 func TestCollectionOnAFullDiskOnlyRemovesFiles(t *testing.T) {
-	useSmallValueFiles(t)
+	useSmallFiles(t)
 	free := int64(1 << 30)
 	s, err := OpenWithSpace(t.TempDir(), func(string) (int64, int64, error) { return free, 1 << 30, nil })
 	check(t, err)
@@ -171,40 +172,34 @@ func TestCollectionOnAFullDiskOnlyRemovesFiles(t *testing.T) {
 	maps.Copy(rows, numberedRows(300, 2))
 	maps.Copy(rows, numberedRows(200, 3))
 	check(t, writeRows(s, numberedRows(200, 3)))
-	free = 1 << 20
-	if _, err := s.collect(t.Context(), livePercentIdle); !errors.Is(err, ErrDiskFull) {
+	free = badgerdir.NeededBytes(s.dir) + 50<<10 // enough for a checkpoint
+	if err := s.collect(t.Context(), isIdle); !errors.Is(err, ErrDiskFull) {
 		t.Errorf("got %v", err)
 	}
-	if paths, _ := valueFiles(t, s); len(paths) != 2 {
+	if paths, _ := logFiles(t, s.dir); len(paths) != 2 {
 		t.Errorf("left: %v", paths)
 	}
 	free = 1 << 30
 	check(t, errors.Join(s.Update(func(tx Tx) error { return hasExactly(tx, rows) }), s.Close()))
 }
 
-func TestOpenVerifiesTheValueLog(t *testing.T) {
-	edit := func(change func([]byte) []byte) func(string) error {
-		return func(path string) error {
-			b, err := os.ReadFile(path)
-			return errors.Join(err, os.WriteFile(path, change(b), 0o600))
-		}
-	}
+func TestOpenVerifiesTheRowLog(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(path string) error
 		want   error
 	}{
 		"missing":       {os.Remove, ErrDamaged},
-		"truncated":     {edit(func(b []byte) []byte { return b[:len(b)-1] }), ErrDamaged},
-		"flipped bit":   {edit(func(b []byte) []byte { b[len(b)/2] ^= 1; return b }), ErrDamaged},
-		"zeroed":        {edit(func(b []byte) []byte { return make([]byte, len(b)) }), ErrDamaged},
-		"wrong length":  {edit(func(b []byte) []byte { b[0] = 0xff; return b }), ErrDamaged},
-		"torn last one": {edit(func(b []byte) []byte { return append(b, b[:100]...) }), nil},
+		"truncated":     {editFile(func(b []byte) []byte { return b[:len(b)-1] }), ErrDamaged},
+		"flipped bit":   {editFile(func(b []byte) []byte { b[len(b)/2] ^= 1; return b }), ErrDamaged},
+		"zeroed":        {editFile(func(b []byte) []byte { return make([]byte, len(b)) }), ErrDamaged},
+		"wrong length":  {editFile(func(b []byte) []byte { b[4] = 0xff; return b }), ErrDamaged},
+		"torn last one": {editFile(func(b []byte) []byte { return append(b, b[:100]...) }), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, rows := t.TempDir(), numberedRows(100, 1)
 			s := openStore(t, dir)
 			check(t, writeRows(s, rows))
-			paths, _ := valueFiles(t, s)
+			paths, _ := logFiles(t, s.dir)
 			check(t, errors.Join(s.Close(), c.change(paths[0])))
 			s, err := Open(dir)
 			if !errors.Is(err, c.want) {
@@ -223,7 +218,7 @@ func TestRewriteLeavesNoOverwrittenValue(t *testing.T) {
 	s, rows := openStore(t, t.TempDir()), numberedRows(2000, 2)
 	check(t, errors.Join(writeRows(s, numberedRows(2000, 1)), writeRows(s, rows), s.Rewrite()))
 	check(t, s.Update(func(tx Tx) error { return hasExactly(tx, rows) }))
-	paths, _ := valueFiles(t, s)
+	paths, _ := logFiles(t, s.dir)
 	for _, path := range paths {
 		if b, err := os.ReadFile(path); err != nil || bytes.Contains(b, bytes.Repeat([]byte{1}, 1000)) {
 			t.Errorf("%s has an old value; error %v", path, err)
@@ -234,82 +229,95 @@ func TestRewriteLeavesNoOverwrittenValue(t *testing.T) {
 func TestRefusedCommitLeavesNoPointer(t *testing.T) {
 	s, rows := openStore(t, t.TempDir()), numberedRows(100, 1)
 	check(t, writeRows(s, rows))
-	tooMany := numberedRows(100, 2)
-	for i := range 20_000 {
-		tooMany[fmt.Sprint("m", i)] = []byte{1}
-	}
-	for _, refused := range []map[string][]byte{tooMany, {"k1": make([]byte, commitBytesMax)}} {
-		if err := writeRows(s, refused); !errors.Is(err, ErrTooBig) {
-			t.Errorf("got %v", err)
+	refused := numberedRows(100, 2)
+	refused["k1"] = make([]byte, commitBytesMax)
+	err := s.Update(func(tx Tx) error {
+		for key, value := range refused {
+			_ = tx.Set([]byte(key), value)
 		}
-		check(t, s.Update(func(tx Tx) error { return hasExactly(tx, rows) }))
+		return nil
+	})
+	if !errors.Is(err, ErrTooBig) {
+		t.Errorf("got %v", err)
 	}
+	check(t, s.Update(func(tx Tx) error { return hasExactly(tx, rows) }))
 }
 
 // On Windows, a file cannot be removed while a virus scanner or a backup program has it open.
 func TestCollectionRetriesAFailedRemoval(t *testing.T) {
-	useSmallValueFiles(t)
+	useSmallFiles(t)
 	s := openStore(t, t.TempDir())
 	s.stopCollector()
 	check(t, errors.Join(writeRows(s, numberedRows(300, 1)), writeRows(s, numberedRows(300, 2))))
-	paths, _ := valueFiles(t, s)
-	check(t, errors.Join(s.values.Close(), os.Remove(paths[0]), os.MkdirAll(filepath.Join(paths[0], "obstacle"), 0o700)))
-	var err error
-	s.values, err = valuelog.Open(s.dir, valueFileBytes)
-	check(t, err)
-	if result, err := s.collect(t.Context(), livePercentIdle); err != nil {
-		t.Fatalf("got %+v, %v", result, err)
-	}
+	paths, _ := logFiles(t, s.dir)
+	check(t, errors.Join(os.Remove(paths[0]), os.MkdirAll(filepath.Join(paths[0], "obstacle"), 0o700)))
+	check(t, s.collect(t.Context(), isIdle))
 	check(t, os.Remove(filepath.Join(paths[0], "obstacle")))
-	_, err = s.collect(t.Context(), livePercentIdle)
-	if left, _ := valueFiles(t, s); err != nil || len(left) != 1 {
+	err := s.collect(t.Context(), isIdle)
+	if left, _ := logFiles(t, s.dir); err != nil || len(left) != 1 {
 		t.Errorf("left: %v, error: %v", left, err)
 	}
 }
 
-// The collector runs only after enough garbage. A backlog of large rows is deleted with few written bytes.
-func TestDeletedRowsCountAsGarbage(t *testing.T) {
-	s := openStore(t, t.TempDir())
-	s.stopCollector()
-	check(t, writeRows(s, map[string][]byte{"deleted": make([]byte, 1<<20), "shrunk": make([]byte, 1<<20)}))
-	s.written.Store(0)
-	check(t, writeRows(s, map[string][]byte{"deleted": nil, "shrunk": {1}}))
-	if got := s.written.Load(); got < 2<<20 {
-		t.Errorf("counted %d bytes", got)
-	}
-}
-
-// A commit is visible before the directory entry of its write-ahead log is durable.
 func TestFailedStoreKeepsItsFiles(t *testing.T) {
-	useSmallValueFiles(t)
+	useSmallFiles(t)
 	s := openStore(t, t.TempDir())
 	s.stopCollector()
 	check(t, errors.Join(writeRows(s, numberedRows(300, 1)), writeRows(s, numberedRows(300, 2))))
 	s.failed = errors.New("the directory was not synced")
 	err := s.removeFiles(t.Context(), []uint32{1})
-	if left, _ := valueFiles(t, s); !errors.Is(err, s.failed) || len(left) != 2 {
+	if left, _ := logFiles(t, s.dir); !errors.Is(err, s.failed) || len(left) != 2 {
 		t.Errorf("left: %v, error: %v", left, err)
 	}
 }
 
-func TestSchedule(t *testing.T) {
-	const mib, gib = 1 << 20, 1 << 30
-	large := collection{live: 3 * gib, garbage: 4 * gib}
+func TestChooseFile(t *testing.T) {
+	const mib = 1 << 20
 	for name, c := range map[string]struct {
-		schedule
-		written, free, want int64
+		size, live, free int64 // of file 2; file 1 is full and live
+		busy             bool
+		want             uint32
 	}{
-		"idle and clean":              {schedule{}, 0, gib, 0},
-		"idle after a bulk change":    {schedule{sinceThorough: 20 * mib}, 0, gib, livePercentIdle},
-		"idle, with files left":       {schedule{last: collection{unfinished: true}}, 0, gib, livePercentIdle},
-		"idle, large, few changes":    {schedule{last: large, sinceThorough: 20 * mib}, 0, gib, 0},
-		"busy":                        {schedule{}, 100 * mib, gib, 0},
-		"busy for long":               {schedule{sinceAny: 500 * mib}, 100 * mib, gib, livePercentBusy},
-		"busy and large":              {schedule{last: large, sinceAny: gib, sinceThorough: 8 * gib}, 100 * mib, 9 * gib, 0},
-		"busy, with little free disk": {schedule{last: large, sinceThorough: gib}, 100 * mib, 4 * gib, livePercentIdle},
+		"idle and clean":              {32 * mib, 30 * mib, 1 << 30, false, 0},
+		"idle after a bulk change":    {32 * mib, 16 * mib, 1 << 30, false, 2},
+		"idle, with a tiny file":      {1000, 1000, 1 << 30, false, 2},
+		"busy":                        {32 * mib, 16 * mib, 1 << 30, true, 0},
+		"busy, with an obsolete file": {32 * mib, mib, 1 << 30, true, 2},
+		"busy, with little free disk": {32 * mib, 16 * mib, 10 * mib, true, 2},
 	} {
-		if got := c.next(c.written, c.free); got != c.want {
+		if got := chooseFile(map[uint32]int64{1: 32 * mib, 2: c.size}, map[uint32]int64{1: 32 * mib, 2: c.live}, c.busy, c.free); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
+	}
+}
+
+// The rows after a damaged frame cannot be moved, so their file must stay.
+func TestCollectionKeepsADamagedFile(t *testing.T) {
+	useSmallFiles(t)
+	s := openStore(t, t.TempDir())
+	s.stopCollector()
+	check(t, errors.Join(writeRows(s, numberedRows(150, 1)), writeRows(s, numberedRows(100, 2)), writeRows(s, numberedRows(50, 3))))
+	paths, _ := logFiles(t, s.dir)
+	f, err := os.OpenFile(paths[0], os.O_WRONLY, 0)
+	check(t, err)
+	_, err = f.WriteAt([]byte("damage"), 500)
+	check(t, errors.Join(err, f.Close()))
+	err = s.collect(t.Context(), isIdle)
+	if left, _ := logFiles(t, s.dir); !errors.Is(err, ErrDamaged) || left[0] != paths[0] {
+		t.Errorf("left: %v, error: %v", left, err)
+	}
+}
+
+// Reading the mapping of a truncated file causes a fault.
+func TestReadOfATruncatedFileFails(t *testing.T) {
+	s, rows := openStore(t, t.TempDir()), numberedRows(100, 1)
+	check(t, writeRows(s, rows))
+	paths, _ := logFiles(t, s.dir)
+	check(t, os.Truncate(paths[0], 0))
+	if err := s.View(func(tx Tx) error { return hasExactly(tx, rows) }); !errors.Is(err, ErrDamaged) {
+		t.Errorf("view: %v", err)
+	}
+	if err := writeRows(s, rows); !errors.Is(err, ErrDamaged) {
+		t.Errorf("update: %v", err)
 	}
 }

@@ -52,11 +52,17 @@ func (s *Badger) KeepOnly(prefixes [][]byte) error {
 
 // copyTo writes the rows with the prefixes to a new, durable database in dir.
 func (s *Badger) copyTo(dir string, prefixes [][]byte) error {
-	_, live, err := measureUse(context.Background(), s.db, nil)
+	var live int64
+	err := s.locked(context.Background(), func() error {
+		for _, size := range s.index.liveBytes {
+			live += size
+		}
+		return nil
+	})
 	if err != nil {
 		return err
 	}
-	// Badger crashes on a full disk. The copy needs its values, tables and logs, and room for a compaction.
+	// Badger crashes on a full disk. The copy needs its rows, tables and logs, and room for a compaction.
 	need := live + 2*badgerdir.NeededBytes(s.dir) + 3*memTableBytes
 	for _, table := range s.db.Tables() {
 		need += int64(table.OnDiskSize)
@@ -94,7 +100,7 @@ func copyRows(to Store, from Tx, prefixes [][]byte) error {
 	}
 	for _, prefix := range prefixes {
 		err := from.Scan(prefix, nil, func(key, value []byte) error {
-			next := len(key) + len(value) + loggedBytesMin // the last term limits the number of rows
+			next := len(key) + len(value)
 			if size+next > moveCommitBytes {
 				if err := commit(); err != nil {
 					return err

@@ -1,14 +1,41 @@
 package store
 
-import "strings"
+import (
+	"strings"
 
-// scanStarts caches the first live key of key prefixes that are used as queues. Deleted rows stay
-// in Badger until a compaction, and every scan would otherwise have to skip them. No committed row
-// with a prefix sorts before that prefix's start key. Only the running update may use the cache;
-// a view gets a copy.
-type scanStarts [256][]scanStart // indexed by table, which is a key's first byte
+	"github.com/entente-sync/entente/agent/store/rowlog"
+)
 
+// startFinder lets scans skip deleted rows, which stay in Badger until a compaction. Every scan of a
+// queue would otherwise pass all that it ever had.
+type startFinder interface {
+	// findStart returns the key at which a scan may start. If it lacks the prefix, there are no rows.
+	// first is the row with that key, or nil if it is unknown or there is none.
+	findStart(prefix, from string) (start string, first *rowlog.Row, err error)
+	// recordScan receives the first rows of a prefix, and the number of deleted rows that preceded them.
+	recordScan(prefix string, rows []rowlog.Row, deleted int)
+}
+
+// scanStart means that no row with the prefix sorts before key.
 type scanStart struct{ prefix, key string }
+
+// startList is the startFinder of a view. It is never modified.
+type startList []scanStart
+
+func (l startList) findStart(prefix, from string) (start string, _ *rowlog.Row, _ error) {
+	start = max(prefix, from)
+	for _, at := range l {
+		if strings.HasPrefix(prefix, at.prefix) {
+			start = max(start, at.key)
+		}
+	}
+	return start, nil, nil
+}
+
+func (startList) recordScan(string, []rowlog.Row, int) {}
+
+// scanStarts holds the starts of whole tables, and of the prefixes that are used as queues.
+type scanStarts [256]startList // indexed by table, which is a key's first byte
 
 const (
 	// startPrefixMax excludes the prefixes of single records, which are numerous and not worth
@@ -18,41 +45,58 @@ const (
 )
 
 func (f *scanStarts) find(prefix string) *scanStart {
-	if prefix != "" {
-		for i := range f[prefix[0]] {
-			if at := &f[prefix[0]][i]; at.prefix == prefix {
-				return at
-			}
+	for i := range f[prefix[0]] {
+		if at := &f[prefix[0]][i]; at.prefix == prefix {
+			return at
 		}
 	}
 	return nil
 }
 
-// get returns the key at which a scan of prefix may start.
-func (f *scanStarts) get(prefix string) string {
-	if at := f.find(prefix); at != nil {
-		return at.key
-	}
-	return prefix
-}
-
-// recordScan records the first live key that a scan of prefix found after skipping the given number
-// of deleted rows. If it skipped none, only the start of a whole table is added to the cache.
-func (f *scanStarts) recordScan(prefix, key string, deleted int) {
-	if at := f.find(prefix); at != nil {
-		at.key = key
-	} else if len(prefix) == 1 || deleted > 0 && prefix != "" && len(prefix) <= startPrefixMax {
-		known := f[prefix[0]]
-		f[prefix[0]] = append(known[:min(len(known), startsMax-1)], scanStart{prefix, key}) // when full, replace the last entry
-	}
-}
-
-// recordWrite lowers the start keys to include key, which will exist if the update commits.
+// recordWrite lowers the start keys to include key.
 func (f *scanStarts) recordWrite(key []byte) {
 	for i, at := range f[key[0]] {
 		if string(key) < at.key && string(key[:min(len(key), len(at.prefix))]) == at.prefix {
 			f[key[0]][i].key = string(key)
 		}
+	}
+}
+
+// findStart first finds the start of the whole table, which saves a seek in the many tables that are
+// usually empty. It looks up a start key directly, because that is often still the first row.
+func (t *updateTx) findStart(prefix, from string) (start string, first *rowlog.Row, err error) {
+	starts := &t.index.starts
+	if table := prefix[:1]; table != prefix && starts.find(table) == nil {
+		if _, _, err := t.collect(table, table, 1); err != nil {
+			return "", nil, err
+		}
+	}
+	start, _, _ = starts[prefix[0]].findStart(prefix, from)
+	if start == max(prefix, from) || !strings.HasPrefix(start, prefix) {
+		return start, nil, nil
+	}
+	r, ok, err := t.getRow([]byte(start))
+	if !ok {
+		return start, nil, err
+	}
+	return start, &r, nil
+}
+
+func (t *updateTx) recordScan(prefix string, rows []rowlog.Row, deleted int) {
+	starts := &t.index.starts
+	at := starts.find(prefix)
+	if at == nil {
+		if len(prefix) > 1 && (deleted == 0 || len(prefix) > startPrefixMax) {
+			return
+		}
+		known := starts[prefix[0]]
+		known = append(known[:min(len(known), startsMax-1)], scanStart{prefix: prefix}) // when full, replace the last entry
+		starts[prefix[0]], at = known, &known[len(known)-1]
+	}
+	if len(rows) == 0 {
+		at.key = prefixEnd(prefix)
+	} else {
+		at.key = string(rows[0].Key)
 	}
 }
 

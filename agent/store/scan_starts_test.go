@@ -34,7 +34,7 @@ func TestViewSkipsDeletedRowsOfAQueue(t *testing.T) {
 		t.Helper()
 		if err := s.View(func(tx Tx) error {
 			meanwhile()
-			if starts := tx.(*badgerTx).viewStarts; !slices.Contains(starts, scanStart{prefix, string(key(wantStart))}) {
+			if starts := tx.(*viewTx).starts.(startList); !slices.ContainsFunc(starts, func(at scanStart) bool { return at.key == string(key(wantStart)) }) {
 				t.Errorf("got start keys %q, want row %d", starts, wantStart)
 			}
 			if got := scan(tx); !slices.Equal(got, want) {
