@@ -17,8 +17,13 @@ var (
 )
 
 // AppendCanonical appends the canonical encoding of o to b, as specified in docs/develop/formats.md. An op
-// has exactly one encoding, whose SHA-256 is the op's digest.
+// has exactly one encoding.
 func (o *Op) AppendCanonical(b []byte) []byte {
+	return append(binary.AppendUvarint(o.appendHeader(b), uint64(len(o.Value))), o.Value...)
+}
+
+// appendHeader appends the part of the canonical encoding that precedes the value and its length.
+func (o *Op) appendHeader(b []byte) []byte {
 	b = append(b, OpFormat)
 	b = appendString(b, string(o.Key.Pact))
 	b = appendString(b, string(o.Key.Type))
@@ -32,9 +37,7 @@ func (o *Op) AppendCanonical(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(o.PactVersion))
 	b = binary.AppendUvarint(b, uint64(o.Binding))
 	b = append(b, byte(o.Evidence.Class))
-	b = binary.AppendUvarint(b, uint64(o.Evidence.UncertaintyMillis))
-	b = binary.AppendUvarint(b, uint64(len(o.Value)))
-	return append(b, o.Value...)
+	return binary.AppendUvarint(b, uint64(o.Evidence.UncertaintyMillis))
 }
 
 // DecodeOp decodes b, which must be exactly one canonical op. The op's Value aliases b. Errors wrap

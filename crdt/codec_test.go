@@ -2,6 +2,7 @@ package crdt_test
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -205,4 +206,20 @@ func FuzzDecodeOp(f *testing.F) {
 		}
 		_ = op.Validate()
 	})
+}
+
+func TestDigestOmitsOnlyTheProof(t *testing.T) {
+	op := crdttest.Vectors()[0].Op
+	for size := range 600 {
+		unsigned := append([]byte{crdt.EnvelopeFormat, 0}, make([]byte, size)...)
+		signed, _ := crdt.WithProof(unsigned, bytes.Repeat([]byte{1}, 65))
+		truncated := signed[:size%67]
+		for _, tc := range [][2][]byte{{unsigned, unsigned}, {signed, unsigned}, {truncated, truncated}} {
+			op.Value = tc[1]
+			want := crdt.Digest(sha256.Sum256(op.AppendCanonical(nil)))
+			if op.Value = tc[0]; op.Digest() != want || op.DigestFrom(op.AppendCanonical(nil)) != want {
+				t.Fatalf("wrong digest with the value %x", op.Value)
+			}
+		}
+	}
 }

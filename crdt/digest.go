@@ -7,17 +7,47 @@ import (
 	"math/bits"
 )
 
-// Digest is the SHA-256 of an op's canonical encoding. It identifies the op's content and is the
+// Digest is the SHA-256 of an op's canonical encoding without its proof, so signing does not change
+// it. It identifies the op's content, is the leaf of the tree that the author signs, and is the
 // final tie-breaker of the join.
 type Digest [sha256.Size]byte
 
 // String returns 64 hexadecimal digits.
 func (d Digest) String() string { return hex.EncodeToString(d[:]) }
 
-// Digest hashes the canonical encoding of o. It does not allocate for encodings up to 2 KiB.
+// digestBufferBytes is enough for the header of any op with ordinary names, and for most whole ops.
+const digestBufferBytes = 512
+
+// Digest returns the digest of o.
 func (o *Op) Digest() Digest {
-	var buf [2048]byte
-	return sha256.Sum256(o.AppendCanonical(buf[:0]))
+	var buf [digestBufferBytes]byte
+	return digestOf(o.appendHeader(buf[:0]), o.Value)
+}
+
+// DigestFrom is a faster Digest for an op whose canonical encoding is at hand.
+func (o *Op) DigestFrom(canonical []byte) Digest {
+	var buf [digestBufferBytes]byte
+	lengthBytes := (bits.Len(uint(len(o.Value))|1) + 6) / 7
+	return digestOf(append(buf[:0], canonical[:len(canonical)-len(o.Value)-lengthBytes]...), o.Value)
+}
+
+// digestOf hashes an op's header b and its envelope. It uses the spare capacity of b.
+func digestOf(b, envelope []byte) (d Digest) {
+	proof, rest, _ := splitHeader(envelope)
+	b = binary.AppendUvarint(b, uint64(len(envelope)-len(proof)))
+	if proof == nil {
+		rest = envelope
+	} else {
+		b = append(b, envelope[0], envelope[1]&^signedFlag)
+	}
+	if len(rest) <= cap(b)-len(b) {
+		return sha256.Sum256(append(b, rest...))
+	}
+	h := sha256.New()
+	h.Write(b)
+	h.Write(rest)
+	h.Sum(d[:0])
+	return d
 }
 
 // Multiset is an order-independent digest of a set of ops: their count and the sum of their digests

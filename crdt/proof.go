@@ -44,12 +44,16 @@ func ProofOf(envelope []byte) Proof {
 // WithProof returns a copy of envelope in which proof replaces any previous one. It returns
 // ErrMalformed or ErrNewer if the header of envelope cannot be decoded.
 func WithProof(envelope []byte, proof Proof) ([]byte, error) {
+	return AppendWithProof(make([]byte, 0, len(envelope)+len(proof)), envelope, proof)
+}
+
+// AppendWithProof is like WithProof, but appends the copy to b.
+func AppendWithProof(b, envelope []byte, proof Proof) ([]byte, error) {
 	_, rest, err := splitHeader(envelope)
 	if err != nil {
 		return nil, err
 	}
-	out := append(make([]byte, 0, 2+len(proof)+len(rest)), envelope[0], envelope[1]|signedFlag)
-	return append(append(out, proof...), rest...), nil
+	return append(append(append(b, envelope[0], envelope[1]|signedFlag), proof...), rest...), nil
 }
 
 // AppendWithoutProof appends envelope to b as it was before it was signed.

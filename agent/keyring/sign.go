@@ -40,12 +40,22 @@ func (k *Keyring) Sign(name crdt.Pact, ops []crdt.Op, cache *sign.Cache) error {
 //
 // The key may since have been removed from the pact; see RetiredIn.
 func (k *Keyring) Verify(name crdt.Pact, op *crdt.Op, cache *sign.Cache) error {
+	return k.VerifyRegister(name, &crdt.Register{Op: *op, Digest: op.Digest()}, cache)
+}
+
+// VerifyRegister is like Verify, but does not hash the op again. r.Digest must have been computed
+// by this process.
+func (k *Keyring) VerifyRegister(name crdt.Pact, r *crdt.Register, cache *sign.Cache) error {
 	if k == nil {
 		return nil
 	}
-	op, err := sign.Authored(op)
+	op, err := sign.Authored(&r.Op)
 	if err != nil {
 		return fmt.Errorf("%w: its conflict record is malformed", ErrUnverified)
+	}
+	digest := r.Digest
+	if op != &r.Op {
+		digest = op.Digest()
 	}
 	p := k.pacts[name]
 	switch {
@@ -58,7 +68,7 @@ func (k *Keyring) Verify(name crdt.Pact, op *crdt.Op, cache *sign.Cache) error {
 	if author == nil {
 		return fmt.Errorf("%w: version %d of the pact lists no key for that agent", ErrUnverified, op.PactVersion)
 	}
-	if err := sign.Verify(author.Key, p.ID, op, cache); err != nil {
+	if err := sign.VerifyDigest(author.Key, p.ID, digest, crdt.ProofOf(op.Value), cache); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnverified, err)
 	}
 	if p.Terms.IsForeignEntryOp(op) {

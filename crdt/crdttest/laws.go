@@ -72,7 +72,9 @@ func sortable(o *crdt.Op) string {
 	b = append(b, 0)
 	b = binary.BigEndian.AppendUint64(b, o.Author.Incarnation)
 	b = binary.BigEndian.AppendUint64(b, uint64(o.Seq))
-	digest := sha256.Sum256(o.AppendCanonical(nil))
+	unsigned := *o
+	unsigned.Value = crdt.WithoutProof(o.Value)
+	digest := sha256.Sum256(unsigned.AppendCanonical(nil))
 	return string(append(b, digest[:]...))
 }
 

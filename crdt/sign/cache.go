@@ -1,55 +1,51 @@
 package sign
 
-import "sync"
+import (
+	"crypto/ed25519"
+	"sync"
+)
 
-// cacheGeneration is the number of signatures that a Cache is sure to remember. It holds at most
-// twice as many, in about 2 MB.
-const cacheGeneration = 4096
+// cacheGeneration is the size in bytes of the trees that a Cache is sure to remember, which have
+// about 60,000 ops if they are full. It holds at most twice as much.
+const cacheGeneration = 4 << 20
 
-// Cache remembers valid signatures, so that the ops of one tree need one verification, and an
-// agent's own ops need none. It affects only speed. The zero Cache is empty, a nil Cache remembers
-// nothing, and both are safe for concurrent use.
+// Cache remembers recent trees with a valid signature, and those of their nodes that it has seen.
+// The ops of one tree then need one verification of the signature and about one hash each, and an
+// agent's own ops need neither. A Cache affects only speed. The zero Cache is empty, a nil Cache
+// remembers nothing, and both are safe for concurrent use.
 type Cache struct {
 	mu           sync.Mutex
-	newer, older map[signedRoot]bool
-	last         branch // of the op that was verified last
+	newer, older map[[ed25519.SignatureSize]byte]*tree
+	newerBytes   int
+	last         *tree // the tree that was used last, or nil
 }
 
-func (c *Cache) lastBranch() branch {
-	if c == nil {
-		return branch{}
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.last
-}
-
-func (c *Cache) setLastBranch(b *branch) {
-	if c == nil {
-		return
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.last = *b
-}
-
-func (c *Cache) has(s *signedRoot) bool {
+// proves reports whether path leads from the digest at leaf to the root of a cached tree with the
+// given signer and signature.
+func (c *Cache) proves(s *signed, leaf byte, digest *hash, path []byte) bool {
 	if c == nil {
 		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.newer[*s] || c.older[*s]
+	if c.last == nil || c.last.signature != s.signature {
+		if c.last = c.newer[s.signature]; c.last == nil {
+			c.last = c.older[s.signature]
+		}
+	}
+	return c.last != nil && c.last.signed == *s && c.last.addBranch(leaf, digest, path)
 }
 
-func (c *Cache) add(s *signedRoot) {
+// add takes ownership of t, whose signature must be valid.
+func (c *Cache) add(t *tree) {
 	if c == nil {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.newer == nil || len(c.newer) >= cacheGeneration {
-		c.newer, c.older = map[signedRoot]bool{}, c.newer
+	if c.newer == nil || c.newerBytes >= cacheGeneration {
+		c.newer, c.older, c.newerBytes = map[[ed25519.SignatureSize]byte]*tree{}, c.newer, 0
 	}
-	c.newer[*s] = true
+	c.newer[t.signature], c.last = t, t
+	c.newerBytes += t.size()
 }

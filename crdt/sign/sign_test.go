@@ -53,18 +53,21 @@ func TestEachOpVerifiesAlone(t *testing.T) {
 			if !bytes.Equal(crdt.WithoutProof(ops[i].Value), before[i].Value) {
 				t.Errorf("op %d of %d: signing changed the value", i, n)
 			}
+			if want := before[i].Digest(); ops[i].Digest() != want || ops[i].DigestFrom(ops[i].AppendCanonical(nil)) != want {
+				t.Errorf("op %d of %d: signing changed the digest", i, n)
+			}
 		}
 	}
 }
 
-// The signed message is rebuilt here from docs/develop/formats.md and RFC 6962.
+// The signed message is rebuilt here from docs/develop/formats.md.
 func TestFormat(t *testing.T) {
 	sum := func(parts ...[]byte) []byte { h := sha256.Sum256(slices.Concat(parts...)); return h[:] }
 	var leaves [][]byte
 	for _, op := range unsignedOps(3) {
-		leaves = append(leaves, sum([]byte{0}, op.AppendCanonical(nil)))
+		leaves = append(leaves, sum(op.AppendCanonical(nil)))
 	}
-	root := sum([]byte{1}, sum([]byte{1}, leaves[0], leaves[1]), leaves[2])
+	root := sum([]byte{0}, sum([]byte{0}, leaves[0], leaves[1]), leaves[2])
 	signature := ed25519.Sign(private, slices.Concat([]byte("entente ops 1\x00"), pactID[:], root))
 	want := slices.Concat([]byte{1, 0x80, 5}, leaves[0], leaves[2], signature, unsignedOps(3)[1].Value[2:])
 	if got := signedOps(t, 3, nil)[1].Value; !bytes.Equal(got, want) {
@@ -131,11 +134,11 @@ func TestHostileChangeOfAnyBit(t *testing.T) {
 	}
 }
 
-// Verify stops where an op's branch joins the last valid one. The rest of the proof still counts.
+// Verify stops where an op's branch joins a valid one. The rest of the proof still counts.
 func TestHostileChangeAfterValidNeighbor(t *testing.T) {
-	cache := new(Cache)
 	ops := signedOps(t, 11, nil)
 	for _, pair := range [][2]int{{2, 2}, {3, 2}, {0, 2}, {7, 2}, {10, 2}, {2, 9}, {8, 10}} {
+		cache := new(Cache)
 		genuine := ops[pair[1]].AppendCanonical(nil)
 		if err := Verify(public, pactID, &ops[pair[0]], cache); err != nil {
 			t.Fatal(err)
@@ -188,13 +191,34 @@ func TestHostileProofs(t *testing.T) {
 	}
 }
 
+// A rejected op must leave no node behind that vouches for it later.
+func TestHostileOpIsRejectedTwice(t *testing.T) {
+	cache := new(Cache)
+	ops := signedOps(t, 8, nil)
+	forged := ops[5]
+	forged.Stamp++
+	for i := range ops {
+		if err := Verify(public, pactID, &ops[i], cache); err != nil {
+			t.Errorf("op %d: %v", i, err)
+		}
+		if Verify(public, pactID, &forged, cache) == nil || Verify(public, pactID, &forged, cache) == nil {
+			t.Errorf("the forged op verifies after op %d", i)
+		}
+	}
+	if len(cache.newer) != 1 || cache.newerBytes != cache.last.size() {
+		t.Error("the ops of one tree needed several verifications of its signature")
+	}
+}
+
 func TestCacheIsBounded(t *testing.T) {
 	c := new(Cache)
-	root := func(i int) *signedRoot { return &signedRoot{root: hash{byte(i), byte(i >> 8)}} }
-	for i := range 2*cacheGeneration + 1 {
-		c.add(root(i))
+	signer := func(i int) *signed { return &signed{signature: [64]byte{byte(i), byte(i >> 8)}} }
+	has := func(i int) bool { return c.proves(signer(i), 1, new(hash), nil) }
+	generation := cacheGeneration/newTree(signer(0), 6).size() + 1
+	for i := range 2*generation + 1 {
+		c.add(newTree(signer(i), 6))
 	}
-	if c.has(root(cacheGeneration-1)) || !c.has(root(cacheGeneration)) || !c.has(root(2*cacheGeneration)) {
+	if has(generation-1) || !has(generation) || !has(2*generation) {
 		t.Error("the cache does not hold exactly the two newest generations")
 	}
 }

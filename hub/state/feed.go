@@ -1,7 +1,6 @@
 package state
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -95,7 +94,7 @@ func (v *EncodedRegister) decode(names *crdt.Interner) (*StoredRegister, error) 
 	if err := v.decodeOp(names, &s.Register.Op); err != nil {
 		return nil, err
 	}
-	s.Register.Digest, s.Register.Origin = sha256.Sum256(v.Op), v.Origin
+	s.Register.Digest, s.Register.Origin = s.Register.Op.DigestFrom(v.Op), v.Origin
 	return s, nil
 }
 

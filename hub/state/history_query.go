@@ -1,7 +1,6 @@
 package state
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -365,7 +364,7 @@ func (tl *timeline) decode(hv *HistoryVersion) (v TimedVersion, err error) {
 	if v.Register.Op.Key != tl.key {
 		return v, fmt.Errorf("%w: history version at offset %d belongs to another register", ErrDamaged, hv.Offset)
 	}
-	v.Register.Digest, v.Register.Origin, v.Offset = sha256.Sum256(hv.op), hv.origin, hv.Offset
+	v.Register.Digest, v.Register.Origin, v.Offset = v.Register.Op.DigestFrom(hv.op), hv.origin, hv.Offset
 	v.Millis, v.Replaced = hv.Millis, hv.Replaced
 	return v, nil
 }

@@ -3,7 +3,6 @@ package state
 import (
 	"bytes"
 	"cmp"
-	"crypto/sha256"
 	"fmt"
 	"slices"
 
@@ -188,7 +187,7 @@ func (c *DecodedPage) Decode(data []byte) error {
 		if err := c.names.DecodeOp(&v.Op, e.Op); err != nil {
 			return fmt.Errorf("%w: offset %d: %w", ErrDamaged, e.Offset, err)
 		}
-		v.Digest, v.Origin, v.offset = sha256.Sum256(e.Op), e.Origin, e.Offset
+		v.Digest, v.Origin, v.offset = v.Op.DigestFrom(e.Op), e.Origin, e.Offset
 		data = rest
 	}
 	return nil

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"slices"
 
@@ -17,7 +16,7 @@ type version struct {
 
 func newVersion(op crdt.Op) *version {
 	canonical := op.AppendCanonical(nil)
-	return &version{crdt.Register{Op: op, Digest: sha256.Sum256(canonical)}, canonical}
+	return &version{crdt.Register{Op: op, Digest: op.DigestFrom(canonical)}, canonical}
 }
 
 // merger applies published and reseeded ops to a pact. It is used only by Prepare and Apply.
@@ -54,7 +53,7 @@ func (mg *merger) merge(p *pactState, op *crdt.Op, canonical []byte, loc table.L
 		lifecycle = &l
 	}
 	v := &mg.scratch
-	v.Op, v.Digest, v.Origin, v.canonical = *op, sha256.Sum256(canonical), crdt.Position{}, canonical
+	v.Op, v.Digest, v.Origin, v.canonical = *op, op.DigestFrom(canonical), crdt.Position{}, canonical
 	loc = p.table.Ensure(&op.Key, loc) // an earlier op of this entry may have created the register
 	cur, verdict := mg.classify(p, loc, &v.Register)
 	if verdict == crdt.VerdictMalformed {

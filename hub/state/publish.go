@@ -1,8 +1,6 @@
 package state
 
 import (
-	"crypto/sha256"
-
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state/table"
@@ -126,7 +124,7 @@ func (p *pactState) duplicateResult(a *author, op *crdt.Op, canonical []byte) Op
 		}
 		return OpResult{Outcome: OutcomeRefused, Reason: reason}
 	}
-	offset, ok := p.effectOffset(p.table.Locate(&op.Key), op, sha256.Sum256(canonical))
+	offset, ok := p.effectOffset(p.table.Locate(&op.Key), op, op.DigestFrom(canonical))
 	if !ok || op.Key.Pact != p.pact.Name {
 		return OpResult{Outcome: OutcomeRefused, Reason: ReasonSeqReused}
 	}

@@ -2,7 +2,6 @@ package wire
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"unicode/utf8"
@@ -157,7 +156,7 @@ func (s *scanner) entry(b []byte, e *Entry) error {
 	if err := s.canonical(op, &r.Op); err != nil {
 		return err
 	}
-	r.Digest, r.Op.Value = sha256.Sum256(op), bytes.Clone(r.Op.Value)
+	r.Digest, r.Op.Value = r.Op.DigestFrom(op), bytes.Clone(r.Op.Value)
 	return nil
 }
 

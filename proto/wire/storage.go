@@ -124,7 +124,7 @@ func ReadRegister(b []byte) (StoredRegister, error) {
 	}
 	return StoredRegister{
 		Register: crdt.Register{
-			Op: op, Digest: sha256.Sum256(m.GetOp()),
+			Op: op, Digest: op.DigestFrom(m.GetOp()),
 			Origin: crdt.Position{Epoch: crdt.Epoch(m.GetOriginEpoch()), Offset: crdt.Offset(m.GetOriginOffset())},
 		},
 		Offset: crdt.Offset(m.GetOffset()),

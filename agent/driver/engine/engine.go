@@ -148,10 +148,10 @@ func (e *Engine) Core() *model.Config {
 // Verify checks the authorship of an op from the hub with the current keyring, and returns the errors
 // of Keyring.Verify. It runs in the caller's goroutine and does not delay steps. It remembers the
 // signatures that the engine has made or verified.
-func (e *Engine) Verify(pact crdt.Pact, op *crdt.Op) error {
+func (e *Engine) Verify(pact crdt.Pact, r *crdt.Register) error {
 	c := e.Core()
-	err := c.Keyring.Verify(pact, op, &e.signatures)
-	if p := c.Pacts[pact]; err == nil && c.Keyring != nil && p != nil && op.PactVersion > p.Version {
+	err := c.Keyring.VerifyRegister(pact, r, &e.signatures)
+	if p := c.Pacts[pact]; err == nil && c.Keyring != nil && p != nil && r.Op.PactVersion > p.Version {
 		return keyring.ErrNewerVersion // the keyring was replaced before the pact
 	}
 	return err

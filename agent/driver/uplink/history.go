@@ -50,7 +50,7 @@ func (l *Loop) AsOf(ctx context.Context, at wire.AsOfQuery) (wire.AsOfPage, erro
 func (l *Loop) verifyVersions(pact crdt.Pact, versions []wire.Version) error {
 	for i := range versions {
 		op := &versions[i].Register.Op
-		if err := l.config.Engine.Verify(pact, op); err != nil {
+		if err := l.config.Engine.Verify(pact, &versions[i].Register); err != nil {
 			return fmt.Errorf("the hub's history has a version of field %q in the name of %q that cannot be used: %w", op.Key.Field, op.Author, err)
 		}
 	}

@@ -253,7 +253,7 @@ func (a *agent) Step(build func(int64) event.Event) error {
 	return nil
 }
 
-func (a *agent) Verify(p crdt.Pact, op *crdt.Op) error { return a.keys.Verify(p, op, nil) }
+func (a *agent) Verify(p crdt.Pact, r *crdt.Register) error { return a.keys.VerifyRegister(p, r, nil) }
 
 func (a *agent) Incarnation() (uint64, error) { return 1, nil }
 

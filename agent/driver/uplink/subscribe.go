@@ -125,7 +125,7 @@ func (l *Loop) addVerified(ev *event.FeedBatch, entries []wire.Entry) (awaited *
 	ev.Entries = make([]crdt.Register, 0, len(entries))
 	for i := range entries {
 		r := &entries[i].Register
-		switch err := l.config.Engine.Verify(ev.Pact, &r.Op); {
+		switch err := l.config.Engine.Verify(ev.Pact, r); {
 		case err == nil:
 			ev.Entries = append(ev.Entries, *r)
 		case errors.Is(err, keyring.ErrNewerVersion):

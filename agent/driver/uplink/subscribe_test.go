@@ -28,7 +28,7 @@ func (e *feedRecorder) Step(build func(int64) event.Event) error {
 	return nil
 }
 
-func (*feedRecorder) Verify(crdt.Pact, *crdt.Op) error { return nil }
+func (*feedRecorder) Verify(crdt.Pact, *crdt.Register) error { return nil }
 
 // A batch of the protocol's maximum size does not fit in one store transaction. Each chunk carries
 // the cursor that it reaches.

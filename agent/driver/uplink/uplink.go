@@ -31,7 +31,7 @@ import (
 type Engine interface {
 	Step(build func(nowMillis int64) event.Event) error
 	StepAll(builds ...func(nowMillis int64) event.Event) error
-	Verify(pact crdt.Pact, op *crdt.Op) error
+	Verify(pact crdt.Pact, r *crdt.Register) error
 }
 
 // Store is the part of the agent's store that the loop reads.
