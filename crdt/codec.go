@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math/bits"
 )
 
 // OpFormat is the version byte of an op's canonical encoding. Decoding rejects any other.
@@ -19,11 +20,12 @@ var (
 // AppendCanonical appends the canonical encoding of o to b, as specified in docs/develop/formats.md. An op
 // has exactly one encoding.
 func (o *Op) AppendCanonical(b []byte) []byte {
-	return append(binary.AppendUvarint(o.appendHeader(b), uint64(len(o.Value))), o.Value...)
+	return append(binary.AppendUvarint(o.AppendHeader(b), uint64(len(o.Value))), o.Value...)
 }
 
-// appendHeader appends the part of the canonical encoding that precedes the value and its length.
-func (o *Op) appendHeader(b []byte) []byte {
+// AppendHeader appends the op's header: the part of the canonical encoding that precedes the value
+// and its length.
+func (o *Op) AppendHeader(b []byte) []byte {
 	b = append(b, OpFormat)
 	b = appendString(b, string(o.Key.Pact))
 	b = appendString(b, string(o.Key.Type))
@@ -57,6 +59,56 @@ func PactOf(canonical []byte) (name []byte, ok bool) {
 	d := decoder{rest: canonical[1:]}
 	name = d.name(NameBytesMax + 1)
 	return name, len(name) > 0
+}
+
+// Kinds of parts in headerLayout. Any other number is the size of a part.
+const (
+	partUvarint = -1
+	partString  = -2
+)
+
+// headerLayout lists the parts that AppendHeader writes.
+var headerLayout = [...]int8{
+	1, partString, partString, int8(len(RecordID{})), partString, 8,
+	partString, partString, partUvarint, partUvarint,
+	partString, partString, partUvarint, partUvarint,
+	8, partUvarint, partUvarint, partUvarint, 1, partUvarint,
+}
+
+// ValueOf returns the value of an encoded op, which it aliases, without decoding or validating the
+// rest. ok is false if there is no value.
+func ValueOf(canonical []byte) (value []byte, ok bool) {
+	at := 0
+	for _, part := range &headerLayout {
+		switch {
+		case at >= len(canonical):
+			return nil, false
+		case part > 0:
+			at += int(part)
+		case part == partUvarint:
+			for at < len(canonical) && canonical[at] >= 0x80 {
+				at++
+			}
+			at++
+		case canonical[at] < 0x80:
+			at += 1 + int(canonical[at])
+		default:
+			size, n := binary.Uvarint(canonical[at:])
+			if n <= 0 || size > FieldBytesMax {
+				return nil, false
+			}
+			at += n + int(size)
+		}
+	}
+	d := decoder{rest: canonical[min(at, len(canonical)):]}
+	value = d.name(len(canonical))
+	return value, !d.failed && len(d.rest) == 0
+}
+
+// HeaderOf returns the header of an encoded op with the given value. The result aliases canonical.
+func HeaderOf(canonical, value []byte) []byte {
+	lengthBytes := (bits.Len(uint(len(value))|1) + 6) / 7
+	return canonical[:len(canonical)-len(value)-lengthBytes]
 }
 
 // DecodeOp is like the function DecodeOp, but overwrites o and shares strings with earlier ops.

@@ -21,14 +21,18 @@ const digestBufferBytes = 512
 // Digest returns the digest of o.
 func (o *Op) Digest() Digest {
 	var buf [digestBufferBytes]byte
-	return digestOf(o.appendHeader(buf[:0]), o.Value)
+	return digestOf(o.AppendHeader(buf[:0]), o.Value)
 }
 
 // DigestFrom is a faster Digest for an op whose canonical encoding is at hand.
 func (o *Op) DigestFrom(canonical []byte) Digest {
+	return DigestOf(HeaderOf(canonical, o.Value), o.Value)
+}
+
+// DigestOf returns the digest of the op with the given encoded header and value.
+func DigestOf(header, value []byte) Digest {
 	var buf [digestBufferBytes]byte
-	lengthBytes := (bits.Len(uint(len(o.Value))|1) + 6) / 7
-	return digestOf(append(buf[:0], canonical[:len(canonical)-len(o.Value)-lengthBytes]...), o.Value)
+	return digestOf(append(buf[:0], header...), value)
 }
 
 // digestOf hashes an op's header b and its envelope. It uses the spare capacity of b.

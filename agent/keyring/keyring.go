@@ -43,8 +43,9 @@ type Pact struct {
 	// Authors are the signing keys of the current and former agents of all members.
 	Authors []Author
 
-	ciphers map[string]scopedCipher // of Keys, by ID
-	retired bool                    // see Keyring.WithKeysOf
+	ciphers  map[string]scopedCipher // of Keys, by ID
+	unscoped bool                    // no field of Terms has limited readers
+	retired  bool                    // see Keyring.WithKeysOf
 }
 
 // Format hides the keys from every fmt verb.
@@ -79,6 +80,7 @@ func New(pacts ...Pact) *Keyring {
 	k := &Keyring{pacts: make(map[crdt.Pact]*Pact, len(pacts))}
 	for i := range pacts {
 		pacts[i].ciphers = newCiphers(pacts[i].Keys)
+		pacts[i].unscoped = len(pacts[i].Terms.Scopes()) == 0
 		k.pacts[pacts[i].Terms.Name] = &pacts[i]
 	}
 	return k

@@ -170,6 +170,11 @@ func (k *Keyring) LacksKey(op *crdt.Op) bool {
 	if len(id) == 0 {
 		return false
 	}
+	if k != nil {
+		if p := k.pacts[op.Key.Pact]; p != nil && p.ciphers[string(id)].Cipher != nil {
+			return false
+		}
+	}
 	_, err := k.cipherFor(op, id)
 	return errors.Is(err, ErrKeyMissing)
 }
@@ -237,6 +242,9 @@ func (p *Pact) current(scope crdt.Field) (scopedCipher, bool) {
 
 // scopeOf returns the scope of a register in the active version, or ErrNotReader.
 func (p *Pact) scopeOf(key crdt.Key) (crdt.Field, error) {
+	if p.unscoped {
+		return "", nil
+	}
 	f, ok := p.Terms.FieldForKey(key)
 	switch {
 	case !ok || len(f.Readers) == 0:

@@ -26,9 +26,10 @@ var (
 	ErrForged   = errors.New("the op's signature is invalid")
 )
 
-// TreeOpsMax is the number of ops that Sign covers with one signature. Doubling it adds 32 bytes
-// to every op and halves the time for signatures; see BenchmarkTreeSize.
-const TreeOpsMax = 64
+// TreeOpsMax is the number of ops that Sign covers with one signature. It is the most that a proof
+// allows. Halving it saves 32 bytes of every stored op and doubles the time for signatures; see
+// BenchmarkTreeSize.
+const TreeOpsMax = 1 << crdt.ProofDepthMax
 
 // Sign replaces the value of each op with a copy that has a proof. pactID is the hash of the pact's
 // first version; a proof is not valid in any other pact. The trees are added to cache, which may be
@@ -46,7 +47,7 @@ func signTrees(key ed25519.PrivateKey, pactID [32]byte, ops []crdt.Op, treeOps i
 	}
 	values := make([][]byte, 0, len(ops))
 	for chunk := range slices.Chunk(ops, treeOps) {
-		var leaves [1 << crdt.ProofDepthMax]byte
+		var leaves [TreeOpsMax]byte
 		var proof [crdt.ProofBytesMax]byte
 		t := newTree(&signed{key: [32]byte(key[ed25519.SeedSize:]), pactID: pactID}, bits.Len(uint(len(chunk)-1)))
 		t.build(1, chunk, leaves[:])

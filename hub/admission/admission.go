@@ -117,7 +117,7 @@ type part struct {
 
 // Admit proposes a batch or rejects it. It returns immediately unless the batch is part of a flood;
 // then it blocks while the batch is paced, which keeps the caller from reading the stream. A
-// stream's batches must be admitted in order by one goroutine.
+// stream's batches must be admitted in order by one goroutine. Admit does not retain b.
 func (a *Admission) Admit(ctx context.Context, agent identity.Agent, b wire.Batch) *Pending {
 	p := &Pending{admission: a, batch: b.ID, flow: quotaKey{b.Pact, agent.Site}, results: make([]wire.OpResult, len(b.Ops))}
 	bytes := 0

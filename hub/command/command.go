@@ -99,6 +99,8 @@ type Publish struct {
 
 	// encoded caches the encoding of Ops. It is set by decoding and by Split.
 	encoded []byte
+	// canonical has the complete encoding of each op. It is set by decoding.
+	canonical [][]byte
 }
 
 // Audit makes every replica record its pact digests at this entry. The leader later collects them

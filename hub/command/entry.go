@@ -57,7 +57,7 @@ func (e *Entry) Encode() []byte {
 	return appendTrailer(b)
 }
 
-// Decode decodes b, which must be exactly one entry. Values and documents in the result alias b. An
+// Decode decodes b, which must be exactly one entry. The result may alias b. An
 // error wraps one of the errors above; no input causes a panic.
 func Decode(b []byte) (Entry, error) { return new(Decoder).Decode(b) }
 
@@ -69,6 +69,9 @@ type Decoder struct {
 	publishes []*Publish // reused across entries
 	used      int        // number of publishes that the current entry uses
 	ops       []crdt.Op
+	canonical [][]byte // of each of ops, in restored
+	restored  []byte
+	omitted   int // see OmittedBytes
 }
 
 // nextPublish returns a Publish that the current entry does not use yet.
@@ -80,10 +83,11 @@ func (d *Decoder) nextPublish() *Publish {
 	return d.publishes[d.used-1]
 }
 
-// Decode is like the function Decode, but the entry is valid only until the next call. Strings and
-// slices that alias b stay valid.
+// Decode is like the function Decode, but the entry and the values of its published ops are valid
+// only until the next call. Strings and slices that alias b stay valid.
 func (d *Decoder) Decode(b []byte) (Entry, error) {
 	d.commands, d.used, d.ops = d.commands[:0], 0, d.ops[:0]
+	d.canonical, d.restored, d.omitted = d.canonical[:0], d.restored[:0], 0
 	if len(b) < minEntryBytes || len(b) > MaxEntryBytes {
 		return Entry{}, fmt.Errorf("%w: %d bytes", ErrMalformed, len(b))
 	}
@@ -112,6 +116,9 @@ func (d *Decoder) Decode(b []byte) (Entry, error) {
 	e.Commands = d.commands
 	return e, nil
 }
+
+// OmittedBytes returns by how many bytes the last decoded entry has shortened the proofs of its ops.
+func (d *Decoder) OmittedBytes() int { return d.omitted }
 
 // Builder encodes commands into one entry of at most MaxEntryBytes. It is not safe for concurrent
 // use.

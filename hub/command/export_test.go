@@ -1,4 +1,4 @@
 package command
 
 // DropEncoded clears the cached encoding of the ops.
-func DropEncoded(p *Publish) { p.encoded = nil }
+func DropEncoded(p *Publish) { p.encoded, p.canonical = nil, nil }

@@ -137,7 +137,10 @@ func (s *Server) Publish(ctx context.Context, stream wire.PublishStream) error {
 		return err
 	}
 	defer release()
-	return serveBatches(ctx, s, agent, stream, s.cfg.Admission.Admit)
+	return serveBatches(ctx, s, agent, stream, func(ctx context.Context, agent identity.Agent, b wire.Batch) *admission.Pending {
+		defer b.Release()
+		return s.cfg.Admission.Admit(ctx, agent, b)
+	})
 }
 
 // Reseed implements wire.Server. Its streams share the limit for Publish.

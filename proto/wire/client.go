@@ -175,10 +175,8 @@ func (f *FeedClient) Recv() (FeedBatch, error) {
 		}
 		f.used = 0
 	}
-	var m frame
-	if err := f.stream.RecvMsg(&m); err != nil {
-		return FeedBatch{}, fromStatus(err)
-	}
-	f.used++
-	return decodeFeedBatch(f.pact, m, &f.names)
+	return receiveFrame(f.stream.RecvMsg, func(m frame) (FeedBatch, error) {
+		f.used++
+		return decodeFeedBatch(f.pact, m, &f.names)
+	})
 }

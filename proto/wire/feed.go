@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"slices"
+
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 	"github.com/entente-sync/entente/proto/pact"
@@ -46,16 +48,22 @@ func decodeFeedBatch(pact crdt.Pact, message frame, names *crdt.Interner) (FeedB
 	out := FeedBatch{
 		Lineage: decodeLineage(m.GetLineage()),
 		Cursor:  decodePosition(m.GetCursor()), Head: crdt.Offset(m.GetHead()), PactVersion: m.GetPactVersion(),
-		Entries: make([]Entry, len(entries)),
 	}
 	if out.Full, err = decodeFull(m.GetFull()); err != nil {
 		return FeedBatch{}, err
 	}
+	values, err := newValueReader(entries, m.GetSharedProofBlocks())
+	if err != nil {
+		return FeedBatch{}, err
+	}
+	out.memory = entryPool.Get().(*[]Entry)
+	*out.memory = slices.Grow((*out.memory)[:0], len(entries))[:len(entries)]
+	out.Entries = *out.memory
 	s := scanner{pact: pact, names: names}
 	last := crdt.Offset(0)
 	for i := range entries {
 		e := &out.Entries[i]
-		if err := s.entry(entries[i], e); err != nil {
+		if err := s.entry(entries[i], e, &values); err != nil {
 			return FeedBatch{}, Errorf(ReasonOf(err), "entry %d at offset %d: %w", i, e.Offset, err)
 		}
 		if e.Offset <= last {

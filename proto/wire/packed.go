@@ -1,6 +1,9 @@
 package wire
 
 import (
+	"encoding/binary"
+	"slices"
+
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/entente-sync/entente/crdt"
@@ -12,56 +15,69 @@ import (
 // It is not safe for concurrent use.
 type PackedEntries struct {
 	bytes       []byte
-	count       int
 	size        int // total size of the ops
 	first, last crdt.Offset
+	sharing     crdt.ProofSharing
+	blocks      []byte // omitted from the proof of each entry
 }
 
 // Reset empties p and keeps its buffer. Call it only after Send has returned.
-func (p *PackedEntries) Reset() { *p = PackedEntries{bytes: p.bytes[:0]} }
+func (p *PackedEntries) Reset() { *p = PackedEntries{bytes: p.bytes[:0], blocks: p.blocks[:0]} }
 
 // Len returns the number of entries. p may be nil.
 func (p *PackedEntries) Len() int {
 	if p == nil {
 		return 0
 	}
-	return p.count
+	return len(p.blocks)
 }
 
 // Offsets returns the offsets of the first and last entry.
 func (p *PackedEntries) Offsets() (first, last crdt.Offset) { return p.first, p.last }
 
-// Add appends an entry with a copy of the canonical op. Offsets must be ascending.
+// Add appends an entry with a copy of the canonical op, which must not change until the next Reset.
+// Offsets must be ascending.
 func (p *PackedEntries) Add(offset crdt.Offset, origin crdt.Position, canonical []byte) {
-	if p.count == 0 {
+	if len(p.blocks) == 0 {
 		p.first = offset
 	}
 	p.last = offset
-	p.count++
 	p.size += len(canonical)
-	b, entry := beginMessage(p.bytes, entriesField)
+	b, entry := beginLongMessage(p.bytes, entriesField)
 	b = appendVarint(b, 1, uint64(offset))
 	b = appendPosition(b, 2, origin)
-	p.bytes = endMessage(appendBytes(b, 3, canonical), entry)
+	var blocks byte
+	if value, ok := crdt.ValueOf(canonical); ok {
+		var before, after []byte
+		before, after, blocks = p.sharing.Shorten(value)
+		header, size := crdt.HeaderOf(canonical, value), len(before)+len(after)
+		b = binary.AppendUvarint(append(b, 3<<3|delimited), uint64(len(header)+protowire.SizeBytes(size)))
+		b = append(append(binary.AppendUvarint(append(b, header...), uint64(size)), before...), after...)
+	} else {
+		b = appendBytes(b, 3, canonical) // for the subscriber to reject
+	}
+	p.bytes, p.blocks = endLongMessage(b, entry), append(p.blocks, blocks)
 }
 
 // attachTo adds the entries to m, which must be sent before the next Reset.
 func (p *PackedEntries) attachTo(m *syncv1.SubscribeResponse) error {
-	if p.count > MaxFeedEntries {
-		return Errorf(ReasonOversize, "%d entries, limit %d", p.count, MaxFeedEntries)
+	if len(p.blocks) > MaxFeedEntries {
+		return Errorf(ReasonOversize, "%d entries, limit %d", len(p.blocks), MaxFeedEntries)
 	}
-	if p.size > MaxFeedBytes && p.count > 1 {
+	if p.size > MaxFeedBytes && len(p.blocks) > 1 {
 		return Errorf(ReasonOversize, "feed batch has %d bytes, limit %d", p.size, MaxFeedBytes)
 	}
+	m.SharedProofBlocks = unlessAllZero(p.blocks)
 	m.ProtoReflect().SetUnknown(p.bytes) // unknown fields are marshaled verbatim
 	return nil
 }
 
-// appendOp appends the fields of an Op message. The field numbers in this file are those of
-// sync.proto.
-func appendOp(b []byte, o *crdt.Op) []byte {
+// appendOp appends an Op message with a shortened value as field n, and returns the number of
+// omitted blocks. The field numbers in this file are those of sync.proto.
+func appendOp(b []byte, n protowire.Number, o *crdt.Op, sharing *crdt.ProofSharing) (_ []byte, blocks byte) {
+	b, at := beginLongMessage(b, n)
 	b = appendBytes(b, 1, o.Key.Type)
-	b = protowire.AppendBytes(protowire.AppendTag(b, 2, protowire.BytesType), o.Key.Record[:])
+	b = protowire.AppendBytes(appendTag(b, 2, protowire.BytesType), o.Key.Record[:])
 	b = appendBytes(b, 3, o.Key.Field)
 	b = appendFixed64(b, 4, uint64(o.Stamp))
 	b = appendAuthor(b, 5, &o.Author)
@@ -71,7 +87,9 @@ func appendOp(b []byte, o *crdt.Op) []byte {
 	b = appendVarint(b, 9, uint64(o.Binding))
 	b = appendVarint(b, 10, uint64(o.Evidence.Class))
 	b = appendVarint(b, 11, uint64(o.Evidence.UncertaintyMillis))
-	return appendBytes(b, 12, o.Value)
+	before, after, blocks := sharing.Shorten(o.Value)
+	b = binary.AppendUvarint(append(b, 12<<3|delimited), uint64(len(before)+len(after)))
+	return endLongMessage(append(append(b, before...), after...), at), blocks
 }
 
 func appendAuthor(b []byte, n protowire.Number, a *crdt.Author) []byte {
@@ -111,21 +129,20 @@ func appendBytes[T ~string | ~[]byte](b []byte, n protowire.Number, v T) []byte 
 	if len(v) == 0 {
 		return b
 	}
-	b = protowire.AppendTag(b, n, protowire.BytesType)
-	return append(protowire.AppendVarint(b, uint64(len(v))), v...)
+	return append(binary.AppendUvarint(appendTag(b, n, protowire.BytesType), uint64(len(v))), v...)
 }
 
 func appendFixed64(b []byte, n protowire.Number, v uint64) []byte {
 	if v == 0 {
 		return b
 	}
-	return protowire.AppendFixed64(protowire.AppendTag(b, n, protowire.Fixed64Type), v)
+	return protowire.AppendFixed64(appendTag(b, n, protowire.Fixed64Type), v)
 }
 
 // beginMessage starts a nested message in field n, reserving one byte for its length. It returns
 // the position to pass to endMessage.
 func beginMessage(b []byte, n protowire.Number) ([]byte, int) {
-	b = append(protowire.AppendTag(b, n, protowire.BytesType), 0)
+	b = append(appendTag(b, n, protowire.BytesType), 0)
 	return b, len(b)
 }
 
@@ -143,4 +160,25 @@ func endMessage(b []byte, at int) []byte {
 	copy(b[at-1+len(head):], b[at:at+int(size)])
 	copy(b[at-1:], head)
 	return b
+}
+
+// beginLongMessage is like beginMessage for a message that usually has 128 bytes to 16 KiB. It
+// reserves two bytes.
+func beginLongMessage(b []byte, n protowire.Number) ([]byte, int) {
+	b = append(appendTag(b, n, protowire.BytesType), 0, 0)
+	return b, len(b)
+}
+
+// endLongMessage is endMessage for beginLongMessage.
+func endLongMessage(b []byte, at int) []byte {
+	if size := len(b) - at; size >= 1<<7 && size < 1<<14 {
+		b[at-2], b[at-1] = byte(size)|0x80, byte(size>>7)
+		return b
+	}
+	return endMessage(slices.Delete(b, at-1, at), at-1)
+}
+
+// appendTag is like protowire.AppendTag, but can be inlined.
+func appendTag(b []byte, n protowire.Number, kind protowire.Type) []byte {
+	return binary.AppendUvarint(b, uint64(n)<<3|uint64(kind))
 }

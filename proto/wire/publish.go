@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -9,35 +10,38 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// opsField is the field number of PublishRequest.ops.
-const opsField = 5
+// Field numbers of PublishRequest.
+const (
+	opsField          = 5
+	sharedBlocksField = 6
+)
 
-// encodeBatch encodes a PublishRequest, appending the ops as the last field.
+// encodeBatch encodes a PublishRequest into a pooled buffer.
 func encodeBatch(b Batch) (frame, error) {
 	size, err := checkBatch(b.Ops)
 	if err != nil {
 		return nil, err
 	}
 	m := &syncv1.PublishRequest{Batch: b.ID, Pact: string(b.Pact), Epoch: uint64(b.Epoch), After: encodeID(b.After)}
-	out, err := proto.MarshalOptions{}.MarshalAppend(make([]byte, 0, size+batchHeadBytes), m)
+	out, err := proto.MarshalOptions{}.MarshalAppend((*buffers.Get(size + batchHeadBytes))[:0], m)
 	if err != nil {
 		return nil, Errorf(ReasonMalformed, "encode batch: %w", err)
 	}
+	var sharing crdt.ProofSharing
+	var blocks [MaxBatchOps]byte
 	for i := range b.Ops {
 		if b.Ops[i].Key.Pact != b.Pact {
 			return nil, Errorf(ReasonOpMalformed, "op %d of a batch of pact %s belongs to pact %s", i, b.Pact, b.Ops[i].Key.Pact)
 		}
-		var at int
-		out, at = beginMessage(out, opsField)
-		out = endMessage(appendOp(out, &b.Ops[i]), at)
+		out, blocks[i] = appendOp(out, opsField, &b.Ops[i], &sharing)
 	}
-	return out, nil
+	return appendBytes(out, sharedBlocksField, unlessAllZero(blocks[:len(b.Ops)])), nil
 }
 
 // batchHeadBytes estimates the size of a PublishRequest without its ops.
 const batchHeadBytes = 256
 
-// decodeBatch decodes a PublishRequest. The values of the ops alias message.
+// decodeBatch decodes a PublishRequest without retaining its bytes.
 func decodeBatch(message frame, names *crdt.Interner) (Batch, error) {
 	var m syncv1.PublishRequest
 	ops, err := splitRepeated(message, opsField, &m, MaxBatchOps)
@@ -55,10 +59,22 @@ func decodeBatch(message frame, names *crdt.Interner) (Batch, error) {
 	if err != nil {
 		return Batch{}, err
 	}
-	b := Batch{ID: m.GetBatch(), Pact: pact, Epoch: crdt.Epoch(m.GetEpoch()), After: after, Ops: make([]crdt.Op, len(ops))}
+	values, err := newValueReader(ops, m.GetSharedProofBlocks())
+	if err != nil {
+		return Batch{}, err
+	}
+	memory := batchPool.Get().(*batchMemory)
+	memory.ops = slices.Grow(memory.ops[:0], len(ops))[:len(ops)]
+	memory.values = slices.Grow(memory.values, values.left)
+	values.free = memory.values
+	b := Batch{ID: m.GetBatch(), Pact: pact, Epoch: crdt.Epoch(m.GetEpoch()), After: after, Ops: memory.ops, memory: memory}
 	s := scanner{pact: pact, names: names}
 	for i, op := range ops {
-		if err := s.op(op, &b.Ops[i]); err != nil {
+		err := s.op(op, &b.Ops[i])
+		if err == nil {
+			err = values.restore(&b.Ops[i])
+		}
+		if err != nil {
 			return Batch{}, Errorf(ReasonOf(err), "op %d of batch %d: %w", i, b.ID, err)
 		}
 	}
@@ -96,22 +112,35 @@ func checkBatch(ops []crdt.Op) (size int, err error) {
 func encodeResult(r BatchResult) (*syncv1.PublishResponse, error) {
 	m := &syncv1.PublishResponse{
 		Batch: r.Batch, TimeMs: r.TimeMillis, RetryAfterMs: ceilMillis(r.RetryAfter), Leader: r.Leader,
-		Results: make([]*syncv1.OpResult, len(r.Results)),
 	}
 	for i, o := range r.Results {
 		if o.Outcome < OutcomeApplied || o.Outcome > OutcomeGap {
 			return nil, Errorf(ReasonMalformed, "result %d: unknown outcome %d", i, o.Outcome)
 		}
-		m.Results[i] = &syncv1.OpResult{
-			Outcome: syncv1.Outcome(o.Outcome), Reason: string(o.Reason), Offset: uint64(o.Offset),
+		if i > 0 && o == r.Results[i-1].next() {
+			m.Results[len(m.Results)-1].Following++
+			continue
 		}
+		m.Results = append(m.Results, &syncv1.OpResult{
+			Outcome: syncv1.Outcome(o.Outcome), Reason: string(o.Reason), Offset: uint64(o.Offset),
+		})
 	}
 	return m, nil
 }
 
+// next returns the result that continues a run after r.
+func (r OpResult) next() OpResult {
+	r.Offset++
+	return r
+}
+
 func decodeResult(m *syncv1.PublishResponse) (BatchResult, error) {
-	if n := len(m.GetResults()); n > MaxBatchOps+1 { // a reseed has one more, for its end
-		return BatchResult{}, Errorf(ReasonMalformed, "%d results, limit %d", n, MaxBatchOps+1)
+	var count uint64
+	for _, o := range m.GetResults() {
+		count += 1 + uint64(o.GetFollowing())
+	}
+	if count > MaxBatchOps+1 { // a reseed has one more, for its end
+		return BatchResult{}, Errorf(ReasonMalformed, "%d results, limit %d", count, MaxBatchOps+1)
 	}
 	if n := len(m.GetLeader()); n > maxHostPortBytes {
 		return BatchResult{}, Errorf(ReasonMalformed, "leader address has %d bytes, limit %d", n, maxHostPortBytes)
@@ -119,7 +148,7 @@ func decodeResult(m *syncv1.PublishResponse) (BatchResult, error) {
 	r := BatchResult{
 		Batch: m.GetBatch(), TimeMillis: m.GetTimeMs(), Leader: m.GetLeader(),
 		RetryAfter: time.Duration(m.GetRetryAfterMs()) * time.Millisecond,
-		Results:    make([]OpResult, len(m.GetResults())),
+		Results:    make([]OpResult, 0, count),
 	}
 	for i, o := range m.GetResults() {
 		outcome, reason := o.GetOutcome(), Reason(o.GetReason())
@@ -129,7 +158,10 @@ func decodeResult(m *syncv1.PublishResponse) (BatchResult, error) {
 		if len(reason) > maxReasonBytes {
 			return BatchResult{}, Errorf(ReasonMalformed, "result %d: reason is too long: %d bytes", i, len(reason))
 		}
-		r.Results[i] = OpResult{Outcome: Outcome(outcome), Reason: reason, Offset: crdt.Offset(o.GetOffset())}
+		result := OpResult{Outcome: Outcome(outcome), Reason: reason, Offset: crdt.Offset(o.GetOffset())}
+		for range 1 + o.GetFollowing() {
+			r.Results, result = append(r.Results, result), result.next()
+		}
 	}
 	return r, nil
 }

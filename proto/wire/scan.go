@@ -29,10 +29,14 @@ type cachedAuthor struct {
 	author  crdt.Author
 }
 
+// typicalItemBytes is a low estimate of the size of an encoded op or entry.
+const typicalItemBytes = 200
+
 // splitRepeated unmarshals b into m, except for one repeated message field, whose encoded items it
 // returns. It stops early after limit+1 items, which the caller must reject.
 func splitRepeated(b []byte, field protowire.Number, m proto.Message, limit int) (items [][]byte, err error) {
 	var others []byte
+	items = make([][]byte, 0, min(len(b)/typicalItemBytes, limit)+1)
 	for len(b) > 0 {
 		number, kind, n := protowire.ConsumeTag(b)
 		if n < 0 {
@@ -130,7 +134,7 @@ func (s *scanner) tryOp(b []byte, o *crdt.Op) bool {
 
 // entry parses an Entry message into e, which must be zero, and hashes its op. It does not retain
 // b.
-func (s *scanner) entry(b []byte, e *Entry) error {
+func (s *scanner) entry(b []byte, e *Entry, values *valueReader) error {
 	r := &e.Register
 	f := fieldReader{rest: b}
 	var op []byte
@@ -156,7 +160,11 @@ func (s *scanner) entry(b []byte, e *Entry) error {
 	if err := s.canonical(op, &r.Op); err != nil {
 		return err
 	}
-	r.Digest, r.Op.Value = r.Op.DigestFrom(op), bytes.Clone(r.Op.Value)
+	header := crdt.HeaderOf(op, r.Op.Value)
+	if err := values.restore(&r.Op); err != nil {
+		return err
+	}
+	r.Digest = crdt.DigestOf(header, r.Op.Value)
 	return nil
 }
 

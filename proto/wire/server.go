@@ -113,11 +113,7 @@ func (s *publishStream) Recv() (Batch, error) {
 	if err := s.slots.acquire(s.stream.Context()); err != nil {
 		return Batch{}, err
 	}
-	var m frame
-	if err := s.stream.RecvMsg(&m); err != nil {
-		return Batch{}, fromStatus(err)
-	}
-	return decodeBatch(m, &s.names)
+	return receiveFrame(s.stream.RecvMsg, func(m frame) (Batch, error) { return decodeBatch(m, &s.names) })
 }
 
 func (s *publishStream) Send(r BatchResult) error {

@@ -90,6 +90,8 @@ type Batch struct {
 	Epoch crdt.Epoch
 	After crdt.OpID // the op before Ops[0] in the outbox; zero for the agent's first op
 	Ops   []crdt.Op // 1 to MaxBatchOps, all of Pact
+
+	memory *batchMemory // of a received batch; see Release
 }
 
 // Outcome is the result of one op.
@@ -166,4 +168,6 @@ type FeedBatch struct {
 	PactVersion uint32
 	Lineage     crdt.Lineage // set in the first batch and whenever it has changed
 	Full        []quota.Full // the members that have reached a storage limit
+
+	memory *[]Entry // of a received batch; see Release
 }

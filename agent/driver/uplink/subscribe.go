@@ -51,7 +51,13 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 		l.recordContact()
 		return &batch, nil
 	}
-	return readAhead(func() { cancel(nil) }, recv, func(batches []*wire.FeedBatch) error { return l.deliverFeedBatch(pact, batches...) })
+	return readAhead(func() { cancel(nil) }, recv, func(batches []*wire.FeedBatch) error {
+		err := l.deliverFeedBatch(pact, batches...)
+		for _, batch := range batches {
+			batch.Release()
+		}
+		return err
+	})
 }
 
 // Limits of one feed event, which must fit in a transaction of the agent's store.

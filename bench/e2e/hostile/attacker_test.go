@@ -303,6 +303,13 @@ func (p *proxy) setEdit(edit func(proto.Message)) { p.edit.Store(&edit) }
 func (p *proxy) editFeed(edit func(*crdt.Op) (keep bool)) {
 	p.setEdit(func(m proto.Message) {
 		if batch, ok := m.(*syncv1.SubscribeResponse); ok {
+			var sharing crdt.ProofSharing
+			for i, blocks := range batch.SharedProofBlocks {
+				op := must(crdt.DecodeOp(batch.Entries[i].Op))
+				op.Value, _ = sharing.AppendRestored(nil, op.Value, blocks)
+				batch.Entries[i].Op = op.AppendCanonical(nil)
+			}
+			batch.SharedProofBlocks = nil
 			batch.Entries = slices.DeleteFunc(batch.Entries, func(e *syncv1.Entry) bool {
 				op := must(crdt.DecodeOp(e.Op))
 				keep := edit(&op)

@@ -152,7 +152,7 @@ func (m *FSM) apply(entry *raft.Log) state.Result {
 		m.latch.Trip(fmt.Errorf("entry %d: %w", entry.Index, result.Err))
 		return state.Result{Skipped: true}
 	}
-	m.dirtyBytes.Add(int64(len(entry.Data) + result.HistoryBytes))
+	m.dirtyBytes.Add(int64(len(entry.Data) + m.decoder.OmittedBytes() + result.HistoryBytes))
 	for i, c := range result.Commands {
 		if tally, ok := decoded.Commands[i].(*command.Tally); ok {
 			m.onTally(entry.Index, tally, c)

@@ -94,6 +94,7 @@ func (s *Subscriber) follow(feed *wire.FeedClient) error {
 		}
 		s.entries.Add(int64(len(batch.Entries)))
 		s.cursor.Store(uint64(batch.Cursor.Offset))
+		batch.Release()
 	}
 }
 

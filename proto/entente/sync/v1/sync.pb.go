@@ -1444,9 +1444,13 @@ type PublishRequest struct {
 	// outcome is OUTCOME_GAP and the agent rewinds to its oldest unacknowledged op.
 	After *OpID `protobuf:"bytes,4,opt,name=after,proto3" json:"after,omitempty"`
 	// In outbox order.
-	Ops           []*Op `protobuf:"bytes,5,rep,name=ops,proto3" json:"ops,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Ops []*Op `protobuf:"bytes,5,rep,name=ops,proto3" json:"ops,omitempty"`
+	// Empty, or one byte for each op: the number of 32-byte blocks that its value omits at
+	// the end of its proof, because the previous proof in this message ends with the same
+	// blocks. Limits apply to the complete values.
+	SharedProofBlocks []byte `protobuf:"bytes,6,opt,name=shared_proof_blocks,json=sharedProofBlocks,proto3" json:"shared_proof_blocks,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *PublishRequest) Reset() {
@@ -1514,7 +1518,14 @@ func (x *PublishRequest) GetOps() []*Op {
 	return nil
 }
 
-// OpResult is the result of one op.
+func (x *PublishRequest) GetSharedProofBlocks() []byte {
+	if x != nil {
+		return x.SharedProofBlocks
+	}
+	return nil
+}
+
+// OpResult is the result of one op, or of a run of consecutive ops.
 type OpResult struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Outcome Outcome                `protobuf:"varint,1,opt,name=outcome,proto3,enum=entente.sync.v1.Outcome" json:"outcome,omitempty"`
@@ -1522,7 +1533,10 @@ type OpResult struct {
 	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Feed offset of an applied op's effect. The agent may drop the op from its outbox
 	// once its cursor has passed this offset.
-	Offset        uint64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	Offset uint64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	// Number of further ops that this result stands for. They have the same outcome and
+	// reason, and each has the offset of its predecessor plus 1.
+	Following     uint32 `protobuf:"varint,4,opt,name=following,proto3" json:"following,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1574,6 +1588,13 @@ func (x *OpResult) GetReason() string {
 func (x *OpResult) GetOffset() uint64 {
 	if x != nil {
 		return x.Offset
+	}
+	return 0
+}
+
+func (x *OpResult) GetFollowing() uint32 {
+	if x != nil {
+		return x.Following
 	}
 	return 0
 }
@@ -1740,9 +1761,12 @@ type SubscribeResponse struct {
 	// response. When an agent's own site leaves the list, the agent sends the ops that were
 	// refused for a limit again. The hub then refuses them with "quota.freed", and the agent
 	// reissues them under new seqs.
-	Full          []*FullMember `protobuf:"bytes,10,rep,name=full,proto3" json:"full,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Full []*FullMember `protobuf:"bytes,10,rep,name=full,proto3" json:"full,omitempty"`
+	// As in PublishRequest, for the ops of the entries. An op is encoded as if its shortened
+	// value were complete.
+	SharedProofBlocks []byte `protobuf:"bytes,11,opt,name=shared_proof_blocks,json=sharedProofBlocks,proto3" json:"shared_proof_blocks,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *SubscribeResponse) Reset() {
@@ -1817,6 +1841,13 @@ func (x *SubscribeResponse) GetFull() []*FullMember {
 	return nil
 }
 
+func (x *SubscribeResponse) GetSharedProofBlocks() []byte {
+	if x != nil {
+		return x.SharedProofBlocks
+	}
+	return nil
+}
+
 // FullMember is a member whose ops the hub refuses because of a storage limit.
 type FullMember struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1878,7 +1909,7 @@ type Entry struct {
 	// Where this version first became current. For a reseeded version, this is in an
 	// earlier epoch.
 	Origin *Position `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
-	// Canonical encoding of the op (package crdt). Its SHA-256 is the op's digest.
+	// Canonical encoding of the op (package crdt).
 	Op            []byte `protobuf:"bytes,3,opt,name=op,proto3" json:"op,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3538,17 +3569,19 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\bevidence\x18\n" +
 	" \x01(\x0e2\x1e.entente.sync.v1.EvidenceClassR\bevidence\x12%\n" +
 	"\x0euncertainty_ms\x18\v \x01(\rR\runcertaintyMs\x12\x14\n" +
-	"\x05value\x18\f \x01(\fR\x05value\"\xa4\x01\n" +
+	"\x05value\x18\f \x01(\fR\x05value\"\xd4\x01\n" +
 	"\x0ePublishRequest\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x06R\x05epoch\x12+\n" +
 	"\x05after\x18\x04 \x01(\v2\x15.entente.sync.v1.OpIDR\x05after\x12%\n" +
-	"\x03ops\x18\x05 \x03(\v2\x13.entente.sync.v1.OpR\x03ops\"n\n" +
+	"\x03ops\x18\x05 \x03(\v2\x13.entente.sync.v1.OpR\x03ops\x12.\n" +
+	"\x13shared_proof_blocks\x18\x06 \x01(\fR\x11sharedProofBlocks\"\x8c\x01\n" +
 	"\bOpResult\x122\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x18.entente.sync.v1.OutcomeR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06offset\x18\x03 \x01(\x04R\x06offset\"\xb3\x01\n" +
+	"\x06offset\x18\x03 \x01(\x04R\x06offset\x12\x1c\n" +
+	"\tfollowing\x18\x04 \x01(\rR\tfollowing\"\xb3\x01\n" +
 	"\x0fPublishResponse\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x123\n" +
 	"\aresults\x18\x02 \x03(\v2\x19.entente.sync.v1.OpResultR\aresults\x12\x17\n" +
@@ -3558,7 +3591,7 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x10SubscribeRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x121\n" +
 	"\x06cursor\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06cursor\x12\x18\n" +
-	"\acredits\x18\x03 \x01(\rR\acredits\"\x91\x02\n" +
+	"\acredits\x18\x03 \x01(\rR\acredits\"\xc1\x02\n" +
 	"\x11SubscribeResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.entente.sync.v1.EntryR\aentries\x121\n" +
 	"\x06cursor\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06cursor\x12\x12\n" +
@@ -3566,7 +3599,8 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\fpact_version\x18\x04 \x01(\rR\vpactVersion\x12/\n" +
 	"\alineage\x18\x05 \x03(\v2\x15.entente.sync.v1.ForkR\alineage\x12/\n" +
 	"\x04full\x18\n" +
-	" \x03(\v2\x1b.entente.sync.v1.FullMemberR\x04full\"4\n" +
+	" \x03(\v2\x1b.entente.sync.v1.FullMemberR\x04full\x12.\n" +
+	"\x13shared_proof_blocks\x18\v \x01(\fR\x11sharedProofBlocks\"4\n" +
 	"\n" +
 	"FullMember\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
