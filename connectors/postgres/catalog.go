@@ -131,7 +131,7 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, err
 	}
 	files := r.text(9)
-	if l.identity.File != partitionedFile {
+	if !l.partitioned() {
 		files = l.identity.KeySpace // unlike the file number, this survives VACUUM FULL
 	}
 	l.Contents = sqlkit.Digest(r.text(0), l.KeyList(), t.scope.Filter, r.text(8), files, strconv.FormatBool(t.scope.StableKeys))
@@ -188,6 +188,8 @@ func (t *table) loadConstraints(ctx context.Context, s session, l *layout) error
 	}
 	return l.SetKey(t.scope.Key, indexes)
 }
+
+func (l *layout) partitioned() bool { return l.identity.File == partitionedFile }
 
 // revisionPrefix returns the revision of a row with the given xmin, without the key
 // space that ends it.

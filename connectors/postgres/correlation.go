@@ -1,10 +1,12 @@
 package postgres
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -12,11 +14,11 @@ import (
 
 // createCorrelationsSQL creates the table that sqlkit.LastTransactionKey describes. All synced tables
 // share it. The owner is the name of the replication slot (Scope.Slot), which is set in polling mode too.
+// Correlations are random, and for those a hash index is smaller and faster than a B-tree.
 const createCorrelationsSQL = `
 SELECT pg_advisory_xact_lock(hashtextextended('entente correlations', 0));
-CREATE TABLE IF NOT EXISTS %s (
-	owner text COLLATE "C", row_key text COLLATE "C", correlation text COLLATE "C" NOT NULL,
-	PRIMARY KEY (owner, row_key), UNIQUE (correlation, owner, row_key))`
+CREATE TABLE %[1]s (owner text COLLATE "C", row_key text COLLATE "C", correlation text COLLATE "C" NOT NULL, PRIMARY KEY (owner, row_key));
+CREATE INDEX ON %[1]s USING hash (correlation)`
 
 // createCorrelations creates the correlations table.
 func (t *table) createCorrelations(ctx context.Context) error {
@@ -24,7 +26,10 @@ func (t *table) createCorrelations(ctx context.Context) error {
 	err := t.conn.session(ctx, func(ctx context.Context, s session) error {
 		return s.Exec(ctx, fmt.Sprintf(createCorrelationsSQL, t.correlations)).Close()
 	})
-	if code := serverError(err).Code; code == codeInsufficientPrivilege || code == codeInvalidSchemaName {
+	switch serverError(err).Code {
+	case codeDuplicateTable: // another object was faster
+		return nil
+	case codeInsufficientPrivilege, codeInvalidSchemaName:
 		return t.errNoSchema()
 	}
 	return err
@@ -101,8 +106,8 @@ func (t *table) selectCorrelated(ctx context.Context, s session, l *layout, corr
 	if !l.hasCorrelations || len(correlations) == 0 {
 		return nil, nil
 	}
-	rows, err := s.query(ctx, "SELECT row_key FROM unnest($2::text[]) c, LATERAL (SELECT row_key FROM "+t.correlations+
-		" WHERE correlation = c AND owner = $1 OFFSET 0) m", t.scope.Slot, textArray(correlations))
+	rows, err := s.query(ctx, "SELECT row_key FROM unnest($2::text[]) c, LATERAL (SELECT row_key, owner FROM "+t.correlations+
+		" WHERE correlation = c OFFSET 0) m WHERE owner = $1", t.scope.Slot, textArray(correlations))
 	if err != nil {
 		return nil, err
 	}
@@ -157,6 +162,32 @@ func (t *table) storeEntries(ctx context.Context, s session, owner string, entri
 	_, err := s.query(ctx, "INSERT INTO "+t.correlations+" (owner, row_key, correlation) SELECT $1, unnest($2::text[]), unnest($3::text[]) "+
 		"ON CONFLICT (owner, row_key) DO UPDATE SET correlation = excluded.correlation", owner, textArray(keys), textArray(correlations))
 	return err
+}
+
+// minCopied is the number of entries from which COPY is worth its savepoint and round trip.
+const minCopied = 32
+
+// copyEscaper escapes a value for the text format of COPY.
+var copyEscaper = strings.NewReplacer(`\`, `\\`, "\t", `\t`, "\n", `\n`, "\r", `\r`)
+
+// copyEntries is storeEntries for keys that rarely have an entry yet, for which COPY is much cheaper than
+// ON CONFLICT. s must be in a transaction. Its later statements may run in a subtransaction.
+func (t *table) copyEntries(ctx context.Context, s session, owner string, entries sqlkit.Entries) error {
+	lines := make([]byte, 0, len(entries)*(len(owner)+64))
+	for key, correlation := range entries {
+		lines = append(append(lines, owner...), '\t')
+		lines = append(append(lines, copyEscaper.Replace(string(key))...), '\t')
+		lines = append(append(lines, copyEscaper.Replace(correlation)...), '\n')
+	}
+	_, err := s.CopyFrom(ctx, bytes.NewReader(lines), "SAVEPOINT entries; COPY "+t.correlations+" (owner, row_key, correlation) FROM STDIN")
+	if serverError(err).Code != codeUniqueViolation {
+		return err
+	}
+	// A key was used before, by a row that was truncated or whose delete is not listed yet.
+	if err := s.Exec(ctx, "ROLLBACK TO entries").Close(); err != nil {
+		return err
+	}
+	return t.storeEntries(ctx, s, owner, entries)
 }
 
 // loadApplied returns the entries that show which of ws took effect earlier.

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -45,6 +46,18 @@ type decoder struct {
 	// keyIndexes locates the columns with the record's key in the tuples of each table. An entry is nil
 	// if the replica identity does not cover them.
 	keyIndexes map[uint32][]int
+
+	// These buffers are reused for each message.
+	before, after tuple
+	changes       []change
+}
+
+// tuple holds the columns of a row. It refers to the bytes of its message.
+type tuple []tupleColumn
+
+type tupleColumn struct {
+	kind byte // such as pglogrepl.TupleDataTypeText
+	data []byte
 }
 
 // advance notes that the server has sent everything before lsn.
@@ -54,15 +67,18 @@ func (d *decoder) advance(lsn pglogrepl.LSN) {
 	}
 }
 
-// decode returns the changes in one message.
+// decode returns the changes in one message. They are valid until the next call.
 func (d *decoder) decode(data []byte) (changes []change, err error) {
 	defer func() {
-		if recover() != nil { // pglogrepl does not check all lengths
+		if recover() != nil { // neither pglogrepl nor decodeRow checks all lengths
 			err = sqlkit.Problem(connectors.ClassMalformed, "", "the server sent a truncated replication message")
 		}
 	}()
-	if kind := pglogrepl.MessageType(data[0]); d.skipping && (kind == pglogrepl.MessageTypeInsert || kind == pglogrepl.MessageTypeUpdate || kind == pglogrepl.MessageTypeDelete) {
-		return nil, nil
+	if kind := pglogrepl.MessageType(data[0]); kind == pglogrepl.MessageTypeInsert || kind == pglogrepl.MessageTypeUpdate || kind == pglogrepl.MessageTypeDelete {
+		if d.skipping {
+			return nil, nil
+		}
+		return d.decodeRow(kind, slices.Clip(data[1:])), nil
 	}
 	message, err := pglogrepl.Parse(data)
 	if err != nil {
@@ -81,18 +97,42 @@ func (d *decoder) decode(data []byte) (changes []change, err error) {
 			d.keyIndexes[m.RelationID] = keyIndexes(key, m)
 			d.redefined()
 		}
-	case *pglogrepl.InsertMessage:
-		return d.rowChanges(m.RelationID, nil, m.Tuple), nil
-	case *pglogrepl.UpdateMessage:
-		return d.rowChanges(m.RelationID, m.OldTuple, m.NewTuple), nil
-	case *pglogrepl.DeleteMessage:
-		return d.rowChanges(m.RelationID, m.OldTuple, nil), nil
 	case *pglogrepl.TruncateMessage:
 		if slices.ContainsFunc(m.RelationIDs, func(oid uint32) bool { return d.layout.recordKey(oid) != nil }) {
 			return d.assignPositions(change{gap: "the table was truncated"}), nil
 		}
 	}
 	return nil, nil
+}
+
+// decodeRow decodes the body of an Insert, Update or Delete message. pglogrepl would copy every column,
+// although only the key is needed.
+func (d *decoder) decodeRow(kind pglogrepl.MessageType, data []byte) []change {
+	relation, data := binary.BigEndian.Uint32(data), data[4:]
+	var before, after tuple
+	if data[0] != 'N' { // the old key or the old row
+		d.before, data = appendTuple(d.before[:0], data[1:])
+		before = d.before
+	}
+	if kind != pglogrepl.MessageTypeDelete {
+		d.after, _ = appendTuple(d.after[:0], data[1:])
+		after = d.after
+	}
+	return d.rowChanges(relation, before, after)
+}
+
+// appendTuple appends the columns of the TupleData at the start of data, and returns the rest of data.
+func appendTuple(t tuple, data []byte) (tuple, []byte) {
+	n, data := binary.BigEndian.Uint16(data), data[2:]
+	for range n {
+		c := tupleColumn{kind: data[0]}
+		if data = data[1:]; c.kind == pglogrepl.TupleDataTypeText || c.kind == pglogrepl.TupleDataTypeBinary {
+			size := binary.BigEndian.Uint32(data)
+			c.data, data = data[4:][:size], data[4:][size:]
+		}
+		t = append(t, c)
+	}
+	return t, data
 }
 
 func keyIndexes(columns []*sqlkit.Column, m *pglogrepl.RelationMessage) []int {
@@ -109,7 +149,7 @@ func keyIndexes(columns []*sqlkit.Column, m *pglogrepl.RelationMessage) []int {
 
 // rowChanges returns the changes for a row's old and new tuple, either of which
 // may be nil. An update of the key deletes the old key.
-func (d *decoder) rowChanges(relation uint32, before, after *pglogrepl.TupleData) []change {
+func (d *decoder) rowChanges(relation uint32, before, after tuple) []change {
 	indexes, synced := d.keyIndexes[relation]
 	if !synced {
 		return nil
@@ -122,40 +162,41 @@ func (d *decoder) rowChanges(relation uint32, before, after *pglogrepl.TupleData
 	if before != nil && oldKey == "" || after != nil && newKey == "" {
 		return d.assignPositions(change{gap: fmt.Sprintf("a change in the WAL lacks the key (%s); the replica identity changed", d.layout.KeyList())})
 	}
-	var changes []change
+	changes := d.changes[:0]
 	if before != nil && oldKey != newKey {
 		changes = append(changes, change{Change: sqlkit.Change{Key: oldKey, Deleted: !child, Child: child}})
 	}
 	if after != nil {
 		changes = append(changes, change{Change: sqlkit.Change{Key: newKey, Child: child}})
 	}
+	d.changes = changes
 	return d.assignPositions(changes...)
 }
 
-// unlessNull returns tuple, or nil if the column at index is NULL.
-func unlessNull(tuple *pglogrepl.TupleData, index int) *pglogrepl.TupleData {
-	if tuple == nil || tuple.Columns[index].DataType == pglogrepl.TupleDataTypeNull {
+// unlessNull returns t, or nil if the column at index is NULL.
+func unlessNull(t tuple, index int) tuple {
+	if t == nil || t[index].kind == pglogrepl.TupleDataTypeNull {
 		return nil
 	}
-	return tuple
+	return t
 }
 
 // tupleKey returns the key in a tuple, or "". An unchanged TOAST value is only in the
 // old tuple.
-func tupleKey(indexes []int, tuple, old *pglogrepl.TupleData) connectors.Key {
-	if tuple == nil {
+func tupleKey(indexes []int, t, old tuple) connectors.Key {
+	if t == nil {
 		return ""
 	}
-	parts := make([]string, len(indexes))
-	for i, index := range indexes {
-		c := tuple.Columns[index]
-		if c.DataType == pglogrepl.TupleDataTypeToast && old != nil {
-			c = old.Columns[index]
+	parts := make([]string, 0, 4)
+	for _, index := range indexes {
+		c := t[index]
+		if c.kind == pglogrepl.TupleDataTypeToast && old != nil {
+			c = old[index]
 		}
-		if c.DataType != pglogrepl.TupleDataTypeText {
+		if c.kind != pglogrepl.TupleDataTypeText {
 			return ""
 		}
-		parts[i] = string(c.Data)
+		parts = append(parts, string(c.data))
 	}
 	return sqlkit.JoinKey(parts)
 }

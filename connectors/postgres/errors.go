@@ -16,6 +16,8 @@ const (
 	codeInsufficientPrivilege = "42501"
 	codeInvalidSchemaName     = "3F000"
 	codeUndefinedObject       = "42704"
+	codeDuplicateTable        = "42P07"
+	codeUniqueViolation       = "23505"
 	codeForeignKeyViolation   = "23503"
 	codeWrongState            = "55000"
 	codeLockNotAvailable      = "55P03"

@@ -5,6 +5,7 @@ package postgres_test
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
@@ -154,4 +155,69 @@ func TestBatchKeepsValuesOfAllTypes(t *testing.T) {
 	}
 	f.want(statementsSQL, "INSERT UPDATE")
 	f.want("SELECT count(DISTINCT to_jsonb(items) - 'id')::text FROM items", "1")
+}
+
+// A batch returns its rows as a read does, whatever changes them after their statement.
+func TestBatchReturnsFinalRows(t *testing.T) {
+	const touch = `CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN UPDATE items SET qty = 7 WHERE qty IS NULL; RETURN NEW; END $$;`
+	const after = touch + "CREATE TRIGGER touch AFTER INSERT OR UPDATE OF name ON items FOR EACH ROW EXECUTE FUNCTION touch()"
+	for name, c := range map[string]struct {
+		change string
+		qty    value.Value
+	}{
+		"no trigger":    {"SELECT", value.Null()},
+		"after trigger": {after, value.Int(7)},
+		"no statistics": {after + "; ALTER ROLE $ROLE SET track_counts = off", value.Int(7)},
+		"deferred trigger": {
+			touch + "CREATE CONSTRAINT TRIGGER touch AFTER INSERT OR UPDATE OF name ON items INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION touch()", value.Int(7),
+		},
+		"before trigger": {`CREATE FUNCTION fill() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.qty = 7; RETURN NEW; END $$;
+			CREATE TRIGGER fill BEFORE INSERT OR UPDATE ON items FOR EACH ROW EXECUTE FUNCTION fill()`, value.Int(7)},
+		"new column": {"ALTER TABLE items DROP qty; ALTER TABLE items ADD qty int", value.Null()},
+		"new file":   {"ALTER TABLE items ALTER qty TYPE bigint", value.Null()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onEachVersion(t, itemsSchema+"; INSERT INTO items (name) VALUES ('a'), ('b')", func(f *fixture) {
+				if name == "no statistics" { // the setting applies to new sessions
+					f.exec(c.change)
+				}
+				must(f.T, f.write(f.create(nil)).Err)
+				must(f.T, f.write(update("3", nil)).Err) // leaves the layout cached
+				if name != "no statistics" {
+					f.exec(c.change)
+				}
+				ws := []connectors.Write{update("1", named("c")), update("3", named("d")), f.create(named("e")), f.create(named("f"))}
+				for i, result := range f.Write(f.Context(), ws) {
+					must(f.T, result.Err)
+					if read := f.read(result.Key); !reflect.DeepEqual(*result.Record, read) || !read.Fields["qty"].Equal(c.qty) {
+						f.Errorf("write %d returned %+v, a read %+v; want qty %v", i, *result.Record, read, c.qty)
+					}
+				}
+			})
+		})
+	}
+}
+
+// Many entries are added with COPY, which has its own escapes and cannot replace an entry.
+func TestLargeBatchStoresCorrelations(t *testing.T) {
+	onEachVersion(t, "CREATE TABLE items (name text PRIMARY KEY)", func(f *fixture) {
+		for range 2 { // the second batch reuses the keys
+			f.exec("TRUNCATE items")
+			var ws []connectors.Write
+			for i := range 40 {
+				ws = append(ws, f.create(named(fmt.Sprint("\\N\t\r\n\\.", i))))
+			}
+			for i, result := range f.Write(f.Context(), ws) {
+				must(f.T, result.Err)
+				keys, err := f.Find(f.Context(), ws[i].Correlation)
+				must(f.T, err)
+				if len(keys) != 1 || keys[0] != result.Key {
+					f.Fatalf("write %d has key %q, but Find returned %q", i, result.Key, keys)
+				}
+			}
+			for _, result := range f.Write(f.Context(), ws) {
+				f.wantError(result.Err, connectors.ClassAmbiguous, "already inserted")
+			}
+		}
+	})
 }

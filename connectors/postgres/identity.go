@@ -129,7 +129,7 @@ func (t *table) keySpace(l *layout, file string) (string, error) {
 	switch {
 	case t.scope.StableKeys:
 		return "", nil
-	case l.identity.File == partitionedFile:
+	case l.partitioned():
 		return file, nil
 	case l.identity.File != file:
 		return "", errStaleLayout

@@ -96,37 +96,56 @@ func (t *table) selectOwnRows(ctx context.Context, s session, l *layout, sel con
 	}
 	sql := fmt.Sprintf("SELECT %s FROM %s WHERE %s AND %s", strings.Join(outputs, ", "), l.from, t.filter, condition)
 	var list []*connectors.Record
-	var xmin, file string
-	var shared connectors.Record // by consecutive rows of one transaction and file
-	first := 4 + len(l.Key)
+	builder := recordBuilder{table: t, layout: l, columns: columns}
 	err := s.forEach(ctx, sql, args, func(r row) error {
 		if string(r[3]) != l.lastNumber {
 			return errStaleLayout
 		}
-		if string(r[0]) != xmin || string(r[2]) != file {
-			xmin, file = r.text(0), r.text(2)
-			space, err := t.keySpace(l, file)
-			if err != nil {
-				return err
-			}
-			shared = connectors.Record{KeySpace: space, Revision: l.revisionPrefix(xmin) + space, Updated: parseTimestamp(r[1]), FieldSerials: l.numbers}
+		if err := builder.setVersion(r[0], r[2], r[1]); err != nil {
+			return err
 		}
-		record := shared
-		record.Key, record.Fields = r.key(4, len(l.Key)), make(map[string]value.Value, len(columns))
-		for j, c := range columns {
-			if v, ok := c.Decode(r[first+j]); ok {
-				record.Fields[c.Name] = v
-			} else {
-				t.warnings.NotSynced(t.conn.env.Log, l.Table, c.Name, "a JSON value is nested too deeply or has too large a number, and is not synced; list the column in scope.as_text")
-			}
-		}
-		list = append(list, &record)
+		list = append(list, builder.build(r.key(4, len(l.Key)), r[4+len(l.Key):]))
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	return list, nil
+}
+
+// recordBuilder converts the rows of one result.
+type recordBuilder struct {
+	table   *table
+	layout  *layout
+	columns []*sqlkit.Column
+
+	xmin, file string
+	shared     connectors.Record // by consecutive rows of one transaction and file
+}
+
+// setVersion sets the transaction, the file and the commit time of the next rows.
+func (b *recordBuilder) setVersion(xmin, file, committed []byte) error {
+	if string(xmin) == b.xmin && string(file) == b.file {
+		return nil
+	}
+	b.xmin, b.file = string(xmin), string(file)
+	space, err := b.table.keySpace(b.layout, b.file)
+	b.shared = connectors.Record{KeySpace: space, Revision: b.layout.revisionPrefix(b.xmin) + space, Updated: parseTimestamp(committed), FieldSerials: b.layout.numbers}
+	return err
+}
+
+// build returns the record for a row that starts with the values of b.columns.
+func (b *recordBuilder) build(key connectors.Key, values row) *connectors.Record {
+	record := b.shared
+	record.Key, record.Fields = key, make(map[string]value.Value, len(b.columns))
+	for i, c := range b.columns {
+		if v, ok := c.Decode(values[i]); ok {
+			record.Fields[c.Name] = v
+		} else {
+			b.table.warnings.NotSynced(b.table.conn.env.Log, b.layout.Table, c.Name, "a JSON value is nested too deeply or has too large a number, and is not synced; list the column in scope.as_text")
+		}
+	}
+	return &record
 }
 
 // Scan implements connectors.Source.

@@ -52,6 +52,11 @@ func (t *table) newStatement(l *layout, w *connectors.Write) (*statement, error)
 	return st, nil
 }
 
+// leavesRow reports whether st inserts or updates a row.
+func (st *statement) leavesRow() bool {
+	return st.write.Kind == connectors.WriteCreate || st.write.Kind == connectors.WriteUpdate && len(st.values) > 0
+}
+
 // appendParams appends the parameters of st.
 func (st *statement) appendParams(params [][]byte) [][]byte {
 	for _, a := range st.values {
@@ -73,8 +78,9 @@ func (st *statement) sameSQL(other *statement) bool {
 }
 
 // sql returns the text of st. If source is "", its parameters are $1, $2 and so on. Otherwise they are
-// the columns of source, which is the result of groupSource.
-func (st *statement) sql(source string) string {
+// the columns of source, which is the result of groupSource. A write also returns outputs, which is empty
+// or starts with a comma, after the key.
+func (st *statement) sql(source, outputs string) string {
 	if st.lockSQL != "" {
 		return st.lockSQL
 	}
@@ -95,7 +101,7 @@ func (st *statement) sql(source string) string {
 		}
 		names, values, sets = append(names, a.Column.Quoted), append(values, expression), append(sets, a.Column.Quoted+" = "+expression)
 	}
-	returning := " RETURNING " + t.filter + " IS TRUE, " + l.KeyList()
+	returning := " RETURNING " + t.filter + " IS TRUE, " + l.KeyList() + outputs
 	if st.write.Kind == connectors.WriteCreate {
 		into := "INSERT INTO " + t.quoted + " (" + strings.Join(names, ", ") + ") "
 		switch {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -106,11 +107,13 @@ func (tx *transaction) execute(ctx context.Context, ws []connectors.Write, state
 		*st.result, repeated = applied.Repeated(*st.write)
 		return repeated
 	})
+	var written sqlkit.Records
+	sel := sqlkit.JoinSelections(ws)
 	switch {
 	case len(t.children) > 0:
 		statements, err = tx.sendFamilies(ctx, statements)
 	case tx.grouped && len(statements) > 1:
-		err = tx.sendGroups(ctx, statements)
+		written, err = tx.sendGroups(ctx, statements, sel)
 	default:
 		err = tx.send(ctx, statements, true)
 	}
@@ -128,20 +131,30 @@ func (tx *transaction) execute(ctx context.Context, ws []connectors.Write, state
 			return err
 		}
 	}
-	return tx.readBack(ctx, statements, sqlkit.JoinSelections(ws), entries.Created)
+	if written == nil {
+		if written, err = tx.readBack(ctx, statements, sel); err != nil {
+			return err
+		}
+	}
+	return tx.completeResults(ctx, statements, written, entries.Created)
 }
 
 // storeEntries records the transaction and its statements in the correlations table.
 func (tx *transaction) storeEntries(ctx context.Context, entries *sqlkit.NewEntries) error {
 	t := tx.table
-	entries.Created[sqlkit.LastTransactionKey] = tx.id
 	if err := t.deleteCorrelations(ctx, tx.session, tx.layout, entries.Deleted); err != nil {
 		return err
 	}
 	if err := t.storeEntries(ctx, tx.session, sqlkit.DeltaOwner(t.scope.Slot), entries.Deltas); err != nil {
 		return err
 	}
-	return t.storeEntries(ctx, tx.session, t.scope.Slot, entries.Created)
+	last := sqlkit.Entries{sqlkit.LastTransactionKey: tx.id}
+	if len(entries.Created) < minCopied {
+		maps.Copy(last, entries.Created)
+	} else if err := t.copyEntries(ctx, tx.session, t.scope.Slot, entries.Created); err != nil {
+		return err
+	}
+	return t.storeEntries(ctx, tx.session, t.scope.Slot, last)
 }
 
 // send executes the statements in one round trip and sets the key in the result of each one that
@@ -153,7 +166,7 @@ func (tx *transaction) send(ctx context.Context, statements []*statement, last b
 		if i > 0 && st.sameSQL(statements[i-1]) {
 			batch.ExecPrepared("", st.appendParams(nil), nil, nil) // the server parses and plans the unnamed statement once
 		} else {
-			batch.ExecParams(st.sql(""), st.appendParams(nil), nil, nil, nil)
+			batch.ExecParams(st.sql("", ""), st.appendParams(nil), nil, nil, nil)
 		}
 	}
 	if last {
@@ -185,19 +198,19 @@ func errSkipped() error {
 	return sqlkit.Problem(connectors.ClassDenied, "", "a trigger or a row security policy skipped the write")
 }
 
-// readBack completes the results with the rows as the transaction leaves them,
-// after all triggers, and explains the statements that matched no row. created has the entries of the
-// inserted rows.
-func (tx *transaction) readBack(ctx context.Context, statements []*statement, sel connectors.Selection, created sqlkit.Entries) error {
-	t, keys := tx.table, make([]connectors.Key, len(statements))
+// readBack returns the rows of the statements as the transaction leaves them, after all triggers.
+func (tx *transaction) readBack(ctx context.Context, statements []*statement, sel connectors.Selection) (sqlkit.Records, error) {
+	keys := make([]connectors.Key, len(statements))
 	for i, st := range statements {
 		keys[i] = cmp.Or(st.result.Key, st.write.Key)
 	}
-	found, err := t.selectKeys(ctx, tx.session, tx.layout, keys, sel)
-	if err != nil {
-		return err
-	}
-	list := found.List()
+	return tx.table.selectKeys(ctx, tx.session, tx.layout, keys, sel)
+}
+
+// completeResults sets the records in the results, and explains the statements that matched no row. found
+// has the rows of the statements, and created the entries of the inserted ones.
+func (tx *transaction) completeResults(ctx context.Context, statements []*statement, found sqlkit.Records, created sqlkit.Entries) error {
+	t, list := tx.table, found.List()
 	created.Mark(list, t.conn.config.User)
 	older := slices.DeleteFunc(list, func(r *connectors.Record) bool { return r.CreatedBy.Self })
 	if err := t.loadCorrelations(ctx, tx.session, tx.layout, older); err != nil {

@@ -155,7 +155,7 @@ func TestClassifyHidesValues(t *testing.T) {
 }
 
 func TestDecoderRejectsTruncatedMessages(t *testing.T) {
-	for _, data := range []string{"", "B", "I\x00\x00\x00\x01N\x00\x05t"} {
+	for _, data := range []string{"", "B", "I\x00\x00\x00\x01N\x00\x05t", "I\x00\x00\x00\x01N\x00\x01t\x00\x00\x00\x02a"} {
 		if _, err := (&decoder{layout: &layout{}}).decode([]byte(data)); connectors.ClassOf(err) != connectors.ClassMalformed {
 			t.Errorf("%q: %v", data, err)
 		}

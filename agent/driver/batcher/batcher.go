@@ -12,12 +12,17 @@ import (
 //
 // A batch starts when it is full, when no other batch is running, or after
 // MaxWait. Finishing one batch makes the core request the next items, so waiting
-// for it keeps the batches large under load and adds no delay when idle.
+// for it keeps the batches large under load and adds no delay when idle. A batch
+// that has reached BulkSize by then is part of a bulk change, and waits longer.
 type Batcher[T any] struct {
 	// Size is the most items in a batch. Below 2, every item runs by itself.
 	Size int
 	// MaxWait limits how long a batch waits for running batches.
 	MaxWait time.Duration
+	// BulkSize, unless it is 0, is the size from which a batch waits to become full, for as long as
+	// items arrive in each period of BulkWait, but for at most maxBulkWaits periods.
+	BulkSize int
+	BulkWait time.Duration
 	// Slots limits how many batches run at once, by its capacity. Several batchers
 	// may share it. Nil means no limit.
 	Slots chan struct{}
@@ -27,10 +32,13 @@ type Batcher[T any] struct {
 	running int
 }
 
+const maxBulkWaits = 4
+
 // Batch is a group of items.
 type Batch[T any] struct {
 	items []T
-	ready chan struct{} // signaled when the batch is full or nothing else is running
+	full  chan struct{} // closed when the batch is full
+	ready chan struct{} // signaled when nothing else is running
 }
 
 func (b *Batch[T]) signal() {
@@ -46,11 +54,11 @@ func (b *Batcher[T]) Add(item T) (opened *Batch[T]) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.open == nil {
-		b.open = &Batch[T]{ready: make(chan struct{}, 1)}
+		b.open = &Batch[T]{full: make(chan struct{}), ready: make(chan struct{}, 1)}
 		opened = b.open
 	}
 	if b.open.items = append(b.open.items, item); len(b.open.items) >= b.Size {
-		b.open.signal()
+		close(b.open.full)
 		b.open = nil
 	}
 	return opened
@@ -59,6 +67,7 @@ func (b *Batcher[T]) Add(item T) (opened *Batch[T]) {
 // Run waits until a batch is complete, calls run with its items and returns run's error.
 func (b *Batcher[T]) Run(current *Batch[T], run func([]T) error) error {
 	b.wait(current)
+	b.waitForBulk(current)
 	if b.Slots != nil {
 		b.Slots <- struct{}{}
 		defer func() { <-b.Slots }()
@@ -78,8 +87,28 @@ func (b *Batcher[T]) wait(current *Batch[T]) {
 	timer := time.NewTimer(b.MaxWait)
 	defer timer.Stop()
 	select {
+	case <-current.full:
 	case <-current.ready:
 	case <-timer.C:
+	}
+}
+
+func (b *Batcher[T]) waitForBulk(current *Batch[T]) {
+	if b.BulkSize == 0 {
+		return
+	}
+	for n, before := 0, b.BulkSize-1; n < maxBulkWaits; n++ {
+		b.mu.Lock()
+		size, open := len(current.items), b.open == current
+		b.mu.Unlock()
+		if !open || size <= before {
+			return
+		}
+		before = size
+		select {
+		case <-current.full:
+		case <-time.After(b.BulkWait):
+		}
 	}
 }
 

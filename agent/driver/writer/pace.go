@@ -11,6 +11,11 @@ const (
 	// one took less than maxPacedWait.
 	minPacedBatch = 256
 	maxPacedWait  = 500 * time.Millisecond
+
+	// For a system with such batches, bulkSize writes at once are the start of a bulk change. They wait for
+	// more, because a transaction costs as much as about 50 rows. See batcher.Batcher.BulkSize.
+	bulkSize = 64
+	bulkWait = 50 * time.Millisecond
 )
 
 // pacer counts the writes whose results the core does not have yet.

@@ -71,6 +71,9 @@ func New(c Config) *Loop {
 	for priority := range l.writes {
 		b := &l.writes[priority]
 		b.Size, b.Slots, b.MaxWait = c.WriteBatch, c.Slots, poller.MaxBatchWait(connectors.Priority(priority))
+		if c.WriteBatch >= minPacedBatch {
+			b.BulkSize, b.BulkWait = bulkSize, bulkWait
+		}
 	}
 	return l
 }
