@@ -56,9 +56,9 @@ func PactOf(canonical []byte) (name []byte, ok bool) {
 	if len(canonical) == 0 || canonical[0] == 0 || canonical[0] > OpFormat {
 		return nil, false
 	}
-	d := decoder{rest: canonical[1:]}
+	d := decoder{b: canonical, at: 1}
 	name = d.name(NameBytesMax + 1)
-	return name, len(name) > 0
+	return name, len(name) > 0 && !d.failed
 }
 
 // Kinds of parts in headerLayout. Any other number is the size of a part.
@@ -100,9 +100,9 @@ func ValueOf(canonical []byte) (value []byte, ok bool) {
 			at += n + int(size)
 		}
 	}
-	d := decoder{rest: canonical[min(at, len(canonical)):]}
+	d := decoder{b: canonical, at: min(at, len(canonical))}
 	value = d.name(len(canonical))
-	return value, !d.failed && len(d.rest) == 0
+	return value, d.done()
 }
 
 // HeaderOf returns the header of an encoded op with the given value. The result aliases canonical.
@@ -126,16 +126,17 @@ func (n *Interner) DecodeOp(o *Op, b []byte) error {
 		*o = Op{}
 		return fmt.Errorf("op: %w: format 0", ErrMalformed)
 	}
-	d := decoder{rest: b[1:]}
-	o.Key.Pact = n.pact(d.name(NameBytesMax + 1))
-	o.Key.Type = n.Type(d.name(TypeBytesMax))
+	d := decoder{b: b, at: 1}
+	o.Key.Pact, o.Key.Type = d.pactAndType(n)
 	if id := d.read(len(o.Key.Record)); id != nil {
 		o.Key.Record = RecordID(id)
 	}
 	o.Key.Field = n.Field(d.name(FieldBytesMax))
 	o.Stamp = Stamp(d.fixed64())
-	o.Author, o.Seq = d.id(n)
-	o.Base.Pred.Author, o.Base.Pred.Seq = d.id(n)
+	d.author(n, 0, &o.Author)
+	o.Seq = Seq(d.uvarint(1<<64 - 1))
+	d.author(n, 1, &o.Base.Pred.Author)
+	o.Base.Pred.Seq = Seq(d.uvarint(1<<64 - 1))
 	o.Base.Origin.Epoch = Epoch(d.fixed64())
 	o.Base.Origin.Offset = Offset(d.uvarint(1<<64 - 1))
 	o.PactVersion = uint32(d.uvarint(1<<32 - 1))
@@ -145,7 +146,7 @@ func (n *Interner) DecodeOp(o *Op, b []byte) error {
 	}
 	o.Evidence.UncertaintyMillis = uint32(d.uvarint(1<<32 - 1))
 	o.Value = d.read(int(d.uvarint(uint64(o.Key.Field.ValueBytesMax()))))
-	if d.failed || len(d.rest) != 0 {
+	if !d.done() {
 		*o = Op{}
 		return fmt.Errorf("op: %w", ErrMalformed)
 	}
@@ -164,20 +165,33 @@ func appendID(b []byte, id OpID) []byte {
 	return binary.AppendUvarint(b, uint64(id.Seq))
 }
 
-// decoder reads a canonical encoding. After the first failure, its methods return zero values.
+// decoder reads a canonical encoding. After a failure, the results of its methods are meaningless.
 type decoder struct {
-	rest   []byte
+	b      []byte
+	at     int // of the next byte; at most len(b)
 	failed bool
 }
 
+// done reports whether all bytes were read without a failure.
+func (d *decoder) done() bool { return !d.failed && d.at == len(d.b) }
+
+// read returns the next n bytes, or nil if there are fewer.
 func (d *decoder) read(n int) []byte {
-	if d.failed || n < 0 || n > len(d.rest) {
+	if uint(n) > uint(len(d.b)-d.at) {
 		d.failed = true
 		return nil
 	}
-	out := d.rest[:n:n]
-	d.rest = d.rest[n:]
-	return out
+	d.at += n
+	return d.b[d.at-n : d.at : d.at]
+}
+
+// skip reads the bytes of a recently decoded part if they come next.
+func (d *decoder) skip(part []byte) bool {
+	if len(part) == 0 || !bytes.HasPrefix(d.b[d.at:], part) {
+		return false
+	}
+	d.at += len(part)
+	return true
 }
 
 func (d *decoder) fixed64() uint64 {
@@ -189,39 +203,52 @@ func (d *decoder) fixed64() uint64 {
 
 // uvarint rejects numbers above limit and overlong encodings, so that each value has one encoding.
 func (d *decoder) uvarint(limit uint64) uint64 {
-	if len(d.rest) > 0 && d.rest[0] < 0x80 && !d.failed { // fast path
-		v := uint64(d.rest[0])
-		d.rest = d.rest[1:]
-		d.failed = v > limit
-		return v
+	if d.at < len(d.b) { // fast path
+		if v := uint64(d.b[d.at]); v < 0x80 && v <= limit {
+			d.at++
+			return v
+		}
 	}
-	return d.longUvarint(limit)
-}
-
-func (d *decoder) longUvarint(limit uint64) uint64 {
-	v, n := binary.Uvarint(d.rest)
-	if d.failed || n <= 0 || v > limit || n > 1 && d.rest[n-1] == 0 {
+	v, n := binary.Uvarint(d.b[d.at:])
+	if n <= 0 || v > limit || n > 1 && d.b[d.at+n-1] == 0 {
 		d.failed = true
 		return 0
 	}
-	d.rest = d.rest[n:]
+	d.at += n
 	return v
 }
 
 func (d *decoder) name(bytesMax int) []byte { return d.read(int(d.uvarint(uint64(bytesMax)))) }
 
-// id reads an OpID. Its author is usually the one read last. A prefix comparison suffices to detect
-// that, because no author's encoding is a prefix of another's.
-func (d *decoder) id(n *Interner) (Author, Seq) {
-	if n != nil && len(n.authorBytes) > 0 && bytes.HasPrefix(d.rest, n.authorBytes) {
-		d.rest = d.rest[len(n.authorBytes):]
-		return n.author, Seq(d.uvarint(1<<64 - 1))
+// pactAndType reads the two names, which are usually those of the previous op. A prefix comparison
+// suffices to detect that, because no valid encoding is a prefix of another.
+func (d *decoder) pactAndType(n *Interner) (Pact, Type) {
+	if n != nil && d.skip(n.pactAndType) {
+		return n.lastPact, n.lastType
 	}
-	begin := d.rest
+	begin := d.at
+	pact, typ := d.name(NameBytesMax+1), d.name(TypeBytesMax)
+	if n == nil || d.failed {
+		return Pact(pact), Type(typ)
+	}
+	if string(n.lastPact) != string(pact) {
+		n.lastPact = Pact(pact)
+	}
+	n.pactAndType, n.lastType = append(n.pactAndType[:0], d.b[begin:d.at]...), n.Type(typ)
+	return n.lastPact, n.lastType
+}
+
+// author is like pactAndType for an author. role is an index of Interner.lastAuthors.
+func (d *decoder) author(n *Interner, role int, a *Author) {
+	if n != nil && d.skip(n.lastAuthors[role].encoded) {
+		*a = n.lastAuthors[role].Author
+		return
+	}
+	begin := d.at
 	site, agent := d.name(NameBytesMax), d.name(NameBytesMax)
-	author := n.Author(site, agent, d.uvarint(1<<64-1))
-	if n != nil && !d.failed && !author.IsZero() {
-		n.authorBytes, n.author = append(n.authorBytes[:0], begin[:len(begin)-len(d.rest)]...), author
+	*a = n.Author(site, agent, d.uvarint(1<<64-1))
+	if n != nil && !d.failed {
+		last := &n.lastAuthors[role]
+		last.Author, last.encoded = *a, append(last.encoded[:0], d.b[begin:d.at]...)
 	}
-	return author, Seq(d.uvarint(1<<64 - 1))
 }

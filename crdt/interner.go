@@ -4,22 +4,21 @@ package crdt
 // ops tend to have the same authors and fields, and never changes the result of decoding. The zero
 // Interner is ready to use, and a nil pointer caches nothing. It is not safe for concurrent use.
 type Interner struct {
+	types   [4]Type
+	fields  [64]Field
+	authors [8]Author // without incarnations
+
+	// Parts of the op that was decoded last.
 	lastPact    Pact
-	types       [4]Type
-	fields      [64]Field
-	authors     [8]Author // without incarnations
-	authorBytes []byte    // canonical encoding of author
-	author      Author    // the author decoded last, of an op or its predecessor
+	lastType    Type
+	pactAndType []byte           // the encoding of both
+	lastAuthors [2]encodedAuthor // of the op and of its predecessor
 }
 
-func (n *Interner) pact(b []byte) Pact {
-	if n == nil {
-		return Pact(b)
-	}
-	if string(n.lastPact) != string(b) {
-		n.lastPact = Pact(b)
-	}
-	return n.lastPact
+// encodedAuthor is an author with its canonical encoding.
+type encodedAuthor struct {
+	Author
+	encoded []byte
 }
 
 // Type returns b as a Type.
@@ -48,7 +47,7 @@ func (n *Interner) Field(b []byte) Field {
 
 // Author returns the Author with the given parts.
 func (n *Interner) Author(site, agent []byte, incarnation uint64) Author {
-	if n == nil {
+	if n == nil || len(site)+len(agent) == 0 {
 		return Author{Site: Site(site), Agent: AgentName(agent), Incarnation: incarnation}
 	}
 	at := &n.authors[(slot(site)+slot(agent))%uint(len(n.authors))]

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -67,62 +68,68 @@ func uvarintLen(v uint64) int { return (bits.Len64(v|1) + 6) / 7 }
 
 // ParseEntry parses the first entry of a page and returns the remaining bytes.
 func ParseEntry(page []byte) (e Entry, rest []byte, err error) {
-	message, rest, ok := parseBytesField(page, pageEntryTag)
-	if !ok {
-		return e, nil, errMalformedPage
-	}
-	e.Message = message
-	var at []byte
-	if e.Op, at, ok = parseBytesField(message, tagOp); !ok {
-		return e, nil, errMalformedPage
-	}
-	return e, rest, e.parsePosition(at)
+	rest, err = e.parse(page)
+	return e, rest, err
 }
 
-// parsePosition parses the fields that follow the op.
-func (e *Entry) parsePosition(at []byte) error {
-	var ok bool
-	if e.Offset, at, ok = ParseVarintField[crdt.Offset](at, tagOffset); !ok || e.Offset == 0 {
+// parse is like ParseEntry, but overwrites e, which is faster in a loop.
+func (e *Entry) parse(page []byte) (rest []byte, err error) {
+	size, at := varintField(page, 0, pageEntryTag)
+	if at < 0 || size > uint64(len(page)-at) {
+		return nil, errMalformedPage
+	}
+	end := at + int(size)
+	return page[end:], e.parseMessage(page[at:end:end])
+}
+
+// parseMessage parses a StoredRegister message into e.
+func (e *Entry) parseMessage(m []byte) error {
+	size, at := varintField(m, 0, tagOp)
+	if at < 0 || size > uint64(len(m)-at) {
 		return errMalformedPage
 	}
-	if len(at) >= 9 && at[0] == tagOriginEpoch {
-		e.Origin.Epoch = crdt.Epoch(binary.LittleEndian.Uint64(at[1:]))
-		at = at[9:]
-	}
-	if len(at) > 0 {
-		if e.Origin.Offset, at, ok = ParseVarintField[crdt.Offset](at, tagOriginOffset); !ok {
-			return errMalformedPage
-		}
-	}
-	if len(at) > 0 {
+	end := at + int(size)
+	e.Message, e.Op = m, m[at:end:end]
+	offset, at := varintField(m, end, tagOffset)
+	if offset == 0 {
 		return errMalformedPage
 	}
+	var epoch, origin uint64
+	if len(m)-at >= 9 && m[at] == tagOriginEpoch {
+		epoch, at = binary.LittleEndian.Uint64(m[at+1:]), at+9
+	}
+	if at < len(m) {
+		origin, at = varintField(m, at, tagOriginOffset)
+	}
+	if at != len(m) {
+		return errMalformedPage
+	}
+	e.Offset, e.Origin = crdt.Offset(offset), crdt.Position{Epoch: crdt.Epoch(epoch), Offset: crdt.Offset(origin)}
 	return nil
+}
+
+// varintField parses a protobuf varint with the given one-byte tag at b[at:]. It returns the index
+// of the following byte, or 0 and -1 if there is no such field.
+func varintField(b []byte, at int, tag byte) (v uint64, next int) {
+	if at >= len(b) || b[at] != tag {
+		return 0, -1
+	}
+	v, n := binary.Uvarint(b[at+1:])
+	if n <= 0 {
+		return 0, -1
+	}
+	return v, at + 1 + n
 }
 
 var errMalformedPage = fmt.Errorf("%w: malformed page", ErrDamaged)
 
-func parseBytesField(b []byte, tag byte) (inner, rest []byte, ok bool) {
-	size, b, ok := ParseVarintField[uint64](b, tag)
-	if !ok || size > uint64(len(b)) {
-		return nil, nil, false
-	}
-	return b[:size:size], b[size:], true
-}
-
 // ParseVarintField parses a protobuf varint field with the given one-byte tag at the start of b.
 func ParseVarintField[T ~uint64](b []byte, tag byte) (v T, rest []byte, ok bool) {
-	if len(b) < 2 || b[0] != tag {
+	n, next := varintField(b, 0, tag)
+	if next < 0 {
 		return 0, nil, false
 	}
-	if b[1] < 0x80 {
-		return T(b[1]), b[2:], true
-	}
-	n, size := binary.Uvarint(b[1:])
-	if size <= 0 {
-		return 0, nil, false
-	}
-	return T(n), b[1+size:], true
+	return T(n), b[next:], true
 }
 
 // page is the in-memory descriptor of a page.
@@ -213,17 +220,17 @@ type compacted struct {
 func compact(data []byte, first crdt.Offset, dead []uint32) (compacted, error) {
 	out := compacted{dropped: len(dead)}
 	set := newDeadSet(dead)
-	var runs [][]byte // parts of data to keep
-	size, begin := 0, 0
+	runs := make([][]byte, 0, 32) // parts of data to keep
+	begin := 0
 	cut := func(end int) {
 		if begin < end {
 			runs = append(runs, data[begin:end])
-			size += end - begin
 		}
 	}
+	var e Entry
 	for rest := data; len(rest) > 0; {
 		at := len(data) - len(rest)
-		e, next, err := ParseEntry(rest)
+		next, err := e.parse(rest)
 		if err != nil {
 			return out, err
 		}
@@ -234,11 +241,8 @@ func compact(data []byte, first crdt.Offset, dead []uint32) (compacted, error) {
 		rest = next
 	}
 	cut(len(data))
-	if size > 0 {
-		out.data = make([]byte, 0, size)
-	}
-	for _, run := range runs {
-		out.data = append(out.data, run...)
+	if len(runs) > 0 {
+		out.data = bytes.Join(runs, nil)
 	}
 	return out, nil
 }

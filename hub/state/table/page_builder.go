@@ -70,10 +70,6 @@ func (p *PageBuilder) Finish() *EncodedPage {
 
 // parseMessage parses a single StoredRegister message.
 func parseMessage(message []byte) (e Entry, err error) {
-	var at []byte
-	var ok bool
-	if e.Op, at, ok = parseBytesField(message, tagOp); !ok {
-		return e, errMalformedPage
-	}
-	return e, e.parsePosition(at)
+	err = e.parseMessage(message)
+	return e, err
 }

@@ -13,11 +13,11 @@ func TestPageBuilderSplitsDistantOffsets(t *testing.T) {
 	pages := 0
 	for i, offset := range []crdt.Offset{1, 2, 1 << 33, 1<<33 + 1} {
 		op := crdttest.Op(1<<20, "acme", crdt.Seq(i+1), "x")
-		message, _, ok := parseBytesField(appendEntry(nil, &Entry{Op: op.AppendCanonical(nil), Offset: offset}), pageEntryTag)
-		if !ok {
+		e, _, err := ParseEntry(appendEntry(nil, &Entry{Op: op.AppendCanonical(nil), Offset: offset}))
+		if err != nil {
 			t.Fatal("cannot parse the encoded entry")
 		}
-		previous, err := p.Add(message)
+		previous, err := p.Add(e.Message)
 		if err != nil {
 			t.Fatal(err)
 		}

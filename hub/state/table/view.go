@@ -53,7 +53,7 @@ func (v *View) Each(r PageReader, after crdt.Offset, visit func(*Entry) bool) (b
 	var e Entry // declared once because it escapes
 	dead := newDeadSet(v.dead)
 	for len(data) > 0 {
-		if e, data, err = ParseEntry(data); err != nil {
+		if data, err = e.parse(data); err != nil {
 			return false, err
 		}
 		if e.Offset > after && !dead.skipTo(uint32(e.Offset-v.First)) && !visit(&e) {
