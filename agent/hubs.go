@@ -91,7 +91,8 @@ func (a *Agent) newHubDrivers(h Hub) *hubDrivers {
 	}
 	config := uplink.Config{
 		Addresses: h.Addresses, Dial: h.Dial, Site: c.Site, Software: c.Software, Pacts: d.pacts,
-		Engine: a.engine, Store: storeReader{a.store}, CheckDocument: c.checkDocument, Pace: a.paceFeed, Now: c.Now, Log: log,
+		Engine: a.engine, Store: &outboxReader{storeReader{a.store}, a.engine.ViewRecent, map[crdt.Pact]readAhead{}},
+		CheckDocument: c.checkDocument, Pace: a.paceFeed, Now: c.Now, Log: log,
 		OnRevoked: sync.OnceFunc(func() { audit.New(c.Dir, c.Log, c.Now).Record(audit.ByHub, "revoked", "", details...) }),
 	}
 	if c.awaitKeys != nil {

@@ -1,8 +1,6 @@
 package agent
 
 import (
-	"slices"
-
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -43,10 +41,49 @@ func (r storeReader) FeedCursor(pact crdt.Pact) (at crdt.Position, err error) {
 	return at, err
 }
 
+// outboxReader implements uplink.Store. Only one goroutine at a time may call Pending.
+type outboxReader struct {
+	storeReader
+	view func(func(store.Tx) error) error // Engine.ViewRecent
+	// ahead holds the entries of each pact that follow the last batch. A call of view may wait for a
+	// transaction that adds many batches.
+	ahead map[crdt.Pact]readAhead
+}
+
+type readAhead struct {
+	from    uint64 // the position after the last batch
+	entries []outbox.Entry
+}
+
+const readAheadBatches = 8
+
 // Pending implements uplink.Store. It returns only consecutive ops, because a batch
 // names a single predecessor.
-func (r storeReader) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int) (after crdt.OpID, ops []crdt.Op, next uint64, err error) {
-	err = r.store.View(func(tx store.Tx) error {
+func (r *outboxReader) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int) (after crdt.OpID, ops []crdt.Op, next uint64, err error) {
+	entries := r.ahead[pact].entries
+	if len(entries) == 0 || r.ahead[pact].from != from {
+		if entries, err = r.readUnacked(pact, from, readAheadBatches*maxOps, readAheadBatches*maxBytes); err != nil {
+			return after, nil, 0, err
+		}
+	}
+	ops = make([]crdt.Op, 0, min(len(entries), maxOps))
+	for bytes := 0; len(entries) > 0 && len(ops) < maxOps; entries = entries[1:] {
+		e := &entries[0]
+		if bytes += wire.OpBytes(&e.Op); len(ops) == 0 {
+			after = e.After
+		} else if bytes > maxBytes || e.After != ops[len(ops)-1].ID() {
+			break
+		}
+		ops, next = append(ops, e.Op), e.Position+1
+	}
+	if r.ahead[pact] = (readAhead{next, entries}); len(entries) == 0 {
+		delete(r.ahead, pact)
+	}
+	return after, ops, next, nil
+}
+
+func (r *outboxReader) readUnacked(pact crdt.Pact, from uint64, maxOps, maxBytes int) (entries []outbox.Entry, err error) {
+	err = r.view(func(tx store.Tx) error {
 		reseeding, err := hubsync.ReseedOpen(tx, pact)
 		if err != nil {
 			return err
@@ -58,23 +95,10 @@ func (r storeReader) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int) 
 		if reseeding || supersededBy != 0 {
 			return nil // a reseed precedes all new ops, and a superseded agent sends none
 		}
-		entries, err := outbox.Unacked(tx, pact, from, maxOps)
-		ops = slices.Grow(ops, len(entries))
-		bytes := 0
-		for i := range entries {
-			e := &entries[i]
-			bytes += wire.OpBytes(&e.Op)
-			if i > 0 && (bytes > maxBytes || e.After != ops[i-1].ID()) {
-				break
-			}
-			if i == 0 {
-				after = e.After
-			}
-			ops, next = append(ops, e.Op), e.Position+1
-		}
+		entries, err = outbox.UnackedWithin(tx, pact, from, maxOps, maxBytes)
 		return err
 	})
-	return after, ops, next, err
+	return entries, err
 }
 
 // NextReseed implements uplink.Store.

@@ -34,12 +34,16 @@ func TestPendingReturnsConsecutiveOps(t *testing.T) {
 }
 
 // readerWithOutbox returns a store whose outbox has n ops. The op number acked is acknowledged.
-func readerWithOutbox(t *testing.T, n, acked int) storeReader {
+func readerWithOutbox(t *testing.T, n, acked int) *outboxReader {
 	t.Helper()
 	db := store.NewMemory()
 	err := db.Update(func(tx store.Tx) error {
+		o, err := outbox.Open(tx, "tickets")
+		if err != nil {
+			return err
+		}
 		for i := range n {
-			op, err := outbox.Append(tx, crdt.Op{
+			e, err := o.Append(&crdt.Op{
 				Key:   crdt.Key{Pact: "tickets", Type: "ticket", Record: crdt.RecordID{1}, Field: "title"},
 				Stamp: crdt.StampOf(1000, uint16(i)), Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, PactVersion: 1,
 				Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Text("x")),
@@ -48,11 +52,7 @@ func readerWithOutbox(t *testing.T, n, acked int) storeReader {
 				return err
 			}
 			if i+1 == acked {
-				e, _, err := outbox.Find(tx, "tickets", op.ID())
-				if err != nil {
-					return err
-				}
-				if err := outbox.Ack(tx, e, 9); err != nil {
+				if err := o.Ack(e.Position, 9); err != nil {
 					return err
 				}
 			}
@@ -62,7 +62,7 @@ func readerWithOutbox(t *testing.T, n, acked int) storeReader {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return storeReader{db}
+	return &outboxReader{storeReader{db}, db.View, map[crdt.Pact]readAhead{}}
 }
 
 func seqs(ops []crdt.Op) string {

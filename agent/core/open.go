@@ -15,7 +15,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/outbox"
 )
 
 // handleOpened adopts the configuration and recovers the work that was in flight.
@@ -49,7 +48,11 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := inbox.PutFeed(t.Tx, name, f); err != nil {
 			return err
 		}
-		if err := outbox.ForgetApplied(t.Tx, name); err != nil { // a reload may have added a system
+		o, err := t.Outbox(name)
+		if err != nil {
+			return err
+		}
+		if err := o.ForgetApplied(); err != nil { // a reload may have added a system
 			return err
 		}
 	}

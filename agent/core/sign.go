@@ -17,20 +17,21 @@ import (
 // last [Step] of every transaction. The proofs are then committed with their ops, so an op that is
 // sent again has the same bytes. cache, which may be nil, receives the signatures. On an error the
 // caller must roll tx back.
+//
+// If tx is a [table.Buffer], Step leaves its flush to SignOps, so that new ops are encoded only once.
 func SignOps(tx store.Tx, cfg *model.Config, cache *sign.Cache) error {
-	if cfg.Keyring == nil {
-		return nil
-	}
 	rows := table.BufferOf(tx)
+	if cfg.Keyring == nil {
+		return rows.Flush()
+	}
 	for _, name := range slices.Sorted(maps.Keys(cfg.Pacts)) {
-		err := outbox.SignNew(rows, name, func(ops []crdt.Op) error { return cfg.Keyring.Sign(name, ops, cache) })
+		o, err := outbox.Open(rows, name)
+		if err == nil {
+			err = o.SignNew(func(ops []crdt.Op) error { return cfg.Keyring.Sign(name, ops, cache) })
+		}
 		if err != nil {
 			return fmt.Errorf("agent core: %w", err)
 		}
 	}
 	return rows.Flush()
 }
-
-// ShareRows wraps tx so that the calls of [Step] and [SignOps] that receive the result share their decoded
-// rows. Nothing else may write to tx meanwhile.
-func ShareRows(tx store.Tx) store.Tx { return table.BufferOf(tx) }

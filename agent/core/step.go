@@ -50,7 +50,7 @@ const maxJournalPrune = 2048
 func Step(tx store.Tx, cfg *model.Config, ev event.Event) ([]effect.Effect, error) {
 	rows := table.BufferOf(tx)
 	effects, err := runStep(txn.New(rows, cfg, ev.Now()), ev)
-	if err == nil {
+	if _, shared := tx.(*table.Buffer); err == nil && !shared {
 		err = rows.Flush()
 	}
 	if err != nil {

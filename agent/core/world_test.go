@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -20,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -80,6 +82,8 @@ type site struct {
 	w             *world
 	name          crdt.Site
 	store         store.Store
+	rows          table.Cache // of cachedStore
+	cachedStore   store.Store
 	cfg           *model.Config
 	sys           *memory.System
 	conn          memory.Client
@@ -209,11 +213,16 @@ func (s *site) stepEffects(ev event.Event) (effects []effect.Effect) {
 	if s.cfg.Keyring == s.defaultKeys && !maps.Equal(s.keyedPacts, s.cfg.Pacts) {
 		s.setKeys(s.rotations)
 	}
-	err := s.store.Update(func(tx store.Tx) (err error) {
-		if effects, err = core.Step(tx, s.cfg, ev); err != nil {
-			return err
-		}
-		return core.SignOps(tx, s.cfg, &s.w.signatures)
+	if s.cachedStore != s.store {
+		s.rows, s.cachedStore = table.Cache{}, s.store
+	}
+	err := s.store.Update(func(tx store.Tx) error {
+		return s.rows.Update(tx, ev.Now(), func(rows *table.Buffer) (err error) {
+			if effects, err = core.Step(rows, s.cfg, ev); err != nil {
+				return err
+			}
+			return errors.Join(core.SignOps(rows, s.cfg, &s.w.signatures), rows.Verify())
+		})
 	})
 	if err != nil {
 		s.w.fatalf("%s: step %T: %v", s.name, ev, err)

@@ -123,7 +123,7 @@ func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 }
 
 func newBadger(dir string, space badgerdir.SpaceFunc) *Badger {
-	return &Badger{dir: dir, space: space, update: make(chan struct{}, 1), views: new(sync.WaitGroup), stopCollector: func() {}}
+	return &Badger{dir: dir, space: space, index: new(index), update: make(chan struct{}, 1), views: new(sync.WaitGroup), stopCollector: func() {}}
 }
 
 // openVerified repairs, opens and verifies the database. The caller has locked the store.
@@ -154,7 +154,7 @@ func (s *Badger) open() error {
 		return errors.Join(fmt.Errorf("agent store: %w", err), db.Close())
 	}
 	s.db, s.log, s.builders = db, log, builderPool(db)
-	s.index, s.checkpointed, s.backlog = &index{liveBytes: map[uint32]int64{}}, rowlog.Position{}, backlog{}
+	s.index, s.checkpointed, s.backlog = &index{liveBytes: map[uint32]int64{}, version: s.index.version + 1}, rowlog.Position{}, backlog{}
 	s.syncer = dirSyncer{dir: s.dir, release: func() {}}
 	s.guard = badgerdir.Guard{Dir: s.dir, Space: s.space}
 	if err = errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(filepath.Dir(s.dir))); err != nil {

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/store/rowlog"
-	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
 // useSmallFiles makes the stores of a test start a new file after about 200 numberedRows.
@@ -172,7 +171,8 @@ func TestCollectionOnAFullDiskOnlyRemovesFiles(t *testing.T) {
 	maps.Copy(rows, numberedRows(300, 2))
 	maps.Copy(rows, numberedRows(200, 3))
 	check(t, writeRows(s, numberedRows(200, 3)))
-	free = badgerdir.NeededBytes(s.dir) + 50<<10 // enough for a checkpoint
+	check(t, s.locked(t.Context(), s.checkpoint))
+	free = 1 << 20
 	if err := s.collect(t.Context(), isIdle); !errors.Is(err, ErrDiskFull) {
 		t.Errorf("got %v", err)
 	}

@@ -12,10 +12,11 @@ var ErrReadOnly = errors.New("agent store: write in a read-only transaction")
 
 // Memory is an in-memory Store for tests and the simulator. Create one with NewMemory.
 type Memory struct {
-	mu     sync.RWMutex
-	closed bool
-	m      map[string][]byte
-	keys   []string // sorted
+	mu      sync.RWMutex
+	closed  bool
+	m       map[string][]byte
+	keys    []string // sorted
+	version uint64
 }
 
 // NewMemory returns an empty store.
@@ -85,6 +86,13 @@ type undo struct {
 	had   bool
 }
 
+func (tx *memoryTx) Version() uint64 {
+	if !tx.writable {
+		return 0
+	}
+	return tx.s.version
+}
+
 func (tx *memoryTx) Get(key []byte) ([]byte, bool, error) {
 	v, ok := tx.s.m[string(key)]
 	return bytes.Clone(v), ok, nil
@@ -144,6 +152,7 @@ func (tx *memoryTx) rollback() {
 }
 
 func (s *Memory) put(key string, value []byte) {
+	s.version++
 	if _, ok := s.m[key]; !ok {
 		i, _ := slices.BinarySearch(s.keys, key)
 		s.keys = slices.Insert(s.keys, i, key)
@@ -155,6 +164,7 @@ func (s *Memory) remove(key string) {
 	if _, ok := s.m[key]; !ok {
 		return
 	}
+	s.version++
 	delete(s.m, key)
 	if i, ok := slices.BinarySearch(s.keys, key); ok {
 		s.keys = slices.Delete(s.keys, i, i+1)

@@ -24,6 +24,9 @@ type Tx interface {
 	// key). It includes the transaction's own writes, and fn may write. Scan stops at fn's first
 	// error and returns it, except that ErrStop becomes nil.
 	Scan(prefix, from []byte, fn func(key, value []byte) error) error
+	// Version returns a number that changes whenever an update of the store changes a row or is rolled
+	// back. A caller can thus detect the writes of other updates. It is 0 in a view.
+	Version() uint64
 }
 
 // ErrStop is returned by a Scan callback to end the scan early.

@@ -13,10 +13,12 @@ type index struct {
 	changes   changes
 	starts    scanStarts
 	liveBytes map[uint32]int64 // the size of the current rows in each file of the log
+	version   uint64           // see Tx.Version
 }
 
 // move records that a key's row is at next instead of old. Either may be zero.
 func (x *index) move(hash uint32, old, next rowlog.Pointer) {
+	x.version++
 	x.locations.replace(hash, old, next)
 	if !old.IsZero() {
 		x.liveBytes[old.File] -= int64(old.Size)
@@ -49,6 +51,8 @@ func isValidKey(key []byte) bool {
 	const keyBytesMax = 65_000
 	return len(key) <= keyBytesMax && !bytes.HasPrefix(key, []byte("!badger"))
 }
+
+func (t *updateTx) Version() uint64 { return t.index.version }
 
 func (t *updateTx) Get(key []byte) ([]byte, bool, error) {
 	r, ok, err := t.getRow(key)

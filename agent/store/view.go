@@ -31,6 +31,8 @@ func (t *viewTx) Set(_, _ []byte) error { return ErrReadOnly }
 
 func (t *viewTx) Delete([]byte) error { return ErrReadOnly }
 
+func (t *viewTx) Version() uint64 { return 0 }
+
 func (t *viewTx) Get(key []byte) ([]byte, bool, error) {
 	if len(key) == 0 {
 		return nil, false, errEmptyKey

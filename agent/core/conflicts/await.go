@@ -50,7 +50,11 @@ func UndecidedEdit(t *txn.Txn, rc *record.Context, f crdt.Field, r *crdt.Registe
 // that has happened, when the feed has covered it. The feed need not contain the record again: the
 // acknowledgment of a repeated op has the hub's current offset.
 func AwaitHub(t *txn.Txn, e *outbox.Entry) error {
-	return outbox.MarkAwaited(t.Tx, *e)
+	o, err := t.Outbox(e.Op.Key.Pact)
+	if err != nil {
+		return err
+	}
+	return o.MarkAwaited(e.Position)
 }
 
 // editAtRisk returns the local op that writing r would overwrite, or zero. That is the field's
@@ -63,12 +67,12 @@ func editAtRisk(t *txn.Txn, rc *record.Context, f crdt.Field, r *crdt.Register) 
 		}
 		return c.Op, true, nil
 	}
-	ops, err := t.PendingOpsOf(rc.Key(""))
+	pending, err := t.PendingEntriesOf(rc.Key(""))
 	observed, seen := rc.Shadow.Fields[f].Version.ID, r.Op.Base.Pred
-	for i := range slices.Backward(ops) {
-		switch ops[i].ID() {
+	for _, e := range slices.Backward(pending) {
+		switch e.Op.ID() {
 		case seen: // systems of one agent sync with each other without the hub
-			seen = ops[i].Base.Pred
+			seen = e.Op.Base.Pred
 		case observed:
 			return observed, false, err
 		}

@@ -24,7 +24,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
-	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
@@ -85,21 +84,22 @@ func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
 // receiveRegister stores one register from the feed and enqueues the work that it may cause.
 // caughtUp means that the feed had been read to its head before.
 func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp bool) error {
-	key := r.Op.Key
-	stored, err := inbox.Unsigned(t.Tx, key)
+	key := &r.Op.Key
+	received, err := txn.ReceivedRecord(t, key)
 	if err != nil {
 		return err
 	}
-	var old crdt.Register // includes pending ops, because this agent's own merge was applied when it was emitted
+	var old crdt.OpID // includes pending ops, because this agent's own merge was applied when it was emitted
 	if key.Field == crdt.FieldMergedInto {
-		if old, err = t.DesiredRegister(key); err != nil {
+		if old, err = txn.DesiredID(t, *key); err != nil {
 			return err
 		}
 	}
 	if err := endReplacedKeyWait(t, r); err != nil {
 		return err
 	}
-	changed, err := txn.StoreRegister(t, r, usage)
+	var stored crdt.Register
+	changed, err := received.Put(r, &stored, usage)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp 
 	if err != nil {
 		return err
 	}
-	if changed && !applied {
+	if changed && !applied && !stored.IsZero() {
 		if err := saveReplacedOrigin(t, &stored); err != nil {
 			return err
 		}
@@ -125,11 +125,11 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp 
 	if key.Record == crdt.LeaseRecord() && key.Type == p.Whole().Record {
 		return receiveLease(t, r)
 	}
-	if t.LacksKey(r) {
+	if !applied && t.LacksKey(r) {
 		return awaitKey(t, p, r, caughtUp)
 	}
 	return processRegister(t, p, r, arrival{
-		changed: changed, caughtUp: caughtUp, undeleted: isUndelete(&stored, r), unseen: changed && old.Op.ID() != r.Op.ID(), applied: applied,
+		changed: changed, caughtUp: caughtUp, undeleted: isUndelete(&stored, r), unseen: changed && old != r.Op.ID(), applied: applied,
 	})
 }
 
@@ -139,7 +139,11 @@ func isAppliedEcho(t *txn.Txn, r *crdt.Register) (bool, error) {
 	if f := r.Op.Key.Field; r.Op.Author != t.Author() || f.Reserved() && f != crdt.FieldLifecycle {
 		return false, nil
 	}
-	return outbox.IsApplied(t.Tx, &r.Op)
+	o, err := t.Outbox(r.Op.Key.Pact)
+	if err != nil {
+		return false, err
+	}
+	return o.IsApplied(&r.Op)
 }
 
 // saveReplacedOrigin copies the origin of this agent's version old, which the inbox no longer has, to
@@ -193,29 +197,9 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 		if err := links.IndexNaturalKey(t, p, r); err != nil {
 			return err
 		}
-		if err := published.IndexNumber(t, r); err != nil {
-			return err
-		}
-	}
-	if links.IsAbsence(key.Field) {
-		return links.ReceiveAbsence(t, key)
-	}
-	if site, system, ok := key.Field.LinkOf(); ok {
-		if checkpoint.IsNullLink(t.Config.Keyring, r) {
-			if err := links.RecheckOutOfScope(t, key); err != nil {
-				return err
-			}
-		}
-		if !isOfEarlierRun(t, r, site, system) {
-			return nil
-		}
-		return links.RestoreLink(t, system, key)
-	}
-	if site, system, ok := key.Field.AmendmentsOf(); ok && isOfEarlierRun(t, r, site, system) {
-		return amendments.Receive(t, system, key.Record)
 	}
 	if _, owned := key.Field.Owner(); owned {
-		return nil // numbers, cutoffs and hold reports change nothing in a system
+		return processOwnedRegister(t, r, a)
 	}
 	if key.Field == crdt.FieldMergedInto {
 		return links.SyncMergeState(t, p, key.Record, a.unseen)
@@ -241,6 +225,32 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 		}
 	}
 	return nil
+}
+
+// processOwnedRegister is processRegister for a register that only one site writes.
+func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
+	key := r.Op.Key
+	if site, system, ok := key.Field.LinkOf(); ok {
+		if checkpoint.IsNullLink(t.Config.Keyring, r) {
+			if err := links.RecheckOutOfScope(t, key); err != nil {
+				return err
+			}
+		}
+		if !isOfEarlierRun(t, r, site, system) {
+			return nil
+		}
+		return links.RestoreLink(t, system, key)
+	}
+	if links.IsAbsence(key.Field) {
+		return links.ReceiveAbsence(t, key)
+	}
+	if site, system, ok := key.Field.AmendmentsOf(); ok && isOfEarlierRun(t, r, site, system) {
+		return amendments.Receive(t, system, key.Record)
+	}
+	if a.changed || !a.caughtUp {
+		return published.IndexNumber(t, r)
+	}
+	return nil // cutoffs and hold reports change nothing in a system
 }
 
 // isOfEarlierRun reports whether r, a register of the given site and system, belongs to one of this
@@ -322,9 +332,12 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 		return err
 	}
 	if sh == nil {
-		life, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
-		if err != nil || life.IsZero() {
+		if life, err := txn.DesiredID(t, key.Sibling(crdt.FieldLifecycle)); err != nil || life.IsZero() {
 			return err // the record is incomplete
+		}
+		life, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
+		if err != nil {
+			return err
 		}
 		if h, ok, err := holds.Load(t, system, key.Record, ""); err != nil {
 			return err
@@ -404,10 +417,7 @@ func lifecycleNeedsRead(t *txn.Txn, system string, r *crdt.Register) (bool, erro
 // journalReceived adds a journal line for a new version in the feed, and a notice for a new
 // conflict. It is not called before the feed has first caught up; the hub's history covers those versions.
 func journalReceived(t *txn.Txn, r *crdt.Register) {
-	key, system := r.Op.Key, ""
-	if _, of, ok := key.Field.LinkOf(); ok {
-		system = of
-	}
+	key := &r.Op.Key
 	if of, ok := key.Field.ConflictOf(); ok {
 		l, err := crdt.DecodeConflict(&r.Op)
 		if err != nil {
@@ -425,9 +435,10 @@ func journalReceived(t *txn.Txn, r *crdt.Register) {
 	if t.IsOwnAuthor(r.Op.Author) {
 		return // journaled when it was emitted
 	}
-	if site, of, link := key.Field.LinkOf(); link && checkpoint.IsNullLink(t.Config.Keyring, r) {
+	site, system, link := key.Field.LinkOf()
+	if link && checkpoint.IsNullLink(t.Config.Keyring, r) {
 		t.AddJournalLine(key.Pact, key.Record, journal.Line{
-			Kind: journal.LeftScope, Code: "record.out_of_scope", Note: "at site " + string(site) + ", in system " + of + ": edits no longer sync to or from that system",
+			Kind: journal.LeftScope, Code: "record.out_of_scope", Note: "at site " + string(site) + ", in system " + system + ": edits no longer sync to or from that system",
 		})
 		return
 	}

@@ -167,7 +167,11 @@ func reopenOutbox(t *txn.Txn, e event.Handshake) error {
 			return err
 		}
 	}
-	return outbox.ResetAcks(t.Tx, e.Pact)
+	o, err := t.Outbox(e.Pact)
+	if err != nil {
+		return err
+	}
+	return o.ResetAcks()
 }
 
 // hubHasUnknownOps reports whether the hub has ops of this agent that the outbox never numbered. It

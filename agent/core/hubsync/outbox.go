@@ -46,29 +46,22 @@ func HandleAcked(t *txn.Txn, e event.Acked) error {
 	if err := calibrateClock(t, e.HubMillis); err != nil {
 		return err
 	}
-	for _, result := range e.Results {
-		find := outbox.Find
-		if result.Outcome == event.OutcomeApplied {
-			find = outbox.Peek
-		}
-		entry, ok, err := find(t.Tx, e.Pact, result.Op)
-		if err != nil {
-			return err
-		}
-		if !ok {
-			continue
-		}
-		switch result.Outcome {
-		case event.OutcomeApplied:
-			if !entry.Acked && !checkpoint.IsCheckpointOp(&entry.Op) && !entry.Op.Key.IsHead() {
-				t.AddJournalLine(e.Pact, entry.Op.Key.Record, journal.Line{Kind: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
+	o, err := t.Outbox(e.Pact)
+	if err != nil {
+		return err
+	}
+	for i := range e.Results {
+		result := &e.Results[i]
+		entry, err := o.Peek(result.Op)
+		switch {
+		case err != nil || entry == nil:
+		case result.Outcome == event.OutcomeApplied:
+			err = handleAppliedOp(t, o, entry, result.Offset)
+		case result.Outcome == event.OutcomeRefused:
+			var refused outbox.Entry
+			if refused, _, err = outbox.Find(t.Tx, e.Pact, result.Op); err == nil {
+				err = handleRefusedOp(t, refused, result.Reason, e.HubMillis)
 			}
-			if err := outbox.Ack(t.Tx, entry, result.Offset); err != nil {
-				return err
-			}
-			err = conflicts.WakeAwaitingRecord(t, &entry)
-		case event.OutcomeRefused:
-			err = handleRefusedOp(t, entry, result.Reason, e.HubMillis)
 		default:
 			t.RequestPublish(e.Pact, true)
 		}
@@ -79,17 +72,36 @@ func HandleAcked(t *txn.Txn, e event.Acked) error {
 	return trimOutbox(t, &f, e.Pact)
 }
 
+func handleAppliedOp(t *txn.Txn, o *outbox.Outbox, e *outbox.Entry, offset crdt.Offset) error {
+	if op := &e.Op; !e.Acked && !checkpoint.IsCheckpointOp(op) && !op.Key.IsHead() {
+		t.AddJournalLine(op.Key.Pact, op.Key.Record, journal.Line{Kind: journal.Accepted, Field: op.Key.Field, Op: op.ID(), Stamp: op.Stamp})
+	}
+	if err := conflicts.WakeAwaitingRecord(t, e); err != nil {
+		return err
+	}
+	return o.Ack(e.Position, offset)
+}
+
 // trimOutbox removes the acknowledged ops that the feed has covered. Until the feed is caught up, it
 // stops at an op that is not in the inbox: the version that replaced it may still lie ahead, and losing
 // the hub would lose both.
 func trimOutbox(t *txn.Txn, f *inbox.Feed, name crdt.Pact) error {
 	complete := f.Offset >= max(f.Head, f.MaxHead)
 	more, err := txn.TrimOutbox(t, name, f.Offset, func(e *outbox.Entry) (bool, error) {
-		r, err := inbox.Unsigned(t.Tx, e.Op.Key)
+		stored, err := txn.ReceivedRecord(t, &e.Op.Key)
 		if err != nil {
 			return false, err
 		}
 		id := e.Op.ID()
+		if current, stamp, err := stored.Version(&e.Op.Key); err != nil {
+			return false, err
+		} else if current == id && stamp == e.Op.Stamp {
+			return true, conflicts.WakeAwaitingRecord(t, e)
+		}
+		var r crdt.Register
+		if err := stored.Unsigned(&e.Op.Key, &r); err != nil {
+			return false, err
+		}
 		if received := r.Op.ID() == id || r.Op.Author == id.Author && r.Op.Base.Pred == id; !received && !complete {
 			return false, nil
 		}
@@ -158,7 +170,11 @@ func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64)
 	}
 	for _, later := range pending {
 		if later.Base().Pred == e.Op.ID() {
-			if err := outbox.Rebase(t.Tx, later, base); err != nil {
+			o, err := t.Outbox(e.Op.Key.Pact)
+			if err != nil {
+				return err
+			}
+			if err := o.Rebase(later.Position, base); err != nil {
 				return err
 			}
 			return fields.ReplaceVersion(t, e.Op.Key, e.Op.ID(), onBase)
@@ -298,7 +314,7 @@ func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (versi
 	}
 	op.Author, op.Seq = t.Author(), 0
 	op.PactVersion = max(op.PactVersion, t.Config.Keyring.ListedSince(op.Key.Pact, op.Author)) // this agent may have a new key
-	if op, err = ops.Append(t, op, v, private); err != nil {
+	if err := ops.Append(t, &op, v, private); err != nil {
 		return version, false, err
 	}
 	t.RequestPublish(op.Key.Pact, false)
@@ -307,7 +323,7 @@ func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (versi
 
 // dropFromOutbox removes an op that will never appear in the feed.
 func dropFromOutbox(t *txn.Txn, e outbox.Entry) error {
-	if err := t.DropOp(e); err != nil {
+	if err := txn.DropOp(t, &e); err != nil {
 		return err
 	}
 	return conflicts.WakeAwaitingRecord(t, &e)

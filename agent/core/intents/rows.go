@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	openIntents        = table.ConvertWire(table.Intents, Encode, Decode).Buffered()
+	openIntents        = table.ConvertWire(table.Intents, Encode, Decode).Retained(2 << 20)
 	suspendedIntents   = table.ConvertWire(table.SuspendedIntents, Encode, Decode)
 	unconfirmedIntents = table.ConvertWire(table.UnconfirmedIntents, Encode, Decode)
 )

@@ -73,8 +73,7 @@ func Emit(t *txn.Txn, spec Spec) (v shadow.Version, ok bool, err error) {
 			System: spec.System, Record: spec.Key.Record, Field: spec.Key.Field, Code: code, Message: message, Outgoing: true,
 		})
 	}
-	op, err = Append(t, op, spec.Value, spec.Private)
-	if err != nil {
+	if err := Append(t, &op, spec.Value, spec.Private); err != nil {
 		return v, false, err
 	}
 	t.RequestPublish(spec.Key.Pact, false) // no rewind: ops that were already sent are not sent again
@@ -82,7 +81,9 @@ func Emit(t *txn.Txn, spec Spec) (v shadow.Version, ok bool, err error) {
 	if checkpoint.IsCheckpointOp(&op) || op.Key.IsHead() {
 		return version, true, nil // these get no journal line and appear in no preview
 	}
-	t.CollectForPreview(&op)
+	if err := t.CollectForPreview(&op); err != nil {
+		return v, false, err
+	}
 	note := ""
 	if inFuture := time.Duration(at-now) * time.Millisecond; inFuture > clampReportThreshold {
 		spec.Code = cmp.Or(spec.Code, "stamp.clamped")
@@ -114,8 +115,8 @@ func CheckSeal(t *txn.Txn, key crdt.Key, v value.Value, private bool) (code, mes
 	return txn.CodeKeyMissing, "the edit is not sent, because this agent has no current encryption key"
 }
 
-// Append numbers op, seals v for it and appends it to the outbox. v must have passed CheckSeal.
-func Append(t *txn.Txn, op crdt.Op, v value.Value, private bool) (crdt.Op, error) {
+// Append sets op.Seq, and appends op to the outbox with v as its sealed value. v must have passed CheckSeal.
+func Append(t *txn.Txn, op *crdt.Op, v value.Value, private bool) error {
 	return t.AppendOp(op, func(op *crdt.Op) (err error) {
 		if private {
 			op.Value, err = t.LinkKey().Seal(op, v)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -34,11 +35,14 @@ func (t *Txn) ForkDryRun() *Txn {
 // IsPreview reports whether the step was made by NewDryRun.
 func (t *Txn) IsPreview() bool { return t.preview }
 
-// CollectForPreview adds op to CollectedOps if the step is a preview.
-func (t *Txn) CollectForPreview(op *crdt.Op) {
-	if t.preview {
-		t.emitted = append(t.emitted, *op)
+// CollectForPreview adds op, which must be in the outbox, to CollectedOps if the step is a preview.
+func (t *Txn) CollectForPreview(op *crdt.Op) error {
+	if !t.preview {
+		return nil
 	}
+	e, _, err := outbox.Find(t.Tx, op.Key.Pact, op.ID())
+	t.emitted = append(t.emitted, e.Op)
+	return err
 }
 
 // CollectedOps returns the ops that a preview would publish, without checkpoints.
@@ -53,6 +57,8 @@ type overlayTx struct {
 func newOverlay(base store.Tx) *overlayTx {
 	return &overlayTx{base: base, changed: map[string][]byte{}}
 }
+
+func (o *overlayTx) Version() uint64 { return 0 }
 
 func (o *overlayTx) Get(key []byte) ([]byte, bool, error) {
 	if v, ok := o.changed[string(key)]; ok {

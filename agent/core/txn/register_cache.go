@@ -13,121 +13,184 @@ import (
 // registerCache holds the registers of the records that a step has used. The rules ask for them many
 // times, mostly for one record after the other.
 type registerCache struct {
-	records  map[crdt.Key]*cachedRecord
+	records  map[crdt.RecordID]*cachedRecord
 	last     *cachedRecord
 	appended []*cachedRecord // the records with new ops
+
+	outbox     *outbox.Outbox // the one that was used last, or nil
+	outboxPact crdt.Pact
 }
 
 type cachedRecord struct {
-	key                     crdt.Key // without a field
+	key                     crdt.Key      // without a field
+	next                    *cachedRecord // with the same ID, but another type or pact
 	received                inbox.Record
-	pending                 []crdt.Op
+	pending                 []*outbox.Entry
 	numAppended             int // the last ops of pending are from this step
 	hasReceived, hasPending bool
 }
 
+func (r *cachedRecord) has(key *crdt.Key) bool {
+	return r.key.Record == key.Record && r.key.Type == key.Type && r.key.Pact == key.Pact
+}
+
 func (c *registerCache) of(key *crdt.Key) *cachedRecord {
-	if r := c.last; r != nil && r.key.Record == key.Record && r.key.Type == key.Type && r.key.Pact == key.Pact {
-		return r
+	if c.last != nil && c.last.has(key) {
+		return c.last
 	}
-	record := key.Sibling("")
-	if c.last = c.records[record]; c.last == nil {
-		if c.records == nil {
-			c.records = map[crdt.Key]*cachedRecord{}
+	first := c.records[key.Record]
+	for c.last = first; c.last != nil; c.last = c.last.next {
+		if c.last.has(key) {
+			return c.last
 		}
-		c.last = &cachedRecord{key: record}
-		c.records[record] = c.last
 	}
+	if c.records == nil {
+		c.records = map[crdt.RecordID]*cachedRecord{}
+	}
+	c.last = &cachedRecord{key: key.Sibling(""), next: first}
+	c.records[key.Record] = c.last
 	return c.last
+}
+
+// Outbox returns the outbox of a pact. Entries must be added and removed through AppendOp, DropOp and
+// TrimOutbox.
+func (t *Txn) Outbox(name crdt.Pact) (o *outbox.Outbox, err error) {
+	c := &t.registers
+	if c.outbox == nil || c.outboxPact != name {
+		c.outbox, err = outbox.Open(t.Tx, name)
+		c.outboxPact = name
+	}
+	return c.outbox, err
+}
+
+// ReceivedRecord returns key's record in the inbox.
+func ReceivedRecord(t *Txn, key *crdt.Key) (r inbox.Record, err error) {
+	c := t.registers.of(key)
+	if !c.hasReceived {
+		c.received, err = inbox.OpenRecord(t.Tx, key)
+		c.hasReceived = err == nil
+	}
+	return c.received, err
 }
 
 // ReceivedRegister returns the result of [inbox.Unsigned].
 func ReceivedRegister(t *Txn, key crdt.Key) (r crdt.Register, err error) {
-	c := t.registers.of(&key)
-	if !c.hasReceived {
-		if c.received, err = inbox.LoadRecord(t.Tx, key); err != nil {
-			return r, err
-		}
-		c.hasReceived = true
+	received, err := ReceivedRecord(t, &key)
+	if err == nil {
+		err = received.Unsigned(&key, &r)
 	}
-	return c.received.Unsigned(t.Tx, key)
-}
-
-// StoreRegister calls [inbox.PutCounted] and updates the cache.
-func StoreRegister(t *Txn, r *crdt.Register, usage *inbox.Usage) (changed bool, err error) {
-	if t.registers.last != nil {
-		t.registers.of(&r.Op.Key).hasReceived = false
-	}
-	return inbox.PutCounted(t.Tx, r, usage)
+	return r, err
 }
 
 // DesiredRegister is like [Desired], but much faster. Its result has no digest and may lack the proof;
 // see [inbox.Unsigned].
 func (t *Txn) DesiredRegister(key crdt.Key) (r crdt.Register, err error) {
-	if r, err = ReceivedRegister(t, key); err != nil {
-		return r, err
-	}
-	ops, err := t.PendingOpsOf(key)
-	var newest *crdt.Op
-	for i := range ops {
-		if op := &ops[i]; op.Key.Field == key.Field && isNewer(op, &r.Op) {
-			r, newest = crdt.Register{Op: *op}, op
-		}
-	}
-	if newest != nil && newest.Value == nil {
+	_, pending, err := findDesired(t, &key)
+	switch {
+	case err != nil:
+	case pending == nil:
+		err = t.registers.last.received.Unsigned(&key, &r)
+	case pending.Value == nil:
 		var e outbox.Entry
-		e, _, err = outbox.Find(t.Tx, key.Pact, newest.ID())
-		r.Op.Value, newest.Value = e.Op.Value, e.Op.Value
+		e, _, err = outbox.Find(t.Tx, key.Pact, pending.ID())
+		r.Op = e.Op
+	default:
+		r.Op = *pending
 	}
 	return r, err
 }
 
-// isNewer is [crdt.Register.Compare] for ops without digests.
-func isNewer(a, b *crdt.Op) bool {
-	return cmp.Or(cmp.Compare(a.Stamp, b.Stamp), a.Author.Compare(b.Author), cmp.Compare(a.Seq, b.Seq)) > 0
+// DesiredID returns the ID of the op in DesiredRegister, and is faster still.
+func DesiredID(t *Txn, key crdt.Key) (crdt.OpID, error) {
+	id, _, err := findDesired(t, &key)
+	return id, err
 }
 
-// PendingOpsOf returns the ops of key's record in the outbox, oldest first. They may lack their values.
-// It ignores key.Field.
-func (t *Txn) PendingOpsOf(key crdt.Key) ([]crdt.Op, error) {
-	c := t.registers.of(&key)
+// findDesired returns the ID of a register's newest op, and that op if it is in the outbox and not yet
+// in the inbox. It leaves the register's record in t.registers.last.
+func findDesired(t *Txn, key *crdt.Key) (id crdt.OpID, pending *crdt.Op, err error) {
+	received, err := ReceivedRecord(t, key)
+	if err != nil {
+		return id, nil, err
+	}
+	id, stamp, err := received.Version(key)
+	if err != nil {
+		return id, nil, err
+	}
+	entries, err := pendingEntries(t, key)
+	for _, e := range entries {
+		// This is [crdt.Register.Compare] without digests.
+		if op := &e.Op; op.Key.Field == key.Field && cmp.Or(cmp.Compare(op.Stamp, stamp), op.Author.Compare(id.Author), cmp.Compare(op.Seq, id.Seq)) > 0 {
+			id, stamp, pending = op.ID(), op.Stamp, op
+		}
+	}
+	return id, pending, err
+}
+
+// PendingEntriesOf returns the result of [outbox.Outbox.PeekAll].
+func (t *Txn) PendingEntriesOf(key crdt.Key) ([]*outbox.Entry, error) { return pendingEntries(t, &key) }
+
+func pendingEntries(t *Txn, key *crdt.Key) ([]*outbox.Entry, error) {
+	c := t.registers.of(key)
 	if c.hasPending {
 		return c.pending, nil
 	}
-	ops, err := outbox.PeekOps(t.Tx, key)
-	c.pending, c.hasPending = ops, err == nil
-	return ops, err
+	o, err := t.Outbox(key.Pact)
+	if err != nil {
+		return nil, err
+	}
+	c.pending, err = o.PeekAll(key)
+	c.hasPending = err == nil
+	return c.pending, err
 }
 
-// AppendOp calls [outbox.Append] and updates the cache. New ops go through ops.Emit.
-func (t *Txn) AppendOp(op crdt.Op, finish func(*crdt.Op) error) (crdt.Op, error) {
-	if _, err := t.PendingOpsOf(op.Key); err != nil {
-		return op, err
+// AppendOp calls [outbox.Outbox.Append], sets op.Seq and updates the cache. New ops go through ops.Emit.
+func (t *Txn) AppendOp(op *crdt.Op, finish func(*crdt.Op) error) error {
+	if _, err := pendingEntries(t, &op.Key); err != nil {
+		return err
 	}
-	op, err := outbox.Append(t.Tx, op, t.Now, finish)
+	o, err := t.Outbox(op.Key.Pact)
 	if err != nil {
-		return op, err
+		return err
+	}
+	e, err := o.Append(op, t.Now, finish)
+	if err != nil {
+		return err
 	}
 	c := t.registers.of(&op.Key)
 	if c.numAppended == 0 {
 		t.registers.appended = append(t.registers.appended, c)
 	}
-	c.pending, c.numAppended = append(c.pending, op), c.numAppended+1
-	return op, nil
+	if len(c.pending) == 1 {
+		const usualOps = 8 // of a new record
+		c.pending = slices.Grow(c.pending, usualOps)
+	}
+	c.pending, c.numAppended, op.Seq = append(c.pending, e), c.numAppended+1, e.Op.Seq
+	return nil
 }
 
-// DropOp calls [outbox.Drop] and updates the cache.
-func (t *Txn) DropOp(e outbox.Entry) error {
+// DropOp calls [outbox.Outbox.Drop] and updates the cache.
+func DropOp(t *Txn, e *outbox.Entry) error {
 	c := t.registers.of(&e.Op.Key)
 	c.hasPending, c.numAppended = false, 0
-	return outbox.Drop(t.Tx, e)
+	o, err := t.Outbox(e.Op.Key.Pact)
+	if err != nil {
+		return err
+	}
+	return o.Drop(e.Position)
 }
 
-// TrimOutbox calls [outbox.DropCovered] and updates the cache.
+// TrimOutbox calls [outbox.Outbox.DropCovered] and updates the cache.
 func TrimOutbox(t *Txn, name crdt.Pact, cursor crdt.Offset, release func(*outbox.Entry) (bool, error)) (more bool, err error) {
-	more, err = outbox.DropCovered(t.Tx, name, cursor, release)
+	o, err := t.Outbox(name)
+	if err != nil {
+		return false, err
+	}
+	more, err = o.DropCovered(cursor, release)
 	for _, c := range t.registers.records { // order does not matter
-		c.hasPending, c.numAppended = false, 0
+		for ; c != nil; c = c.next {
+			c.hasPending, c.numAppended = false, 0
+		}
 	}
 	return more, err
 }
@@ -136,23 +199,27 @@ func TrimOutbox(t *Txn, name crdt.Pact, cursor crdt.Offset, release func(*outbox
 // read the shadows.
 func markAppliedOps(t *Txn) error {
 	for _, c := range t.registers.appended {
-		ops := c.pending[len(c.pending)-c.numAppended:]
-		if !slices.ContainsFunc(ops, func(op crdt.Op) bool { return mayBeApplied(&op) }) {
+		entries := c.pending[len(c.pending)-c.numAppended:]
+		if !slices.ContainsFunc(entries, func(e *outbox.Entry) bool { return mayBeApplied(&e.Op) }) {
 			continue
 		}
-		shadows, err := loadAllShadows(t, c.key)
+		shadows, err := loadAllShadows(t, c.key, make([]*shadow.Record, 0, 4))
 		if err != nil {
 			return err
 		}
-		for i := range ops {
-			op := &ops[i]
+		o, err := t.Outbox(c.key.Pact)
+		if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			op := &e.Op
 			lacks := func(sh *shadow.Record) bool {
 				return op.Key.Field != crdt.FieldLifecycle && sh.Fields[op.Key.Field].Version.ID != op.ID()
 			}
 			if len(shadows) == 0 || !mayBeApplied(op) || slices.ContainsFunc(shadows, lacks) {
 				continue
 			}
-			if err := outbox.MarkApplied(t.Tx, op.Key.Pact, op.ID()); err != nil {
+			if err := o.MarkApplied(e.Position); err != nil {
 				return err
 			}
 		}
@@ -169,9 +236,9 @@ func mayBeApplied(op *crdt.Op) bool {
 	return err == nil && !l.Deleted && op.Base == crdt.Base{}
 }
 
-// loadAllShadows returns the shadows of key's record in all systems, or nil if any lacks one or has
+// loadAllShadows appends the shadows of key's record in all systems. It returns nil if any lacks one or has
 // paused it.
-func loadAllShadows(t *Txn, key crdt.Key) (all []*shadow.Record, err error) {
+func loadAllShadows(t *Txn, key crdt.Key, all []*shadow.Record) ([]*shadow.Record, error) {
 	if p := t.Config.View(key.Pact, key.Type); p == nil || p.Record != key.Type {
 		return nil, nil
 	}

@@ -101,12 +101,12 @@ func (t *Txn) PartRegisters(key crdt.Key) ([]crdt.Register, error) {
 	if err != nil {
 		return nil, err
 	}
-	pending, err := t.PendingOpsOf(key.Sibling(""))
+	pending, err := t.PendingEntriesOf(key.Sibling(""))
 	if err != nil {
 		return nil, err
 	}
 	for i := range pending {
-		if name := pending[i].Key.Field; name.IsPart() {
+		if name := pending[i].Op.Key.Field; name.IsPart() {
 			names = append(names, name)
 		}
 	}

@@ -85,7 +85,7 @@ func (t *Txn) LoadShadow(system string, id crdt.RecordID) (*shadow.Record, error
 			return t.shadows.set(system, &r).record, nil
 		}
 	}
-	r, ok, err := shadow.Get(t.Tx, system, id)
+	r, ok, err := shadow.GetShared(t.Tx, system, id)
 	if err != nil {
 		return nil, err
 	}

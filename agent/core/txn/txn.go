@@ -168,7 +168,7 @@ func (t *Txn) Spent() int { return t.spentBytes }
 // BudgetExhausted reports whether the remaining entries must be left to a later step.
 func (t *Txn) BudgetExhausted() bool { return t.spentBytes > maxStepBytes }
 
-// SystemsOf returns the names of the systems bound to a pact, sorted.
+// SystemsOf returns the names of the systems bound to a pact, sorted. The result must not be modified.
 func (t *Txn) SystemsOf(name crdt.Pact) []string {
 	if t.bound.pact != name {
 		t.bound.pact, t.bound.systems = name, nil
@@ -179,7 +179,7 @@ func (t *Txn) SystemsOf(name crdt.Pact) []string {
 		}
 		slices.Sort(t.bound.systems)
 	}
-	return slices.Clone(t.bound.systems)
+	return slices.Clip(t.bound.systems)
 }
 
 // SystemsFor returns the names of the systems that sync records of type typ, or the parents of child
@@ -190,7 +190,7 @@ func (t *Txn) SystemsFor(name crdt.Pact, typ crdt.Type) []string {
 		return systems
 	}
 	record, _, _ := strings.Cut(string(typ), ".")
-	return slices.DeleteFunc(systems, func(system string) bool {
+	return slices.DeleteFunc(slices.Clone(systems), func(system string) bool {
 		return cmp.Or(t.Config.Systems[system].Record, p.Record) != cmp.Or(crdt.Type(record), p.Record)
 	})
 }

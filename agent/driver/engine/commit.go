@@ -10,18 +10,12 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
 )
 
 // txBytesMax is the amount of writes after which the next step goes into a new transaction. A
 // single step may nearly fill a transaction by itself.
 const txBytesMax = 512 << 10
-
-// The store also limits the number of rows. A transaction certainly fits if its keys and values, with
-// rowOverheadBytes for each written or deleted row, stay below safeBytesMax.
-const (
-	rowOverheadBytes = 96
-	safeBytesMax     = 1 << 20
-)
 
 // An open transaction accepts newly queued steps only up to these limits, for two reasons. The
 // caller of its first step waits for all of them. And the uplink submits acks and feed batches one
@@ -87,20 +81,19 @@ func (e *Engine) commitBatch(limit int) (n int, splittable bool, err error) {
 	defer e.startMillis.Store(0)
 	err = e.config.Store.Update(func(tx store.Tx) error {
 		writes := &countingTx{Tx: tx}
-		rows := core.ShareRows(writes) // the steps share their decoded rows
-		for n < limit && writes.bytes < txBytesMax && (n < len(e.pending) || writes.bytes < openBytesMax && e.dequeue()) {
-			n++
-			if err := e.run(rows, writes, e.pending[n-1]); err != nil {
-				splittable = true
-				return err
+		return e.rows.Update(writes, e.startMillis.Load(), func(rows *table.Buffer) error {
+			for n < limit && writes.bytes < txBytesMax && (n < len(e.pending) || writes.bytes < openBytesMax && e.dequeue()) {
+				n++
+				if err := e.run(rows, writes, e.pending[n-1]); err != nil {
+					splittable = true
+					return err
+				}
 			}
-		}
-		if e.config.Guard != nil {
-			if err := e.config.Guard(); err != nil {
-				return err
+			if e.config.Guard != nil {
+				return e.config.Guard()
 			}
-		}
-		return core.SignOps(rows, e.config.Core, &e.signatures)
+			return nil
+		})
 	})
 	splittable = splittable || errors.Is(err, store.ErrTooBig)
 	if err != nil {
@@ -120,7 +113,10 @@ func (e *Engine) run(tx store.Tx, writes *countingTx, c *call) (err error) {
 	if c.effects, err = core.Step(tx, e.config.Core, c.event); err != nil {
 		return err
 	}
-	if c.readsStarted || writes.bytes >= txBytesMax || writes.bytes+writes.overhead >= safeBytesMax {
+	if err := core.SignOps(tx, e.config.Core, &e.signatures); err != nil {
+		return err
+	}
+	if c.readsStarted || writes.bytes >= txBytesMax {
 		return nil
 	}
 	c.readsStarted = true
@@ -174,17 +170,15 @@ func (e *Engine) stopErr() error {
 // countingTx counts the bytes written.
 type countingTx struct {
 	store.Tx
-	bytes    int
-	overhead int // rowOverheadBytes for each row, and the keys of deleted rows
+	bytes int
 }
 
 func (c *countingTx) Set(key, value []byte) error {
 	c.bytes += len(key) + len(value)
-	c.overhead += rowOverheadBytes
 	return c.Tx.Set(key, value)
 }
 
 func (c *countingTx) Delete(key []byte) error {
-	c.overhead += len(key) + rowOverheadBytes
+	c.bytes += len(key)
 	return c.Tx.Delete(key)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/sign"
 )
@@ -49,6 +50,7 @@ type Engine struct {
 
 	turn    chan struct{} // a lock, held by the goroutine that commits; a channel so that Step can select on it
 	pending []*call       // dequeued but not finished; guarded by turn
+	rows    table.Cache   // guarded by turn
 	mu      sync.Mutex    // guards queue, err and config.Core
 	queue   []*call       // in order of arrival
 	err     error         // why the engine stopped
@@ -159,6 +161,19 @@ func (e *Engine) Verify(pact crdt.Pact, r *crdt.Register) error {
 
 // View calls fn with a read-only snapshot of the store.
 func (e *Engine) View(fn func(store.Tx) error) error { return e.config.Store.View(fn) }
+
+// ViewRecent is like View, but takes turns with the steps, and shares their decoded rows. It is for
+// short reads of rows that they have just written. fn must not write.
+func (e *Engine) ViewRecent(fn func(store.Tx) error) error {
+	e.turn <- struct{}{}
+	defer func() { <-e.turn }()
+	if err := e.stopErr(); err != nil {
+		return err
+	}
+	return e.config.Store.Update(func(tx store.Tx) error {
+		return e.rows.Update(tx, e.config.Now().UnixMilli(), func(rows *table.Buffer) error { return fn(rows) })
+	})
+}
 
 // Wait blocks until ctx ends and returns nil, or until the engine stops and returns the cause.
 func (e *Engine) Wait(ctx context.Context) error {

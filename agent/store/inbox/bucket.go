@@ -47,15 +47,14 @@ func updateBucket(tx store.Tx, old, r *crdt.Register) error {
 	if !ok {
 		return nil
 	}
-	row := buckets.At(string(r.Op.Key.Pact))
-	all, err := row.Load(tx)
+	row, err := buckets.At(string(r.Op.Key.Pact)).Cell(tx)
 	if err != nil {
 		return err
 	}
-	if all == nil {
-		all = new([NumBuckets]Bucket)
+	if row.Row == nil {
+		row.Row = new([NumBuckets]Bucket)
 	}
-	b := &all[index]
+	b := &row.Row[index]
 	if !old.IsZero() {
 		b.Ops.Remove(old.Digest)
 	}
@@ -63,7 +62,7 @@ func updateBucket(tx store.Tx, old, r *crdt.Register) error {
 	var carry uint64
 	b.Stamps.Low, carry = bits.Add64(b.Stamps.Low, uint64(r.Op.Stamp-old.Op.Stamp), 0)
 	b.Stamps.High += carry
-	return row.Put(tx, all)
+	return row.Save()
 }
 
 var buckets = table.ConvertWire(table.Buckets, encodeBuckets, decodeBuckets).Buffered()

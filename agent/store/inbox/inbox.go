@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/quota"
 )
 
 // Feed is the agent's position in one pact's feed. The zero Feed has never connected to a hub.
@@ -100,48 +101,62 @@ func Pacts(tx store.Tx) (pacts []crdt.Pact, err error) {
 // PutFeed stores the position in a pact's feed.
 func PutFeed(tx store.Tx, pact crdt.Pact, f Feed) error { return feeds.At(string(pact)).Put(tx, f) }
 
-// Put merges r into the stored register with crdt.Join and reports whether the version changed.
+// Put calls [Record.Put] for r's record, without counting its usage.
 func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
-	return PutCounted(tx, r, new(Usage))
-}
-
-// PutCounted is like Put, and updates usage, which the caller must store.
-func PutCounted(tx store.Tx, r *crdt.Register, usage *Usage) (changed bool, err error) {
-	row := recordRow(&r.Op.Key)
-	rec, err := row.Load(tx)
+	rec, err := OpenRecord(tx, &r.Op.Key)
 	if err != nil {
 		return false, err
 	}
-	var old crdt.Register
-	if err := rec.get(tx, &r.Op.Key, true, &old); err != nil {
+	return rec.Put(r, new(crdt.Register), new(Usage))
+}
+
+// Put merges next into the stored register with crdt.Join and reports whether the version changed. It
+// sets old, which must be zero, to the previous version without its proof. It also updates usage, which
+// the caller must store.
+func (r Record) Put(next, old *crdt.Register, usage *Usage) (changed bool, err error) {
+	key := &next.Op.Key
+	row, p, err := r.cell.Row.find(r.tx, key)
+	if err != nil {
 		return false, err
 	}
-	joined := crdt.Join(&old, r)
-	if !old.IsZero() && joined.Compare(&old) == 0 && joined.Origin == old.Origin {
-		return false, nil
-	}
-	changed = old.IsZero() || joined.Compare(&old) != 0
-	if changed {
-		usage.replace(&old, joined)
-		if err := updateBucket(tx, &old, joined); err != nil {
+	if p != nil {
+		if err := row.unpack(p, key, old); err != nil {
 			return false, err
 		}
-	}
-	if changed && joined.Op.Key.Field.IsConflict() && joined.Op.Key.Record != crdt.LeaseRecord() {
-		if err := indexConflict(tx, joined); err != nil {
-			return false, err
+		old.Digest = old.Op.Digest()
+		if crdt.Join(old, next) == old || next.Compare(old) == 0 && next.Origin == old.Origin {
+			return false, nil
 		}
 	}
-	if err := rec.put(tx, joined, !old.IsZero()); err != nil {
+	if changed = p == nil || next.Compare(old) != 0; p != nil {
+		usage.Of(old.Op.Author.Site).Bytes -= quota.Size(&old.Op) + int64(p.proofBytes())
+	}
+	usage.Of(next.Op.Author.Site).Bytes += quota.Size(&next.Op)
+	if err := r.cell.Row.put(r.tx, next, p != nil); err != nil {
 		return false, err
 	}
-	err = row.Put(tx, rec)
-	conflictOf, _ := r.Op.Key.Field.ConflictOf()
-	concernsLifecycle := r.Op.Key.Field == crdt.FieldLifecycle || conflictOf == crdt.FieldLifecycle
-	if err == nil && changed && concernsLifecycle {
-		err = closeDuplicateCreates(tx, r.Op.Key.Sibling(crdt.FieldLifecycle))
+	if err := r.cell.Save(); err != nil || !changed {
+		return false, err
 	}
-	return changed, err
+	return true, updateIndexes(r.tx, old, next)
+}
+
+// updateIndexes is called after the version next has replaced old, which may be zero.
+func updateIndexes(tx store.Tx, old, next *crdt.Register) error {
+	if err := updateBucket(tx, old, next); err != nil {
+		return err
+	}
+	key := &next.Op.Key
+	conflictOf, isConflict := key.Field.ConflictOf()
+	if key.Field.IsConflict() && key.Record != crdt.LeaseRecord() {
+		if err := indexConflict(tx, next); err != nil {
+			return err
+		}
+	}
+	if key.Field == crdt.FieldLifecycle || isConflict && conflictOf == crdt.FieldLifecycle {
+		return closeDuplicateCreates(tx, key.Sibling(crdt.FieldLifecycle))
+	}
+	return nil
 }
 
 // indexConflict updates the index of open conflict records. A record that cannot be decoded counts

@@ -118,7 +118,7 @@ func TestRowsRoundTrip(t *testing.T) {
 	tabletest.Check(t, feeds, feed())
 	r := register(5, 7)
 	r.Op.Value = sign(t, r.Op)[0].Value
-	var row Record
+	var row recordRow
 	row.registers = []packed{row.pack(new(inUse), &r)}
 	row.ownsHashes = false
 	tabletest.Check(t, spilled, row)

@@ -48,6 +48,9 @@ var keyWaitCounts = table.Convert(table.KeyWaitCounts,
 
 // CountKeyWaits returns the counts of a pact's waits. It reads one row.
 func CountKeyWaits(tx store.Tx, pact crdt.Pact) (KeyWaitCounts, error) {
+	if keyWaitCounts.IsKnownEmpty(tx) {
+		return KeyWaitCounts{}, nil
+	}
 	return keyWaitCounts.At(string(pact)).Load(tx)
 }
 

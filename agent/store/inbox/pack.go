@@ -1,10 +1,11 @@
 package inbox
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"math"
+	"math/bits"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -44,6 +45,11 @@ var errPacked = fmt.Errorf("%w: invalid register in the inbox", table.ErrCorrupt
 // split returns the name of the register, the indexes of its sources and hashes, and the rest. ok is
 // false if p is invalid.
 func (p packed) split() (field, refs, rest []byte, ok bool) {
+	if n := 1 + int(p.firstByte()); n < 0x80 && n < len(p) && p[n] < 0x80 { // both lengths usually have one byte
+		if end := n + 1 + int(p[n]); end <= len(p) {
+			return p[1:n], p[n+1 : end], p[end:], p[n] >= sourceRefs
+		}
+	}
 	field, n := protowire.ConsumeBytes(p)
 	if n < 0 {
 		return nil, nil, nil, false
@@ -53,6 +59,13 @@ func (p packed) split() (field, refs, rest []byte, ok bool) {
 		return nil, nil, nil, false
 	}
 	return field, refs, p[n+m:], true
+}
+
+func (p packed) firstByte() byte {
+	if len(p) == 0 {
+		return 0
+	}
+	return p[0]
 }
 
 func (p packed) field() []byte {
@@ -68,57 +81,97 @@ func (s *shared) hasPartsOf(p packed) bool {
 }
 
 // inUse marks the indexes of the parts that must be kept.
-type inUse struct {
-	sources, hashes       [256]bool
-	numSources, numHashes int
+type inUse struct{ sources, hashes indexSet }
+
+// indexSet is a set of bytes.
+type indexSet [4]uint64
+
+func (s *indexSet) add(i byte) { s[i/64] |= 1 << (i % 64) }
+
+func (s *indexSet) len() (n int) {
+	for _, word := range s {
+		n += bits.OnesCount64(word)
+	}
+	return n
+}
+
+// firstFree returns the lowest index that is not in s.
+func (s *indexSet) firstFree() (i int) {
+	for _, word := range s {
+		if i += bits.TrailingZeros64(^word); word != math.MaxUint64 {
+			break
+		}
+	}
+	return i
 }
 
 func (u *inUse) add(p packed) {
 	_, refs, _, _ := p.split()
-	for i, at := range refs {
-		if i < sourceRefs && !u.sources[at] {
-			u.sources[at] = true
-			u.numSources++
-		} else if i >= sourceRefs && !u.hashes[at] {
-			u.hashes[at] = true
-			u.numHashes++
-		}
+	u.sources.add(refs[0])
+	u.sources.add(refs[1])
+	for _, at := range refs[sourceRefs:] {
+		u.hashes.add(at)
 	}
 }
 
 // sizeWith returns an upper bound for the size of s after a register with the given proof is packed.
 func (s *shared) sizeWith(used *inUse, proof crdt.Proof) int {
-	return max(len(s.hashes), used.numHashes*hashBytes+len(proof)) + max(len(s.sources), used.numSources+sourceRefs)*sourceBytes
+	return max(len(s.hashes), used.hashes.len()*hashBytes+len(proof)) + max(len(s.sources), used.sources.len()+sourceRefs)*sourceBytes
 }
 
 func (s *shared) addSource(used *inUse, next source) byte {
 	i := slices.Index(s.sources, next)
 	if i < 0 {
-		if i = slices.Index(used.sources[:], false); i == len(s.sources) {
+		if i = used.sources.firstFree(); i == len(s.sources) {
 			s.sources = append(s.sources, next)
 		}
 		s.sources[i] = next
 	}
-	used.sources[i] = true
+	used.sources.add(byte(i))
 	return byte(i)
 }
 
-func (s *shared) addHash(used *inUse, hash []byte) byte {
-	at, first := len(s.hashes)-hashBytes, [8]byte(hash)
-	for all := s.hashes; at >= 0 && ([8]byte(all[at:]) != first || !bytes.Equal(all[at:at+hashBytes], hash)); {
-		at -= hashBytes
-	}
-	if at < 0 {
-		if !s.ownsHashes {
-			s.hashes, s.ownsHashes = append(make([]byte, 0, max(len(s.hashes), 2*crdt.ProofBytesMax)+crdt.ProofBytesMax), s.hashes...), true
+// addHashes adds the pieces of a proof, and sets refs to their indexes. It starts with the signature,
+// because the paths of a tree do not meet again once they have parted.
+func (s *shared) addHashes(used *inUse, hashes, refs []byte) {
+	at := 0
+	for i := range slices.Backward(refs) {
+		hash := (*[hashBytes]byte)(hashes[i*hashBytes:])
+		if at >= 0 {
+			at = s.findHash(hash, at)
 		}
-		if at = slices.Index(used.hashes[:], false) * hashBytes; at == len(s.hashes) {
-			s.hashes = append(s.hashes, hash...)
+		if refs[i] = byte(at); at < 0 {
+			refs[i] = s.storeHash(hash, used.hashes.firstFree())
 		}
-		copy(s.hashes[at:], hash)
+		used.hashes.add(refs[i])
 	}
-	used.hashes[at/hashBytes] = true
-	return byte(at / hashBytes)
+}
+
+// findHash returns the index of a hash, or -1. It is usually soon after the index from.
+func (s *shared) findHash(hash *[hashBytes]byte, from int) int {
+	n, first := len(s.hashes)/hashBytes, [8]byte(hash[:])
+	for i := from; i < from+n; i++ {
+		at := i
+		if at >= n {
+			at -= n
+		}
+		if other := (*[hashBytes]byte)(s.hashes[at*hashBytes:]); [8]byte(other[:]) == first && *other == *hash {
+			return at
+		}
+	}
+	return -1
+}
+
+func (s *shared) storeHash(hash *[hashBytes]byte, at int) byte {
+	if !s.ownsHashes {
+		s.hashes, s.ownsHashes = append(make([]byte, 0, max(len(s.hashes), 2*crdt.ProofBytesMax)+crdt.ProofBytesMax), s.hashes...), true
+	}
+	if at*hashBytes == len(s.hashes) {
+		s.hashes = append(s.hashes, hash[:]...)
+	} else {
+		copy(s.hashes[at*hashBytes:], hash[:])
+	}
+	return byte(at)
 }
 
 // pack packs r and adds its parts to s, in place of any that are not in use.
@@ -133,9 +186,8 @@ func (s *shared) pack(used *inUse, r *crdt.Register) packed {
 	}
 	b = append(b, byte(sourceRefs+len(hashes)/hashBytes))
 	b = append(b, s.addSource(used, source{op.Author, r.Origin.Epoch}), s.addSource(used, source{op.Base.Pred.Author, op.Base.Origin.Epoch}))
-	for ; len(hashes) > 0; hashes = hashes[hashBytes:] {
-		b = append(b, s.addHash(used, hashes[:hashBytes]))
-	}
+	b = append(b, make([]byte, len(hashes)/hashBytes)...)
+	s.addHashes(used, hashes, b[len(b)-len(hashes)/hashBytes:])
 	b = binary.BigEndian.AppendUint64(append(b, leaf), uint64(op.Stamp))
 	for _, n := range [packedNumbers]uint64{
 		uint64(op.Seq), uint64(r.Origin.Offset), uint64(op.Base.Pred.Seq), uint64(op.Base.Origin.Offset),
@@ -146,12 +198,14 @@ func (s *shared) pack(used *inUse, r *crdt.Register) packed {
 	return crdt.AppendWithoutProof(append(make([]byte, 0, len(b)+len(op.Value)-len(proof)), b...), op.Value)
 }
 
-// packedNumbers is the number of varints in a packed register.
-const packedNumbers = 8
+// After its indexes, a packed register has the leaf and the stamp, and then varints.
+const (
+	fixedBytes    = 1 + 8
+	packedNumbers = 8
+)
 
 // unpack sets r to the register p, whose key is key, without its digest and its proof.
 func (s *shared) unpack(p packed, key *crdt.Key, r *crdt.Register) error {
-	const fixedBytes = 1 + 8 // leaf and stamp
 	_, refs, rest, _ := p.split()
 	if len(rest) < fixedBytes {
 		return errPacked
@@ -176,6 +230,24 @@ func (s *shared) unpack(p packed, key *crdt.Key, r *crdt.Register) error {
 	return nil
 }
 
+// proofBytes returns the size of the proof that p refers to.
+func (p packed) proofBytes() int {
+	if _, refs, _, _ := p.split(); len(refs) > sourceRefs {
+		return 1 + (len(refs)-sourceRefs)*hashBytes
+	}
+	return 0
+}
+
+// version returns the ID and the stamp of p, and is faster than unpack.
+func (s *shared) version(p packed) (id crdt.OpID, stamp crdt.Stamp, err error) {
+	_, refs, rest, _ := p.split()
+	if len(rest) <= fixedBytes {
+		return id, 0, errPacked
+	}
+	seq, _ := binary.Uvarint(rest[fixedBytes:])
+	return crdt.OpID{Author: s.sources[refs[0]].author, Seq: crdt.Seq(seq)}, crdt.Stamp(binary.BigEndian.Uint64(rest[1:])), nil
+}
+
 // unpackSigned is like unpack, but restores the register exactly as it was received.
 func (s *shared) unpackSigned(p packed, key *crdt.Key, r *crdt.Register) (err error) {
 	if err := s.unpack(p, key, r); err != nil {
@@ -195,7 +267,7 @@ func (s *shared) unpackSigned(p packed, key *crdt.Key, r *crdt.Register) (err er
 }
 
 // encodeRecord writes an agentv1.RecordRegisters.
-func encodeRecord(e *table.Encoder, r Record) {
+func encodeRecord(e *table.Encoder, r recordRow) {
 	for _, p := range r.registers {
 		e.Bytes(1, p)
 	}
@@ -217,11 +289,11 @@ const (
 	usualSources   = 4
 )
 
-func newRecord() Record {
-	return Record{registers: make([]packed, 0, usualRegisters), shared: shared{sources: make([]source, 0, usualSources)}}
+func newRecord() recordRow {
+	return recordRow{registers: make([]packed, 0, usualRegisters), shared: shared{sources: make([]source, 0, usualSources)}}
 }
 
-func decodeRecord(d *table.Decoder, b []byte) Record {
+func decodeRecord(d *table.Decoder, b []byte) recordRow {
 	r := newRecord()
 	for f := range d.Fields(b) {
 		switch f.Number {
@@ -252,7 +324,7 @@ func decodeSource(d *table.Decoder, b []byte) source {
 	return source{d.Author(fields[1].Bytes, fields[2].Bytes, fields[3].Uint), crdt.Epoch(fields[4].Uint)}
 }
 
-func decodeSpilled(d *table.Decoder, b []byte) Record {
+func decodeSpilled(d *table.Decoder, b []byte) recordRow {
 	r := decodeRecord(d, b)
 	if len(r.registers) != 1 {
 		d.Fail("the row of a spilled register has none or several")

@@ -19,12 +19,12 @@ const (
 )
 
 var (
-	records = table.ConvertWire(table.Records, encodeRecord, decodeRecord).Buffered()
+	records = table.ConvertWire(table.Records, encodeRecord, decodeRecord).Retained(4 << 20)
 	spilled = table.ConvertWire(table.Registers, encodeRecord, decodeSpilled)
 )
 
-// Record is the row of one record. It is valid until the next [Put] on that record.
-type Record struct {
+// recordRow is the row of one record.
+type recordRow struct {
 	registers []packed // ordered by compareFields
 	shared
 	spilled bool // the record has rows in the table spilled
@@ -33,15 +33,40 @@ type Record struct {
 // compareFields orders names as the keys of a table do.
 func compareFields(a, b []byte) int { return cmp.Or(cmp.Compare(len(a), len(b)), bytes.Compare(a, b)) }
 
-func recordRow(key *crdt.Key) table.Row[Record] {
+func rowOf(key *crdt.Key) table.Row[recordRow] {
 	return records.At(string(key.Pact), string(key.Type), table.ID(key.Record))
 }
 
-// LoadRecord returns the row of key's record, which is empty if the inbox has none of its registers.
-func LoadRecord(tx store.Tx, key crdt.Key) (Record, error) { return recordRow(&key).Load(tx) }
+// Record gives access to the registers of one record within one transaction. Several of the same record
+// can be in use at once only if that is a [table.Buffer]. The keys passed to its methods must belong to
+// the record.
+type Record struct {
+	tx   store.Tx
+	cell *table.Cell[recordRow]
+}
+
+// OpenRecord returns key's record, which need not have registers.
+func OpenRecord(tx store.Tx, key *crdt.Key) (Record, error) {
+	cell, err := rowOf(key).Cell(tx)
+	return Record{tx, cell}, err
+}
+
+// Unsigned sets out to the result of the function [Unsigned], unless the register is unwritten.
+func (r Record) Unsigned(key *crdt.Key, out *crdt.Register) error {
+	return r.cell.Row.get(r.tx, key, false, out)
+}
+
+// Version returns the ID and the stamp of a register, which are zero if it is unwritten.
+func (r Record) Version(key *crdt.Key) (crdt.OpID, crdt.Stamp, error) {
+	row, p, err := r.cell.Row.find(r.tx, key)
+	if p == nil {
+		return crdt.OpID{}, 0, err
+	}
+	return row.version(p)
+}
 
 // index returns the index of a field in r.registers, or -1.
-func (r *Record) index(field crdt.Field) int {
+func (r *recordRow) index(field crdt.Field) int {
 	for i, p := range r.registers {
 		if (int(p[0]) == len(field) || p[0] >= 0x80) && string(p.field()) == string(field) { // p[0] starts the name's length
 			return i
@@ -50,35 +75,37 @@ func (r *Record) index(field crdt.Field) int {
 	return -1
 }
 
-// get sets out to a register of r, unless that is unwritten. signed selects unpackSigned.
-func (r *Record) get(tx store.Tx, key *crdt.Key, signed bool, out *crdt.Register) error {
-	i := r.index(key.Field)
-	if i < 0 {
-		if !r.spilled {
-			return nil
-		}
-		row, ok, err := spilled.At(keyParts(*key)...).Get(tx)
-		if !ok {
-			return err
-		}
-		r, i = &row, 0
+// find returns a register of r, or nil, and the row that has its shared parts.
+func (r *recordRow) find(tx store.Tx, key *crdt.Key) (*recordRow, packed, error) {
+	if i := r.index(key.Field); i >= 0 {
+		return r, r.registers[i], nil
 	}
-	if signed {
-		return r.unpackSigned(r.registers[i], key, out)
+	if !r.spilled {
+		return nil, nil, nil
 	}
-	return r.unpack(r.registers[i], key, out)
+	row, ok, err := spilled.At(keyParts(*key)...).Get(tx)
+	if !ok {
+		return nil, nil, err
+	}
+	return &row, row.registers[0], nil
 }
 
-// Unsigned is like the function [Unsigned] for a register of r.
-func (r *Record) Unsigned(tx store.Tx, key crdt.Key) (out crdt.Register, err error) {
-	err = r.get(tx, &key, false, &out)
-	return out, err
+// get sets out to a register of r, unless that is unwritten. signed selects unpackSigned.
+func (r *recordRow) get(tx store.Tx, key *crdt.Key, signed bool, out *crdt.Register) error {
+	row, p, err := r.find(tx, key)
+	switch {
+	case p == nil:
+		return err
+	case signed:
+		return row.unpackSigned(p, key, out)
+	}
+	return row.unpack(p, key, out)
 }
 
 // put adds or replaces a register. The caller must store r. A spilled register stays spilled.
-func (r *Record) put(tx store.Tx, next *crdt.Register, existed bool) error {
+func (r *recordRow) put(tx store.Tx, next *crdt.Register, existed bool) error {
 	const headerBytes = 64 // enough for most packed registers, without name and value
-	key, proof := next.Op.Key, crdt.ProofOf(next.Op.Value)
+	key, proof := &next.Op.Key, crdt.ProofOf(next.Op.Value)
 	i := r.index(key.Field)
 	if i >= 0 {
 		r.registers = slices.Delete(r.registers, i, i+1)
@@ -92,9 +119,9 @@ func (r *Record) put(tx store.Tx, next *crdt.Register, existed bool) error {
 	}
 	if existed && i < 0 || valueBytes > inlineBytesMax || size+r.sizeWith(&used, proof) > RecordBytesMax {
 		r.spilled = true
-		var row Record
+		var row recordRow
 		row.registers = []packed{row.pack(new(inUse), next)}
-		return spilled.At(keyParts(key)...).Put(tx, row)
+		return spilled.At(keyParts(*key)...).Put(tx, row)
 	}
 	if r.registers == nil {
 		fresh := newRecord()
@@ -107,16 +134,16 @@ func (r *Record) put(tx store.Tx, next *crdt.Register, existed bool) error {
 }
 
 // visitor is called with a register and the row that has its shared parts.
-type visitor func(key crdt.Key, p packed, row *Record) error
+type visitor func(key crdt.Key, p packed, row *recordRow) error
 
 // walk calls fn for the registers of r, which is key's record, in order and from key.Field on. It
 // returns any error of fn, including store.ErrStop.
-func (r *Record) walk(tx store.Tx, key crdt.Key, fn visitor) (err error) {
+func (r *recordRow) walk(tx store.Tx, key crdt.Key, fn visitor) (err error) {
 	rest := r.registers
 	for len(rest) > 0 && compareFields(rest[0].field(), []byte(key.Field)) < 0 {
 		rest = rest[1:]
 	}
-	visit := func(p packed, row *Record) { err = fn(key.Sibling(crdt.Field(p.field())), p, row) }
+	visit := func(p packed, row *recordRow) { err = fn(key.Sibling(crdt.Field(table.Text(p.field()))), p, row) }
 	visitBefore := func(limit packed) { // visits all if limit is nil
 		for ; err == nil && len(rest) > 0 && (limit == nil || compareFields(rest[0].field(), limit.field()) < 0); rest = rest[1:] {
 			visit(rest[0], r)
@@ -124,7 +151,7 @@ func (r *Record) walk(tx store.Tx, key crdt.Key, fn visitor) (err error) {
 	}
 	if r.spilled {
 		parts := keyParts(key)
-		scanErr := spilled.Range(parts[:3]...).From(spilled.At(parts...).Key()).Scan(tx, func(_ table.Key, row Record) error {
+		scanErr := spilled.Range(parts[:3]...).From(spilled.At(parts...).Key()).Scan(tx, func(_ table.Key, row recordRow) error {
 			if visitBefore(row.registers[0]); err == nil {
 				visit(row.registers[0], &row)
 			}
@@ -139,7 +166,7 @@ func (r *Record) walk(tx store.Tx, key crdt.Key, fn visitor) (err error) {
 // Register returns the newest version of a register as it was received, or the zero Register if there
 // is none.
 func Register(tx store.Tx, key crdt.Key) (out crdt.Register, err error) {
-	r, err := recordRow(&key).Load(tx)
+	r, err := rowOf(&key).Load(tx)
 	if err == nil {
 		err = r.get(tx, &key, true, &out)
 	}
@@ -149,7 +176,7 @@ func Register(tx store.Tx, key crdt.Key) (out crdt.Register, err error) {
 // Unsigned is like [Register], but much faster, because the result has no digest and its value no
 // proof. It cannot be verified, sent, or compared with another copy of its op by [crdt.Register.Compare].
 func Unsigned(tx store.Tx, key crdt.Key) (out crdt.Register, err error) {
-	r, err := recordRow(&key).Load(tx)
+	r, err := rowOf(&key).Load(tx)
 	if err == nil {
 		err = r.get(tx, &key, false, &out)
 	}
@@ -158,12 +185,12 @@ func Unsigned(tx store.Tx, key crdt.Key) (out crdt.Register, err error) {
 
 // OfRecord returns the registers of key's record as [Unsigned] does, ordered by field.
 func OfRecord(tx store.Tx, key crdt.Key) (all []crdt.Register, err error) {
-	r, err := recordRow(&key).Load(tx)
+	r, err := rowOf(&key).Load(tx)
 	if err != nil {
 		return nil, err
 	}
 	all = slices.Grow(all, len(r.registers))
-	err = r.walk(tx, key.Sibling(""), func(key crdt.Key, p packed, row *Record) error {
+	err = r.walk(tx, key.Sibling(""), func(key crdt.Key, p packed, row *recordRow) error {
 		all = append(all, crdt.Register{})
 		return row.unpack(p, &key, &all[len(all)-1])
 	})
@@ -178,11 +205,11 @@ func PartsOf(tx store.Tx, key crdt.Key) ([]crdt.Field, error) {
 
 // FieldsOf returns the names of the registers of key's record for which match returns true.
 func FieldsOf(tx store.Tx, key crdt.Key, match func(crdt.Field) bool) (names []crdt.Field, err error) {
-	r, err := recordRow(&key).Load(tx)
+	r, err := rowOf(&key).Load(tx)
 	if err != nil {
 		return nil, err
 	}
-	err = r.walk(tx, key.Sibling(""), func(key crdt.Key, _ packed, _ *Record) error {
+	err = r.walk(tx, key.Sibling(""), func(key crdt.Key, _ packed, _ *recordRow) error {
 		if match(key.Field) {
 			names = append(names, key.Field)
 		}
@@ -195,7 +222,7 @@ func FieldsOf(tx store.Tx, key crdt.Key, match func(crdt.Field) bool) (names []c
 // for the first), until fn returns store.ErrStop. fn also receives the register's position. Positions
 // ascend in byte order.
 func Scan(tx store.Tx, pact crdt.Pact, from []byte, fn func(position []byte, r crdt.Register) error) error {
-	return walkPact(tx, pact, from, func(key crdt.Key, p packed, row *Record) error {
+	return walkPact(tx, pact, from, func(key crdt.Key, p packed, row *recordRow) error {
 		var r crdt.Register
 		if err := row.unpackSigned(p, &key, &r); err != nil {
 			return err
@@ -206,7 +233,7 @@ func Scan(tx store.Tx, pact crdt.Pact, from []byte, fn func(position []byte, r c
 
 // Count returns the number of registers that Scan would visit. It reads all of them.
 func Count(tx store.Tx, pact crdt.Pact, from []byte) (n uint64, err error) {
-	err = walkPact(tx, pact, from, func(crdt.Key, packed, *Record) error {
+	err = walkPact(tx, pact, from, func(crdt.Key, packed, *recordRow) error {
 		n++
 		return nil
 	})
@@ -216,7 +243,7 @@ func Count(tx store.Tx, pact crdt.Pact, from []byte) (n uint64, err error) {
 // walkPact implements Scan. A position is the key that the register would have if it were spilled.
 func walkPact(tx store.Tx, pact crdt.Pact, from table.Key, fn visitor) error {
 	first := records.At(string(pact), from.Text(1), from.Text(2)).Key()
-	return records.Range(string(pact)).From(first).Scan(tx, func(k table.Key, r Record) error {
+	return records.Range(string(pact)).From(first).Scan(tx, func(k table.Key, r recordRow) error {
 		key := crdt.Key{Pact: pact, Type: crdt.Type(k.Text(1)), Record: k.ID(2)}
 		if bytes.Equal(k, first) {
 			key.Field = crdt.Field(from.Text(3))

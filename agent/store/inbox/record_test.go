@@ -44,7 +44,7 @@ func TestRowIsCompact(t *testing.T) {
 				}
 				whole += len(op.AppendCanonical(nil))
 			}
-			if row, _, err := tx.Get(recordRow(&ops[0].Key).Key()); err != nil || len(row) > whole/2 {
+			if row, _, err := tx.Get(rowOf(&ops[0].Key).Key()); err != nil || len(row) > whole/2 {
 				t.Fatalf("round %d: ops of %d bytes take %d (%v)", round, whole, len(row), err)
 			}
 		}
@@ -95,7 +95,7 @@ func TestRegistersMatchModel(t *testing.T) {
 				if got, err := Unsigned(tx, want.Op.Key); err != nil || !reflect.DeepEqual(got, want) {
 					t.Fatalf("Unsigned = %+v, %v, want %+v", got, err, want)
 				}
-				if row, _, err := tx.Get(recordRow(&want.Op.Key).Key()); err != nil || len(row) > RecordBytesMax*11/10 {
+				if row, _, err := tx.Get(rowOf(&want.Op.Key).Key()); err != nil || len(row) > RecordBytesMax*11/10 {
 					t.Fatalf("a row of %d bytes (%v)", len(row), err)
 				}
 			}

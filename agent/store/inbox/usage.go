@@ -7,7 +7,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 // Usage is how much of a pact's inbox each site has written. A conflict record counts for the
@@ -47,11 +46,4 @@ func (u *Usage) Of(site crdt.Site) *SiteUsage {
 		i, u.Sites = len(u.Sites), append(u.Sites, SiteUsage{Site: site})
 	}
 	return &u.Sites[i]
-}
-
-func (u *Usage) replace(old, current *crdt.Register) {
-	if !old.IsZero() {
-		u.Of(old.Op.Author.Site).Bytes -= quota.Size(&old.Op)
-	}
-	u.Of(current.Op.Author.Site).Bytes += quota.Size(&current.Op)
 }

@@ -2,138 +2,132 @@ package outbox
 
 import (
 	"bytes"
-	"crypto/subtle"
+	"cmp"
+	"encoding/binary"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
 )
 
 // Each sync of a record looks for its entries, and most entries leave the outbox within a second. A
-// row for each record would cost more than the entries themselves. So the entries near the start of the
-// outbox only add a short tag of their record to a shared row, and a lookup searches all tags. The
-// entries that would make that search slow are indexed, with a row for each record.
+// row for each record would cost more than the entries themselves. So near the start of the outbox, a
+// record only adds a short tag for each of its pages to a shared row, and a lookup searches all tags.
+// The entries that would make that search slow are indexed, with a row for each record.
 const (
-	tagBytes   = 4
-	tagsPerRow = 512
+	hashBytes       = 3
+	tagBytes        = hashBytes + 1 // the last is the number of the page within the row
+	positionsPerRow = 64 * pageSize
 )
 
 // taggedMax is the distance from the first entry within which new entries are tagged.
-const taggedMax = 32 * tagsPerRow
+const taggedMax = 8 * positionsPerRow
 
-func tagOf(id crdt.RecordID) (tag [tagBytes]byte) {
-	for i := 0; i < len(id); i += tagBytes {
-		subtle.XORBytes(tag[:], tag[:], id[i:])
-	}
+func tagOf(id *crdt.RecordID, position uint64) (tag [tagBytes]byte) {
+	mixed := (binary.LittleEndian.Uint64(id[:]) ^ binary.LittleEndian.Uint64(id[8:])) * 0x9e3779b97f4a7c15
+	binary.BigEndian.PutUint32(tag[:], uint32(mixed>>32))
+	tag[hashBytes] = byte(position % positionsPerRow / pageSize)
 	return tag
 }
 
-func addToIndex(tx store.Tx, s *State, at *slot) error {
-	if at.indexed = at.Position-s.first >= taggedMax; at.indexed {
-		s.indexed++
-		row := recordRow(at.Op.Key)
-		index, err := row.Load(tx)
+func (o *Outbox) addToIndex(at *slot) error {
+	if at.indexed = at.Position-o.state.first >= taggedMax; at.indexed {
+		o.state.indexed++
+		row := recordRow(&at.Op.Key)
+		index, err := row.Load(o.tx)
 		if err != nil {
 			return err
 		}
 		index.Positions = append(index.Positions, at.Position)
-		return row.Put(tx, index)
+		return row.Put(o.tx, index)
 	}
-	row := tagsRow(at.Op.Key.Pact, at.Position)
-	tags, err := row.Load(tx)
-	if err != nil {
-		return err
+	row, err := tagsRow(o.pact, at.Position).Cell(o.tx)
+	if tag := tagOf(&at.Op.Key.Record, at.Position); err == nil && !bytes.HasSuffix(row.Row, tag[:]) {
+		row.Row = append(row.Row, tag[:]...)
+		return row.Save()
 	}
-	if gap := int(at.Position%tagsPerRow)*tagBytes - len(tags); gap > 0 {
-		tags = append(tags, make([]byte, gap)...)
-	}
-	tag := tagOf(at.Op.Key.Record)
-	return row.Put(tx, append(tags, tag[:]...))
+	return err
 }
 
 // removeFromIndex reverses addToIndex, except that a tag stays until dropTags.
-func removeFromIndex(tx store.Tx, s *State, at *slot) error {
+func (o *Outbox) removeFromIndex(at *slot) error {
 	if !at.indexed {
 		return nil
 	}
-	s.indexed--
-	row := recordRow(at.Op.Key)
-	index, err := row.Load(tx)
+	o.state.indexed--
+	row := recordRow(&at.Op.Key)
+	index, err := row.Load(o.tx)
 	if err != nil {
 		return err
 	}
 	if index.Positions = slices.DeleteFunc(index.Positions, func(p uint64) bool { return p == at.Position }); len(index.Positions) == 0 {
-		return row.Delete(tx)
+		return row.Delete(o.tx)
 	}
-	return row.Put(tx, index)
+	return row.Put(o.tx, index)
 }
 
 // dropTags deletes the rows of tags that have become useless since the first entry was at oldFirst.
-func dropTags(tx store.Tx, pact crdt.Pact, s *State, oldFirst uint64) error {
-	end := s.first / tagsPerRow
-	if s.Len == 0 {
+func (o *Outbox) dropTags(oldFirst uint64) error {
+	end := o.state.first / positionsPerRow
+	if o.state.Len == 0 {
 		end++
 	}
-	for n := oldFirst / tagsPerRow; n < end; n++ {
-		if err := tagsRow(pact, n*tagsPerRow).Delete(tx); err != nil {
+	for n := oldFirst / positionsPerRow; n < end; n++ {
+		if err := tagsRow(o.pact, n*positionsPerRow).Delete(o.tx); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// slotsOf returns the slots of key's record, oldest first. They are valid until the outbox changes.
-func slotsOf(tx store.Tx, key crdt.Key) (slots []*slot, err error) {
-	s, err := GetState(tx, key.Pact)
-	if err != nil || s.Len == 0 {
+// slotsOf returns the slots of key's record, oldest first.
+func (o *Outbox) slotsOf(key *crdt.Key) (slots []*slot, err error) {
+	if o.state.Len == 0 {
+		return nil, nil
+	}
+	add := func(at *slot) error {
+		if at.Op.Key.Record == key.Record && at.Op.Key.Type == key.Type {
+			slots = append(slots, at)
+		}
+		return nil
+	}
+	if err := o.walkTagged(&key.Record, add); err != nil {
 		return nil, err
 	}
-	positions, err := findTagged(tx, key, &s)
-	if err != nil {
-		return nil, err
-	}
-	if s.indexed > 0 {
-		index, err := recordRow(key).Load(tx)
+	if o.state.indexed > 0 {
+		index, err := recordRow(key).Load(o.tx)
+		for i := 0; err == nil && i < len(index.Positions); i++ {
+			err = o.walk(index.Positions[i], index.Positions[i]+1, add)
+		}
 		if err != nil {
 			return nil, err
 		}
-		positions = append(positions, index.Positions...)
-		slices.Sort(positions)
-		positions = slices.Compact(positions) // a gap between tags looks like the tag zero
 	}
-	var p page
-	slots = slices.Grow(slots, len(positions))
-	for i, position := range positions {
-		if i == 0 || position/pageSize != positions[i-1]/pageSize {
-			if p, err = pageRow(key.Pact, position).Load(tx); err != nil {
-				return nil, err
-			}
-		}
-		if at := p.index(position); at >= 0 && p[at].Op.Key.Record == key.Record && p[at].Op.Key.Type == key.Type {
-			slots = append(slots, &p[at])
-		}
-	}
-	return slots, nil
+	slices.SortFunc(slots, func(a, b *slot) int { return cmp.Compare(a.Position, b.Position) })
+	return slices.CompactFunc(slots, func(a, b *slot) bool { return a.Position == b.Position }), nil
 }
 
-// findTagged returns the positions that have the tag of key's record, in order.
-func findTagged(tx store.Tx, key crdt.Key, s *State) (positions []uint64, err error) {
-	tag := tagOf(key.Record)
-	for base := s.first - s.first%tagsPerRow; base < min(s.Next, s.first+taggedMax); base += tagsPerRow {
-		tags, err := tagsRow(key.Pact, base).Load(tx)
+// walkTagged calls fn for the slots of each page that has a tag like that of a record.
+func (o *Outbox) walkTagged(id *crdt.RecordID, fn func(*slot) error) error {
+	s, tag := o.state, tagOf(id, 0)
+	for base := s.first - s.first%positionsPerRow; base < min(s.Next, s.first+taggedMax); base += positionsPerRow {
+		tags, err := tagsRow(o.pact, base).Load(o.tx)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		for at := 0; ; at++ {
-			i := bytes.Index(tags[at:], tag[:])
+		for at, previous := 0, -1; ; at++ {
+			i := bytes.Index(tags[at:], tag[:hashBytes])
 			if i < 0 {
 				break
 			}
-			at += i
-			if position := base + uint64(at/tagBytes); at%tagBytes == 0 && position >= s.first {
-				positions = append(positions, position)
+			if at += i; at%tagBytes != 0 || int(tags[at+hashBytes]) == previous {
+				continue
+			}
+			previous = int(tags[at+hashBytes])
+			start := base + uint64(previous)*pageSize
+			if err := o.walk(start, start+pageSize, fn); err != nil {
+				return err
 			}
 		}
 	}
-	return positions, nil
+	return nil
 }

@@ -1,18 +1,17 @@
 // Package outbox stores the ops that an agent has emitted and that the hub's feed does not cover
 // yet, in the order of emission. The feed covers an op once the agent has read it up to the offset
-// at which the hub applied that op. The functions operate on a [store.Tx] and make no sync
-// decisions.
+// at which the hub applied that op. An [Outbox] changes them, and the functions are queries on a [store.Tx]. Neither
+// makes sync decisions.
 //
 // An op is immutable once it has a sequence number, because the hub may already have it under that
 // ID. To change an op, the agent reissues it as a new op at the end. Only its proof is added later,
-// by [SignNew] in the same transaction.
+// by [Outbox.SignNew] in the same transaction.
 package outbox
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -72,94 +71,113 @@ func (e *Entry) Base() crdt.Base {
 // ErrAuthor means that an op's author is an older incarnation than the outbox's newest op.
 var ErrAuthor = errors.New("outbox: author is older than the newest op")
 
-// GetState returns the state of a pact's outbox.
-func GetState(tx store.Tx, pact crdt.Pact) (State, error) {
-	s, err := states.At(string(pact)).Load(tx)
-	s.Next = max(s.Next, 1)
-	return s, err
+// Outbox is the outbox of one pact within one transaction. Several can be in use at once only if that
+// is a [table.Buffer].
+type Outbox struct {
+	tx       store.Tx
+	pact     crdt.Pact
+	stateRow *table.Cell[State]
+	state    *State // in stateRow
+	page     openPage
 }
 
-func putState(tx store.Tx, pact crdt.Pact, s State) error { return states.At(string(pact)).Put(tx, s) }
-
-// Append assigns op the next sequence number of its author and appends it to the outbox. If finish
-// is not nil, it is called after the number is assigned, to set a value that depends on the op's
-// ID.
-func Append(tx store.Tx, op crdt.Op, nowMillis int64, finish func(*crdt.Op) error) (crdt.Op, error) {
-	s, err := GetState(tx, op.Key.Pact)
+// Open returns the outbox of a pact.
+func Open(tx store.Tx, pact crdt.Pact) (*Outbox, error) {
+	row, err := states.At(string(pact)).Cell(tx)
 	if err != nil {
-		return op, err
+		return nil, err
 	}
-	switch c := op.Author.Compare(s.Author); {
-	case c == 0:
-		s.Seq++
-	case s.Author.IsZero() || c > 0:
-		s.Author, s.Seq = op.Author, 1
-		if err := authorRow(op.Key.Pact, op.Author).Put(tx, &agentv1.OutboxAuthor{FirstPosition: s.Next}); err != nil {
-			return op, err
+	row.Row.Next = max(row.Row.Next, 1)
+	return &Outbox{tx: tx, pact: pact, stateRow: row, state: &row.Row}, nil
+}
+
+// Append assigns a copy of op the next sequence number of its author, and appends it. If finish is not
+// nil, it is called after the number is assigned, to set a value that depends on the op's ID. The result
+// is as for Peek.
+func (o *Outbox) Append(op *crdt.Op, nowMillis int64, finish func(*crdt.Op) error) (*Entry, error) {
+	s, seq := o.state, o.state.Seq+1
+	if op.Author != s.Author {
+		if !s.Author.IsZero() && op.Author.Compare(s.Author) < 0 {
+			return nil, fmt.Errorf("%w: %s, newest %s", ErrAuthor, op.Author, s.Author)
 		}
-	default:
-		return op, fmt.Errorf("%w: %s, newest %s", ErrAuthor, op.Author, s.Author)
+		if err := authorRow(o.pact, op.Author).Put(o.tx, &agentv1.OutboxAuthor{FirstPosition: s.Next}); err != nil {
+			return nil, err
+		}
+		seq = 1
 	}
-	op.Seq = s.Seq
-	if finish != nil {
-		if err := finish(&op); err != nil {
-			return op, err
+	at, err := o.newSlot()
+	if err != nil {
+		return nil, err
+	}
+	at.Op = *op
+	if at.Op.Seq = seq; finish != nil {
+		if err := finish(&at.Op); err != nil {
+			return nil, err
 		}
 	}
-	if err := op.Validate(); err != nil {
-		return op, fmt.Errorf("outbox: %w", err)
+	if err := at.Op.Validate(); err != nil {
+		return nil, fmt.Errorf("outbox: %w", err)
 	}
-	e := Entry{Position: s.Next, Op: op, SinceMillis: nowMillis, After: s.Last}
-	s.Next, s.Last = s.Next+1, op.ID()
-	if err := addEntry(tx, &s, &e); err != nil {
-		return op, err
+	at.Position, at.SinceMillis, at.After = s.Next, nowMillis, s.Last
+	s.Next, s.Len, s.Author, s.Seq, s.Last = s.Next+1, s.Len+1, op.Author, seq, at.Op.ID()
+	if err := at.setValue(o.tx, at.Op.Value); err != nil {
+		return nil, err
 	}
-	return op, putState(tx, op.Key.Pact, s)
+	if err := o.addToIndex(at); err != nil {
+		return nil, err
+	}
+	if err := o.page.entries.Save(); err != nil {
+		return nil, err
+	}
+	return &at.Entry, o.stateRow.Save()
 }
 
 // SignNew passes the ops that were appended since its previous call to sign, if there are any, and
 // stores the values that sign sets.
-func SignNew(tx store.Tx, pact crdt.Pact, sign func([]crdt.Op) error) error {
-	s, err := GetState(tx, pact)
-	first := max(s.FirstUnsigned, 1)
-	if err != nil || first == s.Next {
-		return err
-	}
-	ops, slots := make([]crdt.Op, 0, s.Next-first), make([]*slot, 0, s.Next-first)
-	err = walk(tx, pact, first, s.Next, func(at *slot) error {
-		e, err := at.load(tx)
-		ops, slots = append(ops, e.Op), append(slots, at)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if err := sign(ops); err != nil {
-		return err
-	}
-	for i, at := range slots {
-		if v := ops[i].Value; len(v) > inlineBytesMax {
-			err = update(tx, pact, at.Position, func(at *slot) error { return at.setValue(tx, v) })
-		} else {
-			err = at.setValue(tx, v)
-		}
+func (o *Outbox) SignNew(sign func([]crdt.Op) error) error {
+	const opsMax = 8 * pageSize // a multiple of the size of a tree, and small enough for the CPU's cache
+	s := o.state
+	var ops []crdt.Op
+	for from := max(s.FirstUnsigned, 1); from < s.Next; from = s.FirstUnsigned {
+		end := min(from+opsMax, s.Next)
+		ops = slices.Grow(ops[:0], int(end-from))
+		err := o.walk(from, end, func(at *slot) error {
+			var e Entry
+			err := at.load(o.tx, &e)
+			ops = append(ops, e.Op)
+			return err
+		})
 		if err != nil {
 			return err
 		}
+		if err := sign(ops); err != nil {
+			return err
+		}
+		signed := ops
+		err = o.walk(from, end, func(at *slot) error {
+			err := at.setValue(o.tx, signed[0].Value)
+			signed = signed[1:]
+			return cmp.Or(err, o.page.entries.Save())
+		})
+		if s.FirstUnsigned = end; err != nil {
+			return err
+		}
+		if err := o.stateRow.Save(); err != nil {
+			return err
+		}
 	}
-	s.FirstUnsigned = s.Next
-	return putState(tx, pact, s)
+	return nil
 }
 
 // findSlot returns the slot of the op with the given ID, or nil.
-func findSlot(tx store.Tx, pact crdt.Pact, id crdt.OpID) (*slot, error) {
-	s, err := GetState(tx, pact)
-	if err != nil || s.Len == 0 {
-		return nil, err
+func (o *Outbox) findSlot(id crdt.OpID) (*slot, error) {
+	s := o.state
+	if s.Len == 0 {
+		return nil, nil
 	}
 	first := s.Next - uint64(s.Seq) // an author's ops have consecutive positions
 	if id.Author != s.Author {
-		author, ok, err := authorRow(pact, id.Author).Get(tx)
+		author, ok, err := authorRow(o.pact, id.Author).Get(o.tx)
 		if err != nil || !ok {
 			return nil, err
 		}
@@ -169,209 +187,118 @@ func findSlot(tx store.Tx, pact crdt.Pact, id crdt.OpID) (*slot, error) {
 	if position < s.first {
 		return nil, nil
 	}
-	at, err := getSlot(tx, pact, position)
-	if at == nil || at.Op.ID() != id {
+	at, err := o.slotAt(position)
+	if at == nil || at.Op.Seq != id.Seq || at.Op.Author != id.Author {
 		return nil, err
 	}
 	return at, nil
 }
 
-// Find returns the entry of the op with the given ID.
-func Find(tx store.Tx, pact crdt.Pact, id crdt.OpID) (e Entry, ok bool, err error) {
-	at, err := findSlot(tx, pact, id)
+// Peek returns the entry of the op with the given ID, or nil. It must not be modified, and is valid until
+// it is removed or the transaction ends. Its op lacks its value if that is large; see [Find].
+func (o *Outbox) Peek(id crdt.OpID) (*Entry, error) {
+	at, err := o.findSlot(id)
 	if at == nil {
-		return e, false, err
-	}
-	e, err = at.load(tx)
-	return e, err == nil, err
-}
-
-// Peek is like Find, but faster, because the entry's op has no value.
-func Peek(tx store.Tx, pact crdt.Pact, id crdt.OpID) (e Entry, ok bool, err error) {
-	at, err := findSlot(tx, pact, id)
-	if at == nil {
-		return e, false, err
-	}
-	return at.Entry, true, nil
-}
-
-// Pending returns the entries of one register, oldest first.
-func Pending(tx store.Tx, key crdt.Key) ([]Entry, error) {
-	all, err := PendingOf(tx, key)
-	return slices.DeleteFunc(all, func(e Entry) bool { return e.Op.Key.Field != key.Field }), err
-}
-
-// PendingOf returns the entries of key's record, oldest first. It ignores key.Field.
-func PendingOf(tx store.Tx, key crdt.Key) (out []Entry, err error) {
-	slots, err := slotsOf(tx, key)
-	if len(slots) == 0 {
 		return nil, err
 	}
-	tx, out = sharePages(tx), make([]Entry, len(slots))
-	for i, at := range slots {
-		if out[i], err = at.load(tx); err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
+	return &at.Entry, nil
 }
 
-// PeekOps returns the ops of the entries that PendingOf returns, without their values.
-func PeekOps(tx store.Tx, key crdt.Key) ([]crdt.Op, error) {
-	slots, err := slotsOf(tx, key)
-	return table.Map(slots, func(at *slot) crdt.Op { return at.Op }), err
+// PeekAll is like Peek for the entries of key's record, oldest first. It ignores key.Field.
+func (o *Outbox) PeekAll(key *crdt.Key) ([]*Entry, error) {
+	slots, err := o.slotsOf(key)
+	return table.Map(slots, func(at *slot) *Entry { return &at.Entry }), err
 }
 
-// sharePages returns a transaction in which reading several entries decodes each row once, even if tx
-// is a view. It must not be used for writes.
-func sharePages(tx store.Tx) store.Tx { return table.BufferOf(tx) }
-
-// Unacked returns at most limit unacknowledged entries, starting at position from (0 for the first).
-func Unacked(tx store.Tx, pact crdt.Pact, from uint64, limit int) ([]Entry, error) {
-	s, err := GetState(tx, pact)
-	if from = max(from, s.firstUnacked); err != nil || from >= s.Next {
-		return nil, err
+// Ack records that the hub applied the op at a position and that the feed covers it at offset. It
+// clears Entry.Awaited.
+func (o *Outbox) Ack(position uint64, offset crdt.Offset) error {
+	at, err := o.slotAt(position)
+	if at == nil {
+		return err
 	}
-	tx = sharePages(tx)
-	out := make([]Entry, 0, min(uint64(limit), s.Next-from))
-	err = walk(tx, pact, from, s.Next, func(at *slot) error {
-		if at.Acked {
-			return nil
+	at.Acked, at.Offset = true, offset
+	o.page.acks.Row[position%pageSize] = uint64(offset) + 1
+	if err := o.page.acks.Save(); err != nil {
+		return err
+	}
+	if at.Awaited {
+		if err := o.update(position, func(at *slot) { at.Awaited = false }); err != nil {
+			return err
 		}
-		e, err := at.load(tx)
-		if out = append(out, e); err == nil && len(out) >= limit {
-			return store.ErrStop
-		}
-		return err
-	})
-	return out, err
-}
-
-// Ack records that the hub applied e's op and that the feed covers it at offset. It clears
-// Entry.Awaited.
-func Ack(tx store.Tx, e Entry, offset crdt.Offset) error {
-	pact := e.Op.Key.Pact
-	err := update(tx, pact, e.Position, func(at *slot) error {
-		at.Acked, at.Offset, at.Awaited = true, offset, false
-		return nil
-	})
-	if err != nil {
+	}
+	if err := o.seek(&o.state.firstUnacked, isUnacked); err != nil {
 		return err
 	}
-	s, err := GetState(tx, pact)
-	if err != nil {
-		return err
-	}
-	if err := seek(tx, pact, &s.firstUnacked, s.Next, isUnacked); err != nil {
-		return err
-	}
-	return putState(tx, pact, s)
+	return o.stateRow.Save()
 }
 
 func isUnacked(at *slot) bool { return !at.Acked }
 
-// seek moves *position up to the first entry that matches, or to end if there is none.
-func seek(tx store.Tx, pact crdt.Pact, position *uint64, end uint64, match func(*slot) bool) error {
-	from := *position
-	*position = end
-	return walk(tx, pact, from, end, func(at *slot) error {
-		if !match(at) {
-			return nil
-		}
-		*position = at.Position
-		return store.ErrStop
-	})
-}
-
-// MarkApplied sets Entry.Applied for the op with the given ID, if it is in the outbox.
-func MarkApplied(tx store.Tx, pact crdt.Pact, id crdt.OpID) error {
-	at, err := findSlot(tx, pact, id)
-	if at == nil {
-		return err
-	}
-	return update(tx, pact, at.Position, func(at *slot) error {
-		at.Applied = true
-		return nil
-	})
+// MarkApplied sets Entry.Applied at a position.
+func (o *Outbox) MarkApplied(position uint64) error {
+	return o.update(position, func(at *slot) { at.Applied = true })
 }
 
 // IsApplied reports whether op is in the outbox and MarkApplied has marked it, unless ForgetApplied was
 // called after the op was appended.
-func IsApplied(tx store.Tx, op *crdt.Op) (bool, error) {
-	at, err := findSlot(tx, op.Key.Pact, op.ID())
-	if at == nil || !at.Applied || at.Op.Key != op.Key || at.Op.Stamp != op.Stamp {
-		return false, err
-	}
-	s, err := GetState(tx, op.Key.Pact)
-	return err == nil && at.Position >= s.appliedFrom, err
+func (o *Outbox) IsApplied(op *crdt.Op) (bool, error) {
+	at, err := o.findSlot(op.ID())
+	return at != nil && at.Applied && at.Position >= o.state.appliedFrom && at.Op.Stamp == op.Stamp && at.Op.Key == op.Key, err
 }
 
 // ForgetApplied makes IsApplied false for all current entries. It must be called when the agent's systems
 // may have changed.
-func ForgetApplied(tx store.Tx, pact crdt.Pact) error {
-	s, err := GetState(tx, pact)
-	if err != nil || s.Len == 0 {
-		return err
+func (o *Outbox) ForgetApplied() error {
+	if o.state.Len == 0 {
+		return nil
 	}
-	s.appliedFrom = s.Next
-	return putState(tx, pact, s)
+	o.state.appliedFrom = o.state.Next
+	return o.stateRow.Save()
 }
 
-// MarkAwaited records that a write is waiting for the hub's result for e's op.
-func MarkAwaited(tx store.Tx, e Entry) error {
-	return update(tx, e.Op.Key.Pact, e.Position, func(at *slot) error {
-		at.Awaited = true
-		return nil
-	})
+// MarkAwaited records that a write is waiting for the hub's result for the op at a position.
+func (o *Outbox) MarkAwaited(position uint64) error {
+	return o.update(position, func(at *slot) { at.Awaited = true })
 }
 
-// Rebase sets the base that e's op gets if it is reissued.
-func Rebase(tx store.Tx, e Entry, base crdt.Base) error {
-	return update(tx, e.Op.Key.Pact, e.Position, func(at *slot) error {
-		at.Rebase = &base
-		return nil
-	})
+// Rebase sets the base that the op at a position gets if it is reissued.
+func (o *Outbox) Rebase(position uint64, base crdt.Base) error {
+	return o.update(position, func(at *slot) { at.Rebase = &base })
 }
 
-// Drop removes an entry.
-func Drop(tx store.Tx, e Entry) error { return dropRange(tx, e.Op.Key.Pact, e.Position, e.Position+1) }
+// Drop removes the entry at a position.
+func (o *Outbox) Drop(position uint64) error { return o.dropRange(position, position+1) }
 
 // dropRange removes the entries from the position from up to but excluding end.
-func dropRange(tx store.Tx, pact crdt.Pact, from, end uint64) error {
-	s, err := GetState(tx, pact)
-	if err != nil {
+func (o *Outbox) dropRange(from, end uint64) error {
+	if err := o.remove(from, end); err != nil {
 		return err
 	}
-	if err := removeEntries(tx, pact, &s, from, end); err != nil {
+	oldFirst := o.state.first
+	first := oldFirst
+	if err := o.seek(&first, func(*slot) bool { return true }); err != nil {
 		return err
 	}
-	oldFirst := s.first
-	if err := seek(tx, pact, &s.first, s.Next, func(*slot) bool { return true }); err != nil {
+	o.state.first = first
+	if err := o.seek(&o.state.firstUnacked, isUnacked); err != nil {
 		return err
 	}
-	if err := seek(tx, pact, &s.firstUnacked, s.Next, isUnacked); err != nil {
+	if err := o.dropTags(oldFirst); err != nil {
 		return err
 	}
-	if err := dropTags(tx, pact, &s, oldFirst); err != nil {
-		return err
-	}
-	return putState(tx, pact, s)
+	return o.stateRow.Save()
 }
 
 // dropMax limits the entries that one call of DropCovered removes.
 const dropMax = 2048
 
 // DropCovered removes the leading acknowledged entries that the feed cursor has passed. It first passes
-// each to release, without its op's value, and stops if that returns false. release must not change
-// the outbox or keep the entry. DropCovered removes a limited number, and reports whether it reached
-// that limit.
-func DropCovered(tx store.Tx, pact crdt.Pact, cursor crdt.Offset, release func(*Entry) (bool, error)) (more bool, err error) {
-	s, err := GetState(tx, pact)
-	if err != nil {
-		return false, err
-	}
-	end, n := s.first, 0
-	err = walk(tx, pact, s.first, s.firstUnacked, func(at *slot) error {
+// each to release, as Peek returns it, and stops if that returns false. release must not change the
+// outbox. DropCovered removes a limited number, and reports whether it reached that limit.
+func (o *Outbox) DropCovered(cursor crdt.Offset, release func(*Entry) (bool, error)) (more bool, err error) {
+	end, n := o.state.first, 0
+	err = o.walk(o.state.first, o.state.firstUnacked, func(at *slot) error {
 		if at.Offset > cursor || n == dropMax {
 			return store.ErrStop
 		}
@@ -384,68 +311,28 @@ func DropCovered(tx store.Tx, pact crdt.Pact, cursor crdt.Offset, release func(*
 	if err != nil || n == 0 {
 		return false, err
 	}
-	return n == dropMax, dropRange(tx, pact, s.first, end)
-}
-
-// First returns the oldest entry, or the zero Entry if the outbox is empty.
-func First(tx store.Tx, pact crdt.Pact) (Entry, error) {
-	all, err := list(tx, pact, 1)
-	if len(all) == 0 {
-		return Entry{}, err
-	}
-	return all[0], err
-}
-
-// Predecessor returns the op that precedes the outbox's first entry, or the last op if the outbox
-// is empty. The outcome of all ops up to it is known. It is zero if there is no such op.
-func Predecessor(tx store.Tx, pact crdt.Pact) (crdt.OpID, error) {
-	s, err := GetState(tx, pact)
-	if err != nil || s.Len == 0 {
-		return s.Last, err
-	}
-	first, err := First(tx, pact)
-	return first.After, err
+	return n == dropMax, o.dropRange(max(o.state.first, 1), end)
 }
 
 // ResetAcks marks every entry as unacknowledged and chains each to the entry before it. A hub with
 // a new epoch may not know the refused ops that were between them.
-func ResetAcks(tx store.Tx, pact crdt.Pact) error {
-	s, err := GetState(tx, pact)
-	if err != nil {
+func (o *Outbox) ResetAcks() (err error) {
+	s := o.state
+	if s.Last, err = Predecessor(o.tx, o.pact); err != nil {
 		return err
 	}
-	if s.Last, err = Predecessor(tx, pact); err != nil {
-		return err
-	}
-	err = walk(tx, pact, s.first, s.Next, func(next *slot) error {
-		return update(tx, pact, next.Position, func(at *slot) error {
-			at.Acked, at.Offset, at.After = false, 0, s.Last
-			s.Last = at.Op.ID()
-			return nil
-		})
+	err = o.walk(s.first, s.Next, func(at *slot) error {
+		after := s.Last
+		at.Acked, at.Offset, s.Last = false, 0, at.Op.ID()
+		if err := o.page.acks.Delete(); err != nil || at.After == after {
+			return err
+		}
+		at.After = after
+		return o.page.entries.Save()
 	})
 	if err != nil {
 		return err
 	}
 	s.firstUnacked = s.first
-	return putState(tx, pact, s)
-}
-
-// List returns all entries in order.
-func List(tx store.Tx, pact crdt.Pact) ([]Entry, error) { return list(tx, pact, math.MaxInt) }
-
-func list(tx store.Tx, pact crdt.Pact, limit int) (out []Entry, err error) {
-	s, err := GetState(tx, pact)
-	if err != nil || s.Len == 0 {
-		return nil, err
-	}
-	tx = sharePages(tx)
-	err = walk(tx, pact, s.first, s.Next, func(at *slot) error {
-		e, err := at.load(tx)
-		if out = append(out, e); err == nil && len(out) == limit {
-			return store.ErrStop
-		}
-		return err
-	})
-	return out, err
+	return o.stateRow.Save()
 }

@@ -28,12 +28,29 @@ func op(field crdt.Field, incarnation uint64) crdt.Op {
 	}
 }
 
+// open returns the outbox of the pact of op.
+func open(tx store.Tx) *Outbox {
+	o, err := Open(tx, "ops")
+	if err != nil {
+		panic(err)
+	}
+	return o
+}
+
+func add(tx store.Tx, op crdt.Op) (crdt.Op, error) {
+	e, err := open(tx).Append(&op, 0, nil)
+	if err == nil {
+		op.Seq = e.Op.Seq
+	}
+	return op, err
+}
+
 func releaseAll(*Entry) (bool, error) { return true, nil }
 
 func sample() Entry {
 	o := op("title", 1)
 	o.Seq, o.Value = 1, nil
-	return Entry{Position: 3, Op: o, After: o.ID(), SinceMillis: 4, Acked: true, Offset: 9, Awaited: true, Applied: true, Rebase: &crdt.Base{Pred: o.ID()}}
+	return Entry{Position: 3, Op: o, After: o.ID(), SinceMillis: 4, Awaited: true, Applied: true, Rebase: &crdt.Base{Pred: o.ID()}}
 }
 
 // TestOutboxIsAQueue compares the outbox with a slice. Sequence numbers are contiguous per author,
@@ -59,7 +76,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 					o := op(field, incarnation)
 					o.Value = crdt.Plain(value.Text(strings.Repeat("x", rapid.SampledFrom([]int{1, inlineBytesMax}).Draw(t, "size"))))
 					for range rapid.SampledFrom([]int{1, 1, pageSize - 1}).Draw(t, "count") {
-						got, err := Append(tx, o, 0, nil)
+						got, err := add(tx, o)
 						if seq++; err != nil || got.Seq != seq {
 							t.Fatalf("seq %d, want %d (%v)", got.Seq, seq, err)
 						}
@@ -70,7 +87,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 					for range min(len(model), rapid.SampledFrom([]int{1, 2 * pageSize}).Draw(t, "dropped")) {
 						i := min(len(model)-1, 1)
 						e, _, err := Find(tx, "ops", model[i].Op.ID())
-						if err := errors.Join(err, Drop(tx, e)); err != nil {
+						if err := errors.Join(err, open(tx).Drop(e.Position)); err != nil {
 							return err
 						}
 						model = slices.Delete(model, i, i+1)
@@ -93,7 +110,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 						t.Fatalf("find %s: %v %v", model[i].Op.ID(), ok, err)
 					}
 					model[i].Acked, model[i].Offset = true, crdt.Offset(rapid.IntRange(1, 9).Draw(t, "offset"))
-					if err := Ack(tx, e, model[i].Offset); err != nil {
+					if err := open(tx).Ack(e.Position, model[i].Offset); err != nil {
 						return err
 					}
 				case 4:
@@ -101,7 +118,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 					for len(model) > 0 && model[0].Acked && model[0].Offset <= cursor {
 						model = model[1:]
 					}
-					if _, err := DropCovered(tx, "ops", cursor, releaseAll); err != nil {
+					if _, err := open(tx).DropCovered(cursor, releaseAll); err != nil {
 						return err
 					}
 				case 5:
@@ -112,7 +129,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 						model[i].Acked, model[i].Offset, model[i].After = false, 0, last
 						last = model[i].Op.ID()
 					}
-					if err := ResetAcks(tx, "ops"); err != nil {
+					if err := open(tx).ResetAcks(); err != nil {
 						return err
 					}
 				}
@@ -159,10 +176,10 @@ func compare(t *rapid.T, tx store.Tx, model []Entry) {
 
 func TestOlderAuthorIsRefused(t *testing.T) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
-		if _, err := Append(tx, op("title", 2), 0, nil); err != nil {
+		if _, err := add(tx, op("title", 2)); err != nil {
 			return err
 		}
-		_, err := Append(tx, op("title", 1), 0, nil)
+		_, err := add(tx, op("title", 1))
 		return err
 	})
 	if !errors.Is(err, ErrAuthor) {
@@ -172,11 +189,15 @@ func TestOlderAuthorIsRefused(t *testing.T) {
 
 func TestRowsRoundTrip(t *testing.T) {
 	e := sample()
-	tabletest.Check(t, pages, page{{Entry: e, spilled: true, indexed: true}, {Entry: Entry{Op: e.Op}}, {Entry: Entry{Op: e.Op, After: previousID(&e.Op)}}})
-	tabletest.CheckSchema(t, pages, page{{Entry: e, spilled: true, indexed: true}}, table.OutboxPages, &agentv1.OutboxPage{Entries: []*agentv1.OutboxEntry{{
-		Position: 3, Op: e.Op.AppendCanonical(nil), SinceMillis: 4, After: table.EncodeOpID(e.After), Acked: true, Offset: 9,
+	p := &[pageSize]slot{3: {Entry: e, spilled: true, indexed: true}}
+	tabletest.CheckSchema(t, pages, p, table.OutboxPages, &agentv1.OutboxPage{Entries: []*agentv1.OutboxEntry{{
+		Position: 3, Op: e.Op.AppendCanonical(nil), SinceMillis: 4, After: table.EncodeOpID(e.After),
 		Rebase: table.EncodeBase(*e.Rebase), Awaited: true, Spilled: true, Indexed: true, Applied: true,
 	}}})
+	p[4].Entry, p[5].Entry = Entry{Position: 4, Op: e.Op}, Entry{Position: 5, Op: e.Op, After: previousID(&e.Op)}
+	tabletest.Check(t, pages, p)
+	tabletest.Check(t, ackRows, acks{1: 300})
+	tabletest.CheckSchema(t, ackRows, acks{31: 7}, table.OutboxAcks, &agentv1.OutboxAcks{Offsets: append(make([]uint64, 31), 7)})
 	tabletest.Check(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1, first: 2, firstUnacked: 3, indexed: 1, appliedFrom: 3})
 
 	ops := []crdt.Op{op("a", 1), op("b", 1), op("c", 1)}
@@ -184,21 +205,26 @@ func TestRowsRoundTrip(t *testing.T) {
 		t.Fatal(err)
 	}
 	a, b, plain := ops[0].Value, ops[1].Value, ops[2].Value
-	all, end := &[pageSize][]byte{1: a, 2: b, 31: plain}, proofStart+len(crdt.ProofOf(a))
-	tabletest.Check(t, values, all)
-	tabletest.CheckSchema(t, values, all, table.OutboxPageValues, &agentv1.OutboxPageValues{Values: []*agentv1.OutboxPageValues_Value{
-		{Index: 1, Start: a[:end], Rest: a[end:]},
-		{Index: 2, Start: b[:end-ed25519.SignatureSize], Shared: ed25519.SignatureSize, Rest: b[end:]},
-		{Index: 31, Start: plain[:proofStart], Rest: plain[proofStart:]},
-	}})
+	end := proofStart + len(crdt.ProofOf(a))
+	want := []*agentv1.OutboxEntry{
+		{Position: 1, ValueStart: a[:end], ValueRest: a[end:]},
+		{Position: 2, ValueStart: b[:end-ed25519.SignatureSize], ValueShared: ed25519.SignatureSize, ValueRest: b[end:]},
+		{Position: 31, ValueStart: plain[:proofStart], ValueRest: plain[proofStart:]},
+	}
+	p = new([pageSize]slot)
+	for i, m := range want {
+		m.Op, p[m.Position].Entry = e.Op.AppendCanonical(nil), Entry{Position: m.Position, Op: e.Op, After: previousID(&e.Op)}
+		p[m.Position].Op.Value = ops[i].Value
+	}
+	tabletest.Check(t, pages, p)
+	tabletest.CheckSchema(t, pages, p, table.OutboxPages, &agentv1.OutboxPage{Entries: want})
 	tabletest.Check(t, tags, []byte("abcd"))
 	tabletest.CheckSchema(t, tags, []byte("abcd"), table.OutboxTags, &agentv1.OutboxTags{Tags: []byte("abcd")})
 }
 
 // While a long outbox drains and grows, its entries alternate between tagged and indexed.
 func TestLongOutboxFindsTheOpsOfEachRecord(t *testing.T) {
-	// The first record has the tag of a gap, and the next two have the same tag.
-	ids := []crdt.RecordID{{0: 1, 4: 1}, {0: 2}, {4: 2}, {0: 3}}
+	ids := []crdt.RecordID{{0: 1, 8: 1}, {0: 2}, {8: 2}, {0: 3}} // the middle two have the same tag
 	err := store.NewMemory().Update(func(raw store.Tx) error {
 		tx := table.BufferOf(raw)
 		var model []crdt.Op
@@ -206,21 +232,21 @@ func TestLongOutboxFindsTheOpsOfEachRecord(t *testing.T) {
 			for i := range n.appended {
 				o := op("title", 1)
 				o.Key.Record = ids[i/3%len(ids)]
-				o, err := Append(tx, o, 0, nil)
+				o, err := add(tx, o)
 				if err != nil {
 					return err
 				}
 				model = append(model, o)
 			}
 			for _, o := range model[:n.dropped] {
-				e, _, err := Peek(tx, "ops", o.ID())
-				if err := errors.Join(err, Ack(tx, e, 1)); err != nil {
+				e, err := open(tx).Peek(o.ID())
+				if err := errors.Join(err, open(tx).Ack(e.Position, 1)); err != nil {
 					return err
 				}
 			}
 			for more := true; more; {
 				var err error
-				if more, err = DropCovered(tx, "ops", 1, releaseAll); err != nil {
+				if more, err = open(tx).DropCovered(1, releaseAll); err != nil {
 					return err
 				}
 			}
@@ -230,8 +256,8 @@ func TestLongOutboxFindsTheOpsOfEachRecord(t *testing.T) {
 			model, tx = model[n.dropped:], table.BufferOf(raw)
 			for _, id := range ids {
 				want := slices.DeleteFunc(slices.Clone(model), func(o crdt.Op) bool { return o.Key.Record != id })
-				got, err := PeekOps(tx, crdt.Key{Pact: "ops", Type: "ticket", Record: id})
-				if err != nil || !slices.EqualFunc(got, want, func(a, b crdt.Op) bool { return a.ID() == b.ID() }) {
+				got, err := open(tx).PeekAll(&crdt.Key{Pact: "ops", Type: "ticket", Record: id})
+				if err != nil || !slices.EqualFunc(got, want, func(a *Entry, b crdt.Op) bool { return a.Op.ID() == b.ID() }) {
 					t.Fatalf("after %+v, record %s has %d ops, want %d (%v)", n, id, len(got), len(want), err)
 				}
 			}
@@ -259,18 +285,18 @@ func (c *countingTx) Get(key []byte) ([]byte, bool, error) {
 	return c.Tx.Get(key)
 }
 
-// The uplink reads batches from a view, which caches nothing.
+// A view caches nothing.
 func TestBatchReadsEachRowOnce(t *testing.T) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		for range pageSize - 1 {
-			if _, err := Append(tx, op("title", 1), 0, nil); err != nil {
+			if _, err := add(tx, op("title", 1)); err != nil {
 				return err
 			}
 		}
 		view := &countingTx{Tx: tx}
 		_, err := Unacked(view, "ops", 0, pageSize)
 		if view.gets != 3 {
-			t.Errorf("%d reads, want those of the state, the page and its values", view.gets)
+			t.Errorf("%d reads, want those of the state, the page and its acknowledgments", view.gets)
 		}
 		return err
 	})
@@ -285,17 +311,17 @@ func TestSignNewStoresEveryValue(t *testing.T) {
 		for _, size := range []int{1, inlineBytesMax - 10, inlineBytesMax} {
 			o := op("title", 1)
 			o.Value = crdt.Plain(value.Text(strings.Repeat("x", size)))
-			if _, err := Append(tx, o, 0, nil); err != nil {
+			if _, err := add(tx, o); err != nil {
 				return err
 			}
 		}
 		var want []crdt.Op
-		err := SignNew(tx, "ops", func(ops []crdt.Op) error {
+		err := open(tx).SignNew(func(ops []crdt.Op) error {
 			want = ops
 			return sign.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops, nil)
 		})
 		got, listErr := List(tx, "ops")
-		if len(got) != 3 || !slices.EqualFunc(got, want, func(e Entry, o crdt.Op) bool { return e.Op.Digest() == o.Digest() }) {
+		if len(got) != 3 || !slices.EqualFunc(got, want, func(e Entry, o crdt.Op) bool { return bytes.Equal(e.Op.Value, o.Value) }) {
 			t.Errorf("the outbox has %+v, want %+v", got, want)
 		}
 		return errors.Join(err, listErr)

@@ -11,178 +11,164 @@ import (
 )
 
 // Entries are appended, sent, acknowledged and removed in order, so consecutive ones share a row. Their
-// values share another, because acknowledging and removing an entry does not need them.
+// acknowledgments share another, so that a full page is usually written only once.
 const (
 	pageSize = 32
-	// inlineBytesMax limits a value in a shared row. A larger one is spilled to a row of its own, so that
-	// appending to that row is cheap.
+	// inlineBytesMax limits a value in a page. A larger one is spilled to a row of its own, so that
+	// appending to the page is cheap.
 	inlineBytesMax = 1 << 10
 )
 
-// page holds the entries whose positions have the same quotient by pageSize, in order.
-type page []slot
+// page holds the entries whose positions have the same quotient by pageSize, by the remainder. It is nil
+// if there are none.
+type page *[pageSize]slot
 
-// slot is an entry without its op's value.
+// acks holds 0 for each position of a page that is not acknowledged, and else its Entry.Offset plus 1.
+type acks [pageSize]uint64
+
+// slot is an entry, unless its position is 0.
 type slot struct {
 	Entry
-	spilled bool // the value is in spilledRow
+	spilled bool // the value is in spilledRow instead of Op
 	indexed bool // see index.go
 }
 
-// pageValues holds the values of a page by the remainder of their position. It may still have those
-// of removed entries.
-type pageValues *[pageSize][]byte
+// openPage holds the rows of the page that an Outbox used last.
+type openPage struct {
+	number  uint64
+	entries *table.Cell[page]
+	acks    *table.Cell[acks]
+}
 
 func (s *slot) spilledRow() table.Row[*agentv1.OutboxValue] {
 	return table.OutboxValues.At(string(s.Op.Key.Pact), table.Number(s.Position))
 }
 
-// load returns the entry with its value.
-func (s *slot) load(tx store.Tx) (e Entry, err error) {
-	e = s.Entry
-	if s.spilled {
-		var m *agentv1.OutboxValue
-		m, err = s.spilledRow().Load(tx)
-		e.Op.Value = m.Value
-	} else {
-		var all pageValues
-		if all, err = valuesRow(s.Op.Key.Pact, s.Position).Load(tx); all != nil {
-			e.Op.Value = all[s.Position%pageSize]
+// load sets e to the entry with its value.
+func (s *slot) load(tx store.Tx, e *Entry) error {
+	if *e = s.Entry; s.spilled {
+		m, err := s.spilledRow().Load(tx)
+		if err != nil {
+			return err
 		}
+		e.Op.Value = m.Value
 	}
-	if err == nil && len(e.Op.Value) == 0 {
-		err = fmt.Errorf("%w: the value of outbox entry %d is missing", table.ErrCorrupt, s.Position)
+	if len(e.Op.Value) == 0 {
+		return fmt.Errorf("%w: the value of outbox entry %d is missing", table.ErrCorrupt, s.Position)
 	}
-	return e, err
+	return nil
 }
 
-// setValue stores the value of the entry. If it exceeds inlineBytesMax, the caller must store the page.
+// setValue sets the value of the entry. The caller saves its page.
 func (s *slot) setValue(tx store.Tx, value []byte) error {
 	if s.spilled = s.spilled || len(value) > inlineBytesMax; s.spilled {
+		s.Op.Value = nil
 		return s.spilledRow().Put(tx, &agentv1.OutboxValue{Value: value})
 	}
-	row := valuesRow(s.Op.Key.Pact, s.Position)
-	all, err := row.Load(tx)
-	if err != nil {
+	s.Op.Value = value
+	return nil
+}
+
+// turnTo sets o.page to the page of a position.
+func (o *Outbox) turnTo(position uint64) (err error) {
+	p := openPage{number: position / pageSize}
+	if o.page.entries != nil && o.page.number == p.number {
+		return nil
+	}
+	if p.entries, err = pages.At(string(o.pact), table.Number(p.number)).Cell(o.tx); err != nil {
 		return err
 	}
-	if all == nil {
-		all = new([pageSize][]byte)
+	if p.acks, err = ackRows.At(string(o.pact), table.Number(p.number)).Cell(o.tx); err != nil {
+		return err
 	}
-	all[s.Position%pageSize] = value
-	return row.Put(tx, all)
+	o.page = p
+	return nil
 }
 
-// index returns the index of the slot at a position, or -1.
-func (p page) index(position uint64) int {
-	if len(p) == 0 || position < p[0].Position {
-		return -1
+// slotAt returns the slot at a position, or nil, and turns to its page.
+func (o *Outbox) slotAt(position uint64) (*slot, error) {
+	if err := o.turnTo(position); err != nil || o.page.entries.Row == nil {
+		return nil, err
 	}
-	i := int(min(position-p[0].Position, uint64(len(p)-1))) // right unless an entry was dropped
-	for p[i].Position > position {
-		i--
+	at := &o.page.entries.Row[position%pageSize]
+	if at.Position == 0 {
+		return nil, nil
 	}
-	if p[i].Position != position {
-		return -1
-	}
-	return i
-}
-
-// getSlot returns the slot at a position, or nil. It is valid until the outbox changes.
-func getSlot(tx store.Tx, pact crdt.Pact, position uint64) (*slot, error) {
-	p, err := pageRow(pact, position).Load(tx)
-	if i := p.index(position); i >= 0 {
-		return &p[i], nil
-	}
-	return nil, err
+	ack := o.page.acks.Row[position%pageSize]
+	at.Acked, at.Offset = ack > 0, crdt.Offset(max(ack, 1)-1)
+	return at, nil
 }
 
 // update applies change to the slot at a position, if there is one.
-func update(tx store.Tx, pact crdt.Pact, position uint64, change func(*slot) error) error {
-	row := pageRow(pact, position)
-	p, err := row.Load(tx)
-	i := p.index(position)
-	if i < 0 {
+func (o *Outbox) update(position uint64, change func(*slot)) error {
+	at, err := o.slotAt(position)
+	if at == nil {
 		return err
 	}
-	if err := change(&p[i]); err != nil {
-		return err
-	}
-	return row.Put(tx, p)
+	change(at)
+	return o.page.entries.Save()
 }
 
 // walk calls fn for the slots from the position from up to but excluding end, until fn returns
-// store.ErrStop. fn must not add or remove entries.
-func walk(tx store.Tx, pact crdt.Pact, from, end uint64, fn func(*slot) error) error {
-	for ; from < end; from += pageSize - from%pageSize {
-		p, err := pageRow(pact, from).Load(tx)
-		if err != nil {
-			return err
+// store.ErrStop. During each call, o.page is the slot's page.
+func (o *Outbox) walk(from, end uint64, fn func(*slot) error) error {
+	for position := max(from, o.state.first); position < end; position++ {
+		at, err := o.slotAt(position)
+		if at != nil {
+			err = fn(at)
 		}
-		for i := max(p.index(from), 0); i < len(p) && p[i].Position < end; i++ {
-			if p[i].Position < from {
-				continue
-			}
-			if err := fn(&p[i]); errors.Is(err, store.ErrStop) {
-				return nil
-			} else if err != nil {
-				return err
-			}
+		if errors.Is(err, store.ErrStop) {
+			return nil
+		} else if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// addEntry stores and indexes e, which must follow all entries. The caller stores s.
-func addEntry(tx store.Tx, s *State, e *Entry) error {
-	row := pageRow(e.Op.Key.Pact, e.Position)
-	p, err := row.Load(tx)
-	if err != nil {
-		return err
-	}
-	if len(p) == cap(p) { // most pages get either a few entries or all
-		const few = 4
-		size := pageSize
-		if s.Len == 0 {
-			size = few
+// seek moves *position up to the first entry that matches, or to the end of the outbox.
+func (o *Outbox) seek(position *uint64, match func(*slot) bool) error {
+	from := *position
+	*position = o.state.Next
+	return o.walk(from, o.state.Next, func(at *slot) error {
+		if !match(at) {
+			return nil
 		}
-		p = append(make(page, 0, size), p...)
-	}
-	p = append(p, slot{Entry: *e})
-	at := &p[len(p)-1]
-	at.Op.Value = nil
-	s.Len++
-	if err := at.setValue(tx, e.Op.Value); err != nil {
-		return err
-	}
-	if err := addToIndex(tx, s, at); err != nil {
-		return err
-	}
-	return row.Put(tx, p)
+		*position = at.Position
+		return store.ErrStop
+	})
 }
 
-// removeEntries removes the entries from the position from up to but excluding end. The caller stores s.
-func removeEntries(tx store.Tx, pact crdt.Pact, s *State, from, end uint64) error {
+// newSlot returns the empty slot for the next entry, and turns to its page.
+func (o *Outbox) newSlot() (*slot, error) {
+	if err := o.turnTo(o.state.Next); err != nil {
+		return nil, err
+	}
+	if o.page.entries.Row == nil {
+		o.page.entries.Row = new([pageSize]slot)
+	}
+	return &o.page.entries.Row[o.state.Next%pageSize], nil
+}
+
+// remove removes the entries from the position from up to but excluding end. The caller saves the state.
+func (o *Outbox) remove(from, end uint64) error {
 	for ; from < end; from += pageSize - from%pageSize {
-		row := pageRow(pact, from)
-		p, err := row.Load(tx)
-		if err != nil {
+		if err := o.turnTo(from); err != nil {
 			return err
 		}
-		kept := p[:0]
-		for i := range p {
-			if p[i].Position < from || p[i].Position >= end {
-				kept = append(kept, p[i])
-			} else if err := releaseSlot(tx, s, &p[i]); err != nil {
+		entries, kept := o.page.entries, false
+		for i := 0; entries.Row != nil && i < pageSize; i++ {
+			if at := &entries.Row[i]; at.Position < from || at.Position >= end {
+				kept = kept || at.Position != 0
+			} else if err := o.release(at); err != nil {
 				return err
 			}
 		}
-		switch {
-		case len(kept) == len(p):
-		case len(kept) == 0:
-			err = errors.Join(row.Delete(tx), valuesRow(pact, from).Delete(tx))
-		default:
-			err = row.Put(tx, kept)
+		var err error
+		if kept {
+			err = entries.Save()
+		} else {
+			err = errors.Join(entries.Delete(), o.page.acks.Delete())
 		}
 		if err != nil {
 			return err
@@ -191,13 +177,15 @@ func removeEntries(tx store.Tx, pact crdt.Pact, s *State, from, end uint64) erro
 	return nil
 }
 
-// releaseSlot removes what belongs to an entry outside of its page.
-func releaseSlot(tx store.Tx, s *State, at *slot) error {
-	s.Len--
+// release empties a slot, and removes what belongs to it outside of its page.
+func (o *Outbox) release(at *slot) error {
+	o.state.Len--
 	if at.spilled {
-		if err := at.spilledRow().Delete(tx); err != nil {
+		if err := at.spilledRow().Delete(o.tx); err != nil {
 			return err
 		}
 	}
-	return removeFromIndex(tx, s, at)
+	err := o.removeFromIndex(at)
+	at.Position = 0
+	return err
 }

@@ -1,8 +1,8 @@
 package outbox
 
 import (
-	"bytes"
 	"crypto/sha256"
+	"encoding/binary"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store/table"
@@ -12,26 +12,18 @@ import (
 
 var (
 	states  = table.Convert(table.OutboxStates, encodeState, decodeState).Buffered()
-	pages   = table.ConvertWire(table.OutboxPages, encodePage, decodePage).Buffered()
-	values  = table.ConvertWire(table.OutboxPageValues, encodeValues, decodeValues).Buffered()
-	tags    = table.ConvertWire(table.OutboxTags, encodeTags, decodeTags).Buffered()
+	pages   = table.ConvertWire(table.OutboxPages, encodePage, decodePage).Retained(3 << 20)
+	ackRows = table.ConvertWire(table.OutboxAcks, encodeAcks, decodeAcks).Retained(256 << 10)
+	tags    = table.ConvertWire(table.OutboxTags, encodeTags, decodeTags).Retained(128 << 10)
 	authors = table.OutboxAuthors.Buffered()
 	records = table.OutboxRecords.Buffered()
 )
 
-func pageRow(pact crdt.Pact, position uint64) table.Row[page] {
-	return pages.At(string(pact), table.Number(position/pageSize))
-}
-
-func valuesRow(pact crdt.Pact, position uint64) table.Row[pageValues] {
-	return values.At(string(pact), table.Number(position/pageSize))
-}
-
 func tagsRow(pact crdt.Pact, position uint64) table.Row[[]byte] {
-	return tags.At(string(pact), table.Number(position/tagsPerRow))
+	return tags.At(string(pact), table.Number(position/positionsPerRow))
 }
 
-func recordRow(key crdt.Key) table.Row[*agentv1.OutboxRecord] {
+func recordRow(key *crdt.Key) table.Row[*agentv1.OutboxRecord] {
 	return records.At(string(key.Pact), string(key.Type), table.ID(key.Record))
 }
 
@@ -57,16 +49,21 @@ func decodeState(d *table.Decoder, m *agentv1.OutboxState) State {
 
 // encodePage writes an agentv1.OutboxPage.
 func encodePage(e *table.Encoder, p page) {
+	var previous crdt.Proof
 	for i := range p {
-		s, entry := &p[i], e.Begin(1)
+		s := &p[i]
+		if s.Position == 0 {
+			continue
+		}
+		entry, op := e.Begin(1), s.Op
+		op.Value = nil
 		e.Uint(1, s.Position)
-		e.Op(2, &s.Op)
+		e.Op(2, &op)
 		e.Uint(3, uint64(s.SinceMillis))
 		if s.After != previousID(&s.Op) {
 			e.Message(4, table.EncodeOpID(s.After))
 		}
-		e.Bool(5, s.Acked)
-		e.Uint(6, uint64(s.Offset))
+		previous = encodeValue(e, s.Op.Value, previous)
 		if s.Rebase != nil {
 			e.Message(7, table.EncodeBase(*s.Rebase))
 		}
@@ -78,96 +75,70 @@ func encodePage(e *table.Encoder, p page) {
 	}
 }
 
+// proofStart is the offset of the proof in an envelope.
+const proofStart = 2
+
+// encodeValue writes the fields for v, whose proof it returns. previous is the proof of the entry before.
+func encodeValue(e *table.Encoder, v []byte, previous crdt.Proof) crdt.Proof {
+	proof, shared := crdt.ProofOf(v), 0
+	for n := sha256.Size; n < min(len(proof), len(previous)) && [sha256.Size]byte(proof[len(proof)-n:]) == [sha256.Size]byte(previous[len(previous)-n:]); n += sha256.Size {
+		shared = n
+	}
+	end := min(proofStart+len(proof), len(v))
+	e.Bytes(5, v[:end-shared])
+	e.Uint(6, uint64(shared))
+	e.Bytes(12, v[end:])
+	return proof
+}
+
 func decodePage(d *table.Decoder, b []byte) page {
-	const usualSlotBytes = 96 // or more
-	p := make(page, 0, min(len(b)/usualSlotBytes+1, pageSize))
+	p := new([pageSize]slot)
+	var previous crdt.Proof
 	for f := range d.Fields(b) {
 		if f.Number == 1 {
-			p = append(p, slot{})
-			decodeSlot(d, f.Bytes, &p[len(p)-1])
+			s := decodeSlot(d, f.Bytes, previous)
+			p[s.Position%pageSize], previous = s, crdt.ProofOf(s.Op.Value)
 		}
 	}
 	return p
 }
 
-func decodeSlot(d *table.Decoder, b []byte, s *slot) {
-	hasAfter := false
-	for f := range d.Fields(b) {
-		switch f.Number {
-		case 1:
-			s.Position = f.Uint
-		case 2:
-			s.Op = d.Op(f.Bytes)
-			s.Op.Value = nil
-		case 3:
-			s.SinceMillis = int64(f.Uint)
-		case 4:
-			s.After, hasAfter = d.OpID(table.Unmarshal(d, f.Bytes, new(agentv1.OpID))), true
-		case 5:
-			s.Acked = f.Uint != 0
-		case 6:
-			s.Offset = crdt.Offset(f.Uint)
-		case 7:
-			s.Rebase = new(d.Base(table.Unmarshal(d, f.Bytes, new(agentv1.Base))))
-		case 8:
-			s.Awaited = f.Uint != 0
-		case 9:
-			s.spilled = f.Uint != 0
-		case 10:
-			s.indexed = f.Uint != 0
-		case 11:
-			s.Applied = f.Uint != 0
+func decodeSlot(d *table.Decoder, b []byte, previous crdt.Proof) (s slot) {
+	var f [13]table.Field
+	for next := range d.Fields(b) {
+		if int(next.Number) < len(f) {
+			f[next.Number] = next
 		}
 	}
-	if s.Op.Seq == 0 {
-		d.Fail("entry has no op")
+	s.Position, s.Op, s.SinceMillis = f[1].Uint, d.Op(f[2].Bytes), int64(f[3].Uint)
+	if s.Position == 0 || s.Op.Seq == 0 || f[6].Uint > uint64(len(previous)) {
+		d.Fail("invalid entry")
+		return s
 	}
-	if !hasAfter {
-		s.After = previousID(&s.Op)
+	if s.After = previousID(&s.Op); f[4].Number != 0 {
+		s.After = d.OpID(table.Unmarshal(d, f[4].Bytes, new(agentv1.OpID)))
 	}
+	s.Op.Value = slices.Concat(f[5].Bytes, previous[len(previous)-int(f[6].Uint):], f[12].Bytes)
+	if f[7].Number != 0 {
+		s.Rebase = new(d.Base(table.Unmarshal(d, f[7].Bytes, new(agentv1.Base))))
+	}
+	s.Awaited, s.spilled, s.indexed, s.Applied = f[8].Uint != 0, f[9].Uint != 0, f[10].Uint != 0, f[11].Uint != 0
+	return s
 }
 
-// proofStart is the offset of the proof in an envelope.
-const proofStart = 2
-
-// encodeValues writes an agentv1.OutboxPageValues.
-func encodeValues(e *table.Encoder, all pageValues) {
-	var previous crdt.Proof
-	for i, v := range all {
-		if v == nil {
-			continue
-		}
-		proof, shared := crdt.ProofOf(v), 0
-		for n := sha256.Size; n < min(len(proof), len(previous)) && [sha256.Size]byte(proof[len(proof)-n:]) == [sha256.Size]byte(previous[len(previous)-n:]); n += sha256.Size {
-			shared = n
-		}
-		start, end := e.Begin(1), min(proofStart+len(proof), len(v))
-		e.Uint(1, uint64(i))
-		e.Bytes(2, v[:end-shared])
-		e.Uint(3, uint64(shared))
-		e.Bytes(4, v[end:])
-		e.End(start)
-		previous = proof
+// encodeAcks writes an agentv1.OutboxAcks.
+func encodeAcks(e *table.Encoder, all acks) {
+	packed := make([]byte, 0, pageSize*binary.MaxVarintLen64)
+	for _, ack := range all {
+		packed = binary.AppendUvarint(packed, ack)
 	}
+	e.Bytes(1, packed)
 }
 
-func decodeValues(d *table.Decoder, b []byte) pageValues {
-	all := new([pageSize][]byte)
-	var previous crdt.Proof
-	for value := range d.Fields(b) {
-		var f [5]table.Field
-		for next := range d.Fields(value.Bytes) {
-			if int(next.Number) < len(f) {
-				f[next.Number] = next
-			}
-		}
-		index, shared := f[1].Uint, f[3].Uint
-		if index >= pageSize || shared > uint64(len(previous)) {
-			d.Fail("invalid value")
-			break
-		}
-		all[index] = bytes.Join([][]byte{f[2].Bytes, previous[len(previous)-int(shared):], f[4].Bytes}, nil)
-		previous = crdt.ProofOf(all[index])
+func decodeAcks(d *table.Decoder, b []byte) (all acks) {
+	offsets := table.Unmarshal(d, b, new(agentv1.OutboxAcks)).Offsets
+	if copy(all[:], offsets); len(offsets) != pageSize {
+		d.Fail("wrong number of acknowledgments")
 	}
 	return all
 }
@@ -178,6 +149,9 @@ func encodeTags(e *table.Encoder, tags []byte) { e.Bytes(1, tags) }
 func decodeTags(d *table.Decoder, b []byte) (tags []byte) {
 	for f := range d.Fields(b) {
 		tags = slices.Clip(f.Bytes) // appending must not modify b
+	}
+	if len(tags)%tagBytes != 0 {
+		d.Fail("invalid tags")
 	}
 	return tags
 }

@@ -7,10 +7,11 @@ import (
 )
 
 var (
-	records    = table.ConvertWire(table.Shadows, encodeRecord, decodeRecord)
-	suspended  = table.ConvertWire(table.SuspendedShadows, encodeRecord, decodeRecord)
-	links      = table.ConvertWire(table.Links, encodeLink, decodeLink)
-	entryLinks = table.Convert(table.EntryLinks, encodeEntryLink, decodeEntryLink)
+	records       = table.ConvertWire(table.Shadows, encodeRecord, decodeRecord)
+	sharedRecords = records.Retained(2 << 20)
+	suspended     = table.ConvertWire(table.SuspendedShadows, encodeRecord, decodeRecord)
+	links         = table.ConvertWire(table.Links, encodeLink, decodeLink)
+	entryLinks    = table.Convert(table.EntryLinks, encodeEntryLink, decodeEntryLink)
 )
 
 // link is the row that maps a local key to its shared record.

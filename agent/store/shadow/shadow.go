@@ -97,6 +97,12 @@ func Get(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
 	return records.At(system, table.ID(id)).Get(tx)
 }
 
+// GetShared is like Get, but a [table.Buffer] returns the same Record to every caller. One that changes it
+// must call PutIndexed.
+func GetShared(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
+	return sharedRecords.At(system, table.ID(id)).Get(tx)
+}
+
 // ByKey returns the record that a local key is linked to.
 func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok bool, err error) {
 	l, ok, err := links.At(system, string(key)).Get(tx)
@@ -129,9 +135,10 @@ func PutIndex(tx store.Tx, system string, r *Record) error {
 	return indexNumber(tx, system, r)
 }
 
-// PutIndexed is the second half of Put. It suffices if the record's Index is stored already.
+// PutIndexed is the second half of Put. It suffices if the record's Index is stored already. A
+// [table.Buffer] keeps r for GetShared.
 func PutIndexed(tx store.Tx, system string, r *Record) error {
-	return records.At(system, table.ID(r.ID)).Put(tx, r)
+	return sharedRecords.At(system, table.ID(r.ID)).Put(tx, r)
 }
 
 // Keys calls fn for each linked local key of a system that follows after (nil for all keys), until

@@ -11,6 +11,7 @@ type Buffer struct {
 	tx      store.Tx
 	cells   map[string]anyCell
 	dirty   []anyCell // in order of their first change, so that the writes are deterministic
+	added   []anyCell // since the end of the last transaction
 	tables  [256]tableState
 	scratch []byte // holds a key during one call of tx
 }
@@ -22,6 +23,7 @@ type tableState struct {
 	hasCells bool
 	content  content
 	misses   uint8 // reads that found no row while content was unknown
+	retained retainedCells
 }
 
 // content is whether a table has rows.
@@ -56,13 +58,16 @@ func (t *Table[R]) Buffered() *Table[R] {
 // Flush writes the changed rows to the underlying transaction. They stay in the buffer.
 func (b *Buffer) Flush() error {
 	for _, c := range b.dirty {
-		if err := c.flush(b); err != nil {
+		if err := c.flush(); err != nil {
 			return err
 		}
 	}
 	b.dirty = b.dirty[:0]
 	return nil
 }
+
+// Version implements store.Tx.
+func (b *Buffer) Version() uint64 { return b.tx.Version() }
 
 // Get implements store.Tx.
 func (b *Buffer) Get(key []byte) ([]byte, bool, error) {
@@ -73,7 +78,7 @@ func (b *Buffer) Get(key []byte) ([]byte, bool, error) {
 		return nil, false, nil
 	}
 	if c := b.find(key); c != nil {
-		if err := c.flush(b); err != nil {
+		if err := c.flush(); err != nil {
 			return nil, false, err
 		}
 	}
@@ -137,10 +142,10 @@ func (b *Buffer) Scan(prefix, from []byte, fn func(key, value []byte) error) err
 
 func (b *Buffer) flushTable(prefix byte) error {
 	for _, c := range b.dirty {
-		if c.name()[0] != prefix {
+		if c.state().key[0] != prefix {
 			continue
 		}
-		if err := c.flush(b); err != nil {
+		if err := c.flush(); err != nil {
 			return err
 		}
 	}
@@ -183,7 +188,7 @@ func (b *Buffer) find(key []byte) anyCell {
 	table := &b.tables[key[0]]
 	if table.hasCells && (table.last == nil || table.lastKey != string(key)) {
 		if table.last = b.cells[string(key)]; table.last != nil {
-			table.lastKey = table.last.name()
+			table.lastKey = table.last.state().key
 		}
 	}
 	return table.last
@@ -191,84 +196,15 @@ func (b *Buffer) find(key []byte) anyCell {
 
 func (b *Buffer) forget(key []byte) {
 	if c := b.find(key); c != nil {
-		c.discard()
-		delete(b.cells, c.name())
-		b.tables[key[0]].last = nil
+		b.drop(c)
 	}
 }
 
-// cell is a row in a Buffer.
-type cell[R any] struct {
-	table         *Table[R]
-	key           string
-	row           R
-	exists, dirty bool
-}
-
-type anyCell interface {
-	name() string
-	flush(*Buffer) error
-	discard()
-}
-
-func (c *cell[R]) name() string { return c.key }
-
-func (c *cell[R]) discard() { c.dirty = false }
-
-func (c *cell[R]) flush(b *Buffer) error {
-	if !c.dirty {
-		return nil
+// drop removes a cell without writing it.
+func (b *Buffer) drop(c anyCell) {
+	if s := c.state(); !s.dropped {
+		s.dropped, s.dirty = true, false
+		delete(b.cells, s.key)
+		b.tables[s.key[0]].last = nil
 	}
-	if c.dirty = false; !c.exists {
-		return b.tx.Delete(b.borrow([]byte(c.key)))
-	}
-	e, err := c.table.marshal(c.row)
-	if err != nil {
-		return err
-	}
-	defer encoders.Put(e)
-	return b.tx.Set(b.borrow([]byte(c.key)), e.b)
-}
-
-// bufferOf returns the Buffer that keeps the rows of t, or nil.
-func (t *Table[R]) bufferOf(tx store.Tx) *Buffer {
-	if b, ok := tx.(*Buffer); ok && t.buffered {
-		return b
-	}
-	return nil
-}
-
-func (t *Table[R]) getBuffered(b *Buffer, key []byte) (row R, ok bool, err error) {
-	if c, found := b.find(key).(*cell[R]); found {
-		return c.row, c.exists, nil
-	}
-	if row, ok, err = t.read(b, key); err == nil && b.tables[t.prefix].content != contentNone {
-		c := t.newCell(b, key)
-		c.row, c.exists = row, ok
-	}
-	return row, ok, err
-}
-
-func (t *Table[R]) setBuffered(b *Buffer, key []byte, row R, exists bool) {
-	if !exists && b.tables[t.prefix].content == contentNone {
-		return
-	}
-	c, found := b.find(key).(*cell[R])
-	if !found {
-		b.forget(key) // another view of the table may have the row
-		c = t.newCell(b, key)
-	}
-	if !c.dirty {
-		b.dirty = append(b.dirty, c)
-	}
-	c.row, c.exists, c.dirty = row, exists, true
-	b.tables[t.prefix].content = contentSome
-}
-
-func (t *Table[R]) newCell(b *Buffer, key []byte) *cell[R] {
-	c := &cell[R]{table: t, key: string(key)}
-	b.cells[c.key] = c
-	table := &b.tables[t.prefix]
-	table.hasCells, table.last, table.lastKey = true, c, c.key
-	return c
 }

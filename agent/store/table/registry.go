@@ -26,13 +26,13 @@ var (
 	KeyWaitCounts = define[agentv1.KeyWaitCounts]('$', "key wait counts", pact)
 
 	// agent/store/outbox
-	OutboxStates     = define[agentv1.OutboxState]('O', "outbox states", pact)
-	OutboxPages      = define[agentv1.OutboxPage]('o', "outbox pages", pact, number("page"))
-	OutboxPageValues = define[agentv1.OutboxPageValues]('1', "outbox page values", pact, number("page"))
-	OutboxTags       = define[agentv1.OutboxTags]('2', "outbox tags", pact, number("row"))
-	OutboxValues     = define[agentv1.OutboxValue]('_', "outbox values", pact, number("position"))
-	OutboxAuthors    = define[agentv1.OutboxAuthor]('n', "outbox authors", pact, text("site"), text("agent"), number("incarnation"))
-	OutboxRecords    = define[agentv1.OutboxRecord]('p', "outbox records", pact, text("type"), record)
+	OutboxStates  = define[agentv1.OutboxState]('O', "outbox states", pact)
+	OutboxPages   = define[agentv1.OutboxPage]('o', "outbox pages", pact, number("page"))
+	OutboxAcks    = define[agentv1.OutboxAcks]('1', "outbox acks", pact, number("page"))
+	OutboxTags    = define[agentv1.OutboxTags]('2', "outbox tags", pact, number("row"))
+	OutboxValues  = define[agentv1.OutboxValue]('_', "outbox values", pact, number("position"))
+	OutboxAuthors = define[agentv1.OutboxAuthor]('n', "outbox authors", pact, text("site"), text("agent"), number("incarnation"))
+	OutboxRecords = define[agentv1.OutboxRecord]('p', "outbox records", pact, text("type"), record)
 
 	// agent/store/shadow
 	Shadows          = define[agentv1.Shadow]('r', "shadows", system, record)

@@ -32,10 +32,11 @@ var ErrCorrupt = errors.New("agent store has a corrupt row")
 // Table is a table whose rows have type R.
 type Table[R any] struct {
 	*layout
-	encode   func(*Encoder, R)
-	decode   func([]byte) (R, error)
-	missing  func() R // the result for a row that does not exist
-	buffered bool
+	encode        func(*Encoder, R)
+	decode        func([]byte) (R, error)
+	missing       func() R // the result for a row that does not exist
+	buffered      bool
+	retainedBytes int // see Retained
 }
 
 // Convert returns a view of t whose rows have the domain type R. decode may keep the fields of its
@@ -84,15 +85,16 @@ func (t *Table[R]) IsKnownEmpty(tx store.Tx) bool {
 	return ok && b.tables[t.prefix].content == contentNone
 }
 
-func (t *Table[R]) read(tx store.Tx, key []byte) (row R, ok bool, err error) {
+// read returns a row and its stored size, which is 0 if it does not exist.
+func (t *Table[R]) read(tx store.Tx, key []byte) (row R, size int, err error) {
 	b, ok, err := get(tx, key)
 	if err != nil || !ok {
-		return t.missing(), false, err
+		return t.missing(), 0, err
 	}
 	if row, err = t.decode(b); err != nil {
-		return t.missing(), false, t.wrap(err)
+		return t.missing(), 0, t.wrap(err)
 	}
-	return row, true, nil
+	return row, len(b), nil
 }
 
 // marshal encodes a row. The caller returns the Encoder to its pool.
@@ -119,7 +121,8 @@ func (r Row[R]) Get(tx store.Tx) (row R, ok bool, err error) {
 	if b := r.table.bufferOf(tx); b != nil {
 		return r.table.getBuffered(b, r.key.bytes())
 	}
-	return r.table.read(tx, r.key.bytes())
+	row, size, err := r.table.read(tx, r.key.bytes())
+	return row, size > 0, err
 }
 
 // Load is like Get, for callers that treat a missing row like an empty one.
@@ -131,7 +134,7 @@ func (r Row[R]) Load(tx store.Tx) (R, error) {
 // Exists reports whether the row exists, without decoding it.
 func (r Row[R]) Exists(tx store.Tx) (bool, error) {
 	if b := r.table.bufferOf(tx); b != nil {
-		if c, found := b.find(r.key.bytes()).(*cell[R]); found {
+		if c, found := b.find(r.key.bytes()).(*Cell[R]); found {
 			return c.exists, nil
 		}
 	}
@@ -142,8 +145,7 @@ func (r Row[R]) Exists(tx store.Tx) (bool, error) {
 // Put writes the row. A nil message is stored as an empty one.
 func (r Row[R]) Put(tx store.Tx, row R) error {
 	if b := r.table.bufferOf(tx); b != nil {
-		r.table.setBuffered(b, r.key.bytes(), row, true)
-		return nil
+		return r.table.setBuffered(b, r.key.bytes(), row, true)
 	}
 	_, err := r.Write(tx, row)
 	return err
@@ -171,8 +173,7 @@ func (r Row[R]) Delete(tx store.Tx) error {
 	if !r.table.buffered {
 		return b.Delete(r.key.bytes())
 	}
-	r.table.setBuffered(b, r.key.bytes(), r.table.missing(), false)
-	return nil
+	return r.table.setBuffered(b, r.key.bytes(), r.table.missing(), false)
 }
 
 // get is tx.Get for a key on the stack, which a call through the interface would move to the heap.

@@ -9,11 +9,12 @@
 package agentv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -943,28 +944,30 @@ func (x *OutboxPage) GetEntries() []*OutboxEntry {
 	return nil
 }
 
-// OutboxPageValues holds the values of the ops of an OutboxPage.
-type OutboxPageValues struct {
-	state         protoimpl.MessageState    `protogen:"open.v1"`
-	Values        []*OutboxPageValues_Value `protobuf:"bytes,1,rep,name=values" json:"values,omitempty"`
+// OutboxAcks holds the hub's acknowledgments for the entries of an OutboxPage.
+type OutboxAcks struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// For each position modulo 32: 0 unless the hub has applied the op, and otherwise one more than the
+	// offset at which the feed covers it.
+	Offsets       []uint64 `protobuf:"varint,1,rep,packed,name=offsets" json:"offsets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OutboxPageValues) Reset() {
-	*x = OutboxPageValues{}
+func (x *OutboxAcks) Reset() {
+	*x = OutboxAcks{}
 	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OutboxPageValues) String() string {
+func (x *OutboxAcks) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OutboxPageValues) ProtoMessage() {}
+func (*OutboxAcks) ProtoMessage() {}
 
-func (x *OutboxPageValues) ProtoReflect() protoreflect.Message {
+func (x *OutboxAcks) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -976,22 +979,22 @@ func (x *OutboxPageValues) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OutboxPageValues.ProtoReflect.Descriptor instead.
-func (*OutboxPageValues) Descriptor() ([]byte, []int) {
+// Deprecated: Use OutboxAcks.ProtoReflect.Descriptor instead.
+func (*OutboxAcks) Descriptor() ([]byte, []int) {
 	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *OutboxPageValues) GetValues() []*OutboxPageValues_Value {
+func (x *OutboxAcks) GetOffsets() []uint64 {
 	if x != nil {
-		return x.Values
+		return x.Offsets
 	}
 	return nil
 }
 
-// OutboxTags locates the ops of records among 512 consecutive positions.
+// OutboxTags locates the ops of records among 64 consecutive pages.
 type OutboxTags struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tags          []byte                 `protobuf:"bytes,1,opt,name=tags" json:"tags,omitempty"` // for each position, the exclusive or of the four quarters of the record ID
+	Tags          []byte                 `protobuf:"bytes,1,opt,name=tags" json:"tags,omitempty"` // for each run of a record's ops in a page: 3 bytes of a hash of its ID, and the page's number modulo 64
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1033,7 +1036,7 @@ func (x *OutboxTags) GetTags() []byte {
 	return nil
 }
 
-// OutboxValue is the value of an op that is too large for OutboxPageValues.
+// OutboxValue is the value of an op that is too large for its OutboxEntry.
 type OutboxValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Value         []byte                 `protobuf:"bytes,1,opt,name=value" json:"value,omitempty"`
@@ -1080,18 +1083,20 @@ func (x *OutboxValue) GetValue() []byte {
 
 // OutboxEntry is an emitted op that the hub's feed does not cover yet.
 type OutboxEntry struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Position      uint64                 `protobuf:"varint,1,opt,name=position" json:"position,omitempty"`
-	Op            []byte                 `protobuf:"bytes,2,opt,name=op" json:"op,omitempty"`                                       // canonical encoding of package crdt, with an empty value
-	SinceMillis   int64                  `protobuf:"varint,3,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // when the op entered the outbox
-	After         *OpID                  `protobuf:"bytes,4,opt,name=after" json:"after,omitempty"`                                 // the preceding op; if absent, the previous one of the same author
-	Acked         bool                   `protobuf:"varint,5,opt,name=acked" json:"acked,omitempty"`                                // the hub has applied the op
-	Offset        uint64                 `protobuf:"varint,6,opt,name=offset" json:"offset,omitempty"`                              // where the feed covers the op, if acked
-	Rebase        *Base                  `protobuf:"bytes,7,opt,name=rebase" json:"rebase,omitempty"`                               // if present, replaces the op's base when the op is reissued
-	Awaited       bool                   `protobuf:"varint,8,opt,name=awaited" json:"awaited,omitempty"`                            // a write is waiting for the hub's result
-	Spilled       bool                   `protobuf:"varint,9,opt,name=spilled" json:"spilled,omitempty"`                            // the value is in an OutboxValue
-	Indexed       bool                   `protobuf:"varint,10,opt,name=indexed" json:"indexed,omitempty"`                           // the entry is in an OutboxRecord instead of an OutboxTags
-	Applied       bool                   `protobuf:"varint,11,opt,name=applied" json:"applied,omitempty"`                           // the systems need no read when the feed returns the op
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Position    uint64                 `protobuf:"varint,1,opt,name=position" json:"position,omitempty"`
+	Op          []byte                 `protobuf:"bytes,2,opt,name=op" json:"op,omitempty"`                                       // canonical encoding of package crdt, with an empty value
+	SinceMillis int64                  `protobuf:"varint,3,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // when the op entered the outbox
+	After       *OpID                  `protobuf:"bytes,4,opt,name=after" json:"after,omitempty"`                                 // the preceding op; if absent, the previous one of the same author
+	// The op's value has three parts, because the proofs of consecutive ops mostly end with the same bytes.
+	ValueStart    []byte `protobuf:"bytes,5,opt,name=value_start,json=valueStart" json:"value_start,omitempty"`     // up to the shared end of its proof
+	ValueShared   uint32 `protobuf:"varint,6,opt,name=value_shared,json=valueShared" json:"value_shared,omitempty"` // how many bytes follow that also end the previous entry's proof
+	ValueRest     []byte `protobuf:"bytes,12,opt,name=value_rest,json=valueRest" json:"value_rest,omitempty"`
+	Rebase        *Base  `protobuf:"bytes,7,opt,name=rebase" json:"rebase,omitempty"`     // if present, replaces the op's base when the op is reissued
+	Awaited       bool   `protobuf:"varint,8,opt,name=awaited" json:"awaited,omitempty"`  // a write is waiting for the hub's result
+	Spilled       bool   `protobuf:"varint,9,opt,name=spilled" json:"spilled,omitempty"`  // the value is in an OutboxValue
+	Indexed       bool   `protobuf:"varint,10,opt,name=indexed" json:"indexed,omitempty"` // the entry is in an OutboxRecord instead of an OutboxTags
+	Applied       bool   `protobuf:"varint,11,opt,name=applied" json:"applied,omitempty"` // the systems need no read when the feed returns the op
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1154,18 +1159,25 @@ func (x *OutboxEntry) GetAfter() *OpID {
 	return nil
 }
 
-func (x *OutboxEntry) GetAcked() bool {
+func (x *OutboxEntry) GetValueStart() []byte {
 	if x != nil {
-		return x.Acked
+		return x.ValueStart
 	}
-	return false
+	return nil
 }
 
-func (x *OutboxEntry) GetOffset() uint64 {
+func (x *OutboxEntry) GetValueShared() uint32 {
 	if x != nil {
-		return x.Offset
+		return x.ValueShared
 	}
 	return 0
+}
+
+func (x *OutboxEntry) GetValueRest() []byte {
+	if x != nil {
+		return x.ValueRest
+	}
+	return nil
 }
 
 func (x *OutboxEntry) GetRebase() *Base {
@@ -2960,75 +2972,6 @@ func (x *RecordRegisters_Source) GetEpoch() uint64 {
 	return 0
 }
 
-// Value is an envelope. The proofs of consecutive ops mostly end with the same bytes.
-type OutboxPageValues_Value struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint32                 `protobuf:"varint,1,opt,name=index" json:"index,omitempty"`   // the entry's position modulo 32
-	Start         []byte                 `protobuf:"bytes,2,opt,name=start" json:"start,omitempty"`    // the envelope up to the shared end of its proof
-	Shared        uint32                 `protobuf:"varint,3,opt,name=shared" json:"shared,omitempty"` // how many bytes follow that also end the previous proof
-	Rest          []byte                 `protobuf:"bytes,4,opt,name=rest" json:"rest,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OutboxPageValues_Value) Reset() {
-	*x = OutboxPageValues_Value{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OutboxPageValues_Value) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OutboxPageValues_Value) ProtoMessage() {}
-
-func (x *OutboxPageValues_Value) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OutboxPageValues_Value.ProtoReflect.Descriptor instead.
-func (*OutboxPageValues_Value) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13, 0}
-}
-
-func (x *OutboxPageValues_Value) GetIndex() uint32 {
-	if x != nil {
-		return x.Index
-	}
-	return 0
-}
-
-func (x *OutboxPageValues_Value) GetStart() []byte {
-	if x != nil {
-		return x.Start
-	}
-	return nil
-}
-
-func (x *OutboxPageValues_Value) GetShared() uint32 {
-	if x != nil {
-		return x.Shared
-	}
-	return 0
-}
-
-func (x *OutboxPageValues_Value) GetRest() []byte {
-	if x != nil {
-		return x.Rest
-	}
-	return nil
-}
-
 var File_entente_agent_v1_store_proto protoreflect.FileDescriptor
 
 const file_entente_agent_v1_store_proto_rawDesc = "" +
@@ -3116,26 +3059,25 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\fapplied_from\x18\t \x01(\x04R\vappliedFrom\"E\n" +
 	"\n" +
 	"OutboxPage\x127\n" +
-	"\aentries\x18\x01 \x03(\v2\x1d.entente.agent.v1.OutboxEntryR\aentries\"\xb5\x01\n" +
-	"\x10OutboxPageValues\x12@\n" +
-	"\x06values\x18\x01 \x03(\v2(.entente.agent.v1.OutboxPageValues.ValueR\x06values\x1a_\n" +
-	"\x05Value\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\rR\x05index\x12\x14\n" +
-	"\x05start\x18\x02 \x01(\fR\x05start\x12\x16\n" +
-	"\x06shared\x18\x03 \x01(\rR\x06shared\x12\x12\n" +
-	"\x04rest\x18\x04 \x01(\fR\x04rest\" \n" +
+	"\aentries\x18\x01 \x03(\v2\x1d.entente.agent.v1.OutboxEntryR\aentries\"&\n" +
+	"\n" +
+	"OutboxAcks\x12\x18\n" +
+	"\aoffsets\x18\x01 \x03(\x04R\aoffsets\" \n" +
 	"\n" +
 	"OutboxTags\x12\x12\n" +
 	"\x04tags\x18\x01 \x01(\fR\x04tags\"#\n" +
 	"\vOutboxValue\x12\x14\n" +
-	"\x05value\x18\x01 \x01(\fR\x05value\"\xd0\x02\n" +
+	"\x05value\x18\x01 \x01(\fR\x05value\"\x85\x03\n" +
 	"\vOutboxEntry\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x0e\n" +
 	"\x02op\x18\x02 \x01(\fR\x02op\x12!\n" +
 	"\fsince_millis\x18\x03 \x01(\x03R\vsinceMillis\x12,\n" +
-	"\x05after\x18\x04 \x01(\v2\x16.entente.agent.v1.OpIDR\x05after\x12\x14\n" +
-	"\x05acked\x18\x05 \x01(\bR\x05acked\x12\x16\n" +
-	"\x06offset\x18\x06 \x01(\x04R\x06offset\x12.\n" +
+	"\x05after\x18\x04 \x01(\v2\x16.entente.agent.v1.OpIDR\x05after\x12\x1f\n" +
+	"\vvalue_start\x18\x05 \x01(\fR\n" +
+	"valueStart\x12!\n" +
+	"\fvalue_shared\x18\x06 \x01(\rR\vvalueShared\x12\x1d\n" +
+	"\n" +
+	"value_rest\x18\f \x01(\fR\tvalueRest\x12.\n" +
 	"\x06rebase\x18\a \x01(\v2\x16.entente.agent.v1.BaseR\x06rebase\x12\x18\n" +
 	"\aawaited\x18\b \x01(\bR\aawaited\x12\x18\n" +
 	"\aspilled\x18\t \x01(\bR\aspilled\x12\x18\n" +
@@ -3288,7 +3230,7 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Feed)(nil),                   // 0: entente.agent.v1.Feed
 	(*Buckets)(nil),                // 1: entente.agent.v1.Buckets
@@ -3303,7 +3245,7 @@ var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*KeyWaitCounts)(nil),          // 10: entente.agent.v1.KeyWaitCounts
 	(*OutboxState)(nil),            // 11: entente.agent.v1.OutboxState
 	(*OutboxPage)(nil),             // 12: entente.agent.v1.OutboxPage
-	(*OutboxPageValues)(nil),       // 13: entente.agent.v1.OutboxPageValues
+	(*OutboxAcks)(nil),             // 13: entente.agent.v1.OutboxAcks
 	(*OutboxTags)(nil),             // 14: entente.agent.v1.OutboxTags
 	(*OutboxValue)(nil),            // 15: entente.agent.v1.OutboxValue
 	(*OutboxEntry)(nil),            // 16: entente.agent.v1.OutboxEntry
@@ -3332,42 +3274,40 @@ var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*UndoItem)(nil),               // 39: entente.agent.v1.UndoItem
 	(*Usage_Site)(nil),             // 40: entente.agent.v1.Usage.Site
 	(*RecordRegisters_Source)(nil), // 41: entente.agent.v1.RecordRegisters.Source
-	(*OutboxPageValues_Value)(nil), // 42: entente.agent.v1.OutboxPageValues.Value
-	(*Position)(nil),               // 43: entente.agent.v1.Position
-	(*OpID)(nil),                   // 44: entente.agent.v1.OpID
-	(*Base)(nil),                   // 45: entente.agent.v1.Base
-	(*Version)(nil),                // 46: entente.agent.v1.Version
+	(*Position)(nil),               // 42: entente.agent.v1.Position
+	(*OpID)(nil),                   // 43: entente.agent.v1.OpID
+	(*Base)(nil),                   // 44: entente.agent.v1.Base
+	(*Version)(nil),                // 45: entente.agent.v1.Version
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	4,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	43, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	42, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	5,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
 	2,  // 3: entente.agent.v1.Buckets.buckets:type_name -> entente.agent.v1.Bucket
 	40, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	4,  // 5: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
 	41, // 6: entente.agent.v1.RecordRegisters.sources:type_name -> entente.agent.v1.RecordRegisters.Source
-	44, // 7: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	44, // 8: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	43, // 7: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	43, // 8: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
 	16, // 9: entente.agent.v1.OutboxPage.entries:type_name -> entente.agent.v1.OutboxEntry
-	42, // 10: entente.agent.v1.OutboxPageValues.values:type_name -> entente.agent.v1.OutboxPageValues.Value
-	44, // 11: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
-	45, // 12: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
-	20, // 13: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
-	46, // 14: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
-	21, // 15: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
-	22, // 16: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
-	44, // 17: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	33, // 18: entente.agent.v1.JournalPage.templates:type_name -> entente.agent.v1.JournalTemplate
-	44, // 19: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
-	44, // 20: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
-	39, // 21: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	44, // 22: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	44, // 23: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	43, // 10: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
+	44, // 11: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
+	20, // 12: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
+	45, // 13: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
+	21, // 14: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
+	22, // 15: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
+	43, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	33, // 17: entente.agent.v1.JournalPage.templates:type_name -> entente.agent.v1.JournalTemplate
+	43, // 18: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
+	43, // 19: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
+	39, // 20: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	43, // 21: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	43, // 22: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }
@@ -3382,7 +3322,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   43,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,143 @@
+package table
+
+import "github.com/entente-sync/entente/agent/store"
+
+// Cell is a row in decoded form. It lets a caller that uses one row many times skip the lookups.
+//
+// The cell of a [Table.Buffered] table in a [Buffer] is shared, and stays current until the transaction
+// ends or the row is written through another view of the table. Any other cell is a private copy, whose
+// changes are written at once.
+type Cell[R any] struct {
+	Row R // call Save after changing it
+	cellState
+
+	table  *Table[R]
+	tx     store.Tx
+	buffer *Buffer // nil in a private copy
+}
+
+type cellState struct {
+	key                    string
+	size                   int // of the stored row
+	exists, dirty, dropped bool
+}
+
+type anyCell interface {
+	state() *cellState
+	flush() error
+	retainedBytes() int
+	verify() error
+}
+
+func (c *Cell[R]) state() *cellState { return &c.cellState }
+
+func (c *Cell[R]) retainedBytes() int { return c.table.retainedBytes }
+
+// Cell returns the row as a Cell. If it does not exist, Cell.Row is as for [Row.Load].
+func (r Row[R]) Cell(tx store.Tx) (*Cell[R], error) {
+	t, key := r.table, r.key.bytes()
+	b := t.bufferOf(tx)
+	if b != nil {
+		if c, found := b.find(key).(*Cell[R]); found {
+			return c, nil
+		}
+	}
+	row, size, err := t.read(tx, key)
+	if err != nil {
+		return nil, err
+	}
+	var c *Cell[R]
+	if b != nil {
+		c = t.newCell(b, key)
+	} else {
+		c = &Cell[R]{table: t, tx: tx, cellState: cellState{key: string(key)}}
+	}
+	c.Row, c.exists, c.size = row, size > 0, size
+	return c, nil
+}
+
+// Save stores Row.
+func (c *Cell[R]) Save() error { return c.change(true) }
+
+// Delete deletes the row, and resets Row.
+func (c *Cell[R]) Delete() error {
+	if c.Row = c.table.missing(); !c.exists {
+		return nil
+	}
+	return c.change(false)
+}
+
+func (c *Cell[R]) change(exists bool) error {
+	c.exists = exists
+	if c.buffer == nil {
+		return c.write(c.tx, []byte(c.key))
+	}
+	if !c.dirty {
+		c.dirty, c.buffer.dirty = true, append(c.buffer.dirty, c)
+		c.buffer.tables[c.table.prefix].content = contentSome
+	}
+	return nil
+}
+
+func (c *Cell[R]) flush() error {
+	if !c.dirty {
+		return nil
+	}
+	c.dirty = false
+	c.buffer.scratch = append(c.buffer.scratch[:0], c.key...)
+	return c.write(c.buffer.tx, c.buffer.scratch)
+}
+
+func (c *Cell[R]) write(tx store.Tx, key []byte) error {
+	if !c.exists {
+		return tx.Delete(key)
+	}
+	e, err := c.table.marshal(c.Row)
+	if err != nil {
+		return err
+	}
+	defer encoders.Put(e)
+	c.size = len(e.b)
+	return tx.Set(key, e.b)
+}
+
+// bufferOf returns the Buffer that keeps the rows of t, or nil.
+func (t *Table[R]) bufferOf(tx store.Tx) *Buffer {
+	if b, ok := tx.(*Buffer); ok && t.buffered {
+		return b
+	}
+	return nil
+}
+
+func (t *Table[R]) getBuffered(b *Buffer, key []byte) (row R, ok bool, err error) {
+	if c, found := b.find(key).(*Cell[R]); found {
+		return c.Row, c.exists, nil
+	}
+	row, size, err := t.read(b, key)
+	if err == nil && size > 0 {
+		c := t.newCell(b, key)
+		c.Row, c.exists, c.size = row, true, size
+	}
+	return row, size > 0, err
+}
+
+func (t *Table[R]) setBuffered(b *Buffer, key []byte, row R, exists bool) error {
+	if !exists && b.tables[t.prefix].content == contentNone {
+		return nil
+	}
+	c, found := b.find(key).(*Cell[R])
+	if !found {
+		b.forget(key) // another view of the table may have the row
+		c = t.newCell(b, key)
+	}
+	c.Row = row
+	return c.change(exists)
+}
+
+func (t *Table[R]) newCell(b *Buffer, key []byte) *Cell[R] {
+	c := &Cell[R]{table: t, buffer: b, cellState: cellState{key: string(key)}}
+	b.cells[c.key], b.added = c, append(b.added, c)
+	table := &b.tables[t.prefix]
+	table.hasCells, table.last, table.lastKey = true, c, c.key
+	return c
+}
