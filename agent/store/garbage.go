@@ -1,7 +1,6 @@
 package store
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -25,6 +24,8 @@ const (
 	// bulk change, whose next pass may make the same files obsolete anyway.
 	livePercentIdle = 70
 	livePercentBusy = 10
+	// A busy store is not collected until it has this much garbage, and more than its live rows.
+	busyGarbageBytesMin = 512 << 20
 	// One collection takes up to collectFilesMax files, and commits once for each moveCommitBytes of them.
 	collectFilesMax = 8
 	moveCommitBytes = 512 << 10
@@ -121,12 +122,15 @@ func chooseFile(sizes, live map[uint32]int64, busy bool, free int64) uint32 {
 	if len(sizes) == 0 {
 		return 0
 	}
-	garbage := int64(0)
+	var garbage, allLive int64
 	for file, size := range sizes {
-		garbage += size - live[file]
+		garbage, allLive = garbage+size-live[file], allLive+live[file]
 	}
 	limit := int64(livePercentIdle)
 	if busy && garbage < free {
+		if garbage < max(busyGarbageBytesMin, allLive) {
+			return 0
+		}
 		limit = livePercentBusy
 	}
 	sizeMin := logFileBytes / 32 // every start begins a file, so small ones must be combined
@@ -156,21 +160,23 @@ type movedRow struct {
 // moveRows moves the live rows of a file to the newest file, in their order.
 func (s *Badger) moveRows(ctx context.Context, file uint32) error {
 	var batch []movedRow
-	size := 0
+	buffer := make([]byte, 0, moveCommitBytes)
 	commit := func() error {
-		defer func() { batch, size = batch[:0], 0 }()
+		defer func() { batch, buffer = batch[:0], buffer[:0] }()
 		return s.locked(ctx, func() error { return s.commitMoves(batch) })
 	}
 	_, err := s.log.Walk(file, func(r rowlog.Row, at rowlog.Pointer) error {
 		if r.Deleted {
 			return nil
 		}
-		if size+int(at.Size) > moveCommitBytes {
+		if len(buffer)+int(at.Size) > moveCommitBytes {
 			if err := commit(); err != nil {
 				return err
 			}
 		}
-		batch, size = append(batch, movedRow{rowlog.Row{Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value)}, at}), size+int(at.Size)
+		start := len(buffer)
+		buffer = append(append(buffer, r.Key...), r.Value...)
+		batch = append(batch, movedRow{rowlog.Row{Key: buffer[start:][:len(r.Key)], Value: buffer[start+len(r.Key):]}, at})
 		return nil
 	})
 	if err != nil {
@@ -181,6 +187,7 @@ func (s *Badger) moveRows(ctx context.Context, file uint32) error {
 
 // commitMoves stores those rows again that are still current.
 func (s *Badger) commitMoves(rows []movedRow) error {
+	defer func(version uint64) { s.index.version = version }(s.index.version) // no row changes
 	_, err := s.runUpdate(func(tx *updateTx) error {
 		for _, r := range rows {
 			hash := keyHash(r.Key)

@@ -282,7 +282,8 @@ func TestChooseFile(t *testing.T) {
 		"idle after a bulk change":    {32 * mib, 16 * mib, 1 << 30, false, 2},
 		"idle, with a tiny file":      {1000, 1000, 1 << 30, false, 2},
 		"busy":                        {32 * mib, 16 * mib, 1 << 30, true, 0},
-		"busy, with an obsolete file": {32 * mib, mib, 1 << 30, true, 2},
+		"busy, with an obsolete file": {32 * mib, mib, 1 << 30, true, 0},
+		"busy, with much garbage":     {600 * mib, mib, 1 << 30, true, 2},
 		"busy, with little free disk": {32 * mib, 16 * mib, 10 * mib, true, 2},
 	} {
 		if got := chooseFile(map[uint32]int64{1: 32 * mib, 2: c.size}, map[uint32]int64{1: 32 * mib, 2: c.live}, c.busy, c.free); got != c.want {

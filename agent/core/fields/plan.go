@@ -33,6 +33,9 @@ func (element) Plan(t *txn.Txn, rc *record.Context, f crdt.Field) (w intents.Fie
 // planRegister plans the write of a field that has one register. If outdated is set, the local value
 // does not count as equivalent to the register's.
 func planRegister(t *txn.Txn, rc *record.Context, f crdt.Field, outdated bool) (w intents.Field, ok bool, err error) {
+	if current, err := isCurrent(t, rc, f); err != nil || current {
+		return w, false, err
+	}
 	b := rc.Sys.Binding
 	p, err := inspectPending(t, rc, f, model.HasAll(rc.Rec.Fields, b.Locals(f)))
 	if err != nil {
@@ -78,6 +81,16 @@ func planRegister(t *txn.Txn, rc *record.Context, f crdt.Field, outdated bool) (
 		return w, false, record.CloseIncomingHold(t, rc, f)
 	}
 	return admitWrite(t, rc, f, observed, changed, r)
+}
+
+// isCurrent reports whether f has the pact's version, and neither a revert nor a refresh can be due. That
+// is true of most fields.
+func isCurrent(t *txn.Txn, rc *record.Context, f crdt.Field) (bool, error) {
+	if rc.Reverts != nil || len(rc.Rec.Attachments()) > 0 {
+		return false, nil
+	}
+	want, err := txn.DesiredID(t, rc.Key(f))
+	return want == rc.Shadow.Fields[f].Version.ID, err
 }
 
 // pending holds the facts about a field that may need a write, and the values that acting on them

@@ -111,14 +111,18 @@ func lacksSyncedField(rc *record.Context) bool {
 func listOutdated(t *txn.Txn, rc *record.Context) (outdated []crdt.Field, err error) {
 	size := 0
 	for _, f := range rc.Sys.Binding.Fields() {
+		id, err := txn.DesiredID(t, rc.Key(f))
+		if err != nil {
+			return nil, err
+		}
+		if id.IsZero() || id == rc.Shadow.Fields[f].Version.ID || !rc.Sys.Binding.Receives(f) {
+			continue
+		}
 		want, err := t.DesiredRegister(rc.Key(f))
 		if err != nil {
 			return nil, err
 		}
 		sh := rc.Shadow.Fields[f]
-		if want.IsZero() || want.Op.ID() == sh.Version.ID || !rc.Sys.Binding.Receives(f) {
-			continue
-		}
 		size += len(sh.Observed) + len(want.Op.Value)
 		if sh.Observed == "" || sh.Debounce != nil || size > maxFromShadowBytes || !isSelfContained(rc, f) {
 			return nil, nil

@@ -115,7 +115,9 @@ func (t *Txn) RequestPublish(name crdt.Pact, rewind bool) {
 	if t.publish == nil {
 		t.publish = map[crdt.Pact]bool{}
 	}
-	t.publish[name] = t.publish[name] || rewind
+	if _, requested := t.publish[name]; rewind || !requested {
+		t.publish[name] = rewind
+	}
 }
 
 // AmendmentBatch returns the step's batch for a system. Package amendments fills and publishes it.

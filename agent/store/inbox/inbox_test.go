@@ -124,9 +124,9 @@ func TestRowsRoundTrip(t *testing.T) {
 	tabletest.Check(t, spilled, row)
 	row.spilled = true
 	tabletest.Check(t, records, row)
-	by := r.Op.Author
+	by, proof := r.Op.Author, crdt.ProofOf(r.Op.Value)
 	tabletest.CheckSchema(t, records, row, table.Records, &agentv1.RecordRegisters{
-		Registers: [][]byte{row.registers[0]}, Spilled: true, Hashes: crdt.ProofOf(r.Op.Value)[1:],
+		Registers: [][]byte{row.registers[0]}, Spilled: true, Hashes: slices.Concat(proof[1+hashBytes:], proof[1:1+hashBytes]),
 		Sources: []*agentv1.RecordRegisters_Source{{Site: string(by.Site), Agent: string(by.Agent), Incarnation: by.Incarnation, Epoch: 1}, {}},
 	})
 }

@@ -79,6 +79,10 @@ type pageBuilder struct {
 	pact   crdt.Pact
 	models []Line   // a line for each template
 	counts []uint16 // of each record's lines
+	// In a bulk change, each record has the same sequence of templates. successors has the one that last
+	// followed each, and last is that of the previous line.
+	successors []int
+	last       int
 }
 
 // add adds or drops a line. It reports false if the line belongs in a new page.
@@ -105,14 +109,25 @@ func (p *pageBuilder) add(record crdt.RecordID, l *Line) bool {
 
 // templateOf returns the position of the template for l, which it may add.
 func (p *pageBuilder) templateOf(l *Line) int {
-	for i := len(p.models) - 1; i >= max(0, len(p.models)-recentTemplates); i-- {
-		if m := &p.models[i]; m.Field == l.Field && m.Kind == l.Kind && m.System == l.System && m.Op.Author == l.Op.Author && m.Base.Author == l.Base.Author &&
-			m.Evidence.Class == l.Evidence.Class && m.By == l.By && m.Binding == l.Binding && m.Code == l.Code && m.Note == l.Note {
-			return i
-		}
+	if len(p.models) > 0 && sameTemplate(&p.models[p.successors[p.last]], l) {
+		p.last = p.successors[p.last]
+		return p.last
 	}
-	p.models, p.templates = append(p.models, *l), append(p.templates, encodeTemplate(l))
-	return len(p.models) - 1
+	i, oldest := len(p.models)-1, max(0, len(p.models)-recentTemplates)
+	for i >= oldest && !sameTemplate(&p.models[i], l) {
+		i--
+	}
+	if i < oldest {
+		i = len(p.models)
+		p.models, p.templates, p.successors = append(p.models, *l), append(p.templates, encodeTemplate(l)), append(p.successors, i)
+	}
+	p.successors[p.last], p.last = i, i
+	return i
+}
+
+func sameTemplate(m, l *Line) bool {
+	return m.Field == l.Field && m.Kind == l.Kind && m.System == l.System && m.Op.Author == l.Op.Author && m.Base.Author == l.Base.Author &&
+		m.Evidence.Class == l.Evidence.Class && m.By == l.By && m.Binding == l.Binding && m.Code == l.Code && m.Note == l.Note
 }
 
 // encodeTemplate returns an agentv1.JournalTemplate.

@@ -22,6 +22,26 @@ const (
 // taggedMax is the distance from the first entry within which new entries are tagged.
 const taggedMax = 8 * positionsPerRow
 
+// tagRow is a row of tags. Its filter, which is not stored, has one bit set for each hash.
+type tagRow struct {
+	tags   []byte
+	filter [positionsPerRow]byte
+}
+
+func (r *tagRow) bit(tag []byte) (word *byte, mask byte) {
+	return &r.filter[binary.BigEndian.Uint16(tag)%positionsPerRow], 1 << (tag[2] % 8)
+}
+
+func (r *tagRow) mayHave(tag []byte) bool {
+	word, mask := r.bit(tag)
+	return *word&mask != 0
+}
+
+func (r *tagRow) addToFilter(tag []byte) {
+	word, mask := r.bit(tag)
+	*word |= mask
+}
+
 func tagOf(id *crdt.RecordID, position uint64) (tag [tagBytes]byte) {
 	mixed := (binary.LittleEndian.Uint64(id[:]) ^ binary.LittleEndian.Uint64(id[8:])) * 0x9e3779b97f4a7c15
 	binary.BigEndian.PutUint32(tag[:], uint32(mixed>>32))
@@ -41,11 +61,19 @@ func (o *Outbox) addToIndex(at *slot) error {
 		return row.Put(o.tx, index)
 	}
 	row, err := tagsRow(o.pact, at.Position).Cell(o.tx)
-	if tag := tagOf(&at.Op.Key.Record, at.Position); err == nil && !bytes.HasSuffix(row.Row, tag[:]) {
-		row.Row = append(row.Row, tag[:]...)
-		return row.Save()
+	if err != nil {
+		return err
 	}
-	return err
+	if row.Row == nil {
+		row.Row = new(tagRow)
+	}
+	tag := tagOf(&at.Op.Key.Record, at.Position)
+	if bytes.HasSuffix(row.Row.tags, tag[:]) {
+		return nil
+	}
+	row.Row.tags = append(row.Row.tags, tag[:]...)
+	row.Row.addToFilter(tag[:])
+	return row.Save()
 }
 
 // removeFromIndex reverses addToIndex, except that a tag stays until dropTags.
@@ -110,10 +138,14 @@ func (o *Outbox) slotsOf(key *crdt.Key) (slots []*slot, err error) {
 func (o *Outbox) walkTagged(id *crdt.RecordID, fn func(*slot) error) error {
 	s, tag := o.state, tagOf(id, 0)
 	for base := s.first - s.first%positionsPerRow; base < min(s.Next, s.first+taggedMax); base += positionsPerRow {
-		tags, err := tagsRow(o.pact, base).Load(o.tx)
+		row, err := tagsRow(o.pact, base).Load(o.tx)
 		if err != nil {
 			return err
 		}
+		if row == nil || !row.mayHave(tag[:]) {
+			continue
+		}
+		tags := row.tags
 		for at, previous := 0, -1; ; at++ {
 			i := bytes.Index(tags[at:], tag[:hashBytes])
 			if i < 0 {

@@ -218,8 +218,10 @@ func TestRowsRoundTrip(t *testing.T) {
 	}
 	tabletest.Check(t, pages, p)
 	tabletest.CheckSchema(t, pages, p, table.OutboxPages, &agentv1.OutboxPage{Entries: want})
-	tabletest.Check(t, tags, []byte("abcd"))
-	tabletest.CheckSchema(t, tags, []byte("abcd"), table.OutboxTags, &agentv1.OutboxTags{Tags: []byte("abcd")})
+	row := &tagRow{tags: []byte("abcd")}
+	row.addToFilter(row.tags)
+	tabletest.Check(t, tags, row)
+	tabletest.CheckSchema(t, tags, row, table.OutboxTags, &agentv1.OutboxTags{Tags: []byte("abcd")})
 }
 
 // While a long outbox drains and grows, its entries alternate between tagged and indexed.

@@ -19,7 +19,7 @@ var (
 	records = table.OutboxRecords.Buffered()
 )
 
-func tagsRow(pact crdt.Pact, position uint64) table.Row[[]byte] {
+func tagsRow(pact crdt.Pact, position uint64) table.Row[*tagRow] {
 	return tags.At(string(pact), table.Number(position/positionsPerRow))
 }
 
@@ -144,16 +144,21 @@ func decodeAcks(d *table.Decoder, b []byte) (all acks) {
 }
 
 // encodeTags writes an agentv1.OutboxTags.
-func encodeTags(e *table.Encoder, tags []byte) { e.Bytes(1, tags) }
+func encodeTags(e *table.Encoder, r *tagRow) { e.Bytes(1, r.tags) }
 
-func decodeTags(d *table.Decoder, b []byte) (tags []byte) {
+func decodeTags(d *table.Decoder, b []byte) *tagRow {
+	r := new(tagRow)
 	for f := range d.Fields(b) {
-		tags = slices.Clip(f.Bytes) // appending must not modify b
+		r.tags = slices.Clip(f.Bytes) // appending must not modify b
 	}
-	if len(tags)%tagBytes != 0 {
+	if len(r.tags)%tagBytes != 0 {
 		d.Fail("invalid tags")
+		return r
 	}
-	return tags
+	for tag := range slices.Chunk(r.tags, tagBytes) {
+		r.addToFilter(tag)
+	}
+	return r
 }
 
 // previousID returns the usual value of Entry.After.
