@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/bench/sim/tornstore"
 )
 
-// The store keeps a large row outside its write-ahead log.
 func TestLargeRowSurvivesCrashes(t *testing.T) {
 	s, err := tornstore.New(rand.New(rand.NewPCG(1, 2)))
 	if err != nil {

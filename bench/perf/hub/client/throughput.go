@@ -16,7 +16,7 @@ import (
 const NominalRate = 100_000
 
 // SealingNote describes the ops of a throughput measurement, for reports.
-const SealingNote = "Entente's ops are encrypted and signed as agents do it, which makes a value of 100 bytes about 370. " +
+const SealingNote = "Entente's ops are encrypted and signed as agents do it, which makes a value of 100 bytes about 400. " +
 	"For throughput, that happens before the window, which has 100,000 ops for each of its seconds. " +
 	"As in production, the hub authenticates the sender and checks the pact, and leaves signatures to the receivers"
 
