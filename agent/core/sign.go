@@ -18,7 +18,7 @@ import (
 // sent again has the same bytes. cache, which may be nil, receives the signatures. On an error the
 // caller must roll tx back.
 //
-// If tx is a [table.Buffer], Step leaves its flush to SignOps, so that new ops are encoded only once.
+// With the transaction of a [RowCache], Step leaves its flush to SignOps, so that new ops are encoded only once.
 func SignOps(tx store.Tx, cfg *model.Config, cache *sign.Cache) error {
 	rows := table.BufferOf(tx)
 	if cfg.Keyring == nil {
@@ -34,4 +34,12 @@ func SignOps(tx store.Tx, cfg *model.Config, cache *sign.Cache) error {
 		}
 	}
 	return rows.Flush()
+}
+
+// RowCache lets the steps of consecutive transactions share their decoded rows; see [table.Cache].
+type RowCache struct{ cache table.Cache }
+
+// Update calls fn with a wrapper of tx for [Step] and [SignOps]. Nothing else may write to tx meanwhile.
+func (c *RowCache) Update(tx store.Tx, nowMillis int64, fn func(store.Tx) error) error {
+	return c.cache.Update(tx, nowMillis, func(rows *table.Buffer) error { return fn(rows) })
 }

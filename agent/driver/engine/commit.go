@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/table"
 )
 
 // txBytesMax is the amount of writes after which the next step goes into a new transaction. A
@@ -81,7 +80,7 @@ func (e *Engine) commitBatch(limit int) (n int, splittable bool, err error) {
 	defer e.startMillis.Store(0)
 	err = e.config.Store.Update(func(tx store.Tx) error {
 		writes := &countingTx{Tx: tx}
-		return e.rows.Update(writes, e.startMillis.Load(), func(rows *table.Buffer) error {
+		return e.rows.Update(writes, e.startMillis.Load(), func(rows store.Tx) error {
 			for n < limit && writes.bytes < txBytesMax && (n < len(e.pending) || writes.bytes < openBytesMax && e.dequeue()) {
 				n++
 				if err := e.run(rows, writes, e.pending[n-1]); err != nil {

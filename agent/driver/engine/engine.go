@@ -10,12 +10,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/sign"
 )
@@ -50,7 +50,7 @@ type Engine struct {
 
 	turn    chan struct{} // a lock, held by the goroutine that commits; a channel so that Step can select on it
 	pending []*call       // dequeued but not finished; guarded by turn
-	rows    table.Cache   // guarded by turn
+	rows    core.RowCache // guarded by turn
 	mu      sync.Mutex    // guards queue, err and config.Core
 	queue   []*call       // in order of arrival
 	err     error         // why the engine stopped
@@ -171,7 +171,7 @@ func (e *Engine) ViewRecent(fn func(store.Tx) error) error {
 		return err
 	}
 	return e.config.Store.Update(func(tx store.Tx) error {
-		return e.rows.Update(tx, e.config.Now().UnixMilli(), func(rows *table.Buffer) error { return fn(rows) })
+		return e.rows.Update(tx, e.config.Now().UnixMilli(), fn)
 	})
 }
 

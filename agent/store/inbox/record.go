@@ -143,7 +143,7 @@ func (r *recordRow) walk(tx store.Tx, key crdt.Key, fn visitor) (err error) {
 	for len(rest) > 0 && compareFields(rest[0].field(), []byte(key.Field)) < 0 {
 		rest = rest[1:]
 	}
-	visit := func(p packed, row *recordRow) { err = fn(key.Sibling(crdt.Field(table.Text(p.field()))), p, row) }
+	visit := func(p packed, row *recordRow) { err = fn(key.Sibling(crdt.Field(p.field())), p, row) }
 	visitBefore := func(limit packed) { // visits all if limit is nil
 		for ; err == nil && len(rest) > 0 && (limit == nil || compareFields(rest[0].field(), limit.field()) < 0); rest = rest[1:] {
 			visit(rest[0], r)

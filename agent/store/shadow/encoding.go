@@ -52,15 +52,15 @@ func decodeRecord(d *table.Decoder, b []byte) *Record {
 	for m := range d.Fields(b) {
 		switch m.Number {
 		case 1:
-			r.Revision = table.Text(m.Bytes)
+			r.Revision = string(m.Bytes)
 		case 2:
 			r.ID = d.ID(m.Bytes)
 		case 3:
-			r.Key = connectors.Key(table.Text(m.Bytes))
+			r.Key = connectors.Key(m.Bytes)
 		case 4:
-			r.Number = table.Text(m.Bytes)
+			r.Number = string(m.Bytes)
 		case 5:
-			r.HistoryID = table.Text(m.Bytes)
+			r.HistoryID = string(m.Bytes)
 		case 6:
 			r.Updated = int64(m.Uint)
 		case 7:
@@ -78,7 +78,7 @@ func decodeRecord(d *table.Decoder, b []byte) *Record {
 		case 12:
 			r.Binding = uint32(m.Uint)
 		case 13:
-			r.KeySpace = table.Text(m.Bytes)
+			r.KeySpace = string(m.Bytes)
 		case 14:
 			r.FieldSerial = int(m.Uint)
 		case 15:
@@ -134,9 +134,9 @@ func decodeField(d *table.Decoder, b []byte, previous *Version) (name crdt.Field
 	for m := range d.Fields(b) {
 		switch m.Number {
 		case 1:
-			name = crdt.Field(table.Text(m.Bytes))
+			name = crdt.Field(m.Bytes)
 		case 2:
-			f.Observed = Values(table.Text(m.Bytes))
+			f.Observed = Values(m.Bytes)
 		case 3:
 			f.Version.ID.Author, f.Version.Origin.Epoch = previous.ID.Author, previous.Origin.Epoch
 		case 4:
@@ -145,9 +145,9 @@ func decodeField(d *table.Decoder, b []byte, previous *Version) (name crdt.Field
 		case 5:
 			f.WroteMillis = int64(m.Uint)
 		case 6:
-			f.EchoWritten = table.Text(m.Bytes)
+			f.EchoWritten = string(m.Bytes)
 		case 7:
-			f.EchoObserved = table.Text(m.Bytes)
+			f.EchoObserved = string(m.Bytes)
 		case 8:
 			t := table.Unmarshal(d, m.Bytes, &agentv1.Transition{})
 			f.Transition = &Transition{Target: d.OpID(t.Target), Visited: table.Map(t.Visited, d.Value), Via: d.Value(t.Via)}
@@ -166,9 +166,9 @@ func mergeVersion(d *table.Decoder, b []byte, v *Version) {
 	for m := range d.Fields(b) {
 		switch m.Number {
 		case 1:
-			v.ID.Author.Site = crdt.Site(table.Text(m.Bytes))
+			v.ID.Author.Site = crdt.Site(m.Bytes)
 		case 2:
-			v.ID.Author.Agent = crdt.AgentName(table.Text(m.Bytes))
+			v.ID.Author.Agent = crdt.AgentName(m.Bytes)
 		case 3:
 			v.ID.Author.Incarnation = m.Uint
 		case 4:

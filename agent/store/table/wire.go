@@ -6,7 +6,6 @@ import (
 	"iter"
 	"slices"
 	"sync"
-	"unsafe"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -122,10 +121,6 @@ type Field struct {
 	Uint   uint64 // if it is a varint or a fixed64
 	Bytes  []byte // if it has a length; aliases the message
 }
-
-// Text returns a part of a stored row as a string without copying it. That is safe because such rows are
-// never modified.
-func Text(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
 // Fields returns the fields of an encoded message.
 func (d *Decoder) Fields(b []byte) iter.Seq[Field] {
