@@ -9,7 +9,6 @@ import "github.com/entente-sync/entente/agent/store"
 // Most tables are empty most of the time. A Buffer detects that, and then answers their reads itself.
 type Buffer struct {
 	tx      store.Tx
-	cells   map[string]anyCell
 	dirty   []anyCell // in order of their first change, so that the writes are deterministic
 	added   []anyCell // since the end of the last transaction
 	tables  [256]tableState
@@ -20,7 +19,7 @@ type Buffer struct {
 type tableState struct {
 	last     anyCell // the cell that was used last, or nil
 	lastKey  string
-	hasCells bool
+	cells    map[string]anyCell
 	content  content
 	misses   uint8 // reads that found no row while content was unknown
 	retained retainedCells
@@ -44,7 +43,7 @@ func BufferOf(tx store.Tx) *Buffer {
 	if b, ok := tx.(*Buffer); ok {
 		return b
 	}
-	return &Buffer{tx: tx, cells: map[string]anyCell{}}
+	return &Buffer{tx: tx}
 }
 
 // Buffered returns a view of t whose rows a [Buffer] keeps. All readers then share the memory that a row
@@ -74,13 +73,18 @@ func (b *Buffer) Get(key []byte) ([]byte, bool, error) {
 	if len(key) == 0 {
 		return b.tx.Get(nil)
 	}
-	if b.tables[key[0]].content == contentNone {
-		return nil, false, nil
-	}
 	if c := b.find(key); c != nil {
 		if err := c.flush(); err != nil {
 			return nil, false, err
 		}
+	}
+	return b.getStored(key)
+}
+
+// getStored is Get for a key without a changed cell.
+func (b *Buffer) getStored(key []byte) ([]byte, bool, error) {
+	if b.tables[key[0]].content == contentNone {
+		return nil, false, nil
 	}
 	value, ok, err := b.tx.Get(b.borrow(key))
 	if err != nil {
@@ -121,7 +125,7 @@ func (b *Buffer) Scan(prefix, from []byte, fn func(key, value []byte) error) err
 	if table.content == contentNone {
 		return nil
 	}
-	if table.hasCells {
+	if len(table.cells) > 0 {
 		if err := b.flushTable(prefix[0]); err != nil {
 			return err
 		}
@@ -186,8 +190,8 @@ func (b *Buffer) borrow(key []byte) []byte {
 // find returns the cell of key, which must not be empty, or nil.
 func (b *Buffer) find(key []byte) anyCell {
 	table := &b.tables[key[0]]
-	if table.hasCells && (table.last == nil || table.lastKey != string(key)) {
-		if table.last = b.cells[string(key)]; table.last != nil {
+	if table.last == nil || table.lastKey != string(key) {
+		if table.last = table.cells[string(key)]; table.last != nil {
 			table.lastKey = table.last.state().key
 		}
 	}
@@ -204,7 +208,8 @@ func (b *Buffer) forget(key []byte) {
 func (b *Buffer) drop(c anyCell) {
 	if s := c.state(); !s.dropped {
 		s.dropped, s.dirty = true, false
-		delete(b.cells, s.key)
-		b.tables[s.key[0]].last = nil
+		table := &b.tables[s.key[0]]
+		delete(table.cells, s.key)
+		table.last = nil
 	}
 }

@@ -78,7 +78,7 @@ func (b *Buffer) retain(nowMillis int64) {
 	for i := range b.tables {
 		table := &b.tables[i]
 		b.evict(&table.retained, nowMillis)
-		if table.hasCells = len(table.retained.cells) > 0; !table.hasCells && table.content == contentSome {
+		if len(table.cells) == 0 && table.content == contentSome {
 			*table = tableState{} // it may have become empty
 		}
 	}
@@ -100,9 +100,11 @@ func (b *Buffer) evict(kept *retainedCells, nowMillis int64) {
 // Verify returns an error if a row in b differs from the stored one, which means that it was changed
 // without being stored. Tests call it after Flush.
 func (b *Buffer) Verify() error {
-	for _, c := range b.cells { // in any order
-		if err := c.verify(); err != nil {
-			return err
+	for i := range b.tables {
+		for _, c := range b.tables[i].cells { // in any order
+			if err := c.verify(); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -37,21 +37,19 @@ func (c *Cell[R]) retainedBytes() int { return c.table.retainedBytes }
 func (r Row[R]) Cell(tx store.Tx) (*Cell[R], error) {
 	t, key := r.table, r.key.bytes()
 	b := t.bufferOf(tx)
-	if b != nil {
-		if c, found := b.find(key).(*Cell[R]); found {
-			return c, nil
-		}
+	if b == nil {
+		row, size, err := t.decodeStored(get(tx, key))
+		return &Cell[R]{Row: row, table: t, tx: tx, cellState: cellState{key: string(key), size: size, exists: size > 0}}, err
 	}
-	row, size, err := t.read(tx, key)
+	c, err := t.findCell(b, key)
+	if c != nil || err != nil {
+		return c, err
+	}
+	row, size, err := t.decodeStored(b.getStored(key))
 	if err != nil {
 		return nil, err
 	}
-	var c *Cell[R]
-	if b != nil {
-		c = t.newCell(b, key)
-	} else {
-		c = &Cell[R]{table: t, tx: tx, cellState: cellState{key: string(key)}}
-	}
+	c = t.newCell(b, key)
 	c.Row, c.exists, c.size = row, size > 0, size
 	return c, nil
 }
@@ -109,11 +107,24 @@ func (t *Table[R]) bufferOf(tx store.Tx) *Buffer {
 	return nil
 }
 
+// findCell returns the cell of a key, or nil. It first evicts a cell of another view of the table.
+func (t *Table[R]) findCell(b *Buffer, key []byte) (*Cell[R], error) {
+	found := b.find(key)
+	if c, ok := found.(*Cell[R]); ok || found == nil {
+		return c, nil
+	}
+	err := found.flush()
+	b.drop(found)
+	return nil, err
+}
+
 func (t *Table[R]) getBuffered(b *Buffer, key []byte) (row R, ok bool, err error) {
-	if c, found := b.find(key).(*Cell[R]); found {
+	if c, err := t.findCell(b, key); err != nil {
+		return t.missing(), false, err
+	} else if c != nil {
 		return c.Row, c.exists, nil
 	}
-	row, size, err := t.read(b, key)
+	row, size, err := t.decodeStored(b.getStored(key))
 	if err == nil && size > 0 {
 		c := t.newCell(b, key)
 		c.Row, c.exists, c.size = row, true, size
@@ -125,9 +136,11 @@ func (t *Table[R]) setBuffered(b *Buffer, key []byte, row R, exists bool) error 
 	if !exists && b.tables[t.prefix].content == contentNone {
 		return nil
 	}
-	c, found := b.find(key).(*Cell[R])
-	if !found {
-		b.forget(key) // another view of the table may have the row
+	c, err := t.findCell(b, key)
+	if err != nil {
+		return err
+	}
+	if c == nil {
 		c = t.newCell(b, key)
 	}
 	c.Row = row
@@ -135,9 +148,11 @@ func (t *Table[R]) setBuffered(b *Buffer, key []byte, row R, exists bool) error 
 }
 
 func (t *Table[R]) newCell(b *Buffer, key []byte) *Cell[R] {
-	c := &Cell[R]{table: t, buffer: b, cellState: cellState{key: string(key)}}
-	b.cells[c.key], b.added = c, append(b.added, c)
-	table := &b.tables[t.prefix]
-	table.hasCells, table.last, table.lastKey = true, c, c.key
+	c, table := &Cell[R]{table: t, buffer: b, cellState: cellState{key: string(key)}}, &b.tables[t.prefix]
+	if table.cells == nil {
+		table.cells = map[string]anyCell{}
+	}
+	table.cells[c.key], table.last, table.lastKey = c, c, c.key
+	b.added = append(b.added, c)
 	return c
 }

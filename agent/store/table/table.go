@@ -85,9 +85,9 @@ func (t *Table[R]) IsKnownEmpty(tx store.Tx) bool {
 	return ok && b.tables[t.prefix].content == contentNone
 }
 
-// read returns a row and its stored size, which is 0 if it does not exist.
-func (t *Table[R]) read(tx store.Tx, key []byte) (row R, size int, err error) {
-	b, ok, err := get(tx, key)
+// decodeStored decodes the result of Tx.Get. It also returns the stored size, which is 0 if the row does
+// not exist.
+func (t *Table[R]) decodeStored(b []byte, ok bool, err error) (row R, size int, _ error) {
 	if err != nil || !ok {
 		return t.missing(), 0, err
 	}
@@ -121,7 +121,7 @@ func (r Row[R]) Get(tx store.Tx) (row R, ok bool, err error) {
 	if b := r.table.bufferOf(tx); b != nil {
 		return r.table.getBuffered(b, r.key.bytes())
 	}
-	row, size, err := r.table.read(tx, r.key.bytes())
+	row, size, err := r.table.decodeStored(get(tx, r.key.bytes()))
 	return row, size > 0, err
 }
 
