@@ -53,6 +53,9 @@ type outboxReader struct {
 type readAhead struct {
 	from    uint64 // the position after the last batch
 	entries []outbox.Entry
+	// sent is the position after all batches so far. An entry before it is always read again, because a
+	// late refusal may have removed it.
+	sent uint64
 }
 
 const readAheadBatches = 8
@@ -60,11 +63,24 @@ const readAheadBatches = 8
 // Pending implements uplink.Store. It returns only consecutive ops, because a batch
 // names a single predecessor.
 func (r *outboxReader) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int) (after crdt.OpID, ops []crdt.Op, next uint64, err error) {
-	entries := r.ahead[pact].entries
-	if len(entries) == 0 || r.ahead[pact].from != from {
-		if entries, err = r.readUnacked(pact, from, readAheadBatches*maxOps, readAheadBatches*maxBytes); err != nil {
-			return after, nil, 0, err
-		}
+	ahead := r.ahead[pact]
+	entries := ahead.entries
+	switch {
+	case from < ahead.sent:
+		entries, err = r.readUnacked(pact, from, maxOps, maxBytes)
+	case len(entries) == 0 || ahead.from != from:
+		entries, err = r.readUnacked(pact, from, readAheadBatches*maxOps, readAheadBatches*maxBytes)
+	default:
+		err = r.store.View(func(tx store.Tx) error {
+			allowed, err := maySend(tx, pact)
+			if !allowed {
+				entries = nil
+			}
+			return err
+		})
+	}
+	if err != nil {
+		return after, nil, 0, err
 	}
 	ops = make([]crdt.Op, 0, min(len(entries), maxOps))
 	for bytes := 0; len(entries) > 0 && len(ops) < maxOps; entries = entries[1:] {
@@ -76,29 +92,32 @@ func (r *outboxReader) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int
 		}
 		ops, next = append(ops, e.Op), e.Position+1
 	}
-	if r.ahead[pact] = (readAhead{next, entries}); len(entries) == 0 {
-		delete(r.ahead, pact)
+	if len(entries) == 0 {
+		entries = nil // frees them
 	}
+	r.ahead[pact] = readAhead{next, entries, max(ahead.sent, next)}
 	return after, ops, next, nil
 }
 
 func (r *outboxReader) readUnacked(pact crdt.Pact, from uint64, maxOps, maxBytes int) (entries []outbox.Entry, err error) {
 	err = r.view(func(tx store.Tx) error {
-		reseeding, err := hubsync.ReseedOpen(tx, pact)
-		if err != nil {
+		if allowed, err := maySend(tx, pact); err != nil || !allowed {
 			return err
-		}
-		supersededBy, err := txn.SupersededBy(tx)
-		if err != nil {
-			return err
-		}
-		if reseeding || supersededBy != 0 {
-			return nil // a reseed precedes all new ops, and a superseded agent sends none
 		}
 		entries, err = outbox.UnackedWithin(tx, pact, from, maxOps, maxBytes)
 		return err
 	})
 	return entries, err
+}
+
+// maySend reports false during a reseed, which precedes all new ops, and in a superseded agent.
+func maySend(tx store.Tx, pact crdt.Pact) (bool, error) {
+	reseeding, err := hubsync.ReseedOpen(tx, pact)
+	if err != nil {
+		return false, err
+	}
+	supersededBy, err := txn.SupersededBy(tx)
+	return !reseeding && supersededBy == 0, err
 }
 
 // NextReseed implements uplink.Store.

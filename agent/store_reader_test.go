@@ -1,9 +1,11 @@
 package agent
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
@@ -71,4 +73,33 @@ func seqs(ops []crdt.Op) string {
 		b.WriteByte('0' + byte(ops[i].Seq))
 	}
 	return b.String()
+}
+
+func TestPendingNoticesChangesAfterReadingAhead(t *testing.T) {
+	supersede := func(tx store.Tx) error {
+		step := txn.New(tx, nil, 0)
+		step.Self.Superseded = 2
+		return step.SaveIdentity()
+	}
+	refuse := func(tx store.Tx) error {
+		o, err := outbox.Open(tx, "tickets")
+		if err != nil {
+			return err
+		}
+		return o.Drop(2)
+	}
+	for name, c := range map[string]struct {
+		sentBefore int // and then rewound
+		change     func(store.Tx) error
+		want       string
+	}{"superseded": {1, supersede, ""}, "refused late": {3, refuse, "3"}} {
+		r := readerWithOutbox(t, 6, 0)
+		_, _, _, errBefore := r.Pending("tickets", 0, c.sentBefore, 1<<20)
+		_, _, next, errFirst := r.Pending("tickets", 0, 1, 1<<20)
+		errChange := r.store.Update(c.change)
+		_, ops, _, err := r.Pending("tickets", next, 1, 1<<20)
+		if err := errors.Join(errBefore, errFirst, errChange, err); err != nil || seqs(ops) != c.want {
+			t.Errorf("%s: got %q, %v, want %q", name, seqs(ops), err, c.want)
+		}
+	}
 }

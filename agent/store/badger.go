@@ -307,7 +307,6 @@ func (s *Badger) Close() error {
 		if err := badgerdir.CheckSpace(s.space, s.dir, badgerdir.NeededBytes(s.dir)); err != nil {
 			return err // closing writes a data file
 		}
-		s.stopCollector()
 		var err error
 		if s.failed == nil {
 			err = s.checkpoint() // Open then detects the loss of any commit
@@ -315,6 +314,7 @@ func (s *Badger) Close() error {
 		if errors.Is(err, ErrDiskFull) {
 			return err
 		}
+		s.stopCollector()
 		return errors.Join(err, s.syncer.close(s.db), s.log.Close())
 	})
 	if err != nil {

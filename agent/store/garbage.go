@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/store/rowlog"
+	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
 // Overwritten and deleted rows stay in the log. The collector moves the live rows of files that have few
@@ -106,7 +107,11 @@ func (s *Badger) emptyFile(ctx context.Context, busy bool, done map[uint32]bool)
 	err = s.locked(ctx, func() error {
 		sizes := s.log.FullFiles()
 		maps.DeleteFunc(sizes, func(file uint32, _ int64) bool { return done[file] })
-		file = chooseFile(sizes, s.index.liveBytes, busy, s.freeBytes())
+		free := int64(0)
+		if busy { // measuring takes too long for every check of an idle store
+			free = s.freeBytes()
+		}
+		file = chooseFile(sizes, s.index.liveBytes, busy, free)
 		live = s.index.liveBytes[file]
 		return nil
 	})
@@ -142,13 +147,13 @@ func chooseFile(sizes, live map[uint32]int64, busy bool, free int64) uint32 {
 	return file
 }
 
-// freeBytes returns the free disk space, which is unlimited if it is unknown.
+// freeBytes returns the disk space that commits may still use, which is unlimited if it is unknown.
 func (s *Badger) freeBytes() int64 {
 	free, total, err := s.space(s.dir)
 	if err != nil || total == 0 {
 		return math.MaxInt64
 	}
-	return free
+	return free - badgerdir.NeededBytes(s.dir)
 }
 
 // movedRow is a row that was read at the pointer from.

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/store/rowlog"
+	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
 // useSmallFiles makes the stores of a test start a new file after about 200 numberedRows.
@@ -321,4 +322,40 @@ func TestReadOfATruncatedFileFails(t *testing.T) {
 	if err := writeRows(s, rows); !errors.Is(err, ErrDamaged) {
 		t.Errorf("update: %v", err)
 	}
+}
+
+// Commits stop while the disk still has the space that Badger needs, and the collector's moves with them.
+func TestBusyStoreDoesNotFillTheDiskWithGarbage(t *testing.T) {
+	setForTest(t, &logFileBytes, 256<<10)
+	dir, capacity := t.TempDir(), int64(1<<40)
+	s, err := OpenWithSpace(dir, func(string) (free, total int64, err error) {
+		_, used := logFiles(t, filepath.Join(dir, "db"))
+		return capacity - used, 1 << 41, nil
+	})
+	check(t, err)
+	s.stopCollector()
+	check(t, writeRows(s, numberedRows(1, 0)))
+	capacity = badgerdir.NeededBytes(s.dir) + 6<<20
+	for i := range 130 {
+		check(t, writeRows(s, map[string][]byte{fmt.Sprint("live", i): make([]byte, 13<<10), "hot": bytes.Repeat([]byte{byte(i)}, 51<<10)}))
+		check(t, s.collect(t.Context(), func() bool { return true }))
+	}
+	capacity = 1 << 40
+	check(t, s.Close())
+}
+
+func TestRefusedCloseKeepsTheCollector(t *testing.T) {
+	checks := int64(1 << 30) // until the disk is full
+	s, err := OpenWithSpace(t.TempDir(), func(string) (int64, int64, error) { checks--; return max(checks, 0) << 30, 1 << 62, nil })
+	check(t, err)
+	s.stopCollector()
+	stopped := false
+	s.stopCollector = func() { stopped = true }
+	check(t, writeRows(s, numberedRows(1, 0)))
+	checks = 2
+	if err := s.Close(); !errors.Is(err, ErrDiskFull) || stopped {
+		t.Errorf("stopped: %v, error: %v", stopped, err)
+	}
+	checks = 1 << 30
+	check(t, s.Close())
 }

@@ -228,7 +228,7 @@ func TestReplayDetectsLostCommits(t *testing.T) {
 		"earlier file cut":         {0, editFile(func(b []byte) []byte { return b[:len(b)-1] }), -1},
 		"earlier file lost":        {0, os.Remove, -1},
 		"earlier file has a tail":  {0, editFile(func(b []byte) []byte { return append(b, b[:100]...) }), 5},
-		"earlier commit repeating": {1, editFile(func(b []byte) []byte { return append(b, b...) }), -1},
+		"earlier commit repeating": {1, editFile(func(b []byte) []byte { return append(b, b...) }), 5},
 	} {
 		dir := crashCopy(t, s)
 		paths, _ := logFiles(t, filepath.Join(dir, "db"))
@@ -260,4 +260,21 @@ func TestEveryNewLogIsSynced(t *testing.T) {
 			t.Fatalf("%s is not synced; the active log is %s", newest, s.syncer.activeLog())
 		}
 	}
+}
+
+// A partner can choose the bytes of a value.
+func TestTornCommitWithAFrameInItsValue(t *testing.T) {
+	other := openStore(t, t.TempDir())
+	for i := range 3 {
+		check(t, writeRows(other, numberedRows(1, byte(i))))
+	}
+	paths, _ := logFiles(t, other.dir)
+	frames, err := os.ReadFile(paths[0])
+	check(t, err)
+	s := openStore(t, t.TempDir())
+	check(t, writeRows(s, map[string][]byte{"x": append(frames, make([]byte, 8000)...)}))
+	dir := crashCopy(t, s)
+	paths, _ = logFiles(t, filepath.Join(dir, "db"))
+	check(t, editFile(func(b []byte) []byte { return b[:len(b)-4000] })(paths[0]))
+	openStore(t, dir)
 }

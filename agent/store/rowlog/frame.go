@@ -1,7 +1,6 @@
 package rowlog
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -12,18 +11,23 @@ import (
 	"slices"
 )
 
-// A frame begins with the CRC32C of the rest, the size of its rows, and its number.
+// A frame begins with its checksum, the size of its rows, and its number.
 const (
 	sizeOffset   = 4
 	numberOffset = 8
 	headerBytes  = 16
 )
 
-// finishFrame fills in the header of a frame.
-func finishFrame(frame []byte, number uint64) {
+// finishFrame fills in the header of the frame at a position.
+func finishFrame(frame []byte, at Position) {
 	binary.BigEndian.PutUint32(frame[sizeOffset:], uint32(len(frame)-headerBytes))
-	binary.BigEndian.PutUint64(frame[numberOffset:], number)
-	binary.BigEndian.PutUint32(frame, crc32.Checksum(frame[sizeOffset:], castagnoli))
+	binary.BigEndian.PutUint64(frame[numberOffset:], at.Frame)
+	binary.BigEndian.PutUint32(frame, frameChecksum(frame, at.Offset))
+}
+
+// frameChecksum depends on the offset, so that a frame within a stored value does not count as one.
+func frameChecksum(frame []byte, offset uint32) uint32 {
+	return crc32.Checksum(frame[sizeOffset:], castagnoli) ^ offset
 }
 
 // frameReader reads the frames of a file in order. It does not use the mapping, which would then
@@ -48,7 +52,7 @@ func (r *frameReader) next() (ok bool, err error) {
 	if _, err := r.from.ReadAt(r.frame, int64(r.offset)); err != nil {
 		return false, ignoreEOF(err)
 	}
-	if binary.BigEndian.Uint32(r.frame) != crc32.Checksum(r.frame[sizeOffset:], castagnoli) {
+	if binary.BigEndian.Uint32(r.frame) != frameChecksum(r.frame, r.offset) {
 		return false, nil
 	}
 	r.offset += uint32(size)
@@ -158,7 +162,7 @@ func (l *Log) replayFile(number uint32, f *file, r *frameReader, fn func(Row, Po
 	if err != nil {
 		return err
 	}
-	if hasLaterFrame(rest, l.end.Frame) {
+	if hasLaterFrame(rest, r.offset, l.end.Frame) {
 		return errGap
 	}
 	writable, err := os.OpenFile(f.Name(), os.O_WRONLY, 0) // the process may have died before its sync
@@ -168,15 +172,14 @@ func (l *Log) replayFile(number uint32, f *file, r *frameReader, fn func(Row, Po
 	return errors.Join(writable.Sync(), writable.Close())
 }
 
-// hasLaterFrame reports whether b contains a valid frame that closely follows the one with a number.
-func hasLaterFrame(b []byte, number uint64) bool {
+// hasLaterFrame reports whether b, which starts at an offset of its file, contains a valid frame that closely
+// follows the one with a number.
+func hasLaterFrame(b []byte, offset uint32, number uint64) bool {
 	const framesMax = 1 << 20 // only limits the work on other data
-	for at := 0; at+headerBytes < len(b); at++ {
-		if n := binary.BigEndian.Uint64(b[at+numberOffset:]); n > number && n-number < framesMax &&
-			int64(binary.BigEndian.Uint32(b[at+sizeOffset:])) <= int64(len(b)-at) {
-			if ok, _ := (&frameReader{from: bytes.NewReader(b), offset: uint32(at)}).next(); ok {
-				return true
-			}
+	for ; len(b) > headerBytes; b, offset = b[1:], offset+1 {
+		n, size := binary.BigEndian.Uint64(b[numberOffset:]), headerBytes+int64(binary.BigEndian.Uint32(b[sizeOffset:]))
+		if n > number && n-number < framesMax && size <= int64(len(b)) && binary.BigEndian.Uint32(b) == frameChecksum(b[:size], offset) {
+			return true
 		}
 	}
 	return false

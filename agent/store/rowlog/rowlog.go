@@ -126,7 +126,7 @@ func (l *Log) Commit() error {
 	if err != nil {
 		return err
 	}
-	finishFrame(l.frame, l.end.Frame)
+	finishFrame(l.frame, l.end)
 	if _, err := f.WriteAt(l.frame, int64(l.end.Offset)); err != nil {
 		l.startFile() // no frame may follow an incomplete one
 		return err
