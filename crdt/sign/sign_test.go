@@ -201,8 +201,10 @@ func TestHostileOpIsRejectedTwice(t *testing.T) {
 		if err := Verify(public, pactID, &ops[i], cache); err != nil {
 			t.Errorf("op %d: %v", i, err)
 		}
-		if Verify(public, pactID, &forged, cache) == nil || Verify(public, pactID, &forged, cache) == nil {
-			t.Errorf("the forged op verifies after op %d", i)
+		for range 2 { // the first failure must leave nothing in the cache
+			if Verify(public, pactID, &forged, cache) == nil {
+				t.Errorf("the forged op verifies after op %d", i)
+			}
 		}
 	}
 	if len(cache.newer) != 1 || cache.newerBytes != cache.last.size() {

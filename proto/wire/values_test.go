@@ -92,8 +92,12 @@ func TestHostileSharedProofBlocks(t *testing.T) {
 
 func TestResultsAreSentAsRuns(t *testing.T) {
 	want := []OpResult{
-		{OutcomeApplied, "", 4}, {OutcomeApplied, "", 5}, {OutcomeApplied, "", 6}, {OutcomeApplied, "", 6},
-		{OutcomeRefused, ReasonOpMalformed, 0}, {OutcomeApplied, "", 1},
+		{OutcomeApplied, "", 4},
+		{OutcomeApplied, "", 5},
+		{OutcomeApplied, "", 6},
+		{OutcomeApplied, "", 6},
+		{OutcomeRefused, ReasonOpMalformed, 0},
+		{OutcomeApplied, "", 1},
 	}
 	m, err := encodeResult(BatchResult{Results: want})
 	if err != nil {
