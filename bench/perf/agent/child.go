@@ -257,14 +257,21 @@ func (t *timedStream) RecvMsg(m any) error {
 	return err
 }
 
-// resultCount returns the number of op results in a message. It uses reflection because only
-// package wire may import the message's type.
+// resultCount returns the number of ops that a message has results for. One result can stand for
+// several ops. It uses reflection because only package wire may import the message's type.
 func resultCount(m any) int {
 	get := reflect.ValueOf(m).MethodByName("GetResults")
 	if !get.IsValid() {
 		return 0
 	}
-	return get.Call(nil)[0].Len()
+	n := 0
+	for _, result := range get.Call(nil)[0].Seq2() {
+		n++
+		if run, ok := reflect.TypeAssert[interface{ GetFollowing() uint32 }](result); ok {
+			n += int(run.GetFollowing())
+		}
+	}
+	return n
 }
 
 // stubFile stores the stub system's records across restarts of the agent process.
