@@ -20,7 +20,7 @@ const (
 func (a *Agent) watchLag(ctx context.Context) error {
 	for retry.Sleep(ctx, lag.CheckInterval) {
 		for _, s := range a.systems {
-			if err := s.Lag.Check(a.store); err != nil {
+			if err := s.Lag.Check(a.engine.ViewRecent); err != nil {
 				a.config.Log.Debug("cannot measure the lag", "system", s.Name, "error", err)
 			}
 		}

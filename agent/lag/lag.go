@@ -127,8 +127,8 @@ func (t *Tracker) Age() (age time.Duration) {
 
 // Check forgets the records that no longer wait, and all records while the system is paused. If none
 // is left, it adopts some from the store's queue, which may have arrived before the process started,
-// during a pause, or beyond maxRecords.
-func (t *Tracker) Check(db store.Store) error {
+// during a pause, or beyond maxRecords. view gives it a transaction for reading.
+func (t *Tracker) Check(view func(func(store.Tx) error) error) error {
 	t.mu.Lock()
 	notices := make(map[crdt.RecordID]int, len(t.records))
 	for id, r := range t.records {
@@ -138,7 +138,7 @@ func (t *Tracker) Check(db store.Store) error {
 
 	var paused bool
 	var waiting []crdt.RecordID
-	err := db.View(func(tx store.Tx) (err error) {
+	err := view(func(tx store.Tx) (err error) {
 		if _, paused, err = pauses.Get(tx, t.system); err != nil || paused {
 			return err
 		}

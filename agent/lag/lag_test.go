@@ -57,7 +57,7 @@ func TestAChangeThatNeedsNoWriteIsForgotten(t *testing.T) {
 	}
 	now = now.Add(time.Hour)
 	for range 2 {
-		if err := tracker.Check(db); err != nil || tracker.Age() != 0 {
+		if err := tracker.Check(db.View); err != nil || tracker.Age() != 0 {
 			t.Fatalf("age %s, error %v", tracker.Age(), err)
 		}
 	}
