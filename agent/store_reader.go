@@ -45,14 +45,13 @@ func (r storeReader) FeedCursor(pact crdt.Pact) (at crdt.Position, err error) {
 type outboxReader struct {
 	storeReader
 	view func(func(store.Tx) error) error // Engine.ViewRecent
-	// ahead holds the entries of each pact that follow the last batch. A call of view may wait for a
+	// ahead holds the ops of each pact that follow the last batch. A call of view may wait for a
 	// transaction that adds many batches.
 	ahead map[crdt.Pact]readAhead
 }
 
 type readAhead struct {
-	from    uint64 // the position after the last batch
-	entries []outbox.Entry
+	outbox.Run // starts at the position after the last batch
 	// sent is the position after all batches so far. An entry before it is always read again, because a
 	// late refusal may have removed it.
 	sent uint64
@@ -64,50 +63,49 @@ const readAheadBatches = 8
 // names a single predecessor.
 func (r *outboxReader) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int) (after crdt.OpID, ops []crdt.Op, next uint64, err error) {
 	ahead := r.ahead[pact]
-	entries := ahead.entries
+	run := ahead.Run
 	switch {
 	case from < ahead.sent:
-		entries, err = r.readUnacked(pact, from, maxOps, maxBytes)
-	case len(entries) == 0 || ahead.from != from:
-		entries, err = r.readUnacked(pact, from, readAheadBatches*maxOps, readAheadBatches*maxBytes)
+		run, err = r.readUnacked(pact, from, maxOps, maxBytes)
+	case len(run.Ops) == 0 || run.Position != from:
+		run, err = r.readUnacked(pact, from, readAheadBatches*maxOps, readAheadBatches*maxBytes)
 	default:
 		err = r.store.View(func(tx store.Tx) error {
 			allowed, err := maySend(tx, pact)
 			if !allowed {
-				entries = nil
+				run = outbox.Run{}
 			}
 			return err
 		})
 	}
-	if err != nil {
+	if err != nil || len(run.Ops) == 0 {
+		r.ahead[pact] = readAhead{sent: ahead.sent}
 		return after, nil, 0, err
 	}
-	ops = make([]crdt.Op, 0, min(len(entries), maxOps))
-	for bytes := 0; len(entries) > 0 && len(ops) < maxOps; entries = entries[1:] {
-		e := &entries[0]
-		if bytes += wire.OpBytes(&e.Op); len(ops) == 0 {
-			after = e.After
-		} else if bytes > maxBytes || e.After != ops[len(ops)-1].ID() {
+	n := 1
+	for bytes := wire.OpBytes(&run.Ops[0]); n < min(len(run.Ops), maxOps); n++ {
+		if bytes += wire.OpBytes(&run.Ops[n]); bytes > maxBytes {
 			break
 		}
-		ops, next = append(ops, e.Op), e.Position+1
 	}
-	if len(entries) == 0 {
-		entries = nil // frees them
+	next = run.Position + uint64(n)
+	ahead = readAhead{sent: max(ahead.sent, next)}
+	if n < len(run.Ops) {
+		ahead.Run = outbox.Run{Position: next, After: run.Ops[n-1].ID(), Ops: run.Ops[n:]}
 	}
-	r.ahead[pact] = readAhead{next, entries, max(ahead.sent, next)}
-	return after, ops, next, nil
+	r.ahead[pact] = ahead
+	return run.After, run.Ops[:n:n], next, nil
 }
 
-func (r *outboxReader) readUnacked(pact crdt.Pact, from uint64, maxOps, maxBytes int) (entries []outbox.Entry, err error) {
+func (r *outboxReader) readUnacked(pact crdt.Pact, from uint64, maxOps, maxBytes int) (run outbox.Run, err error) {
 	err = r.view(func(tx store.Tx) error {
 		if allowed, err := maySend(tx, pact); err != nil || !allowed {
 			return err
 		}
-		entries, err = outbox.UnackedWithin(tx, pact, from, maxOps, maxBytes)
+		run, err = outbox.UnackedRun(tx, pact, from, maxOps, maxBytes)
 		return err
 	})
-	return entries, err
+	return run, err
 }
 
 // maySend reports false during a reseed, which precedes all new ops, and in a superseded agent.

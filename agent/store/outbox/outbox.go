@@ -141,10 +141,9 @@ func (o *Outbox) SignNew(sign func([]crdt.Op) error) error {
 	for from := max(s.FirstUnsigned, 1); from < s.Next; from = s.FirstUnsigned {
 		end := min(from+opsMax, s.Next)
 		ops = slices.Grow(ops[:0], int(end-from))
-		err := o.walk(from, end, func(at *slot) error {
-			var e Entry
-			err := at.load(o.tx, &e)
-			ops = append(ops, e.Op)
+		err := o.walk(from, end, func(at *slot) (err error) {
+			ops = append(ops, at.Op)
+			ops[len(ops)-1].Value, err = at.value(o.tx)
 			return err
 		})
 		if err != nil {

@@ -45,18 +45,26 @@ func (s *slot) spilledRow() table.Row[*agentv1.OutboxValue] {
 }
 
 // load sets e to the entry with its value.
-func (s *slot) load(tx store.Tx, e *Entry) error {
-	if *e = s.Entry; s.spilled {
+func (s *slot) load(tx store.Tx, e *Entry) (err error) {
+	*e = s.Entry
+	e.Op.Value, err = s.value(tx)
+	return err
+}
+
+// value returns the value of the entry's op.
+func (s *slot) value(tx store.Tx) ([]byte, error) {
+	value := s.Op.Value
+	if s.spilled {
 		m, err := s.spilledRow().Load(tx)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		e.Op.Value = m.Value
+		value = m.Value
 	}
-	if len(e.Op.Value) == 0 {
-		return fmt.Errorf("%w: the value of outbox entry %d is missing", table.ErrCorrupt, s.Position)
+	if len(value) == 0 {
+		return nil, fmt.Errorf("%w: the value of outbox entry %d is missing", table.ErrCorrupt, s.Position)
 	}
-	return nil
+	return value, nil
 }
 
 // setValue sets the value of the entry. The caller saves its page.

@@ -56,16 +56,43 @@ func PendingOf(tx store.Tx, key crdt.Key) (out []Entry, err error) {
 
 // Unacked returns at most limit unacknowledged entries, starting at position from (0 for the first).
 func Unacked(tx store.Tx, pact crdt.Pact, from uint64, limit int) ([]Entry, error) {
-	return UnackedWithin(tx, pact, from, limit, math.MaxInt)
-}
-
-// UnackedWithin is like Unacked, but also stops once the values have bytesMax.
-func UnackedWithin(tx store.Tx, pact crdt.Pact, from uint64, limit, bytesMax int) ([]Entry, error) {
 	o, err := Open(tx, pact)
 	if err != nil {
 		return nil, err
 	}
-	return o.list(max(from, o.state.firstUnacked), limit, bytesMax, isUnacked)
+	return o.list(max(from, o.state.firstUnacked), limit, isUnacked)
+}
+
+// Run is the ops at consecutive positions, each of which is the next one's Entry.After.
+type Run struct {
+	Position uint64    // of the first op
+	After    crdt.OpID // of the first op
+	Ops      []crdt.Op
+}
+
+// UnackedRun returns the Run that starts with the first entry of [Unacked]. It ends after limit ops, or
+// once their values have bytesMax.
+func UnackedRun(tx store.Tx, pact crdt.Pact, from uint64, limit, bytesMax int) (r Run, err error) {
+	o, err := Open(tx, pact)
+	if err != nil {
+		return r, err
+	}
+	err = o.walk(max(from, o.state.firstUnacked), o.state.Next, func(at *slot) (err error) {
+		n := len(r.Ops)
+		switch {
+		case n == 0 && at.Acked:
+			return nil
+		case n == 0:
+			r = Run{at.Position, at.After, make([]crdt.Op, 0, min(uint64(limit), o.state.Next-at.Position))}
+		case n == limit || bytesMax <= 0 || at.Acked || at.Position != r.Position+uint64(n) || at.After != r.Ops[n-1].ID():
+			return store.ErrStop
+		}
+		r.Ops = append(r.Ops, at.Op)
+		r.Ops[n].Value, err = at.value(tx)
+		bytesMax -= len(r.Ops[n].Value)
+		return err
+	})
+	return r, err
 }
 
 // List returns all entries in order.
@@ -96,11 +123,11 @@ func listFirst(tx store.Tx, pact crdt.Pact, limit int) ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	return o.list(0, limit, math.MaxInt, func(*slot) bool { return true })
+	return o.list(0, limit, func(*slot) bool { return true })
 }
 
 // list returns the first entries that match, from a position on.
-func (o *Outbox) list(from uint64, limit, bytesMax int, match func(*slot) bool) (out []Entry, err error) {
+func (o *Outbox) list(from uint64, limit int, match func(*slot) bool) (out []Entry, err error) {
 	if o.state.Len == 0 || from >= o.state.Next {
 		return nil, nil
 	}
@@ -110,9 +137,7 @@ func (o *Outbox) list(from uint64, limit, bytesMax int, match func(*slot) bool) 
 			return nil
 		}
 		out = append(out, Entry{})
-		e := &out[len(out)-1]
-		err := at.load(o.tx, e)
-		if bytesMax -= len(e.Op.Value); err != nil || len(out) < limit && bytesMax > 0 {
+		if err := at.load(o.tx, &out[len(out)-1]); err != nil || len(out) < limit {
 			return err
 		}
 		return store.ErrStop
