@@ -137,8 +137,8 @@ func TestRebindOfManyRecords(t *testing.T) {
 	}))
 	w.must(acme.store.Update(func(tx store.Tx) error {
 		for i := range n {
-			r := &shadow.Record{ID: id(i), Key: key(i), Generation: 1, Binding: 1, Fields: map[crdt.Field]shadow.Field{}}
-			r.Fields["status"] = shadow.Field{Observed: shadow.ValuesOf(fields("status", "waiting")), Version: version(i, 0)}
+			r := &shadow.Record{ID: id(i), Key: key(i), Generation: 1, Binding: 1}
+			r.Fields.Set("status", shadow.Field{Observed: shadow.ValuesOf(fields("status", "waiting")), Version: version(i, 0)})
 			if err := shadow.Put(tx, "desk", r); err != nil {
 				return err
 			}

@@ -139,16 +139,16 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 	}
 	if in.AppliesDelete() {
 		return holds.Open(t, holds.Hold{
-			System: e.System, Record: in.Record, Key: in.Key, Code: holds.CodeDeletedElsewhere, Version: in.Fields[crdt.FieldLifecycle].Version.ID,
+			System: e.System, Record: in.Record, Key: in.Key, Code: holds.CodeDeletedElsewhere, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID,
 			Message: "the record was deleted at another site, and this system rejected the binding's on_delete action: " + e.Fault.Message,
 		})
 	}
 	if in.IsEntryWrite() {
 		return children.HoldRejectedEntry(t, e, in)
 	}
-	names := intents.SortedFields(in.Fields)
+	names := in.Fields.Keys()
 	for _, f := range names {
-		w := in.Fields[f]
+		w := in.Fields.Get(f)
 		_, writes := w.Writes[e.Fault.Field]
 		if writes && fields.CanDeferField(t, e.System, in, f) {
 			return fields.DeferFields(t, e, in, f)
@@ -181,7 +181,7 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 		// The set is all that the create had, so it cannot be deferred. Open alerting holds.
 		for _, f := range elements {
 			err := holds.Open(t, holds.Hold{
-				System: e.System, Record: in.Record, Field: f, Code: code, Message: e.Fault.Message, Version: in.Fields[f].Version.ID,
+				System: e.System, Record: in.Record, Field: f, Code: code, Message: e.Fault.Message, Version: in.Fields.Get(f).Version.ID,
 			})
 			if err != nil {
 				return err

@@ -68,7 +68,7 @@ func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 	}
 	for i := range holds {
 		h, f := &holds[i], holds[i].Op.Key.Field
-		if sh.Fields[f].Version.ID != h.Op.ID() || p.isOld(h.Op.Stamp.Time().UnixMilli()) {
+		if sh.Fields.Get(f).Version.ID != h.Op.ID() || p.isOld(h.Op.Stamp.Time().UnixMilli()) {
 			continue
 		}
 		edit, err := p.userEdit(tx, &h.Op)

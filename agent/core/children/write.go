@@ -308,7 +308,7 @@ func WriteEntriesFirst(t *txn.Txn, rc *record.Context) (opened bool, err error) 
 		if err != nil {
 			return false, err
 		}
-		pending = r.Op.ID() != rc.Shadow.Fields[f].Version.ID
+		pending = r.Op.ID() != rc.Shadow.Fields.Get(f).Version.ID
 	}
 	if !pending {
 		return false, nil

@@ -68,7 +68,7 @@ func editAtRisk(t *txn.Txn, rc *record.Context, f crdt.Field, r *crdt.Register) 
 		return c.Op, true, nil
 	}
 	pending, err := t.PendingEntriesOf(rc.Key(""))
-	observed, seen := rc.Shadow.Fields[f].Version.ID, r.Op.Base.Pred
+	observed, seen := rc.Shadow.Fields.Get(f).Version.ID, r.Op.Base.Pred
 	for _, e := range slices.Backward(pending) {
 		switch e.Op.ID() {
 		case seen: // systems of one agent sync with each other without the hub

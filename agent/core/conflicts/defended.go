@@ -129,7 +129,7 @@ func loadAncestor(t *txn.Txn, rc *record.Context, f crdt.Field, id crdt.OpID) (a
 			return out, nil
 		}
 	}
-	if observed := rc.Shadow.Fields[f].Observed.Tuple(); observed != nil {
+	if observed := rc.Shadow.Fields.Get(f).Observed.Tuple(); observed != nil {
 		if val, problem := rc.Sys.Binding.Get(f, observed); problem == nil {
 			out.Value = record.WithUnmappedParts(t, rc, f, val, &r)
 		}

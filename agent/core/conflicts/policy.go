@@ -182,7 +182,7 @@ func emitPreferred(t *txn.Txn, rc *record.Context, c *Conflict, mine value.Value
 	if err != nil || !ok {
 		return err
 	}
-	if sh := rc.Shadow.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Loser.ID() {
+	if sh := rc.Shadow.Fields.Get(c.Loser.Key.Field); sh.Version.ID == c.Loser.ID() {
 		record.SetShadowField(t, rc, c.Loser.Key.Field, sh.Observed.Tuple(), op)
 	}
 	return finishConflict(t, rc, c, &defendedEdit{Op: op.ID})
@@ -245,7 +245,7 @@ func restateWinner(t *txn.Txn, rc *record.Context, c *Conflict, defended *defend
 	if err != nil || !ok {
 		return err
 	}
-	if sh := rc.Shadow.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Current.Op.ID() {
+	if sh := rc.Shadow.Fields.Get(c.Loser.Key.Field); sh.Version.ID == c.Current.Op.ID() {
 		record.SetShadowField(t, rc, c.Loser.Key.Field, sh.Observed.Tuple(), op)
 	}
 	next := &defendedEdit{Op: op.ID, Restates: crdt.Base{Pred: c.Current.Op.ID(), Origin: c.Current.Origin}}
@@ -323,7 +323,7 @@ func CloseIfAgreed(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 // neither author can have seen the other.
 func isConcurrentCreate(t *txn.Txn, rc *record.Context, mine, theirs *crdt.Op) (bool, error) {
 	if len(rc.Pact.Key) == 0 || rc.Sys.OnInitialSync == "" || rc.Sys.OnInitialSync == model.InitialSyncNewest || mine.Key.Field.IsPart() ||
-		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || rc.Shadow.Fields[mine.Key.Field].Version.ID != mine.ID() {
+		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || rc.Shadow.Fields.Get(mine.Key.Field).Version.ID != mine.ID() {
 		return false, nil
 	}
 	link, err := t.DesiredRegister(rc.Key(crdt.LinkField(t.Config.Site, rc.System)))

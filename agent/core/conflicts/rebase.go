@@ -20,7 +20,7 @@ import (
 //
 // The shadow must keep its version after a rebased edit, so that the result gets written.
 func RebaseEdit(t *txn.Txn, rc *record.Context, field *pact.Field, val value.Value, base shadow.Version) (value.Value, *crdt.Register, error) {
-	f, sh := field.Name, rc.Shadow.Fields[field.Name]
+	f, sh := field.Name, rc.Shadow.Fields.Get(field.Name)
 	if !merges(field) || sh.Observed == "" || sh.Version.ID != base.ID {
 		return val, nil, nil
 	}
@@ -43,7 +43,7 @@ func RebaseEdit(t *txn.Txn, rc *record.Context, field *pact.Field, val value.Val
 // findUnwrittenMerge returns the field's defended op if it combines the shadow's version with another
 // one and is not written yet. Otherwise it returns a zero register.
 func findUnwrittenMerge(t *txn.Txn, rc *record.Context, f crdt.Field) (crdt.Register, error) {
-	written := rc.Shadow.Fields[f].Version
+	written := rc.Shadow.Fields.Get(f).Version
 	defended, err := loadDefendedEdit(t, rc.System, rc.Shadow.ID, f)
 	if err != nil || defended.Op == written.ID || defended.Merges == 0 && defended.Restates.Pred.IsZero() {
 		return crdt.Register{}, err

@@ -177,8 +177,8 @@ func hasOpenKeylessCreate(t *txn.Txn, system string) (bool, error) {
 func Start(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 	writes := model.Tuple{}
 	maps.Copy(writes, rc.Sys.Binding.OnCreate())
-	for _, f := range intents.SortedFields(in.Fields) {
-		maps.Copy(writes, in.Fields[f].Writes)
+	for _, field := range in.Fields.All() {
+		maps.Copy(writes, field.Writes)
 	}
 	w := connectors.Write{Kind: connectors.WriteCreate, Fields: writes}
 	sets.Collapse(rc, &w)
@@ -194,8 +194,9 @@ func Plan(t *txn.Txn, rc *record.Context, id crdt.RecordID) (*intents.Intent, er
 	if err := sets.Expand(t, rc, id); err != nil {
 		return nil, err
 	}
-	in := &intents.Intent{Kind: connectors.WriteCreate, Record: id, Fields: map[crdt.Field]intents.Field{}}
+	in := &intents.Intent{Kind: connectors.WriteCreate, Record: id}
 	b := rc.Sys.Binding
+	in.Fields.Grow(len(b.Fields()))
 	for _, f := range b.Fields() {
 		if !b.Receives(f) {
 			continue
@@ -208,7 +209,7 @@ func Plan(t *txn.Txn, rc *record.Context, id crdt.RecordID) (*intents.Intent, er
 			return nil, nil
 		}
 	}
-	if len(in.Fields) == 0 {
+	if in.Fields.Len() == 0 {
 		return nil, nil
 	}
 	return in, nil

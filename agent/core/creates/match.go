@@ -137,7 +137,7 @@ func closestCreate(rc *record.Context, writes []*intents.Intent) (closest *inten
 // mismatches counts the fields of a create that the record did not start with, ignoring
 // differences that a system's normalization can cause.
 func mismatches(rc *record.Context, create *intents.Intent) (n int) {
-	for f, w := range create.Fields {
+	for f, w := range create.Fields.All() {
 		if f.IsPart() {
 			continue // systems spell the elements of sets in their own way
 		}
@@ -153,11 +153,11 @@ func mismatches(rc *record.Context, create *intents.Intent) (n int) {
 // matchesCreate reports whether a record's initial values equal those that a create wrote. It is
 // for systems without correlation keys.
 func matchesCreate(rc *record.Context, in *intents.Intent) bool {
-	for _, f := range intents.SortedFields(in.Fields) {
+	for f, field := range in.Fields.All() {
 		if f.IsPart() {
 			continue // systems respell set elements
 		}
-		w := in.Fields[f]
+		w := field
 		observed, complete := model.TupleOf(rc.Rec.Fields, slices.Collect(maps.Keys(w.Writes)))
 		if !complete {
 			return false

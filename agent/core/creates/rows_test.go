@@ -6,10 +6,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/store/table/tabletest"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 )
 
 func TestRowsRoundTrip(t *testing.T) {
-	create := &intents.Intent{ID: 1, Kind: connectors.WriteCreate, State: intents.StateInDoubt, Fields: map[crdt.Field]intents.Field{}}
+	create := &intents.Intent{ID: 1, Kind: connectors.WriteCreate, State: intents.StateInDoubt}
 	tabletest.Check(t, duplicates, &duplicate{Create: create, CreatedMillis: 2, Deleted: true})
 }

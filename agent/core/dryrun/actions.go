@@ -101,10 +101,10 @@ func actionsOfWrite(t *txn.Txn, w *effect.Write, in *intents.Intent) (out []Plan
 		}
 		return []PlannedAction{action}
 	}
-	for _, f := range intents.SortedFields(in.Fields) {
-		v := value.Map(in.Fields[f].Writes)
+	for f, field := range in.Fields.All() {
+		v := value.Map(field.Writes)
 		if f.IsPart() {
-			v = in.Fields[f].Writes[string(f)]
+			v = field.Writes[string(f)]
 		} else if in.AppliesDelete() {
 			v = value.Map(w.Write.Fields)
 		}

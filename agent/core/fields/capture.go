@@ -61,14 +61,14 @@ func (scalar) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 // isUntouched reports whether f has the values of its shadow, and nothing hints at an edit that has
 // been undone. That is true of most fields.
 func isUntouched(rc *record.Context, f crdt.Field, locals []string) bool {
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	return sh.Debounce == nil && sh.Observed.Matches(rc.Rec.Fields, locals) &&
 		(len(rc.Rec.History) == 0 || !changedByUser(rc, locals) && !isConsent(rc, f))
 }
 
 // captureValue compares the local values of a field with its shadow.
 func captureValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
-	b, sh := rc.Sys.Binding, rc.Shadow.Fields[f]
+	b, sh := rc.Sys.Binding, rc.Shadow.Fields.Get(f)
 	if sh.Observed != "" && sh.Observed.Equal(observed) {
 		if sh.Debounce != nil { // the debounced edit was reverted
 			record.SetShadowField(t, rc, f, observed, sh.Version)
@@ -91,7 +91,7 @@ func captureChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 	if err != nil {
 		return err
 	}
-	version := rc.Shadow.Fields[f].Version
+	version := rc.Shadow.Fields.Get(f).Version
 	action := c.Decide()
 	if action == rules.CaptureEmit || action == rules.CaptureHoldLateWrite {
 		// If not even an opt-in could replace the pact's unsubscribe, no hold or brake may delay its write.
@@ -105,7 +105,7 @@ func captureChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 	}
 	switch action {
 	case rules.CaptureEmit:
-		return checkAndEmitEdit(t, rc, f, observed, c.val, &c.want)
+		return checkAndEmitEdit(t, rc, f, observed, &c)
 	case rules.CaptureInitialSync:
 		if t.LacksKey(&c.want) {
 			return nil // the decision needs both values
@@ -151,11 +151,13 @@ type change struct {
 	problem *model.Problem  // set if Unmappable
 	want    crdt.Register   // the pact's version
 	late    *intents.Intent // set if LateWrite
+	// lossless means that the shadow's values convert to the value of want, so the system had all of it.
+	lossless bool
 }
 
 // inspectChange gathers the facts about a field whose local values differ from its shadow.
 func inspectChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) (c change, err error) {
-	b, sh := rc.Sys.Binding, rc.Shadow.Fields[f]
+	b, sh := rc.Sys.Binding, rc.Shadow.Fields.Get(f)
 	c.val, c.problem = outgoingValue(rc, f, observed)
 	c.Change = rules.Change{Sends: b.Sends(f), HasValue: sh.Observed != "", HasVersion: !sh.Version.ID.IsZero(), Unmappable: c.problem != nil}
 	if c.Unmappable {
@@ -164,9 +166,14 @@ func inspectChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 	if c.Hidden, err = addressHidden(t, rc, f, observed); err != nil {
 		return c, err
 	}
-	c.SameValue = c.HasValue && convertsTo(rc, f, sh.Observed.Tuple(), c.val)
 	if c.want, err = t.DesiredRegister(rc.Key(f)); err != nil {
 		return c, err
+	}
+	wanted, readable := txn.ReadableValue(t, rc.Pact, &c.want)
+	if c.HasValue {
+		if old, problem := b.Get(f, sh.Observed.Tuple()); problem == nil {
+			c.SameValue, c.lossless = old.Equal(c.val), readable && old.Equal(wanted)
+		}
 	}
 	if c.val, err = restoreTruncatedEnd(t, rc, f, observed, c.val); err != nil {
 		return c, err
@@ -175,15 +182,15 @@ func inspectChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 	c.LateWrite, c.FreeText, c.Echo = c.late != nil, isFreeText(rc, f), isEchoOfOwnWrite(t, rc, f, sh, observed)
 	// A user's unsubscribe is sent even if the pact has one, because an opt-in may already follow that.
 	repeats := c.HasValue && c.Sends && !c.LateWrite && !c.Echo && showsUnsubscribe(rc, f, observed)
-	c.EqualsPact = !repeats && hasValue(t, rc, &c.want, record.WithUnmappedParts(t, rc, f, c.val, &c.want))
+	c.EqualsPact = !repeats && readable && wanted.Equal(record.WithUnmappedParts(t, rc, f, c.val, &c.want))
 	return c, nil
 }
 
 // checkAndEmitEdit calls emitEdit for an edit of the shadow's version. It holds the edit instead if
-// it cannot be merged into want, is part of a sync loop, or is stopped by the brake.
-func checkAndEmitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, want *crdt.Register) error {
-	sh, when := rc.Shadow.Fields[f], editTimeOf(rc, f, observed)
-	val, problem := mergeLossyEdit(t, rc, f, sh, observed, val, want)
+// it cannot be merged into the pact's version, is part of a sync loop, or is stopped by the brake.
+func checkAndEmitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, c *change) error {
+	sh, when := rc.Shadow.Fields.Get(f), editTimeOf(rc, f, observed)
+	val, problem := mergeLossyEdit(t, rc, f, observed, c)
 	if problem != nil {
 		return holdOutgoing(t, rc, f, problem)
 	}
@@ -257,7 +264,7 @@ func outgoingValue(rc *record.Context, f crdt.Field, local model.Tuple) (value.V
 // debounce time do not make them newer.
 func editTimeOf(rc *record.Context, f crdt.Field, observed model.Tuple) history.EditTime {
 	rec, before := rc.Rec, rc.Shadow.Updated
-	if d := rc.Shadow.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == model.Digest(observed) {
+	if d := rc.Shadow.Fields.Get(f).Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == model.Digest(observed) {
 		then := *rec
 		then.Updated = time.UnixMilli(d.UpdatedMillis)
 		rec, before = &then, d.BeforeMillis

@@ -15,7 +15,7 @@ import (
 )
 
 func (scalar) Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent) error {
-	w, locals := in.Fields[f], rc.Sys.Binding.Locals(f)
+	w, locals := in.Fields.Get(f), rc.Sys.Binding.Locals(f)
 	observed, ok := model.TupleOf(rc.Rec.Fields, locals)
 	if !ok {
 		return nil
@@ -62,7 +62,7 @@ func (scalar) Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.
 // inspectReadBack gathers the facts about a field that a write set to want, and that has the values
 // observed now.
 func inspectReadBack(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent, trace *history.WriteTrace, observed, want model.Tuple) rules.ReadBack {
-	w, sh, create := in.Fields[f], rc.Shadow.Fields[f], in.Kind == connectors.WriteCreate
+	w, sh, create := in.Fields.Get(f), rc.Shadow.Fields.Get(f), in.Kind == connectors.WriteCreate
 	done := create || in.State == intents.StateDone
 	r := rules.ReadBack{
 		Create: create, Done: done, SameRevision: done && hasWrittenRevision(rc, in), Unchanged: model.EqualTuple(observed, w.Before),
@@ -118,9 +118,9 @@ func recordReadBack(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Fiel
 	countWrite(rc, f, w)
 	record.SetShadowField(t, rc, f, stored, version)
 	rc.JournalField(t, f, journal.Confirmed, version.ID, "")
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	sh.WroteMillis = atMillis
-	rc.Shadow.Fields[f] = sh
+	rc.Shadow.Fields.Set(f, sh)
 	return record.CloseIncomingHold(t, rc, f)
 }
 
@@ -132,7 +132,7 @@ func captureOverwritten(t *txn.Txn, rc *record.Context, f crdt.Field, trace hist
 	}
 	b := rc.Sys.Binding
 	val, problem := outgoingValue(rc, f, trace.Overwritten)
-	old := rc.Shadow.Fields[f]
+	old := rc.Shadow.Fields.Get(f)
 	if problem != nil && problem.Code == holds.CodeRefUnresolved && b.Sends(f) {
 		return holds.Open(t, holds.Hold{
 			System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: holds.CodeRefOverwritten,
@@ -171,7 +171,7 @@ func captureAmbiguousEdit(t *txn.Txn, rc *record.Context, f crdt.Field, w intent
 	if hasValue(t, rc, &want, val) {
 		return record.AdoptRegister(t, rc, f, observed, &want)
 	}
-	old := rc.Shadow.Fields[f].Version
+	old := rc.Shadow.Fields.Get(f).Version
 	when := history.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, b.Locals(f), observed, rc.Shadow.Updated)
 	return emitEdit(t, rc, f, observed, val, editBase{version: old, inDoubt: true, above: w.Version.Stamp}, when)
 }
@@ -183,9 +183,9 @@ func confirmUnexplained(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.
 	if err := recordReadBack(t, rc, f, w, want, t.SystemNow(rc.ClockAhead)); err != nil {
 		return err
 	}
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	sh.EchoWritten, sh.EchoObserved = model.Digest(want), model.Digest(observed)
-	rc.Shadow.Fields[f] = sh
+	rc.Shadow.Fields.Set(f, sh)
 	return nil
 }
 
@@ -193,7 +193,7 @@ func confirmUnexplained(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.
 // confirmUnexplained recorded, next keeps that pair of written and observed values. That applies
 // only to free text, because a user may well pick the same enum value twice.
 func keepEchoPair(rc *record.Context, f crdt.Field, next shadow.Field) shadow.Field {
-	was := rc.Shadow.Fields[f]
+	was := rc.Shadow.Fields.Get(f)
 	if was.EchoObserved == "" || was.EchoObserved != model.Digest(next.Observed.Tuple()) {
 		return next
 	}
@@ -212,7 +212,7 @@ func ConfirmUnsetFields(t *txn.Txn, rc *record.Context, in *intents.Intent) erro
 		}
 		locals := rc.Sys.Binding.Locals(f)
 		observed, ok := model.TupleOf(rc.Rec.Fields, locals)
-		if !ok || rc.Shadow.Fields[f].Observed != "" {
+		if !ok || rc.Shadow.Fields.Get(f).Observed != "" {
 			continue
 		}
 		trace := history.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, "", locals, nil)

@@ -41,7 +41,7 @@ func isOverruled(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, 
 	if err != nil || !t.IsUnsubscribe(&want) {
 		return false, err
 	}
-	shown := rc.Shadow.Fields[f].Observed.Tuple()
+	shown := rc.Shadow.Fields.Get(f).Observed.Tuple()
 	if val.IsNull() || base.inDoubt || shown != nil && !showsUnsubscribe(rc, f, shown) {
 		return true, nil
 	}
@@ -55,7 +55,7 @@ func isOverruled(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, 
 
 // overrule discards a local edit of a consent, so that Plan writes the unsubscribe over it.
 func overrule(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
-	rc.JournalField(t, f, journal.Overruled, rc.Shadow.Fields[f].Version.ID, codeUnsubscribed)
+	rc.JournalField(t, f, journal.Overruled, rc.Shadow.Fields.Get(f).Version.ID, codeUnsubscribed)
 	record.SetShadowField(t, rc, f, observed, shadow.Version{})
 	return holds.Close(t, rc.System, rc.Shadow.ID, f)
 }
@@ -63,7 +63,7 @@ func overrule(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple
 // captureHiddenUnsubscribe emits an unsubscribe that only the history shows, because the field was
 // changed again before this read. The caller then captures that change as an edit which has seen it.
 func captureHiddenUnsubscribe(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
-	b, sh := rc.Sys.Binding, rc.Shadow.Fields[f]
+	b, sh := rc.Sys.Binding, rc.Shadow.Fields.Get(f)
 	if !isConsent(rc, f) || !b.Sends(f) || sh.Observed == "" {
 		return nil
 	}
@@ -103,7 +103,7 @@ func captureHiddenUnsubscribe(t *txn.Txn, rc *record.Context, f crdt.Field, obse
 
 // isUnsentUnsubscribe reports whether the observed values are an unsubscribe that the shadow lacks.
 func isUnsentUnsubscribe(rc *record.Context, f crdt.Field, observed model.Tuple) bool {
-	return showsUnsubscribe(rc, f, observed) && rc.Sys.Binding.Sends(f) && !rc.Shadow.Fields[f].Observed.Equal(observed)
+	return showsUnsubscribe(rc, f, observed) && rc.Sys.Binding.Sends(f) && !rc.Shadow.Fields.Get(f).Observed.Equal(observed)
 }
 
 // emitSkippedUnsubscribe emits a local unsubscribe whose hold an operator has skipped, and reports
@@ -119,7 +119,7 @@ func emitSkippedUnsubscribe(t *txn.Txn, rc *record.Context, f crdt.Field, observ
 	if skipped, err := holds.IsSkipped(t.Tx, &h); err != nil || !skipped {
 		return false, err
 	}
-	return true, emitEdit(t, rc, f, observed, value.Text(pact.Unsubscribed), editBase{version: rc.Shadow.Fields[f].Version}, editTimeOf(rc, f, observed))
+	return true, emitEdit(t, rc, f, observed, value.Text(pact.Unsubscribed), editBase{version: rc.Shadow.Fields.Get(f).Version}, editTimeOf(rc, f, observed))
 }
 
 // CaptureUnsubscribes is [Capture] for only the unsubscribes of a record that is leaving the scope, as

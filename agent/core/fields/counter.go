@@ -18,7 +18,7 @@ import (
 )
 
 func (c counter) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
-	b, sh := rc.Sys.Binding, rc.Shadow.Fields[f]
+	b, sh := rc.Sys.Binding, rc.Shadow.Fields.Get(f)
 	observed, ok := model.TupleOf(rc.Rec.Fields, b.Locals(f))
 	if !ok {
 		return nil
@@ -40,7 +40,7 @@ func (c counter) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	change := rules.CounterChange{Sends: b.Sends(f), Previous: numberOf(rc, f, sh.Observed.Tuple()), Current: val.AsInt(), History: counterHistory(rc, f)}
 	for _, late := range rc.Unconfirmed {
 		if late.Updates(f) {
-			change.LateDeltas = append(change.LateDeltas, numberOf(rc, f, late.Fields[f].Writes)-numberOf(rc, f, late.Fields[f].Before))
+			change.LateDeltas = append(change.LateDeltas, numberOf(rc, f, late.Fields.Get(f).Writes)-numberOf(rc, f, late.Fields.Get(f).Before))
 		}
 	}
 	switch action, delta := change.Decide(); action {
@@ -58,7 +58,7 @@ func (c counter) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 // isCounterStale reports whether the store was lost or restored since f was captured, and the
 // record may have changed.
 func isCounterStale(t *txn.Txn, rc *record.Context, f crdt.Field) bool {
-	_, hasShadow := rc.Shadow.Fields[f]
+	hasShadow := rc.Shadow.Fields.Has(f)
 	return rc.Shadow.Generation < t.Self.Generation && !(hasShadow && hasShadowRevision(rc))
 }
 
@@ -115,7 +115,7 @@ func emitCounterRegister(t *txn.Txn, rc *record.Context, f, register crdt.Field,
 	if err != nil || !ok {
 		return err
 	}
-	rc.Shadow.Fields[register] = shadow.Field{Version: emitted}
+	rc.Shadow.Fields.Set(register, shadow.Field{Version: emitted})
 	record.SetShadowField(t, rc, f, observed, emitted)
 	return finishEdit(t, rc, f)
 }
@@ -132,7 +132,7 @@ func (counter) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observe
 	if problem != nil {
 		return holdOutgoing(t, rc, f, problem)
 	}
-	sh, stale := rc.Shadow.Fields[f], isCounterStale(t, rc, f)
+	sh, stale := rc.Shadow.Fields.Get(f), isCounterStale(t, rc, f)
 	facts := rules.InitialCounter{
 		Policy: rc.Sys.OnInitialSync, Sends: rc.Sys.Binding.Sends(f),
 		HasSum: !c.Newest.IsZero(), Released: !sh.Version.ID.IsZero(),
@@ -193,7 +193,7 @@ func (counter) Plan(t *txn.Txn, rc *record.Context, f crdt.Field) (w intents.Fie
 }
 
 func (counter) Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent) error {
-	w := in.Fields[f]
+	w := in.Fields.Get(f)
 	observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
 	if !complete {
 		return nil
@@ -212,7 +212,7 @@ func (counter) Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents
 	case rules.CounterFromWritten:
 		record.SetShadowField(t, rc, f, writtenValues(w, observed), w.Version)
 	case rules.CounterFromHistory:
-		if rc.Shadow.Fields[f].Observed == "" {
+		if rc.Shadow.Fields.Get(f).Observed == "" {
 			record.SetShadowField(t, rc, f, w.Before, w.Version)
 		}
 	}

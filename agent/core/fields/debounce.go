@@ -18,13 +18,13 @@ import (
 // for the end of the wait. Initial sync and recovery do not wait, because the evidence that they
 // use is gone by the next read.
 func debounceEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) (bool, error) {
-	debounce, sh := rc.Sys.Binding.Debounce(f), rc.Shadow.Fields[f]
+	debounce, sh := rc.Sys.Binding.Debounce(f), rc.Shadow.Fields.Get(f)
 	if debounce == 0 || sh.Observed == "" || isEchoOfOwnWrite(t, rc, f, sh, observed) {
 		return false, nil
 	}
 	if d := sh.Debounce; d == nil || d.Digest != model.Digest(observed) || d.SeenMillis > t.Now {
 		sh.Debounce = &shadow.Debounce{Digest: model.Digest(observed), SeenMillis: t.Now, BeforeMillis: rc.Shadow.Updated, UpdatedMillis: model.Millis(rc.Rec.Updated)}
-		rc.Shadow.Fields[f] = sh
+		rc.Shadow.Fields.Set(f, sh)
 		t.MarkShadowDirty(rc.System, rc.Shadow)
 	}
 	since := sh.Debounce.SeenMillis

@@ -39,7 +39,7 @@ func emitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple
 	if err != nil || !ok {
 		return err
 	}
-	rc.Shadow.Fields[f] = keepEchoPair(rc, f, shadow.Field{Observed: shadow.ValuesOf(observed), Version: op})
+	rc.Shadow.Fields.Set(f, keepEchoPair(rc, f, shadow.Field{Observed: shadow.ValuesOf(observed), Version: op}))
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 	return finishEdit(t, rc, f)
 }
@@ -125,10 +125,10 @@ func ReplaceVersion(t *txn.Txn, key crdt.Key, from crdt.OpID, to shadow.Version)
 		if err != nil {
 			return err
 		}
-		if sh != nil && sh.Fields[key.Field].Version.ID == from {
-			f := sh.Fields[key.Field]
+		if sh != nil && sh.Fields.Get(key.Field).Version.ID == from {
+			f := sh.Fields.Get(key.Field)
 			f.Version = to
-			sh.Fields[key.Field] = f
+			sh.Fields.Set(key.Field, f)
 			t.MarkShadowDirty(system, sh)
 		}
 		if err := conflicts.ReplaceDefendedOp(t, system, key, from, to.ID); err != nil {
@@ -138,12 +138,12 @@ func ReplaceVersion(t *txn.Txn, key crdt.Key, from crdt.OpID, to shadow.Version)
 		if err != nil {
 			return err
 		}
-		if in == nil || in.Fields[key.Field].Version.ID != from {
+		if in == nil || in.Fields.Get(key.Field).Version.ID != from {
 			continue
 		}
-		f := in.Fields[key.Field]
+		f := in.Fields.Get(key.Field)
 		f.Version = to
-		in.Fields[key.Field] = f
+		in.Fields.Set(key.Field, f)
 		if err := intents.Save(t, system, in); err != nil {
 			return err
 		}

@@ -61,7 +61,7 @@ func (element) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observe
 		}
 		set.BothFilled = h.Code == codeInitialMismatch
 	}
-	_, hasShadow := rc.Shadow.Fields[f]
+	hasShadow := rc.Shadow.Fields.Has(f)
 	last, changed := history.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
 	facts := rules.InitialElement{
 		Policy: rc.Sys.OnInitialSync, Local: !val.IsNull(), Registered: !want.IsZero(),

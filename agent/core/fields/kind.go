@@ -69,6 +69,6 @@ func isWriting(in *intents.Intent, f crdt.Field) bool {
 	if in == nil {
 		return false
 	}
-	_, ok := in.Fields[f]
+	ok := in.Fields.Has(f)
 	return ok
 }

@@ -25,7 +25,7 @@ func writerOf(rc *record.Context, f crdt.Field, observed model.Tuple, writes ...
 		if !in.Updates(f) {
 			continue
 		}
-		want := model.Overlay(observed, in.Fields[f].Writes)
+		want := model.Overlay(observed, in.Fields.Get(f).Writes)
 		if model.EqualTuple(observed, want) {
 			return in
 		}
@@ -58,8 +58,8 @@ func newChanges(rc *record.Context, locals []string) (changes []connectors.Chang
 // visible. except lists fields that count as not visible in any case.
 func saveUnconfirmedUpdate(t *txn.Txn, rc *record.Context, in *intents.Intent, except []crdt.Field) error {
 	late := *in
-	late.Fields = maps.Clone(in.Fields)
-	maps.DeleteFunc(late.Fields, func(f crdt.Field, w intents.Field) bool {
+	late.Fields = in.Fields.Clone()
+	late.Fields.DeleteFunc(func(f crdt.Field, w intents.Field) bool {
 		locals := rc.Sys.Binding.Locals(f)
 		if slices.Contains(except, f) {
 			return false
@@ -70,7 +70,7 @@ func saveUnconfirmedUpdate(t *txn.Txn, rc *record.Context, in *intents.Intent, e
 		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
 		return complete && !model.EqualTuple(observed, w.Before) && writerOf(rc, f, observed, in) != nil
 	})
-	if len(late.Fields) == 0 {
+	if late.Fields.Len() == 0 {
 		return nil
 	}
 	return intents.SaveUnconfirmed(t, rc.System, &late)
@@ -85,7 +85,7 @@ func DetectLateUpdates(t *txn.Txn, rc *record.Context, in *intents.Intent) error
 	}
 	var overwritten []crdt.Field
 	for _, f := range rc.Sys.Binding.Fields() {
-		if unconfirmedUpdate(rc, f) == nil || !KindOf(rc.Pact, f).Versioned() || rc.Shadow.Fields[f].Observed == "" {
+		if unconfirmedUpdate(rc, f) == nil || !KindOf(rc.Pact, f).Versioned() || rc.Shadow.Fields.Get(f).Observed == "" {
 			continue
 		}
 		detect := captureLateByValue
@@ -109,7 +109,7 @@ func DetectLateUpdates(t *txn.Txn, rc *record.Context, in *intents.Intent) error
 		}
 	}
 	for _, f := range overwritten {
-		delete(in.Fields, f)
+		in.Fields.Delete(f)
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
 // captureLateByHistory reports whether the history has a change of f by the agent's account that
 // the open write does not explain. If so, it captures the edits that were overwritten.
 func captureLateByHistory(t *txn.Txn, rc *record.Context, in *intents.Intent, f crdt.Field) (bool, error) {
-	locals, observed := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f].Observed.Tuple()
+	locals, observed := rc.Sys.Binding.Locals(f), rc.Shadow.Fields.Get(f).Observed.Tuple()
 	changes, _ := newChanges(rc, locals)
 	runs := ownWrites(changes, locals)
 	if len(runs) == 0 {
@@ -168,7 +168,7 @@ func captureLateByHistory(t *txn.Txn, rc *record.Context, in *intents.Intent, f 
 		observed = afterChanges(observed, run)
 		var w intents.Field // without a version, Plan writes the register again
 		if writer := writerOf(rc, f, observed, writes...); writer != nil {
-			w = writer.Fields[f]
+			w = writer.Fields.Get(f)
 			if writer != in {
 				late = writer
 			}
@@ -190,7 +190,7 @@ func captureLateByValue(t *txn.Txn, rc *record.Context, in *intents.Intent, f cr
 	if writer := writerOf(rc, f, observed, append([]*intents.Intent{in}, rc.Unconfirmed...)...); writer == nil || writer == in {
 		return false, nil
 	}
-	w := in.Fields[f]
+	w := in.Fields.Get(f)
 	if in.State != intents.StateDone {
 		return !model.EqualTuple(observed, w.Before), nil
 	}
@@ -200,7 +200,7 @@ func captureLateByValue(t *txn.Txn, rc *record.Context, in *intents.Intent, f cr
 // lateWriterOf returns the unconfirmed update that has the observed value of a changed field, or
 // nil. If the field has a history, captureLateByHistory has already decided.
 func lateWriterOf(rc *record.Context, f crdt.Field, observed model.Tuple) *intents.Intent {
-	if _, ok := newChanges(rc, rc.Sys.Binding.Locals(f)); ok || rc.Shadow.Fields[f].Observed == "" {
+	if _, ok := newChanges(rc, rc.Sys.Binding.Locals(f)); ok || rc.Shadow.Fields.Get(f).Observed == "" {
 		return nil // Observed is empty after the hold was released
 	}
 	return writerOf(rc, f, observed, rc.Unconfirmed...)
@@ -208,7 +208,7 @@ func lateWriterOf(rc *record.Context, f crdt.Field, observed model.Tuple) *inten
 
 // confirmLateValue records that the unconfirmed update late set f to observed.
 func confirmLateValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, late *intents.Intent) error {
-	if err := recordReadBack(t, rc, f, late.Fields[f], observed, t.SystemNow(rc.ClockAhead)); err != nil {
+	if err := recordReadBack(t, rc, f, late.Fields.Get(f), observed, t.SystemNow(rc.ClockAhead)); err != nil {
 		return err
 	}
 	return removeLateField(t, rc, late, f)
@@ -228,7 +228,7 @@ func holdLateValue(t *txn.Txn, rc *record.Context, f crdt.Field, late *intents.I
 // removeLateField removes a field that took effect from an unconfirmed update.
 func removeLateField(t *txn.Txn, rc *record.Context, late *intents.Intent, f crdt.Field) error {
 	record.ReportLateWrite(t, rc, rc.Shadow.ID, f, "a write that had timed out took effect")
-	if delete(late.Fields, f); len(late.Fields) == 0 {
+	if late.Fields.Delete(f); late.Fields.Len() == 0 {
 		return record.DropUnconfirmed(t, rc, late)
 	}
 	return intents.SaveUnconfirmed(t, rc.System, late)

@@ -78,7 +78,7 @@ func emitRevivedField(t *txn.Txn, rc *record.Context, f crdt.Field, observed mod
 	if err != nil {
 		return err
 	}
-	if sh := rc.Shadow.Fields[f]; sh.Observed != "" { // no local user has seen later versions
+	if sh := rc.Shadow.Fields.Get(f); sh.Observed != "" { // no local user has seen later versions
 		version = sh.Version
 	}
 	return emitInitialValue(t, rc, f, observed, val, editBase{version: version, above: last.Op.Stamp})
@@ -151,7 +151,7 @@ func addToCreate(t *txn.Txn, in *intents.Intent, f crdt.Field, writes model.Tupl
 	if err != nil {
 		return err
 	}
-	in.Fields[f] = intents.Field{Writes: writes, Version: version}
+	in.Fields.Set(f, intents.Field{Writes: writes, Version: version})
 	return nil
 }
 
@@ -162,14 +162,14 @@ func addToCreate(t *txn.Txn, in *intents.Intent, f crdt.Field, writes model.Tupl
 // CanDeferField reports whether a rejected write is a create that can be repeated without f.
 func CanDeferField(t *txn.Txn, system string, in *intents.Intent, f crdt.Field) bool {
 	field, ok := t.PactOf(system).Field(f)
-	return ok && field.Type == pact.TypeEnum && in.Kind == connectors.WriteCreate && len(in.Fields) > 1
+	return ok && field.Type == pact.TypeEnum && in.Kind == connectors.WriteCreate && in.Fields.Len() > 1
 }
 
 // DeferFields repeats a rejected create without the given fields.
 func DeferFields(t *txn.Txn, e event.Written, in *intents.Intent, fields ...crdt.Field) error {
 	for _, f := range fields {
 		if err := holds.Open(t, holds.Hold{
-			System: e.System, Record: in.Record, Field: f, Code: holds.CodeDeferred, Quiet: true, Version: in.Fields[f].Version.ID,
+			System: e.System, Record: in.Record, Field: f, Code: holds.CodeDeferred, Quiet: true, Version: in.Fields.Get(f).Version.ID,
 			Message: "the field is set after the create, because the system rejected it there: " + e.Fault.Message,
 		}); err != nil {
 			return err
@@ -181,7 +181,7 @@ func DeferFields(t *txn.Txn, e event.Written, in *intents.Intent, fields ...crdt
 // SeenVersions returns the version of each register that a deleted local record last had.
 func SeenVersions(t *txn.Txn, rc *record.Context) (map[crdt.Field]crdt.Base, error) {
 	seen := map[crdt.Field]crdt.Base{}
-	for f, sh := range rc.Shadow.Fields {
+	for f, sh := range rc.Shadow.Fields.All() {
 		if sh.Version.ID.IsZero() {
 			continue
 		}
@@ -199,7 +199,7 @@ func SeenVersions(t *txn.Txn, rc *record.Context) (map[crdt.Field]crdt.Base, err
 // those out.
 func addUnwrittenNulls(t *txn.Txn, rc *record.Context, seen map[crdt.Field]crdt.Base) error {
 	for _, f := range rc.Sys.Binding.Fields() {
-		if _, read := rc.Shadow.Fields[f]; read {
+		if read := rc.Shadow.Fields.Has(f); read {
 			continue
 		}
 		r, err := t.DesiredRegister(rc.Key(f))
@@ -214,7 +214,7 @@ func addUnwrittenNulls(t *txn.Txn, rc *record.Context, seen map[crdt.Field]crdt.
 }
 
 func (scalar) addSeen(t *txn.Txn, rc *record.Context, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
-	version, err := t.FillVersionOrigin(rc.Key(f), rc.Shadow.Fields[f].Version)
+	version, err := t.FillVersionOrigin(rc.Key(f), rc.Shadow.Fields.Get(f).Version)
 	if err != nil {
 		return err
 	}

@@ -16,12 +16,13 @@ import (
 
 // mergeLossyEdit returns the pact value of an edit in a system that cannot represent the whole
 // value. It applies the edit to the shadow's version if that is still current. Otherwise it returns
-// val, the value mapped from the local fields alone.
-func mergeLossyEdit(t *txn.Txn, rc *record.Context, f crdt.Field, sh shadow.Field, observed model.Tuple, val value.Value, want *crdt.Register) (value.Value, *model.Problem) {
+// c.val, the value mapped from the local fields alone.
+func mergeLossyEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, c *change) (value.Value, *model.Problem) {
+	sh, val, want := rc.Shadow.Fields.Get(f), c.val, &c.want
 	if m, ok := rc.Sys.Binding.(model.Merger); ok && sh.Observed != "" && isConsent(rc, f) {
 		return m.Merge(f, value.Null(), sh.Observed.Tuple(), observed) // a cleared opt-out is an opt-in, whatever the pact has now
 	}
-	if hasUnmappedPerson(rc, f, observed) || sh.Observed == "" || want.Op.ID() != sh.Version.ID {
+	if c.lossless || hasUnmappedPerson(rc, f, observed) || sh.Observed == "" || want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
 	had, ok := txn.ReadableValue(t, rc.Pact, want)
@@ -95,7 +96,7 @@ func restoreTruncatedEnd(t *txn.Txn, rc *record.Context, f crdt.Field, observed 
 	if err != nil {
 		return val, err
 	}
-	if sh := rc.Shadow.Fields[f]; sh.Observed != "" && sh.Version.ID == current.Op.ID() {
+	if sh := rc.Shadow.Fields.Get(f); sh.Observed != "" && sh.Version.ID == current.Op.ID() {
 		return val, nil // mergeLossyEdit has the exact base
 	}
 	full, ok := txn.ReadableValue(t, rc.Pact, &current)
@@ -129,7 +130,7 @@ func emitClipped(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tu
 	}
 	version, sent, err := emitFieldOp(t, rc, f, val, editBase{}, when)
 	if sent {
-		rc.Shadow.Fields[f] = shadow.Field{Version: version} // the local text differs from this version
+		rc.Shadow.Fields.Set(f, shadow.Field{Version: version}) // the local text differs from this version
 		t.MarkShadowDirty(rc.System, rc.Shadow)
 	}
 	return err

@@ -33,12 +33,12 @@ func personWasDropped(rc *record.Context, f crdt.Field, w intents.Field, observe
 // would remove the person at every site. A person that a create dropped is first retried as an
 // update.
 func holdDroppedPerson(t *txn.Txn, rc *record.Context, in *intents.Intent, f crdt.Field, observed model.Tuple) error {
-	record.SetShadowField(t, rc, f, observed, versionBefore(rc, f, in.Fields[f]))
+	record.SetShadowField(t, rc, f, observed, versionBefore(rc, f, in.Fields.Get(f)))
 	if in.Kind == connectors.WriteCreate {
 		return nil
 	}
 	return holds.Open(t, holds.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: "system.invalid", Version: in.Fields[f].Version.ID,
+		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: "system.invalid", Version: in.Fields.Get(f).Version.ID,
 		Message: "the system accepted the write but did not store the person; check that the account exists",
 	})
 }
@@ -57,7 +57,7 @@ func hasUnmappedPerson(rc *record.Context, f crdt.Field, local model.Tuple) bool
 // addressHidden reports whether f still has the same person, whose e-mail address the
 // system has stopped showing: the value differs, but the history has no new change.
 func addressHidden(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) (bool, error) {
-	sh, locals := rc.Shadow.Fields[f], rc.Sys.Binding.Locals(f)
+	sh, locals := rc.Shadow.Fields.Get(f), rc.Sys.Binding.Locals(f)
 	if sh.Observed == "" || sh.Debounce != nil || rc.Released || !history.Covers(&rc.Sys.Capabilities, locals) || !hasUnmappedPerson(rc, f, observed) {
 		return false, nil
 	}

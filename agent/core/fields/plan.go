@@ -90,7 +90,7 @@ func isCurrent(t *txn.Txn, rc *record.Context, f crdt.Field) (bool, error) {
 		return false, nil
 	}
 	want, err := txn.DesiredID(t, rc.Key(f))
-	return want == rc.Shadow.Fields[f].Version.ID, err
+	return want == rc.Shadow.Fields.Get(f).Version.ID, err
 }
 
 // pending holds the facts about a field that may need a write, and the values that acting on them
@@ -114,7 +114,7 @@ func inspectPending(t *txn.Txn, rc *record.Context, f crdt.Field, observed bool)
 	if p.want, err = t.DesiredRegister(rc.Key(f)); err != nil {
 		return p, err
 	}
-	if p.Version = compareVersion(&p.want, rc.Shadow.Fields[f].Version); p.Version != rules.VersionNewer {
+	if p.Version = compareVersion(&p.want, rc.Shadow.Fields.Get(f).Version); p.Version != rules.VersionNewer {
 		return p, nil
 	}
 	h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
@@ -184,7 +184,7 @@ func ApplyIncomingBrake(t *txn.Txn, rc *record.Context, f crdt.Field, version cr
 // version in r. Like a revert, it keeps the version and counts toward maxReverts, which ends the
 // attempts if the system rejects or ignores it.
 func planImageLinks(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, r *crdt.Register) (w intents.Field, ok bool, err error) {
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	field, known := rc.Pact.Field(f)
 	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !sh.Observed.Equal(observed) {
 		return w, false, nil
@@ -202,7 +202,7 @@ func planImageLinks(t *txn.Txn, rc *record.Context, f crdt.Field, observed model
 		return w, false, err
 	}
 	sh.Reverts++
-	rc.Shadow.Fields[f] = sh
+	rc.Shadow.Fields.Set(f, sh)
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 	return intents.Field{Before: observed, Writes: writes, Version: sh.Version}, true, nil
 }

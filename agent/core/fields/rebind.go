@@ -58,11 +58,11 @@ func closeMappingHold(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 // remapField maps a field's shadow with the new binding, and emits an edit if the result differs
 // from the shared version.
 func remapField(t *txn.Txn, rc *record.Context, f crdt.Field) error {
-	b, sh := rc.Sys.Binding, rc.Shadow.Fields[f]
+	b, sh := rc.Sys.Binding, rc.Shadow.Fields.Get(f)
 	observed, complete := model.TupleOf(sh.Observed.Tuple(), b.Locals(f))
 	if sh.Observed == "" || !complete { // the rule now reads other local fields: do an initial sync
 		if sh.Observed != "" {
-			rc.Shadow.Fields[f] = shadow.Field{}
+			rc.Shadow.Fields.Set(f, shadow.Field{})
 		}
 		return nil
 	}

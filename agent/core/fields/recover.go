@@ -1,7 +1,6 @@
 package fields
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -147,7 +146,7 @@ func ReplayForgottenWrites(t *txn.Txn, rc *record.Context, open *intents.Intent)
 		return nil
 	}
 	for _, f := range rc.Sys.Binding.Fields() {
-		locals, sh := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f]
+		locals, sh := rc.Sys.Binding.Locals(f), rc.Shadow.Fields.Get(f)
 		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
 		if sh.Observed == "" || !complete || isWriting(open, f) || !KindOf(rc.Pact, f).Versioned() || !history.Covers(&rc.Sys.Capabilities, locals) {
 			continue
@@ -166,7 +165,7 @@ func ReplayForgottenWrites(t *txn.Txn, rc *record.Context, open *intents.Intent)
 				return err
 			}
 		}
-		rc.Shadow.Fields[f] = shadow.Field{Observed: shadow.ValuesOf(written), Version: sh.Version, WroteMillis: model.Millis(h.wroteAt)}
+		rc.Shadow.Fields.Set(f, shadow.Field{Observed: shadow.ValuesOf(written), Version: sh.Version, WroteMillis: model.Millis(h.wroteAt)})
 		t.MarkShadowDirty(rc.System, rc.Shadow)
 	}
 	return nil
@@ -234,9 +233,9 @@ func ForgetRecreatedFields(t *txn.Txn, rc *record.Context) error {
 	b := t.Config.Systems[rc.System].Binding
 	for _, f := range b.Fields() {
 		if slices.ContainsFunc(b.Locals(f), func(name string) bool { return rc.Rec.FieldSerials[name] > known }) {
-			for _, name := range slices.Collect(maps.Keys(rc.Shadow.Fields)) { // in any order
+			for name := range rc.Shadow.Fields.All() {
 				if set, _ := name.ElementOf(); name == f || set == f {
-					delete(rc.Shadow.Fields, name)
+					rc.Shadow.Fields.Delete(name)
 				}
 			}
 		}
@@ -248,12 +247,12 @@ func ForgetRecreatedFields(t *txn.Txn, rc *record.Context) error {
 // counter keeps its number if the record has not changed, and otherwise its version, which
 // releasing its hold requires.
 func ForgetStale(rc *record.Context) {
-	for f, sh := range rc.Shadow.Fields { // in any order
+	for f, sh := range rc.Shadow.Fields.All() {
 		switch {
 		case KindOf(rc.Pact, model.VisibleField(f)).Versioned():
-			delete(rc.Shadow.Fields, f)
+			rc.Shadow.Fields.Delete(f)
 		case !hasShadowRevision(rc):
-			rc.Shadow.Fields[f] = shadow.Field{Version: sh.Version}
+			rc.Shadow.Fields.Set(f, shadow.Field{Version: sh.Version})
 		}
 	}
 }

@@ -61,7 +61,7 @@ func withFields(rc *record.Context, fields model.Tuple) *connectors.Record {
 // beforeSideEffects returns the record as users last left field f, or rc.Rec if no side
 // effect has changed it since.
 func beforeSideEffects(rc *record.Context, f crdt.Field, observed model.Tuple) *connectors.Record {
-	sh, locals := rc.Shadow.Fields[f], rc.Sys.Binding.Locals(f)
+	sh, locals := rc.Shadow.Fields.Get(f), rc.Sys.Binding.Locals(f)
 	if rc.Released || !rc.Sys.Binding.Receives(f) || !history.Covers(&rc.Sys.Capabilities, locals) {
 		return rc.Rec
 	}
@@ -95,7 +95,7 @@ func captureSideEffect(t *txn.Txn, rc *record.Context, f crdt.Field, observed mo
 	if err != nil {
 		return false, err
 	}
-	if want.Op.ID() != rc.Shadow.Fields[f].Version.ID && MapsTo(t, rc, f, observed, &want) {
+	if want.Op.ID() != rc.Shadow.Fields.Get(f).Version.ID && MapsTo(t, rc, f, observed, &want) {
 		return false, nil // the pact has a newer version with this very value
 	}
 	before, _ := model.TupleOf(rec.Fields, rc.Sys.Binding.Locals(f))
@@ -108,7 +108,7 @@ func captureSideEffect(t *txn.Txn, rc *record.Context, f crdt.Field, observed mo
 	if err != nil {
 		return true, err
 	}
-	if !rc.Shadow.Fields[f].Observed.Equal(before) {
+	if !rc.Shadow.Fields.Get(f).Observed.Equal(before) {
 		return true, nil // a user's edit is held or debounced
 	}
 	return true, shareIfUnset(t, rc, f, observed)
@@ -151,14 +151,14 @@ func setBySystem(rc *record.Context, f crdt.Field) bool {
 // planRevert returns the write that undoes a side effect on f; ok is false if there is none. r is
 // the register whose value the field had before.
 func planRevert(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, r *crdt.Register) (w intents.Field, ok bool, err error) {
-	sh, b := rc.Shadow.Fields[f], rc.Sys.Binding
+	sh, b := rc.Shadow.Fields.Get(f), rc.Sys.Binding
 	if _, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f); err != nil || held {
 		return w, false, err
 	}
 	hold := holds.Hold{System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Version: r.Op.ID()}
 	if sh.Reverts >= maxReverts {
 		sh.Reverts = maxReverts - 1 // a retry writes once more
-		rc.Shadow.Fields[f] = sh
+		rc.Shadow.Fields.Set(f, sh)
 		hold.Code, hold.Message = holds.CodeOverridden, "a rule of the system changes this field again each time the agent writes it back"
 		return w, false, holds.Open(t, hold)
 	}
@@ -181,7 +181,7 @@ func planRevert(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tup
 
 // isRevert reports whether w wrote back the version that the field already had.
 func isRevert(rc *record.Context, f crdt.Field, w intents.Field) bool {
-	return !w.Version.ID.IsZero() && w.Version.ID == rc.Shadow.Fields[f].Version.ID
+	return !w.Version.ID.IsZero() && w.Version.ID == rc.Shadow.Fields.Get(f).Version.ID
 }
 
 // countWrite counts a completed write of f toward maxReverts.
@@ -190,30 +190,30 @@ func countWrite(rc *record.Context, f crdt.Field, w intents.Field) {
 		ResetReverts(rc)
 		return
 	}
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	sh.Reverts, sh.Transition = sh.Reverts+1, nil
-	rc.Shadow.Fields[f] = sh
+	rc.Shadow.Fields.Set(f, sh)
 }
 
 // ResetReverts restarts the count toward maxReverts, after a write that may have side effects of
 // its own.
 func ResetReverts(rc *record.Context) {
-	for f, sh := range rc.Shadow.Fields { // in any order
+	for f, sh := range rc.Shadow.Fields.All() {
 		if sh.Reverts != 0 {
 			sh.Reverts = 0
-			rc.Shadow.Fields[f] = sh
+			rc.Shadow.Fields.Set(f, sh)
 		}
 	}
 }
 
 // closeRevertHold closes the hold of a failed revert once a user has set the field back.
 func closeRevertHold(t *txn.Txn, rc *record.Context, h *holds.Hold) error {
-	sh := rc.Shadow.Fields[h.Field]
+	sh := rc.Shadow.Fields.Get(h.Field)
 	if h.Outgoing || h.Version.IsZero() || h.Version != sh.Version.ID || rc.Reverts[h.Field] != nil {
 		return nil
 	}
 	sh.Transition = nil
-	rc.Shadow.Fields[h.Field] = sh
+	rc.Shadow.Fields.Set(h.Field, sh)
 	return holds.Close(t, rc.System, rc.Shadow.ID, h.Field)
 }
 
@@ -253,5 +253,5 @@ func versionBefore(rc *record.Context, f crdt.Field, w intents.Field) shadow.Ver
 	if isRevert(rc, f, w) {
 		return shadow.Version{}
 	}
-	return rc.Shadow.Fields[f].Version
+	return rc.Shadow.Fields.Get(f).Version
 }

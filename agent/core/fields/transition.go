@@ -26,7 +26,7 @@ func nextTransition(t *txn.Txn, rc *record.Context, f crdt.Field, toward crdt.Op
 	if !b.UsesTransitions(f) {
 		return goal, nil
 	}
-	sh, local := rc.Shadow.Fields[f], b.Locals(f)[0]
+	sh, local := rc.Shadow.Fields.Get(f), b.Locals(f)[0]
 	path := &shadow.Transition{Target: toward}
 	if sh.Transition != nil && sh.Transition.Target == toward {
 		path.Visited = sh.Transition.Visited
@@ -43,7 +43,7 @@ func nextTransition(t *txn.Txn, rc *record.Context, f crdt.Field, toward crdt.Op
 	}
 	if sh.Transition != nil || !path.Via.IsNull() {
 		sh.Transition = path
-		rc.Shadow.Fields[f] = sh
+		rc.Shadow.Fields.Set(f, sh)
 		t.MarkShadowDirty(rc.System, rc.Shadow)
 	}
 	return model.ChangedValues(writes, rc.Rec.Fields), problem
@@ -52,7 +52,7 @@ func nextTransition(t *txn.Txn, rc *record.Context, f crdt.Field, toward crdt.Op
 // atIntermediateStatus reports whether local has the intermediate status that the latest transition
 // of f leads to.
 func atIntermediateStatus(rc *record.Context, f crdt.Field, local model.Tuple) bool {
-	path := rc.Shadow.Fields[f].Transition
+	path := rc.Shadow.Fields.Get(f).Transition
 	return path != nil && !path.Via.IsNull() && path.Via.Equal(statusValue(rc, f, local))
 }
 
@@ -67,19 +67,19 @@ func statusValue(rc *record.Context, f crdt.Field, local model.Tuple) value.Valu
 // recordIntermediateStatus stores observed in the shadow as an intermediate status, written at
 // atMillis on the system's clock.
 func recordIntermediateStatus(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, atMillis int64) {
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
 		sh.Observed = shadow.ValuesOf(observed)
 	}
 	sh.WroteMillis = atMillis
-	rc.Shadow.Fields[f] = sh
+	rc.Shadow.Fields.Set(f, sh)
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 	rc.JournalField(t, f, journal.Echo, sh.Transition.Target, "echo.transition")
 }
 
 // isVisitedStatus reports whether observed is a status that the transition path of f has left.
 func isVisitedStatus(rc *record.Context, f crdt.Field, observed model.Tuple) bool {
-	path := rc.Shadow.Fields[f].Transition
+	path := rc.Shadow.Fields.Get(f).Transition
 	return path != nil && slices.ContainsFunc(path.Visited, statusValue(rc, f, observed).Equal)
 }
 
@@ -87,9 +87,9 @@ func isVisitedStatus(rc *record.Context, f crdt.Field, observed model.Tuple) boo
 // so that a retry may take the same path.
 func holdStuckTransition(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Field, observed model.Tuple) error {
 	recordIntermediateStatus(t, rc, f, observed, t.SystemNow(rc.ClockAhead))
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	sh.Transition = &shadow.Transition{Target: sh.Transition.Target, Via: sh.Transition.Via}
-	rc.Shadow.Fields[f] = sh
+	rc.Shadow.Fields.Set(f, sh)
 	return holds.Open(t, holds.Hold{
 		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: holds.CodeStuck, Version: w.Version.ID,
 		Message: "the system accepted a transition but returned to an earlier status; check its workflow rules",

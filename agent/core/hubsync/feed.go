@@ -167,12 +167,12 @@ func saveReplacedOrigin(t *txn.Txn, old *crdt.Register) error {
 
 // saveOrigin stores the origin of r in a shadow that has r's version, and reports whether that changed it.
 func saveOrigin(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Register) bool {
-	f := sh.Fields[r.Op.Key.Field]
+	f := sh.Fields.Get(r.Op.Key.Field)
 	if f.Version.ID != r.Op.ID() || f.Version.Origin == r.Origin {
 		return false
 	}
 	f.Version.Origin = r.Origin
-	sh.Fields[r.Op.Key.Field] = f
+	sh.Fields.Set(r.Op.Key.Field, f)
 	t.MarkShadowDirty(system, sh)
 	return true
 }
@@ -355,7 +355,7 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 		t.Offer(txn.Offer{System: system, Record: key.Record, Fresh: fresh})
 		return nil
 	}
-	if f, observed := sh.Fields[key.Field]; observed && f.Version.ID == r.Op.ID() {
+	if f, observed := sh.Fields.Lookup(key.Field); observed && f.Version.ID == r.Op.ID() {
 		if !saveOrigin(t, system, sh, r) {
 			return nil
 		}

@@ -205,7 +205,7 @@ func holdDroppedOp(t *txn.Txn, op *crdt.Op, onBase shadow.Version, code, message
 		if err != nil {
 			return err
 		}
-		if sh != nil && sh.Fields[op.Key.Field].Version.ID != op.ID() && !merge && !op.Key.Field.Reserved() {
+		if sh != nil && sh.Fields.Get(op.Key.Field).Version.ID != op.ID() && !merge && !op.Key.Field.Reserved() {
 			continue // another system made the edit
 		}
 		if err := holds.Open(t, holds.Hold{

@@ -9,7 +9,6 @@
 package intents
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -19,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/sorted"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -61,7 +61,7 @@ type Intent struct {
 	MayExist bool
 	// Correlation is set for an update that may be repeated; see StartDeltas.
 	Correlation string
-	Fields      map[crdt.Field]Field
+	Fields      sorted.Map[crdt.Field, Field]
 	// For a write of an entry: the collection, the input, a digest of the pact's content that the
 	// input represents, and the version that caused the write.
 	Collection    connectors.Collection
@@ -105,13 +105,13 @@ func (in *Intent) Updates(f crdt.Field) bool {
 	if in == nil || in.Kind != connectors.WriteUpdate {
 		return false
 	}
-	_, ok := in.Fields[f]
+	ok := in.Fields.Has(f)
 	return ok
 }
 
 // AppliesDelete reports whether a write carries out the delete policy.
 func (in *Intent) AppliesDelete() bool {
-	_, ok := in.Fields[crdt.FieldLifecycle]
+	ok := in.Fields.Has(crdt.FieldLifecycle)
 	return ok
 }
 
@@ -123,7 +123,7 @@ func (in *Intent) DeletesDuplicate() bool {
 // UnsubscribesUnlinked reports whether in writes an unsubscribe to a local record that is not linked
 // to in.Record. EntryVersion is the version of that unsubscribe.
 func (in *Intent) UnsubscribesUnlinked() bool {
-	return in.Kind == connectors.WriteUpdate && len(in.Fields) == 0
+	return in.Kind == connectors.WriteUpdate && in.Fields.Len() == 0
 }
 
 // WorkItem returns the work item that determines the outcome of a write.
@@ -228,13 +228,6 @@ func CanStartCreate(t *txn.Txn, system string) (bool, error) {
 	return !slices.ContainsFunc(open, func(in *Intent) bool { return in.Kind == connectors.WriteCreate && in.AwaitsDriver() }), err
 }
 
-// SortedFields returns the names of the fields of a write, sorted.
-func SortedFields(m map[crdt.Field]Field) []crdt.Field {
-	names := slices.AppendSeq(make([]crdt.Field, 0, len(m)), maps.Keys(m))
-	slices.Sort(names)
-	return names
-}
-
 // WriteOpen reports whether a write to a record is planned, in progress or not yet verified.
 func WriteOpen(tx store.Tx, system string, record crdt.RecordID) (bool, error) {
 	return openIntents.At(system, table.ID(record)).Exists(tx)
@@ -252,7 +245,7 @@ func WriteInFlight(t *txn.Txn, system string, key connectors.Key) (bool, error) 
 
 // valueBytes returns the size of the field values in an intent.
 func (in *Intent) valueBytes() (n int) {
-	for _, f := range in.Fields { // in any order
+	for _, f := range in.Fields.All() {
 		for _, v := range f.Before {
 			n += v.Size()
 		}

@@ -24,13 +24,13 @@ func JournalWrite(t *txn.Txn, system string, in *Intent, kind journal.Kind, faul
 		t.AddJournalLine(name, in.Child, l)
 		return
 	}
-	if kind != journal.Writing || len(in.Fields) == 0 {
+	if kind != journal.Writing || in.Fields.Len() == 0 {
 		t.AddJournalLine(name, in.Record, l)
 		return
 	}
-	for _, f := range SortedFields(in.Fields) {
+	for f, w := range in.Fields.All() {
 		at := l
-		at.Field, at.Op, at.Stamp = f, in.Fields[f].Version.ID, in.Fields[f].Version.Stamp
+		at.Field, at.Op, at.Stamp = f, w.Version.ID, w.Version.Stamp
 		t.AddJournalLine(name, in.Record, at)
 	}
 }
@@ -49,8 +49,8 @@ func JournalCalls(t *txn.Txn, e *event.Written, in *Intent) {
 
 // pactFieldOfLocal returns the pact's field for which a write sets the given local field, or "".
 func pactFieldOfLocal(in *Intent, local string) crdt.Field {
-	for _, f := range SortedFields(in.Fields) {
-		if _, ok := in.Fields[f].Writes[local]; ok && local != "" {
+	for f, w := range in.Fields.All() {
+		if _, ok := w.Writes[local]; ok && local != "" {
 			return f
 		}
 	}

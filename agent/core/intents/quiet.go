@@ -86,7 +86,7 @@ func isQuietWrite(t *txn.Txn, system string, in *Intent) (bool, error) {
 	case connectors.WriteAddEntry:
 		return life.Op.Stamp.Millis() <= pastMillis && !in.Entry.At.IsZero() && model.Millis(in.Entry.At) <= pastMillis, nil
 	case connectors.WriteUpdate: // such as the transitions to a status
-		for _, f := range in.Fields {
+		for _, f := range in.Fields.All() {
 			if f.Version.Stamp == 0 || f.Version.Stamp.Millis() > pastMillis {
 				return false, nil
 			}

@@ -34,7 +34,7 @@ func StartDeltas(t *txn.Txn, system string, attempts uint64, in *Intent) error {
 // keep concurrent changes anyway.
 func deltaWrite(in *Intent) connectors.Write {
 	w := connectors.Write{Kind: connectors.WriteUpdate, Key: in.Key, Correlation: in.Correlation, Deltas: map[string]connectors.Delta{}}
-	for _, f := range in.Fields { // in any order
+	for _, f := range in.Fields.All() {
 		for local, total := range f.Writes {
 			w.Deltas[local] = connectors.Delta{By: total.AsInt() - f.Before[local].AsInt()}
 		}
@@ -45,7 +45,7 @@ func deltaWrite(in *Intent) connectors.Write {
 // CanRepeat reports whether in is an ambiguous update from StartDeltas that the system still
 // recognizes.
 func CanRepeat(t *txn.Txn, system string, in *Intent) bool {
-	return in.Correlation != "" && in.Ambiguous() && len(in.Fields) > 0 &&
+	return in.Correlation != "" && in.Ambiguous() && in.Fields.Len() > 0 &&
 		t.Config.Systems[system].Capabilities.IdempotentDeltas && t.Now-in.CalledMillis < repeatWindow.Milliseconds()
 }
 

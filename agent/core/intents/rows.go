@@ -40,8 +40,8 @@ func Encode(e *table.Encoder, in *Intent) {
 	e.Text(13, in.Receipt.Revision)
 	e.Text(14, in.Receipt.Entry)
 	e.Bool(15, in.MayExist)
-	for _, name := range SortedFields(in.Fields) {
-		f, start := in.Fields[name], e.Begin(16)
+	for name, f := range in.Fields.All() {
+		start := e.Begin(16)
 		e.Text(1, string(name))
 		encodeValues(e, 2, f.Before)
 		encodeValues(e, 3, f.Writes)
@@ -92,11 +92,11 @@ func encodeVersion(e *table.Encoder, field protowire.Number, v *shadow.Version) 
 
 // Decode reverses Encode.
 func Decode(d *table.Decoder, b []byte) *Intent {
-	in := &Intent{Fields: map[crdt.Field]Field{}}
+	in := new(Intent)
 	m := readMessage(d, b, func(f table.Field) {
 		if f.Number == 16 {
 			name, field := decodeField(d, f.Bytes)
-			in.Fields[name] = field
+			in.Fields.Set(name, field)
 		}
 	})
 	in.ID, in.Kind, in.State, in.Record = model.IntentID(m[1].Uint), connectors.WriteKind(m[2].Uint), State(m[3].Uint), d.ID(m[4].Bytes)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/sorted"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/agent/store/table/tabletest"
 	"github.com/entente-sync/entente/connectors"
@@ -22,14 +23,14 @@ func TestRowsRoundTrip(t *testing.T) {
 		Receipt:    connectors.Receipt{Key: "13", Revision: "r2", Entry: "8"},
 		Collection: connectors.Worklogs, ContentDigest: "\xff", EntryVersion: op,
 		Entry: connectors.EntryInput{Key: "9", At: time.UnixMilli(99).UTC(), Body: "body", Internal: true, Seconds: 60, Name: "plan.txt", Bytes: 7},
-		Fields: map[crdt.Field]Field{
+		Fields: sorted.From(map[crdt.Field]Field{
 			"status": {},
 			"title": {
 				Before:  model.Tuple{"subject": value.Text("a"), "prefix": value.Null()},
 				Writes:  model.Tuple{"subject": value.Text("b")},
 				Version: shadow.Version{ID: op, Stamp: 5, Origin: crdt.Position{Epoch: 1, Offset: 2}},
 			},
-		},
+		}),
 	}
 	tabletest.Check(t, openIntents, in)
 	local := func(name string, v value.Value) *agentv1.LocalValue {

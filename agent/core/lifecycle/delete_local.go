@@ -136,8 +136,8 @@ func adoptCreatedValues(t *txn.Txn, rc *record.Context) error {
 	if err != nil || in == nil || in.Kind != connectors.WriteCreate || in.MayExist {
 		return err
 	}
-	for _, f := range intents.SortedFields(in.Fields) {
-		record.SetShadowField(t, rc, f, in.Fields[f].Writes, in.Fields[f].Version)
+	for f, w := range in.Fields.All() {
+		record.SetShadowField(t, rc, f, w.Writes, w.Version)
 	}
 	return nil
 }

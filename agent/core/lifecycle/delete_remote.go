@@ -177,7 +177,7 @@ func hasLosingLocalEdit(t *txn.Txn, rc *record.Context) (bool, error) {
 // local record after the remote delete.
 func changedSinceDelete(t *txn.Txn, rc *record.Context, life *crdt.Register) bool {
 	own := int64(0)
-	for _, f := range rc.Shadow.Fields { // order does not matter
+	for _, f := range rc.Shadow.Fields.All() {
 		own = max(own, f.WroteMillis)
 	}
 	for i := range rc.Rec.Comments() {
@@ -226,7 +226,8 @@ func applyDeletePolicy(t *txn.Txn, rc *record.Context, life *crdt.Register) erro
 	if err != nil {
 		return err
 	}
-	in.Kind, in.Fields = connectors.WriteUpdate, map[crdt.Field]intents.Field{crdt.FieldLifecycle: {Writes: writes, Version: version}}
+	in.Kind = connectors.WriteUpdate
+	in.Fields.Set(crdt.FieldLifecycle, intents.Field{Writes: writes, Version: version})
 	if policy.Delete {
 		if waits, err := deferDeleteIfReferenced(t, rc, life); err != nil || waits {
 			return err
@@ -261,7 +262,7 @@ func deferDeleteIfReferenced(t *txn.Txn, rc *record.Context, life *crdt.Register
 // RetryDelete repeats, with backoff, a delete that a system rejected with the given message. A foreign
 // key also protects a record from references that the agent does not know.
 func RetryDelete(t *txn.Txn, system string, in *intents.Intent, message string) error {
-	h := holds.Hold{System: system, Record: in.Record, Key: in.Key, Version: in.Fields[crdt.FieldLifecycle].Version.ID}
+	h := holds.Hold{System: system, Record: in.Record, Key: in.Key, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID}
 	return retryDelete(t, h, in.Attempts, "this system rejected the delete, probably because other records refer to it; it is retried: "+message)
 }
 
@@ -280,7 +281,7 @@ func keepDeletedRecord(t *txn.Txn, rc *record.Context, written model.Tuple) erro
 		locals := rc.Sys.Binding.Locals(f)
 		wrote := slices.ContainsFunc(locals, func(name string) bool { _, ok := written[name]; return ok })
 		if observed, complete := model.TupleOf(rc.Rec.Fields, locals); wrote && complete {
-			rc.Shadow.Fields[f] = shadow.Field{Observed: shadow.ValuesOf(observed)} // no version: resuming writes the pact's value
+			rc.Shadow.Fields.Set(f, shadow.Field{Observed: shadow.ValuesOf(observed)}) // no version: resuming writes the pact's value
 		}
 	}
 	record.SaveRevisionOnly(t, rc)
@@ -300,7 +301,7 @@ func hasDeleteComment(t *txn.Txn, rc *record.Context, life *crdt.Register) bool 
 // ConfirmDeleteWrite checks a write of the delete policy against the record, which still exists. A
 // write that did not happen is repeated. It returns the intent if that stays open.
 func ConfirmDeleteWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.Intent, error) {
-	writes := in.Fields[crdt.FieldLifecycle].Writes
+	writes := in.Fields.Get(crdt.FieldLifecycle).Writes
 	if in.Kind == connectors.WriteUpdate {
 		if err := intents.Delete(t, rc.System, in); err != nil {
 			return nil, err
@@ -333,7 +334,7 @@ func ConfirmOwnDelete(t *txn.Txn, system string, id crdt.RecordID) (bool, error)
 	if err := record.Transition(t, system, sh, shadow.OnLocalDelete); err != nil {
 		return true, err
 	}
-	t.AddJournalLine(t.Config.Systems[system].Binding.Pact(), id, journal.Line{Kind: journal.DeletedElsewhere, System: system, Op: in.Fields[crdt.FieldLifecycle].Version.ID})
+	t.AddJournalLine(t.Config.Systems[system].Binding.Pact(), id, journal.Line{Kind: journal.DeletedElsewhere, System: system, Op: in.Fields.Get(crdt.FieldLifecycle).Version.ID})
 	if err := intents.Delete(t, system, in); err != nil {
 		return true, err
 	}

@@ -181,7 +181,7 @@ func lostItems(rc *record.Context) bool {
 		field, ok := rc.Pact.Field(f)
 		return ok && field.Type == pact.TypeItems && slices.ContainsFunc(rc.Sys.Binding.Locals(f), func(local string) bool {
 			items, read := rc.Rec.Fields[local]
-			return read && items.Len() < rc.Shadow.Fields[f].Observed.Get(local).Len()
+			return read && items.Len() < rc.Shadow.Fields.Get(f).Observed.Get(local).Len()
 		})
 	})
 }
@@ -191,6 +191,6 @@ func lostItems(rc *record.Context) bool {
 func sameNaturalKey(rc *record.Context) bool {
 	return len(rc.Pact.Key) > 0 && !slices.ContainsFunc(rc.Pact.Key, func(f crdt.Field) bool {
 		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
-		return !complete || !rc.Shadow.Fields[f].Observed.Equal(observed)
+		return !complete || !rc.Shadow.Fields.Get(f).Observed.Equal(observed)
 	})
 }

@@ -97,7 +97,7 @@ func pause(t *txn.Txn, rc *record.Context, trigger shadow.Trigger) error {
 			if trigger == shadow.OnLeftScope {
 				return nil
 			}
-			delete(rc.Shadow.Fields, h.Field) // forces an initial sync if the record is undeleted
+			rc.Shadow.Fields.Delete(h.Field) // forces an initial sync if the record is undeleted
 		}
 		return holds.Close(t, h.System, h.Record, h.Field)
 	})

@@ -1,9 +1,6 @@
 package links
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
@@ -23,9 +20,9 @@ import (
 // Link creates a shadow and closes the holds that the two records had while unlinked. generation is
 // the agent's, or 0 if the fields must be recovered as after a lost store.
 func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
-	r := &shadow.Record{
-		ID: id, Key: key, Generation: generation, Binding: t.Config.Systems[system].Binding.Revision(), Fields: map[crdt.Field]shadow.Field{},
-	}
+	b := t.Config.Systems[system].Binding
+	r := &shadow.Record{ID: id, Key: key, Generation: generation, Binding: b.Revision()}
+	r.Fields.Grow(len(b.Fields()))
 	if _, _, err := shadow.DropUnlinked(t.Tx, system, key); err != nil {
 		return nil, err
 	}
@@ -158,7 +155,7 @@ func cleanUpAfterUnlink(t *txn.Txn, system string, sh *shadow.Record) error {
 	if err := intents.DropSuspended(t, system, sh.ID); err != nil {
 		return err
 	}
-	for _, f := range append(slices.Sorted(maps.Keys(sh.Fields)), "") {
+	for _, f := range append(sh.Fields.Keys(), "") {
 		if err := holds.Close(t, system, sh.ID, f); err != nil {
 			return err
 		}

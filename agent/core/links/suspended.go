@@ -1,9 +1,6 @@
 package links
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
@@ -26,7 +23,7 @@ func suspendLink(t *txn.Txn, system string, sh *shadow.Record) error {
 	if err != nil {
 		return err
 	}
-	for _, f := range slices.Sorted(maps.Keys(sh.Fields)) {
+	for f, field := range sh.Fields.All() {
 		h, _, err := holds.Load(t, system, sh.ID, f)
 		if err != nil {
 			return err
@@ -35,7 +32,7 @@ func suspendLink(t *txn.Txn, system string, sh *shadow.Record) error {
 			return err
 		}
 		if h.Code == holds.CodeCounterAmbiguous { // the only hold that a read would not open again
-			sh.Fields[f] = shadow.Field{Version: sh.Fields[f].Version}
+			sh.Fields.Set(f, shadow.Field{Version: field.Version})
 		}
 	}
 	t.ForgetShadow(system, sh.ID)
@@ -57,8 +54,8 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 	}
 	sh.Key, sh.Revision = key, ""
 	t.MarkShadowDirty(system, sh)
-	for _, f := range slices.Sorted(maps.Keys(sh.Fields)) {
-		if model.IsCounter(t.PactOf(system), f) && sh.Fields[f].Observed == "" {
+	for f, field := range sh.Fields.All() {
+		if model.IsCounter(t.PactOf(system), f) && field.Observed == "" {
 			if err := counters.HoldAmbiguous(t, &record.Context{System: system, Shadow: sh}, f, crdt.OpID{}); err != nil {
 				return nil, err
 			}
@@ -116,16 +113,16 @@ func ResetRecreatedShadow(t *txn.Txn, rc *record.Context, revived bool) error {
 	b := rc.Sys.Binding
 	for _, f := range b.Fields() {
 		observed, complete := model.TupleOf(rc.Rec.Fields, b.Locals(f))
-		was, written := rc.Shadow.Fields[f].Observed, in != nil && in.Fields[f].Writes != nil
+		was, written := rc.Shadow.Fields.Get(f).Observed, in != nil && in.Fields.Get(f).Writes != nil
 		if !complete || was == "" || was.Equal(observed) && !written {
 			continue
 		}
 		switch val, problem := b.Get(f, observed); {
 		case revived && !model.IsCounter(rc.Pact, f): // pipeline.reviveRecord emits it
 		case problem == nil && val.IsNull(), rc.Sys.OnInitialSync != "" && rc.Sys.OnInitialSync != model.InitialSyncNewest:
-			delete(rc.Shadow.Fields, f)
+			rc.Shadow.Fields.Delete(f)
 			if written {
-				delete(in.Fields, f)
+				in.Fields.Delete(f)
 				err = intents.Save(t, rc.System, in)
 			}
 		case model.IsCounter(rc.Pact, f):

@@ -37,7 +37,7 @@ const (
 // Detect counts a local edit of f if it is a reaction to the agent's write, and holds it if it is
 // part of a loop. The hold lasts until the field changes again or an operator resolves it.
 func Detect(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, when history.EditTime) (held bool, err error) {
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	if sh.WroteMillis == 0 {
 		return false, nil // the edit follows another edit, not a write
 	}

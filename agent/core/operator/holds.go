@@ -126,9 +126,9 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 		sh.KeySpace = ""
 		t.MarkShadowDirty(e.System, sh)
 	}
-	if f, ok := sh.Fields[e.Field]; ok && h.Outgoing {
+	if f, ok := sh.Fields.Lookup(e.Field); ok && h.Outgoing {
 		f.Observed = "" // capture the current value as an edit again
-		sh.Fields[e.Field] = f
+		sh.Fields.Set(e.Field, f)
 		t.MarkShadowDirty(e.System, sh)
 	}
 	return queue.EnqueueNow(t, e.System, queue.KeyItem(sh.Key))

@@ -27,7 +27,7 @@ func currentCheckpoint(t *txn.Txn, rc *record.Context) (*checkpoint.Checkpoint, 
 	mapped := rc.Sys.Binding.Fields()
 	c := checkpoint.New(history.LastMark(rc.Rec.History), len(mapped))
 	for _, f := range mapped {
-		sh := rc.Shadow.Fields[f]
+		sh := rc.Shadow.Fields.Get(f)
 		if _, element := f.ElementOf(); sh.Observed == "" || element && c.Len() >= checkpoint.MaxFields {
 			continue
 		}
@@ -61,7 +61,7 @@ type fieldState struct {
 }
 
 func stateOf(rc *record.Context, f crdt.Field) fieldState {
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	return fieldState{f, sh.Observed, sh.Version.ID}
 }
 
@@ -147,7 +147,7 @@ func listRespellings(rc *record.Context) []checkpoint.Respelling {
 		if !element {
 			continue
 		}
-		text, spellings := sets.DecodeElementValue(rc.Shadow.Fields[f].Observed.Get(string(f)))
+		text, spellings := sets.DecodeElementValue(rc.Shadow.Fields.Get(f).Observed.Get(string(f)))
 		for _, local := range spellings {
 			if r := (checkpoint.Respelling{Local: checkpoint.ShortHash(string(set) + "/" + local), Text: text}); local != text {
 				if size += len(r.Local) + len(r.Text); size > checkpoint.MaxRespelledBytes {
@@ -191,7 +191,7 @@ func needsCheckpoint(rc *record.Context, in *intents.Intent) bool {
 // historyExplains reports whether a rebuilt store can recover the shadow of f from the
 // system's history alone: the value is the agent's own write, and reads back as it was written.
 func historyExplains(t *txn.Txn, rc *record.Context, f crdt.Field, changed bool) (bool, error) {
-	locals, sh := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f]
+	locals, sh := rc.Sys.Binding.Locals(f), rc.Shadow.Fields.Get(f)
 	if !history.Covers(&rc.Sys.Capabilities, locals) {
 		return false, nil
 	}

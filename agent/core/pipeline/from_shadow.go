@@ -47,10 +47,10 @@ func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors
 	if err != nil || len(outdated) == 0 {
 		return false, err
 	}
-	in := &intents.Intent{Kind: connectors.WriteUpdate, Record: id, Key: key, Revision: sh.Revision, Mark: sh.HistoryID, Fields: map[crdt.Field]intents.Field{}}
+	in := &intents.Intent{Kind: connectors.WriteUpdate, Record: id, Key: key, Revision: sh.Revision, Mark: sh.HistoryID}
 	update := connectors.Write{Kind: connectors.WriteUpdate, Key: key, IfRevision: sh.Revision, Fields: model.Tuple{}}
 	for _, f := range outdated {
-		rc.Rec.Fields = sh.Fields[f].Observed.Tuple()
+		rc.Rec.Fields = sh.Fields.Get(f).Observed.Tuple()
 		w, ok, err := fields.KindOf(rc.Pact, f).Plan(t, rc, f)
 		if err != nil || !ok {
 			return false, err
@@ -60,11 +60,11 @@ func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors
 				return false, nil
 			}
 		}
-		in.Fields[f] = w
+		in.Fields.Set(f, w)
 		maps.Copy(update.Fields, w.Writes)
 	}
 	for _, f := range outdated { // last, because a read would count the changes again
-		if stopped, err := fields.ApplyIncomingBrake(t, rc, f, in.Fields[f].Version.ID); err != nil || stopped {
+		if stopped, err := fields.ApplyIncomingBrake(t, rc, f, in.Fields.Get(f).Version.ID); err != nil || stopped {
 			return false, err
 		}
 	}
@@ -102,7 +102,7 @@ func isSettled(t *txn.Txn, rc *record.Context) (bool, error) {
 // lacksSyncedField reports whether a read lacks a mapped field that has values in the shadow.
 func lacksSyncedField(rc *record.Context) bool {
 	return slices.ContainsFunc(rc.Sys.Binding.Fields(), func(f crdt.Field) bool {
-		return !model.HasAll(rc.Rec.Fields, rc.Sys.Binding.Locals(f)) && rc.Shadow.Fields[f].Observed != ""
+		return !model.HasAll(rc.Rec.Fields, rc.Sys.Binding.Locals(f)) && rc.Shadow.Fields.Get(f).Observed != ""
 	})
 }
 
@@ -115,14 +115,14 @@ func listOutdated(t *txn.Txn, rc *record.Context) (outdated []crdt.Field, err er
 		if err != nil {
 			return nil, err
 		}
-		if id.IsZero() || id == rc.Shadow.Fields[f].Version.ID || !rc.Sys.Binding.Receives(f) {
+		if id.IsZero() || id == rc.Shadow.Fields.Get(f).Version.ID || !rc.Sys.Binding.Receives(f) {
 			continue
 		}
 		want, err := t.DesiredRegister(rc.Key(f))
 		if err != nil {
 			return nil, err
 		}
-		sh := rc.Shadow.Fields[f]
+		sh := rc.Shadow.Fields.Get(f)
 		size += len(sh.Observed) + len(want.Op.Value)
 		if sh.Observed == "" || sh.Debounce != nil || size > maxFromShadowBytes || !isSelfContained(rc, f) {
 			return nil, nil

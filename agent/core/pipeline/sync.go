@@ -22,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/sorted"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -217,7 +218,7 @@ func confirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.
 			return nil, err
 		}
 	}
-	for _, f := range intents.SortedFields(in.Fields) {
+	for f := range in.Fields.All() {
 		if err := fields.KindOf(rc.Pact, f).Confirm(t, rc, f, in); err != nil {
 			return nil, err
 		}
@@ -287,19 +288,17 @@ func applyRemoteChanges(t *txn.Txn, rc *record.Context, reentered bool) error {
 // writeFields adopts the versions that the record already has, and starts or schedules one update
 // for the other fields. It reports whether there were any.
 func writeFields(t *txn.Txn, rc *record.Context) (outdated bool, err error) {
-	var planned map[crdt.Field]intents.Field
+	var planned sorted.Map[crdt.Field, intents.Field]
 	for _, f := range rc.Sys.Binding.Fields() {
 		w, ok, err := fields.KindOf(rc.Pact, f).Plan(t, rc, f)
-		switch {
-		case err != nil:
+		if err != nil {
 			return false, err
-		case ok && planned == nil:
-			planned = map[crdt.Field]intents.Field{f: w}
-		case ok && !rc.Shadow.SplitWrites:
-			planned[f] = w
+		}
+		if ok && (planned.Len() == 0 || !rc.Shadow.SplitWrites) {
+			planned.Set(f, w)
 		}
 	}
-	if planned == nil {
+	if planned.Len() == 0 {
 		if rc.Shadow.SplitWrites {
 			rc.Shadow.SplitWrites = false
 			t.MarkShadowDirty(rc.System, rc.Shadow)
@@ -314,8 +313,8 @@ func writeFields(t *txn.Txn, rc *record.Context) (outdated bool, err error) {
 		return true, intents.StartDeltas(t, rc.System, rc.Attempts, in)
 	}
 	w := connectors.Write{Kind: connectors.WriteUpdate, Key: rc.Rec.Key, Fields: model.Tuple{}}
-	for _, f := range intents.SortedFields(in.Fields) {
-		maps.Copy(w.Fields, in.Fields[f].Writes)
+	for _, field := range in.Fields.All() {
+		maps.Copy(w.Fields, field.Writes)
 	}
 	if rc.Sys.Capabilities.Conditional {
 		w.IfRevision = rc.Rec.Revision

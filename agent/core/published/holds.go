@@ -28,7 +28,7 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 	var held []holds.Hold
 	for _, h := range all {
 		// If the shadow has the version, the value arrived, and the hold is about a later side effect.
-		if _, known := p.Field(h.Field); known && h.IsUnapplied() && fields.KindOf(p, h.Field).Versioned() && sh.Fields[h.Field].Version.ID != h.Version {
+		if _, known := p.Field(h.Field); known && h.IsUnapplied() && fields.KindOf(p, h.Field).Versioned() && sh.Fields.Get(h.Field).Version.ID != h.Version {
 			held = append(held, h)
 		}
 	}
@@ -57,7 +57,7 @@ func UpdateHolds(t *txn.Txn, rc *record.Context) error {
 	versions := map[string]value.Value{}
 	for i := range rc.Pact.Fields {
 		f := rc.Pact.Fields[i].Name
-		if old := heldVersion(report, f); old != "" && old != rc.Shadow.Fields[f].Version.ID.String() {
+		if old := heldVersion(report, f); old != "" && old != rc.Shadow.Fields.Get(f).Version.ID.String() {
 			versions[string(f)] = value.Text(old)
 		}
 	}

@@ -1,7 +1,6 @@
 package record
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/brakes"
@@ -24,8 +23,8 @@ func HoldLocalEdit(t *txn.Txn, rc *Context, f crdt.Field, code, message string, 
 
 // HoldProblem is like [HoldLocalEdit], for an edit that the binding cannot convert.
 func HoldProblem(t *txn.Txn, rc *Context, f crdt.Field, p *model.Problem) error {
-	if _, known := rc.Shadow.Fields[f]; !known && f.IsPart() { // without a shadow, the hold would outlive the element
-		rc.Shadow.Fields[f] = shadow.Field{}
+	if known := rc.Shadow.Fields.Has(f); !known && f.IsPart() { // without a shadow, the hold would outlive the element
+		rc.Shadow.Fields.Set(f, shadow.Field{})
 		t.MarkShadowDirty(rc.System, rc.Shadow)
 	}
 	h := rc.OutgoingHold(p.Code, p.Message)
@@ -35,7 +34,7 @@ func HoldProblem(t *txn.Txn, rc *Context, f crdt.Field, p *model.Problem) error 
 
 // ForEachRecordHold calls fn for each hold of a record.
 func ForEachRecordHold(t *txn.Txn, rc *Context, fn func(*holds.Hold) error) error {
-	names := slices.AppendSeq([]crdt.Field{""}, maps.Keys(rc.Shadow.Fields))
+	names := append([]crdt.Field{""}, rc.Shadow.Fields.Keys()...)
 	names = append(names, rc.Sys.Binding.Fields()...)
 	slices.Sort(names)
 	for _, f := range slices.Compact(names) {

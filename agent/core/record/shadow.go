@@ -23,13 +23,13 @@ func Transition(t *txn.Txn, system string, sh *shadow.Record, trigger shadow.Tri
 
 // SetShadowField records that the observed local values represent version.
 func SetShadowField(t *txn.Txn, rc *Context, f crdt.Field, observed model.Tuple, version shadow.Version) {
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	if version.ID != sh.Version.ID {
 		sh.Transition = nil
 	}
 	sh.Debounce = nil
 	sh.Observed, sh.Version = shadow.ValuesOf(observed), version
-	rc.Shadow.Fields[f] = sh
+	rc.Shadow.Fields.Set(f, sh)
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 }
 
@@ -39,7 +39,7 @@ func AdoptRegister(t *txn.Txn, rc *Context, f crdt.Field, observed model.Tuple, 
 	if err != nil {
 		return err
 	}
-	if rc.Shadow.Fields[f].Version.ID != version.ID {
+	if rc.Shadow.Fields.Get(f).Version.ID != version.ID {
 		rc.JournalField(t, f, journal.Unchanged, version.ID, "")
 	}
 	SetShadowField(t, rc, f, observed, version)
@@ -97,7 +97,7 @@ func IsOlderThanShadow(rc *Context) bool {
 
 // DiffersFromShadow reports whether any mapped field differs from its shadow.
 func DiffersFromShadow(rc *Context) bool {
-	for f, old := range rc.Shadow.Fields { // order does not matter
+	for f, old := range rc.Shadow.Fields.All() {
 		if old.Observed == "" {
 			continue
 		}

@@ -94,7 +94,7 @@ func findReference(t *txn.Txn, referrer, target place) (none place, err error) {
 	}
 	for _, r := range mappedRefs(t, p, referrer.system) {
 		h, _, err := holds.Load(t, referrer.system, sh.ID, r.field.Name) // the shadow lacks a held edit
-		if err != nil || h.Outgoing || slices.Contains(orderedTargets(t, referrer.system, r, sh.Fields[r.field.Name].Observed.Tuple()), target) {
+		if err != nil || h.Outgoing || slices.Contains(orderedTargets(t, referrer.system, r, sh.Fields.Get(r.field.Name).Observed.Tuple()), target) {
 			return localPlace(referrer.system, sh.Key), err
 		}
 	}

@@ -292,7 +292,7 @@ func HoldUnmappableEdit(t *txn.Txn, rc *record.Context, f crdt.Field, p *model.P
 	if err != nil {
 		return err
 	}
-	seen := rc.Shadow.Fields[f].Version
+	seen := rc.Shadow.Fields.Get(f).Version
 	if want.IsZero() || want.Op.ID() == seen.ID || txn.IsOlderThan(&want, seen.Stamp, seen.ID.Author) {
 		if previous, ok := txn.ReadableValue(t, rc.Pact, &want); ok && !previous.IsNull() && !f.IsPart() {
 			return record.HoldLocalEdit(t, rc, f, p.Code, p.Message+", so the other sites still have the previous reference", false)

@@ -1,8 +1,6 @@
 package txn
 
 import (
-	"maps"
-
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -81,7 +79,7 @@ func (t *Txn) LoadShadow(system string, id crdt.RecordID) (*shadow.Record, error
 	if t.parent != nil { // the parent stores its shadows only at its end
 		if c := t.parent.shadows.find(at); c != nil && c.dirty {
 			r := *c.record
-			r.Fields = maps.Clone(r.Fields)
+			r.Fields = r.Fields.Clone()
 			return t.shadows.set(system, &r).record, nil
 		}
 	}

@@ -12,15 +12,16 @@ import (
 func TestForkHasItsOwnCopyOfUnsavedShadow(t *testing.T) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		step := New(tx, nil, 0)
-		sh := &shadow.Record{ID: crdt.RecordID{1}, Key: "12", Fields: map[crdt.Field]shadow.Field{"title": {Reverts: 1}}}
+		sh := &shadow.Record{ID: crdt.RecordID{1}, Key: "12"}
+		sh.Fields.Set("title", shadow.Field{Reverts: 1})
 		if err := step.LinkShadow("tracker", sh); err != nil {
 			return err
 		}
 		forked, err := step.ForkDryRun().LoadShadow("tracker", sh.ID)
-		if err != nil || forked == nil || forked.Fields["title"].Reverts != 1 {
+		if err != nil || forked == nil || forked.Fields.Get("title").Reverts != 1 {
 			t.Fatalf("the fork loaded %+v, %v", forked, err)
 		}
-		if delete(forked.Fields, "title"); len(sh.Fields) != 1 {
+		if forked.Fields.Delete("title"); sh.Fields.Len() != 1 {
 			t.Error("the fork changed the step's shadow")
 		}
 		return nil

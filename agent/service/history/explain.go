@@ -240,7 +240,7 @@ func hasUnidentifiedPerson(tx store.Tx, p *pact.Pact, system *service.System, ke
 	if !linked {
 		return false, nil
 	}
-	observed := sh.Fields[key.Field].Observed.Tuple()
+	observed := sh.Fields.Get(key.Field).Observed.Tuple()
 	isSet := slices.ContainsFunc(b.Locals(key.Field), func(name string) bool { return !model.TrimTextValue(observed[name]).IsNull() })
 	v, problem := b.Get(key.Field, observed)
 	return isSet && v.IsNull() && (problem == nil || problem.SendEmpty), nil
@@ -258,7 +258,7 @@ func compareShadow(tx store.Tx, t *timeline, system *service.System, key crdt.Ke
 	anyPresent, allCurrent := false, true
 	for i := range t.current {
 		op := &t.current[i].Op
-		synced := sh.Fields[op.Key.Field].Version.ID
+		synced := sh.Fields.Get(op.Key.Field).Version.ID
 		present, current := !synced.IsZero(), synced == op.ID()
 		switch field.Shape {
 		case adminv1.ExplainFieldResponse_SHAPE_COLLECTION:
@@ -267,7 +267,7 @@ func compareShadow(tx store.Tx, t *timeline, system *service.System, key crdt.Ke
 			}
 			current = present
 		case adminv1.ExplainFieldResponse_SHAPE_COUNTER:
-			n, _ := system.Binding().Get(key.Field, sh.Fields[key.Field].Observed.Tuple())
+			n, _ := system.Binding().Get(key.Field, sh.Fields.Get(key.Field).Observed.Tuple())
 			present, current = !n.IsNull(), field.CounterTotal != nil && n.AsInt() == *field.CounterTotal
 		}
 		anyPresent, allCurrent = anyPresent || present, allCurrent && current

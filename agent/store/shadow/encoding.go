@@ -1,8 +1,6 @@
 package shadow
 
 import (
-	"slices"
-
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/entente-sync/entente/agent/store/table"
@@ -29,14 +27,9 @@ func encodeRecord(e *table.Encoder, r *Record) {
 	e.Uint(12, uint64(r.Binding))
 	e.Text(13, r.KeySpace)
 	e.Uint(14, uint64(r.FieldSerial))
-	names := make([]crdt.Field, 0, 32)
-	for name := range r.Fields {
-		names = append(names, name)
-	}
-	slices.Sort(names)
 	var previous Version
-	for _, name := range names {
-		f, start := r.Fields[name], e.Begin(15)
+	for name, f := range r.Fields.All() {
+		start := e.Begin(15)
 		encodeField(e, name, &f, &previous)
 		e.End(start)
 	}
@@ -47,7 +40,8 @@ func encodeRecord(e *table.Encoder, r *Record) {
 }
 
 func decodeRecord(d *table.Decoder, b []byte) *Record {
-	r := &Record{Fields: map[crdt.Field]Field{}}
+	r := new(Record)
+	r.Fields.Grow(d.Count(b, 15))
 	var previous Version
 	for m := range d.Fields(b) {
 		switch m.Number {
@@ -83,7 +77,7 @@ func decodeRecord(d *table.Decoder, b []byte) *Record {
 			r.FieldSerial = int(m.Uint)
 		case 15:
 			name, f := decodeField(d, m.Bytes, &previous)
-			r.Fields[name] = f
+			r.Fields.Set(name, f)
 		case 16:
 			r.Partial = protowire.DecodeBool(m.Uint)
 		case 17:
@@ -134,7 +128,7 @@ func decodeField(d *table.Decoder, b []byte, previous *Version) (name crdt.Field
 	for m := range d.Fields(b) {
 		switch m.Number {
 		case 1:
-			name = crdt.Field(m.Bytes)
+			name = d.Name(m.Bytes)
 		case 2:
 			f.Observed = Values(m.Bytes)
 		case 3:
@@ -163,12 +157,13 @@ func decodeField(d *table.Decoder, b []byte, previous *Version) (name crdt.Field
 
 // mergeVersion sets those parts of v that the message b has.
 func mergeVersion(d *table.Decoder, b []byte, v *Version) {
+	var site, agent []byte
 	for m := range d.Fields(b) {
 		switch m.Number {
 		case 1:
-			v.ID.Author.Site = crdt.Site(m.Bytes)
+			site = m.Bytes
 		case 2:
-			v.ID.Author.Agent = crdt.AgentName(m.Bytes)
+			agent = m.Bytes
 		case 3:
 			v.ID.Author.Incarnation = m.Uint
 		case 4:
@@ -180,5 +175,8 @@ func mergeVersion(d *table.Decoder, b []byte, v *Version) {
 		case 7:
 			v.Origin.Offset = crdt.Offset(m.Uint)
 		}
+	}
+	if site != nil || agent != nil {
+		v.ID.Author = d.Author(site, agent, v.ID.Author.Incarnation)
 	}
 }

@@ -2,6 +2,7 @@ package shadow
 
 import (
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/sorted"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -89,7 +90,7 @@ type Record struct {
 	FieldSerial int
 	// Carrier is the record whose register has the amendment to this record's checkpoint, or zero.
 	Carrier crdt.RecordID
-	Fields  map[crdt.Field]Field
+	Fields  sorted.Map[crdt.Field, Field]
 }
 
 // Get returns the shadow of a record in one system.

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table/tabletest"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/sorted"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -20,7 +21,7 @@ import (
 func sample() *Record {
 	return &Record{
 		ID: crdt.RecordID{1, 2}, Key: "12", Revision: "r1", HistoryID: "7", Updated: -5, Created: 8, Generation: 2, SplitWrites: true, Binding: 9, state: OutOfScope, Matched: true,
-		Fields: map[crdt.Field]Field{
+		Fields: sorted.From(map[crdt.Field]Field{
 			"title": {
 				Observed: ValuesOf(map[string]value.Value{"subject": value.Text("a"), "empty": value.Null()}),
 				Version: Version{
@@ -31,20 +32,20 @@ func sample() *Record {
 			},
 			"never": {},
 			"none":  {Observed: ValuesOf(map[string]value.Value{})},
-		},
+		}),
 	}
 }
 
 func TestRowsRoundTrip(t *testing.T) {
 	r := sample()
 	r.Number, r.KeySpace, r.FieldSerial, r.state = "INC12", "space", 3, DetachedOutOfScope
-	r.Fields["status"] = Field{
-		Transition: &Transition{Target: r.Fields["title"].Version.ID, Visited: []value.Value{value.Text("new")}, Via: value.Int(2)},
+	r.Fields.Set("status", Field{
+		Transition: &Transition{Target: r.Fields.Get("title").Version.ID, Visited: []value.Value{value.Text("new")}, Via: value.Int(2)},
 		Debounce:   &Debounce{Digest: "\xff", SeenMillis: 3, BeforeMillis: 1, UpdatedMillis: 2},
 		Reverts:    1,
-	}
-	r.Fields["with the same source"] = Field{Version: r.Fields["title"].Version}
-	r.Fields["without a source"] = Field{Version: Version{Stamp: 1}}
+	})
+	r.Fields.Set("with the same source", Field{Version: r.Fields.Get("title").Version})
+	r.Fields.Set("without a source", Field{Version: Version{Stamp: 1}})
 	tabletest.Check(t, records, r)
 	tabletest.Check(t, links, link{record: r.ID, inactive: true})
 	tabletest.Check(t, entryLinks, EntryLink{
@@ -55,7 +56,7 @@ func TestRowsRoundTrip(t *testing.T) {
 func TestRowsMatchSchema(t *testing.T) {
 	r := sample()
 	r.Number, r.KeySpace, r.FieldSerial, r.Partial = "INC12", "space", 3, true
-	r.Fields["url"] = Field{Version: r.Fields["title"].Version, Reverts: 1}
+	r.Fields.Set("url", Field{Version: r.Fields.Get("title").Version, Reverts: 1})
 	tabletest.CheckSchema(t, records, r, table.Shadows, &agentv1.Shadow{
 		Record: r.ID[:], Key: "12", Number: "INC12", Revision: "r1", HistoryId: "7", UpdatedMillis: -5, CreatedMillis: 8, Generation: 2,
 		State: uint32(OutOfScope), Matched: true, SplitWrites: true, Binding: 9, KeySpace: "space", FieldSerial: 3, Partial: true,

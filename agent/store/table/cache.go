@@ -124,7 +124,7 @@ func (c *Cell[R]) verify() error {
 			return err
 		}
 		defer encoders.Put(e)
-		if bytes.Equal(e.b, stored) {
+		if bytes.Equal(e.row(), stored) {
 			return nil
 		}
 	}

@@ -95,8 +95,9 @@ func (c *Cell[R]) write(tx store.Tx, key []byte) error {
 		return err
 	}
 	defer encoders.Put(e)
-	c.size = len(e.b)
-	return tx.Set(key, e.b)
+	encoded := e.row()
+	c.size = len(encoded)
+	return tx.Set(key, encoded)
 }
 
 // bufferOf returns the Buffer that keeps the rows of t, or nil.

@@ -104,6 +104,9 @@ func (d *Decoder) Author(site, agent []byte, incarnation uint64) crdt.Author {
 	return d.names.Author(site, agent, incarnation)
 }
 
+// Name returns the name of a field or register. It does not keep b.
+func (d *Decoder) Name(b []byte) crdt.Field { return d.names.Field(b) }
+
 // Position reverses EncodePosition.
 func (*Decoder) Position(m *agentv1.Position) crdt.Position {
 	return crdt.Position{Epoch: crdt.Epoch(m.GetEpoch()), Offset: crdt.Offset(m.GetOffset())}

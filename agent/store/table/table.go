@@ -100,9 +100,8 @@ func (t *Table[R]) decodeStored(b []byte, ok bool, err error) (row R, size int, 
 // marshal encodes a row. The caller returns the Encoder to its pool.
 func (t *Table[R]) marshal(row R) (*Encoder, error) {
 	e := encoders.Get().(*Encoder)
-	e.b, e.err = e.b[:0], nil
+	e.beginRow()
 	t.encode(e, row)
-	e.End(0)
 	return e, t.wrap(e.err)
 }
 
@@ -158,10 +157,11 @@ func (r Row[R]) Write(tx store.Tx, row R) (size int, err error) {
 		return 0, err
 	}
 	defer encoders.Put(e)
+	encoded := e.row()
 	if b, ok := tx.(*Buffer); ok {
-		return len(e.b), b.Set(r.key.bytes(), e.b)
+		return len(encoded), b.Set(r.key.bytes(), encoded)
 	}
-	return len(e.b), tx.Set(r.Key(), e.b)
+	return len(encoded), tx.Set(r.Key(), encoded)
 }
 
 // Delete deletes the row, if it exists.

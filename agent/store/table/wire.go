@@ -51,17 +51,26 @@ type Encoder struct {
 	err error
 }
 
+// appendHeader appends a tag and the varint that follows it.
+func appendHeader(b []byte, field protowire.Number, typ protowire.Type, v uint64) []byte {
+	tag := protowire.EncodeTag(field, typ)
+	if tag|v < 0x80 { // most have one byte each
+		return append(b, byte(tag), byte(v))
+	}
+	return binary.AppendUvarint(binary.AppendUvarint(b, tag), v)
+}
+
 // Uint writes a varint field.
 func (e *Encoder) Uint(field protowire.Number, v uint64) {
 	if v != 0 {
-		e.b = protowire.AppendVarint(protowire.AppendTag(e.b, field, protowire.VarintType), v)
+		e.b = appendHeader(e.b, field, protowire.VarintType, v)
 	}
 }
 
 // Fixed64 writes a fixed64 field.
 func (e *Encoder) Fixed64(field protowire.Number, v uint64) {
 	if v != 0 {
-		e.b = protowire.AppendFixed64(protowire.AppendTag(e.b, field, protowire.Fixed64Type), v)
+		e.b = binary.LittleEndian.AppendUint64(binary.AppendUvarint(e.b, protowire.EncodeTag(field, protowire.Fixed64Type)), v)
 	}
 }
 
@@ -71,14 +80,14 @@ func (e *Encoder) Bool(field protowire.Number, v bool) { e.Uint(field, protowire
 // Bytes writes a bytes field.
 func (e *Encoder) Bytes(field protowire.Number, v []byte) {
 	if len(v) > 0 {
-		e.b = protowire.AppendBytes(protowire.AppendTag(e.b, field, protowire.BytesType), v)
+		e.b = append(appendHeader(e.b, field, protowire.BytesType, uint64(len(v))), v...)
 	}
 }
 
 // Text writes a string field.
 func (e *Encoder) Text(field protowire.Number, v string) {
 	if v != "" {
-		e.b = protowire.AppendString(protowire.AppendTag(e.b, field, protowire.BytesType), v)
+		e.b = append(appendHeader(e.b, field, protowire.BytesType, uint64(len(v))), v...)
 	}
 }
 
@@ -105,14 +114,33 @@ func (e *Encoder) Merge(m proto.Message) {
 
 // Begin starts a message field, whose own fields follow until End is called with the result.
 func (e *Encoder) Begin(field protowire.Number) (start int) {
-	e.b = protowire.AppendTag(e.b, field, protowire.BytesType)
+	e.b = appendHeader(e.b, field, protowire.BytesType, 0) // End sets the length
 	return len(e.b)
 }
 
 // End ends a message field.
 func (e *Encoder) End(start int) {
+	n := len(e.b) - start
+	if n < 0x80 {
+		e.b[start-1] = byte(n)
+		return
+	}
 	var size [binary.MaxVarintLen64]byte
-	e.b = slices.Insert(e.b, start, protowire.AppendVarint(size[:0], uint64(len(e.b)-start))...)
+	e.b = slices.Replace(e.b, start-1, start, binary.AppendUvarint(size[:0], uint64(n))...)
+}
+
+// lengthBytesMax is the room that beginRow leaves for the length of a row.
+const lengthBytesMax = binary.MaxVarintLen64
+
+// beginRow empties e.
+func (e *Encoder) beginRow() { e.b, e.err = append(e.b[:0], make([]byte, lengthBytesMax)...), nil }
+
+// row returns the fields since beginRow, preceded by their length. It is valid until e is reused.
+func (e *Encoder) row() []byte {
+	n := uint64(len(e.b) - lengthBytesMax)
+	row := e.b[lengthBytesMax-protowire.SizeVarint(n):]
+	binary.PutUvarint(row, n)
+	return row
 }
 
 // Field is one field of an encoded message.
@@ -136,6 +164,16 @@ func (d *Decoder) Fields(b []byte) iter.Seq[Field] {
 			}
 		}
 	}
+}
+
+// Count returns how often a field occurs in an encoded message.
+func (d *Decoder) Count(b []byte, field protowire.Number) (n int) {
+	for f := range d.Fields(b) {
+		if f.Number == field {
+			n++
+		}
+	}
+	return n
 }
 
 // consumeField returns the first field in b and its length, which is negative if it is invalid.

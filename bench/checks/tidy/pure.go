@@ -11,7 +11,7 @@ import (
 func PurePackages() []string {
 	return []string{
 		"crdt", "proto/pact", "proto/quota", "proto/ledger", "proto/identity",
-		"agent/keyring", "agent/core", "agent/store/table", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/binding", "agent/threeway", "agent/notemark",
+		"agent/keyring", "agent/core", "agent/store/table", "agent/store/sorted", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/binding", "agent/threeway", "agent/notemark",
 		"hub/state", "hub/command",
 	}
 }

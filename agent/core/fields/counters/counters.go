@@ -8,7 +8,6 @@ package counters
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
@@ -107,9 +106,9 @@ func Lags(t *txn.Txn, rc *record.Context, f crdt.Field, c *State, observed model
 
 // HoldAmbiguous holds a number until an operator confirms or discards it.
 func HoldAmbiguous(t *txn.Txn, rc *record.Context, f crdt.Field, version crdt.OpID) error {
-	sh := rc.Shadow.Fields[f]
+	sh := rc.Shadow.Fields.Get(f)
 	sh.Version.ID = cmp.Or(sh.Version.ID, version)
-	rc.Shadow.Fields[f] = sh
+	rc.Shadow.Fields.Set(f, sh)
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 	return record.HoldLocalEdit(t, rc, f, holds.CodeCounterAmbiguous,
 		"it is unknown which changes this number includes; correct it and retry the hold to make it the new total, or skip the hold to use the pact's total", false)
@@ -148,14 +147,14 @@ func SeparateDeltas(rc *record.Context, in *intents.Intent) bool {
 	if !caps.IdempotentDeltas {
 		return false
 	}
-	others := maps.Clone(in.Fields)
-	maps.DeleteFunc(others, func(f crdt.Field, _ intents.Field) bool {
+	others := in.Fields.Clone()
+	others.DeleteFunc(func(f crdt.Field, _ intents.Field) bool {
 		return model.IsCounter(rc.Pact, f) && slices.Contains(caps.Deltas, rc.Sys.Binding.Locals(f)[0])
 	})
-	if len(others) > 0 {
+	if others.Len() > 0 {
 		in.Fields = others
 	}
-	return len(others) == 0
+	return others.Len() == 0
 }
 
 // ShowsSum reports whether the local values of a counter are those that the binding writes for
@@ -194,7 +193,7 @@ func ReportNegative(t *txn.Txn, rc *record.Context) error {
 // the local number equaled their sum.
 func AddSeen(t *txn.Txn, rc *record.Context, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
 	c, problem, err := Load(t, rc.Pact, rc.Shadow.ID, f)
-	if err != nil || problem != nil || !c.Newest.IsZero() && !ShowsSum(rc, f, c.Sum, rc.Shadow.Fields[f].Observed.Tuple()) {
+	if err != nil || problem != nil || !c.Newest.IsZero() && !ShowsSum(rc, f, c.Sum, rc.Shadow.Fields.Get(f).Observed.Tuple()) {
 		return err
 	}
 	parts, err := t.PartRegisters(rc.Key(f))
@@ -252,7 +251,7 @@ func ResetShadows(t *txn.Txn, key crdt.Key, f crdt.Field) error {
 		if sh == nil {
 			continue
 		}
-		delete(sh.Fields, f)
+		sh.Fields.Delete(f)
 		t.MarkShadowDirty(system, sh)
 		if err := queue.EnqueueNow(t, system, queue.KeyItem(sh.Key)); err != nil {
 			return err
@@ -270,9 +269,9 @@ func DropFromCreates(t *txn.Txn, name crdt.Pact) error {
 			return err
 		}
 		for _, in := range open {
-			for _, f := range intents.SortedFields(in.Fields) {
+			for f := range in.Fields.All() {
 				if in.Kind == connectors.WriteCreate && model.IsCounter(t.PactOf(system), f) {
-					delete(in.Fields, f)
+					in.Fields.Delete(f)
 				}
 			}
 			if err := intents.Save(t, system, in); err != nil {

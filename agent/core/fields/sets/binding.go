@@ -142,10 +142,10 @@ func (b *expandedBinding) addShadowElements(rc *record.Context) {
 	if rc.Shadow == nil {
 		return
 	}
-	for _, f := range slices.Sorted(maps.Keys(rc.Shadow.Fields)) {
+	for f, field := range rc.Shadow.Fields.All() {
 		if e := b.ensureElement(f); e != nil {
 			e.set.synced = e.set.synced || !rc.Recreated
-			text, items := DecodeElementValue(rc.Shadow.Fields[f].Observed.Get(string(f)))
+			text, items := DecodeElementValue(field.Observed.Get(string(f)))
 			if e.oldItems = append(e.oldItems, items...); e.text == "" {
 				e.text = text
 			}

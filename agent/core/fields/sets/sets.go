@@ -112,11 +112,11 @@ func addIntentElements(t *txn.Txn, b *expandedBinding, rc *record.Context, id cr
 	if err != nil || in == nil {
 		return err
 	}
-	for _, f := range intents.SortedFields(in.Fields) {
+	for f, w := range in.Fields.All() {
 		if e := b.ensureElement(f); e != nil {
 			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
 			e.written = in.State == intents.StateDone || in.Kind == connectors.WriteCreate
-			if text, forms := DecodeElementValue(in.Fields[f].Writes[string(f)]); !e.present && len(forms) > 0 { // removed since
+			if text, forms := DecodeElementValue(w.Writes[string(f)]); !e.present && len(forms) > 0 { // removed since
 				e.text, e.localForm = text, forms[0]
 			} else if e.set.refs { // its target may have another key by now
 				e.oldItems = forms
