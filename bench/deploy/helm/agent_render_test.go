@@ -54,6 +54,7 @@ func TestAgentChartConfig(t *testing.T) {
 		"failover.enabled":                     "true",
 		"failover.alone":                       "false",
 		"webhooks.public_url":                  "https://entente.acme.example",
+		"hubs.east.credentials":                "/etc/entente/hubs/east",
 		"hub.proxy.password_file":              "/etc/entente/files/secret/proxy/password",
 		"connections.jira.ca":                  "/etc/entente/files/configMap/acme-ca/ca.crt",
 		"connections.jira.webhook.secret_file": "/etc/entente/files/secret/jira/webhook",
@@ -66,6 +67,11 @@ func TestAgentChartConfig(t *testing.T) {
 	for _, s := range settings {
 		if file, ok := strings.CutPrefix(fmt.Sprint(s.Value), "/etc/entente/files/"); ok && !strings.Contains(fmt.Sprint(pod), "path:"+file+"]") {
 			t.Errorf("the pod does not mount the file of %s", s.Key)
+		}
+	}
+	for _, want := range []string{"mountPath:/etc/entente/hubs/east name:hub-0 ", "name:hub-0 secret:map[defaultMode:288 secretName:acme-east]"} {
+		if !strings.Contains(fmt.Sprint(pod), want) {
+			t.Errorf("the pod lacks %q for the further hub", want)
 		}
 	}
 	for _, kind := range []string{"PodDisruptionBudget", "Ingress", "NetworkPolicy", "ServiceMonitor"} {
@@ -130,6 +136,7 @@ func TestAgentChartBadValues(t *testing.T) {
 		"replicas=3":                          {"replicas is more than 2", "2 for a standby"},
 		"replica=2":                           {"'replica' not allowed"},
 		"config.dir=/data":                    {"/config", "'dir' not allowed"},
+		"config.hubs.east.addresses={e:7443}": {"credentials.hubs.east is not set", "agent join TOKEN --name east"},
 		"log.level=loud":                      {"/log/level", "'debug'"},
 		tracker + "auth.secret_file=hunter2":  {"/config/connections/tracker/auth/secret_file", "want object"},
 		tracker + "options.vocabulary=dsk":    {"/config/connections/tracker/options/vocabulary", "'desk'"},

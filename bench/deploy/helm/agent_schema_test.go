@@ -27,6 +27,8 @@ func TestAgentChartSchema(t *testing.T) {
 	for _, key := range strings.Fields("apiVersion kind metadata dir credentials admin metrics bindings webhooks failover") {
 		delete(keys, key) // the chart sets them
 	}
+	furtherHub := keys["hubs"].(map[string]any)["additionalProperties"].(map[string]any)
+	delete(furtherHub["properties"].(map[string]any), "credentials")
 	// For these, templates/validate.yaml has errors with a remedy.
 	delete(file, "required")
 	delete(keys["hub"].(map[string]any), "required")

@@ -13,6 +13,9 @@ agentName: main
 credentials:
   # The Secret with the files that "entente agent init" wrote to data/credentials. Required.
   existingSecret: ""
+  # For each hub in config.hubs, the Secret with the files that "entente agent join" wrote to
+  # data/hubs/NAME/credentials, as in {east: acme-east}. A change restarts the pods.
+  hubs: {}
 
 # The keys of agent.yaml; see docs/reference/configuration.md. hub.addresses and one connection are
 # required. The chart sets metadata, dir, credentials, admin, metrics, bindings, webhooks and

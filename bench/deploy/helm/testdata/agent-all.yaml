@@ -1,7 +1,9 @@
 # Added to agent.yaml, this enables every part of the agent chart.
 replicas: 2
+credentials: {hubs: {east: acme-east}}
 config:
   spool_bytes: 2147483648
+  hubs: {east: {addresses: ["east.example:7443"]}}
   hub:
     proxy: {url: "http://proxy.example:3128", username: acme, password_file: {secretName: proxy, key: password}}
     websocket_ca: {configMapName: acme-ca, key: ca.crt}

@@ -1,5 +1,8 @@
 {{- $config := deepCopy .Values.config -}}
 {{- include "entente-agent.resolve" (dict "node" $config "files" dict) -}}
+{{- range $hub, $entry := $config.hubs -}}
+  {{- $_ := set $entry "credentials" (printf "/etc/entente/hubs/%s" $hub) -}}
+{{- end -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

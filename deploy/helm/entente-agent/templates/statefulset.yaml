@@ -1,4 +1,5 @@
 {{- $name := include "entente-agent.name" . -}}
+{{- $hubs := .Values.config.hubs | default dict | keys | sortAlpha -}}
 {{- $files := dict -}}
 {{- include "entente-agent.resolve" (dict "node" (deepCopy .Values.config) "files" $files) -}}
 apiVersion: apps/v1
@@ -98,6 +99,9 @@ spec:
             - {name: config, mountPath: /etc/entente/agent, readOnly: true}
             - {name: bindings, mountPath: /etc/entente/bindings, readOnly: true}
             - {name: credentials, mountPath: /etc/entente/credentials, readOnly: true}
+            {{- range $i, $hub := $hubs }}
+            - {name: hub-{{ $i }}, mountPath: /etc/entente/hubs/{{ $hub }}, readOnly: true}
+            {{- end }}
             {{- if $files }}
             - {name: files, mountPath: /etc/entente/files, readOnly: true}
             {{- end }}
@@ -108,6 +112,10 @@ spec:
           configMap: {name: {{ $name }}-bindings}
         - name: credentials
           secret: {secretName: {{ .Values.credentials.existingSecret | quote }}, defaultMode: 288} # 0440
+        {{- range $i, $hub := $hubs }}
+        - name: hub-{{ $i }}
+          secret: {secretName: {{ get $.Values.credentials.hubs $hub | quote }}, defaultMode: 288} # 0440
+        {{- end }}
         {{- if $files }}
         - name: files
           projected:

@@ -9,6 +9,11 @@
 {{- if not (dig "hub" "addresses" list $v.config) -}}
   {{- fail "config.hub.addresses is empty; copy the addresses from the agent.yaml that \"entente agent init\" wrote" -}}
 {{- end -}}
+{{- range $name, $_ := $v.config.hubs -}}
+  {{- if not (get $v.credentials.hubs $name) -}}
+    {{- fail (printf "credentials.hubs.%[1]s is not set; run \"entente agent join TOKEN --name %[1]s\", then \"kubectl create secret generic NAME --from-file=data/hubs/%[1]s/credentials\", and set it to NAME" $name) -}}
+  {{- end -}}
+{{- end -}}
 {{- if not $v.config.connections -}}
   {{- fail "config.connections is empty; add the connection to your system, as in the example in values.yaml" -}}
 {{- end -}}
