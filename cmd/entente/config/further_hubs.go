@@ -25,6 +25,8 @@ type FurtherHub struct {
 	Name string
 	credentials.Hub
 	Credentials *credentials.Credentials
+
+	provided string // the value of the key credentials
 }
 
 // CheckHubName returns an error unless a further hub may have the name.
@@ -48,10 +50,12 @@ func (in furtherHubFile) load(r *reader, name string) credentials.Hub {
 func (r *reader) furtherHubs(in *agentFile, first *credentials.Credentials, known []FurtherHub) (all []FurtherHub) {
 	for _, name := range sortedKeys(in.Hubs) {
 		entry, at, dir := in.Hubs[name], yamlfile.Join("/hubs", name), credentials.HubDir(r.path(in.Dir), name)
-		h := FurtherHub{Name: name, Hub: entry.load(r, name)}
+		h := FurtherHub{Name: name, Hub: entry.load(r, name), provided: entry.Credentials}
 		var err error
 		if i := slices.IndexFunc(known, func(k FurtherHub) bool { return k.Name == name }); i >= 0 {
-			h.Credentials = known[i].Credentials
+			if h.Credentials = known[i].Credentials; h.provided != known[i].provided {
+				r.failNeedsRestart(yamlfile.Join(at, "credentials"))
+			}
 		} else if entry.Credentials != "" {
 			h.Credentials, err = credentials.LoadProvided(dir, r.path(entry.Credentials))
 		} else {

@@ -36,7 +36,7 @@ func (l *AgentLoader) Load() (*Agent, error) {
 	fixed := in.fixedKeys(r)
 	for i, was := range l.fixed {
 		if fixed[i] != was {
-			r.doc.Fail("config.restart", was.at, "undo the change, or restart the agent", "cannot change while the agent runs")
+			r.failNeedsRestart(was.at)
 		}
 	}
 	if err := r.err(); err != nil {
@@ -60,6 +60,11 @@ func (l *AgentLoader) Changes() map[string]string {
 		}
 	}
 	return changes
+}
+
+// failNeedsRestart reports that a key has changed which only a start reads.
+func (r *reader) failNeedsRestart(at string) {
+	r.doc.Fail("config.restart", at, "undo the change, or restart the agent", "cannot change while the agent runs")
 }
 
 // fixedKey is a key that cannot change while the agent runs, with its value.
