@@ -14,7 +14,7 @@ import (
 )
 
 // SignOps signs the ops that the steps of a transaction have emitted. It must be called after the
-// last [Step] of every transaction. The proofs are then committed with their ops, so an op that is
+// last [Step] of every transaction, and may be called after each. The proofs are then committed with their ops, so an op that is
 // sent again has the same bytes. cache, which may be nil, receives the signatures. On an error the
 // caller must roll tx back.
 //

@@ -339,7 +339,7 @@ func (s *Service) ResolveHolds(ctx context.Context, req *adminv1.ResolveHoldsReq
 	case retry || lastRefusal.Temporary:
 		return nil, service.RefusalError(lastRefusal, "delete the record and try again, or close it and run: entente holds ack --code "+lastRefusal.Code)
 	}
-	return nil, adminrpc.Errorf(adminrpc.Refused, "hold.not_skippable", "holds of whole records cannot be skipped").
+	return nil, adminrpc.Errorf(adminrpc.Refused, "hold.not_skippable", "this hold is on a whole record, and cannot be skipped").
 		WithHint("fix the cause and retry the holds, or acknowledge them to stop the alerts")
 }
 

@@ -28,7 +28,7 @@ const (
 	HoldAction_HOLD_ACTION_UNSPECIFIED HoldAction = 0
 	// Try the held change again.
 	HoldAction_HOLD_ACTION_RETRY HoldAction = 1
-	// Give up the held change. Whole records cannot be skipped.
+	// Give up the held change. Most holds of whole records cannot be skipped.
 	HoldAction_HOLD_ACTION_SKIP HoldAction = 2
 	// Keep the hold but stop alerting.
 	HoldAction_HOLD_ACTION_ACK HoldAction = 3
@@ -954,7 +954,7 @@ type ResolveHoldsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Matched  uint32                 `protobuf:"varint,1,opt,name=matched,proto3" json:"matched,omitempty"`
 	Resolved uint32                 `protobuf:"varint,2,opt,name=resolved,proto3" json:"resolved,omitempty"`
-	// Holds of whole records cannot be skipped, and holds of merged records that still
+	// Most holds of whole records cannot be skipped, and holds of merged records that still
 	// exist cannot be retried.
 	Refused       uint32 `protobuf:"varint,3,opt,name=refused,proto3" json:"refused,omitempty"`
 	NextPageToken string `protobuf:"bytes,4,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
