@@ -72,6 +72,22 @@ func TestTruncationIsNotSentBack(t *testing.T) {
 	})
 }
 
+// The system had the whole text until the edit, which pushed its end over the limit.
+func TestInsertionIntoTextThatFitKeepsItsEnd(t *testing.T) {
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: title")
+	globex.loadBinding("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
+	a := acme.sys.Create("jane", fields("title", numbered(33)), time.Time{})
+	w.runUntilIdle()
+	b := globex.sys.Keys()[0]
+	globex.wantField(b, "title", numbered(33))
+
+	full := "URGENT: " + numbered(33)
+	globex.edit(b, "title", full[:200])
+	w.runUntilIdle()
+	acme.wantField(a, "title", full)
+	globex.wantField(b, "title", full[:200])
+}
+
 func TestTruncationIsNotSentBackAfterStoreLoss(t *testing.T) {
 	for _, word := range []string{"w0003", "three"} { // the second is an edit
 		t.Run(word, func(t *testing.T) {

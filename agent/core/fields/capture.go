@@ -151,8 +151,9 @@ type change struct {
 	problem *model.Problem  // set if Unmappable
 	want    crdt.Register   // the pact's version
 	late    *intents.Intent // set if LateWrite
-	// lossless means that the shadow's values convert to the value of want, so the system had all of it.
-	lossless bool
+	// wanted is the value of want, if that is readable.
+	wanted   value.Value
+	readable bool
 }
 
 // inspectChange gathers the facts about a field whose local values differ from its shadow.
@@ -166,15 +167,11 @@ func inspectChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 	if c.Hidden, err = addressHidden(t, rc, f, observed); err != nil {
 		return c, err
 	}
+	c.SameValue = c.HasValue && convertsTo(rc, f, sh.Observed.Tuple(), c.val)
 	if c.want, err = t.DesiredRegister(rc.Key(f)); err != nil {
 		return c, err
 	}
-	wanted, readable := txn.ReadableValue(t, rc.Pact, &c.want)
-	if c.HasValue {
-		if old, problem := b.Get(f, sh.Observed.Tuple()); problem == nil {
-			c.SameValue, c.lossless = old.Equal(c.val), readable && old.Equal(wanted)
-		}
-	}
+	c.wanted, c.readable = txn.ReadableValue(t, rc.Pact, &c.want)
 	if c.val, err = restoreTruncatedEnd(t, rc, f, observed, c.val); err != nil {
 		return c, err
 	}
@@ -182,7 +179,7 @@ func inspectChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 	c.LateWrite, c.FreeText, c.Echo = c.late != nil, isFreeText(rc, f), isEchoOfOwnWrite(t, rc, f, sh, observed)
 	// A user's unsubscribe is sent even if the pact has one, because an opt-in may already follow that.
 	repeats := c.HasValue && c.Sends && !c.LateWrite && !c.Echo && showsUnsubscribe(rc, f, observed)
-	c.EqualsPact = !repeats && readable && wanted.Equal(record.WithUnmappedParts(t, rc, f, c.val, &c.want))
+	c.EqualsPact = !repeats && c.readable && c.wanted.Equal(record.WithUnmappedParts(t, rc, f, c.val, &c.want))
 	return c, nil
 }
 
@@ -190,7 +187,7 @@ func inspectChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 // it cannot be merged into the pact's version, is part of a sync loop, or is stopped by the brake.
 func checkAndEmitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, c *change) error {
 	sh, when := rc.Shadow.Fields.Get(f), editTimeOf(rc, f, observed)
-	val, problem := mergeLossyEdit(t, rc, f, observed, c)
+	val, problem := mergeLossyEdit(rc, f, observed, c)
 	if problem != nil {
 		return holdOutgoing(t, rc, f, problem)
 	}

@@ -17,16 +17,15 @@ import (
 // mergeLossyEdit returns the pact value of an edit in a system that cannot represent the whole
 // value. It applies the edit to the shadow's version if that is still current. Otherwise it returns
 // c.val, the value mapped from the local fields alone.
-func mergeLossyEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, c *change) (value.Value, *model.Problem) {
-	sh, val, want := rc.Shadow.Fields.Get(f), c.val, &c.want
+//
+// The merge is needed even if the system had the whole value, because the edit may have pushed the end
+// of a text over the system's length limit.
+func mergeLossyEdit(rc *record.Context, f crdt.Field, observed model.Tuple, c *change) (value.Value, *model.Problem) {
+	sh, val, had := rc.Shadow.Fields.Get(f), c.val, c.wanted
 	if m, ok := rc.Sys.Binding.(model.Merger); ok && sh.Observed != "" && isConsent(rc, f) {
 		return m.Merge(f, value.Null(), sh.Observed.Tuple(), observed) // a cleared opt-out is an opt-in, whatever the pact has now
 	}
-	if c.lossless || hasUnmappedPerson(rc, f, observed) || sh.Observed == "" || want.Op.ID() != sh.Version.ID {
-		return val, nil
-	}
-	had, ok := txn.ReadableValue(t, rc.Pact, want)
-	if !ok {
+	if !c.readable || hasUnmappedPerson(rc, f, observed) || sh.Observed == "" || c.want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
 	if field, ok := rc.Pact.Field(f); ok && field.Type.HasParts() {
