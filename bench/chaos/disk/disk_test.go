@@ -124,6 +124,12 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	if dir := os.Getenv(garbageEnv); dir != "" {
+		if err := runGarbageSteps(dir, os.Args[1:]); err != nil {
+			panic(err)
+		}
+		return
+	}
 	if path := os.Getenv(mapEnv); path != "" {
 		at, err := strconv.Atoi(os.Args[1])
 		if err == nil {
