@@ -89,7 +89,7 @@ func describeWait(h *binding.Header, active *pact.Pact) string {
 		return fmt.Sprintf(codeWaiting+": %s is for version %d of pact %s, but version %d is active; the system starts when all members have accepted that version",
 			h.File(), h.PactVersion(), h.Pact(), active.Version)
 	}
-	return fmt.Sprintf(codeWaiting+": pact %s is not active (see entente pact show); if it has ended, remove %s, and otherwise the system starts with it", h.Pact(), h.File())
+	return fmt.Sprintf(codeWaiting+": pact %s is not active (see entente pact show); the system starts when it is, so remove %s only if the pact has ended", h.Pact(), h.File())
 }
 
 // stoppedSystem is a configured system that does not run.

@@ -3,8 +3,10 @@ package agent
 import (
 	"context"
 	"log/slog"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
 )
 
 // noticeLine is the log level and message for a kind of notice.
@@ -20,7 +22,7 @@ var noticeLines = map[effect.NoticeKind]noticeLine{
 	effect.NoticeInDoubt:      {slog.LevelWarn, "a write has an unknown result; checking the system before a retry"},
 	effect.NoticeLateWrite:    {slog.LevelWarn, "a write with an unknown result took effect late"},
 	effect.NoticeStaleStore:   {slog.LevelWarn, "the agent's store is older than its changes on the hub, as after a restore from backup"},
-	effect.NoticeNewEpoch:     {slog.LevelWarn, "the hub was restored from backup or lost its data"},
+	effect.NoticeNewEpoch:     {slog.LevelWarn, "the pact has moved to this hub, or the hub was restored from backup or lost its data"},
 	effect.NoticeBraked:       {slog.LevelWarn, "a brake engaged; see entente brakes"},
 	effect.NoticeSuperseded:   {slog.LevelWarn, "another copy of this agent has taken over"},
 	effect.NoticeUnsent:       {slog.LevelWarn, "a local edit was not sent, because the field is receive-only"},
@@ -48,6 +50,9 @@ func logNotice(log *slog.Logger, n effect.Notice) {
 		line = noticeLine{slog.LevelDebug, string(n.Kind)}
 	}
 	if n.Repeated { // a hostile peer must not be able to fill the log
+		line.level = slog.LevelDebug
+	}
+	if n.Kind == effect.NoticeHoldOpened && strings.HasPrefix(n.Code, model.BrakePrefix) { // NoticeBraked stands for all of them
 		line.level = slog.LevelDebug
 	}
 	if !log.Enabled(context.Background(), line.level) {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -56,10 +57,7 @@ func newHoldsList(use, short string) *cobra.Command {
 						dateTime(g.Oldest.Since), admin.RecordName(g.Oldest), g.Oldest.Message)
 				}
 				i := max(0, slices.IndexFunc(groups.items, waiting))
-				render.Next(t, groups.agents[i].command("holds show", "--code", groups.items[i].Code))
-				if code := groups.items[i].Code; code != "counter.negative" { // that hold closes by itself
-					fmt.Fprintln(t, "after fixing the cause:", groups.agents[i].command("holds retry", "--code", code))
-				}
+				writeNextSteps(t, groups.agents[i], groups.items[i])
 				return t.Flush()
 			})
 		},
@@ -67,6 +65,18 @@ func newHoldsList(use, short string) *cobra.Command {
 	render.AddExitCodeFlag(c, "a hold needs action")
 	agents.addFlags(c, "code")
 	return c
+}
+
+// writeNextSteps prints the commands that examine and resolve a group of holds.
+func writeNextSteps(w io.Writer, agent *client, g *adminv1.HoldGroup) {
+	if kind, ok := strings.CutPrefix(g.Code, model.BrakePrefix); ok && g.Waiting > 0 { // a retry would leave the brake engaged
+		render.Next(w, agent.command("brakes show", g.System, kind))
+		return
+	}
+	render.Next(w, agent.command("holds show", "--code", g.Code))
+	if g.Code != "counter.negative" { // that hold closes by itself
+		fmt.Fprintln(w, "after fixing the cause:", agent.command("holds retry", "--code", g.Code))
+	}
 }
 
 func addHoldFilterFlags(c *cobra.Command, f *adminv1.HoldFilter) {

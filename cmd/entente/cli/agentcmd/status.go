@@ -194,6 +194,10 @@ func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 		if n := system.PendingAttachments; n > 0 {
 			line("system %s: %s not transferred yet", system.System, render.Count(int(n), "attachment"))
 		}
+		for _, kind := range system.ActiveBrakes {
+			line("system %s: the brake %s is engaged, and holds all changes of that kind", system.System, kind)
+			render.Next(w, agent.command("brakes show", system.System, kind))
+		}
 		if system.Pause != nil {
 			line("system %s is paused %s", system.System, describePause(system.Pause))
 			render.Next(w, agent.command("agent resume", system.System))
