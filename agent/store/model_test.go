@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -12,6 +11,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/entente-sync/entente/proto/platform/badgerdir/badgertest"
 )
 
 func openStore(t *testing.T, dir string) *Badger {
@@ -36,22 +37,10 @@ func setForTest[T any](t *testing.T, limit *T, value T) {
 }
 
 // crashCopy copies the files of an open store, as they would be after its process was killed.
-func crashCopy(t *testing.T, s *Badger) (dir string) {
-	dir = t.TempDir()
-	check(t, s.locked(t.Context(), func() error {
-		return filepath.WalkDir(filepath.Dir(s.dir), func(path string, entry fs.DirEntry, err error) error {
-			if err != nil {
-				return err
-			}
-			to := filepath.Join(dir, strings.TrimPrefix(path, filepath.Dir(s.dir)))
-			if entry.IsDir() {
-				return os.MkdirAll(to, 0o700)
-			}
-			b, err := os.ReadFile(path)
-			return errors.Join(err, os.WriteFile(to, b, 0o600))
-		})
-	}))
-	return dir
+func crashCopy(t *testing.T, s *Badger) string {
+	s.update <- struct{}{} // keeps the collector out
+	defer func() { <-s.update }()
+	return badgertest.CrashCopy(t, filepath.Dir(s.dir))
 }
 
 // randomKey returns a key of one of three tables. Many keys are prefixes of others.

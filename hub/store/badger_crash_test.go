@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"github.com/entente-sync/entente/proto/platform/badgerdir/badgertest"
 	"os"
 	"path/filepath"
 	"testing"
@@ -18,7 +19,7 @@ func TestMissingTableIsRebuiltFromLog(t *testing.T) {
 	}
 	checkpoint(t, s, h)
 	want := h.Image()
-	before := crashCopy(t, dir) // all data is still in the log
+	before := badgertest.CrashCopy(t, dir) // all data is still in the log
 	if err := s.Close(); err != nil {
 		t.Fatal(err) // Close turns the log into a table
 	}
@@ -65,8 +66,8 @@ func TestLostTable(t *testing.T) {
 
 // A killed node can restart with a smaller storage.memtable_bytes.
 func TestSmallerTablesAfterACrash(t *testing.T) {
-	before, after := t.TempDir(), t.TempDir()
-	db, err := openDB(before, Options{MemTableBytes: 8 << 20})
+	dir := t.TempDir()
+	db, err := openDB(dir, Options{MemTableBytes: 8 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,13 +82,7 @@ func TestSmallerTablesAfterACrash(t *testing.T) {
 	if err := batch.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.CopyFS(after, os.DirFS(before)); err != nil { // simulates a crash
-		t.Fatal(err)
-	}
-	if err := os.Remove(filepath.Join(after, "LOCK")); err != nil && !os.IsNotExist(err) {
-		t.Fatal(err)
-	}
-	again, err := openDB(after, Options{MemTableBytes: 2 << 20})
+	again, err := openDB(badgertest.CrashCopy(t, dir), Options{MemTableBytes: 2 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}

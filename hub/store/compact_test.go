@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/proto/platform/badgerdir/badgertest"
 )
 
 // useSmallPageFiles lowers the file size and the compaction budget, so that small tests exercise
@@ -50,7 +51,7 @@ func TestPageFilesStayInBounds(t *testing.T) {
 					reload(t, s, h)
 				case k == 1: // simulates a crash
 					want := s.Index()
-					dir = crashCopy(t, dir)
+					dir = badgertest.CrashCopy(t, dir)
 					s = mustOpen(t, dir)
 					if s.Index() != want {
 						t.Fatalf("the checkpoint of %d is gone, the newest is of %d", want, s.Index())

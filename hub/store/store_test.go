@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/hub/store/pagefile"
+	"github.com/entente-sync/entente/proto/platform/badgerdir/badgertest"
 )
 
 var smallOptions = Options{MemTableBytes: 1 << 20}
@@ -106,7 +106,7 @@ func TestCrashBetweenBatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustEqual(t, s, h.Image())
-	s = mustOpen(t, crashCopy(t, dir))
+	s = mustOpen(t, badgertest.CrashCopy(t, dir))
 	mustEqual(t, s, h.Image())
 	h.Machine = state.New() // its page boundaries differ from those before the crash
 	if err := s.LoadInto(h.Machine, s); err != nil {
@@ -119,39 +119,6 @@ func TestCrashBetweenBatches(t *testing.T) {
 			mustEqual(t, s, h.Image())
 		}
 	}
-}
-
-// crashCopy copies a store's files as a killed process would leave them. Badger changes files in
-// the background, so it retries until the copy is consistent.
-func crashCopy(t testing.TB, dir string) string {
-	t.Helper()
-	files := func() string {
-		var all strings.Builder
-		for _, path := range must(filepath.Glob(filepath.Join(dir, "*", "*"))) {
-			if info, err := os.Stat(path); err == nil { // sizes too: a grown manifest may name a partly copied table
-				fmt.Fprintln(&all, path, info.Size())
-			}
-		}
-		return all.String()
-	}
-	var to string
-	for {
-		to = t.TempDir()
-		before := files()
-		err := os.CopyFS(to, os.DirFS(dir))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			t.Fatal(err)
-		}
-		if err == nil && files() == before {
-			break
-		}
-	}
-	for _, lock := range must(filepath.Glob(filepath.Join(to, "*", "LOCK"))) {
-		if err := os.Remove(lock); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return to
 }
 
 func must[T any](v T, err error) T {
@@ -171,7 +138,7 @@ func TestBitFlips(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := h.Image()
-	log := crashCopy(t, dir) // the data is still in the write-ahead log
+	log := badgertest.CrashCopy(t, dir) // the data is still in the write-ahead log
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +172,7 @@ func TestBitFlips(t *testing.T) {
 }
 
 func loadWithFlippedBit(t *testing.T, from, file string, at int, want *state.Image) error {
-	dir := crashCopy(t, from)
+	dir := badgertest.CrashCopy(t, from)
 	rel := must(filepath.Rel(from, file))
 	raw := must(os.ReadFile(file))
 	raw[at] ^= 0x10
