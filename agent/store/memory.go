@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"errors"
+	"iter"
 	"slices"
 	"sync"
 )
@@ -85,6 +86,8 @@ type undo struct {
 	value []byte
 	had   bool
 }
+
+func (tx *memoryTx) Prefetch(iter.Seq[[]byte]) {}
 
 func (tx *memoryTx) Version() uint64 {
 	if !tx.writable {

@@ -3,7 +3,10 @@
 // on top of a [Tx].
 package store
 
-import "errors"
+import (
+	"errors"
+	"iter"
+)
 
 // ErrClosed is returned by every call after Close.
 var ErrClosed = errors.New("agent store is closed")
@@ -24,6 +27,9 @@ type Tx interface {
 	// key). It includes the transaction's own writes, and fn may write. Scan stops at fn's first
 	// error and returns it, except that ErrStop becomes nil.
 	Scan(prefix, from []byte, fn func(key, value []byte) error) error
+	// Prefetch is a hint that the keys will be read soon, so that the disk can load their rows in parallel.
+	// It need not iterate over keys, and does not keep them.
+	Prefetch(keys iter.Seq[[]byte])
 	// Version returns a number that changes whenever an update of the store changes a row or is rolled
 	// back. A caller can thus detect the writes of other updates. It is 0 in a view.
 	Version() uint64

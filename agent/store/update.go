@@ -3,6 +3,8 @@ package store
 import (
 	"bytes"
 	"errors"
+	"iter"
+	"slices"
 
 	"github.com/entente-sync/entente/agent/store/rowlog"
 )
@@ -57,6 +59,14 @@ func (t *updateTx) Version() uint64 { return t.index.version }
 func (t *updateTx) Get(key []byte) ([]byte, bool, error) {
 	r, ok, err := t.getRow(key)
 	return r.Value, ok, err
+}
+
+func (t *updateTx) Prefetch(keys iter.Seq[[]byte]) {
+	var rows []rowlog.Pointer
+	for key := range keys {
+		rows = slices.AppendSeq(rows, t.index.locations.candidates(keyHash(key)))
+	}
+	t.log.Prefetch(rows)
 }
 
 func (t *updateTx) getRow(key []byte) (r rowlog.Row, ok bool, err error) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"iter"
 	"strings"
 
 	"github.com/dgraph-io/badger/v4"
@@ -30,6 +31,8 @@ type viewTx struct {
 func (t *viewTx) Set(_, _ []byte) error { return ErrReadOnly }
 
 func (t *viewTx) Delete([]byte) error { return ErrReadOnly }
+
+func (t *viewTx) Prefetch(iter.Seq[[]byte]) {}
 
 func (t *viewTx) Version() uint64 { return 0 }
 

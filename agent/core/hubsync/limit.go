@@ -29,6 +29,7 @@ func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
 			return err
 		}
 	}
+	txn.PrefetchReceived(t, e.Entries)
 	limit := memberLimit(t, e.Pact)
 	for i := range e.Entries {
 		r := &e.Entries[i]

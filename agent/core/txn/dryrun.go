@@ -2,6 +2,7 @@ package txn
 
 import (
 	"errors"
+	"iter"
 	"slices"
 	"strings"
 
@@ -57,6 +58,8 @@ type overlayTx struct {
 func newOverlay(base store.Tx) *overlayTx {
 	return &overlayTx{base: base, changed: map[string][]byte{}}
 }
+
+func (o *overlayTx) Prefetch(iter.Seq[[]byte]) {}
 
 func (o *overlayTx) Version() uint64 { return 0 }
 

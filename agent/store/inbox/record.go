@@ -51,6 +51,13 @@ func OpenRecord(tx store.Tx, key *crdt.Key) (Record, error) {
 	return Record{tx, cell}, err
 }
 
+// Prefetch calls [store.Tx.Prefetch] for records of one type.
+func Prefetch(tx store.Tx, pact crdt.Pact, typ crdt.Type, ids []crdt.RecordID) {
+	table.Prefetch(tx, ids, func(id crdt.RecordID) table.Row[recordRow] {
+		return rowOf(&crdt.Key{Pact: pact, Type: typ, Record: id})
+	})
+}
+
 // Unsigned sets out to the result of the function [Unsigned], unless the register is unwritten.
 func (r Record) Unsigned(key *crdt.Key, out *crdt.Register) error {
 	return r.cell.Row.get(r.tx, key, false, out)

@@ -5,6 +5,8 @@ package rowlog
 import (
 	"os"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // mapFile maps size bytes of f for reading. It returns nil if that is impossible.
@@ -19,3 +21,6 @@ func unmapFile(b []byte) error {
 	}
 	return syscall.Munmap(b)
 }
+
+// willNeed starts to load a part of a mapping, which must begin at a page.
+func willNeed(b []byte) { _ = unix.Madvise(b, unix.MADV_WILLNEED) } // the reads report any problem

@@ -110,6 +110,27 @@ func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok
 	return l.record, ok, err
 }
 
+// Prefetch calls [store.Tx.Prefetch] for the shadows of records.
+func Prefetch(tx store.Tx, system string, ids []crdt.RecordID) {
+	table.Prefetch(tx, ids, func(id crdt.RecordID) table.Row[*Record] { return records.At(system, table.ID(id)) })
+}
+
+// LinkedRecords returns the records that any of the local keys are linked to.
+func LinkedRecords(tx store.Tx, system string, keys []connectors.Key) ([]crdt.RecordID, error) {
+	table.Prefetch(tx, keys, func(key connectors.Key) table.Row[link] { return links.At(system, string(key)) })
+	ids := make([]crdt.RecordID, 0, len(keys))
+	for _, key := range keys {
+		id, linked, err := ByKey(tx, system, key)
+		if err != nil {
+			return nil, err
+		}
+		if linked {
+			ids = append(ids, id)
+		}
+	}
+	return ids, nil
+}
+
 // Index is the part of a Record from which its link and its entry in the index of numbers follow.
 type Index struct {
 	key      connectors.Key

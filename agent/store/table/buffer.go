@@ -1,6 +1,10 @@
 package table
 
-import "github.com/entente-sync/entente/agent/store"
+import (
+	"iter"
+
+	"github.com/entente-sync/entente/agent/store"
+)
 
 // Buffer is a transaction that keeps the rows of [Table.Buffered] tables in decoded form. Such a row is
 // decoded once, and encoded once for each Flush, however often it is read and written. All other
@@ -67,6 +71,17 @@ func (b *Buffer) Flush() error {
 
 // Version implements store.Tx.
 func (b *Buffer) Version() uint64 { return b.tx.Version() }
+
+// Prefetch implements store.Tx. The keys must not be empty.
+func (b *Buffer) Prefetch(keys iter.Seq[[]byte]) {
+	b.tx.Prefetch(func(yield func([]byte) bool) {
+		for key := range keys {
+			if b.find(key) == nil && !yield(key) {
+				return
+			}
+		}
+	})
+}
 
 // Get implements store.Tx.
 func (b *Buffer) Get(key []byte) ([]byte, bool, error) {

@@ -111,6 +111,18 @@ type Row[R any] struct {
 	key   inlineKey
 }
 
+// Prefetch calls [store.Tx.Prefetch] for the row of each item.
+func Prefetch[T, R any](tx store.Tx, items []T, rowOf func(T) Row[R]) {
+	tx.Prefetch(func(yield func([]byte) bool) {
+		var row Row[R] // one for all, because it is on the heap
+		for _, item := range items {
+			if row = rowOf(item); !yield(row.key.bytes()) {
+				return
+			}
+		}
+	})
+}
+
 // Key returns the row's key.
 func (r Row[R]) Key() Key { return bytes.Clone(r.key.bytes()) }
 
