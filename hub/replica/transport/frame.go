@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/entente-sync/entente/hub/command"
 )
@@ -137,7 +136,10 @@ func (f *frame) readBytes(in io.Reader, n uint64) error {
 	}
 	for n > 0 {
 		from, step := len(f.bytes), int(min(n, readChunkBytes))
-		f.bytes = slices.Grow(f.bytes, step)[:from+step]
+		if from+step > cap(f.bytes) { // append grows by a quarter, and would copy a large frame many times
+			f.bytes = append(make([]byte, 0, min(2*from+step, maxFrameBytes)), f.bytes...)
+		}
+		f.bytes = f.bytes[:from+step]
 		if _, err := io.ReadFull(in, f.bytes[from:]); err != nil {
 			return unexpectedEOF(err)
 		}

@@ -218,6 +218,7 @@ type compacted struct {
 
 // compact removes the dead entries from data, a page that starts at first. It sorts dead in place.
 func compact(data []byte, first crdt.Offset, dead []uint32) (compacted, error) {
+	prefetch.Bytes(data) // the page is old, and each entry shows where the next one starts
 	out := compacted{dropped: len(dead)}
 	set := newDeadSet(dead)
 	runs := make([][]byte, 0, 32) // parts of data to keep

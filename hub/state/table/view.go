@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/prefetch"
 )
 
 // PageReader reads the evicted pages of one table.
@@ -50,6 +51,7 @@ func (v *View) Each(r PageReader, after crdt.Offset, visit func(*Entry) bool) (b
 	if err != nil {
 		return false, err
 	}
+	prefetch.Bytes(data)
 	var e Entry // declared once because it escapes
 	dead := newDeadSet(v.dead)
 	for len(data) > 0 {
