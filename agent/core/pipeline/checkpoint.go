@@ -162,6 +162,9 @@ func listRespellings(rc *record.Context) []checkpoint.Respelling {
 
 // keylessCopies returns the value of [checkpoint.Checkpoint.Copies].
 func keylessCopies(t *txn.Txn, rc *record.Context) ([]string, error) {
+	if len(rc.Rec.Comments()) == 0 {
+		return nil, nil
+	}
 	entries, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
 	if err != nil {
 		return nil, err
