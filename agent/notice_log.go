@@ -3,10 +3,8 @@ package agent
 import (
 	"context"
 	"log/slog"
-	"strings"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/model"
 )
 
 // noticeLine is the log level and message for a kind of notice.
@@ -49,10 +47,7 @@ func logNotice(log *slog.Logger, n effect.Notice) {
 	if !ok {
 		line = noticeLine{slog.LevelDebug, string(n.Kind)}
 	}
-	if n.Repeated { // a hostile peer must not be able to fill the log
-		line.level = slog.LevelDebug
-	}
-	if n.Kind == effect.NoticeHoldOpened && strings.HasPrefix(n.Code, model.BrakePrefix) { // NoticeBraked stands for all of them
+	if n.Repeated { // neither a hostile peer nor a bulk change may fill the log
 		line.level = slog.LevelDebug
 	}
 	if !log.Enabled(context.Background(), line.level) {

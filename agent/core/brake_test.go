@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -366,5 +367,22 @@ func TestBrakeReleaseExcludesNewerHolds(t *testing.T) {
 	w.runUntilIdle()
 	if b, got := acme.brakeStatus(model.BrakeCreateOut), len(globex.sys.Keys()); plan.Count != 3 || b.Waiting != 4 || got != 2+3 {
 		t.Errorf("%d reviewed, %d held, globex has %d", plan.Count, b.Waiting, got)
+	}
+}
+
+func TestHoldsOfABrakeAreRepeatedNotices(t *testing.T) {
+	w, acme, _, keys := newManyTickets(t, 4, nil)
+	acme.setBrakeLimit(model.BrakeChangeOut, 1)
+	for _, key := range keys {
+		acme.edit(key, "title", "bulk")
+	}
+	w.runUntilIdle()
+	repeated := map[effect.NoticeKind][]bool{}
+	for _, n := range acme.notices {
+		repeated[n.Kind] = append(repeated[n.Kind], n.Repeated)
+	}
+	if opened, braked := repeated[effect.NoticeHoldOpened], repeated[effect.NoticeBraked]; len(opened) == 0 ||
+		slices.Contains(opened, false) || !slices.Equal(braked, []bool{false}) {
+		t.Errorf("Repeated is %v for the holds and %v for the brake", opened, braked)
 	}
 }

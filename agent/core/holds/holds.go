@@ -155,7 +155,8 @@ func Open(t *txn.Txn, h Hold) error {
 		journalHold(t, journal.Held, &h)
 	}
 	if (!same || reopened || old.Quiet) && !h.Quiet {
-		t.AddEffect(effect.Notice{Kind: effect.NoticeHoldOpened, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+		_, braked := BrakeKindOf(&h) // NoticeBraked stands for all holds of a brake
+		t.AddEffect(effect.Notice{Kind: effect.NoticeHoldOpened, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code, Repeated: braked})
 	}
 	if h.IsUnapplied() && (!old.IsUnapplied() || old.Version != h.Version) {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeUnapplied, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
