@@ -3,10 +3,11 @@ package store
 import (
 	"errors"
 	"fmt"
-	"github.com/entente-sync/entente/proto/platform/badgerdir/badgertest"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/entente-sync/entente/proto/platform/badgerdir/badgertest"
 )
 
 // A power loss can undo directory changes that were not synced. Badger's manifest then names a
