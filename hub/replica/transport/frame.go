@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/entente-sync/entente/hub/command"
 )
@@ -136,10 +137,7 @@ func (f *frame) readBytes(in io.Reader, n uint64) error {
 	}
 	for n > 0 {
 		from, step := len(f.bytes), int(min(n, readChunkBytes))
-		if from+step > cap(f.bytes) { // append grows by a quarter, and would copy a large frame many times
-			f.bytes = append(make([]byte, 0, min(2*from+step, maxFrameBytes)), f.bytes...)
-		}
-		f.bytes = f.bytes[:from+step]
+		f.bytes = slices.Grow(f.bytes, step)[:from+step]
 		if _, err := io.ReadFull(in, f.bytes[from:]); err != nil {
 			return unexpectedEOF(err)
 		}
