@@ -463,6 +463,9 @@ func filesWith(t *testing.T, dir, text string) (found []string) {
 			return err
 		}
 		content, err := os.ReadFile(path)
+		if errors.Is(err, fs.ErrNotExist) { // the store has removed it
+			return nil
+		}
 		if slices.ContainsFunc(forms, func(form string) bool { return bytes.Contains(content, []byte(form)) }) {
 			found = append(found, path)
 		}

@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
@@ -80,24 +77,10 @@ func (b *testbed) footprint(ctx context.Context, linked int, at string) error {
 		return err
 	}
 	memory, errMemory := nodes.AnonymousRSS(b.source.cmd.Process.Pid)
-	disk, errDisk := diskBytes(filepath.Join(b.dirs[0], "store"))
+	disk, errDisk := nodes.DiskBytes(filepath.Join(b.dirs[0], "store"))
 	b.r.Add("scale: memory at rest"+at, "MB", float64(memory)/1e6)
 	b.r.Add("scale: disk per record"+at, "B", float64(disk)/float64(linked))
 	return errors.Join(errMemory, errDisk)
-}
-
-// diskBytes returns the space that the files in dir occupy. Badger's logs are sparse.
-func diskBytes(dir string) (bytes int64, err error) {
-	err = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error {
-		if errors.Is(err, os.ErrNotExist) { // a compaction removed the file
-			return nil
-		}
-		if err == nil {
-			bytes += 512 * info.Sys().(*syscall.Stat_t).Blocks
-		}
-		return err
-	})
-	return bytes, err
 }
 
 // peakMemory is the highest sample of a process's resident memory without mapped files.

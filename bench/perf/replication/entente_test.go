@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
 	"net"
 	"net/http"
@@ -16,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -24,6 +22,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -155,16 +154,9 @@ func memoryMB(s *deploytest.Server) (float64, error) {
 	return float64(status.RssAnon) / 1e6, err
 }
 
-func (r *round) diskUsage(agent *deploytest.Server) (size int64) {
-	must(r, filepath.WalkDir(filepath.Join(agent.Dir, "data"), func(_ string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return nil // a compaction has removed it
-		}
-		if info, err := entry.Info(); err == nil {
-			size += info.Sys().(*syscall.Stat_t).Blocks * 512
-		}
-		return nil
-	}))
+func (r *round) diskUsage(agent *deploytest.Server) int64 {
+	size, err := nodes.DiskBytes(filepath.Join(agent.Dir, "data"))
+	must(r, err)
 	return size
 }
 

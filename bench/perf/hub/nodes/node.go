@@ -204,8 +204,16 @@ func (n *Node) Profile(ctx context.Context, kind string, d time.Duration, file s
 
 // StateBytes returns the disk space that the node's checkpoints take. It excludes the log, whose size
 // does not depend on the state.
-func (n *Node) StateBytes() (total int64, err error) {
-	err = filepath.Walk(filepath.Join(n.Dir(), "store", "state"), func(_ string, info os.FileInfo, err error) error {
+func (n *Node) StateBytes() (int64, error) {
+	return DiskBytes(filepath.Join(n.Dir(), "store", "state"))
+}
+
+// DiskBytes returns the space that the files in dir occupy, which a running process may change.
+func DiskBytes(dir string) (total int64, err error) {
+	err = filepath.Walk(dir, func(path string, info os.FileInfo, err error) error {
+		if errors.Is(err, os.ErrNotExist) && path != dir { // a compaction has removed it
+			return nil
+		}
 		if err == nil {
 			total += 512 * info.Sys().(*syscall.Stat_t).Blocks // Badger's files are sparse
 		}
