@@ -41,8 +41,10 @@ docs-serve: ## serve the documentation site on localhost:8000, and rebuild it on
 	.ci/setup-deploy docs
 	$(MKDOCS) serve --no-strict --livereload
 
+# "go run" would report Ctrl-C as a failure. Like it, this build does not depend on a working git.
 run: ## sync a Jira simulator with a ServiceNow simulator, in one process, with a tour
-	@go run ./cmd/entente dev --systems jira,servicenow
+	@go build -buildvcs=false -o bin/entente ./cmd/entente
+	@bin/entente dev --systems jira,servicenow
 
 run-real: ## sync a real Redmine with a real Request Tracker (Debian, root)
 	.ci/setup-real

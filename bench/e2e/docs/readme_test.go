@@ -93,5 +93,8 @@ func startInBackground(ctx context.Context, t *testing.T, command string) (stop 
 		if err := cmd.Wait(); err != nil && !errors.As(err, &exit) {
 			t.Errorf("%s: %v", command, err)
 		}
+		if strings.Contains(stderr.String(), "] Error") {
+			t.Errorf("%s reports Ctrl-C as a failure:\n%s", command, stderr.String())
+		}
 	}
 }
