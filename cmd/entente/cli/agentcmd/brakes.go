@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -117,7 +118,11 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 			if err != nil {
 				return err
 			}
-			return render.Done(c, pastTense+" "+render.Count(int(resp.Resolved), "change"), agent.command("brakes ls"), resp)
+			summary := pastTense + " " + render.Count(int(resp.Resolved), "change")
+			if action == adminv1.ResolveBrakeRequest_ACTION_RELEASE {
+				summary += partnerBrakeHint(req.Kind)
+			}
+			return render.Done(c, summary, agent.command("brakes ls"), resp)
 		},
 	}
 	agents.addFlags(c)
@@ -125,6 +130,16 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 	c.Flags().StringVar(&req.Hash, "confirm", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
 	return c
+}
+
+// partnerBrakeHint returns a newline and a hint for the release of an outgoing brake, or "" for another
+// kind. An agent cannot see its partners' brakes, so its status looks synced while they hold the changes.
+func partnerBrakeHint(kind string) string {
+	change, outgoing := strings.CutSuffix(kind, "_out")
+	if !outgoing {
+		return ""
+	}
+	return "\na partner's " + change + "_in brake may now hold them, which is not shown here; ask each partner to run entente brakes ls"
 }
 
 func previewBrake(c *cobra.Command, agent *client, req *adminv1.ResolveBrakeRequest) error {
