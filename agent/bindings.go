@@ -89,7 +89,9 @@ func describeWait(h *binding.Header, active *pact.Pact) string {
 		return fmt.Sprintf(codeWaiting+": %s is for version %d of pact %s, but version %d is active; the system starts when all members have accepted that version",
 			h.File(), h.PactVersion(), h.Pact(), active.Version)
 	}
-	return fmt.Sprintf(codeWaiting+": pact %s is not active (see entente pact show); the system starts when it is, so remove %s only if the pact has ended", h.Pact(), h.File())
+	return fmt.Sprintf(codeWaiting+": pact %s is not active (see entente pact show); the system starts when it is. "+
+		"If the pact has not been created or accepted yet, one site runs entente pact invite and the other entente pact accept; "+
+		"if it has ended, remove %s", h.Pact(), h.File())
 }
 
 // stoppedSystem is a configured system that does not run.
