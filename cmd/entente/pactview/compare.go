@@ -19,6 +19,8 @@ type Difference struct {
 	// Changes has the keys of the pact file, and "agents.SITE/AGENT" with a fingerprint.
 	Changes  []pactfile.Change `json:"changes"`
 	Warnings []string          `json:"warnings,omitempty"`
+	// NewHub is the ID of the hub to which the version moves the pact, if it does.
+	NewHub string `json:"-"`
 }
 
 // Compare compares a version with the previous one, which is nil for the first.
@@ -36,6 +38,7 @@ func Compare(history []*adminv1.PactVersion, prev, next *adminv1.PactVersion) (D
 		return Difference{}, err
 	}
 	if before != nil && before.Hub != after.Hub {
+		d.NewHub = after.Hub
 		d.Warnings = append(d.Warnings, "the pact moves to another hub and cannot move back; the history of earlier values stays at the old hub")
 	}
 	old := map[string]string{}

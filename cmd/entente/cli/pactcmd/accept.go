@@ -183,6 +183,7 @@ func (f *acceptFlags) acceptProposal(s *session, name string) error {
 		return err
 	}
 	d.write(s.previewOutput())
+	s.writeNewHub(s.previewOutput(), d.Difference)
 	s.writeConsequences(s.previewOutput(), info.Active, proposal)
 	if f.dryRun {
 		return render.Done(s.cmd, "preview only: nothing was changed", s.command("pact accept", name, "--confirm", short(proposal.Hash)), d)

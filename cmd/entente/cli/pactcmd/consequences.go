@@ -1,9 +1,11 @@
 package pactcmd
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/pactview"
@@ -22,6 +24,26 @@ func (s *session) writeConsequences(w io.Writer, active, next *adminv1.PactVersi
 		fmt.Fprintln(w, pactview.RemovedMember(site))
 	}
 	return s.warnOfMisfits(w, next.Document) || len(removed) > 0
+}
+
+// writeNewHub prints the name and address of the hub to which a version moves the pact, if it does. The
+// version contains only the hub's ID.
+func (s *session) writeNewHub(w io.Writer, d pactview.Difference) {
+	if d.NewHub == "" {
+		return
+	}
+	status, err := s.Status(s.ctx)
+	if err != nil {
+		fmt.Fprintf(w, "WARNING: cannot look up the address of the new hub: %s\n", render.OneLine(err.Error()))
+		return
+	}
+	for _, hub := range admin.Hubs(status) {
+		if hub.GetConnected() && hub.Id == d.NewHub {
+			fmt.Fprintf(w, "The new hub is %q, at %s.\n", cmp.Or(hub.Name, admin.FirstHub), render.OneLine(hub.Address))
+			return
+		}
+	}
+	fmt.Fprintln(w, "This agent has not joined the new hub, or is not connected to it.")
 }
 
 // warnOfMisfits names the systems whose binding files do not fit a pact document, and returns whether
