@@ -110,7 +110,7 @@ func (c *pairCheck) changeStatus(ctx context.Context) (string, error) {
 func (c *pairCheck) changeLabels(ctx context.Context) (string, error) {
 	for _, s := range c.sides {
 		if !s.binds("labels") {
-			return fmt.Sprintf("not checked: %s has no labels", s), nil
+			return fmt.Sprintf("%s has no labels", s), errSkipped
 		}
 	}
 	t := c.created[0]

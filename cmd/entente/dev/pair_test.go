@@ -43,19 +43,29 @@ func startPair(t *testing.T, p *Pair) {
 	})
 }
 
-func checkPair(t *testing.T, cfg Config, first, second string) {
+func checkPair(t *testing.T, cfg Config, first, second string) Report {
 	t.Helper()
 	p := openPair(t, cfg, first, second)
 	startPair(t, p)
-	if report := p.Check(t.Context()); !report.OK {
+	report := p.Check(t.Context())
+	if !report.OK {
 		text, _ := json.MarshalIndent(report, "", "  ")
 		t.Fatalf("%s", text)
 	}
+	return report
 }
 
 func TestJiraWithServiceNow(t *testing.T) {
 	t.Parallel()
-	checkPair(t, Config{}, "jira", "servicenow")
+	report := checkPair(t, Config{}, "jira", "servicenow")
+	if !strings.HasPrefix(report.Summary, "10 of 10 steps passed") || !strings.HasSuffix(report.Summary, ", 1 skipped") {
+		t.Errorf("the summary is %q, want 10 passed steps and 1 skipped", report.Summary)
+	}
+	for _, step := range report.Steps {
+		if step.Skipped != (step.Name == "labels") { // the ServiceNow binding has no labels
+			t.Errorf("step %s: Skipped is %t", step.Name, step.Skipped)
+		}
+	}
 }
 
 // The comparison must notice each kind of damage, or a passing check means nothing.

@@ -31,11 +31,16 @@ type Report struct {
 
 // StepReport is the result of one step.
 type StepReport struct {
-	Name   string `json:"name"`
-	OK     bool   `json:"ok"`
-	Millis int64  `json:"millis"`
-	Detail string `json:"detail"`
+	Name string `json:"name"`
+	OK   bool   `json:"ok"`
+	// Skipped means that the step does not apply to the systems, and tested nothing. OK is then true.
+	Skipped bool   `json:"skipped,omitempty"`
+	Millis  int64  `json:"millis"`
+	Detail  string `json:"detail"`
 }
+
+// errSkipped is returned by a step that does not apply to the systems. Its detail gives the reason.
+var errSkipped = errors.New("step skipped")
 
 // Check edits tickets in both systems through their HTTP APIs and verifies that the edits sync. The
 // demo must be running. Check stops at the first failed step.
@@ -62,7 +67,11 @@ func runSteps[C any](ctx context.Context, c C, all []step[C]) Report {
 		start := time.Now()
 		detail, err := step.run(c, bounded)
 		cancel()
-		one := StepReport{Name: step.name, OK: err == nil, Millis: time.Since(start).Milliseconds(), Detail: detail}
+		skipped := errors.Is(err, errSkipped)
+		if skipped {
+			err = nil
+		}
+		one := StepReport{Name: step.name, OK: err == nil, Skipped: skipped, Millis: time.Since(start).Milliseconds(), Detail: detail}
 		if err != nil {
 			one.Detail, report.OK = err.Error(), false
 		}
@@ -71,18 +80,25 @@ func runSteps[C any](ctx context.Context, c C, all []step[C]) Report {
 			break
 		}
 	}
-	report.Summary = fmt.Sprintf("%d of %d steps passed in %s", passed(report.Steps), len(all),
-		time.Since(began).Round(time.Millisecond))
+	report.Summary = summarize(report.Steps, len(all), time.Since(began))
 	return report
 }
 
-func passed(steps []StepReport) (n int) {
+// summarize counts the results of the steps that ran. The total also includes those after a failure.
+func summarize(steps []StepReport, total int, took time.Duration) string {
+	passed, skipped := 0, 0
 	for _, s := range steps {
-		if s.OK {
-			n++
+		if s.Skipped {
+			skipped++
+		} else if s.OK {
+			passed++
 		}
 	}
-	return n
+	summary := fmt.Sprintf("%d of %d steps passed in %s", passed, total-skipped, took.Round(time.Millisecond))
+	if skipped > 0 {
+		summary += fmt.Sprintf(", %d skipped", skipped)
+	}
+	return summary
 }
 
 // checker holds the state of a running check. Index 0 is Acme, and 1 is Globex.
