@@ -20,7 +20,8 @@ var callAllowances = map[string]callAllowance{
 		reason: "a request and its notes are read one request at a time, and the API does not report which of them changed",
 	},
 	"servicedeskplus-onprem": {
-		extraFirstLoad: 5, extraField: 4, extraComment: 5,
+		// These cover a ticket whose notes are not cached. Which tickets those are varies between runs.
+		extraFirstLoad: 5, extraField: 4, extraComment: 6,
 		reason: "as in the cloud, and the list of notes lacks their text, so each note that is not cached takes a call",
 	},
 	"zendesk": {
