@@ -164,6 +164,9 @@ func (c *pairCheck) addInternalComments(ctx context.Context) (string, error) {
 	if err := c.converge(ctx); err != nil {
 		return "", err
 	}
+	if added == 0 {
+		return "neither system has internal comments", errSkipped
+	}
 	for side, s := range c.sides {
 		for _, comment := range c.ticketAt(1-side, t).Comments {
 			if strings.Contains(comment.Text, "Only for "+string(s.site)) {
@@ -201,12 +204,17 @@ func (c *pairCheck) checkLinks(ctx context.Context) (string, error) {
 			}
 		}
 	}
+	if capable == 0 {
+		return "neither system has links or internal comments", errSkipped
+	}
 	return fmt.Sprintf("%d of 2 systems have links or internal comments, and show the partner's number on each ticket", capable), c.converge(ctx)
 }
 
-// awaitWebhooks waits until check accepts each connection that registers webhooks itself.
-func (c *pairCheck) awaitWebhooks(ctx context.Context, check func(*adminv1.WebhookStatus) error) (n int, err error) {
-	err = await(ctx, func() error {
+// awaitWebhooks waits until check accepts each connection that registers webhooks itself. It
+// returns the result of a step, whose detail is format with the number of those connections.
+func (c *pairCheck) awaitWebhooks(ctx context.Context, format string, check func(*adminv1.WebhookStatus) error) (string, error) {
+	n := 0
+	err := await(ctx, func() error {
 		statuses, err := c.statuses(ctx)
 		if err != nil {
 			return err
@@ -222,27 +230,30 @@ func (c *pairCheck) awaitWebhooks(ctx context.Context, check func(*adminv1.Webho
 		}
 		return nil
 	})
-	return n, err
+	if err == nil && n == 0 {
+		return "neither system has an API for webhooks", errSkipped
+	}
+	return fmt.Sprintf(format, n), err
 }
 
 func (c *pairCheck) awaitRegistration(ctx context.Context) (string, error) {
-	n, err := c.awaitWebhooks(ctx, func(hooks *adminv1.WebhookStatus) error {
+	const detail = "%d of 2 systems have an API for webhooks, and their agents registered one"
+	return c.awaitWebhooks(ctx, detail, func(hooks *adminv1.WebhookStatus) error {
 		if len(hooks.Registrations) == 0 || hooks.Registrations[0].State != adminv1.WebhookRegistration_STATE_REGISTERED {
 			return fmt.Errorf("the webhook is not registered: %+v", hooks.Registrations)
 		}
 		return nil
 	})
-	return fmt.Sprintf("%d of 2 systems have an API for webhooks, and their agents registered one", n), err
 }
 
 func (c *pairCheck) awaitDeliveries(ctx context.Context) (string, error) {
-	n, err := c.awaitWebhooks(ctx, func(hooks *adminv1.WebhookStatus) error {
+	const detail = "%d agents received signed webhooks and rejected none"
+	return c.awaitWebhooks(ctx, detail, func(hooks *adminv1.WebhookStatus) error {
 		if hooks.Accepted == 0 || hooks.LastRejection != nil {
 			return fmt.Errorf("%d webhooks accepted, rejected: %v", hooks.Accepted, hooks.Rejected)
 		}
 		return nil
 	})
-	return fmt.Sprintf("%d agents received signed webhooks and rejected none", n), err
 }
 
 func (c *pairCheck) checkQuiet(ctx context.Context) (string, error) {

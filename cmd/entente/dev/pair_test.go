@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,10 +62,32 @@ func TestJiraWithServiceNow(t *testing.T) {
 	if !strings.HasPrefix(report.Summary, "10 of 10 steps passed") || !strings.HasSuffix(report.Summary, ", 1 skipped") {
 		t.Errorf("the summary is %q, want 10 passed steps and 1 skipped", report.Summary)
 	}
+	checkSkipped(t, report, "labels")
+}
+
+func TestStepsForMissingFeaturesAreSkipped(t *testing.T) {
+	t.Parallel()
+	for system, want := range map[string][]string{
+		"github":     {"internal comments", "partner links"},
+		"salesforce": {"webhook registration", "labels", "webhook delivery"},
+	} {
+		t.Run(system, func(t *testing.T) {
+			t.Parallel()
+			checkSkipped(t, checkPair(t, Config{}, system, system), want...)
+		})
+	}
+}
+
+func checkSkipped(t *testing.T, report Report, want ...string) {
+	t.Helper()
+	var got []string
 	for _, step := range report.Steps {
-		if step.Skipped != (step.Name == "labels") { // the ServiceNow binding has no labels
-			t.Errorf("step %s: Skipped is %t", step.Name, step.Skipped)
+		if step.Skipped {
+			got = append(got, step.Name)
 		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the skipped steps are %q, want %q", got, want)
 	}
 }
 
