@@ -258,9 +258,31 @@ func SkipLocalDelete(t *txn.Txn, h *holds.Hold) error {
 	return holds.Close(t, h.System, h.Record, h.Field)
 }
 
+// CaptureUndelete marks a record as live again if this agent sent its delete and the local record is
+// back. It must precede the capture of edits, because the hub treats an edit of a deleted record as a
+// conflict. in is the open write, or nil.
+func CaptureUndelete(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
+	if rc.Shadow.State() != shadow.Detached || in != nil && in.AppliesDelete() { // the read may predate that write
+		return nil
+	}
+	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
+	if err != nil {
+		return err
+	}
+	l, invalid := crdt.DecodeLifecycle(life.Op.Value)
+	if invalid != nil || !l.Deleted || !t.IsOwnAuthor(life.Op.Author) || rc.Pact.CheckFeedOp(&life.Op) != "" {
+		return nil
+	}
+	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnLocalUndelete); err != nil {
+		return err
+	}
+	return EmitUndelete(t, rc, &life)
+}
+
 // MarkPresent withdraws the absence report and closes the holds of a record that was missing or
 // deleted and can be read again. stale reports that the read predates the record's deletion, and
-// must be ignored. Otherwise a detached record was restored by a user, and [Reconcile] reattaches it.
+// must be ignored. Otherwise a detached record was restored by a user, and [CaptureUndelete] or
+// [Reconcile] reattaches it.
 func MarkPresent(t *txn.Txn, rc *record.Context) (stale bool, err error) {
 	detached, updated := rc.Shadow.State().IsDetached(), model.Millis(rc.Rec.Updated)
 	stale = detached && updated != 0 && updated < rc.Shadow.Updated

@@ -49,11 +49,8 @@ func Reconcile(t *txn.Txn, rc *record.Context, reentered bool) (live bool, err e
 			return false, err
 		}
 	}
-	switch {
-	case !deleted:
+	if !deleted {
 		return true, closeRecordHold(t, rc, holds.CodeDeletedElsewhere, holds.CodeReferenced)
-	case undeleted && t.IsOwnAuthor(life.Op.Author):
-		return false, EmitUndelete(t, rc, &life)
 	}
 	return false, applyRemoteDelete(t, rc, &life, &l, undeleted || reentered)
 }

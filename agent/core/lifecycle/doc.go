@@ -8,6 +8,7 @@
 //
 //	[ApplyRestriction]    OnRestricted, OnUnrestricted
 //	[CaptureDelete]       OnLocalDelete
+//	[CaptureUndelete]     OnLocalUndelete
 //	[UpdateScope]         OnLeftScope, OnEnteredScope, OnRemoteUndelete
 //	[Reconcile]           OnLocalUndelete, OnRemoteDelete
 //	[ConfirmDeleteWrite]  OnRemoteDelete

@@ -7,7 +7,7 @@
 //  2. if the record is deleted, capture that and stop;
 //  3. confirm the agent's earlier writes;
 //  4. stop if the record is out of scope;
-//  5. capture local edits as ops;
+//  5. capture an undelete, and then local edits, as ops;
 //  6. start at most one write that applies remote changes;
 //  7. publish the record's holds and its checkpoint.
 //

@@ -238,6 +238,9 @@ func confirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.
 // captureLocalChanges emits ops for the local edits of fields and entries, and advances the shadow to this
 // read. open is the open write, or nil.
 func captureLocalChanges(t *txn.Txn, rc *record.Context, open *intents.Intent) error {
+	if err := lifecycle.CaptureUndelete(t, rc, open); err != nil {
+		return err
+	}
 	if err := fields.Rebind(t, rc, open); err != nil {
 		return err
 	}

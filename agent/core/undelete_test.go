@@ -1,0 +1,54 @@
+package core_test
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// The hub records a conflict for each edit of a deleted record, so the undelete must reach it first.
+// A row that is inserted again with its old primary key also counts as restored.
+func TestUndeletePrecedesEditsOfRestoredRecord(t *testing.T) {
+	worlds := map[string]func(*testing.T) (*world, *site, *site, connectors.Key){
+		"natural key": newDeleteSyncWorld,
+		"no natural key": func(t *testing.T) (*world, *site, *site, connectors.Key) {
+			w, acme, globex, a, _ := newSharedTicket(t, nil)
+			allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
+			return w, acme, globex, a
+		},
+	}
+	for name, build := range worlds {
+		t.Run(name, func(t *testing.T) {
+			w, acme, globex, a := build(t)
+			w.must(acme.sys.Delete(a))
+			w.runUntilIdle()
+			w.must(acme.sys.Undelete(a))
+			acme.edit(a, "title", "back again")
+			w.runUntilIdle()
+			life, title := acme.register(a, crdt.FieldLifecycle), acme.register(a, "title")
+			if title.Origin.Offset < life.Origin.Offset {
+				t.Errorf("the edit has offset %d, before the undelete at %d", title.Origin.Offset, life.Origin.Offset)
+			}
+			globex.wantTitles("back again")
+			acme.wantHoldCodes()
+			globex.wantHoldCodes()
+		})
+	}
+}
+
+// Only the site that deleted a record can restore it under the same local key.
+func TestRestoreAfterRemoteDeleteIsHeld(t *testing.T) {
+	w, acme, globex, a := newDeleteSyncWorld(t)
+	b := globex.sys.Keys()[0]
+	w.must(acme.sys.Delete(a))
+	w.runUntilIdle()
+	w.must(globex.sys.Undelete(b))
+	globex.edit(b, "title", "back again")
+	w.runUntilIdle()
+	acme.wantTitles()
+	globex.wantTitles("back again")
+	globex.wantOnlyHolds(1, holds.CodeDeletedElsewhere, "restored")
+}
