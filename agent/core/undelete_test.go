@@ -52,3 +52,26 @@ func TestRestoreAfterRemoteDeleteIsHeld(t *testing.T) {
 	globex.wantTitles("back again")
 	globex.wantOnlyHolds(1, holds.CodeDeletedElsewhere, "restored")
 }
+
+// An edit that lost to a delete stays the current version. Once the record is restored, the other site
+// shows that edit, so the open conflict does not hold its next delete.
+func TestDeleteThatSawLosingEditIsApplied(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
+	w.must(acme.sys.Delete(a))
+	acme.readAndPublish(a)
+	globex.edit(b, "title", "still burning")
+	w.runUntilIdle()
+	w.hub.recordConflict(globex.register(b, "title"), globex.register(b, crdt.FieldLifecycle)) // the model hub lacks this rule
+	w.must(acme.sys.Undelete(a))
+	w.runUntilIdle()
+	acme.wantField(a, "title", "still burning")
+	if n := len(globex.openConflicts()); n != 1 {
+		t.Fatalf("globex has %d open conflicts, want 1", n)
+	}
+
+	w.must(acme.sys.Delete(a))
+	w.runUntilIdle()
+	globex.wantHoldCodes()
+	globex.wantTitles()
+}

@@ -92,8 +92,8 @@ func reasonToHoldDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, l *
 	if unseen, err := hasEditUnseenByDelete(t, rc, life, l); err != nil || unseen {
 		return " before it received a later edit", err
 	}
-	if losing, err := hasLosingLocalEdit(t, rc); err != nil || losing {
-		return " without having seen an edit made here, which lost a conflict", err
+	if losing, err := hasLosingLocalEdit(t, rc, l); err != nil || losing {
+		return ", but an edit made here lost a conflict that is still open", err
 	}
 	held := false
 	if err := record.ForEachRecordHold(t, rc, func(h *holds.Hold) error { held = held || h.Outgoing; return nil }); err != nil || held {
@@ -145,8 +145,10 @@ func hasEditUnseenByDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, 
 }
 
 // hasLosingLocalEdit reports whether a local edit lost a conflict that is still open, or is in the
-// outbox, ahead of the feed, and superseded by another version.
-func hasLosingLocalEdit(t *txn.Txn, rc *record.Context) (bool, error) {
+// outbox, ahead of the feed, and superseded by another version. The age of the conflict does not
+// matter, because a losing value cannot be restored to a deleted record. A conflict does not count if
+// the delete l lists its loser as seen, as when that lost to an earlier delete and so stayed current.
+func hasLosingLocalEdit(t *txn.Txn, rc *record.Context, l *crdt.Lifecycle) (bool, error) {
 	feed, err := inbox.GetFeed(t.Tx, rc.Pact.Name)
 	if err != nil {
 		return false, err
@@ -165,8 +167,9 @@ func hasLosingLocalEdit(t *txn.Txn, rc *record.Context) (bool, error) {
 	}
 	open, err := inbox.ConflictsOf(t.Tx, rc.Key(crdt.FieldLifecycle))
 	return slices.ContainsFunc(open, func(r crdt.Register) bool {
-		l, err := crdt.DecodeConflict(&r.Op)
-		return err == nil && !l.Loser.Key.Field.Reserved() && t.IsOwnAuthor(l.Loser.Author)
+		c, err := crdt.DecodeConflict(&r.Op)
+		f := c.Loser.Key.Field
+		return err == nil && !f.Reserved() && t.IsOwnAuthor(c.Loser.Author) && l.Seen[f].Pred != c.Loser.ID()
 	}), err
 }
 
