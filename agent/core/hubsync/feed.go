@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/heads"
 	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/core/queue"
@@ -360,6 +361,15 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 			return nil
 		}
 		return conflicts.EnqueueIfConflicted(t, system, sh, key)
+	}
+	if !a.changed && sh.State().IsDetached() { // the feed is repeated, as in a new epoch
+		life, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
+		if err != nil {
+			return err
+		}
+		if !life.IsZero() && lifecycle.IsDeleted(&life) {
+			return nil // deleted here and in the pact; a listing reports the record if a user restores it
+		}
 	}
 	if key.Field == crdt.FieldLifecycle && !sh.State().IsPaused() {
 		if needed, err := lifecycleNeedsRead(t, system, r); err != nil || !needed {
