@@ -58,18 +58,23 @@ func ConflictsOf(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
 // closeDuplicateCreates hides the conflicts that arise when two sites create the same record
 // concurrently: both write "live" to its lifecycle register, and one op loses. It only removes them
 // from the index of open conflicts. Resolving them with an op is not safe, because that op could
-// win against a delete.
+// win against a delete. A conflict stays open while a delete that won it is current. Any later version
+// hides it, so that the result does not depend on which versions the feed delivered in between.
 func closeDuplicateCreates(tx store.Tx, lifecycle crdt.Key) error {
 	open, err := ConflictsOf(tx, lifecycle)
 	if err != nil || len(open) == 0 {
 		return err
 	}
 	current, err := Register(tx, lifecycle)
-	if err != nil || !isLiveOp(&current.Op) {
+	if err != nil {
 		return err
 	}
 	for i := range open {
-		if l, err := crdt.DecodeConflict(&open[i].Op); err != nil || !isLiveOp(&l.Loser) || current.Op.Stamp < l.Winner.Stamp {
+		l, err := crdt.DecodeConflict(&open[i].Op)
+		if err != nil || !isLiveOp(&l.Loser) {
+			continue
+		}
+		if current.Op.Stamp < l.Winner.Stamp || current.Op.Stamp == l.Winner.Stamp && !isLiveOp(&current.Op) {
 			continue
 		}
 		if err := table.OpenConflicts.At(keyParts(open[i].Op.Key)...).Delete(tx); err != nil {
