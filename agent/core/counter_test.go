@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -194,6 +195,66 @@ func TestAmbiguousDeltaIsRepeated(t *testing.T) {
 				t.Errorf("happened %v, %q: holds %+v", happened, class, globex.holds())
 			}
 		}
+	}
+}
+
+// The read that starts a repetition does not capture the counter, but passes its history entries. A user's
+// delta among them counts even if it equals or cancels the agent's.
+func TestDeltaDuringRepetitionIsKept(t *testing.T) {
+	for _, happened := range []bool{false, true} {
+		for _, delta := range []int64{-3, -1, 3} {
+			t.Run(fmt.Sprint("happened ", happened, ", delta ", delta), func(t *testing.T) {
+				w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
+					withIdempotentDeltas(c)
+					c.History = true
+				})
+				acme.setStock(a, 10)
+				w.runUntilIdle()
+				acme.setStock(a, 13)
+				acme.sendChanges()
+				globex.runUntilWrite(b)
+				if happened {
+					globex.runCallDroppingResult()
+				}
+				rec, _ := globex.sys.Get(b)
+				globex.setStock(b, rec.Fields["effort"].AsInt()+delta)
+				globex.restart()
+				w.runUntilIdle()
+				acme.wantStock(a, 13+delta)
+				globex.wantStock(b, 13+delta)
+				if len(globex.holds()) > 0 {
+					t.Errorf("holds %+v", globex.holds())
+				}
+			})
+		}
+	}
+}
+
+// A delta that cancels the agent's write leaves the number as the shadow has it. Only the history shows it,
+// and the read that the brake stops passes that entry.
+func TestBrakeKeepsDeltaThatCancelsWrite(t *testing.T) {
+	for _, discard := range []bool{false, true} {
+		w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["history"])
+		acme.setStock(a, 9)
+		w.runUntilIdle()
+		globex.setBrakeLimit(model.BrakeChangeOut, 1)
+		globex.setStock(b, 10)
+		w.runUntilIdle()
+		acme.setStock(a, 13)
+		acme.sendChanges()
+		globex.runUntilWrite(b)
+		globex.runCallDroppingResult()
+		globex.setStock(b, 10)
+		globex.restart()
+		w.runUntilIdle()
+		globex.observe(b)
+		if n := globex.resolveBrake(model.BrakeChangeOut, discard); n != 1 {
+			t.Fatalf("the brake held %d changes, want 1", n)
+		}
+		w.runUntilIdle()
+		want := map[bool]int64{false: 10, true: 13}[discard]
+		acme.wantStock(a, want)
+		globex.wantStock(b, want)
 	}
 }
 

@@ -45,6 +45,8 @@ func (c counter) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	}
 	switch action, delta := change.Decide(); action {
 	case rules.CounterEmit:
+		// If the delta is held, the next read no longer has its history, and must find it as the difference.
+		record.SetShadowField(t, rc, f, model.Tuple{b.Locals(f)[0]: value.Int(change.Current - delta)}, sh.Version)
 		return emitCounterDelta(t, rc, f, observed, delta)
 	case rules.CounterAmbiguous:
 		return counters.HoldAmbiguous(t, rc, f, crdt.OpID{})
@@ -68,10 +70,13 @@ func numberOf(rc *record.Context, f crdt.Field, local model.Tuple) int64 {
 	return val.AsInt()
 }
 
-// counterHistory returns the changes of a counter since the last capture.
+// counterHistory returns the changes of a counter since it was last captured.
 func counterHistory(rc *record.Context, f crdt.Field) rules.CounterHistory {
-	locals := rc.Sys.Binding.Locals(f)
-	changes, complete := newChanges(rc, locals)
+	locals, mark := rc.Sys.Binding.Locals(f), rc.Shadow.HistoryID
+	if rc.LastWrite.Updates(f) {
+		mark = rc.LastWrite.Mark // the reads while the write was open have skipped f
+	}
+	changes, complete := changesAfter(rc, mark, locals)
 	h := rules.CounterHistory{Complete: complete}
 	for _, c := range changes {
 		if slices.Contains(locals, c.Field) {

@@ -47,11 +47,17 @@ func unconfirmedUpdate(rc *record.Context, f crdt.Field) *intents.Intent {
 // newChanges returns the history since the record was last captured. ok is false if the
 // history does not have all changes of locals in that time.
 func newChanges(rc *record.Context, locals []string) (changes []connectors.Change, ok bool) {
+	return changesAfter(rc, rc.Shadow.HistoryID, locals)
+}
+
+// changesAfter is newChanges for the time since the history entry mark, or since the record's creation if
+// mark is empty.
+func changesAfter(rc *record.Context, mark string, locals []string) (changes []connectors.Change, ok bool) {
 	at := -1
-	if rc.Shadow.HistoryID != "" {
-		at = slices.IndexFunc(rc.Rec.History, func(h connectors.Change) bool { return h.ID == rc.Shadow.HistoryID })
+	if mark != "" {
+		at = slices.IndexFunc(rc.Rec.History, func(h connectors.Change) bool { return h.ID == mark })
 	}
-	return rc.Rec.History[at+1:], history.Covers(&rc.Sys.Capabilities, locals) && (at >= 0 || rc.Shadow.HistoryID == "")
+	return rc.Rec.History[at+1:], history.Covers(&rc.Sys.Capabilities, locals) && (at >= 0 || mark == "")
 }
 
 // saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not

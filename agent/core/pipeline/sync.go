@@ -193,7 +193,7 @@ func confirmWrites(t *txn.Txn, rc *record.Context) (open *intents.Intent, forceC
 	if in == nil || in.AwaitsDriver() {
 		return in, false, nil
 	}
-	forceCheckpoint = needsCheckpoint(rc, in)
+	rc.LastWrite, forceCheckpoint = in, needsCheckpoint(rc, in)
 	open, err = confirmWrite(t, rc, in)
 	if err == nil && in.Kind == connectors.WriteCreate && rc.IsRebuilding() { // the intent is from a backup, and other writes followed
 		err = fields.ReplayForgottenWrites(t, rc, nil)

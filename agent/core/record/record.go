@@ -51,6 +51,9 @@ type Context struct {
 	LinkDue      bool // the link of a created record is emitted after the create is confirmed
 	Checkpointed bool // the link was emitted with a checkpoint during this read
 
+	// LastWrite is the write whose outcome this read shows, or nil. Package pipeline sets it.
+	LastWrite *intents.Intent
+
 	// Unconfirmed lists the ambiguous writes of the record that may still take effect. Package
 	// pipeline loads it, and a function that stores or deletes such a write updates it.
 	Unconfirmed []*intents.Intent
