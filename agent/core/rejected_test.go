@@ -3,6 +3,7 @@ package core_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 )
@@ -27,5 +28,21 @@ func TestRejectedCommentsDoNotDelayLaterOnes(t *testing.T) {
 		w.runUntilIdle()
 		globex.wantEntries(b, comments, "after")
 		globex.wantHoldCodes("system." + string(class))
+	}
+}
+
+// The hold of a field that was left out of a create names the record, so that commands can select it by key.
+func TestFieldHeldAtCreateGetsKey(t *testing.T) {
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
+	globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
+		if _, set := write.Fields["description"]; set {
+			return &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write", Field: "description"}
+		}
+		return nil
+	}}
+	acme.sys.Create("jane", fields("title", "second", "status", "new", "description", "bad"), time.Time{})
+	w.runUntilIdle()
+	if h := globex.holds()["description"]; h.Key != globex.sys.Keys()[1] {
+		t.Errorf("hold %+v", h)
 	}
 }

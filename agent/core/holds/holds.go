@@ -109,6 +109,24 @@ func OfRecord(tx store.Tx, system string, record crdt.RecordID) ([]Hold, error) 
 	return holdTable.Range(system, table.ID(record)).List(tx)
 }
 
+// SetKey gives a local key to the holds that were opened before their record had one.
+func SetKey(t *txn.Txn, system string, record crdt.RecordID, key connectors.Key) error {
+	all, err := OfRecord(t.Tx, system, record)
+	if err != nil {
+		return err
+	}
+	for _, h := range all {
+		if h.Key != "" {
+			continue
+		}
+		h.Key = key
+		if err := Open(t, h); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Load is Get within a step.
 func Load(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
 	return Get(t.Tx, system, record, field)

@@ -31,6 +31,9 @@ func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, gener
 			return nil, err
 		}
 	}
+	if err := holds.SetKey(t, system, id, key); err != nil {
+		return nil, err
+	}
 	if err := t.LinkShadow(system, r); err != nil {
 		return nil, err
 	}
