@@ -55,6 +55,10 @@ type Error struct {
 	// MergedInto is set with ClassNotFound if the system reports that the record was
 	// merged into another one of the same type. That record may be outside the scope.
 	MergedInto Key
+	// Taken is set with ClassInvalid if another record has a value that must be unique. The agent
+	// retries the write for about a minute before it opens a hold, and does not create the record
+	// without that value.
+	Taken bool
 	// Message explains the failure to an operator. It is one short line without
 	// field values or secrets.
 	Message string

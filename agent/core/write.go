@@ -84,6 +84,11 @@ func readBackWrite(t *txn.Txn, e event.Written, in *intents.Intent, attempts uin
 	return pipeline.IngestWritten(t, e.System, in.Record, e.Record, record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: attempts})
 }
 
+// takenRetries is how often a write is retried while another record has one of its unique values. The
+// changes of different records arrive in no particular order, so the value may be about to become free.
+// The retries take about a minute.
+const takenRetries = 6
+
 // handleWriteFailure handles a write that failed or has an ambiguous result.
 func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	intents.JournalWrite(t, e.System, in, journal.Failed, e.Fault)
@@ -107,7 +112,9 @@ func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	case connectors.ClassConflict:
 		return queue.EnqueueNow(t, e.System, it)
 	case connectors.ClassInvalid, connectors.ClassDenied:
-		return handleWriteRejected(t, e, in, it)
+		if !e.Fault.Taken || in.Attempts >= takenRetries {
+			return handleWriteRejected(t, e, in, it)
+		}
 	case connectors.ClassNotFound:
 		if in.Kind == connectors.WriteDelete {
 			return queue.EnqueueNow(t, e.System, it) // already deleted, or hidden
@@ -130,8 +137,7 @@ func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
 // handleWriteRejected holds the part of a write that the system rejected, and retries the rest.
 func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it queue.Item) error {
 	code := "system." + string(e.Fault.Class)
-	sys, bound := t.Config.Systems[e.System]
-	if !bound {
+	if _, bound := t.Config.Systems[e.System]; !bound {
 		return nil
 	}
 	if in.Kind == connectors.WriteDelete && e.Fault.Class == connectors.ClassInvalid && refs.IsTarget(t, e.System) {
@@ -145,6 +151,9 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 	}
 	if in.IsEntryWrite() {
 		return children.HoldRejectedEntry(t, e, in)
+	}
+	if in.Kind == connectors.WriteCreate && e.Fault.Taken { // without the value, the system would make one up
+		return holdRefusedCreate(t, e, in)
 	}
 	names := in.Fields.Keys()
 	for _, f := range names {
@@ -189,8 +198,13 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 		}
 		return queue.EnqueueNow(t, e.System, it)
 	}
+	return holdRefusedCreate(t, e, in)
+}
+
+// holdRefusedCreate holds a whole record until it changes or an operator retries it.
+func holdRefusedCreate(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	h := holds.Hold{System: e.System, Record: in.Record, Key: in.Key, Code: holds.CodeCreateRefused, Message: e.Fault.Message}
-	life, err := t.DesiredRegister(crdt.Key{Pact: sys.Binding.Pact(), Type: t.PactOf(e.System).Record, Record: in.Record, Field: crdt.FieldLifecycle})
+	life, err := t.DesiredRegister(record.Key(t.PactOf(e.System), in.Record, crdt.FieldLifecycle))
 	if err != nil {
 		return err
 	}

@@ -106,7 +106,7 @@ func (k *call) reported(e *connectorv1.Error) error {
 	}
 	return &connectors.Error{
 		Class: class, System: k.conn.env.Name, Op: k.op, Field: oneLine(e.GetField()), Message: k.program.clean(e.GetMessage()),
-		RetryAfter: time.Duration(e.GetRetryAfterMillis()) * time.Millisecond, MergedInto: connectors.Key(e.GetMergedInto()),
+		RetryAfter: time.Duration(e.GetRetryAfterMillis()) * time.Millisecond, MergedInto: connectors.Key(e.GetMergedInto()), Taken: e.GetTaken(),
 	}
 }
 

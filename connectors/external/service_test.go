@@ -40,7 +40,7 @@ func toError(err error) *pb.Error {
 	}
 	return &pb.Error{
 		ErrorClass: pb.ErrorClass(pb.ErrorClass_value["ERROR_CLASS_"+strings.ToUpper(string(e.Class))]),
-		Message:    e.Message, Field: e.Field, RetryAfterMillis: uint32(e.RetryAfter.Milliseconds()), MergedInto: string(e.MergedInto),
+		Message:    e.Message, Field: e.Field, RetryAfterMillis: uint32(e.RetryAfter.Milliseconds()), MergedInto: string(e.MergedInto), Taken: e.Taken,
 	}
 }
 

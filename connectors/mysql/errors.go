@@ -102,5 +102,6 @@ func (dialect) Classify(err error) *sqltable.Failure {
 		class, message = connectors.ClassUnavailable, e.Message
 	}
 	f.Err = sqlkit.Problem(class, "", "%s (error %d)", message, e.Number)
+	f.Err.Taken = rejections[e.Number] == sqlkit.MessageUnique
 	return f
 }

@@ -94,7 +94,7 @@ func classify(err error) *connectors.Error {
 		message += fmt.Sprintf(" (%s)", pg.ConstraintName)
 	}
 	e := sqlkit.Problem(class, "", "%s (SQLSTATE %s)", message, pg.Code)
-	e.Hint = hints[pg.Code]
+	e.Hint, e.Taken = hints[pg.Code], rejections[pg.Code] == sqlkit.MessageUnique
 	return e
 }
 

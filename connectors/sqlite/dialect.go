@@ -160,6 +160,7 @@ func (dialect) Classify(err error) *sqltable.Failure {
 	switch primary := e.Code() & 0xff; {
 	case rejections[e.Code()] != "" || primary == codes.SQLITE_CONSTRAINT:
 		f.Err = sqlkit.Problem(connectors.ClassInvalid, "", "%s", cmp.Or(rejections[e.Code()], "the row violates a constraint"))
+		f.Err.Taken = rejections[e.Code()] == sqlkit.MessageUnique
 		for _, m := range namedColumn.FindAllStringSubmatch(e.Error(), -1) {
 			f.Columns = append(f.Columns, m[1])
 		}

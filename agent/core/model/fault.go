@@ -14,6 +14,7 @@ type Fault struct {
 	Message    string           // truncated, without field values
 	RetryAfter time.Duration
 	MergedInto connectors.Key // as in connectors.Error
+	Taken      bool           // as in connectors.Error
 }
 
 // IsInvalidRecord reports whether the fault of a read means that the stored record is malformed.
@@ -29,7 +30,7 @@ func FaultOf(err error) *Fault {
 	f := &Fault{Class: connectors.ClassOf(err), Message: "the connector returned an unclassified error"}
 	var e *connectors.Error
 	if errors.As(err, &e) {
-		f.Field, f.Message, f.RetryAfter, f.MergedInto = e.Field, e.Message, e.RetryAfter, e.MergedInto
+		f.Field, f.Message, f.RetryAfter, f.MergedInto, f.Taken = e.Field, e.Message, e.RetryAfter, e.MergedInto, e.Taken
 	}
 	return f
 }

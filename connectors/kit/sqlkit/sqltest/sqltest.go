@@ -280,6 +280,11 @@ func testViolations(t *Table) {
 	t.WantError(results[2].Err, connectors.ClassInvalid, "payer_id", "foreign key")
 	t.WantError(results[3].Err, connectors.ClassInvalid, "lines", "column sku")
 	t.WantError(results[4].Err, connectors.ClassInvalid, "lines", "no column color")
+	for i, r := range results {
+		if e, ok := errors.AsType[*connectors.Error](r.Err); ok && e.Taken != (i == 1) {
+			t.Errorf("write %d: %v has Taken %v", i, e, e.Taken)
+		}
+	}
 	t.wantLines(t.Get(results[0].Key), "1:A*1")
 }
 

@@ -1711,7 +1711,10 @@ type Error struct {
 	Field            string `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
 	RetryAfterMillis uint32 `protobuf:"varint,4,opt,name=retry_after_millis,json=retryAfterMillis,proto3" json:"retry_after_millis,omitempty"`
 	// With NOT_FOUND, the key of the record that this one was merged into.
-	MergedInto    string `protobuf:"bytes,5,opt,name=merged_into,json=mergedInto,proto3" json:"merged_into,omitempty"`
+	MergedInto string `protobuf:"bytes,5,opt,name=merged_into,json=mergedInto,proto3" json:"merged_into,omitempty"`
+	// With INVALID, another record has a value that must be unique. The agent retries the write for about a
+	// minute before it opens a hold, and does not create the record without that value.
+	Taken         bool `protobuf:"varint,6,opt,name=taken,proto3" json:"taken,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1779,6 +1782,13 @@ func (x *Error) GetMergedInto() string {
 		return x.MergedInto
 	}
 	return ""
+}
+
+func (x *Error) GetTaken() bool {
+	if x != nil {
+		return x.Taken
+	}
+	return false
 }
 
 // Capabilities declares optional features. "entente connector certify" fails both a declared feature
@@ -3288,7 +3298,7 @@ const file_entente_connector_v1_connector_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"K\n" +
 	"\x0eUploadResponse\x129\n" +
-	"\x06result\x18\x01 \x01(\v2!.entente.connector.v1.WriteResultR\x06result\"\xc9\x01\n" +
+	"\x06result\x18\x01 \x01(\v2!.entente.connector.v1.WriteResultR\x06result\"\xdf\x01\n" +
 	"\x05Error\x12A\n" +
 	"\verror_class\x18\x01 \x01(\x0e2 .entente.connector.v1.ErrorClassR\n" +
 	"errorClass\x12\x18\n" +
@@ -3296,7 +3306,8 @@ const file_entente_connector_v1_connector_proto_rawDesc = "" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12,\n" +
 	"\x12retry_after_millis\x18\x04 \x01(\rR\x10retryAfterMillis\x12\x1f\n" +
 	"\vmerged_into\x18\x05 \x01(\tR\n" +
-	"mergedInto\"\xec\x06\n" +
+	"mergedInto\x12\x14\n" +
+	"\x05taken\x18\x06 \x01(\bR\x05taken\"\xec\x06\n" +
 	"\fCapabilities\x12\x1b\n" +
 	"\tread_only\x18\x01 \x01(\bR\breadOnly\x12\x1c\n" +
 	"\trevisions\x18\x02 \x01(\bR\trevisions\x12'\n" +
