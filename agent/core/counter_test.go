@@ -258,6 +258,23 @@ func TestBrakeKeepsDeltaThatCancelsWrite(t *testing.T) {
 	}
 }
 
+// The history of a write to an emptied counter starts at 0, and not at the number in the shadow.
+func TestWriteToEmptiedCounterIsNoDelta(t *testing.T) {
+	for name, caps := range counterCapabilities {
+		t.Run(name, func(t *testing.T) {
+			w, acme, globex, a, b := newSharedTicket(t, caps)
+			acme.setStock(a, 10)
+			w.runUntilIdle()
+			acme.setStock(a, 13)
+			acme.sendChanges()
+			w.must(globex.sys.Edit("jane", b, map[string]value.Value{"effort": value.Null()}, time.Time{}))
+			w.runUntilIdle()
+			acme.wantStock(a, 13)
+			globex.wantStock(b, 13)
+		})
+	}
+}
+
 func TestNegativeCounterAlertsAndKeepsSyncing(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, withIdempotentDeltas)
 	for _, s := range w.sites {

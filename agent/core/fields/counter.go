@@ -208,7 +208,10 @@ func (counter) Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents
 		// A coarse revision alone would not prove that nothing was written.
 		Untouched: in.Revision != "" && in.Revision == rc.Rec.Revision && model.EqualTuple(observed, w.Before),
 	}
-	_, facts.InHistory = counterHistory(rc, f).Delta(numberOf(rc, f, w.Before), numberOf(rc, f, observed))
+	// Capture follows the history from the shadow's number, which is not w.Before if a user had emptied the field.
+	if last := rc.Shadow.Fields.Get(f).Observed; last == "" || last.Equal(w.Before) {
+		_, facts.InHistory = counterHistory(rc, f).Delta(numberOf(rc, f, w.Before), numberOf(rc, f, observed))
+	}
 	switch facts.Decide() {
 	case rules.CounterNothing:
 		return nil
