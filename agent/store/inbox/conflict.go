@@ -58,8 +58,8 @@ func ConflictsOf(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
 // closeDuplicateCreates hides the conflicts that arise when two sites create the same record
 // concurrently: both write "live" to its lifecycle register, and one op loses. It only removes them
 // from the index of open conflicts. Resolving them with an op is not safe, because that op could
-// win against a delete. A conflict stays open while a delete that won it is current. Any later version
-// hides it, so that the result does not depend on which versions the feed delivered in between.
+// win against a delete. A losing undelete stays open while the record is deleted. A losing create is hidden
+// by any later version, so that the result does not depend on which ones the feed delivered in between.
 func closeDuplicateCreates(tx store.Tx, lifecycle crdt.Key) error {
 	open, err := ConflictsOf(tx, lifecycle)
 	if err != nil || len(open) == 0 {
@@ -74,7 +74,8 @@ func closeDuplicateCreates(tx store.Tx, lifecycle crdt.Key) error {
 		if err != nil || !isLiveOp(&l.Loser) {
 			continue
 		}
-		if current.Op.Stamp < l.Winner.Stamp || current.Op.Stamp == l.Winner.Stamp && !isLiveOp(&current.Op) {
+		isCreate, replaced := l.Loser.Base == crdt.Base{}, current.Op.Stamp > l.Winner.Stamp
+		if current.Op.Stamp < l.Winner.Stamp || !isLiveOp(&current.Op) && (!isCreate || !replaced) {
 			continue
 		}
 		if err := table.OpenConflicts.At(keyParts(open[i].Op.Key)...).Delete(tx); err != nil {

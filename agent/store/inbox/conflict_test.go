@@ -20,6 +20,9 @@ func TestDuplicateCreateIsHiddenInAnyOrder(t *testing.T) {
 		return crdt.NewRegister(c.Op(), crdt.Position{})
 	}
 	first, second, deleted := lifecycle(5, crdt.Lifecycle{}), lifecycle(6, crdt.Lifecycle{}), lifecycle(7, crdt.Lifecycle{Deleted: true})
+	undelete := first
+	undelete.Op.Base.Origin = crdt.Position{Epoch: 1, Offset: 1}
+	deletedAgain := lifecycle(8, crdt.Lifecycle{Deleted: true})
 	for _, test := range []struct {
 		name string
 		feed []crdt.Register
@@ -29,6 +32,7 @@ func TestDuplicateCreateIsHiddenInAnyOrder(t *testing.T) {
 		{"only the delete", []crdt.Register{conflict(first, second), deleted}, 0},
 		{"the delete first", []crdt.Register{deleted, conflict(first, second)}, 0},
 		{"lost to the delete", []crdt.Register{first, conflict(first, deleted), deleted}, 1},
+		{"an undelete lost to two deletes", []crdt.Register{conflict(undelete, deleted), deleted, deletedAgain}, 1},
 	} {
 		err := store.NewMemory().Update(func(tx store.Tx) error {
 			for i := range test.feed {
