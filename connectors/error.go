@@ -56,7 +56,7 @@ type Error struct {
 	// merged into another one of the same type. That record may be outside the scope.
 	MergedInto Key
 	// Taken is set with ClassInvalid if another record has a value that must be unique. The agent
-	// retries the write for about a minute before it opens a hold, and does not create the record
+	// repeats the write after 30 seconds before its hold alerts, and does not create the record
 	// without that value.
 	Taken bool
 	// Message explains the failure to an operator. It is one short line without

@@ -1,44 +1,64 @@
 package core_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// requireUniqueDescriptions makes the site's system reject a description that another record has.
-func (s *site) requireUniqueDescriptions() {
-	s.conn = interceptingClient{s.conn, func(write *connectors.Write) error {
-		description, set := write.Fields["description"]
-		for _, key := range s.sys.Keys() {
-			if rec, _ := s.sys.Get(key); set && key != write.Key && rec.Fields["description"].Equal(description) {
-				return &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write", Field: "description", Taken: true}
+// requireUnique makes a client reject a write that gives a field the value that another record has. The error
+// names the field if named is set.
+func requireUnique(c memory.Client, sys *memory.System, field string, named bool) memory.Client {
+	return interceptingClient{c, func(write *connectors.Write) error {
+		v, set := write.Fields[field]
+		for _, key := range sys.Keys() {
+			if rec, _ := sys.Get(key); set && key != write.Key && rec.Fields[field].Equal(v) {
+				err := &connectors.Error{Class: connectors.ClassInvalid, Op: "write", Taken: true}
+				if named {
+					err.Field = field
+				}
+				return err
 			}
 		}
 		return nil
 	}}
 }
 
+// newTakenWorld returns a world in which the ticket a has the description "token", and globex allows that only once.
+func newTakenWorld(t *testing.T, named bool) (w *world, acme, globex *site, a connectors.Key) {
+	w, acme, globex, a, _ = newSharedTicket(t, nil)
+	globex.conn = requireUnique(globex.conn, globex.sys, "description", named)
+	acme.edit(a, "description", "token")
+	w.runUntilIdle()
+	return w, acme, globex, a
+}
+
 // The change that frees a unique value may arrive after the one that takes it, as a delete usually does.
-func TestWriteWaitsForTakenValue(t *testing.T) {
-	for _, create := range []bool{true, false} {
-		w, acme, globex, a, _ := newSharedTicket(t, nil)
-		globex.requireUniqueDescriptions()
-		acme.edit(a, "description", "token")
+func TestCreateWaitsForTakenValue(t *testing.T) {
+	w, acme, globex, a := newTakenWorld(t, true)
+	acme.sys.Create("jane", fields("title", "second", "status", "new", "description", "token"), time.Time{})
+	w.runFor(20 * time.Second)
+	if n := len(globex.sys.Keys()); n != 1 || !globex.holds()[""].Quiet {
+		t.Errorf("globex has %d tickets and the holds %+v; the second must wait quietly for its description", n, globex.holds())
+	}
+	acme.edit(a, "description", "other")
+	w.runUntilIdle()
+	globex.wantField(globex.sys.Keys()[1], "description", "token")
+	globex.wantHoldCodes()
+}
+
+func TestUpdateWaitsForTakenValue(t *testing.T) {
+	for _, named := range []bool{true, false} {
+		w, acme, globex, a := newTakenWorld(t, named)
+		second := acme.createTicket("second")
 		w.runUntilIdle()
-		if create {
-			acme.sys.Create("jane", fields("title", "second", "status", "new", "description", "token"), time.Time{})
-		} else {
-			second := acme.createTicket("second")
-			w.runUntilIdle()
-			acme.edit(second, "description", "token")
-		}
+		acme.edit(second, "description", "token", "title", "renamed")
 		w.runFor(20 * time.Second)
-		if n := len(globex.sys.Keys()); create && n != 1 {
-			t.Errorf("globex has %d tickets; the second must not be created without its description", n)
-		}
+		globex.wantField(globex.sys.Keys()[1], "title", "renamed")
 		acme.edit(a, "description", "other")
 		w.runUntilIdle()
 		globex.wantField(globex.sys.Keys()[1], "description", "token")
@@ -46,22 +66,56 @@ func TestWriteWaitsForTakenValue(t *testing.T) {
 	}
 }
 
-func TestValueThatStaysTakenIsHeld(t *testing.T) {
-	w, acme, globex, a, _ := newSharedTicket(t, nil)
-	globex.requireUniqueDescriptions()
-	acme.edit(a, "description", "token")
-	w.runUntilIdle()
-
+func TestCreateWithValueThatStaysTakenIsHeld(t *testing.T) {
+	w, acme, globex, _ := newTakenWorld(t, true)
 	second := acme.sys.Create("jane", fields("title", "second", "status", "new", "description", "token"), time.Time{})
-	w.runFor(90 * time.Second)
-	globex.wantHoldCodes(holds.CodeCreateRefused)
+	w.runUntilIdle()
+	for i := range 3 { // each edit causes one attempt
+		before := globex.writes
+		acme.edit(second, "title", fmt.Sprint("title ", i))
+		w.runFor(10 * time.Second)
+		if h := globex.holds()[""]; h.Code != holds.CodeCreateRefused || h.Quiet || globex.writes != before+1 {
+			t.Errorf("%d writes, and the hold %+v", globex.writes-before, h)
+		}
+	}
 	acme.edit(second, "description", "free")
 	w.runUntilIdle()
+	globex.wantField(globex.sys.Keys()[1], "description", "free")
 	globex.wantHoldCodes()
+}
 
+func TestUpdateWithValueThatStaysTakenIsHeld(t *testing.T) {
+	w, acme, globex, a := newTakenWorld(t, true)
+	second := acme.createTicket("second")
+	w.runUntilIdle()
+	before := globex.writes
 	acme.edit(second, "description", "token")
-	acme.edit(second, "title", "renamed")
-	w.runFor(90 * time.Second)
-	globex.wantHoldCodes("system.invalid")
-	globex.wantField(globex.sys.Keys()[1], "title", "renamed")
+	w.runUntilIdle()
+	if h := globex.holds()["description"]; h.Code != "system.invalid" || h.Quiet || globex.writes != before+2 {
+		t.Errorf("%d writes, and the hold %+v", globex.writes-before, h)
+	}
+
+	// Another value gets a retry of its own.
+	acme.edit(a, "description", "next")
+	w.runUntilIdle()
+	acme.edit(second, "description", "next")
+	w.runFor(10 * time.Second)
+	acme.edit(a, "description", "last")
+	w.runUntilIdle()
+	globex.wantField(globex.sys.Keys()[1], "description", "next")
+	globex.wantHoldCodes()
+}
+
+func TestReferrerOfRefusedCreateAlerts(t *testing.T) {
+	for _, taken := range []bool{true, false} {
+		w, acme, globex := newShops(t, 1)
+		globex.related["customer"] = interceptingClient{globex.related["customer"], func(*connectors.Write) error {
+			return &connectors.Error{Class: connectors.ClassInvalid, Op: "write", Taken: taken}
+		}}
+		acme.addOrder("order", acme.addCustomer("ann"))
+		w.runFor(2 * time.Minute)
+		if all := globex.allHolds(); len(all) != 2 || all[0].Quiet || all[1].Quiet {
+			t.Errorf("taken %v: holds %+v", taken, all)
+		}
+	}
 }

@@ -84,11 +84,6 @@ func readBackWrite(t *txn.Txn, e event.Written, in *intents.Intent, attempts uin
 	return pipeline.IngestWritten(t, e.System, in.Record, e.Record, record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: attempts})
 }
 
-// takenRetries is how often a write is retried while another record has one of its unique values. The
-// changes of different records arrive in no particular order, so the value may be about to become free.
-// The retries take about a minute.
-const takenRetries = 6
-
 // handleWriteFailure handles a write that failed or has an ambiguous result.
 func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	intents.JournalWrite(t, e.System, in, journal.Failed, e.Fault)
@@ -112,9 +107,7 @@ func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	case connectors.ClassConflict:
 		return queue.EnqueueNow(t, e.System, it)
 	case connectors.ClassInvalid, connectors.ClassDenied:
-		if !e.Fault.Taken || in.Attempts >= takenRetries {
-			return handleWriteRejected(t, e, in, it)
-		}
+		return handleWriteRejected(t, e, in, it)
 	case connectors.ClassNotFound:
 		if in.Kind == connectors.WriteDelete {
 			return queue.EnqueueNow(t, e.System, it) // already deleted, or hidden
@@ -163,7 +156,11 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 			return fields.DeferFields(t, e, in, f)
 		}
 		if len(names) == 1 && in.Kind == connectors.WriteUpdate || writes {
-			if err := holds.Open(t, holds.Hold{
+			open := holds.Open
+			if e.Fault.Taken && fields.KindOf(t.PactOf(e.System), f).Versioned() {
+				open = holds.OpenTaken
+			}
+			if err := open(t, holds.Hold{
 				System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message,
 				Version: w.Version.ID,
 			}); err != nil {
@@ -201,7 +198,7 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 	return holdRefusedCreate(t, e, in)
 }
 
-// holdRefusedCreate holds a whole record until it changes or an operator retries it.
+// holdRefusedCreate holds a record whose create the system rejected.
 func holdRefusedCreate(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	h := holds.Hold{System: e.System, Record: in.Record, Key: in.Key, Code: holds.CodeCreateRefused, Message: e.Fault.Message}
 	life, err := t.DesiredRegister(record.Key(t.PactOf(e.System), in.Record, crdt.FieldLifecycle))
@@ -209,7 +206,14 @@ func holdRefusedCreate(t *txn.Txn, e event.Written, in *intents.Intent) error {
 		return err
 	}
 	h.Version = life.Op.ID()
-	return holds.Open(t, h)
+	open := holds.Open
+	if e.Fault.Taken {
+		open = holds.OpenTaken
+	}
+	if err := open(t, h); err != nil {
+		return err
+	}
+	return queue.EnqueueNow(t, e.System, in.WorkItem()) // to schedule the retry, or to alert the records that wait for this one
 }
 
 // readBackWithBackoff reads a record after an ambiguous write. That read repeats an update

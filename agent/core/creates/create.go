@@ -93,6 +93,9 @@ func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64,
 	if err != nil || in == nil {
 		return err
 	}
+	if refused, err := awaitRetry(t, system, id); err != nil || refused {
+		return err
+	}
 	if absent == nil || !absent.MayExist { // otherwise it passed the brake before the lookup
 		if stopped, err := brakes.Apply(t, model.BrakeCreateIn, holds.Hold{
 			System: system, Record: id, Version: life.Op.ID(),
@@ -100,9 +103,6 @@ func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64,
 		}); err != nil || stopped {
 			return err
 		}
-	}
-	if h, _, err := holds.Load(t, system, id, ""); err != nil || h.Code == holds.CodeCreateRefused {
-		return err // the system rejected the create; wait for event.ReleaseHoldCommand
 	}
 	if err := holds.Close(t, system, id, ""); err != nil {
 		return err
@@ -186,6 +186,21 @@ func Start(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 		w.Correlation = in.Record.String()
 	}
 	return intents.StartWrite(t, rc.System, rc.Attempts, in, w)
+}
+
+// awaitRetry reports whether the system has rejected a record's create, and it must not be repeated yet. Unless
+// its hold has a time for that, the record waits for a change or for event.ReleaseHoldCommand.
+func awaitRetry(t *txn.Txn, system string, id crdt.RecordID) (waits bool, err error) {
+	h, _, err := holds.Load(t, system, id, "")
+	switch {
+	case err != nil || h.Code != holds.CodeCreateRefused:
+		return false, err
+	case h.IsRetryDue(t.Now):
+		return false, holds.CloseForRetry(t, &h)
+	case h.RetryMillis() != 0:
+		return true, queue.EnqueueAt(t, system, queue.RecordItem(id), h.RetryMillis())
+	}
+	return true, nil
 }
 
 // Plan returns the intent for a create, or nil if the create has to wait. It opens holds for

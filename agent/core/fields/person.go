@@ -38,7 +38,7 @@ func holdDroppedPerson(t *txn.Txn, rc *record.Context, in *intents.Intent, f crd
 		return nil
 	}
 	return holds.Open(t, holds.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: "system.invalid", Version: in.Fields.Get(f).Version.ID,
+		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: holds.CodeInvalid, Version: in.Fields.Get(f).Version.ID,
 		Message: "the system accepted the write but did not store the person; check that the account exists",
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -40,6 +41,9 @@ func planRegister(t *txn.Txn, rc *record.Context, f crdt.Field, outdated bool) (
 	p, err := inspectPending(t, rc, f, model.HasAll(rc.Rec.Fields, b.Locals(f)))
 	if err != nil {
 		return w, false, err
+	}
+	if p.retryMillis > t.Now {
+		return w, false, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), p.retryMillis)
 	}
 	action := p.Decide()
 	if action == rules.PlanSkip || action == rules.PlanRefresh && len(rc.Rec.Attachments()) == 0 {
@@ -99,6 +103,8 @@ type pending struct {
 	rules.Pending
 	want    crdt.Register // the pact's version
 	awaited *outbox.Entry // set if AwaitsHub
+	// retryMillis is [holds.Hold.RetryMillis] if the field is Held.
+	retryMillis int64
 }
 
 // inspectPending gathers the facts about a field that has one register. It reads the store only as
@@ -125,6 +131,9 @@ func inspectPending(t *txn.Txn, rc *record.Context, f crdt.Field, observed bool)
 		if p.Held, err = holds.BlocksVersion(t, &h, p.want.Op.ID()); err != nil {
 			return p, err
 		}
+	}
+	if p.Held {
+		p.retryMillis = h.RetryMillis()
 	}
 	p.awaited, err = conflicts.UndecidedEdit(t, rc, f, &p.want)
 	p.AwaitsHub = p.awaited != nil

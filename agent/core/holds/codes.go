@@ -38,6 +38,7 @@ const (
 	CodeCounterAmbiguous = "counter.ambiguous" // the deltas are unknown; a release makes the local number the baseline
 	CodeCounterNegative  = "counter.negative"  // a non-negative counter is below zero; blocks nothing
 	CodeDeferred         = "create.deferred"   // quiet: left out of a rejected create, and written afterwards
+	CodeInvalid          = "system.invalid"    // the system rejected the value
 	CodeOverridden       = "value.overridden"  // the system does not keep the written value
 	CodeStuck            = "value.stuck"       // the system accepted a transition and then reverted it
 	CodeSetOversize      = "set.oversize"      // the set exceeds its size limit

@@ -257,9 +257,9 @@ func LocalNumber(tx store.Tx, h *Hold) (string, error) {
 }
 
 // BlocksVersion reports whether h prevents writing the version op. An unresolved incoming
-// reference is retried at every read, unless an operator skipped it.
+// reference is retried at every read, and a taken value when that is due, unless an operator skipped it.
 func BlocksVersion(t *txn.Txn, h *Hold, op crdt.OpID) (bool, error) {
-	if h.Outgoing || h.Version != op || h.Code != CodeRefUnresolved {
+	if h.Outgoing || h.Version != op || h.Code != CodeRefUnresolved && !h.IsRetryDue(t.Now) {
 		return h.Outgoing || h.Version == op, nil
 	}
 	return IsSkipped(t.Tx, h)
@@ -271,7 +271,7 @@ func IsConflict(h *Hold) bool { return h.Code == CodeConflictAsk || h.Code == Co
 // unappliedCodes are the holds in which the system or the binding cannot accept a received
 // value. Holds that only wait, such as a brake's, are not among them.
 var unappliedCodes = []string{
-	"system.invalid", "system.denied", "value.no_path", CodeStuck, CodeOverridden,
+	CodeInvalid, "system.denied", "value.no_path", CodeStuck, CodeOverridden,
 	"value.unmapped", "value.type", "value.invalid", "value.expression", "value.size", CodeTooComplex,
 }
 

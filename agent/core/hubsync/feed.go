@@ -343,7 +343,7 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 		if h, ok, err := holds.Load(t, system, key.Record, ""); err != nil {
 			return err
 		} else if ok && a.changed && h.Code == holds.CodeCreateRefused {
-			if err := holds.Close(t, system, key.Record, ""); err != nil {
+			if err := holds.CloseForRetry(t, &h); err != nil {
 				return err
 			}
 		}

@@ -30,7 +30,8 @@ func FaultOf(err error) *Fault {
 	f := &Fault{Class: connectors.ClassOf(err), Message: "the connector returned an unclassified error"}
 	var e *connectors.Error
 	if errors.As(err, &e) {
-		f.Field, f.Message, f.RetryAfter, f.MergedInto, f.Taken = e.Field, e.Message, e.RetryAfter, e.MergedInto, e.Taken
+		f.Field, f.Message, f.RetryAfter, f.MergedInto = e.Field, e.Message, e.RetryAfter, e.MergedInto
+		f.Taken = e.Taken && e.Class == connectors.ClassInvalid
 	}
 	return f
 }
