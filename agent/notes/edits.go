@@ -1,7 +1,6 @@
 package notes
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -49,11 +48,9 @@ func (p *planner) planConflicts(tx store.Tx, it item) (*task, error) {
 	if err != nil {
 		return nil, err
 	}
-	slices.SortFunc(open, func(a, b conflicts.Conflict) int { return cmp.Compare(b.Loser.Stamp, a.Loser.Stamp) })
-	noted := map[crdt.Field]bool{} // only the newest edit of a field gets a note
 	for i := range open {
 		c, f := &open[i], open[i].Loser.Key.Field
-		if noted[f] || !p.isFinal(c) {
+		if !p.isFinal(c) {
 			continue
 		}
 		edit, err := p.userEdit(tx, &c.Loser)
@@ -63,14 +60,6 @@ func (p *planner) planConflicts(tx store.Tx, it item) (*task, error) {
 		if edit == nil {
 			continue
 		}
-		replacement, err := p.userEdit(tx, &c.Current.Op)
-		if err != nil {
-			return nil, err
-		}
-		if replacement != nil { // the users have set the field again since
-			continue
-		}
-		noted[f] = true
 		t, err := p.ifPending(tx, &task{
 			record: sh.ID, key: sh.Key, subject: "lost/" + string(f), digest: digestOf(c.Loser.ID().String()),
 			cause: "lost/" + string(f), perHour: conflictNotesPerHour,
@@ -102,17 +91,21 @@ func (p *planner) isFinal(c *conflicts.Conflict) bool {
 	return errOurs == nil && errTheirs == nil && !ours.Equal(theirs)
 }
 
-// userEdit returns the journal line of op if it is a recent edit by a user of this system, or nil.
-func (p *planner) userEdit(tx store.Tx, op *crdt.Op) (edit *journal.Line, err error) {
+// userEdit returns the journal line of op if it is a recent edit by a user of this system, and its users have
+// not set the field again since. Otherwise it returns nil.
+func (p *planner) userEdit(tx store.Tx, op *crdt.Op) (*journal.Line, error) {
+	var last journal.Line
 	since := p.config.Now().Add(-maxEditAge).UnixMilli()
-	err = journal.Scan(tx, op.Key.Pact, op.Key.Record, since, func(l journal.Line) error {
-		if l.Kind == journal.Edited && l.Op == op.ID() && l.System == p.config.System && !strings.HasPrefix(l.Code, "conflict.") {
-			edit = &l
-			return store.ErrStop
+	err := journal.Scan(tx, op.Key.Pact, op.Key.Record, since, func(l journal.Line) error {
+		if l.Kind == journal.Edited && l.Field == op.Key.Field && l.System == p.config.System && !strings.HasPrefix(l.Code, "conflict.") {
+			last = l
 		}
 		return nil
 	})
-	return edit, err
+	if err != nil || last.Op != op.ID() {
+		return nil, err
+	}
+	return &last, nil
 }
 
 func (p *planner) describeConflict(c *conflicts.Conflict, by string) conflictInfo {

@@ -226,6 +226,37 @@ func TestLostEditGetsOneNoteThatNeverSyncs(t *testing.T) {
 	requireNoHolds(t, all...)
 }
 
+// A lost edit needs no note once its users have set the field again, even if a partner then replaces that value.
+func TestLostEditThatWasEnteredAgainGetsNoNote(t *testing.T) {
+	all := startSites(t, site{binding: "notes: {edits: true}"}, site{})
+	acme, globex := all[0], all[1]
+	share(t, "Printer", all...)
+	awaitTitle := func(c *company.Company, title string) {
+		company.Eventually(t, "the title becomes "+title, func() bool {
+			rec, _ := c.System.Get("1")
+			return rec.Fields["title"].AsText() == title
+		})
+	}
+
+	acme.Stop()
+	acme.System.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallAddEntry}})
+	edit(t, acme, "1", "title", "Ana's title")
+	time.Sleep(editGap)
+	edit(t, globex, "1", "title", "Bo's title")
+	company.Eventually(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
+	acme.Run()
+	awaitTitle(acme, "Bo's title")
+	edit(t, acme, "1", "title", "Ana's second title")
+	awaitTitle(globex, "Ana's second title")
+	edit(t, globex, "1", "title", "Bo's second title")
+	awaitTitle(acme, "Bo's second title")
+
+	acme.Stop()
+	acme.System.SetFaults()
+	acme.Run()
+	requireComments(t, all, 0, 0)
+}
+
 func TestDisputedEditGetsOneNote(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {edits: true}"}, site{binding: "notes: {edits: true}"})
 	acme, globex := all[0], all[1]
