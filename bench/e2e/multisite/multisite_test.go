@@ -105,15 +105,23 @@ func TestAllTicketSystemsInOnePact(t *testing.T) {
 	}
 	awaitPolls(ctx, t, r, sites)
 	converged, before := time.Since(began), writes(sites)
+	for _, s := range sites {
+		s.ResetCounts()
+	}
 	for _, a := range r.Agents {
 		must(t, "restart an agent", a.Restart())
 	}
 	for range 3 {
 		awaitPolls(ctx, t, r, sites)
 	}
-	atRest, d := writes(sites)-before, p.compare()
+	atRest, d := writes(sites), p.compare()
 	t.Logf("seed %d, %d systems, actions %v, %d failed calls, %d write calls, converged after %s: %d writes at rest, %s",
 		*seed, len(sites), p.actions, failed, before, converged.Round(time.Second), atRest, d)
+	for _, s := range sites {
+		if counts := s.Counts(); counts.ByKind[simkit.KindWrite] > 0 {
+			t.Logf("calls to %s at rest: %v", s, counts.ByPattern)
+		}
+	}
 	if atRest+d.count() > 0 {
 		t.FailNow()
 	}
