@@ -61,9 +61,14 @@ type Error struct {
 	// do not alert.
 	Moved bool
 	// Taken is set with ClassInvalid if another record has a value that must be unique. The agent
-	// repeats the write after 30 seconds before its hold alerts, and does not create the record
+	// repeats the write for 30 seconds before its hold alerts, and does not create the record
 	// without that value.
 	Taken bool
+	// KeyTaken is set with Taken if a create gives the record's key, and another record has that key.
+	KeyTaken bool
+	// ForeignKey is set with ClassInvalid if the write refers to a record that does not exist, or deletes
+	// one that others refer to. The agent repeats it as with Taken, because the other change may follow.
+	ForeignKey bool
 	// TooLarge means that the call may succeed with fewer records. See [IsTooLarge].
 	TooLarge bool
 	// Message explains the failure to an operator. It is one short line without

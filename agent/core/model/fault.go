@@ -16,6 +16,8 @@ type Fault struct {
 	MergedInto connectors.Key // as in connectors.Error
 	Moved      bool           // as in connectors.Error
 	Taken      bool           // as in connectors.Error
+	KeyTaken   bool           // as in connectors.Error
+	ForeignKey bool           // as in connectors.Error
 	Status     int            // as in connectors.Error
 	// Bounced means that an ambiguous write was turned away at once by a system that is down as a whole.
 	Bounced bool
@@ -37,6 +39,7 @@ func FaultOf(err error) *Fault {
 		f.Field, f.Message, f.RetryAfter, f.MergedInto = e.Field, e.Message, e.RetryAfter, e.MergedInto
 		f.Moved, f.Status = e.Moved, e.Status
 		f.Taken = e.Taken && e.Class == connectors.ClassInvalid
+		f.KeyTaken, f.ForeignKey = f.Taken && e.KeyTaken, e.ForeignKey && e.Class == connectors.ClassInvalid
 	}
 	return f
 }
