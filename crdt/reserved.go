@@ -21,6 +21,7 @@ const (
 	headPrefix     = "~head/"
 	unsharedPrefix = "~unshared/"
 	keysPrefix     = "~keys/"
+	loadPrefix     = "~load/"
 )
 
 // LinkField returns the register that links a record to its local key in one system of a site. Its
@@ -139,7 +140,7 @@ func (f Field) Owner() (Site, bool) {
 	if !f.Reserved() {
 		return "", false
 	}
-	for _, prefix := range [...]string{linkPrefix, amendPrefix, tombstonePrefix, erasureReportPrefix, numberPrefix, cutoffPrefix, absentPrefix, heldPrefix, backfillPrefix, unsharedPrefix, headPrefix} {
+	for _, prefix := range [...]string{linkPrefix, amendPrefix, tombstonePrefix, erasureReportPrefix, numberPrefix, cutoffPrefix, absentPrefix, heldPrefix, backfillPrefix, unsharedPrefix, headPrefix, loadPrefix} {
 		if site, _, ok := f.systemAfter(prefix); ok {
 			return site, true
 		}
@@ -178,3 +179,12 @@ func HeadField(site Site, agent AgentName) Field {
 func (k Key) IsHead() bool {
 	return strings.HasPrefix(string(k.Field), headPrefix) && k.Record == LeaseRecord()
 }
+
+// LoadField returns the register of [LeaseRecord], under a record type, that is true while a system shares
+// the records of that type which it had before it was bound, and false afterward.
+func LoadField(site Site, system string) Field {
+	return loadPrefix + Field(site) + "/" + Field(system)
+}
+
+// LoadOf returns the site and system whose [LoadField] is f.
+func (f Field) LoadOf() (site Site, system string, ok bool) { return f.systemAfter(loadPrefix) }

@@ -92,11 +92,11 @@ func settings(p *pact.Pact) (out []setting) {
 	add(text(p.Record), "record")
 	add(mapping("grant", sortedList(p.Deletes)), "delete")
 	add(mapping("grant", sortedList(p.Merges)), "merge")
-	add(list(p.Key), "key")
+	add(list(p.Key), keyName(p.PrimaryKey))
 	add(formatLimits(p.Limits), "limits")
 	addFields(p.Fields)
 	for _, t := range p.Related {
-		add(list(t.Key), "related", string(t.Name), "key")
+		add(list(t.Key), "related", string(t.Name), keyName(t.PrimaryKey))
 		addFields(t.Fields, "related", string(t.Name))
 	}
 	return out
@@ -179,4 +179,11 @@ func flag(b bool) string {
 		return ""
 	}
 	return "true"
+}
+
+func keyName(primary bool) string {
+	if primary {
+		return "primary_key"
+	}
+	return "key"
 }

@@ -15,7 +15,7 @@ func fullPact() *pact.Pact {
 	acme := []crdt.Site{"acme"}
 	return &pact.Pact{
 		Name: "no", Version: 3, Members: []crdt.Site{"acme", "globex"}, Former: []crdt.Site{"123"}, Record: "ticket", Hub: "0123456789abcdef0123456789abcdef",
-		Deletes: acme, Merges: acme, Key: []crdt.Field{"title"},
+		Deletes: acme, Merges: acme, Key: []crdt.Field{"title"}, PrimaryKey: true,
 		Limits: pact.Limits{OpsPerSecond: 1, BytesPerSecond: 2, Records: 3, Registers: 4, HistoryDays: pact.HistoryNone, StoredBytes: 1 << 40, MemberStoredBytes: 1 << 39},
 		Fields: []pact.Field{
 			{Name: "comments", Type: pact.TypeComments, Withdraw: true, Visibility: pact.VisibilityInternal, Readers: acme, Writers: acme},
@@ -24,13 +24,14 @@ func fullPact() *pact.Pact {
 			{Name: "title", Type: pact.TypeText, Required: true, MaxLength: 9, Pattern: `^\w+: #$`},
 			{Name: "units", Type: pact.TypeItems, Key: []crdt.Field{"sku"}, Parts: []pact.Field{{Name: "price", Type: pact.TypeMoney}, {Name: "sku", Type: pact.TypeText, Required: true}}},
 		},
-		Related: []pact.RecordType{{Name: "account", Key: []crdt.Field{"name"}, Fields: []pact.Field{{Name: "name", Type: pact.TypeText, Required: true}, {Name: "seats", Type: pact.TypeCounter, NonNegative: true}, {Name: "ticket", Type: pact.TypeRef, To: "ticket"}}}},
+		Related: []pact.RecordType{{Name: "account", Key: []crdt.Field{"name"}, PrimaryKey: true, Fields: []pact.Field{{Name: "name", Type: pact.TypeText, Required: true}, {Name: "seats", Type: pact.TypeCounter, NonNegative: true}, {Name: "ticket", Type: pact.TypeRef, To: "ticket"}}}},
 	}
 }
 
 func TestFormatRoundTrips(t *testing.T) {
 	unencrypted := fullPact()
 	unencrypted.Unencrypted, unencrypted.Fields[0].Readers = true, nil
+	unencrypted.PrimaryKey, unencrypted.Related[0].PrimaryKey = false, false
 	for _, p := range []*pact.Pact{fullPact(), unencrypted} {
 		text := pactfile.Format(p)
 		if got, findings := pactfile.Load("pact.yaml", text); got == nil || !bytes.Equal(got.Encode(), p.Encode()) {

@@ -30,9 +30,10 @@ type file struct {
 	Merge struct {
 		Grant []crdt.Site `yaml:"grant,required" doc:"sites that may merge records"`
 	} `yaml:"merge" doc:"permission to merge two records and to undo a merge"`
-	Key    []crdt.Field     `yaml:"key" doc:"natural key: required fields that together identify a record, such as a SKU. Existing records with the same key are linked instead of duplicated"`
-	Limits limits           `yaml:"limits" doc:"limits for this pact; default: the hub's limits"`
-	Fields map[string]field `yaml:"fields,required" doc:"definitions of the shared fields, by name"`
+	Key        []crdt.Field     `yaml:"key" doc:"natural key: required fields that together identify a record, such as a SKU. Existing records with the same key are linked instead of duplicated"`
+	PrimaryKey []crdt.Field     `yaml:"primary_key" doc:"instead of key, for the rows of a table: the required fields of its primary key, which is the same at every site. Equal rows are linked; different rows with one key are held"`
+	Limits     limits           `yaml:"limits" doc:"limits for this pact; default: the hub's limits"`
+	Fields     map[string]field `yaml:"fields,required" doc:"definitions of the shared fields, by name"`
 
 	Related map[string]recordType `yaml:"related" doc:"further record types, by name, such as the company of a contact"`
 
@@ -40,8 +41,9 @@ type file struct {
 }
 
 type recordType struct {
-	Key    []crdt.Field     `yaml:"key" doc:"natural key of this record type"`
-	Fields map[string]field `yaml:"fields,required" doc:"definitions of its fields, as under the top-level key fields"`
+	Key        []crdt.Field     `yaml:"key" doc:"natural key of this record type"`
+	PrimaryKey []crdt.Field     `yaml:"primary_key" doc:"instead of key: the primary key of this record type"`
+	Fields     map[string]field `yaml:"fields,required" doc:"definitions of its fields, as under the top-level key fields"`
 }
 
 type limits struct {
@@ -57,7 +59,7 @@ type limits struct {
 
 type field struct {
 	Type        pact.FieldType `yaml:"type,required" as:"type" doc:"type of the field"`
-	To          crdt.Type      `yaml:"to" doc:"record type that a reference, or a set of them, points to; default: the type that has the field"`
+	To          crdt.Type      `yaml:"to" doc:"record type that a reference, or a set of them, points to; default: the type that has the field. On a field of another type: the record type whose primary key it holds"`
 	Values      []string       `yaml:"values" doc:"values of an enum, in display order"`
 	Writer      crdt.Site      `yaml:"writer" doc:"the only site that may write the field; default: every reader"`
 	Writers     []crdt.Site    `yaml:"writers" doc:"sites that may write the field; default: every reader"`
@@ -114,7 +116,6 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 		Record:      in.Record,
 		Deletes:     in.Delete.Grant,
 		Merges:      in.Merge.Grant,
-		Key:         in.Key,
 		Limits:      in.Limits.limits(doc),
 		Former:      in.FormerMembers,
 		Unencrypted: in.Encryption == encryptionOff,
@@ -123,10 +124,13 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 	if in.Encryption != "" && !slices.Contains(encryptionValues, in.Encryption) {
 		doc.FailKeyword("pact.invalid", "/encryption", in.Encryption, encryptionValues, "invalid value %q for encryption", in.Encryption)
 	}
+	p.Key, p.PrimaryKey = loadKey(doc, "", in.Key, in.PrimaryKey)
 	p.Fields = loadFields(doc, "", in.Fields)
 	for _, name := range slices.Sorted(maps.Keys(in.Related)) {
 		t := in.Related[name]
-		p.Related = append(p.Related, pact.RecordType{Name: crdt.Type(name), Key: t.Key, Fields: loadFields(doc, yamlfile.Join("/related", name), t.Fields)})
+		p.Related = append(p.Related, pact.RecordType{Name: crdt.Type(name), Fields: loadFields(doc, yamlfile.Join("/related", name), t.Fields)})
+		added := &p.Related[len(p.Related)-1]
+		added.Key, added.PrimaryKey = loadKey(doc, yamlfile.Join("/related", name), t.Key, t.PrimaryKey)
 	}
 	for _, problem := range p.Problems() {
 		reportProblem(doc, p, problem)
@@ -135,6 +139,17 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 		return nil, findings
 	}
 	return p, nil
+}
+
+// loadKey returns the key of the record type at root, and whether it is a primary key.
+func loadKey(doc *yamlfile.Document, root string, natural, primary []crdt.Field) ([]crdt.Field, bool) {
+	if len(primary) == 0 {
+		return natural, false
+	}
+	if len(natural) > 0 {
+		doc.Fail("pact.invalid", root+"/key", "remove one of them", "a record type has either key or primary_key")
+	}
+	return primary, true
 }
 
 // limits converts l. It distinguishes "history_days: 0", which disables history, from a missing

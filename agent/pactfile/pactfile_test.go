@@ -131,3 +131,47 @@ func TestReadersAndEncryption(t *testing.T) {
 		}
 	}
 }
+
+func TestPrimaryKeysAndForeignKeysSurviveEncodingAndFormatting(t *testing.T) {
+	const src = `apiVersion: entente/v1
+kind: Pact
+metadata: {name: shop, version: 1}
+members: [a, b]
+record: order
+primary_key: [id]
+fields:
+  id: {type: number, required: true}
+related:
+  line:
+    primary_key: [order_id, day]
+    fields:
+      order_id: {type: number, to: order, required: true}
+      day: {type: date, required: true}
+`
+	p, findings := pactfile.Load("shop.yaml", []byte(src))
+	if len(findings) > 0 {
+		t.Fatal(findings)
+	}
+	decoded, err := pact.Decode(p.Encode())
+	if err != nil {
+		t.Fatal(err)
+	}
+	again, findings := pactfile.Load("shop.yaml", pactfile.Format(decoded))
+	if len(findings) > 0 {
+		t.Fatal(findings)
+	}
+	line := again.ViewFor("line")
+	if !again.PrimaryKey || !line.PrimaryKey || len(line.Key) != 2 || !line.Precedes("order") || again.Precedes("line") {
+		t.Errorf("got %+v", again)
+	}
+	for _, change := range [][2]string{
+		{"order_id: {type: number", "order_id: {type: text"},
+		{"order_id: {type: number", "order_id: {type: ref"},
+		{"primary_key: [id]", "key: [id]"},
+		{"primary_key: [id]", "primary_key: [id]\nkey: [id]"},
+	} {
+		if _, findings := pactfile.Load("shop.yaml", []byte(strings.Replace(src, change[0], change[1], 1))); len(findings) != 1 {
+			t.Errorf("with %q: findings %v, want one", change[1], findings)
+		}
+	}
+}

@@ -63,10 +63,10 @@ func reportProblem(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
 			return
 		}
 		n.Fail("pact.invalid", simple, "%s", problem.Message)
-	case word == "" && !inField && path != "/key":
-		n.Fail("pact.invalid", suggestionByPath[path], "%s", problem.Message)
-	case path == "/key":
+	case path == "/key", path == "/primary_key":
 		reportKey(doc, root, p, n, problem.Message, word)
+	case word == "" && !inField:
+		n.Fail("pact.invalid", suggestionByPath[path], "%s", problem.Message)
 	case strings.Contains(problem.Message, "among") && strings.HasSuffix(problem.Message, " readers"):
 		n.Fail("pact.invalid", "add the site to readers", "%s", problem.Message)
 	case part == "readers" && word == "":
@@ -137,7 +137,7 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 			types = append(types, string(t.Name))
 		}
 		suggestion := "remove the key"
-		if f.Type.IsRef() {
+		if !slices.Contains(types, string(f.To)) {
 			suggestion = yamlfile.DidYouMean(string(f.To), types)
 		}
 		n.Fail("pact.invalid", suggestion, "%s", message)

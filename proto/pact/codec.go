@@ -46,8 +46,14 @@ func (p *Pact) Encode() []byte {
 	return b
 }
 
+// primaryKeyMark precedes the fields of a primary key in the encoding. No field has that name.
+const primaryKeyMark crdt.Field = ""
+
 func (t RecordType) append(b []byte) []byte {
 	b = appendString(b, string(t.Name))
+	if t.PrimaryKey {
+		t.Key = append([]crdt.Field{primaryKeyMark}, t.Key...)
+	}
 	b = appendStrings(b, t.Key)
 	b = binary.AppendUvarint(b, uint64(len(t.Fields)))
 	for i := range t.Fields {
@@ -111,6 +117,7 @@ func Decode(b []byte) (*Pact, error) {
 	for i := range d.uvarint(RecordTypesMax) {
 		if t := d.recordType(); i == 0 {
 			p.Record, p.Key, p.Fields = t.Name, t.Key, t.Fields
+			p.PrimaryKey = t.PrimaryKey
 		} else {
 			p.Related = append(p.Related, t)
 		}
@@ -159,6 +166,9 @@ func (d *decoder) recordType() RecordType {
 // structure reads a record type, or the type of an item.
 func (d *decoder) structure(field func() Field) RecordType {
 	t := RecordType{Name: crdt.Type(d.string()), Key: readStrings[crdt.Field](d)}
+	if len(t.Key) > 1 && t.Key[0] == primaryKeyMark {
+		t.Key, t.PrimaryKey = t.Key[1:], true
+	}
 	for range d.count() {
 		t.Fields = append(t.Fields, field())
 		if d.failed {

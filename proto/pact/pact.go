@@ -23,6 +23,9 @@ type Pact struct {
 	// Key lists the fields that form the natural key, such as an SKU, so that sites with the same
 	// item share one record. Without a key, record IDs are random.
 	Key []crdt.Field
+	// PrimaryKey makes Key a primary key, as of a table's rows. Its values are compared exactly and may have any
+	// scalar type. Each site assigns them by itself, so two different records with one key are not taken for the same.
+	PrimaryKey bool
 	// Merges lists the sites that may merge two records and undo a merge.
 	Merges []crdt.Site
 	// Former lists the sites that have left or were removed. The ops that they wrote as members stay
@@ -48,6 +51,8 @@ type RecordType struct {
 	Name   crdt.Type
 	Key    []crdt.Field // as in Pact
 	Fields []Field      // sorted by name
+	// PrimaryKey is as in Pact.
+	PrimaryKey bool
 }
 
 // Field is one shared field.
@@ -55,6 +60,7 @@ type Field struct {
 	Name crdt.Field
 	Type FieldType
 	// To is the record type that a reference points to; "" means the type that has the field.
+	// On a field of another type than a reference, it makes a foreign key; see IsForeignKey.
 	To crdt.Type
 	// Values lists the values of an enum.
 	Values []string

@@ -26,6 +26,7 @@ func (p *Pact) View(name crdt.Type) (*Pact, bool) {
 	}
 	view := *whole
 	view.Record, view.Key, view.Fields, view.Related, view.whole = t.Name, t.Key, t.Fields, nil, whole
+	view.PrimaryKey = t.PrimaryKey
 	return &view, true
 }
 
@@ -76,7 +77,7 @@ func (p *Pact) RecordType(name crdt.Type) (RecordType, bool) {
 }
 
 func (p *Pact) firstType() RecordType {
-	return RecordType{Name: p.Record, Key: p.Key, Fields: p.Fields}
+	return RecordType{Name: p.Record, Key: p.Key, PrimaryKey: p.PrimaryKey, Fields: p.Fields}
 }
 
 // Field returns the shared field with the given name.

@@ -20,8 +20,20 @@ func (f *Field) Refs() (refs []*Field) {
 	return refs
 }
 
+// IsForeignKey reports whether f holds the primary key of a record of type f.To. Unlike a reference, it is a plain
+// value that is the same in every system, and its target need not exist. It only orders creates and deletes.
+func (f *Field) IsForeignKey() bool { return f.To != "" && !f.Type.IsRef() }
+
+// Dependencies returns the references in f, or f itself if it is a foreign key.
+func (f *Field) Dependencies() []*Field {
+	if f.IsForeignKey() {
+		return []*Field{f}
+	}
+	return f.Refs()
+}
+
 // Precedes reports whether records of type target can always be created before those of type
-// p.Record: it is another type, and no chain of references leads from it back to p.Record.
+// p.Record: it is another type, and no chain of dependencies leads from it back to p.Record.
 func (p *Pact) Precedes(target crdt.Type) bool {
 	reached := []crdt.Type{target}
 	for next := 0; next < len(reached); next++ {
@@ -30,7 +42,7 @@ func (p *Pact) Precedes(target crdt.Type) bool {
 		}
 		t, _ := p.RecordType(reached[next])
 		for i := range t.Fields {
-			for _, ref := range t.Fields[i].Refs() {
+			for _, ref := range t.Fields[i].Dependencies() {
 				if to := cmp.Or(ref.To, t.Name); !slices.Contains(reached, to) {
 					reached = append(reached, to)
 				}

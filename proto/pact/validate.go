@@ -20,7 +20,7 @@ const (
 	EnumValuesMax   = 1024
 	EnumBytesMax    = 255
 	PatternBytesMax = 1024
-	KeyFieldsMax    = 4
+	KeyFieldsMax    = 32 // as in an index of PostgreSQL
 
 	AttachmentNameBytesMax = 255
 )
@@ -97,7 +97,11 @@ func (c *collector) recordType(p *Pact, root string, t RecordType) {
 	if !isIdentifier(string(t.Name)) {
 		c.add(root+"/record", "%q is not a valid record type: use lower-case letters, digits, '_' and '-'", clip(string(t.Name)))
 	}
-	c.key(root+"/key", t)
+	if t.PrimaryKey {
+		c.key(root+"/primary_key", t)
+	} else {
+		c.key(root+"/key", t)
+	}
 	if len(t.Fields) == 0 || len(t.Fields) > FieldsMax {
 		c.add(root+"/fields", "%d fields; a pact has 1 to %d", len(t.Fields), FieldsMax)
 	}
@@ -192,12 +196,17 @@ func (c *collector) field(p *Pact, root string, record crdt.Type, f *Field) {
 
 // target checks the record type that a reference points to.
 func (c *collector) target(p *Pact, path string, f *Field) {
-	switch _, known := p.RecordType(f.To); {
+	switch t, known := p.RecordType(f.To); {
 	case f.To == "":
-	case !f.Type.IsRef():
-		c.add(path, "to applies only to references")
 	case !known:
 		c.add(path, "%q is not a record type of the pact", clip(string(f.To)))
+	case f.Type.IsRef():
+	case !t.PrimaryKey || len(t.Key) != 1:
+		c.add(path, "to applies only to references, and to fields that hold a primary key of one field")
+	default:
+		if key, ok := t.Field(t.Key[0]); ok && key.Type != f.Type {
+			c.add(path, "the primary key of %s is %s, but this field is %s", t.Name, key.Type, f.Type)
+		}
 	}
 }
 
@@ -230,12 +239,17 @@ func (c *collector) key(path string, t RecordType) {
 	if len(t.Key) > KeyFieldsMax {
 		c.add(path, "%d fields; a key has at most %d", len(t.Key), KeyFieldsMax)
 	}
+	if t.PrimaryKey && len(t.Key) == 0 {
+		c.add(path, "a primary key needs a field")
+	}
 	for _, name := range t.Key {
 		f, ok := t.Field(name)
 		switch {
 		case !ok:
 			c.add(path, "%q is not a field of the pact", clip(string(name)))
-		case !f.Type.isKey():
+		case t.PrimaryKey && !f.Type.isPrimaryKey():
+			c.add(path, "%s is %s; a field of a primary key holds one plain value, as in {type: number, to: order}", name, f.Type)
+		case !t.PrimaryKey && !f.Type.isKey():
 			c.add(path, "%s is %s; key fields must be text, email, enum, number or person", name, f.Type)
 		case len(f.Readers) > 0:
 			c.add(path, "%s has readers, but every member needs the key fields", name)
@@ -248,6 +262,10 @@ func (c *collector) key(path string, t RecordType) {
 
 func (t FieldType) isKey() bool {
 	return t == TypeText || t == TypeEmail || t == TypeEnum || t == TypeNumber || t == TypePerson
+}
+
+func (t FieldType) isPrimaryKey() bool {
+	return !t.IsRef() && !t.IsSet() && !t.IsCollection() && !t.HasParts() && t != TypeCounter && t != TypeConsent && t != TypeRichText
 }
 
 func (c *collector) policy(p *Pact, path string, f *Field) {

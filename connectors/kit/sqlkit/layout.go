@@ -80,7 +80,7 @@ func (l *Layout) Override(asText, noRefs []string) {
 		switch {
 		case slices.Contains(asText, c.Name):
 			c.Codec, c.Labels, c.MaxLength, c.MaxBytes = Other, nil, 0, 0
-		case c.References != "" && !slices.Contains(noRefs, c.Name):
+		case c.References != "" && !slices.Contains(noRefs, c.Name) && !slices.Contains(noRefs, "*"):
 			c.Codec, c.Labels, c.MaxLength, c.MaxBytes = reference{}, nil, 0, 0
 		}
 	}
