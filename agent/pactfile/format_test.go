@@ -13,7 +13,7 @@ import (
 // fullPact sets every key of the file, except for encryption, which excludes readers.
 func fullPact() *pact.Pact {
 	acme := []crdt.Site{"acme"}
-	return &pact.Pact{
+	p := &pact.Pact{
 		Name: "no", Version: 3, Members: []crdt.Site{"acme", "globex"}, Former: []crdt.Site{"123"}, Record: "ticket", Hub: "0123456789abcdef0123456789abcdef",
 		Deletes: acme, Merges: acme, Key: []crdt.Field{"title"}, PrimaryKey: true,
 		Limits: pact.Limits{OpsPerSecond: 1, BytesPerSecond: 2, Records: 3, Registers: 4, HistoryDays: pact.HistoryNone, StoredBytes: 1 << 40, MemberStoredBytes: 1 << 39},
@@ -26,6 +26,16 @@ func fullPact() *pact.Pact {
 		},
 		Related: []pact.RecordType{{Name: "account", Key: []crdt.Field{"name"}, PrimaryKey: true, Fields: []pact.Field{{Name: "name", Type: pact.TypeText, Required: true}, {Name: "seats", Type: pact.TypeCounter, NonNegative: true}, {Name: "ticket", Type: pact.TypeRef, To: "ticket"}}}},
 	}
+	p.Table = &pact.Table{Name: "Tickets", Dialect: "mysql", Site: "acme"}
+	p.Fields[2].Column = &pact.Column{
+		Name: "State #", Type: "enum", TypeName: "no", Labels: []string{"", "on"}, Position: 2, NotNull: true, Default: new(""), Generate: "sequence", PartnerIDs: 1 << 50,
+	}
+	p.Fields[1].Column = &pact.Column{Name: "owner"}
+	p.Related[0].Table = &pact.Table{
+		Name: "crm.accounts", Dialect: "postgres", Site: "acme", Unique: [][]crdt.Field{{"name", "seats"}},
+		ForeignKeys: []pact.ForeignKey{{Fields: []crdt.Field{"ticket"}, To: "ticket", Targets: []crdt.Field{"title"}, OnDelete: "set null", OnUpdate: "cascade", Deferred: true}},
+	}
+	return p
 }
 
 func TestFormatRoundTrips(t *testing.T) {
@@ -44,7 +54,7 @@ func TestFormatRoundTrips(t *testing.T) {
 func TestFullPactSetsEverything(t *testing.T) {
 	p := fullPact()
 	p.Unencrypted, p.Previous = true, fullPact() // Previous is not part of a document
-	for _, values := range [][]any{{*p}, {p.Limits}, {p.Related[0]}, {p.Fields[0], p.Fields[1], p.Fields[2], p.Fields[3], p.Fields[4], p.Related[0].Fields[1], p.Related[0].Fields[2]}} {
+	for _, values := range [][]any{{*p}, {p.Limits}, {p.Related[0]}, {*p.Related[0].Table}, {p.Related[0].Table.ForeignKeys[0]}, {*p.Fields[2].Column}, {p.Fields[0], p.Fields[1], p.Fields[2], p.Fields[3], p.Fields[4], p.Related[0].Fields[1], p.Related[0].Fields[2]}} {
 		for field := range reflect.TypeOf(values[0]).Fields() {
 			set := false
 			for _, v := range values {

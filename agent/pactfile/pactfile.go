@@ -35,6 +35,8 @@ type file struct {
 	Limits     limits           `yaml:"limits" doc:"limits for this pact; default: the hub's limits"`
 	Fields     map[string]field `yaml:"fields,required" doc:"definitions of the shared fields, by name"`
 
+	Table table `yaml:"table" doc:"SQL table from which the record type was generated, for entente binding prepare and entente binding init at the other sites"`
+
 	Related map[string]recordType `yaml:"related" doc:"further record types, by name, such as the company of a contact"`
 
 	Hub string `yaml:"hub" doc:"ID of the hub to which the pact has moved, as set by entente pact move; default: the pact stays on its hub"`
@@ -44,6 +46,8 @@ type recordType struct {
 	Key        []crdt.Field     `yaml:"key" doc:"natural key of this record type"`
 	PrimaryKey []crdt.Field     `yaml:"primary_key" doc:"instead of key: the primary key of this record type"`
 	Fields     map[string]field `yaml:"fields,required" doc:"definitions of its fields, as under the top-level key fields"`
+
+	Table table `yaml:"table" doc:"SQL table from which the record type was generated, for entente binding prepare and entente binding init at the other sites"`
 }
 
 type limits struct {
@@ -76,6 +80,8 @@ type field struct {
 
 	Key    []crdt.Field    `yaml:"key" doc:"for items: the fields that identify an item; items with equal keys are matched in order"`
 	Fields map[string]part `yaml:"fields" doc:"for items: the fields of each item, by name"`
+
+	Column column `yaml:"column" doc:"column from which the field was generated; needs the key table"`
 
 	Visibility pact.Visibility `yaml:"visibility" as:"visibility" doc:"visibility of comments or attachments in the members' systems. public: internal entries are never sent, regardless of bindings. internal: every copy is written as internal, or else held. By default, each entry keeps its visibility. Every reader of the field gets all entries that are sent"`
 }
@@ -125,10 +131,11 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 		doc.FailKeyword("pact.invalid", "/encryption", in.Encryption, encryptionValues, "invalid value %q for encryption", in.Encryption)
 	}
 	p.Key, p.PrimaryKey = loadKey(doc, "", in.Key, in.PrimaryKey)
-	p.Fields = loadFields(doc, "", in.Fields)
+	p.Fields, p.Table = loadFields(doc, "", in.Fields), in.Table.table(doc, "/table")
 	for _, name := range slices.Sorted(maps.Keys(in.Related)) {
 		t := in.Related[name]
 		p.Related = append(p.Related, pact.RecordType{Name: crdt.Type(name), Fields: loadFields(doc, yamlfile.Join("/related", name), t.Fields)})
+		p.Related[len(p.Related)-1].Table = t.Table.table(doc, yamlfile.Join("/related", name)+"/table")
 		added := &p.Related[len(p.Related)-1]
 		added.Key, added.PrimaryKey = loadKey(doc, yamlfile.Join("/related", name), t.Key, t.PrimaryKey)
 	}
@@ -206,5 +213,6 @@ func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 		Name: crdt.Field(name), Type: f.Type, To: f.To, Values: f.Values, Writers: writers, Readers: f.Readers, MaxLength: f.Max, Required: f.Required,
 		Default: f.Default, Pattern: f.Pattern, Conflict: f.Conflict, Share: f.Share, Withdraw: f.Withdraw, NonNegative: f.NonNegative,
 		Since: f.Since, Visibility: f.Visibility, Key: f.Key, Parts: parts(f.Fields),
+		Column: f.Column.column(doc, path+"/column", name),
 	}
 }

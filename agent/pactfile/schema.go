@@ -15,6 +15,9 @@ func Schema() *yamlfile.Schema {
 		"conflict": yamlfile.AnyOf(yamlfile.Enum(policies...),
 			&yamlfile.Schema{Type: "string", Title: "prefer SITE", Pattern: "^prefer [a-z0-9-]+$"}),
 		"visibility": yamlfile.Enum(pact.Visibilities()...),
+		"dialect":    yamlfile.Enum(pact.Dialects()...),
+		"action":     yamlfile.Enum(pact.Actions()...),
+		"generator":  yamlfile.Enum(pact.Generators()...),
 		"limit":      {Type: "integer", Minimum: new(int)},
 	}.Describe(Kind, "the contract between sites: the shared record types, their fields and permissions. Every member must accept the same version", file{})
 }

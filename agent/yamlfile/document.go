@@ -18,7 +18,7 @@ const APIVersion = "entente/v1"
 
 // Limits of a file.
 const (
-	MaxBytes    = 1 << 20
+	MaxBytes    = 4 << 20
 	maxDepth    = 32
 	maxFindings = 100
 )

@@ -88,7 +88,7 @@ func TestFindings(t *testing.T) {
 		{header + "? [a]\n: b", `a.yaml:3:3: yaml.key: /?: a key must be a string`},
 		{header + "name: x\n---\nname: y", `a.yaml:4:1: yaml.documents: the file has a second YAML document (move it to its own file)`},
 		{header + "name: x\nany: " + deep, `yaml.depth: /any/0`},
-		{strings.Repeat("#", yamlfile.MaxBytes+1), `a.yaml:1:1: yaml.size: the file has 1048577 bytes, limit 1048576`},
+		{strings.Repeat("#", yamlfile.MaxBytes+1), `a.yaml:1:1: yaml.size: the file has 4194305 bytes, limit 4194304`},
 	} {
 		var out config
 		_, findings := yamlfile.Load("a.yaml", []byte(c.src), "Agent", &out)

@@ -37,8 +37,9 @@ func (p *Pact) Encode() []byte {
 	b = appendStrings(b, sorted(p.Merges))
 	b = p.Limits.append(b)
 	b = binary.AppendUvarint(b, uint64(1+len(p.Related)))
+	definitions := map[string]uint64{}
 	for _, t := range p.RecordTypes() {
-		b = t.append(b)
+		b = t.append(b, definitions)
 	}
 	if p.Hub != "" {
 		b = appendString(b, p.Hub)
@@ -49,18 +50,25 @@ func (p *Pact) Encode() []byte {
 // primaryKeyMark precedes the fields of a primary key in the encoding. No field has that name.
 const primaryKeyMark crdt.Field = ""
 
-func (t RecordType) append(b []byte) []byte {
+func (t RecordType) append(b []byte, definitions map[string]uint64) []byte {
 	b = appendString(b, string(t.Name))
 	if t.PrimaryKey {
 		t.Key = append([]crdt.Field{primaryKeyMark}, t.Key...)
 	}
 	b = appendStrings(b, t.Key)
+	if t.Table != nil {
+		return t.appendDescribed(append(b, 0), definitions) // no valid type has 0 fields
+	}
 	b = binary.AppendUvarint(b, uint64(len(t.Fields)))
 	for i := range t.Fields {
-		f := &t.Fields[i]
-		if b = f.append(b); f.Type == TypeItems {
-			b = f.item().append(b)
-		}
+		b = t.Fields[i].appendWithParts(b)
+	}
+	return b
+}
+
+func (f *Field) appendWithParts(b []byte) []byte {
+	if b = f.append(b); f.Type == TypeItems {
+		b = f.item().append(b, nil)
 	}
 	return b
 }
@@ -117,6 +125,7 @@ func Decode(b []byte) (*Pact, error) {
 	for i := range d.uvarint(RecordTypesMax) {
 		if t := d.recordType(); i == 0 {
 			p.Record, p.Key, p.Fields = t.Name, t.Key, t.Fields
+			p.Table = t.Table
 			p.PrimaryKey = t.PrimaryKey
 		} else {
 			p.Related = append(p.Related, t)
@@ -153,14 +162,20 @@ func (d *decoder) limits() Limits {
 }
 
 func (d *decoder) recordType() RecordType {
-	return d.structure(func() Field {
-		f := d.field()
-		if f.Type == TypeItems {
-			item := d.structure(d.field)
-			f.Key, f.Parts = item.Key, item.Fields
-		}
-		return f
-	})
+	t := d.structure(d.fieldWithParts)
+	if len(t.Fields) == 0 {
+		t.Table, t.Fields = d.described()
+	}
+	return t
+}
+
+func (d *decoder) fieldWithParts() Field {
+	f := d.field()
+	if f.Type == TypeItems {
+		item := d.structure(d.field)
+		f.Key, f.Parts = item.Key, item.Fields
+	}
+	return f
 }
 
 // structure reads a record type, or the type of an item.
@@ -226,8 +241,9 @@ func appendStrings[S ~string](b []byte, list []S) []byte {
 
 // decoder reads a canonical encoding. After the first failure, its methods return zero values.
 type decoder struct {
-	rest   []byte
-	failed bool
+	rest        []byte
+	failed      bool
+	definitions []Field // see RecordType.appendDescribed
 }
 
 func (d *decoder) uvarint(limit uint64) uint64 {

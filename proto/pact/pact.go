@@ -26,6 +26,8 @@ type Pact struct {
 	// PrimaryKey makes Key a primary key, as of a table's rows. Its values are compared exactly and may have any
 	// scalar type. Each site assigns them by itself, so two different records with one key are not taken for the same.
 	PrimaryKey bool
+	// Table describes the SQL table from which Record was generated, or is nil.
+	Table *Table
 	// Merges lists the sites that may merge two records and undo a merge.
 	Merges []crdt.Site
 	// Former lists the sites that have left or were removed. The ops that they wrote as members stay
@@ -53,6 +55,7 @@ type RecordType struct {
 	Fields []Field      // sorted by name
 	// PrimaryKey is as in Pact.
 	PrimaryKey bool
+	Table      *Table // as in Pact
 }
 
 // Field is one shared field.
@@ -92,6 +95,8 @@ type Field struct {
 	// Visibility applies to all entries of a collection; "" means that each entry keeps the
 	// visibility that its author chose.
 	Visibility Visibility
+	// Column describes the column from which the field was generated, or is nil.
+	Column *Column
 	// Since is the pact version in which the field last changed. Ops of older versions are refused.
 	Since uint32
 }

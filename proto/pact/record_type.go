@@ -9,7 +9,7 @@ import (
 )
 
 // View returns the pact as seen from one of its record types, or false if it has no such type.
-// Record, Key and Fields of a view belong to that type, and so do the results of Field,
+// Record, Key, Fields and Table of a view belong to that type, and so do the results of Field,
 // FieldForRegister and EntriesType. Its other methods cover the whole pact, and Related is nil. The
 // view of the first type is the pact itself.
 func (p *Pact) View(name crdt.Type) (*Pact, bool) {
@@ -27,6 +27,7 @@ func (p *Pact) View(name crdt.Type) (*Pact, bool) {
 	view := *whole
 	view.Record, view.Key, view.Fields, view.Related, view.whole = t.Name, t.Key, t.Fields, nil, whole
 	view.PrimaryKey = t.PrimaryKey
+	view.Table = t.Table
 	return &view, true
 }
 
@@ -77,7 +78,7 @@ func (p *Pact) RecordType(name crdt.Type) (RecordType, bool) {
 }
 
 func (p *Pact) firstType() RecordType {
-	return RecordType{Name: p.Record, Key: p.Key, PrimaryKey: p.PrimaryKey, Fields: p.Fields}
+	return RecordType{Name: p.Record, Key: p.Key, PrimaryKey: p.PrimaryKey, Fields: p.Fields, Table: p.Table}
 }
 
 // Field returns the shared field with the given name.

@@ -14,8 +14,8 @@ import (
 
 // Limits of a pact's parts.
 const (
-	RecordTypesMax  = 32
-	FieldsMax       = 256 // of one record type
+	RecordTypesMax  = 1024
+	FieldsMax       = 1600 // of one record type; the most columns that PostgreSQL allows
 	MembersMax      = 64
 	EnumValuesMax   = 1024
 	EnumBytesMax    = 255
@@ -111,6 +111,7 @@ func (c *collector) recordType(p *Pact, root string, t RecordType) {
 		}
 		c.field(p, root, t.Name, &t.Fields[i])
 	}
+	c.table(p, root, t)
 }
 
 type collector struct{ problems []Problem }

@@ -1,0 +1,101 @@
+package pactfile
+
+import (
+	"cmp"
+
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+type table struct {
+	Name        string         `yaml:"name,required" doc:"name of the table, without quotes; in PostgreSQL as schema.name unless the schema is public"`
+	Dialect     string         `yaml:"dialect,required" as:"dialect" doc:"kind of database, in whose terms the columns' types are given"`
+	Site        crdt.Site      `yaml:"site,required" doc:"site that has the table; its sequences keep their numbers"`
+	Unique      [][]crdt.Field `yaml:"unique" doc:"fields of each unique constraint besides the key"`
+	ForeignKeys []foreignKey   `yaml:"foreign_keys" doc:"foreign key constraints"`
+}
+
+type foreignKey struct {
+	Fields   []crdt.Field `yaml:"fields,required" doc:"fields that refer to another record"`
+	To       crdt.Type    `yaml:"to,required" doc:"record type that they refer to"`
+	Targets  []crdt.Field `yaml:"targets" doc:"its fields; default: its primary key"`
+	OnDelete string       `yaml:"on_delete" as:"action" doc:"what the database does when the target is deleted; default: refuse"`
+	OnUpdate string       `yaml:"on_update" as:"action" doc:"what the database does when the target's key changes; default: refuse"`
+	Deferred bool         `yaml:"deferred" doc:"whether the constraint is checked at the end of a transaction"`
+}
+
+type column struct {
+	Name       string   `yaml:"name" doc:"name of the column, without quotes; default: the field's name"`
+	Type       string   `yaml:"type" doc:"type in the table's dialect, such as numeric(5,2); enum, enum[] or set for a type with labels"`
+	TypeName   string   `yaml:"type_name" doc:"name of an enum type in PostgreSQL"`
+	Labels     []string `yaml:"labels" doc:"values of an enum or set type"`
+	Position   int      `yaml:"position" as:"limit" doc:"place among the table's columns"`
+	NotNull    bool     `yaml:"not_null" doc:"whether the column is NOT NULL"`
+	Default    string   `yaml:"default" doc:"constant default, as a value and not as SQL"`
+	Generate   string   `yaml:"generate" as:"generator" doc:"value that the database fills in"`
+	PartnerIDs int64    `yaml:"partner_ids" as:"limit" doc:"lowest number that the sequences of the other sites generate; default: about half of the type's range"`
+}
+
+// table converts the table at path. It returns nil if the file has none.
+func (t table) table(doc *yamlfile.Document, path string) *pact.Table {
+	if _, isSet := doc.Get(path); !isSet {
+		return nil
+	}
+	out := &pact.Table{Name: t.Name, Dialect: t.Dialect, Site: t.Site, Unique: t.Unique}
+	for _, key := range t.ForeignKeys {
+		out.ForeignKeys = append(out.ForeignKeys, pact.ForeignKey(key))
+	}
+	return out
+}
+
+// column converts the column at path. It returns nil if the file has none.
+func (c column) column(doc *yamlfile.Document, path, field string) *pact.Column {
+	if _, isSet := doc.Get(path); !isSet {
+		return nil
+	}
+	out := &pact.Column{
+		Name: cmp.Or(c.Name, field), Type: c.Type, TypeName: c.TypeName, Labels: c.Labels, Position: c.Position, NotNull: c.NotNull,
+		Generate: c.Generate, PartnerIDs: c.PartnerIDs,
+	}
+	if _, isSet := doc.Get(path + "/default"); isSet {
+		out.Default = &c.Default
+	}
+	return out
+}
+
+func formatTable(t *pact.Table) string {
+	if t == nil {
+		return ""
+	}
+	var unique, keys []string
+	for _, fields := range t.Unique {
+		unique = append(unique, list(fields))
+	}
+	for _, key := range t.ForeignKeys {
+		keys = append(keys, mapping("fields", list(key.Fields), "to", text(key.To), "targets", list(key.Targets),
+			"on_delete", text(key.OnDelete), "on_update", text(key.OnUpdate), "deferred", flag(key.Deferred)))
+	}
+	return mapping("name", text(t.Name), "dialect", text(t.Dialect), "site", text(t.Site),
+		"unique", enclose("[", unique, "]"), "foreign_keys", enclose("[", keys, "]"))
+}
+
+func formatColumn(f *pact.Field) string {
+	c := f.Column
+	if c == nil {
+		return ""
+	}
+	var name, constant string
+	if c.Name != string(f.Name) {
+		name = text(c.Name)
+	}
+	if c.Default != nil {
+		constant = yamlfile.FormatText(*c.Default)
+	}
+	var labels []string
+	for _, label := range c.Labels {
+		labels = append(labels, yamlfile.FormatText(label))
+	}
+	return cmp.Or(mapping("name", name, "type", text(c.Type), "type_name", text(c.TypeName), "labels", enclose("[", labels, "]"), "position", number(c.Position),
+		"not_null", flag(c.NotNull), "default", constant, "generate", text(c.Generate), "partner_ids", number(c.PartnerIDs)), "{}")
+}
