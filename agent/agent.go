@@ -40,7 +40,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -173,7 +172,7 @@ func (a *Agent) inherit(previous *Agent) {
 }
 
 // openTransfers opens the spool, deletes the files of the pacts that have ended, and creates the transfer
-// services if a pact has attachments.
+// services.
 func (a *Agent) openTransfers(active []crdt.Pact) (err error) {
 	c := &a.config
 	if a.spool, err = spool.Open(c.spoolDir(), c.SpoolBytes, c.Now); err != nil {
@@ -181,20 +180,13 @@ func (a *Agent) openTransfers(active []crdt.Pact) (err error) {
 	}
 	a.spool.CheckSpace = c.checkSpoolSpace
 	_ = a.spool.KeepPacts(active) // cleanSpool tries again, and logs the error
-	if !slices.ContainsFunc(c.Pacts, func(p *pact.Pact) bool {
-		return slices.ContainsFunc(p.RecordTypes(), func(t pact.RecordType) bool {
-			return slices.ContainsFunc(t.Fields, func(f pact.Field) bool { return f.Type == pact.TypeAttachments })
-		})
-	}) {
-		return nil
-	}
 	objects := map[string]connectors.Object{}
 	for _, s := range c.Systems {
 		objects[s.Name] = s.Object
 	}
 	for _, h := range a.hubs {
 		h.transfers = transfer.New(transfer.Config{
-			Addresses: h.Addresses, Dial: h.Dial, Spool: a.spool, Engine: a.engine, Store: attachmentReader{a.engine}, Keyring: a.keyring.Load, Systems: objects, Log: c.Log,
+			Site: c.Site, Addresses: h.Addresses, Dial: h.Dial, Spool: a.spool, Engine: a.engine, Store: attachmentReader{a.engine}, Keyring: a.keyring.Load, Systems: objects, Log: c.Log,
 		})
 	}
 	return nil
@@ -310,7 +302,7 @@ func (a *Agent) start(opened event.Opened) error {
 	for _, h := range a.hubs {
 		a.spawn(h.uplink.Run)
 		a.spawn(func(ctx context.Context) error { h.presence.Run(ctx); return nil })
-		if h.transfers != nil {
+		if slices.ContainsFunc(a.config.Pacts, transfer.IsNeeded) {
 			a.spawn(h.transfers.Run)
 		}
 	}
@@ -381,12 +373,12 @@ func (a *Agent) dispatch(eff effect.Effect) {
 			a.group.Go(func() error { return s.writer.Find(a.ctx, e) })
 		}
 	case effect.ReadAttachment:
-		if transfers := a.hubs[0].transfers; transfers != nil && !stopping { // a download needs no hub
-			a.group.Go(func() error { return transfers.Download(a.ctx, e) })
+		if !stopping { // a download needs no hub
+			a.group.Go(func() error { return a.hubs[0].transfers.Download(a.ctx, e) })
 		}
 	case effect.FetchAttachment:
-		if transfers := a.hubs.of(e.Entry.Pact).transfers; transfers != nil && !stopping {
-			a.group.Go(func() error { return transfers.Fetch(a.ctx, e) })
+		if !stopping {
+			a.group.Go(func() error { return a.hubs.of(e.Entry.Pact).transfers.Fetch(a.ctx, e) })
 		}
 	}
 }

@@ -78,7 +78,7 @@ type hubDrivers struct {
 	pacts     []crdt.Pact
 	uplink    *uplink.Loop
 	presence  *presence.Loop
-	transfers *transfer.Service // nil if no pact of the agent has attachments
+	transfers *transfer.Service // connected only if a pact needs it
 }
 
 func (a *Agent) newHubDrivers(h Hub) *hubDrivers {

@@ -194,6 +194,15 @@ func (r attachmentReader) LookupAttachment(entry crdt.Key, site crdt.Site) (at c
 	return at, ok, err
 }
 
+// LookupValue implements transfer.Store.
+func (r attachmentReader) LookupValue(key crdt.Key, site crdt.Site) (at core.LargeValue, ok bool, err error) {
+	err = r.engine.View(func(tx store.Tx) error {
+		at, ok, err = core.LocateLargeValue(tx, r.engine.Core(), key, site)
+		return err
+	})
+	return at, ok, err
+}
+
 // ReadFullText implements transfer.Store.
 func (r attachmentReader) ReadFullText(ctx context.Context, system string, from connectors.Source, key connectors.Key, attachment string) (string, error) {
 	cfg := r.engine.Core()

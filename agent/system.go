@@ -191,8 +191,9 @@ func (a *Agent) buildDrivers(s *system) {
 		PageSize: s.Capabilities().PageSize, Summarize: s.summaryFields, Past: a.pastOf(s),
 	})
 	s.writer = writer.New(writer.Config{
-		System: s.Name, Pact: s.Pact.Name, Connector: s.Source, WriteBatch: s.Capabilities().WriteBatch, Select: selection, Engine: a.engine, Spool: a.spool,
+		System: s.Name, Pact: s.Pact, Connector: s.Source, WriteBatch: s.Capabilities().WriteBatch, Select: selection, Engine: a.engine, Spool: a.spool,
 		Streak: s.Streak, Failures: s.Failures, Gate: s.Gate, Reach: writeReach, Listed: listed, Slots: slots,
+		Large:  func() writer.LargeValues { return a.hubs.of(s.Pact.Name).transfers },
 		Outage: s.Poller.Outage, AwaitRecord: func(key connectors.Key) { s.Notes.Wait(key) },
 	})
 	if object, ok := s.Object.(notes.Object); ok {

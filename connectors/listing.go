@@ -65,6 +65,9 @@ type Selection struct {
 	// OptionalComments means that the caller can do without the selected comments. It repeats a read
 	// that was denied without them, so a connector may ignore this.
 	OptionalComments bool
+	// Abbreviate lists the fields whose values the caller needs only as value.Value.Abbreviated returns them.
+	// That keeps a page of large values out of memory.
+	Abbreviate []string
 }
 
 // HasField reports whether the field is selected.

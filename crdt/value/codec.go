@@ -28,6 +28,8 @@ func (v Value) Append(b []byte) []byte {
 		b = binary.AppendVarint(b, v.num)
 	case KindText, KindDecimal, KindBytes:
 		b = appendText(b, v.text)
+	case KindLarge:
+		b = append(binary.AppendUvarint(b, uint64(v.num)), v.text...)
 	case KindList:
 		b = binary.AppendUvarint(b, uint64(len(v.list())))
 		for _, e := range v.list() {
@@ -60,14 +62,19 @@ func Decode(b []byte) (Value, error) {
 	if len(b) > BytesMax {
 		return Value{}, fmt.Errorf("%w: %d bytes, limit %d", ErrMalformed, len(b), BytesMax)
 	}
-	v, rest, ok := decode(b, 0)
+	return decodeAll(b, BytesMax)
+}
+
+// decodeAll decodes one value whose lists and maps have at most the given number of elements in all.
+func decodeAll(b []byte, elements int) (Value, error) {
+	v, rest, ok := decode(b, 0, &elements)
 	if !ok || len(rest) != 0 {
 		return Value{}, fmt.Errorf("%w: %d bytes", ErrMalformed, len(b))
 	}
 	return v, nil
 }
 
-func decode(b []byte, depth int) (v Value, rest []byte, ok bool) {
+func decode(b []byte, depth int, elementsLeft *int) (v Value, rest []byte, ok bool) {
 	if len(b) == 0 || depth > DepthMax {
 		return v, nil, false
 	}
@@ -92,14 +99,21 @@ func decode(b []byte, depth int) (v Value, rest []byte, ok bool) {
 		v.text, b, ok = text(b)
 		return v, b, ok && validText(v)
 	case KindList, KindMap:
-		return decodeListOrMap(v, b, depth)
+		return decodeListOrMap(v, b, depth, elementsLeft)
+	case KindLarge:
+		if depth == 0 { // only a whole value is abbreviated
+			return decodeLarge(b)
+		}
 	}
 	return v, nil, false
 }
 
-func decodeListOrMap(v Value, b []byte, depth int) (Value, []byte, bool) {
+func decodeListOrMap(v Value, b []byte, depth int, elementsLeft *int) (Value, []byte, bool) {
 	n, b, ok := uvarint(b)
 	if !ok || n > uint64(len(b)) { // each element takes at least one byte
+		return v, nil, false
+	}
+	if *elementsLeft -= int(n); *elementsLeft < 0 {
 		return v, nil, false
 	}
 	var list []Value
@@ -113,7 +127,7 @@ func decodeListOrMap(v Value, b []byte, depth int) (Value, []byte, bool) {
 			keys = append(keys, key)
 		}
 		var e Value
-		if e, b, ok = decode(b, depth+1); !ok {
+		if e, b, ok = decode(b, depth+1, elementsLeft); !ok {
 			return v, nil, false
 		}
 		list = append(list, e)

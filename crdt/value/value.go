@@ -4,6 +4,7 @@
 package value
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -27,10 +28,12 @@ const (
 	KindDate    Kind = 7 // days since 1970-01-01, no zone
 	KindList    Kind = 8
 	KindMap     Kind = 9 // text keys, sorted, unique
+	// KindLarge stands for a value that is too large for an op; see [Value.Abbreviated].
+	KindLarge Kind = 10
 )
 
 func (k Kind) String() string {
-	names := [...]string{"null", "bool", "int", "decimal", "text", "bytes", "time", "date", "list", "map"}
+	names := [...]string{"null", "bool", "int", "decimal", "text", "bytes", "time", "date", "list", "map", "large value"}
 	if int(k) < len(names) {
 		return names[k]
 	}
@@ -42,8 +45,8 @@ func (k Kind) String() string {
 type Value struct {
 	_     [0]func() // == would compare addresses; use Equal
 	kind  Kind
-	num   int64     // bool, int, time, date
-	text  string    // text, decimal, bytes
+	num   int64     // bool, int, time, date; the size of a large value
+	text  string    // text, decimal, bytes; the hash of a large value
 	parts *elements // list, map; nil if it is empty. A pointer halves the size of all other values.
 }
 
@@ -236,6 +239,8 @@ func (v Value) String() string {
 		return strconv.Quote(v.text)
 	case KindBytes:
 		return "bytes(" + strconv.Itoa(len(v.text)) + ")"
+	case KindLarge:
+		return fmt.Sprintf("large value (%d bytes, SHA-256 %x...)", v.num, v.text[:4])
 	case KindTime:
 		return v.AsTime().Format(time.RFC3339Nano)
 	case KindDate:

@@ -1,5 +1,5 @@
-// Package relay streams attachment content (blobs) from the agent that has it to the agent that
-// needs it. A source agent keeps a [Relay.WatchRequests] call open. A receiver calls [Relay.Get],
+// Package relay streams attachments and large values (blobs) from the agent that has one to the agent
+// that needs it. A source agent keeps a [Relay.WatchRequests] call open. A receiver calls [Relay.Get],
 // which sends the source a request that it answers with [Relay.Put].
 //
 // The relay stores nothing. It holds one chunk at a time and runs at the speed of the receiver.
@@ -188,7 +188,7 @@ func (r *Relay) Get(ctx context.Context, agent identity.Agent, blob wire.BlobRef
 	}
 }
 
-// authorize checks that the caller may read an attachment entry, and returns its author.
+// authorize checks that the caller may read a blob, and returns the author to ask for it.
 func (r *Relay) authorize(agent identity.Agent, blob wire.BlobRef) (crdt.Author, error) {
 	unknown := func(detail string) (crdt.Author, error) {
 		return crdt.Author{}, wire.Errorf(wire.ReasonBlobUnknown, "record %s of pact %s: %s", blob.Record, blob.Pact, detail)
@@ -196,6 +196,9 @@ func (r *Relay) authorize(agent identity.Agent, blob wire.BlobRef) (crdt.Author,
 	info, err := r.memberPact(agent, blob.Pact)
 	if err != nil {
 		return crdt.Author{}, err
+	}
+	if blob.Field != "" {
+		return r.authorizeValue(agent, info.Pact, blob)
 	}
 	if !info.Pact.HasAttachments(blob.Type) {
 		return unknown("its type is not an attachment collection")
@@ -223,6 +226,25 @@ func (r *Relay) authorize(agent identity.Agent, blob wire.BlobRef) (crdt.Author,
 		return author, wire.Errorf(wire.ReasonBlobGone, "site %s, which has the attachment, is no longer a member of pact %s", author.Site, blob.Pact)
 	}
 	return author, nil
+}
+
+// authorizeValue is authorize for a large value, which any reader of its field may have.
+func (r *Relay) authorizeValue(agent identity.Agent, p *pact.Pact, blob wire.BlobRef) (crdt.Author, error) {
+	key := crdt.Key{Pact: blob.Pact, Type: blob.Type, Record: blob.Record, Field: blob.Field}
+	field, known := p.FieldForKey(key)
+	if !known || field.Type.IsCollection() || !field.MayRead(agent.Site) || !p.IsMember(blob.Source) || !field.MayRead(blob.Source) {
+		return crdt.Author{}, wire.Errorf(wire.ReasonBlobUnknown, "pact %s has no field %s that sites %s and %s both read", blob.Pact, blob.Field, agent.Site, blob.Source)
+	}
+	stored, err := r.cfg.State.Get(key)
+	switch {
+	case err != nil:
+		return crdt.Author{}, err
+	case stored == nil:
+		return crdt.Author{}, wire.Errorf(wire.ReasonBlobUnknown, "record %s of pact %s has no value for field %s", blob.Record, blob.Pact, blob.Field)
+	case stored.Register.Op.Author.Site == blob.Source:
+		return stored.Register.Op.Author, nil
+	}
+	return crdt.Author{Site: blob.Source}, nil
 }
 
 // memberPact returns a pact if the agent may read it.
@@ -254,7 +276,7 @@ func (r *Relay) request(agent identity.Agent, author crdt.Author, req wire.BlobR
 		}
 	}
 	if s == nil {
-		return 0, nil, wire.Errorf(wire.ReasonBlobUnavailable, "no agent of site %s is connected for attachments", author.Site)
+		return 0, nil, wire.Errorf(wire.ReasonBlobUnavailable, "no agent of site %s is connected for attachments and large values", author.Site)
 	}
 	r.lastID++
 	req.ID = r.lastID

@@ -25,7 +25,11 @@ var (
 
 var tickets = ledgertest.FoundWithoutKeys(&pact.Pact{
 	Name: "tickets", Version: 1, Record: "ticket", Members: []crdt.Site{"acme", "globex"},
-	Fields: []pact.Field{{Name: "files", Type: pact.TypeAttachments, Since: 1}},
+	Fields: []pact.Field{
+		{Name: "files", Type: pact.TypeAttachments, Since: 1},
+		{Name: "scan", Type: pact.TypeJSON, Since: 1},
+		{Name: "secret", Type: pact.TypeJSON, Readers: []crdt.Site{"globex"}, Since: 1},
+	},
 }, "main", "second")
 
 // fakeState has a pact with one live attachment entry, written by globex.
@@ -97,6 +101,26 @@ func wantEnded(t *testing.T, name string, call chan error, want wire.Reason) {
 func discard([]byte) error { return nil }
 
 func endless() ([]byte, error) { return make([]byte, wire.MaxChunkBytes), nil }
+
+func TestLargeValueIsRelayedOnlyBetweenReaders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRelay(&fakeState{})
+		requests, _ := watch(t, r, globex)
+		for _, blob := range []wire.BlobRef{
+			{Field: "secret", Source: "globex"}, {Field: "files", Source: "globex"}, {Field: "other", Source: "globex"}, {Field: "scan", Source: "initech"},
+		} {
+			blob.Pact, blob.Type = "tickets", "ticket"
+			if err := r.Get(t.Context(), acme, blob, 0, discard); wire.ReasonOf(err) != wire.ReasonBlobUnknown {
+				t.Errorf("field %s from %s: got %v", blob.Field, blob.Source, err)
+			}
+		}
+		scan := wire.BlobRef{Pact: "tickets", Type: "ticket", Field: "scan", Source: "globex"}
+		go func() { _ = r.Get(t.Context(), acme, scan, 0, discard) }()
+		if got := <-requests; got.Blob != scan || got.Site != "acme" {
+			t.Errorf("the source was asked for %+v", got)
+		}
+	})
+}
 
 // A receiver that stops reading blocks only its own call, not the sender's.
 func TestStalledReceiverReleasesSender(t *testing.T) {

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -14,11 +15,14 @@ import (
 // MaxChunkBytes limits the size of one chunk of a blob.
 const MaxChunkBytes = 64 << 10
 
-// BlobRef identifies a blob, the content of an attachment, by its entry.
+// BlobRef identifies a blob: the content of an attachment by its entry, or a large value by its register.
 type BlobRef struct {
 	Pact   crdt.Pact
 	Type   crdt.Type
 	Record crdt.RecordID
+	// Field and Source, the site to ask, are set only for a large value.
+	Field  crdt.Field
+	Source crdt.Site
 }
 
 // BlobRequest asks an agent for a blob on behalf of Site. The zero value is a heartbeat.
@@ -105,18 +109,28 @@ func checkChunk(chunk []byte) error {
 }
 
 func encodeBlobRef(c BlobRef, from int64) *syncv1.GetRequest {
-	return &syncv1.GetRequest{Pact: string(c.Pact), Type: string(c.Type), Record: c.Record[:], From: uint64(from)}
+	return &syncv1.GetRequest{
+		Pact: string(c.Pact), Type: string(c.Type), Record: c.Record[:], Field: string(c.Field), Source: string(c.Source), From: uint64(from),
+	}
 }
 
 func decodeBlobRef(m *syncv1.GetRequest) (c BlobRef, from int64, err error) {
-	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), string(crdt.FieldLifecycle))
+	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), cmp.Or(m.GetField(), string(crdt.FieldLifecycle)))
 	if err != nil {
 		return c, 0, err
 	}
 	if from = int64(m.GetFrom()); from < 0 {
 		return c, 0, Errorf(ReasonMalformed, "invalid blob request: offset is %d", from)
 	}
-	return BlobRef{Pact: key.Pact, Type: key.Type, Record: key.Record}, from, nil
+	c = BlobRef{Pact: key.Pact, Type: key.Type, Record: key.Record}
+	if m.GetField() == "" {
+		return c, from, nil
+	}
+	c.Field = key.Field
+	if c.Source, err = crdt.ParseSite(m.GetSource()); err != nil {
+		return BlobRef{}, 0, Errorf(ReasonMalformed, "invalid blob request: %w", err)
+	}
+	return c, from, nil
 }
 
 // BlobClient is the agent's side of the attachment relay. It is safe for concurrent use.

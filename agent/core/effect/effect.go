@@ -47,10 +47,22 @@ type Write struct {
 	Write  connectors.Write
 	// Entry is the ID of the comment, worklog or attachment that is written, or zero.
 	Entry crdt.RecordID
+	// Large lists the values of Write.Fields that have value.KindLarge. The driver fetches their content.
+	Large []LargeValue
+	// Replaced lists the local fields whose large values the write overwrites or deletes. Their content is in
+	// no op, so the driver keeps it for a restore or an undo.
+	Replaced []string
 	// Unguarded is nil unless the write can lose a user's edit.
 	Unguarded *Unguarded
 	// Priority ranks the call when the API quota runs low.
 	Priority connectors.Priority
+}
+
+// LargeValue names a value of a write that is too large for an op.
+type LargeValue struct {
+	Field  crdt.Field
+	Local  string
+	Author crdt.Site
 }
 
 // Unguarded lists the fields of an update that the system would overwrite without a trace

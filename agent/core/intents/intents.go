@@ -194,7 +194,11 @@ func StartUnguardedWrite(t *txn.Txn, system string, attempts uint64, in *Intent,
 	if w.Quiet, err = isQuietWrite(t, system, in); err != nil {
 		return err
 	}
-	t.AddEffect(effect.Write{System: system, Intent: in.Ref(), Write: w, Entry: in.Child, Unguarded: u})
+	e := effect.Write{System: system, Intent: in.Ref(), Write: w, Entry: in.Child, Unguarded: u}
+	if err := addLargeValues(t, in, &e); err != nil {
+		return err
+	}
+	t.AddEffect(e)
 	t.SpendBytes(in.valueBytes())
 	JournalWrite(t, system, in, journal.Writing, nil)
 	return queue.AddInFlight(t, system, t.Config.Cost(system, model.CallWrite))

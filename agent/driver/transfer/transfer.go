@@ -1,4 +1,4 @@
-// Package transfer moves the content of attachments: from local systems and the hub into the spool,
+// Package transfer moves attachments and large values: from local systems and the hub into the spool,
 // and from the spool to the agents that request it. The core decides what is transferred and which
 // site may have it. The package uses its own connection to the hub, so that large files do not
 // delay edits. The content is encrypted in transit, and the hub learns no hash of it.
@@ -10,12 +10,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
 
+	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -39,12 +41,15 @@ type Engine interface {
 // Store finds the local attachment of an entry, if the given site may have it.
 type Store interface {
 	LookupAttachment(entry crdt.Key, site crdt.Site) (children.AttachmentLocation, bool, error)
+	// LookupValue is core.LocateLargeValue.
+	LookupValue(key crdt.Key, site crdt.Site) (core.LargeValue, bool, error)
 	// ReadFullText returns the content of an attachment for which children.IsFullText is true.
 	ReadFullText(ctx context.Context, system string, from connectors.Source, key connectors.Key, attachment string) (string, error)
 }
 
 // Config configures a Service. All fields are required.
 type Config struct {
+	Site      crdt.Site
 	Addresses []string // of the hub's nodes
 	Dial      func(address string) (*grpc.ClientConn, error)
 	Spool     *spool.Spool
@@ -60,14 +65,21 @@ const uploadsMax = 4
 
 // Service transfers the attachments of one agent. Its methods are safe for concurrent use.
 type Service struct {
-	config  Config
-	client  atomic.Pointer[wire.BlobClient] // nil while there is no connection
-	uploads chan struct{}
+	config                Config
+	client                atomic.Pointer[wire.BlobClient] // nil while there is no connection
+	uploads, valueFetches chan struct{}                   // semaphores
+}
+
+// IsNeeded reports whether a pact can have attachments or large values.
+func IsNeeded(p *pact.Pact) bool {
+	return slices.ContainsFunc(p.RecordTypes(), func(t pact.RecordType) bool {
+		return slices.ContainsFunc(t.Fields, func(f pact.Field) bool { return f.Type == pact.TypeAttachments })
+	})
 }
 
 // New returns a Service that is not connected yet.
 func New(c Config) *Service {
-	return &Service{config: c, uploads: make(chan struct{}, uploadsMax)}
+	return &Service{config: c, uploads: make(chan struct{}, uploadsMax), valueFetches: make(chan struct{}, valueFetchesMax)}
 }
 
 // Run serves other agents' requests for attachments until ctx ends.
@@ -126,7 +138,11 @@ func (c *Service) serve(ctx context.Context, client *wire.BlobClient, w wire.Blo
 	case <-ctx.Done():
 		return
 	}
-	content, reason := c.openContent(ctx, w)
+	open := c.openAttachment
+	if w.Blob.Field != "" {
+		open = c.openValue
+	}
+	content, reason := open(ctx, w)
 	if reason != "" {
 		if err := client.Refuse(ctx, w.ID, reason); err != nil {
 			c.config.Log.Debug("could not send the refusal of an attachment request", "error", err)
@@ -134,11 +150,14 @@ func (c *Service) serve(ctx context.Context, client *wire.BlobClient, w wire.Blo
 		return
 	}
 	err := client.Put(ctx, w.ID, content)
-	_ = content.file.Close() // read-only
-	if err == nil {
-		c.config.Spool.Release(content.owner, content.sum) // for a further member, it is downloaded again
-	} else if ctx.Err() == nil {
-		c.config.Log.Info("attachment upload failed; the receiver will retry", "record", w.Blob.Record, "site", w.Site, "error", err)
+	if spooled, ok := content.(*upload); ok {
+		_ = spooled.file.Close() // read-only
+		if err == nil {
+			c.config.Spool.Release(spooled.owner, spooled.sum) // for a further member, it is downloaded again
+		}
+	}
+	if err != nil && ctx.Err() == nil {
+		c.config.Log.Info("upload failed; the receiver will retry", "record", w.Blob.Record, "site", w.Site, "error", err)
 	}
 }
 
@@ -150,9 +169,9 @@ type upload struct {
 	sum   spool.Sum
 }
 
-// openContent returns the transfer of the requested content, or returns the reason for
+// openAttachment returns the transfer of the requested content, or returns the reason for
 // refusing. Content that is no longer in the spool is downloaded again.
-func (c *Service) openContent(ctx context.Context, w wire.BlobRequest) (*upload, wire.Reason) {
+func (c *Service) openAttachment(ctx context.Context, w wire.BlobRequest) (io.Reader, wire.Reason) {
 	entry := crdt.Key{Pact: w.Blob.Pact, Type: w.Blob.Type, Record: w.Blob.Record, Field: pact.FieldEntry}
 	at, ok, err := c.config.Store.LookupAttachment(entry, w.Site)
 	switch {
@@ -244,15 +263,8 @@ func faultOf(err error) *model.Fault {
 // the core.
 func (c *Service) Fetch(ctx context.Context, e effect.FetchAttachment) error {
 	owner := spool.Owner{Pact: e.Entry.Pact, Record: e.Parent, System: e.System, Entry: e.Entry.Record}
-	err := c.config.Spool.Receive(owner, e.Sum, e.Bytes, func(from int64, to io.Writer) error {
-		client := c.client.Load()
-		if client == nil {
-			return wire.Errorf(wire.ReasonHubUnreachable, "no connection for attachments")
-		}
-		return decryptFrom(c.config.Keyring(), keyring.File{Entry: e.Entry, Sum: e.Sum, Bytes: e.Bytes}, from, to, func(transfer io.Writer) error {
-			return client.Get(ctx, wire.BlobRef{Pact: e.Entry.Pact, Type: e.Entry.Type, Record: e.Entry.Record}, from, transfer)
-		})
-	})
+	blob := wire.BlobRef{Pact: e.Entry.Pact, Type: e.Entry.Type, Record: e.Entry.Record}
+	err := c.receive(ctx, owner, keyring.File{Entry: e.Entry, Sum: e.Sum, Bytes: e.Bytes}, blob)
 	if ctx.Err() != nil {
 		return nil // requested again at the next start
 	}
@@ -263,5 +275,18 @@ func (c *Service) Fetch(ctx context.Context, e effect.FetchAttachment) error {
 	}
 	return c.config.Engine.Step(func(now int64) event.Event {
 		return event.AttachmentFetched{NowMillis: now, System: e.System, Entry: e.Entry, Parent: e.Parent, Fault: fault}
+	})
+}
+
+// receive ensures that the spool has the content of f, which is the given blob.
+func (c *Service) receive(ctx context.Context, owner spool.Owner, f keyring.File, blob wire.BlobRef) error {
+	return c.config.Spool.Receive(owner, f.Sum, f.Bytes, func(from int64, to io.Writer) error {
+		client := c.client.Load()
+		if client == nil {
+			return wire.Errorf(wire.ReasonHubUnreachable, "no connection for attachments and large values")
+		}
+		return decryptFrom(c.config.Keyring(), f, from, to, func(transfer io.Writer) error {
+			return client.Get(ctx, blob, from, transfer)
+		})
 	})
 }

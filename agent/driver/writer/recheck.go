@@ -53,7 +53,7 @@ func (l *Loop) recheck(ctx context.Context, batch []*effect.Write) error {
 			return read.Err
 		}
 		for name, before := range batch[i].Unguarded.Fields {
-			if now, ok := read.Record.Fields[name]; !ok || read.Record.Deleted || !now.Equal(before) {
+			if now, ok := read.Record.Fields[name]; !ok || read.Record.Deleted || !now.Abbreviated().Equal(before.Abbreviated()) {
 				return &connectors.Error{Class: connectors.ClassConflict, System: l.config.System, Op: "write", Err: errEdited}
 			}
 		}

@@ -20,7 +20,7 @@ import (
 	"github.com/entente-sync/entente/agent/driver/poller"
 	"github.com/entente-sync/entente/agent/driver/transfer/spool"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -34,7 +34,7 @@ var ErrAborted = errors.New("the agent was aborted")
 // Config configures the loop of one system.
 type Config struct {
 	System string
-	Pact   crdt.Pact
+	Pact   *pact.Pact // the view for the system's record type
 	// Connector reads records back. If it is not also a Sink, all writes are rejected.
 	Connector connectors.Source
 	// WriteBatch is Capabilities.WriteBatch.
@@ -42,6 +42,8 @@ type Config struct {
 	Engine     poller.Engine
 	// Spool holds the content of attachments.
 	Spool *spool.Spool
+	// Large is called only for a write that has or replaces large values.
+	Large func() LargeValues
 	// Streak receives the result of each write that was sent. It may be nil.
 	Streak *Streak
 	// AwaitRecord, unless it is nil, is called before each write, and blocks while the agent writes
@@ -63,7 +65,7 @@ type Config struct {
 type Loop struct {
 	config   Config
 	writes   [connectors.PrioritySweep + 1]batcher.Batcher[*effect.Write] // by priority
-	single   batcher.Batcher[*effect.Write]                               // for suspects
+	single   batcher.Batcher[*effect.Write]                               // for suspects and large values
 	suspects suspects
 	pacer    pacer
 	limit    batcher.Limit
@@ -94,7 +96,7 @@ func New(c Config) *Loop {
 func (l *Loop) Write(ctx context.Context, w effect.Write) (run func() error) {
 	l.pacer.add()
 	writes := &l.writes[w.Priority]
-	if l.suspects.has(w.Intent.Record) {
+	if l.suspects.has(w.Intent.Record) || len(w.Large)+len(w.Replaced) > 0 {
 		writes = &l.single
 	}
 	if batch := writes.Add(&w); batch != nil {
@@ -131,7 +133,7 @@ func (l *Loop) writeBatch(ctx context.Context, batch []*effect.Write) error {
 			results[i].Err = notSent("the connection was paused")
 			continue
 		case addsAttachment(&w.Write) && w.Write.Entry.Content == nil: // the core supplies the file of a shortened text
-			owner := spool.Owner{Pact: l.config.Pact, Record: w.Intent.Record, System: w.System, Entry: w.Entry}
+			owner := spool.Owner{Pact: l.config.Pact.Name, Record: w.Intent.Record, System: w.System, Entry: w.Entry}
 			content, err := l.config.Spool.Open(owner, w.Write.Entry.Sum)
 			if err != nil { // the core fetches it again
 				results[i].Err = notSent("the file is no longer in the spool")
@@ -145,7 +147,12 @@ func (l *Loop) writeBatch(ctx context.Context, batch []*effect.Write) error {
 			}()
 			w.Write.Entry.Content = content
 		}
-		writes, sent = append(writes, w.Write), append(sent, i)
+		write, err := l.expandLarge(ctx, w)
+		if err != nil {
+			results[i].Err = err
+			continue
+		}
+		writes, sent = append(writes, write), append(sent, i)
 	}
 	var calls connectors.CallLog
 	began := time.Now()

@@ -49,6 +49,9 @@ func EncodeValue(v value.Value) []byte { return AppendValue(nil, v) }
 func AppendValue(b []byte, v value.Value) []byte {
 	out := v.Append(b)
 	if len(out)-len(b) > value.BytesMax {
+		if short := v.Abbreviated(); short.Kind() == value.KindLarge {
+			return short.Append(b)
+		}
 		sum := sha256.Sum256(out[len(b):])
 		return value.Bytes(sum[:]).Append(b)
 	}

@@ -137,8 +137,8 @@ func TestOpInNewerFormatIsRefused(t *testing.T) {
 
 func TestOversizedValueIsStoredAsDigest(t *testing.T) {
 	var d Decoder
-	if v := d.Value(EncodeValue(value.Bytes(make([]byte, value.BytesMax)))); d.err != nil || len(v.AsBytes()) != 32 {
-		t.Errorf("got %d bytes, %v, want a SHA-256", len(v.AsBytes()), d.err)
+	if v := d.Value(EncodeValue(value.Bytes(make([]byte, value.BytesMax)))); d.err != nil || v.Kind() != value.KindLarge {
+		t.Errorf("got a %s, %v, want a SHA-256", v.Kind(), d.err)
 	}
 }
 

@@ -1,7 +1,7 @@
-// Package spool keeps the content of attachments on disk during a transfer. Content is stored under
+// Package spool keeps attachments and large values on disk during a transfer. Content is stored under
 // its [Owner] and its SHA-256, so a hash that a partner chooses reaches no file of another pact, record
-// or entry. All pacts share one size limit. Missing content is fetched again from its source, so nothing
-// in the spool needs to survive. Content is verified before it is returned.
+// or entry. All pacts share one size limit. Missing content is fetched again from its source, so only
+// replaced values need to survive. Content is verified before it is returned.
 package spool
 
 import (
@@ -38,15 +38,19 @@ var (
 // from eviction for that long.
 const MaxIdle = time.Hour
 
+// MaxReplacedAge is how long a replaced value is kept, unless its room is needed.
+const MaxReplacedAge = 30 * 24 * time.Hour
+
 const (
-	partSuffix = ".part" // partially received; can be resumed
-	newSuffix  = ".new"  // being added; its SHA-256 is not known yet
+	replacedSuffix = ".replaced"
+	partSuffix     = ".part" // partially received; can be resumed
+	newSuffix      = ".new"  // being added; its SHA-256 is not known yet
 )
 
 // Sum is a SHA-256 hash.
 type Sum [sha256.Size]byte
 
-// Owner is the one attachment for which content is kept.
+// Owner is the one attachment or value for which content is kept.
 type Owner struct {
 	Pact   crdt.Pact
 	Record crdt.RecordID // the record that has the attachment
@@ -55,6 +59,10 @@ type Owner struct {
 	// Only one of them is set.
 	Local string
 	Entry crdt.RecordID
+	// Field is set instead for a large value that is received, and Replaced for one that the agent has
+	// overwritten or deleted.
+	Field    crdt.Field
+	Replaced bool
 }
 
 // A file's name is PACT-RECORD-CONTENT. Each part is a hash, so it is safe in any file system.
@@ -68,7 +76,11 @@ func pactPrefix(pact crdt.Pact) string { return namePart(pact) + "-" }
 func (o Owner) prefix() string { return pactPrefix(o.Pact) + namePart(o.Record[:]) + "-" }
 
 func (o Owner) fileName(sum Sum) string {
-	return o.prefix() + namePart(o.System, o.Local, o.Entry[:], sum[:])
+	name := o.prefix() + namePart(o.System, o.Local, o.Entry[:], o.Field, sum[:])
+	if o.Replaced {
+		return name + replacedSuffix
+	}
+	return name
 }
 
 // Spool is a cache in one directory. It is safe for concurrent use.
@@ -366,6 +378,16 @@ func (s *Spool) Open(owner Owner, sum Sum) (*os.File, error) {
 	return f, nil
 }
 
+// ReadAll is like Open, but returns the content.
+func (s *Spool) ReadAll(owner Owner, sum Sum) ([]byte, error) {
+	f, err := s.Open(owner, sum)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close() // read-only
+	return io.ReadAll(f)
+}
+
 func (s *Spool) pin(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -395,10 +417,17 @@ func (s *Spool) KeepPacts(pacts []crdt.Pact) error {
 	})
 }
 
-// DropIdle deletes the files that were not used for MaxIdle, and those whose deletion has failed.
+// DropIdle deletes the files that were not used for MaxIdle or MaxReplacedAge, and those whose deletion has
+// failed.
 func (s *Spool) DropIdle() error {
 	now := s.now()
-	return s.drop(func(_ string, f *file) bool { return f.dropped || !f.busy && now.Sub(f.used) > MaxIdle })
+	return s.drop(func(name string, f *file) bool {
+		limit := MaxIdle
+		if strings.HasSuffix(name, replacedSuffix) {
+			limit = MaxReplacedAge
+		}
+		return f.dropped || !f.busy && now.Sub(f.used) > limit
+	})
 }
 
 func (s *Spool) drop(selects func(name string, f *file) bool) (err error) {

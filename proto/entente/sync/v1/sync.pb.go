@@ -2934,9 +2934,13 @@ type GetRequest struct {
 	Pact  string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
 	// Number of bytes of the content that the receiver already has.
 	From uint64 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
-	// Type and id (16 bytes) of the attachment entry.
-	Type          string `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`
-	Record        []byte `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`
+	// Type and id (16 bytes) of the attachment entry, or of the record that has the field.
+	Type   string `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`
+	Record []byte `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`
+	// For a value that is too large for an op: its field, and the site to get it from. Both are empty for an
+	// attachment, which comes from its author.
+	Field         string `protobuf:"bytes,5,opt,name=field,proto3" json:"field,omitempty"`
+	Source        string `protobuf:"bytes,6,opt,name=source,proto3" json:"source,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2997,6 +3001,20 @@ func (x *GetRequest) GetRecord() []byte {
 		return x.Record
 	}
 	return nil
+}
+
+func (x *GetRequest) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *GetRequest) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
 }
 
 // GetResponse is the next chunk of a blob.
@@ -3675,13 +3693,15 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x02 \x01(\x04R\trequestId\x12\x18\n" +
 	"\arefused\x18\x03 \x01(\tR\arefused\"\r\n" +
-	"\vPutResponse\"`\n" +
+	"\vPutResponse\"\x8e\x01\n" +
 	"\n" +
 	"GetRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x12\n" +
 	"\x04type\x18\x03 \x01(\tR\x04type\x12\x16\n" +
-	"\x06record\x18\x04 \x01(\fR\x06record\"#\n" +
+	"\x06record\x18\x04 \x01(\fR\x06record\x12\x14\n" +
+	"\x05field\x18\x05 \x01(\tR\x05field\x12\x16\n" +
+	"\x06source\x18\x06 \x01(\tR\x06source\"#\n" +
 	"\vGetResponse\x12\x14\n" +
 	"\x05chunk\x18\x01 \x01(\fR\x05chunk\"\x0e\n" +
 	"\fWatchRequest\"j\n" +

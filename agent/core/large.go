@@ -1,0 +1,64 @@
+package core
+
+import (
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// LargeValue is the current version of a register whose content is too large for an op.
+type LargeValue struct {
+	Value value.Value // of value.KindLarge
+	// Copies are the local fields that had the content when they were last read.
+	Copies []LocalField
+}
+
+// LocalField is one field of a record in a system.
+type LocalField struct {
+	System string
+	Key    connectors.Key
+	Name   string
+}
+
+// LocateLargeValue returns what to serve when site requests the content of a register. ok is false if its
+// value is not large, or if site may not have the content from this agent. A partner chooses the hash in its
+// own ops, so such a version is served only for a field and a record that this agent would send anyway.
+func LocateLargeValue(tx store.Tx, cfg *model.Config, key crdt.Key, site crdt.Site) (large LargeValue, ok bool, err error) {
+	t := txn.New(tx, cfg, 0)
+	p := cfg.View(key.Pact, key.Type)
+	if p == nil || !p.IsMember(site) {
+		return large, false, nil
+	}
+	if field, known := p.FieldForKey(key); !known || !field.MayRead(site) {
+		return large, false, nil
+	}
+	r, err := t.DesiredRegister(key)
+	if err != nil || r.IsZero() {
+		return large, false, err
+	}
+	if large.Value, _ = txn.ReadableValue(t, p, &r); large.Value.Kind() != value.KindLarge {
+		return large, false, nil
+	}
+	ok = r.Op.Author.Site == cfg.Site
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		b := cfg.Systems[system].Binding
+		sh, linked, err := shadow.Get(tx, system, key.Record)
+		if err != nil {
+			return large, false, err
+		}
+		if !linked || sh.State() != shadow.Synced || !b.Sends(key.Field) {
+			continue
+		}
+		ok = true
+		for _, name := range b.Locals(key.Field) {
+			if sh.Fields.Get(key.Field).Observed.Get(name).Abbreviated().Equal(large.Value) {
+				large.Copies = append(large.Copies, LocalField{system, sh.Key, name})
+			}
+		}
+	}
+	return large, ok, nil
+}
