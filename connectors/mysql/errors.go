@@ -82,9 +82,8 @@ func (dialect) Classify(err error) *sqltable.Failure {
 		return nil
 	}
 	f := &sqltable.Failure{
-		Locked:     slices.Contains([]uint16{errorLockTimeout, errorDeadlock, errorNoWait}, e.Number),
-		Stale:      slices.Contains([]uint16{1054, 1146, 1412}, e.Number),
-		ForeignKey: rejections[e.Number] == sqlkit.MessageForeignKey,
+		Locked: slices.Contains([]uint16{errorLockTimeout, errorDeadlock, errorNoWait}, e.Number),
+		Stale:  slices.Contains([]uint16{1054, 1146, 1412}, e.Number),
 	}
 	class, message := connectors.ClassInvalid, "the server rejected the statement"
 	switch {
@@ -102,6 +101,6 @@ func (dialect) Classify(err error) *sqltable.Failure {
 		class, message = connectors.ClassUnavailable, e.Message
 	}
 	f.Err = sqlkit.Problem(class, "", "%s (error %d)", message, e.Number)
-	f.Err.Taken = rejections[e.Number] == sqlkit.MessageUnique
+	f.Err.Taken, f.Err.ForeignKey = message == sqlkit.MessageUnique, message == sqlkit.MessageForeignKey
 	return f
 }

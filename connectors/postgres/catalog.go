@@ -28,9 +28,8 @@ type layout struct {
 	// children has the layout of each of table.children.
 	children []*layout
 
-	serverVersion   int  // 170002 for 17.2
-	commitTimes     bool // track_commit_timestamp is on
-	hasCorrelations bool // the correlations table exists
+	serverVersion int  // 170002 for 17.2
+	commitTimes   bool // track_commit_timestamp is on
 }
 
 const tableSQL = `
@@ -55,9 +54,9 @@ WITH RECURSIVE step(attnum, type, typmod, is_array, not_null, has_default, depth
 	WHERE typtype = 'd' OR typcategory = 'A' AND typinput = 'array_in'::regproc AND typdelim = ',' AND NOT is_array
 )
 SELECT DISTINCT ON (attnum) attname, format_type(atttypid, -1), step.type, typmod, is_array, not_null, has_default,
-	attgenerated <> '' OR attidentity = 'a',
+	attgenerated <> '',
 	ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = step.type ORDER BY enumsortorder), attnum,
-	format_type(step.type, -1) || CASE WHEN is_array THEN '[]' ELSE '' END
+	format_type(step.type, -1) || CASE WHEN is_array THEN '[]' ELSE '' END, attidentity = 'a'
 FROM step JOIN pg_attribute USING (attnum) WHERE attrelid = $1
 ORDER BY attnum, depth DESC`
 
@@ -90,9 +89,10 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 	t.conn.offset.Store(&offset)
 
 	l := &layout{
-		oid: uint32(parseUint(r[0])), serverVersion: parseInt(r[2]), commitTimes: r.bool(3), hasCorrelations: r.bool(4), //nolint:gosec // an OID has 32 bits
+		oid: uint32(parseUint(r[0])), serverVersion: parseInt(r[2]), commitTimes: r.bool(3), //nolint:gosec // an OID has 32 bits
 		numbers: map[string]int{}, baseTypes: map[string]string{}, Layout: sqlkit.NewLayout(t.scope.Table), from: t.quoted, lastNumber: r.text(10),
 	}
+	l.HasCorrelations = r.bool(4)
 	switch kind := r.text(1); {
 	case l.serverVersion < 150000:
 		return nil, sqlkit.Misconfigured("the server must be PostgreSQL 15 or later")
@@ -156,7 +156,7 @@ func newColumn(r row) *sqlkit.Column {
 	c := &sqlkit.Column{
 		Name: r.text(0), Quoted: quoteIdent(r.text(0)), Kind: kinds[parseUint(r[2])],
 		Type:    r.text(1), // without a length, so that a cast never truncates
-		NotNull: r.bool(5), HasDefault: r.bool(6), ReadOnly: r.bool(7),
+		NotNull: r.bool(5), HasDefault: r.bool(6), ReadOnly: r.bool(7), Identity: r.bool(11),
 	}
 	if labels := parseTextArray(r[8]); len(labels) > 0 {
 		c.Kind, c.Labels = sqlkit.Enum, labels

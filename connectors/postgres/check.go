@@ -12,10 +12,10 @@ import (
 // Check implements connectors.Checker. It reports all problems that it finds, each
 // with the statement that fixes it. CheckWrites covers the grants for writing.
 func (t *table) Check(ctx context.Context) error {
-	t.layouts.Invalidate()
-	l, err := t.layout(ctx, nil)
+	t.Layouts.Invalidate()
+	l, err := t.Layout(ctx, nil)
 	if err != nil {
-		return t.fail("check", err)
+		return t.Fail("check", err)
 	}
 	problems := []error{t.checkScope(ctx, l)}
 	for i, child := range t.children {
@@ -25,7 +25,7 @@ func (t *table) Check(ctx context.Context) error {
 		_, err := t.checkPublication(ctx, l)
 		problems = append(problems, t.checkReplication(ctx), err, t.checkWALLimit(ctx))
 	}
-	return t.fail("check", sqlkit.JoinProblems(classify, problems))
+	return t.Fail("check", sqlkit.JoinProblems(classify, problems))
 }
 
 func (t *table) role() string { return quoteIdent(t.conn.config.User) }

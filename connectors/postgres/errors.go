@@ -94,7 +94,7 @@ func classify(err error) *connectors.Error {
 		message += fmt.Sprintf(" (%s)", pg.ConstraintName)
 	}
 	e := sqlkit.Problem(class, "", "%s (SQLSTATE %s)", message, pg.Code)
-	e.Hint, e.Taken = hints[pg.Code], rejections[pg.Code] == sqlkit.MessageUnique
+	e.Hint, e.Taken, e.ForeignKey = hints[pg.Code], pg.Code == codeUniqueViolation, pg.Code == codeForeignKeyViolation
 	return e
 }
 
@@ -117,9 +117,15 @@ func isSchemaError(err error) bool {
 	return strings.HasPrefix(code, "42") && code != codeInsufficientPrivilege || errors.Is(err, errStaleLayout)
 }
 
-// isStatementError reports whether one statement is at fault, and not the server
-// or the connection.
-func isStatementError(err error) bool {
-	code := serverError(err).Code
-	return code == codeLockNotAvailable || code == codeDeadlockDetected || classify(err).Class != connectors.ClassUnavailable
+// failure is classify with the details that a rejected write needs.
+func failure(err error) *sqlkit.Failure {
+	pg := serverError(err)
+	f := &sqlkit.Failure{
+		Err: classify(err), Constraint: pg.ConstraintName, Stale: isSchemaError(err),
+		Locked: pg.Code == codeLockNotAvailable || pg.Code == codeDeadlockDetected,
+	}
+	if pg.ColumnName != "" {
+		f.Columns = []string{pg.ColumnName}
+	}
+	return f
 }

@@ -10,4 +10,4 @@ import (
 func SetGuardInterval(c connectors.Connection, d time.Duration) { c.(*connection).guardInterval = d }
 
 // ForgetLayout has the effect of sqlkit.LayoutTTL passing.
-func ForgetLayout(o connectors.Object) { o.(*logicalTable).layouts.Invalidate() }
+func ForgetLayout(o connectors.Object) { o.(*logicalTable).Layouts.Invalidate() }

@@ -38,10 +38,10 @@ SELECT ARRAY(SELECT p FROM unnest('{INSERT,UPDATE}'::text[]) p WHERE EXISTS (SEL
 // with the statement that adds it.
 func (t *table) CheckWrites(ctx context.Context, fields []string, deletes bool) error {
 	const op = "check writes to"
-	t.layouts.Invalidate()
-	l, err := t.layout(ctx, nil)
+	t.Layouts.Invalidate()
+	l, err := t.Layout(ctx, nil)
 	if err != nil {
-		return t.fail(op, err)
+		return t.Fail(op, err)
 	}
 	problems := []error{t.checkGrants(ctx, l, fields, deletes)}
 	for i, child := range t.children {
@@ -49,13 +49,13 @@ func (t *table) CheckWrites(ctx context.Context, fields []string, deletes bool) 
 			problems = append(problems, child.checkGrants(ctx, l.children[i], slices.Collect(maps.Keys(l.children[i].ByName)), true))
 		}
 	}
-	return t.fail(op, sqlkit.JoinProblems(classify, problems))
+	return t.Fail(op, sqlkit.JoinProblems(classify, problems))
 }
 
 // checkGrants is CheckWrites for one table.
 func (t *table) checkGrants(ctx context.Context, l *layout, fields []string, deletes bool) error {
 	onSchema := "CREATE"
-	if l.hasCorrelations {
+	if l.HasCorrelations {
 		onSchema = "USAGE"
 	}
 	rows, err := t.conn.query(ctx, writeGrantsSQL, l.oidText(), textArray(fields), strconv.FormatBool(deletes),

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,16 +16,12 @@ import (
 // parameter as an array.
 type group []*statement
 
-// errGroupFailed is the error of a transaction that was rolled back because of an unknown member of a
-// group.
-var errGroupFailed = errors.New("a statement for several rows failed")
-
 // groupStatements keeps the order within each group. A statement without parameters stays alone.
 func groupStatements(statements []*statement) []group {
 	var groups []group
 	for _, st := range statements {
 		i := slices.IndexFunc(groups, func(g group) bool { return g[0].sameSQL(st) })
-		if i < 0 || len(st.values)+len(st.key) == 0 {
+		if i < 0 || len(st.Values)+len(st.key) == 0 {
 			i, groups = len(groups), append(groups, nil)
 		}
 		groups[i] = append(groups[i], st)
@@ -79,13 +74,13 @@ func (g group) query(outputs string) (string, [][]byte) {
 func (g group) accept(rows *pgconn.ResultReader, returned *returnedRows) bool {
 	// An INSERT cannot return the columns of its source. It returns its rows in order, but leaves out
 	// those that a trigger skipped.
-	inOrder, n := len(g) == 1 || g[0].write.Kind == connectors.WriteCreate, 0
+	inOrder, n := len(g) == 1 || g[0].Write.Kind == connectors.WriteCreate, 0
 	for ; rows.NextRow(); n++ {
 		r, i := rows.Values(), n
 		if !inOrder {
 			i = parseInt(r[len(r)-1]) - 1
 		}
-		if i < 0 || i >= len(g) || g[i].accept(r) != nil || returned != nil && returned.add(g[i].result.Key, r) != nil {
+		if i < 0 || i >= len(g) || g[i].accept(r) != nil || returned != nil && returned.add(g[i].Key, r) != nil {
 			return false
 		}
 	}
@@ -126,7 +121,7 @@ SELECT pg_stat_get_xact_tuples_inserted(oid) + pg_stat_get_xact_tuples_updated(o
 FROM pg_class WHERE oid = $1 AND relnatts = $2 AND relfilenode = $3 AND NOT relhasrules AND NOT relrowsecurity`
 
 // sendGroups is like send for the last statements, and much cheaper for the server. It returns
-// errGroupFailed where send would name the statement at fault.
+// sqlkit.ErrGroupFailed where send would name the statement at fault.
 //
 // If each statement returned its row and no other row of the table was changed, no trigger has touched those
 // rows since. sendGroups then returns them with the fields of sel. Otherwise it returns nil.
@@ -148,7 +143,7 @@ func (tx *transaction) sendGroups(ctx context.Context, statements []*statement, 
 	batch.ExecParams(runDeferredSQL, nil, nil, nil, nil)
 	batch.ExecParams(countChangesSQL, countParams, nil, nil, nil)
 
-	results, accepted := tx.session.ExecBatch(ctx, &batch), true
+	results, accepted := tx.ExecBatch(ctx, &batch), true
 	var counts []int
 	for i := -1; results.NextResult(); i++ {
 		rows := results.ResultReader()
@@ -160,12 +155,13 @@ func (tx *transaction) sendGroups(ctx context.Context, statements []*statement, 
 		_, _ = rows.Close() // results.Close returns the error
 	}
 	switch err := results.Close(); {
-	case err != nil && !isStatementError(err):
+	case err != nil && !failure(err).ConcernsStatement():
 		return nil, err
 	case err != nil || !accepted:
-		return nil, errGroupFailed
+		return nil, sqlkit.ErrGroupFailed
 	case returned == nil || len(returned.list) != len(statements) || len(counts) != 2 || counts[1]-counts[0] != len(statements):
 		return nil, nil
 	}
+	tx.returned = returned.list
 	return sqlkit.ByKey(returned.list), nil
 }

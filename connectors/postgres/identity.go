@@ -63,7 +63,7 @@ func (t *table) previousIdentity() (id identity, err error) {
 	if err != nil {
 		return id, sqlkit.Misconfigured("cannot read the table's key from the agent's directory: %v", err)
 	}
-	if l := t.layouts.Peek(); l != nil && stored != nil {
+	if l := t.Layouts.Peek(); l != nil && stored != nil {
 		return l.identity, nil
 	}
 	return id, nil
@@ -103,7 +103,7 @@ func (t *table) continueIdentity(ctx context.Context, s session, l *layout) erro
 // saveIdentity stores the table's identity. Changes and Write call it before they
 // return a key. Calls that change nothing, such as Check, do not.
 func (t *table) saveIdentity(ctx context.Context) error {
-	l, err := t.layout(ctx, nil)
+	l, err := t.Layout(ctx, nil)
 	if err != nil {
 		return err
 	}

@@ -50,12 +50,12 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 	}
 	if len(q.Cursor) == 0 {
 		if at, err = t.restart(ctx, q.Select); err != nil {
-			return connectors.Page{}, t.fail("list changes of", err)
+			return connectors.Page{}, t.Fail("list changes of", err)
 		}
 	}
 	var page connectors.Page
 	if at.Scanning {
-		page, err = t.scan(ctx, q, &at.ScanPosition, "true")
+		page, err = t.ScanFrom(ctx, q, &at.ScanPosition)
 		if !page.More {
 			at.Scanning, at.After, page.More = false, "", true
 		}
@@ -66,7 +66,7 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 		err = t.saveIdentity(ctx)
 	}
 	if err != nil {
-		return connectors.Page{}, t.fail("list changes of", err)
+		return connectors.Page{}, t.Fail("list changes of", err)
 	}
 	page.Next = cursor.Encode(sqlkit.CursorVersion, at)
 	return page, nil
@@ -76,8 +76,8 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 // before the first row is read, so no change falls in between.
 func (t *logicalTable) restart(ctx context.Context, sel connectors.Selection) (at logicalPosition, err error) {
 	t.closeStream()
-	t.layouts.Invalidate()
-	l, err := t.layout(ctx, nil)
+	t.Layouts.Invalidate()
+	l, err := t.Layout(ctx, nil)
 	if err != nil {
 		return at, err
 	}
@@ -135,7 +135,7 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logica
 
 // streamAt returns a stream that continues at a cursor's position.
 func (t *logicalTable) streamAt(ctx context.Context, at logicalPosition, sel connectors.Selection) (*stream, error) {
-	l, err := t.layout(ctx, nil)
+	l, err := t.Layout(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -249,7 +249,7 @@ func (t *logicalTable) items(ctx context.Context, q connectors.Query, changes []
 		}
 	}
 	items, deleted, err := sqlkit.ListChanges(q, list, func(keys []connectors.Key) (sqlkit.Records, error) {
-		found, err := t.read(ctx, keys, sqlkit.Selection(q))
+		found, err := t.ReadKeys(ctx, keys, sqlkit.Selection(q))
 		for _, c := range slices.Backward(changes) {
 			r := found[c.Key]
 			if r != nil && r.Updated.IsZero() && (len(t.children) > 0 || strings.HasPrefix(r.Revision, strconv.FormatUint(uint64(c.xid), 10)+".")) {
@@ -261,7 +261,7 @@ func (t *logicalTable) items(ctx context.Context, q connectors.Query, changes []
 	if err != nil {
 		return nil, err
 	}
-	return items, t.pruneCorrelations(ctx, deleted)
+	return items, t.Prune(ctx, deleted)
 }
 
 // Ack implements connectors.Acker. It is the only call that advances the slot.
@@ -286,7 +286,7 @@ func (t *logicalTable) Watch(ctx context.Context, notify func()) error {
 		case <-t.signal:
 			notify()
 		case <-ctx.Done():
-			return t.fail("watch", ctx.Err())
+			return t.Fail("watch", ctx.Err())
 		}
 	}
 }

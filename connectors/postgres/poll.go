@@ -37,7 +37,7 @@ func (t *polledTable) Changes(ctx context.Context, q connectors.Query) (connecto
 		return connectors.Page{}, err
 	}
 	page, err := t.poll(ctx, q, at)
-	return page, t.fail("poll", err)
+	return page, t.Fail("poll", err)
 }
 
 func (t *polledTable) poll(ctx context.Context, q connectors.Query, at pollPosition) (connectors.Page, error) {
@@ -55,7 +55,7 @@ func (t *polledTable) poll(ctx context.Context, q connectors.Query, at pollPosit
 		}
 		condition = fmt.Sprintf("age(xmin) BETWEEN 0 AND age('%d'::xid8::xid)", at.Since)
 	}
-	page, err := t.scan(ctx, q, &at.ScanPosition, condition)
+	page, err := t.ScanWhere(ctx, q, &at.ScanPosition, condition)
 	if err != nil {
 		return connectors.Page{}, err
 	}
@@ -71,11 +71,9 @@ func (t *polledTable) poll(ctx context.Context, q connectors.Query, at pollPosit
 
 // compareRevisions is Changes for a table with children. A deleted child row leaves no xmin behind.
 func (t *polledTable) compareRevisions(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	page, err := t.poller.Changes(ctx, t.conn.env.Name, q, func(ctx context.Context, q connectors.Query, at *sqlkit.ScanPosition) (connectors.Page, error) {
-		return t.scan(ctx, q, at, "true")
-	})
+	page, err := t.Poller.Changes(ctx, t.conn.env.Name, q, t.ScanFrom)
 	if err == nil {
 		err = t.saveIdentity(ctx)
 	}
-	return page, t.fail("poll", err)
+	return page, t.Fail("poll", err)
 }

@@ -7,36 +7,27 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Read implements connectors.Source.
-func (t *table) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
-	return sqlkit.Read(ctx, t.conn.env.Name, keys, func(ctx context.Context, keys []connectors.Key) (sqlkit.Records, error) {
-		found, err := t.read(ctx, keys, sel)
-		t.poller.ObserveRead(keys, found)
-		return found, t.fail("read", err)
-	})
-}
-
-// read returns the rows in scope that have one of the keys.
-func (t *table) read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (found sqlkit.Records, err error) {
-	err = t.withLayout(ctx, sel, func(ctx context.Context, s session, l *layout) error {
-		found, err = t.selectKeys(ctx, s, l, keys, sel)
-		if isDataError(err) { // one key that does not fit the columns' types fails the whole query
-			if keys, err = validKeys(ctx, s, l, keys); err != nil {
-				return err
-			}
-			found, err = t.selectKeys(ctx, s, l, keys, sel)
-		}
-		if err != nil {
-			return err
-		}
-		return t.loadCorrelations(ctx, s, l, found.List())
-	})
-	return found, err
+func (tx *transaction) Select(ctx context.Context, keys []connectors.Key, sel connectors.Selection) ([]*connectors.Record, error) {
+	list, err := tx.selectKeys(ctx, keys, sel)
+	if tx.mode != sqlkit.ReadOnly || !isDataError(err) {
+		tx.returned = append(tx.returned, list...)
+		return list, err
+	}
+	// One key that does not fit the columns' types fails the whole query.
+	if err := tx.rollBack(ctx); err != nil {
+		return nil, err
+	}
+	if keys, err = validKeys(ctx, tx.session, tx.layout, keys); err != nil {
+		return nil, err
+	}
+	if err := tx.begin(ctx, ""); err != nil {
+		return nil, err
+	}
+	return tx.selectKeys(ctx, keys, sel)
 }
 
 // validKeys returns the keys that the server can convert to the key columns' types.
@@ -71,15 +62,22 @@ func (l *layout) keyRows(keys []connectors.Key) (sql string, args []string) {
 	return "SELECT " + strings.Join(casts, ", "), args
 }
 
-// selectKeys is selectRows for the rows that have one of the keys.
-func (t *table) selectKeys(ctx context.Context, s session, l *layout, keys []connectors.Key, sel connectors.Selection) (sqlkit.Records, error) {
-	sql, args := l.keyRows(keys)
-	list, err := t.selectRows(ctx, s, l, sel, "("+l.KeyList()+") IN ("+sql+")", args)
-	return sqlkit.ByKey(list), err
+func (tx *transaction) selectKeys(ctx context.Context, keys []connectors.Key, sel connectors.Selection) ([]*connectors.Record, error) {
+	sql, args := tx.layout.keyRows(keys)
+	return tx.table.selectRows(ctx, tx.session, tx.layout, sel, "("+tx.layout.KeyList()+") IN ("+sql+")", args)
 }
 
-// selectOwnRows is selectRows without the child tables.
-func (t *table) selectOwnRows(ctx context.Context, s session, l *layout, sel connectors.Selection, condition string, args []string) ([]*connectors.Record, error) {
+func (tx *transaction) SelectAfter(ctx context.Context, after connectors.Key, condition string, limit int, sel connectors.Selection) ([]*connectors.Record, error) {
+	l := tx.layout
+	parts, _ := sqlkit.SplitKey(after, len(l.Key))
+	if after != "" {
+		condition += " AND (" + l.KeyList() + ") > (" + l.keyParams() + ")"
+	}
+	return tx.table.selectRows(ctx, tx.session, l, sel, condition+" ORDER BY "+l.KeyList()+" LIMIT "+strconv.Itoa(limit), parts)
+}
+
+// selectRows returns the rows in scope that match a condition, which may be followed by ORDER BY and LIMIT.
+func (t *table) selectRows(ctx context.Context, s session, l *layout, sel connectors.Selection, condition string, args []string) ([]*connectors.Record, error) {
 	columns := l.Selected(sel)
 	outputs := []string{
 		"xmin", "NULL", `pg_relation_filenode(tableoid) AS "?column?"`,
@@ -142,47 +140,10 @@ func (b *recordBuilder) build(key connectors.Key, values row) *connectors.Record
 		if v, ok := c.Decode(values[i]); ok {
 			record.Fields[c.Name] = v
 		} else {
-			b.table.warnings.NotSynced(b.table.conn.env.Log, b.layout.Table, c.Name, "a JSON value is nested too deeply or has too large a number, and is not synced; list the column in scope.as_text")
+			b.table.Warnings.NotSynced(b.table.conn.env.Log, b.layout.Table, c.Name, "a JSON value is nested too deeply or has too large a number, and is not synced; list the column in scope.as_text")
 		}
 	}
 	return &record
-}
-
-// Scan implements connectors.Source.
-func (t *table) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	at, err := cursor.Decode[sqlkit.ScanPosition](t.conn.env.Name, sqlkit.CursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	page, err := t.scan(ctx, q, &at, "true")
-	for _, item := range page.Items {
-		t.poller.Observe(item.Key, item.Revision)
-	}
-	page.Next = cursor.Encode(sqlkit.CursorVersion, at)
-	return page, t.fail("scan", err)
-}
-
-// scan lists the next rows that match condition and moves at past them. It leaves Page.Next unset.
-func (t *table) scan(ctx context.Context, q connectors.Query, at *sqlkit.ScanPosition, condition string) (connectors.Page, error) {
-	var list []*connectors.Record
-	sel, start := sqlkit.Selection(q), *at
-	err := t.withLayout(ctx, sel, func(ctx context.Context, s session, l *layout) error {
-		*at = start
-		after, err := at.Resume(l.Layout, q.Select)
-		if err != nil {
-			return err
-		}
-		where := condition
-		if after != nil {
-			where += " AND (" + l.KeyList() + ") > (" + l.keyParams() + ")"
-		}
-		list, err = t.selectRows(ctx, s, l, sel, where+" ORDER BY "+l.KeyList()+" LIMIT "+strconv.Itoa(sqlkit.PageLimit(q)), after)
-		if err != nil {
-			return err
-		}
-		return t.loadCorrelations(ctx, s, l, list)
-	})
-	return at.Advance(list, q), err
 }
 
 // keyParams returns the parameters for the key columns, numbered from 1.

@@ -103,7 +103,7 @@ func (t *table) guardSlot(ctx context.Context) {
 		}
 		log := t.conn.env.Log.With("table", t.scope.Table, "slot", t.scope.Slot, "retained_mb", slot.retained)
 		if err := t.dropSlot(ctx); err != nil {
-			log.Error("cannot drop a replication slot that exceeds max_wal_mb; will retry", "error", t.fail("guard", err))
+			log.Error("cannot drop a replication slot that exceeds max_wal_mb; will retry", "error", t.Fail("guard", err))
 			continue
 		}
 		log.Warn("dropped a replication slot that exceeded max_wal_mb; the table will be listed again")

@@ -72,7 +72,7 @@ func (t *logicalTable) openStream(ctx context.Context, l *layout, from position,
 	}
 	s.ended, s.stop = context.WithCancelCause(t.conn.closed)
 	d := &decoder{
-		layout: l, position: position{LSN: from.LSN}, redefined: t.layouts.Invalidate, keyIndexes: map[uint32][]int{},
+		layout: l, position: position{LSN: from.LSN}, redefined: t.Layouts.Invalidate, keyIndexes: map[uint32][]int{},
 		skipOrigin: func(name string) bool { return name == t.scope.Slot || t.conn.options.SkipOrigins == SkipAll },
 	}
 	if !t.conn.spawn(func(context.Context) { s.run(d) }) {

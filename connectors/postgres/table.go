@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -9,12 +8,12 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 
 // table implements everything that logicalTable and polledTable share.
 type table struct {
+	*sqlkit.Table[*layout]
 	conn         *connection
 	scope        Scope
 	schema, name string
@@ -25,29 +24,23 @@ type table struct {
 
 	// children are the tables of Scope.Children, sorted by field. They only build statements.
 	children []*table
-	field    string        // of a child table; otherwise ""
-	poller   sqlkit.Poller // for a table with children in ModePoll
+	field    string // of a child table; otherwise ""
 
-	layouts cache.Value[*layout]
-	saved   atomic.Pointer[savedIdentity]
-	// writing admits one write transaction at a time, because a replication origin
-	// can be active in only one session.
-	writing   chan struct{}
-	hasOrigin bool // the last transaction found the origin; guarded by writing
-	warnings  sqlkit.Warnings
+	saved     atomic.Pointer[savedIdentity]
+	hasOrigin bool // the last write transaction found the origin
 }
 
 func newTable(c *connection, name string, scope Scope) *table {
 	t := &table{
 		conn: c, scope: scope, filter: "true", correlations: quoteIdent(c.options.Schema, "correlations"),
-		stateKey: "table_" + sqlkit.Digest(name), writing: make(chan struct{}, 1),
+		stateKey: "table_" + sqlkit.Digest(name),
 	}
 	t.schema, t.name, _ = strings.Cut(scope.Table, ".")
 	t.quoted = quoteIdent(t.schema, t.name)
 	if scope.Filter != "" {
 		t.filter = "(" + scope.Filter + "\n)" // the line break ends a trailing comment
 	}
-	t.layouts.TTL = sqlkit.LayoutTTL
+	t.Table = sqlkit.NewTable(sqlkit.TableConfig{Env: c.env, Name: scope.Table, Owner: scope.Slot, Counters: scope.Counters, ComparesRevisions: true}, executor{t})
 	for _, field := range slices.Sorted(maps.Keys(scope.Children)) {
 		child := newTable(c, name+"/"+field, Scope{
 			Table: qualify(scope.Children[field].Table), StableKeys: scope.StableKeys,
@@ -60,7 +53,7 @@ func newTable(c *connection, name string, scope Scope) *table {
 
 // Capabilities implements connectors.Object.
 func (t *table) Capabilities() connectors.Capabilities {
-	c := sqlkit.Capabilities(t.scope.Counters)
+	c := t.Table.Capabilities()
 	c.UniqueRevisions = true // transaction IDs are not reused
 	if t.logical() {
 		// An asynchronous commit reaches the WAL within three times wal_writer_delay.
@@ -77,69 +70,4 @@ func (t *table) ClockOffset() (time.Duration, bool) {
 		return *offset, true
 	}
 	return 0, false
-}
-
-// Discover implements connectors.Discoverer.
-func (t *table) Discover(ctx context.Context) (connectors.Schema, error) {
-	l, err := t.Describe(ctx)
-	if err != nil {
-		return connectors.Schema{}, err
-	}
-	return l.Schema(), nil
-}
-
-// Describe implements sqlkit.Describer.
-func (t *table) Describe(ctx context.Context) (*sqlkit.Layout, error) {
-	t.layouts.Invalidate()
-	l, err := t.layout(ctx, nil)
-	if err != nil {
-		return nil, t.fail("discover", err)
-	}
-	return l.Layout, nil
-}
-
-// layout returns the table's definition. It bypasses the cache if that lacks one
-// of the named columns, which may have just been added. The caller must not hold
-// a session, or the pool could run out.
-func (t *table) layout(ctx context.Context, columns []string) (*layout, error) {
-	if l := t.layouts.Peek(); l != nil && !l.HasAll(columns) {
-		t.layouts.Invalidate()
-	}
-	return t.layouts.Get(ctx, func(ctx context.Context) (l *layout, err error) {
-		err = t.conn.session(ctx, func(ctx context.Context, s session) error {
-			l, err = t.loadLayout(ctx, s)
-			return err
-		})
-		return l, err
-	})
-}
-
-// withLayout calls f, which must be safe to repeat, with a session and the table's definition. If
-// the definition turns out to be stale, it calls f once more.
-func (t *table) withLayout(ctx context.Context, sel connectors.Selection, f func(context.Context, session, *layout) error) error {
-	if sel.Fields == nil {
-		t.layouts.Invalidate() // "all columns" includes one that was just added
-	}
-	for retried := false; ; retried = true {
-		l, err := t.layout(ctx, sel.Fields)
-		if err != nil {
-			return err
-		}
-		t.warnings.Missing(t.conn.env.Log, l.Layout, sel)
-		err = t.conn.session(ctx, func(ctx context.Context, s session) error { return f(ctx, s, l) })
-		if retried || !isSchemaError(err) {
-			return err
-		}
-		t.layouts.Invalidate()
-	}
-}
-
-// fail returns err as the error of an operation that had no effect.
-func (t *table) fail(op string, err error) error {
-	if err == nil {
-		return nil
-	}
-	e := classify(err)
-	e.System, e.Op = t.conn.env.Name, op+" "+t.scope.Table
-	return e
 }

@@ -156,11 +156,11 @@ func (dialect) Classify(err error) *sqltable.Failure {
 	if !ok {
 		return nil
 	}
-	f := &sqltable.Failure{ForeignKey: e.Code() == codes.SQLITE_CONSTRAINT_FOREIGNKEY}
+	f := &sqltable.Failure{}
 	switch primary := e.Code() & 0xff; {
 	case rejections[e.Code()] != "" || primary == codes.SQLITE_CONSTRAINT:
 		f.Err = sqlkit.Problem(connectors.ClassInvalid, "", "%s", cmp.Or(rejections[e.Code()], "the row violates a constraint"))
-		f.Err.Taken = rejections[e.Code()] == sqlkit.MessageUnique
+		f.Err.Taken, f.Err.ForeignKey = rejections[e.Code()] == sqlkit.MessageUnique, rejections[e.Code()] == sqlkit.MessageForeignKey
 		for _, m := range namedColumn.FindAllStringSubmatch(e.Error(), -1) {
 			f.Columns = append(f.Columns, m[1])
 		}

@@ -88,7 +88,7 @@ func (c *Child) schema() connectors.FieldSchema {
 	f := connectors.FieldSchema{Name: c.Field, Label: c.Layout.Table, Kind: connectors.FieldItems}
 	for _, part := range c.Layout.Schema().Fields {
 		if column := c.Layout.ByName[part.Name]; column != c.Parent {
-			if column == c.Position {
+			if !c.writable(column) {
 				part.ReadOnly, part.Required = true, false
 			}
 			f.Items = append(f.Items, part)
@@ -233,7 +233,9 @@ func (c *Child) changes(it item, r *connectors.Record) item {
 	return changed
 }
 
-func (c *Child) writable(column *Column) bool { return !column.ReadOnly && column != c.Position }
+func (c *Child) writable(column *Column) bool {
+	return !column.ReadOnly && !column.Identity && column != c.Position
+}
 
 func (c *Child) insert(it item, parent connectors.Key, position int64) connectors.Write {
 	fields := item{c.Parent.Name: value.Text(string(parent))}

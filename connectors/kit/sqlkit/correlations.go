@@ -15,7 +15,7 @@ import (
 // identifies an object, which has four kinds of entries:
 //
 //   - For each row that it inserted, the Write.Correlation. The agent's delete of the row removes it.
-//   - Under DeletedOwner, the entries of rows whose delete by a user was listed in the last days. They
+//   - Under deletedOwner, the entries of rows whose delete by a user was listed in the last days. They
 //     show that a create took effect, but do not mark a new row with the same key.
 //   - Under LastTransactionKey, the random id of its last write transaction. After a lost response to
 //     COMMIT, that entry shows whether the transaction committed.
@@ -36,19 +36,19 @@ const (
 // DeltaOwner returns the owner of the entries for an object's deltas.
 func DeltaOwner(owner string) string { return owner + "/deltas" }
 
-// DeletedOwner returns the owner of the entries for an object's deleted rows. Their row_key is the date of
+// deletedOwner returns the owner of the entries for an object's deleted rows. Their row_key is the date of
 // the listing, a space and the row's key.
-func DeletedOwner(owner string) string { return owner + "/deleted" }
+func deletedOwner(owner string) string { return owner + "/deleted" }
 
-// DeletedBefore returns the row_key below which the entries of DeletedOwner have expired.
-func DeletedBefore(now time.Time) string { return now.Add(-keptDeleted).UTC().Format(time.DateOnly) }
+// deletedBefore returns the row_key below which the entries of deletedOwner have expired.
+func deletedBefore(now time.Time) string { return now.Add(-keptDeleted).UTC().Format(time.DateOnly) }
 
-// Candidates maps the keys of the rows that were inserted with a correlation to whether their delete was
+// candidates maps the keys of the rows that were inserted with a correlation to whether their delete was
 // listed.
-type Candidates map[connectors.Key]bool
+type candidates map[connectors.Key]bool
 
-// Add adds an entry of an object's owner or, if deleted is set, of its DeletedOwner.
-func (c Candidates) Add(rowKey string, deleted bool) {
+// add adds an entry of an object's owner or, if deleted is set, of its deletedOwner.
+func (c candidates) add(rowKey string, deleted bool) {
 	if !deleted {
 		c[connectors.Key(rowKey)] = false
 		return
@@ -59,9 +59,9 @@ func (c Candidates) Add(rowKey string, deleted bool) {
 	}
 }
 
-// Found returns the result of Find, given the rows that exist with the keys. If none of the inserted rows
+// found returns the result of Find, given the rows that exist with the keys. If none of the inserted rows
 // is left, it returns the missing ones, so that the agent does not repeat a create that a user has undone.
-func (c Candidates) Found(existing Records) []connectors.Key {
+func (c candidates) found(existing Records) []connectors.Key {
 	var live, missing []connectors.Key
 	for _, key := range slices.Sorted(maps.Keys(c)) {
 		if existing[key] == nil {
@@ -79,8 +79,8 @@ func (c Candidates) Found(existing Records) []connectors.Key {
 // Entries holds entries of one owner: the correlation by row_key.
 type Entries map[connectors.Key]string
 
-// AsDeleted returns the entries that replace e under DeletedOwner.
-func (e Entries) AsDeleted(now time.Time) Entries {
+// asDeleted returns the entries that replace e under deletedOwner.
+func (e Entries) asDeleted(now time.Time) Entries {
 	deleted := make(Entries, len(e))
 	for key, correlation := range e {
 		if len(key) <= maxDeletedKey {
@@ -90,8 +90,8 @@ func (e Entries) AsDeleted(now time.Time) Entries {
 	return deleted
 }
 
-// Mark sets Correlation and CreatedBy of the rows that have an entry. user is the connection's account.
-func (e Entries) Mark(list []*connectors.Record, user string) {
+// mark sets Correlation and CreatedBy of the rows that have an entry. user is the connection's account.
+func (e Entries) mark(list []*connectors.Record, user string) {
 	for _, r := range list {
 		if correlation, ok := e[r.Key]; ok {
 			r.Correlation, r.CreatedBy = correlation, connectors.Actor{Person: connectors.Person{ID: user}, Self: true}
@@ -99,92 +99,104 @@ func (e Entries) Mark(list []*connectors.Record, user string) {
 	}
 }
 
-// Applied holds the entries that show which writes of a transaction took effect earlier.
-type Applied struct {
-	// Created has the rows that exist with the correlation of one of the transaction's creates.
-	Created Records
-	// Deltas has the entries of DeltaOwner for the rows that the transaction adds to.
-	Deltas Entries
+// applied holds the entries that show which writes of a transaction took effect earlier.
+type applied struct {
+	// created has the correlations of the transaction's creates with which a row exists.
+	created map[string]bool
+	// deltas has the entries of DeltaOwner for the rows that the transaction adds to.
+	deltas Entries
 }
 
-// Lookups returns what [Applied] must be loaded for: the correlations of the creates in ws, and the keys
-// of the updates with idempotent deltas.
-func Lookups(ws []connectors.Write) (correlations []string, keys []connectors.Key) {
-	for _, w := range ws {
-		switch {
-		case w.Kind == connectors.WriteCreate && w.Correlation != "":
-			correlations = append(correlations, w.Correlation)
-		case isIdempotentDelta(w):
-			keys = append(keys, w.Key)
-		}
-	}
-	return correlations, keys
-}
-
-func isIdempotentDelta(w connectors.Write) bool {
+func isIdempotentDelta(w *connectors.Write) bool {
 	return w.Kind == connectors.WriteUpdate && len(w.Deltas) > 0 && w.Correlation != ""
 }
 
-func (a Applied) hasCreated(correlation string) bool {
-	for _, r := range a.Created {
-		if r.Correlation == correlation {
-			return true
+func (tx transaction) loadApplied(ctx context.Context, statements []*Statement) (a applied, err error) {
+	if !tx.layout.HasCorrelations {
+		return a, nil
+	}
+	var correlations []string
+	var keys []connectors.Key
+	for _, st := range statements {
+		if w := st.Write; w.Kind == connectors.WriteCreate && w.Correlation != "" {
+			correlations = append(correlations, w.Correlation)
+		} else if isIdempotentDelta(w) {
+			keys = append(keys, w.Key)
 		}
 	}
-	return false
+	if len(keys) > 0 {
+		if a.deltas, err = tx.Entries(ctx, DeltaOwner(tx.config.Owner), keys); err != nil {
+			return a, err
+		}
+	}
+	if len(correlations) == 0 {
+		return a, nil
+	}
+	if keys, err = tx.Correlated(ctx, tx.config.Owner, correlations); err != nil {
+		return a, err
+	}
+	rows, err := tx.existing(ctx, keys)
+	if err != nil {
+		return a, err
+	}
+	err = tx.markCreated(ctx, rows.List())
+	a.created = map[string]bool{}
+	for _, r := range rows {
+		a.created[r.Correlation] = r.Correlation != ""
+	}
+	return a, err
 }
 
-// Repeated reports whether an earlier attempt at w took effect, and returns the result for that case.
+// repeated reports whether an earlier attempt at w took effect, and returns the result for that case.
 // That of a create is ClassAmbiguous, which makes the agent call Find. That of a delta has no revision,
 // because the row may have changed since.
-func (a Applied) Repeated(w connectors.Write) (connectors.WriteResult, bool) {
+func (a applied) repeated(w *connectors.Write) (connectors.WriteResult, bool) {
 	switch {
-	case w.Kind == connectors.WriteCreate && a.hasCreated(w.Correlation):
+	case w.Kind == connectors.WriteCreate && a.created[w.Correlation]:
 		return connectors.WriteResult{Err: Problem(connectors.ClassAmbiguous, "", "an earlier attempt already inserted this row")}, true
-	case isIdempotentDelta(w) && slices.Contains(strings.Fields(a.Deltas[w.Key]), w.Correlation):
+	case isIdempotentDelta(w) && slices.Contains(strings.Fields(a.deltas[w.Key]), w.Correlation):
 		return connectors.WriteResult{Receipt: connectors.Receipt{Key: w.Key}}, true
 	}
 	return connectors.WriteResult{}, false
 }
 
-// NewEntries collects the changes that one transaction makes to the correlations table.
-type NewEntries struct {
-	// Created and Deltas are stored under the owner and under DeltaOwner.
-	Created, Deltas Entries
-	// Deleted lists the rows whose entries are removed.
-	Deleted []connectors.Key
+// newEntries are the changes that one transaction makes to the correlations table.
+type newEntries struct {
+	created, deltas Entries
+	deleted         []connectors.Key
 }
 
-// Collect returns an empty NewEntries.
-func Collect() *NewEntries { return &NewEntries{Created: Entries{}, Deltas: Entries{}} }
-
-// Add notes that w was applied to the row with the key.
-func (c *NewEntries) Add(earlier Applied, w connectors.Write, key connectors.Key) {
-	switch {
-	case w.Kind == connectors.WriteCreate:
-		c.Created[key] = w.Correlation
-	case w.Kind == connectors.WriteDelete:
-		c.Deleted = append(c.Deleted, key)
-	case isIdempotentDelta(w):
-		applied := append(strings.Fields(earlier.Deltas[key]), w.Correlation)
-		c.Deltas[key] = strings.Join(applied[max(0, len(applied)-keptDeltas):], " ")
-	}
-}
-
-// ResolveCommit determines the outcome of a transaction whose COMMIT got no response. It calls committed,
-// which must wait for the transaction to end, until that succeeds or timeout passes. It returns nil if
-// the transaction committed, ClassUnavailable if it was rolled back, and otherwise the error ambiguous.
-func ResolveCommit(ctx context.Context, timeout time.Duration, ambiguous error, committed func(context.Context) (bool, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	for {
-		switch ok, err := committed(ctx); {
-		case err == nil && ok:
-			return nil
-		case err == nil:
-			return Problem(connectors.ClassUnavailable, "", "the connection was lost and the transaction was rolled back")
-		case Sleep(ctx, 100*time.Millisecond) != nil:
-			return ambiguous
+// collect returns the entries for the statements that matched a row.
+func (a applied) collect(statements []*Statement) newEntries {
+	e := newEntries{created: Entries{}, deltas: Entries{}}
+	for _, st := range statements {
+		switch w := st.Write; {
+		case st.Key == "":
+		case w.Kind == connectors.WriteCreate:
+			e.created[st.Key] = w.Correlation
+		case w.Kind == connectors.WriteDelete:
+			e.deleted = append(e.deleted, st.Key)
+		case isIdempotentDelta(w):
+			all := append(strings.Fields(a.deltas[st.Key]), w.Correlation)
+			e.deltas[st.Key] = strings.Join(all[max(0, len(all)-keptDeltas):], " ")
 		}
 	}
+	return e
+}
+
+func (tx transaction) storeEntries(ctx context.Context, e newEntries) error {
+	if len(e.deleted) > 0 {
+		if err := tx.DeleteEntries(ctx, tx.config.Owner, e.deleted); err != nil {
+			return err
+		}
+	}
+	if len(e.deltas) > 0 {
+		if err := tx.PutEntries(ctx, DeltaOwner(tx.config.Owner), e.deltas, false); err != nil {
+			return err
+		}
+	}
+	if len(e.created) == 0 {
+		return nil
+	}
+	return tx.PutEntries(ctx, tx.config.Owner, e.created, true)
 }

@@ -1,6 +1,6 @@
 // Package sqlkit holds the parts that all SQL connectors share, whatever their driver: row keys, the
-// conversion of column values, table definitions, child tables, batches of writes, the log of applied
-// deltas, and polling by revision. It runs no statements.
+// conversion of column values, table definitions, child tables, and polling by revision. [Table] has the
+// control flow of reads and writes. It leaves the SQL to an [Executor].
 //
-// Package sqltable builds a complete object from these parts for a database/sql driver.
+// Package postgres has an Executor for pgx, and package sqltable one for database/sql drivers.
 package sqlkit

@@ -77,8 +77,8 @@ const (
 	MessageTrigger    = "a trigger or function raised an error"
 )
 
-// Blame adds the columns of a violated constraint to e. The first of them that w sets becomes e.Field.
-func Blame(e *connectors.Error, w connectors.Write, columns []string) {
+// blame adds the columns of a violated constraint to e. The first of them that w sets becomes e.Field.
+func blame(e *connectors.Error, w connectors.Write, columns []string) {
 	if len(columns) == 0 {
 		return
 	}

@@ -29,6 +29,8 @@ type Column struct {
 	Labels []string
 	// References is the table whose primary key this column alone refers to, or "".
 	References string
+	// Identity means GENERATED ALWAYS AS IDENTITY: an insert may give the value, but an update cannot change it.
+	Identity bool
 }
 
 // Index is a unique index.
@@ -53,6 +55,8 @@ type Layout struct {
 	// Contents is a digest that changes when rows may have changed without being listed: the table
 	// was replaced or rewritten, or lost a column, or the filter changed.
 	Contents string
+	// HasCorrelations means that the correlations table exists.
+	HasCorrelations bool
 }
 
 // Describer is the object of an SQL connector.

@@ -1,7 +1,6 @@
 package sqlkit
 
 import (
-	"context"
 	"log/slog"
 	"maps"
 	"slices"
@@ -9,7 +8,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/batch"
 )
 
 const (
@@ -47,33 +45,20 @@ func Keys(list []*connectors.Record) []connectors.Key {
 	return keys
 }
 
-// Read implements Source.Read with a function that reads up to BatchSize keys.
-func Read(ctx context.Context, system string, keys []connectors.Key, read func(context.Context, []connectors.Key) (Records, error)) []connectors.ReadResult {
-	return batch.ReadChunks(ctx, system, keys, BatchSize, func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
-		found, err := read(ctx, keys)
-		results := make(map[connectors.Key]connectors.ReadResult, len(found))
-		for key, r := range found {
-			results[key] = connectors.ReadResult{Record: *r}
-		}
-		return results, err
-	})
-}
-
 // ScanPosition is the position of a listing in key order.
 type ScanPosition struct {
 	Table string         `json:"table"` // Layout.ListingID, or "" at the start
 	After connectors.Key `json:"after,omitempty"`
 }
 
-// Resume binds p to l and returns the texts of the key after which the listing continues, or nil at its
-// start. It fails if the table changed since p was returned.
-func (p *ScanPosition) Resume(l *Layout, sel connectors.Selection) ([]string, error) {
-	after, ok := SplitKey(p.After, len(l.Key))
+// resume binds p to l. It fails if the table changed since p was returned.
+func (p *ScanPosition) resume(l *Layout, sel connectors.Selection) error {
+	_, ok := SplitKey(p.After, len(l.Key))
 	if p.Table != "" && p.Table != l.ListingID(sel) || p.After != "" && !ok {
-		return nil, ErrTableChanged()
+		return ErrTableChanged()
 	}
 	p.Table = l.ListingID(sel)
-	return after, nil
+	return nil
 }
 
 // Advance moves p past the rows of one query and returns their page, without Next.

@@ -81,19 +81,7 @@ type Detail struct {
 }
 
 // Failure is an error of the database.
-type Failure struct {
-	// Err has no row values. It is ClassInvalid if a row is at fault.
-	Err *connectors.Error
-	// Constraint and Columns are what the database names as the cause, if anything.
-	Constraint string
-	Columns    []string
-	// Locked means that another transaction has a row that the statement needs.
-	Locked bool
-	// Stale means that the statement does not fit the table's definition.
-	Stale bool
-	// ForeignKey means that a foreign key is violated.
-	ForeignKey bool
-}
+type Failure = sqlkit.Failure
 
 // DB is a connection's pool.
 type DB struct {
@@ -164,19 +152,10 @@ func (db *DB) Query(ctx context.Context, query string, args ...any) (rows []Row,
 	return rows, err
 }
 
-// mode is the kind of a transaction.
-type mode uint8
-
-const (
-	readOnly mode = iota // with one snapshot
-	rollBack
-	commit
-)
-
 // transact calls f in a transaction. The error of a COMMIT without a response is ClassAmbiguous.
-func (db *DB) transact(ctx context.Context, m mode, f func(context.Context, Session) error) error {
+func (db *DB) transact(ctx context.Context, m sqlkit.Mode, f func(context.Context, Session) error) error {
 	options := &sql.TxOptions{Isolation: sql.LevelReadCommitted}
-	if m == readOnly {
+	if m == sqlkit.ReadOnly {
 		options = &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true}
 	}
 	return db.Do(ctx, func(ctx context.Context, _ Session) error {
@@ -188,7 +167,7 @@ func (db *DB) transact(ctx context.Context, m mode, f func(context.Context, Sess
 		if err := f(ctx, Session{tx}); err != nil {
 			return err
 		}
-		if m != commit {
+		if m == sqlkit.ReadOnly || m == sqlkit.DryRun {
 			return nil
 		}
 		if err = tx.Commit(); err == nil {

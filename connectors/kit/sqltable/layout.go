@@ -22,9 +22,8 @@ type Layout struct {
 	typeless      bool
 	defaultValues string // as in Syntax
 	// version changes with the columns, and so with the content of every row.
-	version         string
-	keySpace        string
-	hasCorrelations bool
+	version  string
+	keySpace string
 }
 
 // errStaleLayout means that a query found another key space than its layout has.
@@ -33,25 +32,12 @@ var errStaleLayout = sqlkit.Problem(connectors.ClassUnavailable, "", "the table 
 // Family returns l and its ChildLayouts.
 func (l *Layout) Family() []*Layout { return append([]*Layout{l}, l.ChildLayouts...) }
 
-// Reload returns the table's current definition.
-func (t *Table) Reload(ctx context.Context) (*Layout, error) {
-	t.layouts.Invalidate()
-	return t.Layout(ctx, nil)
-}
-
-// Layout returns the table's definition, which may be sqlkit.LayoutTTL old. It is current if the older
-// one lacks one of the fields, which may have just been added.
-func (t *Table) Layout(ctx context.Context, fields []string) (*Layout, error) {
-	if l := t.layouts.Peek(); l != nil && !l.HasAll(fields) {
-		t.layouts.Invalidate()
-	}
-	return t.layouts.Get(ctx, func(ctx context.Context) (l *Layout, err error) {
-		err = t.db.Do(ctx, func(ctx context.Context, s Session) error {
-			l, err = t.loadFamily(ctx, s)
-			return err
-		})
-		return l, err
+func (e executor) Load(ctx context.Context) (l *Layout, err error) {
+	err = e.db.Do(ctx, func(ctx context.Context, s Session) error {
+		l, err = e.loadFamily(ctx, s)
+		return err
 	})
+	return l, err
 }
 
 func (t *Table) loadFamily(ctx context.Context, s Session) (*Layout, error) {
@@ -76,7 +62,7 @@ func (t *Table) loadFamily(ctx context.Context, s Session) (*Layout, error) {
 		l.ChildLayouts = append(l.ChildLayouts, child)
 	}
 	correlations, err := t.db.dialect.Describe(ctx, s, CorrelationsTable)
-	l.hasCorrelations = correlations != nil
+	l.HasCorrelations = correlations != nil
 	return l, err
 }
 
@@ -175,24 +161,4 @@ func (t *Table) SaveKey(ctx context.Context) error {
 	}
 	t.savedKey.Store(&columns)
 	return nil
-}
-
-// withLayout calls f, which must be safe to repeat, in a read-only transaction. If the definition turns
-// out to be stale, it calls f once more.
-func (t *Table) withLayout(ctx context.Context, sel connectors.Selection, f func(context.Context, Session, *Layout) error) error {
-	if sel.Fields == nil {
-		t.layouts.Invalidate() // "all columns" includes one that was just added
-	}
-	for retried := false; ; retried = true {
-		l, err := t.Layout(ctx, sel.Fields)
-		if err != nil {
-			return err
-		}
-		t.warnings.Missing(t.db.Env.Log, l.Layout, sel)
-		err = t.db.transact(ctx, readOnly, func(ctx context.Context, s Session) error { return f(ctx, s, l) })
-		if err == nil || retried || !t.db.failure(err).Stale {
-			return err
-		}
-		t.layouts.Invalidate()
-	}
 }

@@ -11,64 +11,13 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Read implements connectors.Source.
-func (t *Table) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
-	return sqlkit.Read(ctx, t.db.Env.Name, keys, func(ctx context.Context, keys []connectors.Key) (sqlkit.Records, error) {
-		found, err := t.read(ctx, keys, sel)
-		t.poller.ObserveRead(keys, found)
-		return found, t.Fail("read", err)
-	})
-}
-
-func (t *Table) read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) (found sqlkit.Records, err error) {
-	err = t.withLayout(ctx, sel, func(ctx context.Context, s Session, l *Layout) error {
-		found, err = t.selectKeys(ctx, s, l, keys, sel)
-		return err
-	})
-	return found, err
-}
-
-// Scan implements connectors.Source.
-func (t *Table) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	at, err := cursor.Decode[sqlkit.ScanPosition](t.db.Env.Name, sqlkit.CursorVersion, q.Cursor)
-	if err != nil {
-		return connectors.Page{}, err
-	}
-	page, err := t.ScanFrom(ctx, q, &at)
-	for _, item := range page.Items {
-		t.poller.Observe(item.Key, item.Revision)
-	}
-	page.Next = cursor.Encode(sqlkit.CursorVersion, at)
-	return page, t.Fail("scan", err)
-}
-
-// ScanFrom is a sqlkit.ScanFunc. It leaves Page.Next unset.
-func (t *Table) ScanFrom(ctx context.Context, q connectors.Query, at *sqlkit.ScanPosition) (connectors.Page, error) {
-	var list []*connectors.Record
-	sel, start := sqlkit.Selection(q), *at
-	err := t.withLayout(ctx, sel, func(ctx context.Context, s Session, l *Layout) (err error) {
-		*at = start
-		if _, err := at.Resume(l.Layout, q.Select); err != nil {
-			return err
-		}
-		condition, args, ok := l.after(at.After)
-		if !ok {
-			return sqlkit.ErrTableChanged()
-		}
-		list, err = t.selectRecords(ctx, s, l, sel, fmt.Sprintf("%s ORDER BY %s LIMIT %d", condition, l.KeyList(), sqlkit.PageLimit(q)), args)
-		return err
-	})
-	return at.Advance(list, q), err
-}
-
 // Changes implements connectors.Source by polling.
 func (t *Table) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	page, err := t.poller.Changes(ctx, t.db.Env.Name, q, t.ScanFrom)
+	page, err := t.Poller.Changes(ctx, t.db.Env.Name, q, t.ScanFrom)
 	if err == nil {
 		err = t.SaveKey(ctx)
 	}
@@ -78,73 +27,58 @@ func (t *Table) Changes(ctx context.Context, q connectors.Query) (connectors.Pag
 // ListChanges returns the items for up to sqlkit.BatchSize changes from a log.
 func (t *Table) ListChanges(ctx context.Context, q connectors.Query, changes []sqlkit.Change) ([]connectors.Item, error) {
 	items, deleted, err := sqlkit.ListChanges(q, changes, func(keys []connectors.Key) (sqlkit.Records, error) {
-		return t.read(ctx, keys, sqlkit.Selection(q))
+		return t.ReadKeys(ctx, keys, sqlkit.Selection(q))
 	})
 	if err != nil {
 		return nil, err
 	}
-	return items, t.pruneEntries(ctx, deleted)
+	return items, t.Prune(ctx, deleted)
 }
 
-func (t *Table) selectKeys(ctx context.Context, s Session, l *Layout, keys []connectors.Key, sel connectors.Selection) (sqlkit.Records, error) {
-	condition, args := l.Match(l.Key, keys...)
-	list, err := t.selectRecords(ctx, s, l, sel, condition, args)
-	return sqlkit.ByKey(list), err
+func (tx *transaction) Select(ctx context.Context, keys []connectors.Key, sel connectors.Selection) ([]*connectors.Record, error) {
+	condition, args := tx.layout.Match(tx.layout.Key, keys...)
+	return tx.selectOwn(ctx, sel, condition, args)
 }
 
-// selectRecords returns the complete records in scope that match a condition, which may be followed by
-// ORDER BY and LIMIT. s is a transaction.
-func (t *Table) selectRecords(ctx context.Context, s Session, l *Layout, sel connectors.Selection, condition string, args []any) ([]*connectors.Record, error) {
-	list, err := t.selectRows(ctx, s, l, sel, condition, args)
-	if err != nil {
-		return nil, err
+func (tx *transaction) SelectAfter(ctx context.Context, after connectors.Key, condition string, limit int, sel connectors.Selection) ([]*connectors.Record, error) {
+	later, args, ok := tx.layout.after(after)
+	if !ok {
+		return nil, sqlkit.ErrTableChanged()
 	}
+	return tx.selectOwn(ctx, sel, fmt.Sprintf("%s AND %s ORDER BY %s LIMIT %d", condition, later, tx.layout.KeyList(), limit), args)
+}
+
+func (tx *transaction) selectOwn(ctx context.Context, sel connectors.Selection, condition string, args []any) ([]*connectors.Record, error) {
+	list, err := tx.table.selectRows(ctx, tx.Session, tx.layout, sel, condition, args)
 	if len(list) == 0 {
-		return nil, nil
-	}
-	if _, err := t.attachChildren(ctx, s, l, list, sel, ""); err != nil {
 		return nil, err
 	}
-	// The transaction has read the tables, so they cannot be truncated before it ends.
-	if err := t.checkKeySpaces(ctx, s, l); err != nil {
-		return nil, err
-	}
-	entries, err := selectEntries(ctx, s, l, t.owner, sqlkit.Keys(list))
-	entries.Mark(list, t.db.Env.Auth.Username)
-	return list, err
+	return list, tx.checkKeySpace(ctx, tx.layout)
 }
 
-func (t *Table) checkKeySpaces(ctx context.Context, s Session, l *Layout) error {
-	if t.scope.StableKeys {
+func (tx *transaction) SelectChildren(ctx context.Context, child int, parents []connectors.Key, locked bool) ([]*connectors.Record, string, error) {
+	c, l := tx.layout.Children[child], tx.layout.ChildLayouts[child]
+	condition, args := l.Match([]*sqlkit.Column{c.Parent}, parents...)
+	if condition += " ORDER BY " + c.OrderList(); locked {
+		condition += tx.lock
+	}
+	rows, err := tx.table.selectRows(ctx, tx.Session, l, connectors.Selection{}, condition, args)
+	if err == nil && !locked {
+		err = tx.checkKeySpace(ctx, l)
+	}
+	return rows, l.keySpace, err
+}
+
+// checkKeySpace must follow a query of the table, which then cannot be truncated before the transaction ends.
+func (tx *transaction) checkKeySpace(ctx context.Context, l *Layout) error {
+	if tx.table.scope.StableKeys {
 		return nil
 	}
-	for _, l := range l.Family() {
-		space, err := t.db.dialect.KeySpace(ctx, s, l.Definition)
-		if err != nil {
-			return err
-		}
-		if space != l.keySpace {
-			return errStaleLayout
-		}
+	space, err := tx.table.db.dialect.KeySpace(ctx, tx.Session, l.Definition)
+	if err == nil && space != l.keySpace {
+		return errStaleLayout
 	}
-	return nil
-}
-
-// attachChildren completes parents with their child rows, and returns those for each child table. lock
-// ends the queries.
-func (t *Table) attachChildren(ctx context.Context, s Session, l *Layout, parents []*connectors.Record, sel connectors.Selection, lock string) ([]sqlkit.ChildRows, error) {
-	all := make([]sqlkit.ChildRows, len(l.Children))
-	for i, c := range l.Children {
-		child := l.ChildLayouts[i]
-		condition, args := child.Match([]*sqlkit.Column{c.Parent}, sqlkit.Keys(parents)...)
-		rows, err := t.selectRows(ctx, s, child, connectors.Selection{}, condition+" ORDER BY "+c.OrderList()+lock, args)
-		if err != nil {
-			return nil, err
-		}
-		all[i] = c.Group(rows)
-		c.Attach(parents, all[i], child.keySpace, sel)
-	}
-	return all, nil
+	return err
 }
 
 // outputs returns the expressions that yield the texts of the columns.
@@ -180,7 +114,7 @@ func (t *Table) selectRows(ctx context.Context, s Session, l *Layout, sel connec
 			if v, ok := c.Decode(columnText(c, r[j])); ok {
 				fields[c.Name] = v
 			} else {
-				t.warnings.NotSynced(t.db.Env.Log, l.Table, c.Name, "a value is not valid UTF-8, or is JSON that is malformed, nested too deeply or has too large a number")
+				t.Warnings.NotSynced(t.db.Env.Log, l.Table, c.Name, "a value is not valid UTF-8, or is JSON that is malformed, nested too deeply or has too large a number")
 			}
 		}
 		list[i] = &connectors.Record{Key: KeyOf(l.Key, key), KeySpace: l.keySpace, Revision: l.revision(r), Fields: fields}

@@ -23,22 +23,15 @@ func (l *Layout) params(values []sqlkit.Assignment) ([]any, error) {
 	return args, nil
 }
 
-// writeRow executes a write to the columns of one row, which is locked unless it is new. It returns the
-// row's key, except for a create without wantKey.
-func (l *Layout) writeRow(ctx context.Context, s Session, w connectors.Write, counters []string, wantKey bool) (connectors.Key, error) {
-	values, err := l.Assignments(w, counters)
-	if err != nil {
-		return "", err
-	}
-	if w.Kind == connectors.WriteUpdate { // they are unchanged, but their text may be more exact than their value
-		values = slices.DeleteFunc(values, func(a sqlkit.Assignment) bool { return slices.Contains(l.Key, a.Column) })
-	}
+// writeRow executes a statement, whose row is locked unless it is new, and returns the value for st.Key.
+func (l *Layout) writeRow(ctx context.Context, s Session, st *sqlkit.Statement) (connectors.Key, error) {
+	w, values := st.Write, st.Values
 	args, err := l.params(values)
 	if err != nil {
 		return "", err
 	}
 	if w.Kind == connectors.WriteCreate {
-		return l.insert(ctx, s, values, args, wantKey)
+		return l.insert(ctx, s, values, args, st.Child == nil)
 	}
 	statement := "DELETE FROM " + l.Quoted
 	if w.Kind == connectors.WriteUpdate {
@@ -112,7 +105,7 @@ func (l *Layout) insert(ctx context.Context, s Session, values []sqlkit.Assignme
 		return "", err
 	}
 	if !wantKey {
-		return "", nil
+		return "new", nil
 	}
 	return l.insertedKey(ctx, s, values, result)
 }

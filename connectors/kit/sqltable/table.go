@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 
@@ -26,16 +25,12 @@ type Scope struct {
 
 // Table is an object that finds changes by polling.
 type Table struct {
+	*sqlkit.Table[*Layout]
 	db       *DB
 	scope    Scope
 	owner    string // of its entries in the correlations table
 	stateKey string // of its key columns in Env.State
-
-	layouts  cache.Value[*Layout]
 	savedKey atomic.Pointer[[]keyColumn]
-	poller   sqlkit.Poller
-	writing  chan struct{} // admits one write transaction at a time
-	warnings sqlkit.Warnings
 }
 
 // Table opens an object whose scope is a [Scope]. It does no I/O.
@@ -49,41 +44,10 @@ func (db *DB) Table(cfg connectors.ObjectConfig) (*Table, error) {
 	}
 	t := &Table{
 		db: db, scope: scope, owner: fmt.Sprintf("%.20s_%s", cfg.Name, sqlkit.Digest(scope.Table, cfg.Name)),
-		stateKey: "table_" + sqlkit.Digest(cfg.Name), writing: make(chan struct{}, 1),
+		stateKey: "table_" + sqlkit.Digest(cfg.Name),
 	}
-	t.layouts.TTL = sqlkit.LayoutTTL
+	t.Table = sqlkit.NewTable(sqlkit.TableConfig{Env: db.Env, Name: scope.Table, Owner: t.owner, Counters: scope.Counters}, executor{t})
 	return t, nil
-}
-
-// Capabilities implements connectors.Object.
-func (t *Table) Capabilities() connectors.Capabilities { return sqlkit.Capabilities(t.scope.Counters) }
-
-// Discover implements connectors.Discoverer.
-func (t *Table) Discover(ctx context.Context) (connectors.Schema, error) {
-	l, err := t.Describe(ctx)
-	if err != nil {
-		return connectors.Schema{}, err
-	}
-	return l.Schema(), nil
-}
-
-// Describe implements sqlkit.Describer.
-func (t *Table) Describe(ctx context.Context) (*sqlkit.Layout, error) {
-	l, err := t.Reload(ctx)
-	if err != nil {
-		return nil, t.Fail("discover", err)
-	}
-	return l.Layout, nil
-}
-
-// Fail returns err as the error of an operation that had no effect, or nil.
-func (t *Table) Fail(op string, err error) error {
-	if err == nil {
-		return nil
-	}
-	e := t.db.Classify(err)
-	e.System, e.Op = t.db.Env.Name, op+" "+t.scope.Table
-	return e
 }
 
 // Check implements connectors.Checker.
@@ -122,7 +86,7 @@ func (t *Table) CheckWrites(ctx context.Context, fields []string, deletes bool) 
 	statements = append(statements, "DELETE FROM "+CorrelationsTable+" WHERE 1 = 0")
 	var problems []error
 	for _, statement := range statements {
-		err := t.db.transact(ctx, rollBack, func(ctx context.Context, s Session) error { return s.exec(ctx, statement) })
+		err := t.db.transact(ctx, sqlkit.DryRun, func(ctx context.Context, s Session) error { return s.exec(ctx, statement) })
 		if err != nil && !t.db.failure(err).Stale { // the first write creates the correlations table
 			problems = append(problems, err)
 		}

@@ -8,175 +8,87 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 
-// transaction applies a batch of writes.
+// executor implements sqlkit.Executor.
+type executor struct{ *Table }
+
+// transaction implements sqlkit.Tx.
 type transaction struct {
-	table   *Table
-	layout  *Layout
-	mode    mode
-	id      string // random; see sqlkit.LastTransactionKey
-	writes  []connectors.Write
-	results []connectors.WriteResult
-	// started is set once the transaction has the object's lock. Earlier errors concern all writes.
-	started bool
+	Session
+	table  *Table
+	layout *Layout
+	lock   string // ends the queries that lock rows
 }
 
-// run executes the writes and fills in their results.
-func (tx *transaction) run(ctx context.Context, s Session) error {
-	t := tx.table
-	if tx.mode == commit {
-		if err := t.upsertEntries(ctx, s, t.owner, sqlkit.Entries{sqlkit.LastTransactionKey: tx.id}); err != nil {
+func (e executor) Transact(ctx context.Context, l *Layout, m sqlkit.Mode, id string, f func(context.Context, sqlkit.Tx) error) error {
+	return e.db.transact(ctx, m, func(ctx context.Context, s Session) (err error) {
+		// The entry LastTransactionKey is the object's lock.
+		tx := &transaction{Session: s, table: e.Table, layout: l}
+		if m == sqlkit.Commit {
+			err = tx.PutEntries(ctx, e.owner, sqlkit.Entries{sqlkit.LastTransactionKey: id}, false)
+		} else if m == sqlkit.Locked {
+			_, err = s.Query(ctx, "SELECT 1 FROM "+CorrelationsTable+" WHERE owner = ? AND row_key = ?"+e.db.syntax.Lock, e.owner, sqlkit.LastTransactionKey)
+		}
+		if err != nil {
 			return err
 		}
+		return f(ctx, tx)
+	})
+}
+
+// Lock does not wait for the rows of a batch, because a deadlock would abort the smaller transaction, which
+// is usually the user's.
+func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement) ([]*connectors.Record, error) {
+	if tx.lock = tx.table.db.syntax.Lock; len(statements) > 1 {
+		tx.lock = tx.table.db.syntax.LockNoWait
 	}
-	tx.started = true
-	applied, err := t.loadApplied(ctx, s, tx.layout, tx.writes)
-	if err != nil {
-		return err
+	keys := make([]connectors.Key, len(statements))
+	for i, st := range statements {
+		keys[i] = st.Write.Key
 	}
-	current, children, err := tx.lock(ctx, s)
-	if err != nil {
-		return err
-	}
-	entries := sqlkit.Collect()
-	var written []int
-	for i, w := range tx.writes {
-		result, repeated := applied.Repeated(w)
-		if !repeated {
-			result.Err = tx.refuse(w, current[w.Key])
-		}
-		if tx.results[i] = result; repeated || result.Err != nil {
+	condition, args := tx.layout.Match(tx.layout.Key, keys...)
+	return tx.table.selectRows(ctx, tx.Session, tx.layout, sqlkit.NoFields(), condition+tx.lock, args)
+}
+
+func (tx *transaction) Send(ctx context.Context, statements []*sqlkit.Statement, _ sqlkit.SendOptions) (sqlkit.Records, error) {
+	for _, st := range statements {
+		var err error
+		if st.Key, err = tx.layout.of(st).writeRow(ctx, tx.Session, st); err == nil {
 			continue
 		}
-		if tx.results[i].Key, err = tx.writeFamily(ctx, s, i, children); err != nil {
-			return err
+		if tx.table.db.failure(err).ConcernsStatement() {
+			return nil, &sqlkit.StatementError{Statement: st, Err: err}
 		}
-		entries.Add(applied, w, tx.results[i].Key)
-		if w.Kind != connectors.WriteDelete {
-			written = append(written, i)
-		}
+		return nil, err
 	}
-	if tx.mode == commit {
-		if err := t.storeEntries(ctx, s, entries); err != nil {
-			return err
-		}
-	}
-	return tx.readBack(ctx, s, written)
+	return nil, nil
 }
 
-// lock locks and reads the rows that are updated or deleted, with their child rows. A batch does not wait
-// for a lock, because a deadlock would abort the smaller transaction, which is usually the user's.
-func (tx *transaction) lock(ctx context.Context, s Session) (sqlkit.Records, []sqlkit.ChildRows, error) {
-	t, l := tx.table, tx.layout
-	lock := t.db.syntax.Lock
-	if len(tx.writes) > 1 {
-		lock = t.db.syntax.LockNoWait
+// of returns the layout of the table that st writes to.
+func (l *Layout) of(st *sqlkit.Statement) *Layout {
+	if st.Child == nil {
+		return l
 	}
-	keys := make([]connectors.Key, len(tx.writes))
-	for i, w := range tx.writes {
-		keys[i] = w.Key
-	}
-	condition, args := l.Match(l.Key, keys...)
-	if len(args) == 0 {
-		return nil, make([]sqlkit.ChildRows, len(l.Children)), nil
-	}
-	list, err := t.selectRows(ctx, s, l, sqlkit.NoFields(), condition+lock, args)
-	if err != nil {
-		return nil, nil, err
-	}
-	children, err := t.attachChildren(ctx, s, l, list, sqlkit.NoFields(), lock)
-	return sqlkit.ByKey(list), children, err
+	return l.ChildLayouts[slices.Index(l.Children, st.Child)]
 }
 
-// refuse returns the reason why w is not sent, or nil. current is its row.
-func (tx *transaction) refuse(w connectors.Write, current *connectors.Record) error {
-	values, err := tx.layout.Assignments(w, tx.table.scope.Counters)
-	if err != nil {
-		return err
-	}
-	if _, err := tx.layout.params(values); err != nil {
-		return err
-	}
-	switch {
-	case w.Kind == connectors.WriteCreate:
-		return nil
-	case current == nil:
-		return sqlkit.ErrNoRow()
-	case w.IfRevision != "" && w.IfRevision != current.Revision:
-		return sqlkit.ErrConflict()
-	}
-	parts, _ := sqlkit.SplitKey(w.Key, len(tx.layout.Key)) // it is the key of current
-	for _, a := range values {
-		if i := slices.Index(tx.layout.Key, a.Column); i >= 0 {
-			old, _ := a.Column.Decode([]byte(parts[i]))
-			if v, _ := a.Column.Decode(a.Text); a.Delta || !v.Equal(old) {
-				return sqlkit.Problem(connectors.ClassInvalid, a.Column.Name, "a key column cannot be changed")
-			}
-		}
-	}
-	return nil
-}
+func (e executor) Classify(err error) *Failure { return e.db.failure(err) }
 
-// writeFamily executes the write at index, including its child rows, and returns the key of its row.
-func (tx *transaction) writeFamily(ctx context.Context, s Session, index int, children []sqlkit.ChildRows) (connectors.Key, error) {
-	l, w := tx.layout, tx.writes[index]
-	if w.Kind == connectors.WriteDelete {
-		if err := tx.writeChildren(ctx, s, index, w.Key, children); err != nil {
-			return "", err
+// Explain finds the foreign keys whose target is missing or cannot be read. SQLite never names the column, and
+// MySQL only to a user who may read the target.
+func (e executor) Explain(ctx context.Context, l *Layout, st *sqlkit.Statement, err error) *Failure {
+	f, l := e.db.failure(err), l.of(st)
+	if !f.Err.ForeignKey || l.Constraints[f.Constraint] != nil {
+		return f
+	}
+	for _, a := range st.Values {
+		if a.Column.References == "" || a.Text == nil || st.Child != nil && a.Column == st.Child.Parent { // a new parent was rolled back
+			continue
+		}
+		param, _ := l.param(a.Column, a.Text) // it was sent, so it is valid
+		rows, _ := e.db.Query(ctx, "SELECT 1 FROM "+Quote(a.Column.References)+" WHERE "+Quote(l.Details[a.Column.Name].TargetColumn)+" = ?", param)
+		if len(rows) == 0 {
+			f.Columns = append(f.Columns, a.Column.Name)
 		}
 	}
-	key, err := l.writeRow(ctx, s, w, tx.table.scope.Counters, true)
-	if err != nil {
-		return "", tx.blame(&failedWrite{index: index, write: w, layout: l, err: err})
-	}
-	if w.Kind == connectors.WriteDelete {
-		return key, nil
-	}
-	return key, tx.writeChildren(ctx, s, index, key, children)
-}
-
-func (tx *transaction) writeChildren(ctx context.Context, s Session, index int, parent connectors.Key, children []sqlkit.ChildRows) error {
-	for i, c := range tx.layout.Children {
-		child := tx.layout.ChildLayouts[i]
-		ws, err := c.Plan(tx.writes[index], parent, children[i][parent])
-		if err != nil {
-			return &failedWrite{index: index, layout: child, err: err}
-		}
-		for _, w := range ws {
-			if _, err := child.writeRow(ctx, s, w, nil, false); err != nil {
-				return tx.blame(&failedWrite{index: index, write: w, layout: child, child: c, err: err})
-			}
-		}
-	}
-	return nil
-}
-
-// blame returns failed if its statement is at fault, and its cause if the server or the connection is.
-func (tx *transaction) blame(failed *failedWrite) error {
-	if f := tx.table.db.failure(failed.err); f.Err.Class == connectors.ClassUnavailable && !f.Locked {
-		return failed.err
-	}
-	return failed
-}
-
-// readBack completes the results at the indexes with the rows as the triggers left them.
-func (tx *transaction) readBack(ctx context.Context, s Session, indexes []int) error {
-	if len(indexes) == 0 {
-		return nil
-	}
-	keys := make([]connectors.Key, len(indexes))
-	for n, i := range indexes {
-		keys[n] = tx.results[i].Key
-	}
-	found, err := tx.table.selectKeys(ctx, s, tx.layout, keys, sqlkit.JoinSelections(tx.writes))
-	if err != nil {
-		return err
-	}
-	for _, i := range indexes {
-		r := found[tx.results[i].Key]
-		if r == nil {
-			return &failedWrite{index: i, layout: tx.layout, err: sqlkit.Problem(connectors.ClassInvalid, "", "the written row would not match scope.filter, or a trigger changed its key")}
-		}
-		tx.results[i].Record, tx.results[i].Revision = r, r.Revision
-	}
-	return nil
+	return f
 }
