@@ -95,13 +95,6 @@ func TestBatchDoesNotTruncateTexts(t *testing.T) {
 	f.want("SELECT string_agg(name, ' ') FROM items", "abc")
 }
 
-func TestDroppedOriginIsCreatedAgain(t *testing.T) {
-	f := newFixture(t, 17, itemsSchema)
-	must(t, f.write(f.create(nil)).Err)
-	f.exec("SELECT pg_replication_origin_drop('$ROLE')")
-	must(t, f.write(f.create(nil)).Err)
-}
-
 // Amazon Aurora rejects the WAL functions unless logical replication is on.
 func TestPollingNeedsNoWALFunctions(t *testing.T) {
 	f := newFixture(t, 17, itemsSchema+"; REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn FROM PUBLIC")

@@ -26,8 +26,7 @@ type table struct {
 	children []*table
 	field    string // of a child table; otherwise ""
 
-	saved     atomic.Pointer[savedIdentity]
-	hasOrigin bool // the last write transaction found the origin
+	saved atomic.Pointer[savedIdentity]
 }
 
 func newTable(c *connection, name string, scope Scope) *table {

@@ -16,18 +16,6 @@ import (
 // connector usually gives way before a deadlock aborts a user's transaction.
 const rowLockTimeout = "500ms"
 
-// setupOriginSQL marks a transaction with the object's replication origin. An
-// origin is active in one session at a time, so a session holds it for one
-// transaction only. See https://www.postgresql.org/docs/17/replication-origins.html.
-//
-// Without the reset, the server would record the time of the session's previous
-// commit as the commit time.
-const setupOriginSQL = `SELECT pg_replication_origin_session_setup('%[1]s');
-SELECT pg_replication_origin_session_reset(); SELECT pg_replication_origin_session_setup('%[1]s')`
-
-const createOriginSQL = `
-SELECT pg_replication_origin_create('%[1]s') WHERE NOT EXISTS (SELECT FROM pg_replication_origin WHERE roname = '%[1]s')`
-
 // runDeferredSQL runs the deferred triggers and checks the deferred constraints.
 const runDeferredSQL = "SET CONSTRAINTS ALL IMMEDIATE"
 
@@ -58,22 +46,17 @@ type transaction struct {
 func (e executor) Transact(ctx context.Context, l *layout, m sqlkit.Mode, id string, f func(context.Context, sqlkit.Tx) error) error {
 	return e.conn.session(ctx, func(ctx context.Context, s session) error {
 		tx := &transaction{session: s, table: e.table, layout: l, mode: m}
-		if err := tx.begin(ctx, id); err != nil {
-			_ = s.Close(ctx) // the state of its origin is unknown
-			return err
+		err := tx.begin(ctx, id)
+		if err == nil {
+			err = f(ctx, tx)
 		}
-		err := f(ctx, tx)
 		if err == nil && (m == sqlkit.Locked || m == sqlkit.Commit) {
 			return tx.commit(ctx)
 		}
-		if tx.rollBack(ctx) != nil {
-			_ = s.Close(ctx)
-		}
+		_ = tx.rollBack(ctx) // the pool discards a session that is still in a transaction
 		return err
 	})
 }
-
-func (tx *transaction) usesOrigin() bool { return tx.table.logical() && tx.mode == sqlkit.Commit }
 
 func (tx *transaction) begin(ctx context.Context, id string) error {
 	t := tx.table
@@ -84,42 +67,18 @@ func (tx *transaction) begin(ctx context.Context, id string) error {
 		// Without a common snapshot, a row that is being deleted could be read without its children.
 		return tx.Exec(ctx, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY").Close()
 	}
-	slot, sql := t.scope.Slot, "BEGIN; "+t.lockSQL()
-	if tx.usesOrigin() {
-		if !t.hasOrigin {
-			// Create the origin in a transaction of its own: a rollback would remove it from the
-			// catalog but not from the server's shared memory.
-			sql += "; " + fmt.Sprintf(createOriginSQL, slot) + "; COMMIT; " + sql
-		}
-		sql += "; " + fmt.Sprintf(setupOriginSQL, slot)
-	}
+	sql := "BEGIN; " + t.lockSQL()
 	if tx.mode == sqlkit.Commit {
-		sql += "; " + t.upsertSQL(fmt.Sprintf("VALUES ('%s', '%s', '%s')", slot, sqlkit.LastTransactionKey, id))
+		sql += "; " + t.upsertSQL(fmt.Sprintf("VALUES ('%s', '%s', '%s')", t.scope.Slot, sqlkit.LastTransactionKey, id))
 	}
-	err := tx.Exec(ctx, sql+"; SET LOCAL lock_timeout = '"+rowLockTimeout+"'").Close()
-	if !tx.usesOrigin() {
-		return err
-	}
-	t.hasOrigin = err == nil // a transaction whose origin was dropped is repeated
-	if pg := serverError(err); pg.Code == codeInsufficientPrivilege && strings.Contains(pg.Message, "pg_replication_origin") {
-		return t.errNoOriginGrant()
-	}
-	return err
-}
-
-// releaseSQL returns the SQL that releases the origin, to be appended to COMMIT or ROLLBACK.
-func (tx *transaction) releaseSQL() string {
-	if tx.usesOrigin() {
-		return "; SELECT pg_replication_origin_session_reset()"
-	}
-	return ""
+	return tx.Exec(ctx, sql+"; SET LOCAL lock_timeout = '"+rowLockTimeout+"'").Close()
 }
 
 func (tx *transaction) rollBack(ctx context.Context) error {
-	if tx.TxStatus() == 'I' && !tx.usesOrigin() {
+	if tx.TxStatus() == 'I' {
 		return nil
 	}
-	return tx.Exec(ctx, "ROLLBACK"+tx.releaseSQL()).Close()
+	return tx.Exec(ctx, "ROLLBACK").Close()
 }
 
 // Send also runs the deferred triggers after the last statements, so that the rows are read back with their
@@ -168,11 +127,7 @@ func (tx *transaction) commit(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	sql := "SELECT pg_current_xact_id_if_assigned()::xid; COMMIT" + tx.releaseSQL()
-	results, err := tx.Exec(ctx, sql).ReadAll()
-	if err != nil {
-		_ = tx.Close(ctx) // it may still hold the origin
-	}
+	results, err := tx.Exec(ctx, "SELECT pg_current_xact_id_if_assigned()::xid; COMMIT").ReadAll()
 	switch {
 	case len(results) > 1 && results[1].CommandTag.String() == "COMMIT":
 	case serverError(err).SeverityUnlocalized == "ERROR":

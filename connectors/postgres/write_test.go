@@ -176,7 +176,7 @@ func TestLostCommitIsResolved(t *testing.T) {
 	})
 }
 
-func TestConcurrentWritersShareTheOrigin(t *testing.T) {
+func TestConcurrentWriters(t *testing.T) {
 	onEachVersion(t, itemsSchema+"; INSERT INTO items VALUES (1, 'a', 0)", func(f *fixture) {
 		f.scope.Counters = []string{"qty"}
 		f.reopen()
@@ -206,6 +206,28 @@ func TestLockedRowDelaysOnlyItself(t *testing.T) {
 	results := f.Write(t.Context(), []connectors.Write{update("1", named("x")), update("2", named("x"))})
 	f.wantError(results[0].Err, connectors.ClassUnavailable, "lock timeout")
 	must(t, results[1].Err)
+}
+
+func TestCreateWithGivenKey(t *testing.T) {
+	for name, schema := range map[string]string{
+		"identity": "CREATE TABLE items (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n int)",
+		"only key columns in partitions": `CREATE TABLE items (id int, n int, PRIMARY KEY (id, n)) PARTITION BY LIST (n);
+			CREATE TABLE rest PARTITION OF items DEFAULT`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, 17, schema)
+			row := func(id int64) fields { return fields{"id": value.Int(id), "n": value.Int(1)} }
+			first := f.write(f.create(row(0)))
+			must(t, first.Err)
+			for _, r := range f.Write(t.Context(), []connectors.Write{f.create(row(7)), f.create(row(-3)), update(first.Key, row(0))}) {
+				must(t, r.Err)
+			}
+			f.want("SELECT array_agg(id ORDER BY id) FROM items", "{-3,0,7}")
+			if e, _ := errors.AsType[*connectors.Error](f.write(f.create(row(7))).Err); e == nil || !e.KeyTaken {
+				t.Errorf("a second row with the key: %v", e)
+			}
+		})
+	}
 }
 
 func TestUpdateKeepsTheKey(t *testing.T) {

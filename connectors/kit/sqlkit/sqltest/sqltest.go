@@ -142,6 +142,25 @@ func Run(t *Table) {
 	testViolations(t)
 	testDeltas(t)
 	testFindDeleted(t)
+	testGivenKeys(t)
+}
+
+// testGivenKeys inserts rows with their own values for a generated key.
+func testGivenKeys(t *Table) {
+	row := func(id int64, code string) connectors.Write {
+		return Create(Fields{"id": value.Int(id), "code": value.Text(code)})
+	}
+	results := t.Write(t.Context(), []connectors.Write{row(0, "zero"), row(5000, "given"), Create(Fields{"id": value.Int(-1)})})
+	for i, want := range []connectors.Key{"0", "5000", "-1"} {
+		if t.Must(results[i].Err); results[i].Key != want {
+			t.Errorf("the key is %s, want %s", results[i].Key, want)
+		}
+	}
+	for i, r := range t.Write(t.Context(), []connectors.Write{row(0, "other"), row(5000, "zero"), row(5001, "zero")}) {
+		if e, _ := errors.AsType[*connectors.Error](r.Err); e == nil || !e.Taken || e.KeyTaken != (i < 2) {
+			t.Errorf("write %d: %#v", i, e)
+		}
+	}
 }
 
 // testFindDeleted checks that Find shows a create whose row a user has deleted, before and after the
@@ -281,8 +300,8 @@ func testViolations(t *Table) {
 	t.WantError(results[3].Err, connectors.ClassInvalid, "lines", "column sku")
 	t.WantError(results[4].Err, connectors.ClassInvalid, "lines", "no column color")
 	for i, r := range results {
-		if e, ok := errors.AsType[*connectors.Error](r.Err); ok && e.Taken != (i == 1) {
-			t.Errorf("write %d: %v has Taken %v", i, e, e.Taken)
+		if e, ok := errors.AsType[*connectors.Error](r.Err); ok && (e.Taken != (i == 1) || e.KeyTaken || e.ForeignKey != (i == 2 || i == 3)) {
+			t.Errorf("write %d: %#v", i, e)
 		}
 	}
 	t.wantLines(t.Get(results[0].Key), "1:A*1")
