@@ -40,6 +40,11 @@ type Capabilities struct {
 	// If the outcome of a create is unknown (ClassAmbiguous), the agent can then retry it without a
 	// long wait.
 	IdempotentCreate bool
+	// PermanentKeys means that the key of a deleted record is never given to another. Without it, a record
+	// whose Record.Created changes is held as a different record, with ReplacedAdvice as a last clause of
+	// the hold's message.
+	PermanentKeys  bool
+	ReplacedAdvice string
 	// Deletes means that WriteDelete is supported.
 	Deletes bool
 	// Archives means that the system keeps a deleted record without a time limit, unlike a trash. Changes
@@ -72,6 +77,9 @@ type Capabilities struct {
 	// UnlistedEntryChanges means that Changes may not list a record when one of its entries is edited,
 	// hidden or deleted, or a text is redacted. Each poll then also rereads a few records that were shared.
 	UnlistedEntryChanges bool
+	// UnlistedNewEntries means that Changes may not even list a record that gets a new entry. The agent then
+	// rereads all linked records in turn, about 30 a minute. It requires UnlistedEntryChanges.
+	UnlistedNewEntries bool
 
 	// MaxStaleness is the longest time that a write may be missing from the
 	// results of Find, Scan and Changes.

@@ -25,6 +25,10 @@ type Record struct {
 	// Fields holds the selected fields that the account may see. An empty field is
 	// present and null. A missing field is unknown, not empty.
 	Fields map[string]value.Value
+	// Stale lists the Fields whose last change is probably no edit, such as the saving of a copy that was
+	// opened before the agent's write. The agent does not send these values. It writes the shared ones
+	// again, and keeps these as conflicts.
+	Stale []string
 	// FieldSerials numbers the object's fields from 1 in the order in which they were added, so
 	// that a field that was removed and added again can be recognized. It is nil if the system does
 	// not report the order. Callers must not modify it.

@@ -70,3 +70,17 @@ func TestPollFindsARecordThatItsHintMissed(t *testing.T) {
 		t.Errorf("globex has %d tickets, want 2", n)
 	}
 }
+
+func TestUnlistedNewEntryIsFoundByRereading(t *testing.T) {
+	for _, unlisted := range []bool{false, true} {
+		w, _, globex, _, _ := newSharedTicket(t, nil)
+		system := globex.cfg.Systems["desk"]
+		system.Capabilities.UnlistedEntryChanges, system.Capabilities.UnlistedNewEntries = true, unlisted
+		globex.cfg.Systems["desk"] = system
+		w.now += 10_000
+		globex.step(event.Listed{NowMillis: globex.clock(), System: "desk", Next: connectors.Cursor("c")})
+		if rereads := len(globex.tasks) > 0; rereads != unlisted {
+			t.Errorf("with UnlistedNewEntries %v, the copy is read again: %v", unlisted, rereads)
+		}
+	}
+}

@@ -257,3 +257,48 @@ func TestRoutineOverwritesCanBeRestored(t *testing.T) {
 		w.wantEverywhere(a, b, "status", "done")
 	})
 }
+
+// observeStale lets the agent read a record whose system marks one field as stale.
+func (s *site) observeStale(key connectors.Key, field string) {
+	s.observeAs(key, func(rec *connectors.Record) { rec.Stale = []string{field} })
+}
+
+// observeAs lets an idle agent read a record, which change alters on the way.
+func (s *site) observeAs(key connectors.Key, change func(*connectors.Record)) {
+	s.step(event.Hinted{NowMillis: s.w.now, System: "desk", Keys: []connectors.Key{key}})
+	_, ev := s.tasks[0]()
+	read := ev.(event.Observed)
+	s.tasks = nil
+	change(&read.Record)
+	s.step(s.withCurrentTime(read))
+}
+
+func TestStaleValueIsKeptAsAConflict(t *testing.T) {
+	w, acme, globex := newTicketWorld(t, withoutHistory(), "")
+	a, b := w.share("status", "open")
+	acme.edit(a, "title", "scanner")
+	w.runUntilIdle()
+	globex.edit(b, "title", "old", "status", "done")
+	globex.observeStale(b, "title")
+	w.runUntilIdle()
+	w.wantEverywhere(a, b, "title", "scanner")
+	w.wantEverywhere(a, b, "status", "done")
+	globex.restoreOverwritten(b, "title", shadow.UnsharedStale)
+	w.wantEverywhere(a, b, "title", "old")
+}
+
+func TestStaleNumberIsNoDelta(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["compare-and-set"])
+	acme.setStock(a, 10)
+	w.runUntilIdle()
+	acme.setStock(a, 7)
+	w.runUntilIdle()
+	globex.setStock(b, 10)
+	globex.observeStale(b, "effort")
+	w.runUntilIdle()
+	acme.wantStock(a, 7)
+	globex.wantStock(b, 7)
+	if all := globex.overwritten(); len(all) != 1 || all[0].Reason != shadow.UnsharedStale {
+		t.Errorf("overwritten values: %+v", all)
+	}
+}

@@ -21,11 +21,14 @@ const (
 	maxRecheckBatch   = 10   // the records of one half, if one call reads several
 	maxRecheckCalls   = 4    // the calls of one half, if polls are far apart
 	maxRecheckSkips   = 64   // the linked records that one recheck inspects
+	rereadPaceMillis  = 2000 // the time for each record, if new entries are not listed either
+	maxRereadBatch    = 30   // the records of one recheck in that case
 )
 
 // Recheck runs after a poll. In a system that does not list changes of entries, it queues reads of a few
 // records whose content was shared. Half of them go to the records that last shared something, because
 // most withdrawals come soon, and half to all others in turn. The reads have the sweep's priority.
+// If the system does not even list new entries, every linked record has its turn, and the turns come faster.
 func Recheck(t *txn.Txn, system string) error {
 	sys := t.Config.Systems[system]
 	if !sys.Capabilities.UnlistedEntryChanges || len(sys.Binding.Collections()) == 0 {
@@ -49,6 +52,9 @@ func Recheck(t *txn.Txn, system string) error {
 		if _, err := recheckRecord(t, system, connectors.Key(state.Recent[state.Turn%uint64(len(state.Recent))])); err != nil {
 			return err
 		}
+	}
+	if sys.Capabilities.UnlistedNewEntries {
+		batch = max(batch, int(min(since/rereadPaceMillis, maxRereadBatch)))
 	}
 	if state.After, err = recheckLinked(t, system, connectors.Key(state.After), batch); err != nil {
 		return err
@@ -89,7 +95,7 @@ func recheckLinked(t *txn.Txn, system string, after connectors.Key, n int) (stri
 }
 
 // recheckRecord queues a read of a record that came from this system, has a shared original, or has content
-// that a user should remove. It reports whether it did.
+// that a user should remove, or of any linked record that may have an unlisted entry. It reports whether it did.
 func recheckRecord(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	if _, queued, err := queue.Load(t, system, queue.KeyItem(key)); err != nil || queued {
 		return false, err
@@ -105,7 +111,7 @@ func recheckRecord(t *txn.Txn, system string, key connectors.Key) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	if keepsText || t.RecordID(system, key) == id {
+	if keepsText || t.Config.Systems[system].Capabilities.UnlistedNewEntries || t.RecordID(system, key) == id {
 		return true, queue.EnqueueItem(t, system, queue.KeyItem(key), t.Now, false, queue.CauseSweep)
 	}
 	for _, rule := range t.Config.Systems[system].Binding.Collections() {

@@ -161,6 +161,9 @@ func captureChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 			record.SetUnsharedField(t, rc, f, observed, shadow.Version{}, shadow.UnsharedOwnAccount)
 		}
 		return holds.Close(t, rc.System, rc.Shadow.ID, f)
+	case rules.CaptureStale: // Plan writes the pact's value
+		record.SetUnsharedField(t, rc, f, observed, shadow.Version{}, shadow.UnsharedStale)
+		return closeHoldIfReverted(t, rc, f)
 	case rules.CaptureNoChange:
 		record.SetUnsharedField(t, rc, f, observed, version, rc.Shadow.Fields.Get(f).Unshared)
 		return closeHoldIfReverted(t, rc, f)
@@ -221,13 +224,26 @@ func inspectChange(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.
 	if c.val, err = restoreTruncatedEnd(t, rc, f, observed, c.val); err != nil {
 		return c, err
 	}
-	c.late = lateWriterOf(rc, f, observed)
+	c.late, c.Stale = lateWriterOf(rc, f, observed), isStale(rc, f)
 	c.LateWrite, c.FreeText, c.Echo = c.late != nil, isFreeText(rc, f), isEchoOfOwnWrite(t, rc, f, sh, observed)
 	// A user's unsubscribe is sent even if the pact has one, because an opt-in may already follow that.
 	repeats := c.HasValue && c.Sends && !c.LateWrite && !c.Echo && showsUnsubscribe(rc, f, observed)
 	c.EqualsPact = !repeats && c.readable && (c.wanted.Equal(record.WithUnmappedParts(t, rc, f, c.val, &c.want)) || standsFor(t, rc, f, observed, c.wanted))
 	c.OwnPerson = isUnidentified(rc, f, observed) || sh.Person != shadow.PersonShared && c.val.IsNull() && !c.EqualsPact
 	return c, nil
+}
+
+// isStale reports whether the agent writes f, and the system marks one of its local fields in
+// connectors.Record.Stale.
+func isStale(rc *record.Context, f crdt.Field) bool {
+	b := rc.Sys.Binding
+	if len(rc.Rec.Stale) == 0 || !b.Receives(f) {
+		return false
+	}
+	if set, element := f.ElementOf(); element {
+		f = set
+	}
+	return slices.ContainsFunc(b.Locals(f), func(name string) bool { return slices.Contains(rc.Rec.Stale, name) })
 }
 
 // checkAndEmitEdit calls emitEdit for an edit of the shadow's version. It holds the edit instead if

@@ -37,6 +37,10 @@ func (c counter) Capture(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 	if sh.Observed == "" || isCounterStale(t, rc, f) {
 		return c.initialSync(t, rc, f, observed, val)
 	}
+	if isStale(rc, f) && !sh.Observed.Equal(observed) { // no delta; Plan writes the sum
+		record.SetUnsharedField(t, rc, f, observed, sh.Version, shadow.UnsharedStale)
+		return nil
+	}
 	change := rules.CounterChange{Sends: b.Sends(f), Previous: numberOf(rc, f, sh.Observed.Tuple()), Current: val.AsInt(), History: counterHistory(rc, f)}
 	for _, late := range rc.Unconfirmed {
 		if late.Updates(f) {

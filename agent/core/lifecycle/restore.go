@@ -36,8 +36,16 @@ func DetectRestore(t *txn.Txn, rc *record.Context) (RestoreResult, error) {
 		return RestoreNone, nil
 	}
 	if record.IsReplacedRecord(rc) {
-		return RestorePending, holds.Open(t, rc.OutgoingHold(holds.CodeReplaced,
-			"this key now belongs to a different record; nothing is sent or received"))
+		message := "this key now belongs to a different record; nothing is sent or received"
+		if advice := rc.Sys.Capabilities.ReplacedAdvice; advice != "" {
+			message += "; " + advice
+		}
+		return RestorePending, holds.Open(t, rc.OutgoingHold(holds.CodeReplaced, message))
+	}
+	if rc.Sys.Capabilities.PermanentKeys { // the hold may be older than that setting
+		if err := holds.CloseWithCode(t, rc.System, rc.Shadow.ID, holds.CodeReplaced); err != nil {
+			return RestoreNone, err
+		}
 	}
 	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
 	if err != nil {

@@ -104,10 +104,11 @@ func ReliableRevision(t *txn.Txn, rc *Context) string {
 	return rc.Rec.Revision
 }
 
-// IsReplacedRecord reports whether a record's creation time differs from that in its shadow.
+// IsReplacedRecord reports whether a record's creation time differs from that in its shadow, in a system
+// that may reuse keys.
 func IsReplacedRecord(rc *Context) bool {
 	created := model.Millis(rc.Rec.Created)
-	return created != 0 && rc.Shadow.Created != 0 && created != rc.Shadow.Created
+	return !rc.Sys.Capabilities.PermanentKeys && created != 0 && rc.Shadow.Created != 0 && created != rc.Shadow.Created
 }
 
 // IsOlderThanShadow reports whether a record's update time went back, or its history lacks the last

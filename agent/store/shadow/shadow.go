@@ -61,6 +61,7 @@ const (
 	UnsharedUnsendable Unshared = "overwritten.unsendable"   // the edit could not be sent
 	UnsharedInitial    Unshared = "overwritten.initial_sync" // the pact's value won the initial sync
 	UnsharedOwnAccount Unshared = "overwritten.own_account"  // it may be a write that the agent has forgotten
+	UnsharedStale      Unshared = "overwritten.stale"        // see connectors.Record.Stale
 	UnsharedReaction   Unshared = "overwritten.reaction"     // a rule reacted to something older than the shared value
 	UnsharedDefault    Unshared = "overwritten.default"      // it is the field's first value in this system
 	UnsharedPerson     Unshared = "overwritten.person"       // it is a person who cannot be identified

@@ -16,6 +16,7 @@ type Change struct {
 	LateWrite  bool // a write that timed out had this value, and no history identifies the author
 	FreeText   bool // the field is a text, so that a user is unlikely to enter that value too
 	Echo       bool // see [Echo]
+	Stale      bool // the system suspects that it is no edit, and the binding can write the pact's value again
 }
 
 // CaptureAction is the decision about a [Change].
@@ -27,6 +28,7 @@ const (
 	CaptureInitialSync   CaptureAction = "initial sync"    // see [InitialScalar] and [InitialElement]
 	CaptureAdopt         CaptureAction = "adopt"           // the value represents the pact's version
 	CaptureEcho          CaptureAction = "echo"            // the agent's own write caused the change
+	CaptureStale         CaptureAction = "stale"           // write the pact's value again, and keep this one as a conflict
 	CaptureLateWrite     CaptureAction = "late write"      // confirm the write that timed out
 	CaptureNoChange      CaptureAction = "no change"       // close the hold of an earlier edit
 	CaptureIgnore        CaptureAction = "ignore"          // leave holds as they are
@@ -51,6 +53,8 @@ func (c Change) Decide() CaptureAction {
 		return CaptureNoChange
 	case c.EqualsPact:
 		return CaptureAdopt // equal values do not conflict
+	case c.Stale && c.HasVersion:
+		return CaptureStale
 	case c.LateWrite && c.Sends && !c.FreeText:
 		return CaptureHoldLateWrite
 	case c.LateWrite:

@@ -38,6 +38,10 @@ func TestChange(t *testing.T) {
 		{"an echo with the pact's value takes its version", sent(Change{Echo: true, EqualsPact: true}), CaptureAdopt},
 		{"a hidden address does not clear the person", sent(Change{Hidden: true, EqualsPact: true}), CaptureIgnore},
 
+		{"the save of an outdated copy is not an edit", sent(Change{Stale: true}), CaptureStale},
+		{"an outdated copy that has the pact's value", sent(Change{Stale: true, EqualsPact: true}), CaptureAdopt},
+		{"an outdated copy of a field that was never synced", Change{Sends: true, Stale: true}, CaptureInitialSync},
+
 		{"a value without a mapping", sent(Change{Unmappable: true}), CaptureHoldUnmapped},
 		{"a value without a mapping at initial sync", Change{Sends: true, Unmappable: true}, CaptureHoldUnmapped},
 		{"a receive-only value without a mapping", received(Change{Unmappable: true}), CaptureHoldUnmapped},
