@@ -15,6 +15,13 @@ type WebhookParser interface {
 	ParseWebhook(header http.Header, body []byte, secret Secret) ([]Hint, error)
 }
 
+// WebhookPingRecognizer is a WebhookParser whose system tests a new webhook with an unsigned request.
+type WebhookPingRecognizer interface {
+	// IsWebhookPing reports whether a body is that of such a request. The agent responds with 200, and
+	// counts it neither as accepted nor as rejected. Anyone can send it, so it has no other effect.
+	IsWebhookPing(body []byte) bool
+}
+
 // Hint reports that something may have changed. It only makes the agent read
 // sooner: polling finds every change even if all hints are lost.
 type Hint struct {

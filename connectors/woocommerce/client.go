@@ -47,6 +47,10 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 		e.Field, e.Message = "email", "the e-mail address is invalid, or another user of the store has it"
 	case code == "woocommerce_rest_invalid_product_id", code == "woocommerce_rest_required_product_reference":
 		e.Message = "a line names a product that the store lacks; add a product with the line's SKU"
+	case resp.Status == http.StatusUnauthorized && strings.HasPrefix(code, "woocommerce_rest_cannot_"): // a wrong secret has another code
+		e.Message = "the store does not know the consumer key, or its host drops the Authorization header; see options.credentials_in_url"
+		e.Hint = "Check the key, and that the url starts with https. If both are right, have the host pass the header to PHP, " +
+			"or set options.credentials_in_url: true."
 	case code == "rest_no_route":
 		e.Class, e.Message = connectors.ClassInvalid, "the store lacks this endpoint; check the url, and that it runs WooCommerce 10.3 or later"
 	case strings.HasSuffix(code, "_invalid_id"):

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -37,6 +38,12 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 	}
 	return nil, nil
 }
+
+var pingBody = regexp.MustCompile(`^webhook_id=\d+$`)
+
+// IsWebhookPing implements connectors.WebhookPingRecognizer. WooCommerce repeats its ping whenever the
+// webhook is saved, until it gets the status 200; see WC_Webhook::deliver_ping.
+func (c *connection) IsWebhookPing(body []byte) bool { return pingBody.Match(body) }
 
 // RegisterWebhook implements connectors.WebhookRegistrar. Each topic needs its own webhook. This also
 // reactivates those that WooCommerce has disabled after failed deliveries.

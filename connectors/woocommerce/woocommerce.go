@@ -28,6 +28,7 @@ import (
 type Options struct {
 	Overlap          time.Duration `yaml:"overlap" doc:"longest time that the store takes to save a change; polls look back this far; default 30s"`
 	CustomerInterval time.Duration `yaml:"customer_interval" doc:"least time between two polls of the customers, each of which lists all of them; default 5m"`
+	CredentialsInURL bool          `yaml:"credentials_in_url" doc:"send the key and secret in the query, for a host that drops the Authorization header; its access log then has both"`
 }
 
 // Object types.
@@ -87,7 +88,11 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		return nil, connectors.BadSetting(env.Name, "options.customer_interval", "must not be negative")
 	}
 	// A key with the permission Read gets 401 for a write.
-	client, err := httpx.New(httpx.Config{Env: env, Classify: classify, Probe: currencyRequest()})
+	cfg := httpx.Config{Env: env, Classify: classify, Probe: currencyRequest()}
+	if opts.CredentialsInURL {
+		cfg.UsernameParameter, cfg.SecretParameter = "consumer_key", "consumer_secret"
+	}
+	client, err := httpx.New(cfg)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,15 @@ var (
 
 // receive handles one delivery.
 func (e *endpoint) receive(w http.ResponseWriter, r *http.Request) {
-	if rejected := e.admit(w, r); rejected != nil {
+	body, rejected := readBody(w, r)
+	if rejected == nil {
+		if pings, ok := e.Parser.(connectors.WebhookPingRecognizer); ok && pings.IsWebhookPing(body) {
+			w.WriteHeader(http.StatusOK)
+			return
+		}
+		rejected = e.admit(r.Header, body)
+	}
+	if rejected != nil {
 		e.countRejected(rejected)
 		w.Header().Set("Connection", "close")
 		http.Error(w, rejected.message, rejected.status)
@@ -42,19 +50,23 @@ func (e *endpoint) receive(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusAccepted)
 }
 
-// admit verifies a delivery and queues its hints. It returns nil on success.
-func (e *endpoint) admit(w http.ResponseWriter, r *http.Request) *rejection {
+func readBody(w http.ResponseWriter, r *http.Request) ([]byte, *rejection) {
 	if r.ContentLength > MaxBodyBytes {
-		return oversized
+		return nil, oversized
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxBodyBytes))
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return oversized
+		return nil, oversized
 	}
 	if err != nil {
-		return incomplete
+		return nil, incomplete
 	}
-	hints, rejected := e.parse(r.Header, body)
+	return body, nil
+}
+
+// admit verifies a delivery and queues its hints. It returns nil on success.
+func (e *endpoint) admit(header http.Header, body []byte) *rejection {
+	hints, rejected := e.parse(header, body)
 	if rejected != nil {
 		return rejected
 	}

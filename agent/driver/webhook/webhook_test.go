@@ -62,6 +62,8 @@ func (f *fixture) ParseWebhook(h http.Header, body []byte, s connectors.Secret) 
 	return []connectors.Hint{{Key: connectors.Key(body)}}, nil
 }
 
+func (f *fixture) IsWebhookPing(body []byte) bool { return string(body) == "ping" }
+
 func (f *fixture) RegisterWebhook(_ context.Context, w connectors.Webhook) (expires time.Time, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -206,6 +208,19 @@ func TestForgedFloodNeitherStarvesSignedDeliveriesNorFillsTheLog(t *testing.T) {
 		}
 		if lines := strings.Count(f.log.String(), "\n"); lines != 1 {
 			t.Errorf("%d log lines, want 1", lines)
+		}
+	})
+}
+
+func TestPingIsNeitherAcceptedNorRejected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := new(fixture).start(t, webhook.Settings{})
+		if got := f.send(signed("unsigned", "ping")); got != http.StatusOK {
+			t.Errorf("status = %d, want 200", got)
+		}
+		hints, _ := f.after(0)
+		if s := f.Status("tracker"); len(hints) > 0 || s.Accepted != 0 || s.Rejected["signature"] != 0 {
+			t.Errorf("hints = %v, status = %+v", hints, s)
 		}
 	})
 }

@@ -32,6 +32,11 @@ func (c *Client) credential(ctx context.Context, r Request) (string, *connectors
 func (c *Client) authorize(req *http.Request, credential string) {
 	switch auth := c.cfg.Env.Auth; {
 	case auth.Method == connectors.AuthNone:
+	case auth.Method == connectors.AuthBasic && c.cfg.SecretParameter != "":
+		query := req.URL.Query()
+		query.Set(c.cfg.UsernameParameter, auth.Username)
+		query.Set(c.cfg.SecretParameter, credential)
+		req.URL.RawQuery = query.Encode()
 	case auth.Method == connectors.AuthBasic:
 		req.SetBasicAuth(auth.Username, credential)
 	case (auth.Method == connectors.AuthToken || c.cfg.AccessTokenInHeader) && c.cfg.TokenHeader != "":

@@ -47,6 +47,9 @@ type Config struct {
 	TokenHeader, TokenPrefix string
 	// AccessTokenInHeader sends OAuth access tokens in TokenHeader too.
 	AccessTokenInHeader bool
+	// UsernameParameter and SecretParameter, if set, name the query parameters in which
+	// connectors.AuthBasic is sent instead of the header. Errors and logs never have a query.
+	UsernameParameter, SecretParameter string
 	// BearerScheme replaces "Bearer" in the Authorization header, for vendors that
 	// use a name of their own.
 	BearerScheme string

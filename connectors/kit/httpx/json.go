@@ -20,7 +20,7 @@ func (r *Response) Decode(out any) error { return DecodeJSON(r.Body, out) }
 
 // DecodeJSON is like Response.Decode for any bytes.
 func DecodeJSON(b []byte, out any) error {
-	if isHTML(b) {
+	if b = trimBOM(b); isHTML(b) {
 		return errHTML
 	}
 	if depth(b) > MaxDepth {
@@ -39,12 +39,18 @@ func DecodeJSON(b []byte, out any) error {
 
 var errHTML = errors.New("the response is an HTML page instead of JSON (probably from a proxy or a login page)")
 
-func isHTML(body []byte) bool { return strings.HasPrefix(http.DetectContentType(body), "text/html") }
+// trimBOM removes byte order marks, as RFC 8259, section 8.1, allows. PHP prints one for each source
+// file that was saved with it.
+func trimBOM(body []byte) []byte { return bytes.TrimLeft(body, "\uFEFF \t\r\n") }
+
+func isHTML(body []byte) bool {
+	return strings.HasPrefix(http.DetectContentType(trimBOM(body)), "text/html")
+}
 
 // checkConfirmation rejects the body of a successful write if it may not come from the
 // system: a login page has status 200 too, and so may a broken proxy's response.
 func checkConfirmation(body []byte) error {
-	switch {
+	switch body = trimBOM(body); {
 	case isHTML(body):
 		return errHTML
 	case len(body) > 0 && (body[0] == '{' || body[0] == '[') && !json.Valid(body):

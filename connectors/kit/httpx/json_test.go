@@ -26,6 +26,20 @@ func TestDecodeErrorsContainNoValues(t *testing.T) {
 	}
 }
 
+func TestByteOrderMarksAreSkipped(t *testing.T) {
+	for _, prefix := range []string{"\uFEFF", "\uFEFF\n\uFEFF"} {
+		var v struct{ N int }
+		if err := DecodeJSON([]byte(prefix+`{"n":1}`), &v); err != nil || v.N != 1 {
+			t.Errorf("%q: got %v, %v", prefix, v, err)
+		}
+		for _, body := range []string{`{"n":`, "<html><body>Sign in"} {
+			if checkConfirmation([]byte(prefix+body)) == nil {
+				t.Errorf("%q confirms a write", prefix+body)
+			}
+		}
+	}
+}
+
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte(`{"a":[1,2,{"b":"\u0000"}]}`))
 	f.Add([]byte(strings.Repeat("[", 100)))

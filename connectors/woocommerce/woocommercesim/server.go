@@ -23,8 +23,8 @@ func (s *Store) routes() {
 	handle := func(method, path string, kind simkit.Kind, h func(http.Header, *http.Request) (any, *apiError)) {
 		s.server.Handle(method+" /wp-json/wc/v3/"+path, kind, func(w http.ResponseWriter, r *http.Request) {
 			var body any
-			e := &apiError{status: http.StatusUnauthorized, code: "woocommerce_rest_authentication_error", message: "The consumer key or secret is invalid."}
-			if key, secret, _ := r.BasicAuth(); secret == consumerSecret && (key == syncKey || key == userKey) {
+			e := authenticate(r)
+			if e == nil {
 				body, e = h(w.Header(), r)
 			}
 			switch {
@@ -56,6 +56,21 @@ func (s *Store) routes() {
 			handle(http.MethodDelete, path+"/{id}", simkit.KindWrite, one)
 		}
 	}
+}
+
+// authenticate prefers the credentials in the query. A request without a known key is a visitor's.
+func authenticate(r *http.Request) *apiError {
+	key, secret, _ := r.BasicAuth()
+	if q := r.URL.Query(); q.Has("consumer_key") {
+		key, secret = q.Get("consumer_key"), q.Get("consumer_secret")
+	}
+	switch {
+	case key != syncKey && key != userKey:
+		return &apiError{status: http.StatusUnauthorized, code: "woocommerce_rest_cannot_view", message: "Visitors cannot view this resource."}
+	case secret != consumerSecret:
+		return &apiError{status: http.StatusUnauthorized, code: "woocommerce_rest_authentication_error", message: "The consumer secret is invalid."}
+	}
+	return nil
 }
 
 // serve handles a request for one entity.
