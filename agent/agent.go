@@ -313,6 +313,7 @@ func (a *Agent) start(opened event.Opened) error {
 		}
 		a.spawn(s.Poller.Run)
 		a.spawn(func(ctx context.Context) error { return s.Poller.WatchScope(ctx, storeReader{a.store}) })
+		a.spawn(s.Poller.WatchDeletes)
 		a.spawn(s.Poller.RunPast)
 		if s.Notes != nil {
 			a.spawn(s.Notes.Run)

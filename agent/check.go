@@ -254,7 +254,7 @@ func capabilityNotes(site crdt.Site, s *System) []string {
 	if !s.Binding.LinkOnly() && !s.capabilities().Correlation {
 		out = append(out, "the system cannot store a correlation key, so use an account that only the agent of "+string(site)+" uses")
 	}
-	if !s.capabilities().DeleteEvidence {
+	if _, checks := s.Object.(connectors.AbsenceChecker); !checks && !s.capabilities().DeleteEvidence {
 		out = append(out, "the system does not report deletions, so a missing record opens a hold and is never deleted at other sites")
 	}
 	if warning := NotificationWarning(s.Binding, s.capabilities()); warning != "" {

@@ -182,6 +182,52 @@ func (r storeReader) Unqueued(system string, keys []connectors.Key) (unqueued []
 	return unqueued, err
 }
 
+// shadowReader implements poller.Shadows for one system.
+type shadowReader struct {
+	engine *engine.Engine
+	system string
+}
+
+// ActiveKeys implements poller.Shadows.
+func (r shadowReader) ActiveKeys(after connectors.Key, limit int) (keys []connectors.Key, err error) {
+	err = r.engine.View(func(tx store.Tx) error {
+		return shadow.ActiveKeys(tx, r.system, after, func(key connectors.Key) error {
+			if keys = append(keys, key); len(keys) == limit {
+				return store.ErrStop
+			}
+			return nil
+		})
+	})
+	return keys, err
+}
+
+// WithoutTombstone implements poller.Shadows.
+func (r shadowReader) WithoutTombstone(keys []connectors.Key) (rest []connectors.Key, err error) {
+	err = r.engine.View(func(tx store.Tx) error {
+		rest, err = queue.WithoutTombstone(tx, r.system, keys)
+		return err
+	})
+	return rest, err
+}
+
+// SampleKeys implements poller.Shadows.
+func (r shadowReader) SampleKeys() (keys []connectors.Key, err error) {
+	err = r.engine.View(func(tx store.Tx) error {
+		keys, err = shadow.Sample(tx, r.system, model.SampleSize)
+		return err
+	})
+	return keys, err
+}
+
+// Compare implements poller.Shadows.
+func (r shadowReader) Compare(keys []connectors.Key, results []connectors.ReadResult) (s model.Sample, err error) {
+	err = r.engine.View(func(tx store.Tx) error {
+		s, err = core.CompareSample(tx, r.engine.Core(), r.system, keys, results)
+		return err
+	})
+	return s, err
+}
+
 // attachmentReader looks up attachments under the active bindings.
 type attachmentReader struct{ engine *engine.Engine }
 

@@ -183,12 +183,16 @@ func (a *Agent) buildDrivers(s *system) {
 	}
 	s.Failures, s.Streak = &poller.Failures{Now: c.Now}, writer.NewStreak(c.Now)
 	s.lookedUp.TTL, s.lookedUp.Now = schemaInterval, c.Now
+	var shadows poller.Shadows
+	if s.Capabilities().Table {
+		shadows = shadowReader{a.engine, s.Name}
+	}
 	s.Poller = poller.New(poller.Config{
 		System: s.Name, Connector: s.Source, ReadBatch: s.Capabilities().ReadBatch, Select: selection, Poll: s.Poll, IdlePoll: s.IdlePoll,
 		Engine: a.engine, Cursors: storeReader{a.store}, Now: c.Now, Log: c.Log, Failures: s.Failures, Gate: readGate, Reach: readReach, Listed: listed, Slots: slots,
 		Pace:     func() { a.paceListing(s.Pact.Name) },
 		Inspect:  func(ctx context.Context, rec *connectors.Record) { a.learnValues(ctx, s, rec) },
-		PageSize: s.Capabilities().PageSize, Summarize: s.summaryFields, Past: a.pastOf(s),
+		PageSize: s.Capabilities().PageSize, Summarize: s.summaryFields, Past: a.pastOf(s), Shadows: shadows,
 	})
 	s.writer = writer.New(writer.Config{
 		System: s.Name, Pact: s.Pact, Connector: s.Source, WriteBatch: s.Capabilities().WriteBatch, Select: selection, Engine: a.engine, Spool: a.spool,

@@ -55,6 +55,9 @@ type Capabilities struct {
 	// DeleteEvidence means that deletions are reported, as Item.Deleted or
 	// Record.Deleted.
 	DeleteEvidence bool
+	// Table means that the records are rows of a database, which programs change by the thousand and which are
+	// cheap to read. The agent's brakes then judge a change by its share of the table.
+	Table bool
 	// Deltas lists the fields for which the system applies Write.Deltas atomically.
 	// Other sets and counters are written whole.
 	Deltas []string

@@ -87,6 +87,9 @@ type Page struct {
 	Next Cursor
 	// More reports that another page is available now.
 	More bool
+	// UnlistedDeletes means that records may have been deleted that Changes will not list. The Object must be
+	// an [AbsenceChecker].
+	UnlistedDeletes bool
 }
 
 // Item is a record in a listing.

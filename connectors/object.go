@@ -102,6 +102,14 @@ type ScopeChecker interface {
 // ScopeBatch is the most keys of one call of ScopeChecker.InScope.
 const ScopeBatch = 100
 
+// AbsenceChecker is a Source that can prove that a record does not exist. The agent checks all linked records
+// after a start, an expired cursor and Page.UnlistedDeletes, and treats those that stay absent as deleted.
+type AbsenceChecker interface {
+	// Absent returns those of up to Capabilities.ReadBatch keys that name no record, in any order. It leaves out
+	// a record that may only be outside the scope or hidden from the account.
+	Absent(ctx context.Context, keys []Key) ([]Key, error)
+}
+
 // Finder is an object with Capabilities.Correlation.
 type Finder interface {
 	// Find returns the records that were created with the correlation key, which may include

@@ -14,6 +14,9 @@ type Record struct {
 	// truncated. The agent then opens a hold for a record whose values differ, unless its natural
 	// key is the same. It is "" if keys are never reused.
 	KeySpace string
+	// KeysKept means that most records are unchanged under their keys in this KeySpace, as after a table was
+	// rebuilt, so that no key counts as reused. The agent fills it in; a connector leaves it unset.
+	KeysKept bool
 	// Number is the id that users see ("OPS-12"), or "" if that is Key.
 	Number string
 	// URL is the record's web page, or "".

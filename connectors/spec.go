@@ -88,6 +88,9 @@ type Env struct {
 	// Name is the connection's name in the agent's configuration. It appears in
 	// errors and as a metric label.
 	Name string
+	// Agent is "SITE/NAME", or "" if no agent opens the connection. It tells apart the resources that two agents
+	// keep in one system.
+	Agent string
 	// URL is the base address of the system. It never contains credentials.
 	URL string
 	// Dir is the directory of the configuration file, which relative paths in Options refer to.

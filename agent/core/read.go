@@ -22,6 +22,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
+// tableSweepDelay puts off the sweep that follows an expired cursor until a table's deleted rows are known from
+// event.Vanished. The sweep would hold them as missing.
+const tableSweepDelay = 2 * time.Minute
+
 // handleListed syncs or enqueues the records of one page of changes, and stores its cursor.
 func handleListed(t *txn.Txn, e event.Listed) error {
 	if _, ok := t.Config.Systems[e.System]; !ok {
@@ -73,7 +77,10 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 			return err
 		}
 	}
-	if e.Rescan {
+	switch {
+	case e.Rescan && t.Config.Systems[e.System].Capabilities.Table:
+		return jobs.SweepBy(t, e.System, t.Now+tableSweepDelay.Milliseconds())
+	case e.Rescan:
 		return jobs.StartSweep(t, e.System)
 	}
 	return nil

@@ -50,6 +50,9 @@ func requestScheduling(t *txn.Txn, ev event.Event) {
 		systems = []string{e.System}
 	case event.Hinted:
 		systems = []string{e.System}
+	case event.Vanished:
+		systems = []string{e.System}
+	case event.Sampled:
 	case event.Observed:
 		systems = []string{e.System}
 	case event.ReadFailed:

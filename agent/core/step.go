@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/amendments"
+	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -127,6 +128,10 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		return handleListed(t, e)
 	case event.Hinted:
 		return handleHinted(t, e)
+	case event.Vanished:
+		return handleVanished(t, e)
+	case event.Sampled:
+		return brakes.HandleSampled(t, e)
 	case event.SyncRequested:
 		return operator.HandleSyncRequested(t, e)
 	case event.Observed:

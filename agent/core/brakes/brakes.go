@@ -3,7 +3,7 @@
 //
 // A sync package calls [Apply] before each such change. Above the limit the brake engages, and
 // every further change of that kind is held. When an operator releases a held change, it gets a
-// [Pass].
+// [Pass]. A table has higher limits, and its brakes also engage ahead of an accident; see [HandleSampled].
 //
 // The package owns the tables Brakes and BrakePasses.
 package brakes
@@ -89,6 +89,9 @@ func hourlyLimit(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Br
 		return math.MaxUint64, nil
 	case configured > 0:
 		return uint64(configured), nil
+	case t.Config.Systems[system].Capabilities.Table:
+		linked, inactive, err := shadow.Count(t.Tx, system)
+		return tableLimit(kind, uint64(linked-inactive), st.Count), err //nolint:gosec // not negative
 	case kind != model.BrakeDeleteOut && kind != model.BrakeDeleteIn:
 		return defaultBrakeLimit, nil
 	case st.Count < minDeleteLimit:
@@ -125,6 +128,12 @@ func engage(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) 
 	st.Engaged, st.SinceMillis = true, t.Now
 	t.AddEffect(effect.Notice{Kind: effect.NoticeBraked, System: system, Pact: t.Config.Systems[system].Binding.Pact(), Code: kind.Code()})
 	return brakeRow(system, kind).Put(t.Tx, st)
+}
+
+// IsEngaged reports whether a brake is engaged.
+func IsEngaged(t *txn.Txn, system string, kind model.BrakeKind) (bool, error) {
+	st, err := brakeRow(system, kind).Load(t.Tx)
+	return st.GetEngaged(), err
 }
 
 // Reset disengages a brake and clears its count.

@@ -84,6 +84,26 @@ type Hinted struct {
 // Now implements Event.
 func (e Hinted) Now() int64 { return e.NowMillis }
 
+// Vanished reports linked records that a connectors.AbsenceChecker has proved not to exist.
+type Vanished struct {
+	NowMillis int64
+	System    string
+	Keys      []connectors.Key
+}
+
+// Now implements Event.
+func (e Vanished) Now() int64 { return e.NowMillis }
+
+// Sampled reports a sample of a table. It precedes the Listed or Vanished events of a bulk of changes.
+type Sampled struct {
+	NowMillis int64
+	System    string
+	Sample    model.Sample
+}
+
+// Now implements Event.
+func (e Sampled) Now() int64 { return e.NowMillis }
+
 // Observed is the result of a successful Read.
 type Observed struct {
 	NowMillis int64

@@ -153,8 +153,8 @@ func discardRestoredState(t *txn.Txn, rc *record.Context) (more bool, err error)
 }
 
 // HoldReusedKey holds a linked record whose connectors.Record.KeySpace has changed, which means
-// that its key may name another record now. It does not if the natural key or all mapped fields are
-// unchanged, unless items are missing. It reports whether the record is held.
+// that its key may name another record now. It does not if the natural key, all mapped fields or most other
+// records are unchanged, unless items are missing. It reports whether the record is held.
 func HoldReusedKey(t *txn.Txn, rc *record.Context) (bool, error) {
 	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
 	if err != nil {
@@ -169,7 +169,7 @@ func HoldReusedKey(t *txn.Txn, rc *record.Context) (bool, error) {
 		return true, holds.Open(t, rc.OutgoingHold(holds.CodeKeyReused, "a table was truncated or rebuilt, and this record has fewer items now; "+
 			"load them again, or run entente holds retry to remove them everywhere, or entente record unlink if it is another record"))
 	}
-	if changed && !sameNaturalKey(rc) && record.DiffersFromShadow(rc) {
+	if changed && !rc.Rec.KeysKept && !sameNaturalKey(rc) && record.DiffersFromShadow(rc) {
 		return true, holds.Open(t, rc.OutgoingHold(holds.CodeKeyReused, "this key may have been reused, as after a table was truncated, and it has other values now; "+
 			"run entente holds retry if it is the same record, or else entente record unlink"))
 	}

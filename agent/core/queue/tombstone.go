@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
@@ -39,6 +40,20 @@ func SaveTombstone(t *txn.Txn, system string, listed connectors.Item) error {
 // HasTombstone reports whether a deletion of the key was listed.
 func HasTombstone(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	return table.Tombstones.At(system, string(key)).Exists(t.Tx)
+}
+
+// WithoutTombstone returns those of keys that have no tombstone.
+func WithoutTombstone(tx store.Tx, system string, keys []connectors.Key) (rest []connectors.Key, err error) {
+	for _, key := range keys {
+		deleted, err := table.Tombstones.At(system, string(key)).Exists(tx)
+		if err != nil {
+			return nil, err
+		}
+		if !deleted {
+			rest = append(rest, key)
+		}
+	}
+	return rest, nil
 }
 
 // TombstoneKeys calls fn for each key after the given one that has a tombstone, in the order of the store.

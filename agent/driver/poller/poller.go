@@ -88,11 +88,14 @@ type Config struct {
 	Pace func()
 	// Inspect, unless it is nil, is called with each record before the core gets it. It may call the system.
 	Inspect func(context.Context, *connectors.Record)
+	// Shadows is nil unless the connector has Capabilities.Table.
+	Shadows Shadows
 }
 
 // Loop reads one system. Its methods are safe for concurrent use.
 type Loop struct {
 	recent     recentKeys // for WatchScope
+	keySpaces  keySpaces
 	config     Config
 	listedUnix atomic.Int64 // when the listing last reached the end
 	// listFailure is why the last listing failed; nil if it succeeded.
@@ -100,6 +103,7 @@ type Loop struct {
 	bulkThrottled atomic.Bool              // listFailure is a rate limit during a full listing
 	missing       atomic.Pointer[[]string] // see MissingFields
 	pollNow       chan struct{}
+	checkNow      chan struct{} // wakes WatchDeletes
 	health        health
 	reads         [connectors.PrioritySweep + 1]batcher.Batcher[effect.Read] // by priority
 	cached        batcher.Batcher[*connectors.Record]                        // the reads that config.Listed answers
@@ -125,7 +129,7 @@ func New(c Config) *Loop {
 		c.Summarize = func() []string { return nil }
 	}
 	c.PageSize = cmp.Or(c.PageSize, defaultPageSize)
-	l := &Loop{config: c, pollNow: make(chan struct{}, 1), caughtUp: make(chan struct{}, 1)}
+	l := &Loop{config: c, pollNow: make(chan struct{}, 1), checkNow: make(chan struct{}, 1), caughtUp: make(chan struct{}, 1)}
 	l.cached.Size = maxListedRecords
 	for priority := range l.reads {
 		b := &l.reads[priority]
@@ -149,6 +153,8 @@ type progress struct {
 	fullListing bool      // a listing from an empty cursor has not reached the end yet
 	more        bool      // another page is available now
 	signaled    bool      // Loop.caughtUp was signaled since Run or the last full listing began
+	started     bool      // a page was listed since Run began
+	sampled     bulk      // what the table was sampled for since the last page without More
 	changedAt   time.Time // when a listing last reported a change
 	failedAt    time.Time // when polls began to fail
 }
@@ -237,8 +243,15 @@ func (l *Loop) list(ctx context.Context, p *progress) error {
 			cursor = nil
 		}
 	}
+	if err := l.screenPage(ctx, p, &page); err != nil {
+		return err
+	}
 	if err := l.commit(base, cursor, &page, began); err != nil {
 		return err
+	}
+	if page.UnlistedDeletes || p.rescan || !p.started {
+		p.started = true
+		signal(l.checkNow)
 	}
 	if !page.More && !p.signaled {
 		p.signaled = true

@@ -155,7 +155,11 @@ func (l *Loop) observed(record *connectors.Record) func(nowMillis int64) event.E
 }
 
 func (l *Loop) inspect(ctx context.Context, record *connectors.Record) {
-	if l.config.Inspect != nil && record != nil {
+	if record == nil {
+		return
+	}
+	record.KeysKept = l.keepsKeys(ctx, record.KeySpace)
+	if l.config.Inspect != nil {
 		l.config.Inspect(ctx, record)
 	}
 }

@@ -209,6 +209,32 @@ func PutIndexed(tx store.Tx, system string, r *Record) error {
 	return sharedRecords.At(system, table.ID(r.ID)).Put(tx, r)
 }
 
+// Sample returns the keys of up to n synced records. They are a random sample, because shadows are stored by
+// record ID. It looks at a bounded number of shadows.
+func Sample(tx store.Tx, system string, n int) (keys []connectors.Key, err error) {
+	left := 500 * n
+	err = records.Range(system).Scan(tx, func(_ table.Key, r *Record) error {
+		if r.state == Synced {
+			keys = append(keys, r.Key)
+		}
+		if left--; left == 0 || len(keys) == n {
+			return store.ErrStop
+		}
+		return nil
+	})
+	return keys, err
+}
+
+// ActiveKeys is like Keys, but leaves out the records that are deleted locally or out of scope.
+func ActiveKeys(tx store.Tx, system string, after connectors.Key, fn func(connectors.Key) error) error {
+	return links.Range(system).After(links.At(system, string(after)).Key()).Scan(tx, func(key table.Key, l link) error {
+		if l.inactive {
+			return nil
+		}
+		return fn(connectors.Key(key.Text(1)))
+	})
+}
+
 // Keys calls fn for each linked local key of a system that follows after (nil for all keys), until
 // fn returns store.ErrStop.
 func Keys(tx store.Tx, system string, after *connectors.Key, fn func(connectors.Key) error) error {

@@ -115,7 +115,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 		return nil
 	}
 	c := &connection{file: in, spec: spec, env: connectors.Env{
-		Name: name, URL: in.URL, Dir: r.dir, Options: r.connectorOptions(at, spec), Auth: in.Auth.load(r, at+"/auth", spec),
+		Name: name, Agent: r.agentName(), URL: in.URL, Dir: r.dir, Options: r.connectorOptions(at, spec), Auth: in.Auth.load(r, at+"/auth", spec),
 		Network: in.network(r, at), State: ConnectionState(r.path(dir), name, r.key()),
 		RatePerSecond: in.Rate, Timeout: in.Timeout, Log: rt.Log, Metrics: rt.Metrics,
 	}}
@@ -129,6 +129,18 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 		return nil
 	}
 	return c
+}
+
+// agentName returns connectors.Env.Agent.
+func (r *reader) agentName() string {
+	siteNode, _ := r.doc.Get("/metadata/site")
+	nameNode, _ := r.doc.Get("/metadata/name")
+	site, _ := siteNode.Text()
+	name, _ := nameNode.Text()
+	if site == "" {
+		return ""
+	}
+	return site + "/" + name
 }
 
 // invalidSetting returns the path ("/options/mode") and the message of an error

@@ -50,7 +50,7 @@ func NewTable[L Loaded](config TableConfig, exec Executor[L]) *Table[L] {
 // Capabilities implements connectors.Object.
 func (t *Table[L]) Capabilities() connectors.Capabilities {
 	return connectors.Capabilities{
-		Revisions: true, Conditional: true, WriteRevision: true, Correlation: true, IdempotentCreate: true, Deletes: true, Quiet: true,
+		Revisions: true, Conditional: true, WriteRevision: true, Correlation: true, IdempotentCreate: true, Deletes: true, Quiet: true, Table: true,
 		Deltas: slices.Clone(t.config.Counters), IdempotentDeltas: len(t.config.Counters) > 0, ReadBatch: BatchSize, WriteBatch: BatchSize,
 	}
 }

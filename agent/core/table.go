@@ -1,0 +1,102 @@
+package core
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// handleVanished treats absent records as listed deletions. It does not in a system that was restored from a backup,
+// which lacks the records that are newer than that.
+func handleVanished(t *txn.Txn, e event.Vanished) error {
+	if t.PactOf(e.System) == nil {
+		return nil
+	}
+	restored, err := brakes.IsEngaged(t, e.System, model.BrakeRestored)
+	if err != nil {
+		return err
+	}
+	for _, key := range e.Keys {
+		if restored {
+			err = queue.EnqueueNow(t, e.System, queue.KeyItem(key))
+		} else {
+			err = enqueueListed(t, e.System, connectors.Item{Key: key, Deleted: &connectors.Tombstone{}}, true, false)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CompareSample compares the results of reading the keys of shadow.Sample with their shadows.
+func CompareSample(tx store.Tx, config *model.Config, system string, keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error) {
+	s := model.Sample{Size: len(keys), Moved: map[string]model.MovedCount{}}
+	for i, key := range keys {
+		id, _, err := shadow.ByKey(tx, system, key)
+		if err != nil {
+			return s, err
+		}
+		sh, linked, err := shadow.Get(tx, system, id)
+		if err != nil {
+			return s, err
+		}
+		if !linked || sh.State() != shadow.Synced {
+			continue
+		}
+		rec, found := &results[i].Record, results[i].Err == nil
+		changed := found && hasEdit(config.Systems[system].Binding, sh, rec)
+		if found && sh.KeySpace != "" && sh.KeySpace != rec.KeySpace {
+			c := s.Moved[rec.KeySpace]
+			if changed {
+				c.Different++
+			} else {
+				c.Same++
+			}
+			s.Moved[rec.KeySpace] = c
+		}
+		switch busy, err := isBusy(tx, system, sh); {
+		case err != nil:
+			return s, err
+		case busy:
+		case changed:
+			s.Changed++
+		case connectors.ClassOf(results[i].Err) == connectors.ClassNotFound:
+			s.Missing++
+		}
+	}
+	return s, nil
+}
+
+// hasEdit reports whether a field that the binding sends differs from its shadow.
+func hasEdit(b model.Binding, sh *shadow.Record, rec *connectors.Record) bool {
+	return slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool {
+		old, locals := sh.Fields.Get(f).Observed, b.Locals(f)
+		return b.Sends(f) && old != "" && model.HasAll(rec.Fields, locals) && !old.Matches(rec.Fields, locals)
+	})
+}
+
+// isBusy reports whether a record is being written, awaits a read or has a held edit. Its difference from the shadow
+// is then no news.
+func isBusy(tx store.Tx, system string, sh *shadow.Record) (bool, error) {
+	writing, err := intents.WriteOpen(tx, system, sh.ID)
+	if err != nil {
+		return false, err
+	}
+	queued, err := queue.ReadPending(tx, system, sh.Key)
+	if err != nil {
+		return false, err
+	}
+	held, err := holds.OfRecord(tx, system, sh.ID)
+	return writing || queued || slices.ContainsFunc(held, func(h holds.Hold) bool { return h.Outgoing }), err
+}
