@@ -13,16 +13,27 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqltable"
 )
 
-// watchInterval is the time between two looks at the end of the binary log.
-const watchInterval = 200 * time.Millisecond
+const (
+	// cascadeDelay is the least time between a logged change and the search for its cascades. The server sends a
+	// transaction just before it commits.
+	cascadeDelay = time.Second
+	// cascadePauseFactor keeps those searches from taking more than a fifth of the time.
+	cascadePauseFactor = 4
+)
 
 // binlogTable finds changes in the binary log.
 type binlogTable struct {
 	*sqltable.Table
-	conn *connection
+	conn   *connection
+	signal chan struct{} // wakes Watch
 
-	mu     sync.Mutex // held during Changes
-	stream *stream
+	mu           sync.Mutex // held during Changes
+	subscription *subscription
+	cascades     *cascades
+	// searchAt is when the next search for cascades may begin, and searchTime how long the last one took.
+	searchAt   time.Time
+	searchTime time.Duration
+	wake       *time.Timer // signals at searchAt
 }
 
 // binlogCursor is the cursor of a binlogTable.
@@ -31,6 +42,10 @@ type binlogCursor struct {
 	position
 	// Scanning is set while all rows are listed, before the log is read.
 	Scanning bool `json:"scanning,omitempty"`
+	// Searching has the effects of cascades for which rows are listed from ScanPosition on, while the log is read
+	// too. Pending has those that were logged since that began.
+	Searching effects `json:"searching,omitempty"`
+	Pending   effects `json:"pending,omitempty"`
 }
 
 // Capabilities implements connectors.Object.
@@ -46,32 +61,28 @@ func (t *binlogTable) Check(ctx context.Context) error {
 	if err != nil {
 		return t.Fail("check", err)
 	}
-	s, err := t.streamAtEnd(ctx, l)
+	end, err := t.checkedLogEnd(ctx, l)
 	if err == nil {
-		s.close()
+		err = t.conn.binlog.probe(ctx, newDecoder(l, &cascades{}), end)
 	}
 	return t.Fail("check", sqlkit.JoinProblems(t.conn.Classify, []error{t.Table.Check(ctx), err}))
 }
 
-// streamAtEnd verifies that the server logs the keys of all changes, and opens a stream at the end of its log.
-func (t *binlogTable) streamAtEnd(ctx context.Context, l *sqltable.Layout) (*stream, error) {
+// checkedLogEnd is logEnd, but first verifies that the server logs the keys of all changes.
+func (t *binlogTable) checkedLogEnd(ctx context.Context, l *sqltable.Layout) (position, error) {
 	rows, err := t.conn.Query(ctx, "SELECT @@log_bin, @@global.binlog_format, @@global.binlog_row_image")
 	switch {
 	case err != nil:
-		return nil, err
+		return position{}, err
 	case rows[0].Int(0) != 1:
-		return nil, sqlkit.Misconfigured("the binary log is off; start the server with log_bin, or set options.mode to poll")
+		return position{}, sqlkit.Misconfigured("the binary log is off; start the server with log_bin, or set options.mode to poll")
 	case rows[0].Text(1) != "ROW" || rows[0].Text(2) != "FULL":
-		return nil, sqlkit.Misconfigured("the server needs binlog_format = ROW and binlog_row_image = FULL; change them, or set options.mode to poll")
+		return position{}, sqlkit.Misconfigured("the server needs binlog_format = ROW and binlog_row_image = FULL; change them, or set options.mode to poll")
 	}
 	if err := checkLoggedKeys(l); err != nil {
-		return nil, err
+		return position{}, err
 	}
-	end, err := t.logEnd(ctx, l)
-	if err != nil {
-		return nil, err
-	}
-	return t.conn.openStream(ctx, l, end)
+	return t.logEnd(ctx, l)
 }
 
 // logEnd returns the position at which the server writes next.
@@ -131,7 +142,7 @@ func (t *binlogTable) changes(ctx context.Context, q connectors.Query, at *binlo
 	}
 	page, err := t.ScanFrom(ctx, q, &at.ScanPosition)
 	if !page.More {
-		at.Scanning, at.After, page.More = false, "", true
+		at.Scanning, at.After, page.More, page.UnlistedDeletes = false, "", true, true
 	}
 	return page, err
 }
@@ -139,12 +150,19 @@ func (t *binlogTable) changes(ctx context.Context, q connectors.Query, at *binlo
 // restart sets at to the position at which all rows are listed. The end of the log is read before the
 // first row, so no change falls in between.
 func (t *binlogTable) restart(ctx context.Context, sel connectors.Selection, at *binlogCursor) error {
-	t.closeStream()
+	t.subscription.Close()
 	l, err := t.Reload(ctx)
 	if err != nil {
 		return err
 	}
-	if t.stream, err = t.streamAtEnd(ctx, l); err != nil {
+	end, err := t.checkedLogEnd(ctx, l)
+	if err != nil {
+		return err
+	}
+	if err := t.subscribe(ctx, l, end); err != nil {
+		return err
+	}
+	if _, _, _, err := t.subscription.Next(ctx, end, 1); err != nil {
 		return err
 	}
 	// The log does not name columns, so its rows must have the layout with which they are decoded. If the
@@ -152,16 +170,25 @@ func (t *binlogTable) restart(ctx context.Context, sel connectors.Selection, at 
 	if _, err := t.Reload(ctx); err != nil {
 		return err
 	}
-	at.Table, at.position, at.Scanning = l.ListingID(sel), t.stream.position, true
+	end.Origin = t.conn.binlog.origin(end.File)
+	at.Table, at.position, at.Scanning = l.ListingID(sel), end, true
 	return nil
 }
 
-func (t *binlogTable) closeStream() {
-	if t.stream != nil {
-		t.stream.close()
-		t.stream = nil
+// subscribe makes t.subscription continue at a position.
+func (t *binlogTable) subscribe(ctx context.Context, l *sqltable.Layout, at position) (err error) {
+	if t.subscription.Seek(at) {
+		return nil
 	}
+	t.subscription.Close()
+	if t.cascades, err = t.conn.loadCascades(ctx, l); err != nil {
+		return err
+	}
+	t.subscription = t.conn.binlog.feed.Subscribe(newDecoder(l, t.cascades), at, t.notify)
+	return nil
 }
+
+func (t *binlogTable) notify() { sqlkit.Signal(t.signal) }
 
 // follow lists the next changes in the log and moves at past them.
 func (t *binlogTable) follow(ctx context.Context, q connectors.Query, at *binlogCursor) (page connectors.Page, err error) {
@@ -172,18 +199,18 @@ func (t *binlogTable) follow(ctx context.Context, q connectors.Query, at *binlog
 	if l.ListingID(q.Select) != at.Table {
 		return page, sqlkit.ErrTableChanged()
 	}
-	end, err := t.logEnd(ctx, l)
+	logged, next, more, err := t.readLog(ctx, l, at.position, sqlkit.PageLimit(q))
 	if err != nil {
 		return page, err
 	}
-	if end.before(at.position) {
-		return page, sqlkit.ErrExpired("the cursor is ahead of the binary log; the server was restored or replaced")
+	var changes []change
+	for i := range logged {
+		if c := logged[i].Change; c.cascade == 0 {
+			changes = append(changes, c)
+		} else {
+			t.notePending(at, c.cascade)
+		}
 	}
-	changes, err := t.readLog(ctx, l, at.position, end, sqlkit.PageLimit(q))
-	if err != nil {
-		return page, err
-	}
-	next := t.stream.position
 	if len(changes) > 0 {
 		list, err := t.resolve(ctx, changes)
 		if err != nil {
@@ -193,29 +220,80 @@ func (t *binlogTable) follow(ctx context.Context, q connectors.Query, at *binlog
 			return page, err
 		}
 	}
-	page.More, at.position = next.before(end) || len(changes) == sqlkit.PageLimit(q), next
-	return page, nil
+	page.More, at.position = more, next
+	return page, t.searchCascades(ctx, q, at, &page)
 }
 
-// readLog returns up to limit changes between two positions, and leaves the stream after them.
-func (t *binlogTable) readLog(ctx context.Context, l *sqltable.Layout, from, end position, limit int) ([]change, error) {
-	if t.stream != nil && t.stream.position == from {
-		if changes, err := t.stream.read(ctx, end, limit); err == nil {
-			return changes, nil
+// readLog is like Subscription.Next for the changes after from. It returns the changes before a gap first, and fails
+// when it is called again.
+func (t *binlogTable) readLog(ctx context.Context, l *sqltable.Layout, from position, limit int) (logged []loggedChange, next position, more bool, err error) {
+	end, err := t.logEnd(ctx, l)
+	if err != nil {
+		return nil, next, false, err
+	}
+	if end.Before(position{File: from.File, Offset: from.Offset}) {
+		return nil, next, false, sqlkit.ErrExpired("the cursor is ahead of the binary log; the server was restored or replaced")
+	}
+	if err := t.subscribe(ctx, l, from); err != nil {
+		return nil, next, false, err
+	}
+	if logged, next, more, err = t.subscription.Next(ctx, end, limit); err != nil {
+		return nil, next, false, err
+	}
+	if origin := t.conn.binlog.origin(from.File); origin != "" && from.Origin != "" && origin != from.Origin {
+		return nil, next, false, sqlkit.ErrExpired("the binary log was reset, or the server was replaced")
+	}
+	switch gap := slices.IndexFunc(logged, func(c loggedChange) bool { return c.Change.gap != "" }); {
+	case gap == 0:
+		return nil, next, false, sqlkit.ErrExpired(logged[0].Change.gap)
+	case gap > 0:
+		return logged[:gap], logged[gap-1].Position, true, nil
+	}
+	return logged, next, more, nil
+}
+
+// notePending schedules a search for the effects of a cascade.
+func (t *binlogTable) notePending(at *binlogCursor, e effects) {
+	if earliest := time.Now().Add(cascadeDelay); at.Pending == 0 && t.searchAt.Before(earliest) {
+		t.searchAt = earliest
+	}
+	at.Pending |= e
+}
+
+// searchCascades fills page with the keys and revisions of the next rows that a cascade may have changed. The agent
+// reads those whose revision is new, and finds the deleted ones with Absent.
+func (t *binlogTable) searchCascades(ctx context.Context, q connectors.Query, at *binlogCursor, page *connectors.Page) error {
+	if at.Searching == 0 && at.Pending != 0 {
+		if wait := time.Until(t.searchAt); wait > 0 {
+			t.wakeAfter(wait)
+			return nil
 		}
-		// The server closes a stream that is not read for a while. A lasting error recurs below.
+		page.UnlistedDeletes = at.Pending&rowsDeleted != 0
+		at.Searching, at.Pending, t.searchTime = at.Pending&^rowsDeleted, 0, 0
 	}
-	t.closeStream()
-	s, err := t.conn.openStream(ctx, l, from)
+	q.Limit, q.KeysOnly = sqlkit.PageLimit(q)-len(page.Items), true
+	if at.Searching == 0 || q.Limit == 0 {
+		page.More = page.More || at.Searching != 0
+		return nil
+	}
+	began := time.Now()
+	found, err := t.ScanWhere(ctx, q, &at.ScanPosition, t.cascades.condition(at.Searching))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	t.stream = s
-	changes, err := s.read(ctx, end, limit)
-	if err != nil {
-		t.closeStream()
+	t.searchTime += time.Since(began)
+	page.Items, page.More = append(page.Items, found.Items...), page.More || found.More || at.Pending != 0
+	if !found.More {
+		at.Searching, at.After, t.searchAt = 0, "", time.Now().Add(max(cascadeDelay, cascadePauseFactor*t.searchTime))
 	}
-	return changes, err
+	return nil
+}
+
+func (t *binlogTable) wakeAfter(d time.Duration) {
+	if t.wake == nil {
+		t.wake = time.AfterFunc(d, t.notify)
+	}
+	t.wake.Reset(d)
 }
 
 // resolve converts changes to keys of records, and waits until queries see them.
@@ -252,19 +330,7 @@ func awaitVisible(ctx context.Context, s sqltable.Session, last change) error {
 	return err
 }
 
-// Watch implements connectors.Watcher. It signals when the server has logged anything.
+// Watch implements connectors.Watcher. Signals come from the subscription that Changes makes.
 func (t *binlogTable) Watch(ctx context.Context, notify func()) error {
-	l, err := t.Layout(ctx, nil)
-	for last := (position{}); err == nil; {
-		var end position
-		if end, err = t.logEnd(ctx, l); err != nil {
-			break
-		}
-		if end != last {
-			last = end
-			notify()
-		}
-		err = sqlkit.Sleep(ctx, watchInterval)
-	}
-	return t.Fail("watch", err)
+	return t.Fail("watch", sqlkit.Watch(ctx, t.signal, notify))
 }

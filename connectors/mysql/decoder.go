@@ -30,6 +30,8 @@ type change struct {
 	at          time.Time
 	// gap is set in place of the other fields if the log does not identify the changed rows. It holds the reason.
 	gap string
+	// cascade is set in place of the other fields if the change may have started the action of a foreign key.
+	cascade effects
 }
 
 // loggedTable is a synced table or one of its child tables.
@@ -43,10 +45,13 @@ type loggedTable struct {
 }
 
 // decoder turns events into the changes of one table and its child tables. It is safe for concurrent use.
-type decoder struct{ tables []*loggedTable }
+type decoder struct {
+	tables   []*loggedTable
+	cascades *cascades
+}
 
-func newDecoder(l *sqltable.Layout) *decoder {
-	d := &decoder{}
+func newDecoder(l *sqltable.Layout, c *cascades) *decoder {
+	d := &decoder{cascades: c}
 	for i, member := range l.Family() {
 		t := &loggedTable{Layout: member, recordKey: l.Key, child: i > 0, mention: wordPattern(member.Table)}
 		if t.child {
@@ -63,7 +68,7 @@ func wordPattern(name string) *regexp.Regexp {
 
 // checkLoggedKeys verifies that logText can convert all key columns.
 func checkLoggedKeys(l *sqltable.Layout) error {
-	for _, t := range newDecoder(l).tables {
+	for _, t := range newDecoder(l, nil).tables {
 		for _, c := range slices.Concat(t.Key, t.recordKey) {
 			if c.Kind == sqlkit.Other || !t.Details[c.Name].Keyable {
 				return sqlkit.Misconfigured("key column %s of table %s has a type that is not read from the binary log; set options.mode to poll", c.Name, t.Table)
@@ -77,16 +82,18 @@ func (t *loggedTable) is(m *replication.TableMapEvent) bool {
 	return string(m.Table) == t.Table && string(m.Schema) == t.Database
 }
 
-// decodeRows decodes a rows event, but leaves out the rows of other tables.
-func (d *decoder) decodeRows(e *replication.RowsEvent, data []byte) error {
-	start, err := e.DecodeHeader(data)
-	if err != nil {
-		return err
+func nameOf(m *replication.TableMapEvent) tableName { return tableName{string(m.Schema), string(m.Table)} }
+
+// needsRows reports whether decode looks at the rows of an event.
+func (d *decoder) needsRows(e *replication.RowsEvent) bool {
+	if a := d.cascades.ancestors[nameOf(e.Table)]; a != nil && a.referenced != nil && isUpdate(e) {
+		return true
 	}
-	if !slices.ContainsFunc(d.tables, func(t *loggedTable) bool { return t.is(e.Table) }) {
-		return nil
-	}
-	return e.DecodeData(start, data)
+	return slices.ContainsFunc(d.tables, func(t *loggedTable) bool { return t.is(e.Table) })
+}
+
+func isUpdate(e *replication.RowsEvent) bool {
+	return e.Type() != replication.EnumRowsEventTypeInsert && e.Type() != replication.EnumRowsEventTypeDelete
 }
 
 // decode returns the changes in an event.
@@ -98,8 +105,13 @@ func (d *decoder) decode(e *replication.BinlogEvent) (changes []change) {
 		}
 	case *replication.QueryEvent:
 		for _, t := range d.tables {
-			if t.isNamedIn(event) {
-				return []change{{gap: "table " + t.Table + " was truncated or altered, or was changed by a statement that was not logged as rows"}}
+			if isNamedIn(event, t.Database, t.mention) {
+				return statementGap(t.Table)
+			}
+		}
+		for name, a := range d.cascades.ancestors {
+			if isNamedIn(event, name.database, a.mention) {
+				return statementGap(name.table)
 			}
 		}
 	case *replication.RowsEvent:
@@ -108,21 +120,54 @@ func (d *decoder) decode(e *replication.BinlogEvent) (changes []change) {
 				changes = append(changes, t.rowChanges(event, time.Unix(int64(e.Header.Timestamp), 0).UTC())...)
 			}
 		}
+		if e := d.cascadeOf(event); e != 0 {
+			changes = append(changes, change{cascade: e})
+		}
 	}
 	return changes
+}
+
+func statementGap(table string) []change {
+	return []change{{gap: "table " + table + " was truncated or altered, or was changed by a statement that was not logged as rows"}}
+}
+
+// cascadeOf returns what foreign keys may have done to the table because of an event.
+func (d *decoder) cascadeOf(e *replication.RowsEvent) effects {
+	a := d.cascades.ancestors[nameOf(e.Table)]
+	if e.Type() == replication.EnumRowsEventTypeDelete {
+		if a != nil {
+			return a.onDelete | d.cascades.onAnyDelete
+		}
+		if string(e.Table.Table) == sqltable.CorrelationsTable {
+			return 0
+		}
+		return d.cascades.onAnyDelete
+	}
+	if a == nil || !isUpdate(e) {
+		return 0
+	}
+	changed := a.referenced == nil
+	for i := 0; i+1 < len(e.Rows) && !changed; i += 2 {
+		old, current := e.Rows[i], e.Rows[i+1]
+		changed = slices.ContainsFunc(a.referenced, func(n int) bool { return n >= len(old) || !reflect.DeepEqual(old[n], current[n]) })
+	}
+	if !changed {
+		return 0
+	}
+	return a.onUpdate
 }
 
 // harmless matches the logged statements that change neither rows nor columns.
 var harmless = regexp.MustCompile(`(?i)^(BEGIN|COMMIT|ROLLBACK|SAVEPOINT|XA|GRANT|REVOKE|ANALYZE|FLUSH)\b`)
 
-// isNamedIn reports whether a statement may have changed the table. A false alarm only costs a listing.
-func (t *loggedTable) isNamedIn(e *replication.QueryEvent) bool {
-	return !harmless.Match(e.Query) && t.mention.Match(e.Query) && (string(e.Schema) == t.Database || wordPattern(t.Database).Match(e.Query))
+// isNamedIn reports whether a statement may have changed a table. A false alarm only costs a listing.
+func isNamedIn(e *replication.QueryEvent, database string, table *regexp.Regexp) bool {
+	return !harmless.Match(e.Query) && table.Match(e.Query) && (string(e.Schema) == database || wordPattern(database).Match(e.Query))
 }
 
 // rowChanges returns the changes in a rows event. An update of the key deletes the old key.
 func (t *loggedTable) rowChanges(e *replication.RowsEvent, at time.Time) (changes []change) {
-	update := e.Type() != replication.EnumRowsEventTypeInsert && e.Type() != replication.EnumRowsEventTypeDelete
+	update := isUpdate(e)
 	for i := range e.Rows {
 		row, rowOK := t.logTexts(e, i, t.Key)
 		record, recordOK := t.logTexts(e, i, t.recordKey)

@@ -12,7 +12,6 @@ import (
 	sqldriver "database/sql/driver"
 	"net"
 	"strconv"
-	"sync"
 
 	driver "github.com/go-sql-driver/mysql"
 
@@ -30,8 +29,8 @@ const (
 
 // Options are the settings of a connection.
 type Options struct {
-	Mode           string `yaml:"mode" enum:"binlog,poll" doc:"how changes are read: from the binary log, or by polling, which needs no replication rights but cannot see deletes; default binlog"`
-	MaxConnections int    `yaml:"max_connections" doc:"most connections for queries, in addition to one replication connection per table; default 4"`
+	Mode           string `yaml:"mode" enum:"binlog,poll" doc:"how changes are read: from the binary log, or by polling, which needs no replication rights but reads every table at every poll; default binlog"`
+	MaxConnections int    `yaml:"max_connections" doc:"most connections for queries, in addition to one replication connection; default 4"`
 }
 
 // Scope selects a table and its rows.
@@ -58,9 +57,7 @@ type connection struct {
 	options Options
 	server  sqlkit.Server
 	guard   netguard.Guard
-
-	mu     sync.Mutex
-	tables []*binlogTable
+	binlog  binlog // unused in ModePoll
 }
 
 func open(env connectors.Env) (connectors.Connection, error) {
@@ -78,6 +75,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		return nil, connectors.BadSetting(env.Name, "options.max_connections", "must be between 2 and 1000")
 	}
 	c := &connection{options: o, server: server, guard: netguard.New(server.Host, env.Network.AllowPrivate)}
+	c.binlog.conn, c.binlog.feed = c, sqlkit.NewFeed(env.Timeout, c.binlog.read)
 	connector, err := c.connector(env)
 	if err != nil {
 		return nil, connectors.BadSetting(env.Name, "url", "%v", err)
@@ -127,21 +125,11 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	if c.options.Mode == ModePoll {
 		return t, nil
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.tables = append(c.tables, &binlogTable{Table: t, conn: c})
-	return c.tables[len(c.tables)-1], nil
+	return &binlogTable{Table: t, conn: c, signal: make(chan struct{}, 1)}, nil
 }
 
 // Close implements connectors.Connection.
 func (c *connection) Close() error {
-	err := c.DB.Close() // first, so that no table opens another stream
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, t := range c.tables {
-		t.mu.Lock()
-		t.closeStream()
-		t.mu.Unlock()
-	}
-	return err
+	c.binlog.feed.Close()
+	return c.DB.Close()
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"log/slog"
 	mathrand "math/rand/v2"
+	"slices"
+	"sync"
 	"time"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
@@ -14,76 +16,131 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
-	"github.com/entente-sync/entente/connectors/kit/sqltable"
 )
 
 const (
 	// streamTimeout is how long a stream waits for an event or a heartbeat.
 	streamTimeout     = time.Minute
 	heartbeatInterval = 10 * time.Second
-	// maxReadTime limits how long one page skips the changes of other tables.
-	maxReadTime = time.Second
 )
 
-// position is a place in the binary log. It follows all events before Offset, and the first N changes of
-// the table after it. A large statement can thus span pages.
+// position is a place in the binary log. It follows all events before Offset, where a stream can start. If Event is
+// not 0, it also follows the first N changes that a table has in that one of the later events with changes. A large
+// statement can thus span pages.
 type position struct {
 	File   string `json:"file"`
 	Offset uint32 `json:"offset"`
+	Event  int    `json:"event,omitempty"`
 	N      int    `json:"n,omitempty"`
 	// Origin has the server's id and the file's creation time, or is "" if they are unknown. It reveals
 	// another file with the same name, as after a failover or a reset.
 	Origin string `json:"origin,omitempty"`
 }
 
-// before compares the files and the offsets. A longer name has a higher sequence number.
-func (p position) before(q position) bool {
-	return cmp.Or(cmp.Compare(len(p.File), len(q.File)), cmp.Compare(p.File, q.File), cmp.Compare(p.Offset, q.Offset)) < 0
+// Before implements sqlkit.LogPosition. A longer name has a higher sequence number.
+func (p position) Before(q position) bool {
+	return cmp.Or(cmp.Compare(len(p.File), len(q.File)), cmp.Compare(p.File, q.File), cmp.Compare(p.Offset, q.Offset),
+		cmp.Compare(p.Event, q.Event), cmp.Compare(p.N, q.N)) < 0
+}
+
+type (
+	feedStream   = sqlkit.Stream[position, *decoder, change]
+	subscription = sqlkit.Subscription[position, *decoder, change]
+	loggedChange = sqlkit.Logged[position, change]
+)
+
+// binlog is the binary log as all tables of a connection share it.
+type binlog struct {
+	conn    *connection
+	feed    *sqlkit.Feed[position, *decoder, change]
+	origins sync.Map // position.Origin by file, for the files that the current stream has reached
+	probing sync.Mutex
 }
 
 // stream reads the binary log as a replica does. See
 // https://dev.mysql.com/doc/dev/mysql-server/latest/page_protocol_replication.html.
 type stream struct {
-	syncer  *replication.BinlogSyncer
-	events  *replication.BinlogStreamer
-	decoder *decoder
-	timeout time.Duration
-
-	position position // after the changes that read has returned
-	pending  []change // decoded, but not returned yet
-	skip     int      // how many of the next changes precede position
-	// boundary follows the event that yielded pending, if a stream can start there. Otherwise it is 0.
-	boundary uint32
+	syncer   *replication.BinlogSyncer
+	events   *replication.BinlogStreamer
+	position position
 }
 
-// openStream starts to read the changes of a table at a position.
-func (c *connection) openStream(ctx context.Context, l *sqltable.Layout, from position) (*stream, error) {
-	s := &stream{decoder: newDecoder(l), timeout: c.Env.Timeout, position: from, skip: from.N}
+// read passes the changes in the log to out until ctx ends or the stream fails.
+func (b *binlog) read(ctx context.Context, out *feedStream) error {
+	b.origins.Clear()
+	s, err := b.conn.openStream(ctx, out.Tables, out.From)
+	if err != nil {
+		return err
+	}
+	defer s.syncer.Close()
+	b.origins.Store(s.position.File, s.position.Origin)
+	out.Advance(s.position)
+	out.Connected(func() {}) // the server sends all events unasked
+	for {
+		e, err := s.next(ctx)
+		if err != nil {
+			return err
+		}
+		if err := s.dispatch(ctx, out, e); err != nil {
+			return err
+		}
+		if _, described := e.Event.(*replication.FormatDescriptionEvent); s.move(e) {
+			if described {
+				b.origins.Store(s.position.File, s.position.Origin)
+			}
+			out.Advance(s.position)
+		}
+	}
+}
+
+// origin returns the position.Origin of a file, or "" if the stream has not reached it.
+func (b *binlog) origin(file string) string {
+	v, _ := b.origins.Load(file)
+	origin, _ := v.(string)
+	return origin
+}
+
+// probe verifies that the user may read the log. It opens one more connection, however many tables call it.
+func (b *binlog) probe(ctx context.Context, d *decoder, at position) error {
+	b.probing.Lock()
+	defer b.probing.Unlock()
+	s, err := b.conn.openStream(ctx, []*decoder{d}, at)
+	if err != nil {
+		return err
+	}
+	s.syncer.Close()
+	return nil
+}
+
+// openStream starts to read the changes of tables at the Offset of from.
+func (c *connection) openStream(ctx context.Context, tables []*decoder, from position) (*stream, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Env.Timeout)
+	defer cancel()
 	config := replication.BinlogSyncerConfig{
 		// The server disconnects a replica when another one has the same id.
 		ServerID: 1<<31 + mathrand.Uint32N(1<<31), //nolint:gosec // not a secret
 		Flavor:   protocol.MySQLFlavor, Host: c.server.Host, Port: c.server.Port, User: c.Env.Auth.Username, Password: c.Env.Auth.Secret.Reveal(),
 		Localhost: "entente", TLSConfig: c.server.TLS, Dialer: c.guard.DialContext, Logger: slog.New(slog.DiscardHandler),
 		HeartbeatPeriod: heartbeatInterval, ReadTimeout: streamTimeout, DisableRetrySync: true, EventCacheCount: 256,
-		TimestampStringLocation: time.UTC, DiscardGTIDSet: true, RowsEventDecodeFunc: s.decoder.decodeRows,
+		TimestampStringLocation: time.UTC, DiscardGTIDSet: true,
+		RowsEventDecodeFunc: func(e *replication.RowsEvent, data []byte) error { return decodeRows(tables, e, data) },
 	}
-	if isMariaDB(l.Definition) {
+	if isMariaDB(tables[0].tables[0].Definition) {
 		config.Flavor = protocol.MariaDBFlavor
 	}
-	s.syncer = replication.NewBinlogSyncer(config)
+	s := &stream{syncer: replication.NewBinlogSyncer(config), position: position{File: from.File, Offset: from.Offset}}
 	stop := context.AfterFunc(ctx, s.syncer.Close)
 	var err error
 	s.events, err = s.syncer.StartSync(protocol.Position{Name: from.File, Pos: from.Offset})
 	stop()
-	for described := false; err == nil && !described; {
+	for err == nil && s.position.Origin == "" {
 		var e *replication.BinlogEvent
 		if e, err = s.next(ctx); err == nil {
-			_, described = e.Event.(*replication.FormatDescriptionEvent)
-			err = s.handle(e)
+			s.move(e)
 		}
 	}
 	if err != nil {
-		s.close()
+		s.syncer.Close()
 		// The queries before this had the same password, so only a privilege can be missing.
 		if class := c.Classify(err).Class; class == connectors.ClassDenied || class == connectors.ClassUnauthenticated {
 			return nil, errNoReplicationGrant()
@@ -93,11 +150,19 @@ func (c *connection) openStream(ctx context.Context, l *sqltable.Layout, from po
 	return s, nil
 }
 
-func (s *stream) close() { s.syncer.Close() }
+// decodeRows decodes a rows event, but leaves out the rows that no table needs.
+func decodeRows(tables []*decoder, e *replication.RowsEvent, data []byte) error {
+	start, err := e.DecodeHeader(data)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(tables, func(d *decoder) bool { return d.needsRows(e) }) {
+		return nil
+	}
+	return e.DecodeData(start, data)
+}
 
 func (s *stream) next(ctx context.Context) (*replication.BinlogEvent, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.timeout)
-	defer cancel()
 	e, err := s.events.GetEvent(ctx)
 	switch _, malformed := errors.AsType[*replication.EventError](err); {
 	case hasNumber(err, errorReadingBinlog):
@@ -108,65 +173,51 @@ func (s *stream) next(ctx context.Context) (*replication.BinlogEvent, error) {
 	return e, err
 }
 
-// read returns up to limit changes before end. It returns the changes before a gap first, and fails when
-// it is called again. After an error, the stream is unusable.
-func (s *stream) read(ctx context.Context, end position, limit int) ([]change, error) {
-	var changes []change
-	for deadline := time.Now().Add(maxReadTime); ; {
-		for ; len(s.pending) > 0; s.pending = s.pending[1:] {
-			switch c := s.pending[0]; {
-			case c.gap != "" && len(changes) == 0:
-				return nil, sqlkit.ErrExpired(c.gap)
-			case c.gap != "" || len(changes) == limit:
-				return changes, nil
-			case s.skip > 0:
-				s.skip--
-			default:
-				changes = append(changes, c)
-				s.position.N++
+// dispatch passes the changes in an event to their tables.
+func (s *stream) dispatch(ctx context.Context, out *feedStream, e *replication.BinlogEvent) error {
+	switch event := e.Event.(type) {
+	case *replication.RowsEvent, *replication.TransactionPayloadEvent:
+	case *replication.QueryEvent:
+		if harmless.Match(event.Query) {
+			return nil
+		}
+	default:
+		return nil
+	}
+	s.position.Event++
+	for i, d := range out.Tables {
+		at := s.position
+		for _, c := range d.decode(e) {
+			at.N++
+			if err := out.Add(ctx, i, at, c); err != nil {
+				return err
 			}
 		}
-		if s.boundary > s.position.Offset {
-			s.position.Offset, s.position.N = s.boundary, 0
-		}
-		// Only a boundary is a safe place to give up, or the next stream could stop before the same one.
-		if !s.position.before(end) || s.boundary != 0 && time.Now().After(deadline) {
-			return changes, nil
-		}
-		e, err := s.next(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if err := s.handle(e); err != nil {
-			return nil, err
-		}
-	}
-}
-
-// handle sets pending and boundary for an event, or moves to another file.
-func (s *stream) handle(e *replication.BinlogEvent) error {
-	const endOfStatement = 1 // a flag of rows events
-	s.pending, s.boundary = s.decoder.decode(e), e.Header.LogPos
-	switch event := e.Event.(type) {
-	case *replication.RotateEvent:
-		if s.boundary = 0; string(event.NextLogName) != s.position.File {
-			s.position = position{File: string(event.NextLogName), Offset: uint32(event.Position)} //nolint:gosec // the start of a file
-		}
-	case *replication.FormatDescriptionEvent:
-		origin := fmt.Sprintf("%d.%d", e.Header.ServerID, e.Header.Timestamp)
-		if s.position.Origin != "" && s.position.Origin != origin {
-			return sqlkit.ErrExpired("the binary log was reset, or the server was replaced")
-		}
-		s.position.Origin = origin
-	case *replication.TableMapEvent: // the rows that follow cannot be decoded without it
-		s.boundary = 0
-	case *replication.RowsEvent:
-		if event.Flags&endOfStatement == 0 {
-			s.boundary = 0
-		}
-	}
-	if t := e.Header.EventType; t == replication.HEARTBEAT_EVENT || t == replication.HEARTBEAT_LOG_EVENT_V2 {
-		s.boundary = 0
 	}
 	return nil
+}
+
+// move moves the position past an event, and reports whether a stream can start there.
+func (s *stream) move(e *replication.BinlogEvent) bool {
+	const endOfStatement = 1 // a flag of rows events
+	switch event := e.Event.(type) {
+	case *replication.RotateEvent:
+		if string(event.NextLogName) != s.position.File {
+			s.position = position{File: string(event.NextLogName), Offset: uint32(event.Position)} //nolint:gosec // the start of a file
+		}
+		return false // the description of the file follows
+	case *replication.FormatDescriptionEvent:
+		s.position.Origin = fmt.Sprintf("%d.%d", e.Header.ServerID, e.Header.Timestamp)
+	case *replication.TableMapEvent: // the rows that follow cannot be decoded without it
+		return false
+	case *replication.RowsEvent:
+		if event.Flags&endOfStatement == 0 {
+			return false
+		}
+	}
+	if t := e.Header.EventType; t == replication.HEARTBEAT_EVENT || t == replication.HEARTBEAT_LOG_EVENT_V2 || e.Header.LogPos <= s.position.Offset {
+		return false
+	}
+	s.position.Offset, s.position.Event = e.Header.LogPos, 0
+	return true
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -137,7 +138,34 @@ func (t *table) checkPublished(ctx context.Context, l *layout, key []*sqlkit.Col
 				"with the key's index, or REPLICA IDENTITY FULL", c.Name, t.quoted)
 		}
 	}
+	if l.partitioned() {
+		return rows[0].text(4), t.checkPartitions(ctx, l, key)
+	}
 	return rows[0].text(4), nil
+}
+
+// partitionsSQL lists the partitions whose replica identity lacks one of the columns.
+const partitionsSQL = `
+SELECT c.oid::regclass::text FROM pg_partition_tree($1::oid::regclass) JOIN pg_class c ON c.oid = relid
+WHERE relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indimmediate
+	AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
+	AND $2::name[] <@ ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attnum = ANY (indkey)))
+ORDER BY 1`
+
+// checkPartitions verifies the replica identity of each partition, which does not inherit that of its table.
+func (t *table) checkPartitions(ctx context.Context, l *layout, key []*sqlkit.Column) error {
+	var names, fixes []string
+	for _, c := range key {
+		names = append(names, c.Name)
+	}
+	rows, err := t.conn.query(ctx, partitionsSQL, l.oidText(), textArray(names))
+	if len(rows) == 0 {
+		return err
+	}
+	for _, r := range rows {
+		fixes = append(fixes, "ALTER TABLE "+r.text(0)+" REPLICA IDENTITY FULL")
+	}
+	return sqlkit.Misconfigured("the WAL does not name the deleted rows of every partition; run: %s", strings.Join(fixes, "; "))
 }
 
 func (l *layout) oidText() string { return strconv.FormatUint(uint64(l.oid), 10) }

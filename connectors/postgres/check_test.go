@@ -32,10 +32,6 @@ func TestCheckNamesTheFix(t *testing.T) {
 			{"REVOKE INSERT, UPDATE, DELETE ON items FROM $ROLE", `GRANT INSERT, UPDATE, DELETE ON "public"."items" TO "$ROLE"`},
 			{"REVOKE UPDATE ON items FROM $ROLE; GRANT UPDATE (name) ON items TO $ROLE", `GRANT UPDATE ON "public"."items" TO "$ROLE"`},
 			{"ALTER TABLE items ADD n serial", `GRANT USAGE ON SEQUENCE items_n_seq TO "$ROLE"`},
-			{
-				"REVOKE ALL ON FUNCTION pg_replication_origin_session_reset FROM $ROLE",
-				`GRANT EXECUTE ON FUNCTION pg_replication_origin_create(text), pg_replication_origin_session_setup(text), pg_replication_origin_session_reset() TO "$ROLE"`,
-			},
 		} {
 			f.exec(c.damage)
 			if err := check(); err == nil || !strings.Contains(err.Error(), strings.ReplaceAll(c.fix, "$ROLE", f.db.Name)) {

@@ -35,6 +35,7 @@ type connection struct {
 	options Options
 	config  *pgconn.Config // without the password
 	pool    *pgxpool.Pool
+	slot    *slot // unused in ModePoll
 	limiter *rate.Limiter
 	offset  atomic.Pointer[time.Duration] // how far the server's clock is ahead
 
@@ -78,13 +79,14 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if env.RatePerSecond > 0 {
 		c.limiter.SetLimit(rate.Limit(env.RatePerSecond))
 	}
+	c.slot = newSlot(c)
 	c.closed, c.cancel = context.WithCancel(context.Background())
 	return c, nil
 }
 
 // Object implements connectors.Connection.
 func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, error) {
-	scope, err := parseScope(c.env.Name, c.config.Database, cfg)
+	scope, err := parseScope(c.env.Name, cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -92,29 +94,29 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	if c.options.Mode == ModePoll {
 		return &polledTable{t}, nil
 	}
-	return &logicalTable{table: t, signal: make(chan struct{}, 1)}, nil
+	logical := &logicalTable{table: t, object: cfg.Name, signal: make(chan struct{}, 1)}
+	c.slot.claim(logical)
+	return logical, nil
 }
 
-// Close implements connectors.Connection. Replication slots stay on the server.
+// Close implements connectors.Connection. The replication slot stays on the server.
 func (c *connection) Close() error {
 	c.mu.Lock()
 	c.cancel()
 	c.mu.Unlock()
+	c.slot.feed.Close()
 	c.goroutines.Wait()
 	c.pool.Close()
 	return nil
 }
 
-// spawn runs f in a goroutine that Close waits for. It reports false if the
-// connection is already closed.
-func (c *connection) spawn(f func(closed context.Context)) bool {
+// spawn runs f in a goroutine that Close waits for, unless the connection is already closed.
+func (c *connection) spawn(f func(closed context.Context)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closed.Err() != nil {
-		return false
+	if c.closed.Err() == nil {
+		c.goroutines.Go(func() { f(c.closed) })
 	}
-	c.goroutines.Go(func() { f(c.closed) })
-	return true
 }
 
 // session calls f with a pooled session and a context limited by Env.Timeout.

@@ -11,7 +11,7 @@ import (
 )
 
 // createCorrelationsSQL creates the table that sqlkit.LastTransactionKey describes. All synced tables
-// share it. The owner is the name of the replication slot (Scope.Slot), which is set in polling mode too.
+// share it.
 // Correlations are random, and for those a hash index is smaller and faster than a B-tree.
 const createCorrelationsSQL = `
 SELECT pg_advisory_xact_lock(hashtextextended('entente correlations', 0));
@@ -40,7 +40,7 @@ func (t *table) errNoSchema() error {
 // lockSQL returns the statement that takes the advisory lock which every write transaction of this
 // object holds.
 func (t *table) lockSQL() string {
-	return "SELECT pg_advisory_xact_lock(hashtextextended('" + t.scope.Slot + "', 0))"
+	return "SELECT pg_advisory_xact_lock(hashtextextended('" + t.owner + "', 0))"
 }
 
 // Correlated uses OFFSET 0 to keep the planner from merging the subquery into a join, so that each

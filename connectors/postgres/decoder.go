@@ -11,45 +11,63 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 
-// position is a place in a table's change stream. It follows all transactions
-// whose commit record starts before LSN, and the first N changes of the one whose
-// commit record starts at LSN. A large transaction can thus span pages.
+// position is a place in the WAL. It follows all transactions whose commit record starts before LSN, and the first
+// N steps of the one whose commit record starts at LSN. Each published row takes two steps, one for its old key and
+// one for its new key. A large transaction can thus span pages.
 type position struct {
 	LSN pglogrepl.LSN `json:"lsn"`
 	N   int           `json:"n,omitempty"`
 }
 
-func (p position) before(q position) bool { return p.LSN < q.LSN || p.LSN == q.LSN && p.N < q.N }
+// Before implements sqlkit.LogPosition.
+func (p position) Before(q position) bool { return p.LSN < q.LSN || p.LSN == q.LSN && p.N < q.N }
 
 // change is one row change in the WAL.
 type change struct {
 	sqlkit.Change
-	position position // just after this change
-	xid      uint32
+	xid uint32
 	// gap is set in place of Key if the WAL does not identify the changed rows. It holds the
 	// reason.
 	gap string
 }
 
-// decoder turns pgoutput messages into the changes of one table and its child tables. See
-// https://www.postgresql.org/docs/17/protocol-logicalrep-message-formats.html.
-type decoder struct {
+// decodedTable is a synced table, as the decoder needs it.
+type decodedTable struct {
 	layout *layout
-	// skipOrigin reports whether to leave out the transactions of an origin.
-	skipOrigin func(name string) bool
 	// redefined is called when the table's columns may have changed.
 	redefined func()
+}
+
+// decoded is a change of decoder.tables[table].
+type decoded struct {
+	change
+	table    int
+	position position // just after the change
+}
+
+// target is a synced table whose records include the rows of a relation.
+type target struct {
+	table int
+	// keyIndexes locates the columns with the record's key in a tuple. It is nil if the replica identity does
+	// not cover them.
+	keyIndexes []int
+}
+
+// decoder turns pgoutput messages into the changes of tables and their child tables. See
+// https://www.postgresql.org/docs/17/protocol-logicalrep-message-formats.html.
+type decoder struct {
+	tables []decodedTable
+	// skipOrigins leaves out the transactions that have a replication origin.
+	skipOrigins bool
 
 	position position
 	begin    *pglogrepl.BeginMessage // of the current transaction, or nil
 	skipping bool
-	// keyIndexes locates the columns with the record's key in the tuples of each table. An entry is nil
-	// if the replica identity does not cover them.
-	keyIndexes map[uint32][]int
+	targets  map[uint32][]target // by relation
 
 	// These buffers are reused for each message.
 	before, after tuple
-	changes       []change
+	changes       []decoded
 }
 
 // tuple holds the columns of a row. It refers to the bytes of its message.
@@ -68,17 +86,18 @@ func (d *decoder) advance(lsn pglogrepl.LSN) {
 }
 
 // decode returns the changes in one message. They are valid until the next call.
-func (d *decoder) decode(data []byte) (changes []change, err error) {
+func (d *decoder) decode(data []byte) (changes []decoded, err error) {
 	defer func() {
 		if recover() != nil { // neither pglogrepl nor decodeRow checks all lengths
 			err = sqlkit.Problem(connectors.ClassMalformed, "", "the server sent a truncated replication message")
 		}
 	}()
+	d.changes = d.changes[:0]
 	if kind := pglogrepl.MessageType(data[0]); kind == pglogrepl.MessageTypeInsert || kind == pglogrepl.MessageTypeUpdate || kind == pglogrepl.MessageTypeDelete {
-		if d.skipping {
-			return nil, nil
+		if !d.skipping {
+			d.decodeRow(kind, slices.Clip(data[1:]))
 		}
-		return d.decodeRow(kind, slices.Clip(data[1:])), nil
+		return d.changes, nil
 	}
 	message, err := pglogrepl.Parse(data)
 	if err != nil {
@@ -88,26 +107,38 @@ func (d *decoder) decode(data []byte) (changes []change, err error) {
 	case *pglogrepl.BeginMessage:
 		d.begin, d.skipping, d.position = m, false, position{LSN: m.FinalLSN}
 	case *pglogrepl.OriginMessage:
-		d.skipping = d.skipOrigin(m.Name)
+		d.skipping = d.skipOrigins
 	case *pglogrepl.CommitMessage:
 		d.begin = nil
 		d.advance(m.TransactionEndLSN)
 	case *pglogrepl.RelationMessage:
-		if key := d.layout.recordKey(m.RelationID); key != nil {
-			d.keyIndexes[m.RelationID] = keyIndexes(key, m)
-			d.redefined()
-		}
+		d.define(m)
 	case *pglogrepl.TruncateMessage:
-		if slices.ContainsFunc(m.RelationIDs, func(oid uint32) bool { return d.layout.recordKey(oid) != nil }) {
-			return d.assignPositions(change{gap: "the table was truncated"}), nil
+		d.position.N += 2
+		for i, t := range d.tables {
+			if slices.ContainsFunc(m.RelationIDs, func(oid uint32) bool { return t.layout.recordKey(oid) != nil }) {
+				d.add(i, d.position.N, change{gap: "the table was truncated"})
+			}
 		}
 	}
-	return nil, nil
+	return d.changes, nil
+}
+
+// define sets the targets of a relation.
+func (d *decoder) define(m *pglogrepl.RelationMessage) {
+	var targets []target
+	for i, t := range d.tables {
+		if key := t.layout.recordKey(m.RelationID); key != nil {
+			targets = append(targets, target{i, keyIndexes(key, m)})
+			t.redefined()
+		}
+	}
+	d.targets[m.RelationID] = targets
 }
 
 // decodeRow decodes the body of an Insert, Update or Delete message. pglogrepl would copy every column,
 // although only the key is needed.
-func (d *decoder) decodeRow(kind pglogrepl.MessageType, data []byte) []change {
+func (d *decoder) decodeRow(kind pglogrepl.MessageType, data []byte) {
 	relation, data := binary.BigEndian.Uint32(data), data[4:]
 	var before, after tuple
 	if data[0] != 'N' { // the old key or the old row
@@ -118,7 +149,10 @@ func (d *decoder) decodeRow(kind pglogrepl.MessageType, data []byte) []change {
 		d.after, _ = appendTuple(d.after[:0], data[1:])
 		after = d.after
 	}
-	return d.rowChanges(relation, before, after)
+	d.position.N += 2
+	for _, to := range d.targets[relation] {
+		d.addRow(to, relation, before, after)
+	}
 }
 
 // appendTuple appends the columns of the TupleData at the start of data, and returns the rest of data.
@@ -147,30 +181,25 @@ func keyIndexes(columns []*sqlkit.Column, m *pglogrepl.RelationMessage) []int {
 	return indexes
 }
 
-// rowChanges returns the changes for a row's old and new tuple, either of which
-// may be nil. An update of the key deletes the old key.
-func (d *decoder) rowChanges(relation uint32, before, after tuple) []change {
-	indexes, synced := d.keyIndexes[relation]
-	if !synced {
-		return nil
-	}
-	child := relation != d.layout.oid
+// addRow adds the changes for a row's old and new tuple, either of which may be nil. An update of the key deletes
+// the old key.
+func (d *decoder) addRow(to target, relation uint32, before, after tuple) {
+	l, indexes := d.tables[to.table].layout, to.keyIndexes
+	child := relation != l.oid
 	if child && indexes != nil { // a child row may have no parent
 		before, after = unlessNull(before, indexes[0]), unlessNull(after, indexes[0])
 	}
 	oldKey, newKey := tupleKey(indexes, before, nil), tupleKey(indexes, after, before)
 	if before != nil && oldKey == "" || after != nil && newKey == "" {
-		return d.assignPositions(change{gap: fmt.Sprintf("a change in the WAL lacks the key (%s); the replica identity changed", d.layout.KeyList())})
+		d.add(to.table, d.position.N, change{gap: fmt.Sprintf("a change in the WAL lacks the key (%s); the replica identity changed", l.KeyList())})
+		return
 	}
-	changes := d.changes[:0]
 	if before != nil && oldKey != newKey {
-		changes = append(changes, change{Change: sqlkit.Change{Key: oldKey, Deleted: !child, Child: child}})
+		d.add(to.table, d.position.N-1, change{Change: sqlkit.Change{Key: oldKey, Deleted: !child, Child: child}})
 	}
 	if after != nil {
-		changes = append(changes, change{Change: sqlkit.Change{Key: newKey, Child: child}})
+		d.add(to.table, d.position.N, change{Change: sqlkit.Change{Key: newKey, Child: child}})
 	}
-	d.changes = changes
-	return d.assignPositions(changes...)
 }
 
 // unlessNull returns t, or nil if the column at index is NULL.
@@ -201,11 +230,8 @@ func tupleKey(indexes []int, t, old tuple) connectors.Key {
 	return sqlkit.JoinKey(parts)
 }
 
-// assignPositions gives changes the next positions in the current transaction.
-func (d *decoder) assignPositions(changes ...change) []change {
-	for i := range changes {
-		d.position.N++
-		changes[i].position, changes[i].xid, changes[i].At = d.position, d.begin.Xid, d.begin.CommitTime.UTC()
-	}
-	return changes
+// add adds a change that ends at a step of the current transaction.
+func (d *decoder) add(table, step int, c change) {
+	c.xid, c.At = d.begin.Xid, d.begin.CommitTime.UTC()
+	d.changes = append(d.changes, decoded{c, table, position{LSN: d.position.LSN, N: step}})
 }

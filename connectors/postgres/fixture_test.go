@@ -82,7 +82,7 @@ func newFixture(t *testing.T, version int, schema string) *fixture {
 	t.Helper()
 	db, err := server(t, version).NewDatabase(t.Context(), schema, "items")
 	must(t, err)
-	f := &fixture{T: t, version: version, db: db, env: db.Env(), scope: postgres.Scope{Table: "public.items", Slot: db.Name}}
+	f := &fixture{T: t, version: version, db: db, env: db.Env(), scope: postgres.Scope{Table: "public.items"}}
 	f.env.State = &connectors.MemoryState{}
 	t.Cleanup(func() {
 		_ = f.conn.Close()

@@ -11,18 +11,8 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 
-// originFunctions are the functions that a write calls in logical mode.
-var originFunctions = []string{
-	"pg_replication_origin_create(text)", "pg_replication_origin_session_setup(text)", "pg_replication_origin_session_reset()",
-}
-
-func (t *table) errNoOriginGrant() error {
-	return sqlkit.Misconfigured("the role cannot mark its writes with a replication origin; run as a superuser: GRANT EXECUTE ON FUNCTION %s TO %s",
-		strings.Join(originFunctions, ", "), t.role())
-}
-
 // writeGrantsSQL returns the missing privileges on the table, the sequences of column
-// defaults that the role cannot use, and whether it has the schema and the functions.
+// defaults that the role cannot use, and whether it has the schema.
 const writeGrantsSQL = `
 SELECT ARRAY(SELECT p FROM unnest('{INSERT,UPDATE}'::text[]) p WHERE EXISTS (SELECT FROM pg_attribute
 			WHERE attrelid = $1 AND attname = ANY ($2::text[]) AND NOT has_column_privilege(attrelid, attnum, p))
@@ -31,8 +21,7 @@ SELECT ARRAY(SELECT p FROM unnest('{INSERT,UPDATE}'::text[]) p WHERE EXISTS (SEL
 		JOIN pg_depend ON classid = 'pg_attrdef'::regclass AND objid = d.oid AND refclassid = 'pg_class'::regclass
 		JOIN pg_class s ON s.oid = refobjid
 		WHERE adrelid = $1 AND CASE relkind WHEN 'S' THEN NOT has_sequence_privilege(s.oid, 'USAGE, UPDATE') END),
-	(SELECT has_schema_privilege(oid, $5) FROM pg_namespace WHERE nspname = $4),
-	(SELECT bool_and(has_function_privilege(to_regprocedure(f), 'EXECUTE')) FROM unnest($6::text[]) f)`
+	(SELECT has_schema_privilege(oid, $5) FROM pg_namespace WHERE nspname = $4)`
 
 // CheckWrites implements connectors.WriteChecker. It reports all missing grants, each
 // with the statement that adds it.
@@ -59,7 +48,7 @@ func (t *table) checkGrants(ctx context.Context, l *layout, fields []string, del
 		onSchema = "USAGE"
 	}
 	rows, err := t.conn.query(ctx, writeGrantsSQL, l.oidText(), textArray(fields), strconv.FormatBool(deletes),
-		t.conn.options.Schema, onSchema, textArray(originFunctions))
+		t.conn.options.Schema, onSchema)
 	if err != nil {
 		return err
 	}
@@ -74,9 +63,6 @@ func (t *table) checkGrants(ctx context.Context, l *layout, fields []string, del
 	}
 	if t.field == "" && !rows[0].bool(2) {
 		problems = append(problems, t.errNoSchema())
-	}
-	if t.field == "" && t.logical() && !rows[0].bool(3) {
-		problems = append(problems, t.errNoOriginGrant())
 	}
 	return sqlkit.JoinProblems(classify, problems)
 }

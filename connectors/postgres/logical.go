@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -16,17 +15,67 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 
-// catchUpTimeout limits how long Changes waits for the server to decode its WAL.
-const catchUpTimeout = time.Second
+// maxEchoes limits the memory of echoes. Beyond it, the agent's own writes are listed, which is harmless.
+const maxEchoes = 40 * sqlkit.BatchSize
 
 // logicalTable finds changes by logical replication. The WAL supplies only keys.
 type logicalTable struct {
 	*table
-	signal  chan struct{} // wakes Watch
-	guard   sync.Once
-	stream  atomic.Pointer[stream] // opened by Changes
-	checked atomic.Pointer[layout] // the layout with which the publication was last checked
+	object string        // ObjectConfig.Name
+	signal chan struct{} // wakes Watch
+	echoes echoes
+
+	mu           sync.Mutex // held during Changes
+	subscription *subscription
+	checked      *layout // the layout with which the publication was last checked
 }
+
+// echoes has the transaction of each row version that a write has returned, until the stream reports it. The agent
+// knows that version. Other rows that the same transaction changed, by a trigger or a cascade, are listed.
+type echoes struct {
+	mu   sync.Mutex
+	xids map[connectors.Key]uint32
+}
+
+// Write implements connectors.Sink.
+func (t *logicalTable) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
+	results := t.table.Write(ctx, ws)
+	if len(t.children) > 0 { // the revision is not a transaction id
+		return results
+	}
+	e := &t.echoes
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.xids == nil || len(e.xids) > maxEchoes {
+		e.xids = map[connectors.Key]uint32{}
+	}
+	for i := range results {
+		if r := results[i].Record; r != nil && results[i].Err == nil {
+			xmin, _, _ := strings.Cut(r.Revision, ".")
+			e.xids[r.Key] = uint32(parseUint([]byte(xmin))) //nolint:gosec // an xid has 32 bits
+		}
+	}
+	return results
+}
+
+// remove returns changes without the echoes and gaps.
+func (e *echoes) remove(changes []loggedChange) []change {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	var rest []change
+	for i := range changes {
+		switch c := changes[i].Change; {
+		case c.gap != "":
+		case !c.Deleted && e.xids[c.Key] == c.xid:
+			delete(e.xids, c.Key)
+		default:
+			rest = append(rest, c)
+		}
+	}
+	return rest
+}
+
+func (t *logicalTable) notify() { sqlkit.Signal(t.signal) }
 
 // logicalPosition is the cursor of a logicalTable.
 type logicalPosition struct {
@@ -43,7 +92,9 @@ type logicalPosition struct {
 
 // Changes implements connectors.Source.
 func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
-	t.guard.Do(func() { t.conn.spawn(t.guardSlot) })
+	t.conn.slot.startGuard()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	at, err := cursor.Decode[logicalPosition](t.conn.env.Name, sqlkit.CursorVersion, q.Cursor)
 	if err != nil {
 		return connectors.Page{}, err
@@ -57,7 +108,7 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 	if at.Scanning {
 		page, err = t.ScanFrom(ctx, q, &at.ScanPosition)
 		if !page.More {
-			at.Scanning, at.After, page.More = false, "", true
+			at.Scanning, at.After, page.More, page.UnlistedDeletes = false, "", true, true
 		}
 	} else {
 		page, at.position, err = t.follow(ctx, q, at)
@@ -75,9 +126,8 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 // restart returns the position at which all rows are listed. The slot exists
 // before the first row is read, so no change falls in between.
 func (t *logicalTable) restart(ctx context.Context, sel connectors.Selection) (at logicalPosition, err error) {
-	t.closeStream()
-	t.Layouts.Invalidate()
-	l, err := t.Layout(ctx, nil)
+	t.subscription.Close()
+	l, err := t.Reload(ctx)
 	if err != nil {
 		return at, err
 	}
@@ -87,7 +137,8 @@ func (t *logicalTable) restart(ctx context.Context, sel connectors.Selection) (a
 	if at.Publication, err = t.checkPublication(ctx, l); err != nil {
 		return at, err
 	}
-	if at.LSN, err = t.ensureSlot(ctx); err != nil {
+	t.conn.slot.claim(t)
+	if at.LSN, err = t.conn.slot.ensure(ctx); err != nil {
 		return at, err
 	}
 	rows, err := t.conn.query(ctx, "SELECT pg_current_wal_lsn()")
@@ -98,100 +149,69 @@ func (t *logicalTable) restart(ctx context.Context, sel connectors.Selection) (a
 	return at, nil
 }
 
-func (t *logicalTable) closeStream() {
-	if s := t.stream.Swap(nil); s != nil {
-		s.stop(nil)
-	}
-}
-
 // follow lists the next changes in the stream and returns the position after them.
 func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logicalPosition) (page connectors.Page, next position, err error) {
-	s, err := t.streamAt(ctx, at, q.Select)
-	if err != nil {
+	if err := t.subscribe(ctx, at, q.Select); err != nil {
 		return page, next, err
 	}
 	now, err := t.takeSnapshot(ctx)
 	if err != nil {
 		return page, next, err
 	}
-	if err := s.await(ctx, now.flushed, catchUpTimeout); err != nil {
-		return page, next, t.streamFailed(ctx, err)
+	logged, next, more, err := t.subscription.Next(ctx, position{LSN: now.flushed}, sqlkit.PageLimit(q))
+	if err != nil {
+		return page, next, err
 	}
-	changes, next, more := s.peek(sqlkit.PageLimit(q))
-	gap := slices.IndexFunc(changes, func(c change) bool { return c.gap != "" && c.position.LSN >= at.Scanned })
+	gap := slices.IndexFunc(logged, func(c loggedChange) bool { return c.Change.gap != "" && c.Position.LSN >= at.Scanned })
 	if gap > 0 { // list the changes before the gap first; the next call expires the cursor
-		changes, next, more = changes[:gap], changes[gap-1].position, true
+		logged, next, more = logged[:gap], logged[gap-1].Position, true
 	}
-	if err := t.awaitVisible(ctx, changes, now); err != nil {
+	if err := t.awaitVisible(ctx, logged, now); err != nil {
 		return page, next, err
 	}
 	if gap == 0 {
-		return page, next, sqlkit.ErrExpired(changes[0].gap)
+		return page, next, sqlkit.ErrExpired(logged[0].Change.gap)
 	}
-	page.Items, err = t.items(ctx, q, changes)
-	page.More = more || next.LSN < now.flushed && at.before(next)
+	page.Items, err = t.items(ctx, q, t.echoes.remove(logged))
+	page.More = more
 	return page, next, err
 }
 
-// streamAt returns a stream that continues at a cursor's position.
-func (t *logicalTable) streamAt(ctx context.Context, at logicalPosition, sel connectors.Selection) (*stream, error) {
+// subscribe makes t.subscription continue at a cursor's position.
+func (t *logicalTable) subscribe(ctx context.Context, at logicalPosition, sel connectors.Selection) error {
 	l, err := t.Layout(ctx, nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if l.ListingID(sel) != at.Table {
-		return nil, sqlkit.ErrTableChanged()
+		return sqlkit.ErrTableChanged()
 	}
 	// The stream does not report that a table left the publication, so that is checked whenever the
 	// layout was reloaded.
-	if t.checked.Load() != l {
+	if t.checked != l {
 		publication, err := t.checkPublication(ctx, l)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if publication != at.Publication {
-			return nil, sqlkit.ErrExpired("the table left the publication and was added again")
+			return sqlkit.ErrExpired("the table left the publication and was added again")
 		}
-		t.checked.Store(l)
+		t.checked = l
 	}
-	if s := t.stream.Load(); s != nil && s.ended.Err() == nil && s.seek(at.position) {
-		return s, nil
+	if t.subscription.Seek(at.position) {
+		return nil
 	}
-
-	t.closeStream()
-	slot, err := t.releaseSlot(ctx)
-	switch {
-	case err != nil:
-		return nil, err
-	case !slot.exists:
-		return nil, sqlkit.ErrExpired("replication slot " + t.scope.Slot + " no longer exists")
-	case slot.lost:
-		return nil, sqlkit.ErrExpired("the server invalidated replication slot " + t.scope.Slot)
-	case slot.confirmed > at.LSN:
-		// The server would silently start at its own position.
-		return nil, sqlkit.ErrExpired("replication slot " + t.scope.Slot + " is ahead of the cursor")
-	case slot.walEnd < at.LSN:
-		return nil, sqlkit.ErrExpired("the cursor is ahead of the WAL; the server was restored")
-	}
-	s, err := t.openStream(ctx, l, at.position, slot.confirmed)
+	t.subscription.Close()
+	slot := t.conn.slot
+	state, err := slot.state(ctx)
 	if err != nil {
-		return nil, err
-	}
-	t.stream.Store(s)
-	return s, nil
-}
-
-// streamFailed returns the error for a stream that ended with err.
-func (t *logicalTable) streamFailed(ctx context.Context, err error) error {
-	if serverError(err).Code != codeUndefinedObject {
 		return err
 	}
-	// The publication did not exist at this point of the WAL. The server fails
-	// there on every attempt, even after the publication was created again.
-	if err := t.dropSlot(ctx); err != nil {
+	if err := slot.checkPosition(state, at.position); err != nil {
 		return err
 	}
-	return sqlkit.ErrExpired("the publication was dropped")
+	t.subscription = slot.feed.Subscribe(decodedTable{l, t.Layouts.Invalidate}, at.position, t.notify)
+	return nil
 }
 
 // snapshot is the progress of the server at one moment.
@@ -216,15 +236,15 @@ func (t *logicalTable) takeSnapshot(ctx context.Context) (snapshot, error) {
 
 // hides reports whether queries did not see c yet. Transaction ids wrap around, and one from the WAL is
 // less than 2^31 old.
-func (s *snapshot) hides(c change) bool {
-	return c.xid-s.xmax < 1<<31 || slices.Contains(s.running, c.xid)
+func (s *snapshot) hides(c loggedChange) bool {
+	return c.Change.xid-s.xmax < 1<<31 || slices.Contains(s.running, c.Change.xid)
 }
 
 // awaitVisible waits until queries see the transactions of changes. The server
 // streams a commit as soon as it is in the WAL, which is earlier: by microseconds,
 // or by the wait for a synchronous standby. A read in between would return the
 // old row, and the edit would be lost. last is any earlier snapshot.
-func (t *logicalTable) awaitVisible(ctx context.Context, changes []change, last snapshot) (err error) {
+func (t *logicalTable) awaitVisible(ctx context.Context, changes []loggedChange, last snapshot) (err error) {
 	deadline := time.Now().Add(t.conn.env.Timeout)
 	for delay := time.Duration(0); slices.ContainsFunc(changes, last.hides); delay = min(2*delay+time.Millisecond, 200*time.Millisecond) {
 		if time.Now().After(deadline) {
@@ -244,9 +264,7 @@ func (t *logicalTable) awaitVisible(ctx context.Context, changes []change, last 
 func (t *logicalTable) items(ctx context.Context, q connectors.Query, changes []change) ([]connectors.Item, error) {
 	list := make([]sqlkit.Change, 0, len(changes))
 	for _, c := range changes {
-		if c.gap == "" {
-			list = append(list, c.Change)
-		}
+		list = append(list, c.Change)
 	}
 	items, deleted, err := sqlkit.ListChanges(q, list, func(keys []connectors.Key) (sqlkit.Records, error) {
 		found, err := t.ReadKeys(ctx, keys, sqlkit.Selection(q))
@@ -265,28 +283,17 @@ func (t *logicalTable) items(ctx context.Context, q connectors.Query, changes []
 }
 
 // Ack implements connectors.Acker. It is the only call that advances the slot.
-// Without an open stream it does nothing, and a later call catches up.
 func (t *logicalTable) Ack(_ context.Context, c connectors.Cursor) error {
 	at, err := cursor.Decode[logicalPosition](t.conn.env.Name, sqlkit.CursorVersion, c)
 	if err != nil {
 		return err
 	}
-	if s := t.stream.Load(); s != nil && !at.Scanning {
-		s.ack(at.LSN)
-	}
+	t.conn.slot.ack(t, at.LSN)
 	return nil
 }
 
-// Watch implements connectors.Watcher. Signals come from the stream that Changes
-// opens.
+// Watch implements connectors.Watcher. Signals come from the subscription that Changes makes.
 func (t *logicalTable) Watch(ctx context.Context, notify func()) error {
-	t.guard.Do(func() { t.conn.spawn(t.guardSlot) })
-	for {
-		select {
-		case <-t.signal:
-			notify()
-		case <-ctx.Done():
-			return t.Fail("watch", ctx.Err())
-		}
-	}
+	t.conn.slot.startGuard()
+	return t.Fail("watch", sqlkit.Watch(ctx, t.signal, notify))
 }

@@ -12,7 +12,7 @@ import (
 // polledTable finds changes by comparing each row's xmin with a horizon: the
 // oldest transaction that was running when the previous pass began. Unlike a
 // timestamp column, that cannot miss a transaction that commits late. A pass reads
-// the whole table on the server and does not see deletes.
+// the whole table on the server, and leaves deletes to Absent.
 type polledTable struct{ *table }
 
 // pollPosition is the cursor of a polledTable. Horizons are 64-bit transaction ids.
@@ -63,7 +63,7 @@ func (t *polledTable) poll(ctx context.Context, q connectors.Query, at pollPosit
 		return connectors.Page{}, err
 	}
 	if !page.More {
-		at.After, at.Since, at.Next = "", at.Next, 0
+		at.After, at.Since, at.Next, page.UnlistedDeletes = "", at.Next, 0, true
 	}
 	page.Next = cursor.Encode(sqlkit.CursorVersion, at)
 	return page, nil

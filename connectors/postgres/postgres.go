@@ -3,7 +3,7 @@
 //
 // An object is one table. A record is a row, its key is the text of the key
 // columns, and its revision is derived from xmin, the transaction that wrote the
-// row. Changes come from a logical replication slot per object, or from polling
+// row. Changes come from a logical replication slot per connection, or from polling
 // xmin. In both modes records are read from the table and never from the WAL, so
 // they are current and include TOAST values that an update did not touch.
 //
@@ -35,12 +35,13 @@ const (
 
 // Options are the settings of a connection.
 type Options struct {
-	Mode           string `yaml:"mode" enum:"logical,poll" doc:"how changes are read: logical replication, or polling, which needs no replication rights but cannot see deletes; default logical"`
+	Mode           string `yaml:"mode" enum:"logical,poll" doc:"how changes are read: logical replication, or polling, which needs no replication rights but reads every table at every poll; default logical"`
 	Publication    string `yaml:"publication" doc:"publication that contains the synced tables; default entente"`
+	Slot           string `yaml:"slot" setup:"file" doc:"name of the replication slot, which all tables share; by default derived from the database, the agent and the connection"`
 	Schema         string `yaml:"schema" doc:"schema in which the connector keeps its correlations table; default entente"`
-	SkipOrigins    string `yaml:"skip_origins" enum:"own,all" doc:"which replicated writes are not synced: only the binding's own, or all that have a replication origin, such as those of a subscription; default own"`
-	MaxWALMB       int    `yaml:"max_wal_mb" doc:"megabytes of WAL that a slot may retain before the agent drops it and lists the table again; default 10240"`
-	MaxConnections int    `yaml:"max_connections" doc:"most connections for queries, in addition to one replication connection per table; default 4"`
+	SkipOrigins    string `yaml:"skip_origins" enum:"own,all" doc:"which writes are not synced: only the binding's own, or also all that have a replication origin, such as those of a subscription; default own"`
+	MaxWALMB       int    `yaml:"max_wal_mb" doc:"megabytes of WAL that the slot may retain before the agent drops it and lists the tables again; default 10240"`
+	MaxConnections int    `yaml:"max_connections" doc:"most connections for queries, in addition to one replication connection; default 4"`
 }
 
 // Scope selects a table and its rows.
@@ -53,7 +54,6 @@ type Scope struct {
 	NoRefs     []string                     `yaml:"no_refs" doc:"foreign key columns that are synced as their values and not as references"`
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
 	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was truncated or rebuilt, so changed rows open no holds"`
-	Slot       string                       `yaml:"slot" setup:"file" doc:"name of the replication slot and origin; by default derived from the database, table and system name"`
 }
 
 // Spec returns the description of the connector.
@@ -85,6 +85,8 @@ func parseOptions(env connectors.Env) (Options, error) {
 		return o, connectors.BadSetting(env.Name, "options.mode", "unknown mode %q; use logical or poll", o.Mode)
 	case o.SkipOrigins != SkipOwn && o.SkipOrigins != SkipAll:
 		return o, connectors.BadSetting(env.Name, "options.skip_origins", "unknown value %q; use own or all", o.SkipOrigins)
+	case o.Slot != "" && !validSlot.MatchString(o.Slot):
+		return o, connectors.BadSetting(env.Name, "options.slot", "use at most 63 lower-case letters, digits and underscores")
 	case o.MaxWALMB < 0:
 		return o, connectors.BadSetting(env.Name, "options.max_wal_mb", "must be positive")
 	case o.MaxConnections < 2 || o.MaxConnections > 1000:
@@ -96,17 +98,12 @@ func parseOptions(env connectors.Env) (Options, error) {
 // validSlot matches the names that PostgreSQL allows for replication slots.
 var validSlot = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
 
-// parseScope validates the scope of cfg, qualifies its table and names its slot.
-func parseScope(system, database string, cfg connectors.ObjectConfig) (Scope, error) {
+// parseScope validates the scope of cfg and qualifies its table.
+func parseScope(system string, cfg connectors.ObjectConfig) (Scope, error) {
 	s := connectors.Settings[Scope](cfg.Scope)
 	s.Table = qualify(s.Table)
-	s.Slot = cmp.Or(s.Slot, defaultSlot(database, s.Table, cfg.Name))
-	schema, name, _ := strings.Cut(s.Table, ".")
-	switch {
-	case schema == "" || name == "" || strings.ContainsAny(s.Table, "\"\x00"):
+	if schema, name, _ := strings.Cut(s.Table, "."); schema == "" || name == "" || strings.ContainsAny(s.Table, "\"\x00") {
 		return s, connectors.BadSetting(system, "scope.table", "name a table as schema.name, without quotes")
-	case !validSlot.MatchString(s.Slot):
-		return s, connectors.BadSetting(system, "scope.slot", "use at most 63 lower-case letters, digits and underscores")
 	}
 	return s, sqlkit.ValidateScope(system, cfg.Type, s.Filter, s.Key, s.Children)
 }
@@ -119,13 +116,13 @@ func qualify(table string) string {
 	return "public." + table
 }
 
-// defaultSlot returns a readable slot name that is unique within a server.
-func defaultSlot(database, table, object string) string {
+// uniqueName returns a valid slot name that shows name, and differs for each context.
+func uniqueName(name string, context ...string) string {
 	readable := strings.Map(func(r rune) rune {
 		if 'a' <= r && r <= 'z' || '0' <= r && r <= '9' {
 			return r
 		}
 		return '_'
-	}, strings.ToLower(object))
-	return fmt.Sprintf("entente_%.40s_%s", readable, sqlkit.Digest(database, table, object))
+	}, strings.ToLower(name))
+	return fmt.Sprintf("entente_%.40s_%s", readable, sqlkit.Digest(append(context, name)...))
 }

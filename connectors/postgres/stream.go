@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -20,108 +20,117 @@ import (
 )
 
 const (
-	// maxBuffered limits the changes that a stream holds in memory.
-	maxBuffered = 20 * sqlkit.BatchSize
 	// streamTimeout is how long either end of a stream waits for the other.
 	streamTimeout     = time.Minute
 	heartbeatInterval = 5 * time.Second
 )
 
-// errStreamIdle ends a stream whose buffer stayed full, as when syncing is paused.
-var errStreamIdle = errors.New("the replication stream was closed because it was not read")
+type (
+	feedStream   = sqlkit.Stream[position, decodedTable, change]
+	subscription = sqlkit.Subscription[position, decodedTable, change]
+	loggedChange = sqlkit.Logged[position, change]
+)
 
-// stream reads a replication slot in the background and buffers the changes of
-// one table. See https://www.postgresql.org/docs/17/protocol-replication.html.
+// stream is the replication connection. See https://www.postgresql.org/docs/17/protocol-replication.html.
 type stream struct {
 	conn     net.Conn
 	frontend *pgproto3.Frontend
-	notify   func()        // called when the buffer has a whole transaction or a whole page
-	progress chan struct{} // signaled when the buffer grows or end advances
-	drained  chan struct{} // signaled when the buffer shrinks
-	ended    context.Context
 	stop     context.CancelCauseFunc
 
-	mu          sync.Mutex
-	start       position // the buffer holds all changes after start, up to end
-	end         position
-	changes     []change
-	acked       pglogrepl.LSN
-	unannounced int // changes since notify was last called
+	mu       sync.Mutex
+	received pglogrepl.LSN
+	acked    pglogrepl.LSN
 }
 
-// openStream starts to read the table's slot at from. confirmed is the slot's position.
-func (t *logicalTable) openStream(ctx context.Context, l *layout, from position, confirmed pglogrepl.LSN) (*stream, error) {
-	ctx, cancel := context.WithTimeout(ctx, t.conn.env.Timeout)
-	defer cancel()
-	config := t.conn.config.Copy()
-	config.Password = t.conn.env.Auth.Secret.Reveal()
-	config.RuntimeParams["replication"] = "database"
-	pg, err := pgconn.ConnectConfig(ctx, config)
+// read passes the slot's changes to out until ctx ends or the stream fails.
+func (s *slot) read(ctx context.Context, out *feedStream) error {
+	st, err := s.openStream(ctx, out)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	hijacked, err := t.startReplication(ctx, pg, l, from.LSN)
-	if err != nil {
-		_ = pg.Close(ctx)
-		return nil, err
+	err = st.run(ctx, out, &decoder{
+		tables: out.Tables, skipOrigins: s.conn.options.SkipOrigins == SkipAll, position: position{LSN: out.From.LSN}, targets: map[uint32][]target{},
+	}, &s.stream)
+	if serverError(err).Code != codeUndefinedObject {
+		return err
 	}
+	// The publication did not exist at this point of the WAL. The server fails
+	// there on every attempt, even after the publication was created again.
+	if err := s.exclusively(ctx, s.drop); err != nil {
+		return err
+	}
+	return sqlkit.ErrExpired("the publication was dropped")
+}
 
-	s := &stream{
-		conn: hijacked.Conn, frontend: hijacked.Frontend, notify: func() { signal(t.signal) },
-		progress: make(chan struct{}, 1), drained: make(chan struct{}, 1), start: from, end: from, acked: confirmed,
-	}
-	s.ended, s.stop = context.WithCancelCause(t.conn.closed)
-	d := &decoder{
-		layout: l, position: position{LSN: from.LSN}, redefined: t.Layouts.Invalidate, keyIndexes: map[uint32][]int{},
-		skipOrigin: func(name string) bool { return name == t.scope.Slot || t.conn.options.SkipOrigins == SkipAll },
-	}
-	if !t.conn.spawn(func(context.Context) { s.run(d) }) {
-		_ = s.conn.Close()
-		return nil, net.ErrClosed
-	}
-	return s, nil
+// openStream starts to read the slot at out.From.
+func (s *slot) openStream(ctx context.Context, out *feedStream) (st *stream, err error) {
+	err = s.exclusively(ctx, func(ctx context.Context) error {
+		state, err := s.release(ctx)
+		if err != nil {
+			return err
+		}
+		if err := s.checkPosition(state, out.From); err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(ctx, s.conn.env.Timeout)
+		defer cancel()
+		config := s.conn.config.Copy()
+		config.Password = s.conn.env.Auth.Secret.Reveal()
+		config.RuntimeParams["replication"] = "database"
+		pg, err := pgconn.ConnectConfig(ctx, config)
+		if err != nil {
+			return err
+		}
+		hijacked, err := s.startReplication(ctx, pg, out.Tables[0].layout, out.From.LSN)
+		if err != nil {
+			_ = pg.Close(ctx)
+			return err
+		}
+		st = &stream{conn: hijacked.Conn, frontend: hijacked.Frontend, received: out.From.LSN, acked: state.confirmed}
+		return nil
+	})
+	return st, err
 }
 
 // startReplication takes the socket from the driver once the stream has started,
 // because the driver cannot send acknowledgments while it waits for a message.
-func (t *logicalTable) startReplication(ctx context.Context, pg *pgconn.PgConn, l *layout, from pglogrepl.LSN) (*pgconn.HijackedConn, error) {
+func (s *slot) startReplication(ctx context.Context, pg *pgconn.PgConn, l *layout, from pglogrepl.LSN) (*pgconn.HijackedConn, error) {
 	if err := pg.Exec(ctx, sessionSettings+fmt.Sprintf("SET wal_sender_timeout = %d", streamTimeout.Milliseconds())).Close(); err != nil {
 		return nil, err
 	}
-	publication := strings.ReplaceAll(quoteIdent(t.conn.options.Publication), "'", "''")
+	publication := strings.ReplaceAll(quoteIdent(s.conn.options.Publication), "'", "''")
 	args := []string{"proto_version '1'", "publication_names '" + publication + "'"}
-	// With origin 'none' the server drops the changes of every origin, not just ours.
-	if t.conn.options.SkipOrigins == SkipAll && l.serverVersion >= 160000 {
+	if s.conn.options.SkipOrigins == SkipAll && l.serverVersion >= 160000 {
 		args = append(args, "origin 'none'")
 	}
 	options := pglogrepl.StartReplicationOptions{Mode: pglogrepl.LogicalReplication, PluginArgs: args}
-	if err := pglogrepl.StartReplication(ctx, pg, quoteIdent(t.scope.Slot), from, options); err != nil {
+	if err := pglogrepl.StartReplication(ctx, pg, quoteIdent(s.name), from, options); err != nil {
 		return nil, err
 	}
 	return pg.Hijack()
 }
 
-// run serves the stream until it ends.
-func (s *stream) run(d *decoder) {
+// run serves the stream until it ends. current refers to s meanwhile.
+func (s *stream) run(ctx context.Context, out *feedStream, d *decoder, current *atomic.Pointer[stream]) error {
+	ctx, s.stop = context.WithCancelCause(ctx)
+	current.Store(s)
+	defer current.Store(nil)
 	var receiver sync.WaitGroup
-	receiver.Go(func() { s.stop(s.receive(d)) })
-	heartbeat := time.NewTicker(heartbeatInterval)
-	defer heartbeat.Stop()
-	for s.ended.Err() == nil {
-		select {
-		case <-heartbeat.C:
-			s.ping(true)
-		case <-s.ended.Done():
-		}
+	receiver.Go(func() { s.stop(s.receive(ctx, out, d)) })
+	out.Connected(func() { s.ping(true) })
+	for sqlkit.Sleep(ctx, heartbeatInterval) == nil {
+		s.ping(true)
 	}
+	s.mu.Lock()
+	s.send(&pgproto3.Terminate{}) // or the server logs an error
+	s.mu.Unlock()
 	_ = s.conn.Close()
 	receiver.Wait()
-	// The next call of Changes reconnects. The delay keeps a failure from spinning.
-	time.AfterFunc(250*time.Millisecond, s.notify)
+	return context.Cause(ctx)
 }
 
 // receive reads messages until an error occurs.
-func (s *stream) receive(d *decoder) error {
+func (s *stream) receive(ctx context.Context, out *feedStream, d *decoder) error {
 	for {
 		if err := s.conn.SetReadDeadline(time.Now().Add(streamTimeout)); err != nil {
 			return err
@@ -132,7 +141,7 @@ func (s *stream) receive(d *decoder) error {
 		}
 		switch m := message.(type) {
 		case *pgproto3.CopyData:
-			if err := s.handle(d, m.Data); err != nil {
+			if err := s.handle(ctx, out, d, m.Data); err != nil {
 				return err
 			}
 		case *pgproto3.ErrorResponse:
@@ -143,17 +152,15 @@ func (s *stream) receive(d *decoder) error {
 	}
 }
 
-func (s *stream) handle(d *decoder, data []byte) error {
+func (s *stream) handle(ctx context.Context, out *feedStream, d *decoder, data []byte) error {
 	if len(data) > 0 && data[0] == pglogrepl.PrimaryKeepaliveMessageByteID {
 		m, err := pglogrepl.ParsePrimaryKeepaliveMessage(data[1:])
 		if err != nil {
 			return err
 		}
-		// This moves the cursor while only other tables change.
+		// This moves the cursors while only other tables change.
 		d.advance(m.ServerWALEnd)
-		if err := s.add(nil, d.position); err != nil {
-			return err
-		}
+		s.advance(out, d)
 		if m.ReplyRequested {
 			s.ping(false)
 		}
@@ -170,107 +177,36 @@ func (s *stream) handle(d *decoder, data []byte) error {
 	if err != nil {
 		return err
 	}
-	return s.add(changes, d.position)
-}
-
-// add buffers changes, advances the end, and waits while the buffer is full.
-func (s *stream) add(changes []change, end position) error {
-	s.mu.Lock()
 	for _, c := range changes {
-		if s.start.before(c.position) {
-			s.changes = append(s.changes, c)
+		if err := out.Add(ctx, c.table, c.position, c.change); err != nil {
+			return err
 		}
 	}
-	if s.end.before(end) {
-		s.end = end
+	s.advance(out, d)
+	return nil
+}
+
+// advance publishes the decoder's position, unless that is within a transaction.
+func (s *stream) advance(out *feedStream, d *decoder) {
+	if d.begin != nil {
+		return
 	}
-	s.unannounced += len(changes)
-	// Within a transaction, the position counts its changes.
-	announce := s.unannounced >= sqlkit.BatchSize || s.unannounced > 0 && end.N == 0
-	if announce {
-		s.unannounced = 0
-	}
-	full := len(s.changes) >= maxBuffered
+	s.mu.Lock()
+	s.received = d.position.LSN
 	s.mu.Unlock()
-	signal(s.progress)
-	if announce {
-		s.notify()
-	}
-	if !full {
-		return nil
-	}
-	select {
-	case <-s.drained:
-		return nil
-	case <-s.ended.Done():
-		return context.Cause(s.ended)
-	case <-time.After(streamTimeout / 2):
-		return errStreamIdle
-	}
+	out.Advance(d.position)
 }
 
-// seek discards the changes up to p. It reports false if changes after p were
-// already discarded.
-func (s *stream) seek(p position) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if p.before(s.start) {
-		return false
-	}
-	for len(s.changes) > 0 && !p.before(s.changes[0].position) {
-		s.changes = s.changes[1:]
-	}
-	s.start = p
-	if s.end.before(p) {
-		s.end = p
-	}
-	if len(s.changes) < maxBuffered {
-		signal(s.drained)
-	}
-	return true
-}
-
-// peek returns up to limit buffered changes, the position after them, and whether
-// more are buffered.
-func (s *stream) peek(limit int) (changes []change, next position, more bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.changes) > limit {
-		return slices.Clone(s.changes[:limit]), s.changes[limit-1].position, true
-	}
-	return slices.Clone(s.changes), s.end, false
-}
-
-// await waits until a change is buffered, the server has sent everything before
-// target, or the timeout passes.
-func (s *stream) await(ctx context.Context, target pglogrepl.LSN, timeout time.Duration) error {
-	deadline := time.After(timeout)
-	for asked := false; ; asked = true {
-		if changes, end, _ := s.peek(1); len(changes) > 0 || end.LSN >= target {
-			return nil
-		}
-		if !asked {
-			s.ping(true)
-		}
-		select {
-		case <-s.progress:
-		case <-deadline:
-			return nil
-		case <-s.ended.Done():
-			return context.Cause(s.ended)
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-}
-
-// ack advances the slot to lsn. It never moves it back, which some server
+// ack advances the slot to lsn, and returns its position. It never moves it back, which some server
 // versions would allow.
-func (s *stream) ack(lsn pglogrepl.LSN) {
+func (s *stream) ack(lsn pglogrepl.LSN) pglogrepl.LSN {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.acked = max(s.acked, lsn)
-	s.writeStatus(s.acked, false)
+	if lsn = min(lsn, s.received); lsn > s.acked {
+		s.acked = lsn
+		s.writeStatus(lsn, false)
+	}
+	return s.acked
 }
 
 // ping reports how much WAL was received, and may ask for the server's position.
@@ -289,27 +225,24 @@ func (s *stream) ping(wantReply bool) {
 func (s *stream) writeStatus(flushed pglogrepl.LSN, wantReply bool) {
 	const postgresEpoch = 946684800e6 // 2000-01-01 in Unix microseconds
 	data := []byte{pglogrepl.StandbyStatusUpdateByteID}
-	for _, lsn := range []pglogrepl.LSN{s.end.LSN, flushed, flushed} {
+	for _, lsn := range []pglogrepl.LSN{s.received, flushed, flushed} {
 		data = binary.BigEndian.AppendUint64(data, uint64(lsn))
 	}
 	data = binary.BigEndian.AppendUint64(data, uint64(time.Now().UnixMicro()-postgresEpoch)) //nolint:gosec // after 2000
 	if data = append(data, 0); wantReply {
 		data[len(data)-1] = 1
 	}
-	message, err := (&pgproto3.CopyData{Data: data}).Encode(nil)
+	s.send(&pgproto3.CopyData{Data: data})
+}
+
+// send sends a message, and ends the stream if that fails. The caller holds mu.
+func (s *stream) send(m pgproto3.FrontendMessage) {
+	message, err := m.Encode(nil)
 	if err == nil {
 		_ = s.conn.SetWriteDeadline(time.Now().Add(heartbeatInterval)) // Write reports a closed socket
 		_, err = s.conn.Write(message)
 	}
 	if err != nil {
 		s.stop(err)
-	}
-}
-
-// signal wakes the receiver of a channel with capacity 1 without blocking.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

@@ -20,6 +20,7 @@ type table struct {
 	quoted       string // schema.name for SQL
 	filter       string // Scope.Filter for SQL, or true
 	correlations string // name of the correlations table for SQL
+	owner        string // of its entries in the correlations table
 	stateKey     string // key of the table's identity in Env.State
 
 	// children are the tables of Scope.Children, sorted by field. They only build statements.
@@ -32,14 +33,14 @@ type table struct {
 func newTable(c *connection, name string, scope Scope) *table {
 	t := &table{
 		conn: c, scope: scope, filter: "true", correlations: quoteIdent(c.options.Schema, "correlations"),
-		stateKey: "table_" + sqlkit.Digest(name),
+		owner: uniqueName(name, c.config.Database, scope.Table), stateKey: "table_" + sqlkit.Digest(name),
 	}
 	t.schema, t.name, _ = strings.Cut(scope.Table, ".")
 	t.quoted = quoteIdent(t.schema, t.name)
 	if scope.Filter != "" {
 		t.filter = "(" + scope.Filter + "\n)" // the line break ends a trailing comment
 	}
-	t.Table = sqlkit.NewTable(sqlkit.TableConfig{Env: c.env, Name: scope.Table, Owner: scope.Slot, Counters: scope.Counters, ComparesRevisions: true}, executor{t})
+	t.Table = sqlkit.NewTable(sqlkit.TableConfig{Env: c.env, Name: scope.Table, Owner: t.owner, Counters: scope.Counters, ComparesRevisions: true}, executor{t})
 	for _, field := range slices.Sorted(maps.Keys(scope.Children)) {
 		child := newTable(c, name+"/"+field, Scope{
 			Table: qualify(scope.Children[field].Table), StableKeys: scope.StableKeys,

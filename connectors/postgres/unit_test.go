@@ -101,7 +101,7 @@ func TestBadSettings(t *testing.T) {
 		{field: "options.max_connections", options: Options{MaxConnections: 1}},
 		{field: "scope.table"},
 		{field: "scope.key", scope: Scope{Table: "t", Key: []string{"a", "a"}}},
-		{field: "scope.slot", scope: Scope{Table: "t", Slot: "x'; --"}},
+		{field: "options.slot", options: Options{Slot: "x'; --"}},
 	} {
 		env := testEnv()
 		if env.Options = c.options; c.url != "" {
@@ -115,9 +115,24 @@ func TestBadSettings(t *testing.T) {
 }
 
 func TestDefaultSlot(t *testing.T) {
-	long := defaultSlot("shop", "public.items", strings.Repeat("Ü-", 50))
-	if !validSlot.MatchString(long) || defaultSlot("a", "t", "x") == defaultSlot("b", "t", "x") {
+	long := uniqueName(strings.Repeat("Ü-", 50), "shop")
+	if !validSlot.MatchString(long) || uniqueName("db", "a") == uniqueName("db", "b") {
 		t.Errorf("slot %q is invalid, or two databases share a slot", long)
+	}
+}
+
+func TestSlotWaitsForATableOnlySoLong(t *testing.T) {
+	reminded, start := 0, time.Unix(0, 0)
+	claims := map[string]*claim{"busy": {from: 90}, "slow": {from: 50}, "failing": {from: 10, remind: func() { reminded++ }}}
+	for _, c := range []struct {
+		after     time.Duration
+		want      pglogrepl.LSN
+		reminders int
+	}{{0, 10, 0}, {remindAfter, 10, 1}, {slotPatience - time.Second, 10, 1}, {slotPatience, 50, 1}} {
+		claims["slow"] = &claim{from: 50}
+		if got := earliestClaim(claims, 90, start.Add(c.after)); got != c.want || reminded != c.reminders {
+			t.Errorf("after %v: position %d and %d reminders, want %d and %d", c.after, got, reminded, c.want, c.reminders)
+		}
 	}
 }
 
@@ -156,7 +171,7 @@ func TestClassifyHidesValues(t *testing.T) {
 
 func TestDecoderRejectsTruncatedMessages(t *testing.T) {
 	for _, data := range []string{"", "B", "I\x00\x00\x00\x01N\x00\x05t", "I\x00\x00\x00\x01N\x00\x01t\x00\x00\x00\x02a"} {
-		if _, err := (&decoder{layout: &layout{}}).decode([]byte(data)); connectors.ClassOf(err) != connectors.ClassMalformed {
+		if _, err := (&decoder{}).decode([]byte(data)); connectors.ClassOf(err) != connectors.ClassMalformed {
 			t.Errorf("%q: %v", data, err)
 		}
 	}

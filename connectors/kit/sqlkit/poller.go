@@ -3,6 +3,7 @@ package sqlkit
 import (
 	"context"
 	"crypto/rand"
+	"maps"
 	"slices"
 	"sync"
 
@@ -14,9 +15,8 @@ import (
 const maxQuietPages = 20
 
 // Poller finds changes by reading the whole table in passes and comparing each row's revision with the
-// one it remembers. That needs no timestamp column and cannot miss a late commit. It does not report
-// deletes, because it cannot tell them from a truncated table. It lists the keys of missing rows if all fit
-// into the last page of a pass, so that the agent reads them before its next sweep.
+// one it remembers. That needs no timestamp column and cannot miss a late commit. It leaves deletes
+// to the object's connectors.AbsenceChecker.
 //
 // The revisions are kept in memory, so the first pass after a restart lists every row. The zero Poller
 // is ready to use, and it is safe for concurrent use.
@@ -61,12 +61,8 @@ func (p *Poller) Changes(ctx context.Context, system string, q connectors.Query,
 		}
 	}
 	if !page.More {
-		if missing := p.endPass(at.Pass); len(page.Items)+len(missing) <= PageLimit(q) {
-			for _, key := range missing {
-				page.Items = append(page.Items, connectors.Item{Key: key})
-			}
-		}
-		at.After, at.Pass = "", at.Pass+1
+		p.endPass(at.Pass)
+		at.After, at.Pass, page.UnlistedDeletes = "", at.Pass+1, true
 	}
 	page.Next = cursor.Encode(CursorVersion, at)
 	return page, nil
@@ -98,19 +94,12 @@ func (p *Poller) changed(items []connectors.Item, pass int) []connectors.Item {
 	})
 }
 
-// endPass forgets the rows that the pass did not read, and returns their keys.
-func (p *Poller) endPass(pass int) (missing []connectors.Key) {
+// endPass forgets the rows that the pass did not read.
+func (p *Poller) endPass(pass int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for key, r := range p.rows {
-		if r.seen < pass {
-			missing = append(missing, key)
-			delete(p.rows, key)
-		}
-	}
+	maps.DeleteFunc(p.rows, func(_ connectors.Key, r polledRow) bool { return r.seen < pass })
 	p.latest = max(p.latest, pass+1)
-	slices.Sort(missing)
-	return missing
 }
 
 // Observe must be called with every revision that the agent gets by other means than Changes, and with

@@ -18,8 +18,6 @@ const grants = `
 CREATE ROLE entente LOGIN REPLICATION PASSWORD '` + Password + `';
 CREATE SCHEMA entente AUTHORIZATION entente;
 GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO entente;
-GRANT EXECUTE ON FUNCTION pg_replication_origin_create(text), pg_replication_origin_session_setup(text),
-	pg_replication_origin_session_reset() TO entente;
 CREATE PUBLICATION entente FOR TABLE TABLES WITH (publish_via_partition_root = true)`
 
 // Database is a database that is set up for syncing.
