@@ -180,20 +180,90 @@ func TestCommitIsListedOnlyOnceVisible(t *testing.T) {
 }
 
 func TestWatchSignalsACommit(t *testing.T) {
-	onEachServer(t, binlogMode, itemsSchema, func(f *fixture) {
+	onEachServer(t, binlogMode, itemsSchema+"; INSERT INTO items (id) VALUES (1)", func(f *fixture) {
+		f.AwaitRow("1")
 		ctx, cancel := context.WithTimeout(f.Context(), time.Minute)
 		defer cancel()
-		signals := 0
-		_ = f.Object.(connectors.Watcher).Watch(ctx, func() {
-			if signals++; signals == 1 {
-				f.Exec("INSERT INTO items (id) VALUES (1)")
-			} else {
-				cancel()
-			}
-		})
-		if signals != 2 {
+		f.Exec("INSERT INTO items (id) VALUES (2)")
+		if _ = f.Object.(connectors.Watcher).Watch(ctx, cancel); !errors.Is(ctx.Err(), context.Canceled) {
 			f.Error("no signal")
 		}
+	})
+}
+
+func TestTablesShareOneStream(t *testing.T) {
+	const schema = itemsSchema + "; CREATE TABLE others LIKE items; INSERT INTO items (id) VALUES (1); INSERT INTO others (id) VALUES (1)"
+	onEachServer(t, binlogMode, schema, func(f *fixture) {
+		others := &sqltest.Table{T: f.T}
+		open := func() {
+			o, err := f.conn.Object(connectors.ObjectConfig{Name: "others", Scope: mysql.Scope{Table: "others"}})
+			f.Must(err)
+			others.Object = o.(sqltest.Object)
+		}
+		open()
+		f.AwaitRow("1")
+		others.AwaitRow("1")
+		f.Exec("BEGIN; INSERT INTO others (id) VALUES (2); INSERT INTO items (id) VALUES (3); COMMIT")
+		f.AwaitRow("3")
+		f.reopen()
+		open()
+		f.Exec("INSERT INTO items (id) VALUES (4)")
+		for _, c := range []struct {
+			table *sqltest.Table
+			key   connectors.Key
+		}{{f.Table, "4"}, {others, "2"}} {
+			if items, expired := c.table.AwaitRow(c.key); expired || len(items) != 1 {
+				f.Errorf("row %s: expired: %t, %d items", c.key, expired, len(items))
+			}
+		}
+		f.Exec("INSERT INTO items (id) VALUES (5)") // the server notices a closed stream when it writes to it
+		const streams = "SELECT count(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' AND USER = DATABASE()"
+		for n, deadline := 0, time.Now().Add(time.Minute); n != 1; time.Sleep(10 * time.Millisecond) {
+			if f.Must(f.db.Admin.QueryRowContext(f.Context(), streams).Scan(&n)); time.Now().After(deadline) {
+				f.Fatalf("%d streams", n)
+			}
+		}
+	})
+}
+
+// The log has only the change of the row that starts a cascade.
+func TestCascades(t *testing.T) {
+	const schema = `CREATE TABLE items (id int PRIMARY KEY, box int, tag varchar(9));
+		CREATE TABLE shelves (id int PRIMARY KEY);
+		CREATE TABLE boxes (id int PRIMARY KEY, shelf int, FOREIGN KEY (shelf) REFERENCES shelves (id) ON DELETE CASCADE);
+		CREATE TABLE tags (note text, name varchar(9) PRIMARY KEY);
+		ALTER TABLE items ADD FOREIGN KEY (box) REFERENCES boxes (id) ON DELETE CASCADE,
+			ADD FOREIGN KEY (tag) REFERENCES tags (name) ON DELETE SET NULL ON UPDATE CASCADE;
+		INSERT INTO shelves VALUES (1), (2); INSERT INTO boxes VALUES (1, 1), (2, 2); INSERT INTO tags VALUES ('', 'a'), ('', 'b');
+		INSERT INTO items VALUES (1, 1, 'a'), (2, 2, 'b'), (3, NULL, 'b')`
+	onEachServer(t, binlogMode, schema, func(f *fixture) {
+		awaitDeletes := func() {
+			for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+				page, err := f.Changes(f.Context(), connectors.Query{Cursor: f.Cursor})
+				f.Must(err)
+				if f.Cursor = page.Next; len(page.Items) > 0 || time.Now().After(deadline) {
+					f.Fatalf("listed %d items and no deletes", len(page.Items))
+				}
+				if page.UnlistedDeletes {
+					return
+				}
+			}
+		}
+		f.AwaitRow("1")
+		f.Exec("UPDATE tags SET note = 'not referenced'; DELETE FROM shelves WHERE id = 2")
+		awaitDeletes()
+		f.Exec("DELETE FROM tags WHERE name = 'b'")
+		if items, expired := f.AwaitRow("3"); expired || len(items) != 1 {
+			f.Errorf("after SET NULL: expired: %t, %d items", expired, len(items))
+		}
+		f.Exec("UPDATE tags SET name = 'c'")
+		f.reopen()
+		if _, expired := f.AwaitRow("1"); expired {
+			f.Error("the cursor expired")
+		}
+		f.Exec("REVOKE ALL ON boxes FROM $USER; DELETE FROM shelves") // the way from shelves to items is hidden now
+		f.reopen()
+		awaitDeletes()
 	})
 }
 

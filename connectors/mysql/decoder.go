@@ -82,7 +82,9 @@ func (t *loggedTable) is(m *replication.TableMapEvent) bool {
 	return string(m.Table) == t.Table && string(m.Schema) == t.Database
 }
 
-func nameOf(m *replication.TableMapEvent) tableName { return tableName{string(m.Schema), string(m.Table)} }
+func nameOf(m *replication.TableMapEvent) tableName {
+	return tableName{string(m.Schema), string(m.Table)}
+}
 
 // needsRows reports whether decode looks at the rows of an event.
 func (d *decoder) needsRows(e *replication.RowsEvent) bool {

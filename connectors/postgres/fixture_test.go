@@ -59,6 +59,7 @@ type object interface {
 	connectors.Source
 	connectors.Sink
 	connectors.Finder
+	connectors.AbsenceChecker
 	connectors.Checker
 	connectors.WriteChecker
 	connectors.Discoverer

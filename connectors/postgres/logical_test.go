@@ -4,6 +4,7 @@ package postgres_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -90,32 +91,140 @@ func TestWatchSignalsACommit(t *testing.T) {
 	})
 }
 
-// A binding never lists its own writes, and lists those of other origins unless skip_origins is all.
+// A binding does not list its own writes, but their effects on other rows. It lists the writes with an origin unless
+// skip_origins is all.
 func TestOrigins(t *testing.T) {
+	const schema = `CREATE TABLE items (id serial PRIMARY KEY, name text, parent int REFERENCES items ON DELETE SET NULL);
+		INSERT INTO items VALUES (50, 'parent', NULL), (51, 'child', 50); GRANT USAGE ON SEQUENCE items_id_seq TO PUBLIC`
 	for _, skip := range []string{postgres.SkipOwn, postgres.SkipAll} {
 		t.Run(skip, func(t *testing.T) {
-			onEachVersion(t, itemsSchema, func(f *fixture) {
+			onEachVersion(t, schema, func(f *fixture) {
 				f.env.Options = postgres.Options{SkipOrigins: skip}
 				f.reopen()
-				f.want("SELECT rolsuper FROM pg_roles WHERE rolname = current_database()", "false")
+				f.want("SELECT rolsuper OR has_function_privilege(oid, 'pg_replication_origin_create(text)', 'EXECUTE') FROM pg_roles WHERE rolname = current_database()", "false")
 				f.drain()
-				own := f.write(f.create(named("own")))
-				must(f.T, own.Err)
+				results := f.Write(f.Context(), []connectors.Write{f.create(named("own")), {Kind: connectors.WriteDelete, Key: "50"}})
+				must(f.T, errors.Join(results[0].Err, results[1].Err))
 				second, err := f.conn.Object(connectors.ObjectConfig{Name: "second", Scope: postgres.Scope{Table: "items"}})
 				must(f.T, err)
 				other := connectors.WriteOne(f.Context(), second.(connectors.Sink), f.create(named("another binding")))
 				must(f.T, other.Err)
+				f.exec("SELECT pg_replication_origin_create('$ROLE')")
+				f.exec(`BEGIN; SELECT pg_replication_origin_session_setup('$ROLE'); INSERT INTO items VALUES (99); COMMIT;
+					SELECT pg_replication_origin_session_reset()`)
 				f.exec("INSERT INTO items VALUES (100)")
 
-				items := f.until("100")
-				if _, listed := items[own.Key]; listed {
+				items := f.until("100", "51", other.Key)
+				if _, listed := items[results[0].Key]; listed {
 					f.Error("the object's own write was listed")
 				}
-				if _, listed := items[other.Key]; listed != (skip == postgres.SkipOwn) {
-					f.Errorf("write with another origin: listed = %t", listed)
+				if _, listed := items["99"]; listed != (skip == postgres.SkipOwn) {
+					f.Errorf("write with an origin: listed = %t", listed)
 				}
 			})
 		})
+	}
+}
+
+// openTables returns a fixture with a connection in common for each of the tables t0, t1 and so on.
+func (f *fixture) openTables(cursors []connectors.Cursor) []*fixture {
+	tables := make([]*fixture, len(cursors))
+	for i := range tables {
+		name := fmt.Sprint("t", i)
+		o, err := f.conn.Object(connectors.ObjectConfig{Name: name, Scope: postgres.Scope{Table: name}})
+		must(f.T, err)
+		tables[i] = &fixture{T: f.T, object: o.(object), db: f.db, cursor: cursors[i]}
+	}
+	return append(tables, f)
+}
+
+func TestTablesShareOneSlot(t *testing.T) {
+	const n = 25 // more than the test server's max_wal_senders
+	f := newFixture(t, 17, itemsSchema)
+	each := func(format string) (sql string) {
+		for i := range n {
+			sql += strings.ReplaceAll(format, "#", fmt.Sprint(i)) + ";"
+		}
+		return sql
+	}
+	f.exec(each("CREATE TABLE t# (id int PRIMARY KEY); GRANT ALL ON t# TO $ROLE; ALTER PUBLICATION entente ADD TABLE t#"))
+	tables := f.openTables(make([]connectors.Cursor, n))
+	late := tables[n-1]
+	for _, table := range slices.Concat(tables[:n-1], tables[n:]) {
+		table.drain()
+		table.ack()
+	}
+	f.exec(each("INSERT INTO t# VALUES (#)"))
+	late.until(connectors.Key(fmt.Sprint(n - 1)))
+	late.ack()
+	f.want("SELECT count(*) FROM pg_replication_slots WHERE database = current_database()", "1")
+	f.want("SELECT count(*) FROM pg_stat_replication WHERE usename = current_database()", "1")
+
+	// One table is ahead of the others when the agent restarts, and polls first.
+	tables[0].until("0")
+	tables[0].ack()
+	var cursors []connectors.Cursor
+	for _, table := range tables[:n] {
+		cursors = append(cursors, table.cursor)
+	}
+	f.reopen()
+	tables = f.openTables(cursors)
+	f.exec(each("INSERT INTO t# VALUES (100)"))
+	end := f.text("SELECT pg_current_wal_lsn()")
+	for i, table := range tables[:n] {
+		want := []connectors.Key{"100", connectors.Key(fmt.Sprint(i))}
+		if i == 0 {
+			want = want[:1]
+		}
+		if i != n-1 && len(table.until(want...)) != len(want) {
+			t.Errorf("table %d listed more than %v", i, want)
+		}
+		table.ack()
+	}
+	f.want("("+confirmedSQL+") < '"+end+"'", "true")
+	f.eventually("the slot to advance once all tables have", func() bool {
+		for _, table := range tables {
+			table.drain()
+			table.ack()
+		}
+		return f.text("("+confirmedSQL+") >= '"+end+"'") == "true"
+	})
+
+	f.reopen()
+	f.dropSlots()
+	f.exec("INSERT INTO t0 VALUES (101); INSERT INTO t1 VALUES (101)")
+	for _, table := range f.openTables([]connectors.Cursor{tables[0].cursor, tables[1].cursor})[:2] {
+		table.untilExpired("replication slot")
+		table.until("101")
+	}
+}
+
+func TestHiddenRowsAreNotAbsent(t *testing.T) {
+	f := newFixture(t, 15, itemsSchema+"; INSERT INTO items VALUES (1, 'in'), (2, 'out')")
+	f.scope.Filter = "name = 'in'"
+	f.reopen()
+	for _, c := range []struct {
+		sql  string
+		want []connectors.Key
+	}{{"SELECT", []connectors.Key{"3"}}, {"ALTER TABLE items ENABLE ROW LEVEL SECURITY", nil}} {
+		f.exec(c.sql)
+		if got, err := f.Absent(t.Context(), []connectors.Key{"1", "2", "3"}); err != nil || !slices.Equal(got, c.want) {
+			t.Errorf("after %s: absent keys %v, %v; want %v", c.sql, got, err, c.want)
+		}
+	}
+}
+
+func TestDetachedPartition(t *testing.T) {
+	f := newFixture(t, 17, `CREATE TABLE items (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE low PARTITION OF items FOR VALUES FROM (0) TO (9);
+		CREATE TABLE high PARTITION OF items DEFAULT; INSERT INTO items VALUES (1), (10)`)
+	f.drain()
+	f.exec("ALTER TABLE high REPLICA IDENTITY NOTHING")
+	f.wantError(f.Check(t.Context()), connectors.ClassUnavailable, "run: ALTER TABLE high REPLICA IDENTITY FULL")
+	f.exec("ALTER TABLE high REPLICA IDENTITY FULL; ALTER TABLE items DETACH PARTITION low")
+	postgres.ForgetLayout(f.object)
+	f.untilExpired("partitions")
+	if got, err := f.Absent(t.Context(), []connectors.Key{"1", "10"}); err != nil || !slices.Equal(got, []connectors.Key{"1"}) {
+		t.Errorf("absent keys %v, %v", got, err)
 	}
 }
 

@@ -155,15 +155,13 @@ func TestCheck(t *testing.T) {
 	f.WantError(f.Check(t.Context()), connectors.ClassUnavailable, "", "check the connection's url")
 }
 
-func TestPollListsAMissingRowWithoutATombstone(t *testing.T) {
+func TestPollLeavesDeletesToAbsent(t *testing.T) {
 	table := newTable(t, "CREATE TABLE items (id INTEGER PRIMARY KEY AUTOINCREMENT); INSERT INTO items VALUES (1), (2)", sqlite.Scope{})
 	table.AwaitRow("1")
 	table.Exec("DELETE FROM items WHERE id = 1")
-	for _, want := range []int{1, 0} {
-		page, err := table.Changes(t.Context(), connectors.Query{Cursor: table.Cursor})
-		table.Must(err)
-		if table.Cursor = page.Next; len(page.Items) != want || want == 1 && (page.Items[0].Key != "1" || page.Items[0].Deleted != nil) {
-			t.Fatalf("listed %+v, want only the key 1, once", page.Items)
-		}
+	page, err := table.Changes(t.Context(), connectors.Query{Cursor: table.Cursor})
+	table.Must(err)
+	if len(page.Items) > 0 || !page.UnlistedDeletes {
+		t.Errorf("listed %+v, want only UnlistedDeletes", page)
 	}
 }

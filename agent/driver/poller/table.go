@@ -214,7 +214,9 @@ func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceCheck
 		}
 	}
 	for chunk := range slices.Chunk(keys, maxItemsPerStep) {
-		err := l.config.Engine.StepAll(func(now int64) event.Event { return event.Vanished{NowMillis: now, System: l.config.System, Keys: chunk} })
+		err := l.config.Engine.StepAll(func(now int64) event.Event {
+			return event.Vanished{NowMillis: now, System: l.config.System, Keys: chunk}
+		})
 		if err != nil {
 			return err
 		}

@@ -43,6 +43,7 @@ type Object interface {
 	connectors.Source
 	connectors.Sink
 	connectors.Finder
+	connectors.AbsenceChecker
 	connectors.Discoverer
 	connectors.Checker
 	connectors.WriteChecker
@@ -142,7 +143,19 @@ func Run(t *Table) {
 	testViolations(t)
 	testDeltas(t)
 	testFindDeleted(t)
+	testAbsent(t)
 	testGivenKeys(t)
+}
+
+func testAbsent(t *Table) {
+	kept, deleted := t.Do(Create(Fields{"code": value.Text("present")})), t.Do(Create(Fields{"code": value.Text("absent")}))
+	t.Must(errors.Join(kept.Err, deleted.Err))
+	t.Exec("DELETE FROM items WHERE code = 'absent'")
+	absent, err := t.Absent(t.Context(), []connectors.Key{kept.Key, deleted.Key, "no number"})
+	t.Must(err)
+	if want := []connectors.Key{deleted.Key, "no number"}; !slices.Equal(absent, want) {
+		t.Errorf("absent keys %v, want %v", absent, want)
+	}
 }
 
 // testGivenKeys inserts rows with their own values for a generated key.
