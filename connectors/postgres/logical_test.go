@@ -375,8 +375,8 @@ func TestCursorExpires(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			onEachVersion(t, itemsSchema, func(f *fixture) {
 				f.drain()
+				f.reopen() // an open stream would fail at once without its publication
 				f.exec(c.sql)
-				postgres.ForgetLayout(f.object)
 				f.untilExpired(c.reason)
 				if name == "publication replaced" {
 					f.untilExpired("the publication was dropped") // the old slot cannot be read past the drop, so the cursor expires again
