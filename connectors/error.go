@@ -69,6 +69,9 @@ type Error struct {
 	// ForeignKey is set with ClassInvalid if the write refers to a record that does not exist, or deletes
 	// one that others refer to. The agent repeats it as with Taken, because the other change may follow.
 	ForeignKey bool
+	// Restored is set with ClassCursorExpired if the system may have lost its latest changes, as in a failover or
+	// a restore. Records that an [AbsenceChecker] then lacks are deleted only if an operator agrees.
+	Restored bool
 	// TooLarge means that the call may succeed with fewer records. See [IsTooLarge].
 	TooLarge bool
 	// Message explains the failure to an operator. It is one short line without

@@ -16,8 +16,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// handleVanished treats absent records as listed deletions. It does not in a system that was restored from a backup,
-// which lacks the records that are newer than that.
+// handleVanished treats absent records as listed deletions. A system that was restored lacks the records that are newer
+// than its backup, so there the brake holds them.
 func handleVanished(t *txn.Txn, e event.Vanished) error {
 	if t.PactOf(e.System) == nil {
 		return nil
@@ -26,13 +26,13 @@ func handleVanished(t *txn.Txn, e event.Vanished) error {
 	if err != nil {
 		return err
 	}
-	for _, key := range e.Keys {
-		if restored {
-			err = queue.EnqueueNow(t, e.System, queue.KeyItem(key))
-		} else {
-			err = enqueueListed(t, e.System, connectors.Item{Key: key, Deleted: &connectors.Tombstone{}}, true, false)
+	if restored || e.Restored {
+		if err := brakes.EngageOutgoing(t, e.System, model.BrakeDeleteOut); err != nil {
+			return err
 		}
-		if err != nil {
+	}
+	for _, key := range e.Keys {
+		if err := enqueueListed(t, e.System, connectors.Item{Key: key, Deleted: &connectors.Tombstone{}}, true, false); err != nil {
 			return err
 		}
 	}

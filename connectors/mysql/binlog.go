@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -124,11 +125,26 @@ func (t *binlogTable) Changes(ctx context.Context, q connectors.Query) (connecto
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	page, err := t.changes(ctx, q, &at)
+	if connectors.ClassOf(err) == connectors.ClassCursorExpired {
+		err = cmp.Or(t.checkServer(ctx, at.position), err)
+	}
 	if err != nil {
 		return connectors.Page{}, t.Fail("list changes of", err)
 	}
 	page.Next = cursor.Encode(sqlkit.CursorVersion, at)
 	return page, t.Fail("list changes of", t.SaveKey(ctx))
+}
+
+// checkServer fails if a position is from the log of another server.
+func (t *binlogTable) checkServer(ctx context.Context, at position) error {
+	rows, err := t.conn.Query(ctx, "SELECT @@server_id")
+	if err != nil {
+		return err
+	}
+	if at.Origin != "" && !strings.HasPrefix(at.Origin, rows[0].Text(0)+".") {
+		return sqlkit.ErrRestored("another server has taken over")
+	}
+	return nil
 }
 
 func (t *binlogTable) changes(ctx context.Context, q connectors.Query, at *binlogCursor) (connectors.Page, error) {
@@ -232,7 +248,7 @@ func (t *binlogTable) readLog(ctx context.Context, l *sqltable.Layout, from posi
 		return nil, next, false, err
 	}
 	if end.Before(position{File: from.File, Offset: from.Offset}) {
-		return nil, next, false, sqlkit.ErrExpired("the cursor is ahead of the binary log; the server was restored or replaced")
+		return nil, next, false, sqlkit.ErrRestored("the cursor is ahead of the binary log; the server was restored or replaced")
 	}
 	if err := t.subscribe(ctx, l, from); err != nil {
 		return nil, next, false, err
@@ -241,7 +257,7 @@ func (t *binlogTable) readLog(ctx context.Context, l *sqltable.Layout, from posi
 		return nil, next, false, err
 	}
 	if origin := t.conn.binlog.origin(from.File); origin != "" && from.Origin != "" && origin != from.Origin {
-		return nil, next, false, sqlkit.ErrExpired("the binary log was reset, or the server was replaced")
+		return nil, next, false, sqlkit.ErrRestored("the binary log was reset, or the server was replaced")
 	}
 	switch gap := slices.IndexFunc(logged, func(c loggedChange) bool { return c.Change.gap != "" }); {
 	case gap == 0:

@@ -24,6 +24,7 @@ type layout struct {
 	// version changes with the columns, and so with the content of every row. It also changes with the
 	// server's timeline, because transaction ids are used again after a restore or a failover.
 	version  string
+	timeline string // "" if it is unknown
 	identity identity
 	// children has the layout of each of table.children.
 	children []*layout
@@ -113,11 +114,10 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, err
 	}
 	l.Override(t.scope.AsText, t.scope.NoRefs)
-	timeline, err := readTimeline(ctx, s)
-	if err != nil {
+	if l.timeline, err = readTimeline(ctx, s); err != nil {
 		return nil, err
 	}
-	definition := []string{r.text(0), timeline}
+	definition := []string{r.text(0), l.timeline}
 	for i, c := range l.Columns {
 		definition = append(definition, c.Name, c.Type, string(c.FieldKind()), rows[i].text(8), rows[i].text(9))
 	}
@@ -187,6 +187,14 @@ func (t *table) loadConstraints(ctx context.Context, s session, l *layout) error
 		}
 	}
 	return l.SetKey(t.scope.Key, indexes)
+}
+
+// checkTimeline fails if a cursor is from another timeline than l.
+func (l *layout) checkTimeline(timeline string) error {
+	if timeline != "" && l.timeline != "" && timeline != l.timeline {
+		return sqlkit.ErrRestored("the server was restored, or a standby was promoted")
+	}
+	return nil
 }
 
 func (l *layout) partitioned() bool { return l.identity.File == partitionedFile }

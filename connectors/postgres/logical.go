@@ -88,6 +88,7 @@ type logicalPosition struct {
 	Scanned pglogrepl.LSN `json:"scanned"`
 	// Publication identifies the table's membership in the publication.
 	Publication string `json:"publication"`
+	Timeline    string `json:"timeline"`
 }
 
 // Changes implements connectors.Source.
@@ -145,7 +146,7 @@ func (t *logicalTable) restart(ctx context.Context, sel connectors.Selection) (a
 	if err != nil {
 		return at, err
 	}
-	at.Table, at.Scanning, at.Scanned = l.ListingID(sel), true, parseLSN(rows[0][0])
+	at.Table, at.Timeline, at.Scanning, at.Scanned = l.ListingID(sel), l.timeline, true, parseLSN(rows[0][0])
 	return at, nil
 }
 
@@ -179,8 +180,15 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logica
 
 // subscribe makes t.subscription continue at a cursor's position.
 func (t *logicalTable) subscribe(ctx context.Context, at logicalPosition, sel connectors.Selection) error {
+	subscribed := t.subscription.Seek(at.position)
+	if !subscribed {
+		t.Layouts.Invalidate() // the stream may have ended because of a failover
+	}
 	l, err := t.Layout(ctx, nil)
 	if err != nil {
+		return err
+	}
+	if err := l.checkTimeline(at.Timeline); err != nil {
 		return err
 	}
 	if l.ListingID(sel) != at.Table {
@@ -198,7 +206,7 @@ func (t *logicalTable) subscribe(ctx context.Context, at logicalPosition, sel co
 		}
 		t.checked = l
 	}
-	if t.subscription.Seek(at.position) {
+	if subscribed {
 		return nil
 	}
 	t.subscription.Close()

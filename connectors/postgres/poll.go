@@ -22,6 +22,8 @@ type pollPosition struct {
 	Since uint64 `json:"since,omitempty"`
 	// Next is the horizon of the following pass; 0 between passes.
 	Next uint64 `json:"next,omitempty"`
+	// Timeline is that of the server when the cursor was returned.
+	Timeline string `json:"timeline"`
 }
 
 // maxHorizonAge keeps comparisons of 32-bit transaction ids clear of wraparound.
@@ -41,6 +43,14 @@ func (t *polledTable) Changes(ctx context.Context, q connectors.Query) (connecto
 }
 
 func (t *polledTable) poll(ctx context.Context, q connectors.Query, at pollPosition) (connectors.Page, error) {
+	l, err := t.Layout(ctx, nil)
+	if err != nil {
+		return connectors.Page{}, err
+	}
+	if err := l.checkTimeline(at.Timeline); err != nil {
+		return connectors.Page{}, err
+	}
+	at.Timeline = l.timeline
 	rows, err := t.conn.query(ctx, "SELECT pg_snapshot_xmin(pg_current_snapshot())")
 	if err != nil {
 		return connectors.Page{}, err
@@ -49,10 +59,13 @@ func (t *polledTable) poll(ctx context.Context, q connectors.Query, at pollPosit
 	if at.Next == 0 {
 		at.Next = horizon
 	}
-	if at.Since != 0 {
-		if at.Since > horizon || horizon-at.Since > maxHorizonAge {
-			return connectors.Page{}, sqlkit.ErrExpired("the database was restored, or too many transactions have passed")
-		}
+	switch {
+	case at.Since == 0:
+	case at.Since > horizon:
+		return connectors.Page{}, sqlkit.ErrRestored("the database was restored")
+	case horizon-at.Since > maxHorizonAge:
+		return connectors.Page{}, sqlkit.ErrExpired("too many transactions have passed")
+	default:
 		condition = fmt.Sprintf("age(xmin) BETWEEN 0 AND age('%d'::xid8::xid)", at.Since)
 	}
 	page, err := t.ScanWhere(ctx, q, &at.ScanPosition, condition)

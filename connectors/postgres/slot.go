@@ -149,7 +149,7 @@ func (s *slot) checkPosition(state slotState, at position) error {
 		// The server would silently start at its own position.
 		return sqlkit.ErrExpired("replication slot " + s.name + " is ahead of the cursor")
 	case state.walEnd < at.LSN:
-		return sqlkit.ErrExpired("the cursor is ahead of the WAL; the server was restored")
+		return sqlkit.ErrRestored("the cursor is ahead of the WAL; the server was restored")
 	}
 	return nil
 }

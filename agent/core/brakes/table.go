@@ -49,8 +49,7 @@ func accidents(s model.Sample, rows int) (kinds []model.BrakeKind) {
 // HandleSampled engages a brake if nearly all rows of a table were deleted or changed, so that none of those
 // changes is sent. A limit in the binding replaces this rule.
 func HandleSampled(t *txn.Txn, e event.Sampled) error {
-	p := t.PactOf(e.System)
-	if p == nil {
+	if t.PactOf(e.System) == nil {
 		return nil
 	}
 	linked, inactive, err := shadow.Count(t.Tx, e.System)
@@ -58,16 +57,24 @@ func HandleSampled(t *txn.Txn, e event.Sampled) error {
 		return err
 	}
 	for _, kind := range accidents(e.Sample, linked-inactive) {
-		if t.Config.Systems[e.System].Brakes[kind] != 0 || kind == model.BrakeDeleteOut && !p.MayDelete(t.Config.Site) {
+		if t.Config.Systems[e.System].Brakes[kind] != 0 {
 			continue
 		}
-		st, err := brakeRow(e.System, kind).Load(t.Tx)
-		if err != nil {
-			return err
-		}
-		if err := engage(t, e.System, kind, st); err != nil {
+		if err := EngageOutgoing(t, e.System, kind); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// EngageOutgoing engages a brake before it has counted anything, unless the system cannot send such changes anyway.
+func EngageOutgoing(t *txn.Txn, system string, kind model.BrakeKind) error {
+	if kind == model.BrakeDeleteOut && !t.PactOf(system).MayDelete(t.Config.Site) {
+		return nil
+	}
+	st, err := brakeRow(system, kind).Load(t.Tx)
+	if err != nil {
+		return err
+	}
+	return engage(t, system, kind, st)
 }

@@ -89,6 +89,8 @@ type Vanished struct {
 	NowMillis int64
 	System    string
 	Keys      []connectors.Key
+	// Restored means that they were found after a connectors.Error with Restored, so they may be lost and not deleted.
+	Restored bool
 }
 
 // Now implements Event.

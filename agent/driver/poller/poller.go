@@ -96,6 +96,7 @@ type Config struct {
 type Loop struct {
 	recent     recentKeys // for WatchScope
 	keySpaces  keySpaces
+	restored   atomic.Bool // a cursor expired with Error.Restored, and WatchDeletes has not looked since
 	config     Config
 	listedUnix atomic.Int64 // when the listing last reached the end
 	// listFailure is why the last listing failed; nil if it succeeded.
@@ -165,7 +166,10 @@ func (l *Loop) Run(ctx context.Context) error {
 	p := progress{changedAt: l.config.Now()}
 	for ctx.Err() == nil {
 		err := l.list(ctx, &p)
-		var failure *connectors.Error
+		failure, failed := errors.AsType[*connectors.Error](err)
+		if failed && failure.Restored {
+			l.restored.Store(true)
+		}
 		switch {
 		case ctx.Err() != nil:
 		case err == nil:
@@ -175,7 +179,7 @@ func (l *Loop) Run(ctx context.Context) error {
 				idle := l.config.Now().Sub(p.changedAt)
 				l.pause(ctx, min(max(idle/idleFraction, l.config.Poll), l.config.IdlePoll))
 			}
-		case !errors.As(err, &failure):
+		case !failed:
 			return err
 		case failure.Class == connectors.ClassCursorExpired && !p.fullListing:
 			l.config.Failures.Record(err)

@@ -144,15 +144,21 @@ func (l *Loop) WatchDeletes(ctx context.Context) error {
 		case <-time.After(wait):
 			wait = checkInterval
 		}
-		began := l.config.Now()
+		if l.ListFailure() != nil { // the next poll may show that the database was restored
+			signal(l.checkNow)
+			retry.Sleep(ctx, l.config.Poll)
+			continue
+		}
+		began, restored := l.config.Now(), l.restored.Swap(false)
 		absent, err := l.findAbsent(ctx, checker)
 		pause := checkPauseFactor * l.config.Now().Sub(began)
 		if err == nil && len(absent) > 0 {
-			err = l.reportAbsent(ctx, checker, absent)
+			err = l.reportAbsent(ctx, checker, absent, restored)
 		}
 		if _, failed := errors.AsType[*connectors.Error](err); failed {
 			l.config.Log.Debug("looking for deleted rows failed; trying again", "system", l.config.System, "error", err)
 			pause = l.config.Poll
+			l.restored.CompareAndSwap(false, restored)
 			signal(l.checkNow)
 		} else if err != nil && ctx.Err() == nil {
 			return err
@@ -195,7 +201,7 @@ func (l *Loop) absent(ctx context.Context, checker connectors.AbsenceChecker, ke
 }
 
 // reportAbsent waits until no more of the keys come back, and passes the core the rest.
-func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key) (err error) {
+func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key, restored bool) (err error) {
 	for before := 0; len(keys) != before; {
 		if before = len(keys); !retry.Sleep(ctx, reloadWait) {
 			return nil
@@ -215,7 +221,7 @@ func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceCheck
 	}
 	for chunk := range slices.Chunk(keys, maxItemsPerStep) {
 		err := l.config.Engine.StepAll(func(now int64) event.Event {
-			return event.Vanished{NowMillis: now, System: l.config.System, Keys: chunk}
+			return event.Vanished{NowMillis: now, System: l.config.System, Keys: chunk, Restored: restored || l.restored.Load()}
 		})
 		if err != nil {
 			return err

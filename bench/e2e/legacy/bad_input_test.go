@@ -5,17 +5,12 @@ package legacy_test
 import (
 	"fmt"
 	"maps"
-	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 )
 
-const (
-	orders = 30
-	// deleteLimit is the default number of deletes that a table of this size sends before its brake engages.
-	deleteLimit = 10
-)
+const orders = 30
 
 // newShop returns a synced world with the default brakes, and orders that have two lines and a natural key.
 func newShop(t *testing.T) *world {
@@ -55,7 +50,7 @@ func (w *world) wantKept(s *site, before dump) {
 	w.await("a later edit, and no other change", func() error { return problems(diff(before, s.dump())) })
 }
 
-func TestEmptiedTablesDeleteNothing(t *testing.T) {
+func TestEmptiedTablesAreHeld(t *testing.T) {
 	for _, name := range []string{"MySQL", "PostgreSQL"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -74,7 +69,7 @@ func TestEmptiedTablesDeleteNothing(t *testing.T) {
 			w.wantKept(s.other, before)
 
 			s.exec(truncate)
-			w.awaitHolds(s, map[string]int{"record.not_found": orders})
+			w.awaitHolds(s, map[string]int{"brake.delete_out": orders})
 			w.wantKept(s.other, before)
 		})
 	}
@@ -88,36 +83,28 @@ func TestDeleteOfAllRowsEngagesTheBrake(t *testing.T) {
 			s := map[string]*site{"MySQL": w.old, "PostgreSQL": w.new}[name]
 			before := s.other.dump()
 			s.exec("BEGIN; DELETE FROM order_lines; DELETE FROM orders; COMMIT")
-			w.awaitHolds(s, map[string]int{"brake.delete_out": orders - deleteLimit})
-
-			// The orders whose deletes were stopped are complete at the other site.
-			w.await("the first deletes", func() error {
-				if n := len(before) - len(s.other.dump()); n != 3*deleteLimit {
-					return fmt.Errorf("%d rows are gone, want %d orders with their lines", n, deleteLimit)
-				}
-				return nil
-			})
-			after := s.other.dump()
-			maps.DeleteFunc(before, func(label string, r row) bool {
-				if r.table == "order_lines" {
-					label = r.values["order_id"]
-				}
-				return strings.HasPrefix(label, "order-") && after[label].table == ""
-			})
+			w.awaitHolds(s, map[string]int{"brake.delete_out": orders})
 			w.wantKept(s.other, before)
 		})
 	}
 }
 
-func TestPurgedBinlogDeletesNothing(t *testing.T) {
+// Neither a purged log nor a cascade names the deleted rows.
+func TestUnloggedDeletesArrive(t *testing.T) {
 	t.Parallel()
 	w := newShop(t)
-	before := w.new.dump()
 	must(t, w.old.agent.Kill())
-	w.old.exec(`DELETE FROM order_lines WHERE order_id > 1; DELETE FROM orders WHERE id > 1; UPDATE orders SET note = 'found by the rescan'`)
+	w.old.exec(`DELETE FROM order_lines WHERE order_id <= 3; DELETE FROM orders WHERE id <= 3; UPDATE orders SET note = 'found by the rescan';
+		INSERT INTO customers (id, email) VALUES (2, 'bob@example.com'); UPDATE orders SET customer_id = 2 WHERE id <= 6;
+		ALTER TABLE orders DROP FOREIGN KEY orders_ibfk_1, ADD CONSTRAINT of_customer FOREIGN KEY (customer_id) REFERENCES customers (id) ON DELETE CASCADE;
+		ALTER TABLE order_lines DROP FOREIGN KEY order_lines_ibfk_1, ADD CONSTRAINT of_order FOREIGN KEY (order_id) REFERENCES orders (id) ON DELETE CASCADE`)
 	must(t, w.mysql.PurgeBinlog(t.Context()))
 	w.old.agent.Start()
-	w.awaitHolds(w.old, map[string]int{"record.not_found": orders - 1})
-	before["order-1"].values["note"] = "found by the rescan"
-	w.wantKept(w.new, before)
+	w.await("the deletes in the purged log", w.checkSynced)
+
+	w.old.exec("DELETE FROM customers WHERE id = 2")
+	w.await("the cascade", w.checkSynced)
+	if rows, err := query(w.new.db, "SELECT number FROM orders"); err != nil || len(rows) != orders-6 {
+		t.Errorf("%d orders are left, want %d: %v", len(rows), orders-6, err)
+	}
 }

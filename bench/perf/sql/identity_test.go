@@ -116,7 +116,8 @@ func TestOwnInsertUnderAReusedKey(t *testing.T) {
 	inEachMode(t, func(p *pair) {
 		p.acme.exec("TRUNCATE customers RESTART IDENTITY")
 		p.globex.exec("INSERT INTO customers (name) VALUES ('dee')")
-		p.awaitHolds(" record.replaced", "2 record.not_found", "3 record.not_found")
+		p.awaitHolds(" record.replaced")
+		p.await("bob and cy to be deleted", 50*time.Millisecond, func() bool { return p.globex.count("SELECT count(*) FROM customers") == 2 })
 		p.globex.exec("UPDATE customers SET seats = length(name) * 10 + (name = 'dee')::int")
 		p.await("dee's edit", 50*time.Millisecond, func() bool {
 			return p.acme.count("SELECT count(*) FROM customers WHERE name = 'dee' AND seats = 31") == 1

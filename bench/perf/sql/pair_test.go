@@ -94,14 +94,17 @@ type pair struct {
 }
 
 // newPair starts the servers and the hub, but not the agents.
-func newPair(t *testing.T) *pair {
+func newPair(t *testing.T) *pair { return newPairWith(t, noBrakes) }
+
+// newPairWith is newPair with a line that is added to each binding.
+func newPairWith(t *testing.T, brakes string) *pair {
 	hub := hubtest.Start(t, 1, nil, nil)
-	p := &pair{T: t, acme: newSite(t, hub, "acme", 15), globex: newSite(t, hub, "globex", 17)}
+	p := &pair{T: t, acme: newSite(t, hub, "acme", 15, brakes), globex: newSite(t, hub, "globex", 17, brakes)}
 	p.sites = []*site{p.acme, p.globex}
 	return p
 }
 
-func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int) *site {
+func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int, brakes string) *site {
 	server, err := pgtest.Start(version, "track_commit_timestamp=on")
 	if errors.Is(err, pgtest.ErrNotInstalled) {
 		t.Skip(err)
@@ -129,7 +132,7 @@ func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int) *s
 		if len(findings) > 0 {
 			t.Fatal(findings)
 		}
-		bound, findings := binding.Load("binding.yaml", []byte(text+noBrakes), agreed)
+		bound, findings := binding.Load("binding.yaml", []byte(text+brakes), agreed)
 		if len(findings) > 0 {
 			t.Fatal(findings)
 		}

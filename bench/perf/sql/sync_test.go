@@ -65,16 +65,17 @@ func TestExample(t *testing.T) {
 	p.converge()
 	p.want("SELECT quantity FROM stock WHERE sku = 'globex'", 7)
 
-	// Edits that are made while the replication slot is missing are found by a new full listing.
+	// Edits and deletes that are made while the replication slot is missing are found by a new full listing.
 	p.globex.stop()
 	p.await("the slots to be dropped", 20*time.Millisecond, func() bool {
 		_, err := p.globex.db.Admin.Exec(t.Context(), "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
 		return err == nil
 	})
-	p.globex.exec("UPDATE customers SET seats = 77")
+	p.globex.exec("UPDATE customers SET seats = 77; DELETE FROM stock WHERE sku = 'both'")
 	p.globex.start()
 	p.converge()
 	p.want("SELECT seats FROM customers", 77)
+	p.want("SELECT count(*) FROM stock WHERE sku = 'both'", 0)
 }
 
 // TestDifferentDefinitions changes globex's tables under the same bindings.
@@ -105,9 +106,9 @@ func TestDifferentDefinitions(t *testing.T) {
 	})
 
 	p.globex.exec("TRUNCATE stock")
-	p.await("a hold for the truncated row", 20*time.Millisecond, func() bool { return p.globex.status().Holds == 1 })
-	if got := p.acme.count("SELECT count(*) FROM stock, customers WHERE seats = 4"); got != 1 {
-		t.Error("acme lost its row or its edit")
+	p.await("the truncated row to be deleted", 20*time.Millisecond, func() bool { return p.acme.count("SELECT count(*) FROM stock") == 0 })
+	if got := p.acme.count("SELECT count(*) FROM customers WHERE seats = 4"); got != 1 {
+		t.Error("acme lost its edit")
 	}
 }
 
@@ -127,6 +128,9 @@ func TestPollingSite(t *testing.T) {
 	p.globex.exec("DELETE FROM customers WHERE name = 'of globex'")
 	p.converge()
 	p.want("SELECT count(*) FROM customers WHERE seats = 8 AND active", 1)
+	p.acme.exec("DELETE FROM customers")
+	p.converge()
+	p.want("SELECT count(*) FROM customers", 0)
 }
 
 func TestConcurrentEditsOfDifferentColumns(t *testing.T) {

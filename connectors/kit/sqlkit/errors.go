@@ -52,6 +52,13 @@ func ErrConflict() error {
 // ErrExpired returns the error that makes the agent list the table again.
 func ErrExpired(reason string) error { return Problem(connectors.ClassCursorExpired, "", "%s", reason) }
 
+// ErrRestored is ErrExpired for a database that may lack its latest changes.
+func ErrRestored(reason string) error {
+	e := Problem(connectors.ClassCursorExpired, "", "%s", reason)
+	e.Restored = true
+	return e
+}
+
 // ErrTableChanged returns the error for a cursor with an outdated [Layout.ListingID].
 func ErrTableChanged() error {
 	return ErrExpired("the table was truncated, rewritten or replaced, or its columns, partitions or filter changed")
