@@ -61,7 +61,7 @@ type Error struct {
 	// do not alert.
 	Moved bool
 	// Taken is set with ClassInvalid if another record has a value that must be unique. The agent
-	// repeats the write for 30 seconds before its hold alerts, and does not create the record
+	// repeats the write for 45 seconds before its hold alerts, and does not create the record
 	// without that value.
 	Taken bool
 	// KeyTaken is set with Taken if a create gives the record's key, and another record has that key.

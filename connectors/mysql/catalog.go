@@ -27,6 +27,8 @@ func (dialect) Syntax() sqltable.Syntax {
 		Lock:          " FOR UPDATE",
 		LockNoWait:    " FOR UPDATE NOWAIT",
 		DefaultValues: " () VALUES ()",
+		// MariaDB reads the first comment, and MySQL the second.
+		Unchecked: sqltable.Unchecked{Insert: "/*M! SET STATEMENT foreign_key_checks = 0 FOR */ INSERT /*+ SET_VAR(foreign_key_checks = OFF) */"},
 	}
 }
 
@@ -104,6 +106,7 @@ func newColumn(r sqltable.Row) (*sqlkit.Column, sqltable.Detail) {
 		Name: r.Text(0), Quoted: sqltable.Quote(r.Text(0)), Kind: kind, Type: r.Text(2), NotNull: r.Int(3) == 1,
 		ReadOnly: strings.Contains(extra, "virtual generated") || strings.Contains(extra, "stored generated"),
 	}
+	d.Touched = strings.Contains(extra, "on update")
 	c.HasDefault = r[4] != nil || d.AutoIncrement || c.ReadOnly
 	if dataType == "bit" {
 		d.Select = c.Quoted + " + 0"

@@ -103,7 +103,7 @@ func (c *connection) connector(env connectors.Env) (sqldriver.Connector, error) 
 	// release the locks of a client that vanished.
 	config.Params = map[string]string{
 		"sql_mode": "'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION'", "time_zone": "'+00:00'", "lc_messages": "'en_US'",
-		"autocommit": "1", "foreign_key_checks": "1", "sql_select_limit": "18446744073709551615",
+		agentVariable: "1", "autocommit": "1", "foreign_key_checks": "1", "sql_select_limit": "18446744073709551615",
 		"innodb_lock_wait_timeout": "1", "lock_wait_timeout": strconv.Itoa(seconds), "wait_timeout": strconv.Itoa(2 * seconds),
 	}
 	err := config.Apply(driver.Charset("utf8mb4", ""), driver.BeforeConnect(func(_ context.Context, config *driver.Config) error {

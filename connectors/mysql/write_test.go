@@ -100,7 +100,7 @@ func TestBadRowsDoNotFailTheirBatch(t *testing.T) {
 		{fields{"qty": value.Int(99)}, "", "scope.filter"},
 	}
 	onEachServer(t, pollMode, schema, func(f *fixture) {
-		f.scope.Filter = "NOT qty <=> 99 -- why?"
+		f.scope.Filter, f.scope.Triggers = "NOT qty <=> 99 -- why?", "run"
 		f.reopen()
 		var ws []connectors.Write
 		for _, c := range bad {

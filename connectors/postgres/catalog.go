@@ -28,6 +28,8 @@ type layout struct {
 	identity identity
 	// children has the layout of each of table.children.
 	children []*layout
+	// relations are the foreign keys that a write checks if it skips triggers.
+	relations []relation
 
 	serverVersion int  // 170002 for 17.2
 	commitTimes   bool // track_commit_timestamp is on
@@ -114,6 +116,9 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, err
 	}
 	l.Override(t.scope.AsText, t.scope.NoRefs)
+	if err := t.loadTriggers(ctx, s, l); err != nil {
+		return nil, err
+	}
 	if l.timeline, err = readTimeline(ctx, s); err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -59,15 +58,10 @@ func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement)
 	var keys []connectors.Key
 	var locks []*statement
 	for _, st := range tx.bind(statements) {
-		lock := func(from, columns string) {
-			// HAVING keeps the query from returning a row, which send would verify.
-			sql := fmt.Sprintf("SELECT FROM (SELECT FROM %s WHERE (%s) = (%s) FOR UPDATE) r HAVING count(*) < 0", from, columns, l.keyParams())
-			locks = append(locks, &statement{Statement: &sqlkit.Statement{Write: st.Write, Index: st.Index}, layout: l, lockSQL: sql, key: st.key})
-		}
-		lock(l.from, l.KeyList())
+		locks = append(locks, st.lock(l.from, l.KeyList()))
 		for i, c := range l.Children {
 			if _, written := st.Write.Fields[c.Field]; written || st.Write.Kind == connectors.WriteDelete {
-				lock(l.children[i].from, c.Parent.Quoted)
+				locks = append(locks, st.lock(l.children[i].from, c.Parent.Quoted))
 			}
 		}
 		keys = append(keys, st.Write.Key)

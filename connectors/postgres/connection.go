@@ -26,7 +26,7 @@ const sessionSettings = `SET datestyle = 'ISO, YMD'; SET timezone = 'UTC'; SET i
 // server release the locks of a client that vanished. A write is only reported as
 // done once it is durable.
 const querySettings = `SET statement_timeout = %[1]d; SET idle_in_transaction_session_timeout = %[1]d;
-	SET default_transaction_isolation = 'read committed'; SET jit = off;
+	SET default_transaction_isolation = 'read committed'; SET jit = off; SET ` + agentSetting + ` = 'on';
 	SELECT set_config('synchronous_commit', 'local', false) WHERE current_setting('synchronous_commit') = 'off'`
 
 // connection is one role in one database.

@@ -19,6 +19,7 @@ const (
 	codeDuplicateTable        = "42P07"
 	codeUniqueViolation       = "23505"
 	codeForeignKeyViolation   = "23503"
+	codeExclusionViolation    = "23P01"
 	codeWrongState            = "55000"
 	codeLockNotAvailable      = "55P03"
 	codeDeadlockDetected      = "40P01"
@@ -94,7 +95,7 @@ func classify(err error) *connectors.Error {
 		message += fmt.Sprintf(" (%s)", pg.ConstraintName)
 	}
 	e := sqlkit.Problem(class, "", "%s (SQLSTATE %s)", message, pg.Code)
-	e.Hint, e.Taken, e.ForeignKey = hints[pg.Code], pg.Code == codeUniqueViolation, pg.Code == codeForeignKeyViolation
+	e.Hint, e.Taken, e.ForeignKey = hints[pg.Code], pg.Code == codeUniqueViolation || pg.Code == codeExclusionViolation, pg.Code == codeForeignKeyViolation
 	return e
 }
 

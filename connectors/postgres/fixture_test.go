@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/postgres"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/crdt/value"
@@ -83,7 +84,7 @@ func newFixture(t *testing.T, version int, schema string) *fixture {
 	t.Helper()
 	db, err := server(t, version).NewDatabase(t.Context(), schema, "items")
 	must(t, err)
-	f := &fixture{T: t, version: version, db: db, env: db.Env(), scope: postgres.Scope{Table: "public.items"}}
+	f := &fixture{T: t, version: version, db: db, env: db.Env(), scope: postgres.Scope{Table: "public.items", Triggers: sqlkit.TriggersRun}}
 	f.env.State = &connectors.MemoryState{}
 	t.Cleanup(func() {
 		_ = f.conn.Close()

@@ -32,7 +32,7 @@ func (t *table) CheckWrites(ctx context.Context, fields []string, deletes bool) 
 	if err != nil {
 		return t.Fail(op, err)
 	}
-	problems := []error{t.checkGrants(ctx, l, fields, deletes)}
+	problems := []error{t.checkGrants(ctx, l, fields, deletes), l.CheckTriggers()}
 	for i, child := range t.children {
 		if deletes || slices.Contains(fields, child.field) {
 			problems = append(problems, child.checkGrants(ctx, l.children[i], slices.Collect(maps.Keys(l.children[i].ByName)), true))

@@ -53,6 +53,7 @@ type Scope struct {
 	AsText     []string                     `yaml:"as_text" doc:"columns that are read and written in PostgreSQL's text format, whatever their type"`
 	NoRefs     []string                     `yaml:"no_refs" doc:"foreign key columns that are synced as their values and not as references"`
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
+	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for the agent's writes; with skip, nothing is written while one would; default skip"`
 	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was truncated or rebuilt, so changed rows open no holds"`
 }
 
@@ -104,6 +105,9 @@ func parseScope(system string, cfg connectors.ObjectConfig) (Scope, error) {
 	s.Table = qualify(s.Table)
 	if schema, name, _ := strings.Cut(s.Table, "."); schema == "" || name == "" || strings.ContainsAny(s.Table, "\"\x00") {
 		return s, connectors.BadSetting(system, "scope.table", "name a table as schema.name, without quotes")
+	}
+	if err := sqlkit.ValidateTriggers(system, s.Triggers); err != nil {
+		return s, err
 	}
 	return s, sqlkit.ValidateScope(system, cfg.Type, s.Filter, s.Key, s.Children)
 }

@@ -140,7 +140,7 @@ func (b *recordBuilder) build(key connectors.Key, values row) *connectors.Record
 		if v, ok := c.Decode(values[i]); ok {
 			record.Fields[c.Name] = v
 		} else {
-			b.table.Warnings.NotSynced(b.table.conn.env.Log, b.layout.Table, c.Name, "a JSON value is nested too deeply or has too large a number, and is not synced; list the column in scope.as_text")
+			b.table.Logged.NotSynced(b.table.conn.env.Log, b.layout.Table, c.Name, "a JSON value is nested too deeply or has too large a number, and is not synced; list the column in scope.as_text")
 		}
 	}
 	return &record

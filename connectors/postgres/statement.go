@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
@@ -34,6 +36,13 @@ func (tx *transaction) bind(statements []*sqlkit.Statement) []*statement {
 		list[i] = st
 	}
 	return list
+}
+
+// lock returns a statement that locks the rows of a table whose columns have the key of st.
+func (st *statement) lock(from, columns string) *statement {
+	// HAVING keeps the query from returning a row, which send would verify.
+	sql := fmt.Sprintf("SELECT FROM (SELECT FROM %s WHERE (%s) = (%s) FOR UPDATE) r HAVING count(*) < 0", from, columns, st.layout.keyParams())
+	return &statement{Statement: &sqlkit.Statement{Write: st.Write, Index: st.Index, Child: st.Child}, layout: st.layout, lockSQL: sql, key: st.key}
 }
 
 // leavesRow reports whether st inserts or updates a row.
@@ -85,7 +94,7 @@ func (st *statement) sql(source, outputs string) string {
 		}
 		names, values, sets = append(names, a.Column.Quoted), append(values, expression), append(sets, a.Column.Quoted+" = "+expression)
 	}
-	returning := " RETURNING " + t.filter + " IS TRUE, " + l.KeyList() + outputs
+	returning := " RETURNING " + st.verdictSQL() + ", " + l.KeyList() + outputs
 	if st.Write.Kind == connectors.WriteCreate {
 		into := "INSERT INTO " + t.quoted + " (" + strings.Join(names, ", ") + ") OVERRIDING SYSTEM VALUE "
 		switch {
@@ -142,6 +151,9 @@ func (executor) Explain(_ context.Context, _ *layout, st *sqlkit.Statement, err 
 
 // accept checks the row that st returned, and sets st.Key.
 func (st *statement) accept(r row) error {
+	if i, err := strconv.Atoi(r.text(0)); err == nil { // see verdictSQL
+		return &pgconn.PgError{Code: codeForeignKeyViolation, ConstraintName: st.layout.relations[i].name}
+	}
 	if !r.bool(0) {
 		return sqlkit.Problem(connectors.ClassInvalid, "", "the written row would not match scope.filter")
 	}

@@ -1,8 +1,10 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,6 +42,7 @@ type transaction struct {
 	table    *table
 	layout   *layout
 	mode     sqlkit.Mode
+	replica  bool                 // session_replication_role is replica
 	returned []*connectors.Record // gets the commit time
 }
 
@@ -83,11 +86,35 @@ func (tx *transaction) rollBack(ctx context.Context) error {
 
 // Send also runs the deferred triggers after the last statements, so that the rows are read back with their
 // effects.
-func (tx *transaction) Send(ctx context.Context, statements []*sqlkit.Statement, o sqlkit.SendOptions) (sqlkit.Records, error) {
-	if o.Grouped && len(statements) > 1 {
-		return tx.sendGroups(ctx, tx.bind(statements), o.Select)
+func (tx *transaction) Send(ctx context.Context, statements []*sqlkit.Statement, o sqlkit.SendOptions) (written sqlkit.Records, err error) {
+	rest := tx.bind(statements)
+	if o.Grouped && slices.ContainsFunc(rest, (*statement).asReplica) {
+		slices.SortStableFunc(rest, func(a, b *statement) int { return cmp.Compare(b.Write.Kind, a.Write.Kind) })
 	}
-	return nil, tx.send(ctx, tx.bind(statements), o.Last)
+	if len(rest) == 0 {
+		return nil, tx.send(ctx, nil, o.Last)
+	}
+	for len(rest) > 0 {
+		n := slices.IndexFunc(rest, func(st *statement) bool { return st.asReplica() != rest[0].asReplica() })
+		if n < 0 {
+			n = len(rest)
+		}
+		if err = tx.setRole(ctx, rest[:n]); err != nil {
+			return nil, err
+		}
+		if o.Grouped && n > 1 {
+			written, err = tx.sendGroups(ctx, rest[:n], o.Select)
+		} else {
+			err = tx.send(ctx, rest[:n], o.Last && n == len(rest))
+		}
+		if rest = rest[n:]; err != nil {
+			return nil, err
+		}
+		if n < len(statements) {
+			written = nil // it is incomplete
+		}
+	}
+	return written, nil
 }
 
 // send executes the statements in one round trip.

@@ -26,7 +26,10 @@ func (dialect) Syntax() sqltable.Syntax {
 			PRIMARY KEY (owner, row_key), UNIQUE (correlation, owner, row_key)) WITHOUT ROWID`,
 		Upsert:        " ON CONFLICT (owner, row_key) DO UPDATE SET correlation = excluded.correlation",
 		DefaultValues: " DEFAULT VALUES",
-		Typeless:      true,
+		Mark:          markSQL, Unmark: unmarkSQL,
+		// Turning the pragma off discards the deferred violations.
+		Unchecked: sqltable.Unchecked{Before: "PRAGMA defer_foreign_keys = ON", Insert: "INSERT", After: "PRAGMA defer_foreign_keys = OFF"},
+		Typeless:  true,
 	}
 }
 

@@ -1,6 +1,7 @@
 package sqlite_test
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"net/url"
@@ -45,7 +46,7 @@ func openTable(t *testing.T, db *sql.DB, env connectors.Env, scope sqlite.Scope)
 	conn, err := sqlite.Spec().Open(env)
 	table.Must(err)
 	t.Cleanup(func() { _ = conn.Close() })
-	scope.Table = "items"
+	scope.Table = cmp.Or(scope.Table, "items")
 	o, err := conn.Object(connectors.ObjectConfig{Name: "items", Scope: scope})
 	table.Must(err)
 	table.Object = o.(sqltest.Object)

@@ -32,6 +32,9 @@ type Executor[L Loaded] interface {
 	Classify(err error) *Failure
 	// Explain is Classify for the error of a statement that was rolled back. It may run queries.
 	Explain(ctx context.Context, l L, st *Statement, err error) *Failure
+	// InCycle reports whether the foreign key that f names is part of a cycle of NOT NULL columns through several
+	// tables, and Statement.Unchecked is allowed.
+	InCycle(ctx context.Context, l L, f *Failure) bool
 }
 
 // Mode is the kind of a transaction.
@@ -97,6 +100,9 @@ type Statement struct {
 	// Revision, unless it is "", is the revision that the row must have to match. It is set only if
 	// TableConfig.ComparesRevisions is.
 	Revision string
+	// Unchecked marks an insert whose foreign keys are not checked. No other way leads into a cycle of NOT NULL
+	// columns, because each transaction writes to one table.
+	Unchecked bool
 	// Key is the key of the row, once the statement has matched one. For a new child row it is any text but "".
 	Key connectors.Key
 }

@@ -57,6 +57,7 @@ type Layout struct {
 	Contents string
 	// HasCorrelations means that the correlations table exists.
 	HasCorrelations bool
+	Triggers        Triggers
 }
 
 // Describer is the object of an SQL connector.

@@ -32,8 +32,8 @@ type Table[L Loaded] struct {
 	// Layouts caches the table's definition.
 	Layouts cache.Value[L]
 	// Poller observes all revisions that the table returns.
-	Poller   Poller
-	Warnings Warnings
+	Poller Poller
+	Logged Warnings
 
 	config  TableConfig
 	exec    Executor[L]
@@ -124,7 +124,7 @@ func (t *Table[L]) withLayout(ctx context.Context, m Mode, sel connectors.Select
 		if err != nil {
 			return err
 		}
-		t.Warnings.Missing(t.config.Env.Log, l.Base(), sel)
+		t.Logged.Missing(t.config.Env.Log, l.Base(), sel)
 		err = t.transact(ctx, l, m, "", f)
 		if err == nil || retried || !t.exec.Classify(err).Stale {
 			return connectors.NotWritten(err)

@@ -51,6 +51,7 @@ func (t *Table[L]) write(ctx context.Context, ws []connectors.Write, m Mode) []c
 	if err == nil {
 		b := &writer[L]{Table: t, mode: m, grouped: true}
 		b.apply(ctx, ws, results)
+		b.unblock(ctx, ws, results)
 	}
 	for i, w := range ws {
 		t.Poller.Observe(cmp.Or(w.Key, results[i].Key), results[i].Revision)
@@ -82,14 +83,17 @@ func (t *Table[L]) prepare(ctx context.Context, ws []connectors.Write, m Mode) e
 // writer applies the writes of one call.
 type writer[L Loaded] struct {
 	*Table[L]
-	mode    Mode
-	grouped bool // as in SendOptions
+	mode      Mode
+	grouped   bool // as in SendOptions
+	atomic    bool // the error of any write rolls back all
+	unchecked bool // as in Statement
 }
 
 // rejected is the error of a transaction that was rolled back because of the write at index.
 type rejected struct {
-	index int
-	err   error
+	index   int
+	err     error
+	inCycle bool // the write needs Statement.Unchecked
 }
 
 func (r *rejected) Error() string { return r.err.Error() }
@@ -110,9 +114,11 @@ func (b *writer[L]) apply(ctx context.Context, ws []connectors.Write, results []
 	}
 	rest := 0
 	if r, ok := errors.AsType[*rejected](err); ok {
-		results[r.index] = connectors.WriteResult{Err: r.err}
 		b.apply(ctx, ws[:r.index], results[:r.index])
 		rest = r.index + 1
+		if results[r.index] = (connectors.WriteResult{Err: r.err}); r.inCycle {
+			(&writer[L]{Table: b.Table, mode: b.mode, unchecked: true}).apply(ctx, ws[r.index:rest], results[r.index:rest])
+		}
 	} else if !errors.Is(err, errSplit) {
 		for i := range results {
 			results[i] = connectors.WriteResult{Err: err}
@@ -158,11 +164,21 @@ func (b *writer[L]) run(ctx context.Context, ws []connectors.Write, results []co
 	if l, err = b.Layout(ctx, nil); err != nil {
 		return l, nil, err
 	}
+	if err := l.Base().CheckTriggers(); err != nil {
+		return l, nil, err
+	}
 	clear(results)
 	id := rand.Text()
 	err = b.transact(ctx, l, b.mode, id, func(ctx context.Context, tx transaction) error {
 		sent = tx.statements(ws, results)
-		return tx.write(ctx, sent, results, b.mode, b.grouped)
+		for _, st := range sent {
+			st.Unchecked = b.unchecked
+		}
+		err := tx.write(ctx, sent, results, b.mode, b.grouped)
+		if i := slices.IndexFunc(results, func(r connectors.WriteResult) bool { return r.Err != nil }); err == nil && b.atomic && i >= 0 {
+			return &StatementError{&Statement{Write: &ws[i], Index: i}, results[i].Err}
+		}
+		return err
 	})
 	if err != nil && b.exec.Classify(err).Err.Class == connectors.ClassAmbiguous {
 		err = b.resolveCommit(ctx, l, id, err)
@@ -216,12 +232,12 @@ func (b *writer[L]) reject(ctx context.Context, l L, st *Statement, err error) e
 	}
 	blame(f.Err, w, columns)
 	if child != nil {
-		return &rejected{st.Index, child.Blame(f.Err)}
+		return &rejected{index: st.Index, err: child.Blame(f.Err)}
 	}
 	if f.Err.Taken && w.Kind == connectors.WriteCreate {
 		f.Err.KeyTaken = b.isKeyTaken(ctx, table, st, columns)
 	}
-	return &rejected{st.Index, f.Err}
+	return &rejected{st.Index, f.Err, f.Err.ForeignKey && w.Kind == connectors.WriteCreate && !b.unchecked && b.exec.InCycle(ctx, l, f)}
 }
 
 // isKeyTaken reports whether a row has the key that an insert gives. columns are those of the unique index

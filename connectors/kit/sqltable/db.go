@@ -29,6 +29,8 @@ type Dialect interface {
 	// KeySpace returns a text that changes when the table is truncated or replaced, or "" if the
 	// database has none.
 	KeySpace(ctx context.Context, s Session, d *Definition) (string, error)
+	// Triggers describes a table's triggers. run means that those without a guard may run.
+	Triggers(ctx context.Context, s Session, d *Definition, run bool) (sqlkit.Triggers, error)
 	// Classify converts an error of the database. It returns nil for any other error.
 	Classify(err error) *Failure
 }
@@ -45,9 +47,17 @@ type Syntax struct {
 	Lock, LockNoWait string
 	// DefaultValues ends an INSERT without columns.
 	DefaultValues string
+	// Mark and Unmark, if set, begin and end a transaction that writes rows, so that triggers can recognize it.
+	// They may use the table [CorrelationsTable].
+	Mark, Unmark string
+	Unchecked    Unchecked
 	// Typeless means that a column can hold a value of any type, and stores decimals as floats.
 	Typeless bool
 }
+
+// Unchecked is the SQL for sqlkit.Statement.Unchecked: the text in place of the word INSERT, and the statements
+// that run before and after it, if any.
+type Unchecked struct{ Before, Insert, After string }
 
 // Definition is a table as its database describes it.
 type Definition struct {
@@ -74,6 +84,8 @@ type Detail struct {
 	TargetColumn string
 	// AutoIncrement means that the driver reports the generated value as the last insert id.
 	AutoIncrement bool
+	// Touched means that an update that does not set the column sets it to the current time.
+	Touched bool
 	// Keyable means that the database compares the column exactly with a parameter.
 	Keyable bool
 	// KeyWarning, if set, explains why the column is unsafe as the only key unless Scope.StableKeys is set.

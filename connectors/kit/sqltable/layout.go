@@ -21,6 +21,7 @@ type Layout struct {
 	filter        string // for SQL
 	typeless      bool
 	defaultValues string // as in Syntax
+	skipsTriggers bool
 	// version changes with the columns, and so with the content of every row.
 	version  string
 	keySpace string
@@ -50,7 +51,7 @@ func (t *Table) loadFamily(ctx context.Context, s Session) (*Layout, error) {
 	}
 	for _, field := range slices.Sorted(maps.Keys(t.scope.Children)) {
 		child, err := t.db.loadLayout(ctx, s, Scope{
-			Table: t.scope.Children[field].Table, StableKeys: t.scope.StableKeys,
+			Table: t.scope.Children[field].Table, StableKeys: t.scope.StableKeys, Triggers: t.scope.Triggers,
 			AsText: sqlkit.ChildColumns(field, t.scope.AsText), NoRefs: sqlkit.ChildColumns(field, t.scope.NoRefs),
 		})
 		if err != nil {
@@ -94,6 +95,10 @@ func (db *DB) loadLayout(ctx context.Context, s Session, scope Scope) (*Layout, 
 		if l.keySpace, err = db.dialect.KeySpace(ctx, s, d); err != nil {
 			return nil, err
 		}
+	}
+	l.skipsTriggers = scope.Triggers != sqlkit.TriggersRun
+	if l.Triggers, err = db.dialect.Triggers(ctx, s, d, !l.skipsTriggers); err != nil {
+		return nil, err
 	}
 	var definition []string
 	for _, c := range l.Columns {

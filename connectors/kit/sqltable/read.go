@@ -114,7 +114,7 @@ func (t *Table) selectRows(ctx context.Context, s Session, l *Layout, sel connec
 			if v, ok := c.Decode(columnText(c, r[j])); ok {
 				fields[c.Name] = v
 			} else {
-				t.Warnings.NotSynced(t.db.Env.Log, l.Table, c.Name, "a value is not valid UTF-8, or is JSON that is malformed, nested too deeply or has too large a number")
+				t.Logged.NotSynced(t.db.Env.Log, l.Table, c.Name, "a value is not valid UTF-8, or is JSON that is malformed, nested too deeply or has too large a number")
 			}
 		}
 		list[i] = &connectors.Record{Key: KeyOf(l.Key, key), KeySpace: l.keySpace, Revision: l.revision(r), Fields: fields}

@@ -23,15 +23,16 @@ func (l *Layout) params(values []sqlkit.Assignment) ([]any, error) {
 	return args, nil
 }
 
-// writeRow executes a statement, whose row is locked unless it is new, and returns the value for st.Key.
-func (l *Layout) writeRow(ctx context.Context, s Session, st *sqlkit.Statement) (connectors.Key, error) {
+// writeRow executes a statement, whose row is locked unless it is new, and returns the value for st.Key. An
+// insert begins with verb.
+func (l *Layout) writeRow(ctx context.Context, s Session, st *sqlkit.Statement, verb string) (connectors.Key, error) {
 	w, values := st.Write, st.Values
 	args, err := l.params(values)
 	if err != nil {
 		return "", err
 	}
 	if w.Kind == connectors.WriteCreate {
-		return l.insert(ctx, s, values, args, st.Child == nil)
+		return l.insert(ctx, s, verb, values, args, st.Child == nil)
 	}
 	statement := "DELETE FROM " + l.Quoted
 	if w.Kind == connectors.WriteUpdate {
@@ -42,6 +43,12 @@ func (l *Layout) writeRow(ctx context.Context, s Session, st *sqlkit.Statement) 
 		for i, a := range values {
 			if sets[i] = a.Column.Quoted + " = ?"; a.Delta {
 				sets[i] = fmt.Sprintf("%[1]s = coalesce(%[1]s, 0) + ?", a.Column.Quoted)
+			}
+		}
+		for _, c := range l.Columns { // a synced time stays that of the site where the change was made
+			_, set := w.Fields[c.Name]
+			if l.Details[c.Name].Touched && l.skipsTriggers && st.Child == nil && !set && w.Select.HasField(c.Name) {
+				sets = append(sets, c.Quoted+" = "+c.Quoted)
 			}
 		}
 		statement = "UPDATE " + l.Quoted + " SET " + strings.Join(sets, ", ")
@@ -88,14 +95,14 @@ func errSkipped() error {
 	return sqlkit.Problem(connectors.ClassDenied, "", "a trigger skipped the write")
 }
 
-func (l *Layout) insert(ctx context.Context, s Session, values []sqlkit.Assignment, args []any, wantKey bool) (connectors.Key, error) {
-	statement := "INSERT INTO " + l.Quoted + l.defaultValues
+func (l *Layout) insert(ctx context.Context, s Session, verb string, values []sqlkit.Assignment, args []any, wantKey bool) (connectors.Key, error) {
+	statement := verb + " INTO " + l.Quoted + l.defaultValues
 	if len(values) > 0 {
 		names := make([]string, len(values))
 		for i, a := range values {
 			names[i] = a.Column.Quoted
 		}
-		statement = fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", l.Quoted, strings.Join(names, ", "), repeat("?", ", ", len(names)))
+		statement = fmt.Sprintf("%s INTO %s (%s) VALUES (%s)", verb, l.Quoted, strings.Join(names, ", "), repeat("?", ", ", len(names)))
 	}
 	if wantKey && l.Returning {
 		return l.queryKey(ctx, s, statement+" RETURNING "+l.outputs(l.Key), args)

@@ -20,6 +20,7 @@ type Scope struct {
 	AsText     []string                     `yaml:"as_text" doc:"columns that are read and written in the database's text format, whatever their type"`
 	NoRefs     []string                     `yaml:"no_refs" doc:"foreign key columns that are synced as their values and not as references"`
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
+	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for the agent's writes; with skip, nothing is written while one would; default skip"`
 	StableKeys bool                         `yaml:"stable_keys" doc:"a key names the same record even after the table was emptied or rebuilt, so changed rows open no holds"`
 }
 
@@ -37,6 +38,9 @@ type Table struct {
 func (db *DB) Table(cfg connectors.ObjectConfig) (*Table, error) {
 	scope := connectors.Settings[Scope](cfg.Scope)
 	if err := sqlkit.ValidateScope(db.Env.Name, cfg.Type, scope.Filter, scope.Key, scope.Children); err != nil {
+		return nil, err
+	}
+	if err := sqlkit.ValidateTriggers(db.Env.Name, scope.Triggers); err != nil {
 		return nil, err
 	}
 	if scope.Table == "" || strings.ContainsAny(scope.Table, "`\x00") {
@@ -84,10 +88,11 @@ func (t *Table) CheckWrites(ctx context.Context, fields []string, deletes bool) 
 		}
 	}
 	statements = append(statements, "DELETE FROM "+CorrelationsTable+" WHERE 1 = 0")
-	var problems []error
+	problems := []error{l.CheckTriggers()}
 	for _, statement := range statements {
 		err := t.db.transact(ctx, sqlkit.DryRun, func(ctx context.Context, s Session) error { return s.exec(ctx, statement) })
-		if err != nil && !t.db.failure(err).Stale { // the first write creates the correlations table
+		// The first write creates the correlations table. MariaDB names a required column that is not among fields.
+		if err != nil && !t.db.failure(err).Stale && t.db.failure(err).Columns == nil {
 			problems = append(problems, err)
 		}
 	}

@@ -3,6 +3,7 @@ package sqltable
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -31,8 +32,25 @@ func (e executor) Transact(ctx context.Context, l *Layout, m sqlkit.Mode, id str
 		if err != nil {
 			return err
 		}
-		return f(ctx, tx)
+		if e.db.syntax.Mark == "" || !l.HasCorrelations || m != sqlkit.Commit && m != sqlkit.DryRun {
+			return f(ctx, tx)
+		}
+		return s.between(ctx, e.db.syntax.Mark, e.db.syntax.Unmark, func() error { return f(ctx, tx) })
 	})
+}
+
+// between calls f between two statements, which may both be "". It stops at the first error.
+func (s Session) between(ctx context.Context, before, after string, f func() error) error {
+	if before == "" {
+		return f()
+	}
+	if err := s.exec(ctx, before); err != nil {
+		return err
+	}
+	if err := f(); err != nil {
+		return err
+	}
+	return s.exec(ctx, after)
 }
 
 // Lock does not wait for the rows of a batch, because a deadlock would abort the smaller transaction, which
@@ -51,8 +69,15 @@ func (tx *transaction) Lock(ctx context.Context, statements []*sqlkit.Statement)
 
 func (tx *transaction) Send(ctx context.Context, statements []*sqlkit.Statement, _ sqlkit.SendOptions) (sqlkit.Records, error) {
 	for _, st := range statements {
-		var err error
-		if st.Key, err = tx.layout.of(st).writeRow(ctx, tx.Session, st); err == nil {
+		syntax := Unchecked{Insert: "INSERT"}
+		if st.Unchecked {
+			syntax = tx.table.db.syntax.Unchecked
+		}
+		err := tx.between(ctx, syntax.Before, syntax.After, func() (err error) {
+			st.Key, err = tx.layout.of(st).writeRow(ctx, tx.Session, st, syntax.Insert)
+			return err
+		})
+		if err == nil {
 			continue
 		}
 		if tx.table.db.failure(err).ConcernsStatement() {
@@ -91,4 +116,30 @@ func (e executor) Explain(ctx context.Context, l *Layout, st *sqlkit.Statement, 
 		}
 	}
 	return f
+}
+
+func (e executor) InCycle(ctx context.Context, l *Layout, f *Failure) (found bool) {
+	var tables []string
+	follow := func(c *sqlkit.Column) {
+		if c != nil && c.NotNull && c.References != "" && !slices.Contains(tables, c.References) {
+			tables = append(tables, c.References)
+		}
+	}
+	for _, name := range slices.Concat(l.Constraints[f.Constraint], f.Columns) {
+		follow(l.ByName[name])
+	}
+	tables = slices.DeleteFunc(tables, func(name string) bool { return strings.EqualFold(name, l.Table) })
+	for i := 0; i < len(tables) && !found; i++ {
+		found = strings.EqualFold(tables[i], l.Table)
+		_ = e.db.Do(ctx, func(ctx context.Context, s Session) error { // the agent repeats the write
+			d, err := e.db.dialect.Describe(ctx, s, tables[i])
+			if d != nil {
+				for _, c := range d.Columns {
+					follow(c)
+				}
+			}
+			return err
+		})
+	}
+	return found
 }

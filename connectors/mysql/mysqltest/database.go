@@ -34,7 +34,7 @@ func (s *Server) NewDatabase(ctx context.Context, schema string, tables ...strin
 	setup := fmt.Sprintf(`%[1]s; CREATE USER %[2]s IDENTIFIED BY '%[3]s'; GRANT REPLICATION SLAVE, REPLICATION CLIENT, PROCESS ON *.* TO %[2]s;
 		GRANT CREATE, SELECT, INSERT, UPDATE, DELETE ON entente_correlations TO %[2]s`, schema, d.Name, Password)
 	for _, table := range tables {
-		setup += "; GRANT SELECT, INSERT, UPDATE, DELETE ON `" + table + "` TO " + d.Name
+		setup += "; GRANT SELECT, INSERT, UPDATE, DELETE, TRIGGER ON `" + table + "` TO " + d.Name
 	}
 	if _, err := d.Admin.ExecContext(ctx, setup); err != nil {
 		d.Close()

@@ -305,9 +305,9 @@ func testViolations(t *Table) {
 		Create(Fields{"customer_id": value.Text("1"), "payer_id": value.Text("77")}),
 		Create(badLine),
 		Create(lines(Fields{"color": value.Text("SECRET")})),
-		Create(Fields{"code": value.Text("free")}),
+		Create(Fields{"code": value.Text("last")}),
 	})
-	t.Must(errors.Join(results[0].Err, results[5].Err))
+	t.Must(errors.Join(results[0].Err, results[5].Err, t.Do(Create(Fields{"code": value.Text("free")})).Err))
 	t.WantError(results[1].Err, connectors.ClassInvalid, "code", "unique")
 	t.WantError(results[2].Err, connectors.ClassInvalid, "payer_id", "foreign key")
 	t.WantError(results[3].Err, connectors.ClassInvalid, "lines", "column sku")
