@@ -41,7 +41,7 @@ func asDenial(in *intents.Intent, fault *model.Fault) *model.Fault {
 // handleWriteRejected holds the part of a write that the system rejected, and retries the rest.
 func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	switch {
-	case in.Kind == connectors.WriteDelete && e.Fault.Class == connectors.ClassInvalid && refs.IsTarget(t, e.System):
+	case in.Kind == connectors.WriteDelete && e.Fault.Class == connectors.ClassInvalid && (e.Fault.ForeignKey || refs.IsTarget(t, e.System)):
 		return lifecycle.RetryDelete(t, e.System, in, e.Fault.Message)
 	case in.AppliesDelete():
 		return holds.Open(t, holds.Hold{
@@ -73,13 +73,13 @@ func holdRefusedField(t *txn.Txn, e event.Written, in *intents.Intent, code stri
 	}
 	p, alone := t.PactOf(e.System), in.Fields.Len() == 1
 	for f, w := range in.Fields.All() {
-		if _, named := w.Writes[e.Fault.Field]; !alone && (!named || retry) {
+		if _, named := w.Writes[e.Fault.Field]; !alone && (!named || retry && !e.Fault.IsBlocked()) {
 			continue
 		}
 		h := holds.Hold{System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message, Version: w.Version.ID}
-		taken := e.Fault.Taken && fields.KindOf(p, f).Versioned()
+		blocked := e.Fault.IsBlocked() && fields.KindOf(p, f).Versioned()
 		return holds.Refuse(t, h, holds.Cause{
-			Parent: in.Record, Subject: string(h.PactField()), Denied: e.Fault.Class == connectors.ClassDenied, Taken: taken, Unverified: !alone && !taken,
+			Parent: in.Record, Subject: string(h.PactField()), Denied: e.Fault.Class == connectors.ClassDenied, Blocked: blocked, Unverified: !alone && !blocked,
 		})
 	}
 	sh, err := t.LoadShadow(e.System, in.Record)

@@ -69,7 +69,7 @@ func TestUpdateWaitsForTakenValue(t *testing.T) {
 func TestCreateWithValueThatStaysTakenIsHeld(t *testing.T) {
 	w, acme, globex, _ := newTakenWorld(t, true)
 	second := acme.sys.Create("jane", fields("title", "second", "status", "new", "description", "token"), time.Time{})
-	w.runFor(10 * time.Minute)
+	w.runFor(40 * time.Minute)
 	for i := range 3 { // each edit causes one attempt
 		before := globex.writes
 		acme.edit(second, "title", fmt.Sprint("title ", i))
@@ -90,8 +90,8 @@ func TestUpdateWithValueThatStaysTakenIsHeld(t *testing.T) {
 	w.runUntilIdle()
 	before := globex.writes
 	acme.edit(second, "description", "token")
-	w.runFor(40 * time.Second)
-	if h := globex.holds()["description"]; h.Code != "system.invalid" || h.Quiet || globex.writes != before+2 {
+	w.runFor(50 * time.Second)
+	if h := globex.holds()["description"]; h.Code != "system.invalid" || h.Quiet || globex.writes > before+12 {
 		t.Errorf("%d writes, and the hold %+v", globex.writes-before, h)
 	}
 
@@ -103,6 +103,52 @@ func TestUpdateWithValueThatStaysTakenIsHeld(t *testing.T) {
 	acme.edit(a, "description", "last")
 	w.runFor(24 * time.Second)
 	globex.wantField(globex.sys.Keys()[1], "description", "next")
+	globex.wantHoldCodes()
+}
+
+// A database applies a swap only if both halves are in one batch.
+func TestHalvesOfASwapAreRetriedTogether(t *testing.T) {
+	for _, gap := range []time.Duration{time.Second, 13 * time.Second, 7 * time.Minute} {
+		w, acme, globex, a, _ := newSharedTicket(t, nil)
+		b := acme.createTicket("second")
+		w.runUntilIdle()
+		attempts := map[connectors.Key]int64{}
+		globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
+			attempts[write.Key] = w.now
+			return &connectors.Error{Class: connectors.ClassInvalid, Op: "write", Field: "description", Taken: true}
+		}}
+		acme.edit(a, "description", "of b")
+		w.runFor(gap)
+		acme.edit(b, "description", "of a")
+		keys, met := globex.sys.Keys(), false
+		for range 30 + gap/time.Second {
+			w.runFor(time.Second)
+			met = met || attempts[keys[0]] == attempts[keys[1]]
+		}
+		if !met {
+			t.Errorf("halves that arrive %s apart were never written at the same time", gap)
+		}
+	}
+}
+
+// The agent does not know a foreign key of several columns.
+func TestWritesWaitForForeignKeys(t *testing.T) {
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
+	refuse := true
+	globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
+		if _, set := write.Fields["description"]; refuse && set {
+			return &connectors.Error{Class: connectors.ClassInvalid, Op: "write", Field: "description", ForeignKey: true}
+		}
+		return nil
+	}}
+	acme.sys.Create("jane", fields("title", "second", "status", "new", "description", "parent"), time.Time{})
+	w.runFor(10 * time.Second)
+	if n := len(globex.sys.Keys()); n != 1 || !globex.holds()[""].Quiet {
+		t.Errorf("globex has %d tickets and the holds %+v; the second must wait quietly, with all its fields", n, globex.holds())
+	}
+	refuse = false
+	w.runFor(5 * time.Second)
+	globex.wantField(globex.sys.Keys()[1], "description", "parent")
 	globex.wantHoldCodes()
 }
 

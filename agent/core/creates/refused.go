@@ -124,7 +124,7 @@ func HandleRefused(t *txn.Txn, system string, in *intents.Intent, fault *model.F
 		return err
 	case cause == refs.TargetArrived:
 		return enqueueFirst(t, system, in.Record)
-	case cause == refs.TargetMissing: // without its type, a subtask would become a task
+	case cause == refs.TargetMissing || fault.ForeignKey: // without its type, a subtask would become a task
 		return holdRefused(t, system, in, fault)
 	}
 	if repeated, err := retryWithFewerFields(t, system, in, fault); err != nil || repeated {
@@ -284,7 +284,7 @@ func holdCreate(t *txn.Txn, system string, in *intents.Intent, code string, faul
 		return err
 	}
 	h := holds.Hold{System: system, Record: in.Record, Key: in.Key, Code: code, Message: fault.Message, Version: life.Op.ID()}
-	if err := holds.Refuse(t, h, holds.Cause{Parent: in.Record, Denied: fault.Class == connectors.ClassDenied, Taken: fault.Taken}); err != nil {
+	if err := holds.Refuse(t, h, holds.Cause{Parent: in.Record, Denied: fault.Class == connectors.ClassDenied, Blocked: fault.IsBlocked()}); err != nil {
 		return err
 	}
 	return queue.EnqueueNow(t, system, in.WorkItem()) // to alert the records that wait for this one

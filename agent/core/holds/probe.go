@@ -30,11 +30,14 @@ const (
 	hintBurst, hintIntervalMillis = 3, 5 * 60 * 1000
 )
 
-const deniedPrefix, invalidPrefix = "denied ", "invalid "
+const deniedPrefix, invalidPrefix, blockedPrefix = "denied ", "invalid ", "blocked "
 
 func groupOf(c Cause) string {
 	if c.Denied {
 		return deniedPrefix + c.Subject
+	}
+	if c.Blocked {
+		return blockedPrefix + c.Subject
 	}
 	return invalidPrefix + c.Subject
 }
@@ -197,6 +200,15 @@ func fireTimer(t *txn.Txn, h Hold) error {
 		r.RetryMillis = 0
 		_, err := Release(t, h)
 		return err
+	}
+	if h.Refusal.isBlocked() && t.Now-h.Refusal.FirstMillis < maxBlockedWaitMillis {
+		switch busy, err := queue.HasBacklog(t); {
+		case err != nil:
+			return err
+		case busy: // wait for the retry that follows the backlog
+			h.Refusal.AlertMillis = max(t.Now+blockedWaitMillis, blockedRetryTime(t.Now-h.Refusal.FirstMillis, t.Now)+retryDurationMillis)
+			return Open(t, h)
+		}
 	}
 	h.Quiet, h.Refusal.AlertMillis = false, 0
 	if err := Open(t, h); err != nil {

@@ -2,6 +2,7 @@ package holds
 
 import (
 	"math"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -16,9 +17,13 @@ import (
 // changes (this file), and as a member of its group (probe.go).
 
 const (
-	// takenWaitMillis is how long a write waits for a unique value that another record has. The changes of
+	// blockedWaitMillis is how long a blocked write is repeated before its hold alerts. The changes of
 	// different records arrive in no particular order, and a delete takes about ten seconds longer than an edit.
-	takenWaitMillis = 30 * 1000
+	blockedWaitMillis = 45 * 1000
+	// maxBlockedWaitMillis replaces that limit while the agent has a backlog, which may hold the other change.
+	maxBlockedWaitMillis = 60 * 60 * 1000
+	// The delay between the retries of a blocked write doubles from the first to the second.
+	minBlockedDelayMillis, maxBlockedDelayMillis = 2 * 1000, 512 * 1000
 	// retryDurationMillis is how long after its own retry time a hold stays quiet if the retry has no result.
 	retryDurationMillis = 15 * 1000
 	// maxReleases limits the holds that one call releases.
@@ -51,8 +56,8 @@ type Cause struct {
 	Subject string
 	// Denied means that the system refused the account and not the content. That often ends within seconds.
 	Denied bool
-	// Taken is as in connectors.Error.
-	Taken bool
+	// Blocked means that a change of another record may remove the cause; see model.Fault.IsBlocked.
+	Blocked bool
 	// NotBeforeMillis is the earliest retry of a write that may still take effect, with CodeFailed.
 	NotBeforeMillis int64
 	// Urgent makes the hold alert at once.
@@ -71,7 +76,7 @@ func Refuse(t *txn.Txn, h Hold, c Cause) error {
 	if err != nil {
 		return err
 	}
-	if c.Taken && old.Version != h.Version { // another value has its own wait
+	if c.Blocked && old.Version != h.Version { // another value has its own wait
 		if err := Close(t, h.System, h.Record, h.Field); err != nil {
 			return err
 		}
@@ -100,14 +105,14 @@ func Refuse(t *txn.Txn, h Hold, c Cause) error {
 // nextRefusal returns the state of h, which replaces the hold old, without AlertMillis. old may be zero.
 func nextRefusal(old, h *Hold, c Cause, nowMillis int64) Refusal {
 	r := Refusal{Group: groupOf(c), Parent: c.Parent, FirstMillis: nowMillis, LastMillis: nowMillis}
-	switch {
-	case old.IsRefusal() && old.Version == h.Version:
+	if old.IsRefusal() && old.Version == h.Version {
 		r.FirstMillis, r.RetryMillis = min(old.Refusal.FirstMillis, nowMillis), old.Refusal.RetryMillis
 		if old.Refusal.AlertMillis == 0 {
 			r.Retries = old.Refusal.Retries + 1
 		}
-	case c.Taken:
-		r.RetryMillis = nowMillis + takenWaitMillis
+	}
+	if c.Blocked {
+		r.RetryMillis = blockedRetryTime(nowMillis-r.FirstMillis, nowMillis)
 	}
 	if c.NotBeforeMillis != 0 {
 		r.RetryMillis = max(c.NotBeforeMillis, nowMillis+probeDelay(r.Group, nowMillis-r.FirstMillis))
@@ -115,12 +120,26 @@ func nextRefusal(old, h *Hold, c Cause, nowMillis int64) Refusal {
 	return r
 }
 
+// blockedRetryTime returns when a write is repeated that has been blocked for ageMillis. It is a multiple of the
+// delay, so that the halves of a swap meet in one batch however far apart they arrived.
+func blockedRetryTime(ageMillis, nowMillis int64) int64 {
+	delay := int64(minBlockedDelayMillis)
+	for delay < maxBlockedDelayMillis && 4*delay <= ageMillis {
+		delay *= 2
+	}
+	return (nowMillis/delay + 1) * delay
+}
+
+func (r *Refusal) isBlocked() bool { return strings.HasPrefix(r.Group, blockedPrefix) }
+
 // alertTime returns when h, which has been open since sinceMillis, starts to alert. It returns 0 if that
 // is now. A hold with a retry of its own is quiet until the first one has failed.
 func alertTime(old, h *Hold, sinceMillis, graceMillis, nowMillis int64) int64 {
 	at := min(sinceMillis, nowMillis) + graceMillis
 	retried := old.IsRefusal() && old.Version == h.Version && old.Refusal.RetryMillis == 0
-	if h.Refusal.RetryMillis != 0 && !retried {
+	if h.Refusal.isBlocked() {
+		at = max(at, old.Refusal.AlertMillis, h.Refusal.FirstMillis+blockedWaitMillis)
+	} else if h.Refusal.RetryMillis != 0 && !retried {
 		at = max(at, h.Refusal.RetryMillis+retryDurationMillis)
 	}
 	if at <= nowMillis {
@@ -265,7 +284,7 @@ func indexKeys(h *Hold) (keys []table.Row[*agentv1.Marker]) {
 	}
 	if h.IsRefusal() && !r.Due {
 		add(parentIndex(r.Parent), uint64(max(r.LastMillis, 0)))
-		if r.RetryMillis == 0 {
+		if r.RetryMillis == 0 || r.isBlocked() {
 			add(groupIndex(r.Group), r.rank())
 		}
 	}

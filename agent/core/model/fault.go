@@ -27,6 +27,9 @@ type Fault struct {
 // Without a field, ClassInvalid means that the system rejected the request instead.
 func (f *Fault) IsInvalidRecord() bool { return f.Class == connectors.ClassInvalid && f.Field != "" }
 
+// IsBlocked reports whether a change of another record may remove the cause of a refused write.
+func (f *Fault) IsBlocked() bool { return f.Taken || f.ForeignKey }
+
 // FaultOf converts a connector's error to a Fault, and nil to nil. An error that is not a
 // connectors.Error is classified as ambiguous: a write may have taken effect despite the error.
 func FaultOf(err error) *Fault {

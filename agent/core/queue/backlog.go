@@ -55,3 +55,17 @@ func belongsInBacklog(t *txn.Txn, system string, it Item) (bool, error) {
 	_, linked, err := t.RecordByKey(system, connectors.Key(it.Name))
 	return !linked, err
 }
+
+// HasBacklog reports whether any system has as many work items as a bulk load causes.
+func HasBacklog(t *txn.Txn) (bool, error) {
+	for system := range t.Config.Systems { // order does not matter
+		st, err := LoadSystemState(t.Tx, system)
+		if err != nil {
+			return false, err
+		}
+		if st.Items > backlogMin {
+			return true, nil
+		}
+	}
+	return false, nil
+}

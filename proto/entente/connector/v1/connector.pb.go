@@ -1712,7 +1712,7 @@ type Error struct {
 	RetryAfterMillis uint32 `protobuf:"varint,4,opt,name=retry_after_millis,json=retryAfterMillis,proto3" json:"retry_after_millis,omitempty"`
 	// With NOT_FOUND, the key of the record that this one was merged into.
 	MergedInto string `protobuf:"bytes,5,opt,name=merged_into,json=mergedInto,proto3" json:"merged_into,omitempty"`
-	// With INVALID, another record has a value that must be unique. The agent repeats the write after 30
+	// With INVALID, another record has a value that must be unique. The agent repeats the write for 45
 	// seconds before its hold alerts, and does not create the record without that value.
 	Taken         bool `protobuf:"varint,6,opt,name=taken,proto3" json:"taken,omitempty"`
 	unknownFields protoimpl.UnknownFields
