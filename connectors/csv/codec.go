@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -24,9 +25,13 @@ type codec struct {
 	kind   connectors.FieldKind
 	parse  func(string) (value.Value, bool)
 	format func(value.Value) (string, bool)
+
+	// For a number or a date, notation is that of format, and zone applies to times without an offset.
+	notation notation
+	zone     *time.Location
 }
 
-var textCodec = codec{"text", connectors.FieldText, func(s string) (value.Value, bool) { return value.Text(s), true }, formatScalar}
+var textCodec = codec{name: "text", kind: connectors.FieldText, parse: func(s string) (value.Value, bool) { return value.Text(s), true }, format: formatScalar}
 
 func formatScalar(v value.Value) (string, bool) {
 	if v.Kind() == value.KindTime {
@@ -93,8 +98,8 @@ func formatRef(v value.Value) (string, bool) {
 
 var decimalFormat = regexp.MustCompile(`^0([.,])(0*)$`)
 
-// decimalCodec pads to the places of a format such as 0,00, and never rounds. It rejects thousands
-// separators, because 1.234 would otherwise mean two different numbers.
+// decimalCodec pads to the places of a format such as 0,00, and never rounds. It leaves thousands
+// separators to column.interpret.
 func decimalCodec(format string) (codec, error) {
 	m := decimalFormat.FindStringSubmatch(format)
 	if m == nil {
@@ -102,7 +107,7 @@ func decimalCodec(format string) (codec, error) {
 	}
 	point, places := m[1], len(m[2])
 	return codec{
-		kind: connectors.FieldNumber,
+		kind: connectors.FieldNumber, notation: notation{known: true, european: point == ","},
 		parse: func(s string) (value.Value, bool) {
 			v, ok := value.ParseDecimal(strings.Replace(s, point, ".", 1))
 			return v, ok && (point == "." || !strings.Contains(s, "."))
@@ -161,8 +166,10 @@ func timeCodec(kind connectors.FieldKind, format string, zone *time.Location) (c
 	if kind == connectors.FieldDate {
 		convert = value.Date
 	}
+	example, _ := reformat.ParseMoment(time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC).Format(layout))
 	return codec{
-		kind: kind,
+		kind: kind, zone: zone,
+		notation: notation{known: example.HasOpenOrder(), european: strings.HasPrefix(format, "D"), separator: example.Separator},
 		parse: func(s string) (value.Value, bool) {
 			t, err := time.ParseInLocation(layout, s, zone)
 			return convert(t), err == nil

@@ -5,7 +5,9 @@
 // again when its size or modification time changes.
 //
 // A file has no transactions, so the connector must decide whether it is complete before it takes a
-// missing row for a deletion; see load.go. The keys of the last complete file are kept in Env.State.
+// missing row for a deletion; see load.go and pending.go. It has no types either, so a spreadsheet
+// reformats what it saves. The connector therefore keeps the rows of the last version in Env.State, and
+// compares each new version with them; see baseline.go, rekey.go and cells.go.
 package csv
 
 import (
@@ -57,9 +59,9 @@ type Scope struct {
 	Types        map[string]string `yaml:"types" doc:"types of the columns that are not text, with an optional format: {price: 'decimal 0,00', born: date DD.MM.YYYY}"`
 	TimeZone     string            `yaml:"time_zone" doc:"zone of times without an offset, such as Europe/Berlin; default UTC"`
 	Encoding     string            `yaml:"encoding" doc:"character encoding of a file without a byte order mark, and of a new file, such as utf-8-bom, utf-16, windows-1252 or shift_jis; default utf-8"`
-	Delimiter    string            `yaml:"delimiter" doc:"one character, or tab; default a comma"`
-	LineEnding   string            `yaml:"line_ending" enum:"crlf,lf,cr" doc:"line ending of new rows; default that of the first line, or crlf. A file with cr needs this key"`
-	OpenEnded    bool              `yaml:"open_ended" doc:"accept a last line without a line ending, although it may be cut off"`
+	Delimiter    string            `yaml:"delimiter" doc:"one character, or tab; default a comma. A file that is saved with another one is still read"`
+	LineEnding   string            `yaml:"line_ending" enum:"crlf,lf,cr" doc:"line ending of new rows; default that of the first line, or crlf"`
+	OpenEnded    bool              `yaml:"open_ended" doc:"never wait with a last line that lacks a line ending, even if it looks cut off"`
 	KeepFormulas bool              `yaml:"keep_formulas" doc:"do not put an apostrophe before text that a spreadsheet would run as a formula"`
 	Complete     string            `yaml:"complete" enum:"auto,marker,atomic" doc:"how a complete file is recognized: by inspecting it, by a file NAME.done that is written after it, or because it is always renamed into place; default auto"`
 	Settle       time.Duration     `yaml:"settle" doc:"with complete: auto, how long a file must stay unchanged before it is read; at most 1m; default 5s"`
@@ -164,6 +166,7 @@ func (c *connection) classify(op string, err error) error {
 // format is a validated Scope with its defaults.
 type format struct {
 	Scope
+	given   Scope // without the defaults
 	dialect sheet.Dialect
 	codecs  map[string]codec
 }
@@ -171,7 +174,7 @@ type format struct {
 func (f *format) isPattern() bool { return strings.ContainsAny(f.File, "*?[") }
 
 func parseScope(system string, s Scope) (*format, error) {
-	f := &format{Scope: s, codecs: map[string]codec{}}
+	f := &format{Scope: s, given: s, codecs: map[string]codec{}}
 	if len(f.Key) == 0 {
 		f.Key = []string{"id"}
 	}
@@ -184,7 +187,7 @@ func parseScope(system string, s Scope) (*format, error) {
 	}
 	charset, knownCharset := sheet.LookupCharset(f.Encoding)
 	f.dialect = sheet.Dialect{
-		Charset: charset, Delimiter: f.Delimiter, Columns: f.Columns, NoHeader: f.NoHeader, OpenEnded: f.OpenEnded,
+		Charset: charset, Delimiter: f.Delimiter, Key: f.Key, Columns: f.Columns, NoHeader: f.NoHeader,
 		LineEnding: map[string]string{"crlf": "\r\n", "lf": "\n", "cr": "\r"}[f.LineEnding],
 	}
 	zone, zoneErr := time.LoadLocation(f.TimeZone)

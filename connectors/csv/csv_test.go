@@ -19,20 +19,34 @@ import (
 
 const threeRows = "id,name\n1,a\n2,\"b\nc\"\n3,d\n"
 
-func TestEveryPrefixOfAFileWaits(t *testing.T) {
+func TestNoPrefixOfAFileChangesARow(t *testing.T) {
 	f := newFixture(t, csv.Scope{}, threeRows)
-	f.wantChanges("1 2 3")
 	for n := range len(threeRows) {
+		f.put("data.csv", threeRows)
+		f.restart()
+		f.cursor = nil
+		f.wantChanges("1 2 3")
 		f.put("data.csv", threeRows[:n])
 		if n%2 == 0 {
 			f.restart()
 		}
-		_, err := f.changes()
-		wantError(t, err, connectors.ClassUnavailable, "the agent waits")
-		_, err = f.read("3")
-		wantError(t, err, connectors.ClassUnavailable, "data.csv")
-		wantError(t, f.write(update("1", "name", value.Text("x"))), connectors.ClassUnavailable, "the agent waits")
-		f.wantContent(threeRows[:n])
+		listed, err := f.changes()
+		if err != nil {
+			wantError(t, err, connectors.ClassUnavailable, "data.csv")
+			wantError(t, f.write(update("1", "name", value.Text("x"))), connectors.ClassUnavailable, "data.csv")
+			f.wantContent(threeRows[:n])
+			continue
+		}
+		if strings.Contains(listed, "-") {
+			t.Errorf("%q deletes rows: %s", threeRows[:n], listed)
+		}
+		for key, name := range map[connectors.Key]string{"1": "a", "2": "b\nc", "3": "d"} {
+			if rec, err := f.read(key); err != nil {
+				wantError(t, err, connectors.ClassInvalid, "may be cut off")
+			} else if rec.Fields["name"].AsText() != name {
+				t.Errorf("%q changes row %s to %v", threeRows[:n], key, rec.Fields)
+			}
+		}
 	}
 	check(t, os.Remove(filepath.Join(f.dir, "data.csv")))
 	f.scope.Columns = []string{"id", "name"}
@@ -64,8 +78,8 @@ func TestDeletions(t *testing.T) {
 
 	f.put("data.csv.done", "")
 	f.put("data.csv", "id\n3\n4\n")
-	_, err := f.changes()
-	wantError(t, err, connectors.ClassUnavailable, "create data.csv.done")
+	f.wantChanges("5")
+	f.wantHeld("5", "touch data.csv.done")
 	f.put("data.csv.done", "")
 	f.wantChanges("-5")
 
@@ -74,7 +88,7 @@ func TestDeletions(t *testing.T) {
 	f.put("data.csv", "id\n3\n")
 	f.wantChanges("-4 -5 3")
 	f.put("data.csv", "id\n")
-	_, err = f.changes()
+	_, err := f.changes()
 	wantError(t, err, connectors.ClassUnavailable, "no rows any more")
 }
 
@@ -114,7 +128,7 @@ func TestBadRowsAreHeld(t *testing.T) {
 		`"2,2`:     "line 3: the row is malformed and may be this record's",
 		",2":       "line 3: the row is malformed and may be this record's",
 		"2,two":    `line 3: column "n" does not have the type "integer"`,
-		"2,\xff":   `line 3: column "n" is not valid`,
+		"2,\xff":   `line 3: column "n" does not have the type`,
 		"2,2\n2,4": "line 4: the row has the same key as line 3",
 	} {
 		t.Run(row, func(t *testing.T) {
@@ -154,15 +168,15 @@ func TestMissingColumnIsUnknown(t *testing.T) {
 	if _, ok := rec.Fields["b"]; ok || len(rec.Fields) != 2 {
 		t.Errorf("fields = %v", rec.Fields)
 	}
-	f.put("data.csv", "id;a\n1;\n")
+	f.put("data.csv", "key,a\n1,\n")
 	_, err = f.changes()
-	wantError(t, err, connectors.ClassUnavailable, `needs exactly one column "id"; its delimiter seems to be ";"`)
+	wantError(t, err, connectors.ClassUnavailable, `needs exactly one column "id"`)
 }
 
 func TestNewFileWithoutKeyColumn(t *testing.T) {
 	for content, want := range map[string]string{
 		"mail,name\n": `needs exactly one column "id", but has the columns ["mail" "name"]`,
-		"id\tname\n":  `but has the columns ["id\tname"]; its delimiter seems to be "tab"`,
+		"no\tname\n":  `but has the columns ["no" "name"]`,
 	} {
 		_, err := newFixture(t, csv.Scope{}, content).changes()
 		wantError(t, err, connectors.ClassUnavailable, want)
@@ -183,7 +197,7 @@ func TestPattern(t *testing.T) {
 
 func TestWriteKeepsTheRest(t *testing.T) {
 	const header, untouched = "\xef\xbb\xbf\"id\"; name ;n\r\n", "\r\n\"2\";\"5\"\" nail\";007\n;;\r\n"
-	f := newFixture(t, csv.Scope{Delimiter: ";", OpenEnded: true}, header+"\"1\";\"a\";1\r\n"+untouched+"\"3\";x\"y;3")
+	f := newFixture(t, csv.Scope{Delimiter: ";"}, header+"\"1\";\"a\";1\r\n"+untouched+"\"3\";x\"y;3")
 	name := filepath.Join(f.dir, "data.csv")
 	check(t, os.Chmod(name, 0o660))
 	for _, result := range f.object.(connectors.Sink).Write(t.Context(), []connectors.Write{
@@ -279,6 +293,10 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
+func TestFirstVersionMustHaveItsEncoding(t *testing.T) {
+	newFixture(t, csv.Scope{}, "id,n\n1,\xff\n").wantHeld("1", `column "n" is not valid in the file's encoding`)
+}
+
 func TestTypes(t *testing.T) {
 	decimal := func(s string) value.Value { v, _ := value.ParseDecimal(s); return v }
 	noon := time.Date(2026, 7, 3, 12, 0, 0, 0, time.UTC)
@@ -288,14 +306,14 @@ func TestTypes(t *testing.T) {
 		bad        string
 	}{
 		{"integer", "-7", value.Int(-7), "1.5"},
-		{"decimal", "12345678901234567890.1", decimal("12345678901234567890.1"), "1,5"},
-		{"decimal 0,00", "-12,50", decimal("-12.5"), "1.234"},
-		{"decimal 0,00", "0,125", decimal("0.125"), "1.234,5"},
+		{"decimal", "12345678901234567890.1", decimal("12345678901234567890.1"), "1,5,"},
+		{"decimal 0,00", "-12,50", decimal("-12.5"), "1.2.3"},
+		{"decimal 0,00", "0,125", decimal("0.125"), "12.34,5"},
 		{"bool", "false", value.Bool(false), "maybe"},
 		{"bool J/N", "J", value.Bool(true), "Y"},
 		{"date DD.MM.YYYY", "03.07.2026", value.Date(noon), "31.02.2026"},
-		{"date M/D/YYYY", "7/3/2026", value.Date(noon), "2026-07-03"},
-		{"datetime", "2026-07-03T14:00:00+02:00", value.Time(noon), "2026-07-03"},
+		{"date M/D/YYYY", "7/3/2026", value.Date(noon), "13/13/2026"},
+		{"datetime", "2026-07-03T14:00:00+02:00", value.Time(noon), "2026-07"},
 		{"datetime YYYY-MM-DD HH:mm", "2026-07-03 14:00", value.Time(noon), "noon"},
 		{"set", "'=a|b", connectors.SetOf([]string{"=a", "b"}), ""},
 		{"json", `"{""a"":[0.1]}"`, value.Map(fields{"a": value.List(decimal("0.1"))}), "{} x"},

@@ -27,8 +27,10 @@ func TestMarkerConfirmsOneVersion(t *testing.T) {
 			f.clock = f.clock.Add(-time.Minute) // as with cp -p
 			f.put("data.csv", c.later)
 			for range 2 {
-				_, err := f.changes()
-				wantError(t, err, connectors.ClassUnavailable, "data.csv.done")
+				_, err := f.read("2")
+				if err == nil || !strings.Contains(err.Error(), "data.csv.done") {
+					t.Fatalf("read = %v, want it to wait for a marker", err)
+				}
 				f.restart()
 			}
 			f.put("data.csv.done", "")

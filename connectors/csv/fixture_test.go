@@ -1,6 +1,7 @@
 package csv_test
 
 import (
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/csv"
+	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -24,7 +26,8 @@ type fixture struct {
 	scope  csv.Scope
 	object connectors.Object
 	cursor connectors.Cursor
-	clock  time.Time
+	clock  time.Time     // of the files
+	ahead  time.Duration // of the agent's clock
 }
 
 func localEnv(dir string) connectors.Env {
@@ -45,6 +48,7 @@ func fixtureAt(t *testing.T, dir string, env connectors.Env, scope csv.Scope, co
 		scope.Settle = time.Nanosecond
 	}
 	f := &fixture{t: t, dir: dir, env: env.WithDefaults(), scope: scope, clock: time.Now().Add(-time.Hour)}
+	f.env.Now = func() time.Time { return time.Now().Add(f.ahead) }
 	if content != "" {
 		f.put("data.csv", content)
 	}
@@ -118,6 +122,33 @@ func (f *fixture) wantField(key connectors.Key, name string, want value.Value) {
 	f.t.Helper()
 	if rec, err := f.read(key); err != nil || !rec.Fields[name].Equal(want) {
 		f.t.Fatalf("%s of %s = %s, %v; want %s", name, key, rec.Fields[name], err, want)
+	}
+}
+
+func (f *fixture) wantHeld(key connectors.Key, phrase string) {
+	f.t.Helper()
+	_, err := f.read(key)
+	wantError(f.t, err, connectors.ClassInvalid, phrase)
+}
+
+// wantRow compares the fields of a row, which are written as name=value and followed by the stale ones.
+func (f *fixture) wantRow(key connectors.Key, want string) {
+	f.t.Helper()
+	rec, err := f.read(key)
+	check(f.t, err)
+	var got []string
+	for _, name := range slices.Sorted(maps.Keys(rec.Fields)) {
+		text, _ := sqlkit.Text.Format(rec.Fields[name])
+		if v := rec.Fields[name]; v.Kind() == value.KindTime {
+			text = v.AsTime().Format(time.DateTime)
+		}
+		got = append(got, name+"="+text)
+	}
+	for _, name := range slices.Sorted(slices.Values(rec.Stale)) {
+		got = append(got, "stale:"+name)
+	}
+	if strings.Join(got, " ") != want {
+		f.t.Fatalf("row %s is %q, want %q", key, strings.Join(got, " "), want)
 	}
 }
 

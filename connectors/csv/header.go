@@ -28,16 +28,28 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 // scope's key columns. Unlike Discover, it works if the file lacks those, does not wait until the
 // file is complete, and stores nothing. A file that does not fit the scope is a connectors.BadSetting.
 func (t *table) ReadHeader(ctx context.Context) (columns []connectors.FieldSchema, key []string, err error) {
-	names, err := t.readNames(ctx)
-	for i, name := range names {
-		if name != "" && slices.Index(names, name) == i && !slices.Contains(names[i+1:], name) {
-			columns = append(columns, connectors.FieldSchema{Name: name, Kind: t.codec(name).kind})
-		}
+	s, err := t.peek(ctx)
+	if err != nil {
+		return nil, nil, t.conn.classify("read "+t.File, err)
 	}
-	return columns, t.Key, t.conn.classify("read "+t.File, err)
+	for _, name := range uniqueNames(s.Columns) {
+		columns = append(columns, connectors.FieldSchema{Name: name, Kind: t.codec(name).kind})
+	}
+	return columns, t.Key, nil
 }
 
-func (t *table) readNames(ctx context.Context) ([]string, error) {
+// uniqueNames returns the names that are neither empty nor repeated.
+func uniqueNames(names []string) (unique []string) {
+	for i, name := range names {
+		if name != "" && slices.Index(names, name) == i && !slices.Contains(names[i+1:], name) {
+			unique = append(unique, name)
+		}
+	}
+	return unique
+}
+
+// peek parses the file as it is now. Unless the scope names an encoding, it may be in any that can be detected.
+func (t *table) peek(ctx context.Context) (*sheet.Sheet, error) {
 	if err := t.lock(ctx); err != nil {
 		return nil, err
 	}
@@ -49,7 +61,7 @@ func (t *table) readNames(ctx context.Context) ([]string, error) {
 	info, err := t.locate(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		if t.Access != ReadOnly && len(t.Columns) > 0 { // the agent creates the file
-			return t.Columns, nil
+			return sheet.Parse(t.dialect.Blank(), t.dialect)
 		}
 		return nil, connectors.BadSetting(system, "scope.file", "the connection's directory has no file %s", t.File)
 	}
@@ -60,12 +72,13 @@ func (t *table) readNames(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	parsed, err := sheet.Parse(content, t.dialect)
+	dialect := t.dialect
+	if dialect.Charset = dialect.Charset.Recognize(content); t.Encoding == "" && dialect.Charset.Name() == "utf-8" {
+		dialect.Charset = sheet.Detect(content)
+	}
+	parsed, err := sheet.Parse(content, dialect)
 	if err != nil {
 		return nil, connectors.BadSetting(system, "scope.file", "%s %v", info.Name, err)
 	}
-	if delimiter := otherDelimiter(parsed.Columns); delimiter != "" && !slices.Equal(parsed.Columns, t.Key) {
-		return nil, connectors.BadSetting(system, "scope.delimiter", "the columns of %s seem to be separated by %q; enter that here", info.Name, delimiter)
-	}
-	return parsed.Columns, nil
+	return parsed, nil
 }

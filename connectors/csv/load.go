@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/gob"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -42,9 +43,9 @@ type table struct {
 
 	// busy is a lock that guards the following fields, and the lazy parts of current.
 	busy    chan struct{}
-	saved   *savedState // nil until it is loaded
-	current *version    // the last complete version; nil before the first
-	serial  int         // counts the versions
+	saved   *baseline // nil until it is loaded
+	current *version  // the last complete version; nil before the first
+	serial  int       // counts the versions
 	// deleted has the keys whose deletion the agent has not acknowledged, with the serial that lacked them.
 	deleted map[connectors.Key]int
 	// seen is the file's latest Info, which was first seen at seenAt on the local clock.
@@ -54,19 +55,10 @@ type table struct {
 	verified bool
 	// marked is the version of the file that its marker confirms, or zero.
 	marked volume.Info
-	// syncing means that the table has listed changes or written. Until then it stores no keys, which may be
+	// syncing means that the table has listed changes or written. Until then it stores no rows, which may be
 	// personal data: nothing would update those of a table that is only opened for a setup or a check.
 	syncing bool
 	unsaved bool // Env.State lacks saved
-}
-
-// savedState describes the last complete version in Env.State. Without it, a row that is missing after
-// a restart is not found, rather than deleted.
-type savedState struct {
-	File    volume.Info      `json:"file"`
-	Sum     string           `json:"sum"`
-	Keys    []connectors.Key `json:"keys"`
-	Deleted []connectors.Key `json:"deleted"`
 }
 
 func newTable(c *connection, f *format, name string) *table {
@@ -130,14 +122,28 @@ func (t *table) load(ctx context.Context) error {
 	if info != t.seen {
 		t.seen, t.seenAt, t.verified = info, time.Now(), false
 	}
-	if t.verified {
-		return nil
+	if !t.verified {
+		err = t.read(ctx, info)
 	}
-	err = t.read(ctx, info)
 	if errors.Is(err, volume.ErrChanged) {
 		return waiting(info.Name, "is still being written")
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	c := t.comparison(t.saved, info)
+	if !t.saved.isDue(c) {
+		return nil
+	}
+	v, err := t.parseVersion(info, t.current.content, c)
+	if err != nil {
+		return err
+	}
+	return t.accept(v)
+}
+
+func (t *table) comparison(old *baseline, info volume.Info) comparison {
+	return comparison{old: old, now: t.conn.env.Now(), confirmed: info == t.marked}
 }
 
 // locate describes the file, or the newest one that matches the pattern.
@@ -176,7 +182,7 @@ func (t *table) loadMissing(ctx context.Context) error {
 	if _, err := t.conn.volume.List(ctx); err != nil { // the directory must exist
 		return err
 	}
-	v, err := t.parseVersion(volume.Info{Name: t.File}, nil, nil)
+	v, err := t.parseVersion(volume.Info{Name: t.File}, nil, comparison{old: t.saved})
 	if err != nil {
 		return err
 	}
@@ -192,6 +198,9 @@ func (t *table) read(ctx context.Context, info volume.Info) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+		if err := t.readMarker(ctx, info.Name); err != nil { // it may have followed the file
+			return err
+		}
 	}
 	verified := time.Since(t.seenAt) >= timeResolution
 	content, err := t.conn.volume.Read(ctx, info)
@@ -199,11 +208,16 @@ func (t *table) read(ctx context.Context, info volume.Info) error {
 		return err
 	}
 	if !sameInfo || !bytes.Equal(content, t.current.content) {
-		v, err := t.parseVersion(info, content, t.saved.Keys)
+		old, err := t.baselineFor(content)
 		if err != nil {
 			return err
 		}
-		if err := t.checkComplete(v); err != nil {
+		c := t.comparison(old, info)
+		v, err := t.parseVersion(info, content, c)
+		if err != nil {
+			return err
+		}
+		if err := t.checkComplete(v, c); err != nil {
 			return err
 		}
 		if err := t.accept(v); err != nil {
@@ -214,28 +228,33 @@ func (t *table) read(ctx context.Context, info volume.Info) error {
 	return nil
 }
 
-// checkComplete fails if a well-formed file may lack its last rows.
-func (t *table) checkComplete(v *version) error {
-	marker := v.info.Name + markerSuffix
-	var problem error
-	switch {
-	case len(v.sheet.Rows) == 0 && len(t.saved.Keys) > 0:
-		problem = waiting(v.info.Name, "has no rows any more (to confirm that all were deleted, create %s)", marker)
-	case t.Complete == CompleteMarker:
-		problem = waiting(v.info.Name, "is not marked as complete by a newer file %s", marker)
-	case t.Complete == CompleteAuto && v.isCutOff(t.saved.Keys):
-		problem = waiting(v.info.Name, "lacks its former last row and may be cut off (to confirm that it is complete, create %s)", marker)
-	default:
-		return nil
-	}
-	written, err := t.conn.env.State.Get(t.writtenKey())
+// baselineFor returns the saved baseline. It includes the last write if content is its result, but was not
+// accepted because of a crash or a lost response.
+func (t *table) baselineFor(content []byte) (*baseline, error) {
+	encoded, err := t.conn.env.State.Get(t.writtenKey())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if v.sum == t.saved.Sum || v.sum == string(written) || v.info == t.marked {
-		return nil
+	var w ownWrite
+	if json.Unmarshal(encoded, &w) == nil && w.Sum != t.saved.Sum && w.Sum == checksum(content) {
+		return t.saved.with(&w), nil
 	}
-	return problem
+	return t.saved, nil
+}
+
+// checkComplete fails if a well-formed file may lack so many rows that none of it should be synced.
+func (t *table) checkComplete(v *version, c comparison) error {
+	marker := v.info.Name + markerSuffix
+	switch {
+	case v.sum == c.old.Sum || c.confirmed:
+	case len(v.sheet.Rows) == 0 && len(c.old.Keys) > len(v.next.Pending)-v.cutRows:
+		return waiting(v.info.Name, "has no rows any more (to confirm that all were deleted, create %s)", marker)
+	case t.Complete == CompleteMarker:
+		return waiting(v.info.Name, "is not marked as complete by a newer file %s", marker)
+	case v.cutRows > maxCutRows:
+		return waiting(v.info.Name, "lacks %d rows, including its last, and may be cut off (to confirm that it is complete, create %s)", v.cutRows, marker)
+	}
+	return nil
 }
 
 // readMarker sets marked from the marker of the named file. A marker belongs to the version of the
@@ -278,7 +297,7 @@ func (t *table) readMarker(ctx context.Context, name string) error {
 	return nil
 }
 
-// writtenKey is the key in Env.State of the checksum of a write whose result is not saved yet.
+// writtenKey is the key in Env.State of the ownWrite whose result is not saved yet.
 func (t *table) writtenKey() string { return t.stateKey + "-written" }
 
 // accept makes v the current version, and notes which keys changed or were deleted.
@@ -300,7 +319,7 @@ func (t *table) accept(v *version) error {
 	for key, e := range v.entries {
 		delete(deleted, key)
 		e.changed = serial
-		if was, ok := old.entries[key]; ok && was.problem == e.problem && (e.problem != "" || old.header == v.header && was.row.Text == e.row.Text) {
+		if was, ok := old.entries[key]; ok && was.problem == e.problem && (old.header == v.header && was.known == e.known || old.revision(was) == v.revision(e)) {
 			e.changed = was.changed
 		}
 		v.entries[key] = e
@@ -309,7 +328,7 @@ func (t *table) accept(v *version) error {
 		t.current = v
 		return nil
 	}
-	if err := t.saveState(&savedState{File: v.info, Sum: v.sum, Keys: v.keys}, deleted); err != nil {
+	if err := t.saveState(v.next, deleted); err != nil {
 		return err
 	}
 	t.current, t.serial = v, serial
@@ -324,10 +343,10 @@ func (t *table) loadState() error {
 	if err != nil {
 		return err
 	}
-	t.saved = &savedState{}
-	if encoded != nil && json.Unmarshal(encoded, t.saved) != nil {
-		t.conn.env.Log.Warn("the list of a file's rows is damaged; rows that were removed meanwhile are held instead of deleted", "file", t.File)
-		t.saved = &savedState{}
+	t.saved = &baseline{}
+	if encoded != nil && gob.NewDecoder(bytes.NewReader(encoded)).Decode(t.saved) != nil {
+		t.conn.env.Log.Warn("the stored copy of a file's rows is damaged; rows that were removed meanwhile are held instead of deleted", "file", t.File)
+		t.saved = &baseline{}
 	}
 	for _, key := range t.saved.Deleted {
 		t.deleted[key] = 1
@@ -336,23 +355,24 @@ func (t *table) loadState() error {
 }
 
 // saveState stores s with the unacknowledged deletions, and then makes both current.
-func (t *table) saveState(s *savedState, deleted map[connectors.Key]int) error {
+func (t *table) saveState(s *baseline, deleted map[connectors.Key]int) error {
 	s.Deleted = slices.Sorted(maps.Keys(deleted))
-	changed := t.unsaved || s.File != t.saved.File || s.Sum != t.saved.Sum || !slices.Equal(s.Deleted, t.saved.Deleted)
+	changed := t.unsaved || s.File != t.saved.File || s.Sum != t.saved.Sum || !slices.Equal(s.Deleted, t.saved.Deleted) ||
+		s.Expires != t.saved.Expires || !maps.Equal(s.Pending, t.saved.Pending)
 	if changed && t.syncing {
-		encoded, err := json.Marshal(s)
-		if err != nil {
+		var encoded bytes.Buffer // unlike JSON, gob keeps cells that are not valid UTF-8
+		if err := gob.NewEncoder(&encoded).Encode(s); err != nil {
 			return err
 		}
-		if err := t.conn.env.State.Set(t.stateKey, encoded); err != nil {
-			return fmt.Errorf("store the list of rows: %w", err)
+		if err := t.conn.env.State.Set(t.stateKey, encoded.Bytes()); err != nil {
+			return fmt.Errorf("store the copy of the rows: %w", err)
 		}
 	}
 	t.saved, t.deleted, t.unsaved = s, deleted, changed && !t.syncing
 	return nil
 }
 
-// startSyncing makes the table store its keys, starting with those that it has read. It needs the lock.
+// startSyncing makes the table store its rows, starting with those that it has read. It needs the lock.
 func (t *table) startSyncing() error {
 	if t.syncing = true; !t.unsaved {
 		return nil

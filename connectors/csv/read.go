@@ -32,14 +32,17 @@ func (t *table) Check(ctx context.Context) error { return t.view(ctx, func(*vers
 
 // Discover implements connectors.Discoverer.
 func (t *table) Discover(ctx context.Context) (schema connectors.Schema, err error) {
-	err = t.view(ctx, func(v *version) {
-		for _, name := range slices.Sorted(maps.Keys(v.columns)) {
-			schema.Fields = append(schema.Fields, connectors.FieldSchema{
-				Name: name, Kind: t.codec(name).kind, ReadOnly: t.Access == ReadOnly, Required: !t.GenerateKey && slices.Contains(t.Key, name),
-			})
-		}
-	})
+	err = t.view(ctx, func(v *version) { schema = t.schema(slices.Collect(maps.Keys(v.columns))) })
 	return schema, err
+}
+
+func (f *format) schema(columns []string) (schema connectors.Schema) {
+	for _, name := range slices.Sorted(slices.Values(columns)) {
+		schema.Fields = append(schema.Fields, connectors.FieldSchema{
+			Name: name, Kind: f.codec(name).kind, ReadOnly: f.Access == ReadOnly, Required: !f.GenerateKey && slices.Contains(f.Key, name),
+		})
+	}
+	return schema
 }
 
 // source is the part of an object that reads.
@@ -85,7 +88,9 @@ func (s source) Changes(ctx context.Context, q connectors.Query) (page connector
 	if err != nil {
 		return page, t.conn.classify("read "+t.File, err)
 	}
-	err = t.view(ctx, func(v *version) {
+	err = t.view(ctx, func(*version) {
+		t.restoreLostRows(ctx)
+		v := t.current
 		at.Pass = cmp.Or(at.Pass, t.serial)
 		page = v.list(t.changedKeys(at.Listed), q, &at)
 		if !page.More {

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
 	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
 	"github.com/entente-sync/entente/connectors/csv/internal/volume"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -29,21 +31,38 @@ type version struct {
 	content []byte
 	sum     string
 	sheet   *sheet.Sheet
-	header  string         // digest of the column names
+	// names has the columns of the sheet, without a spreadsheet's damage.
+	names   []string
+	header  string         // digest of names
 	columns map[string]int // without names that are empty or repeated
+	layout  []column       // by position
 	entries map[connectors.Key]entry
 	// keys has the keys of the rows in the order of the file. It has none from lineKey.
 	keys []connectors.Key
 	// sorted has all keys of entries in ascending order, once a listing has needed them.
 	sorted []connectors.Key
+	// next is the baseline for the following version.
+	next *baseline
+	// cutRows counts the rows that this version lacks since it may be cut off.
+	cutRows int
 }
 
 // entry is a row, or the reason why a key cannot be synced.
 type entry struct {
-	row     *sheet.Row // nil if the row is missing but may be one of the malformed ones
+	row     *sheet.Row // nil if the row is missing but does not count as deleted
+	cells   []string   // as the row shows them
+	known   *knownRow  // nil if there is a problem
 	problem string
 	// changed is the table's serial when the entry last changed.
 	changed int
+}
+
+// comparison is the context in which a content is read.
+type comparison struct {
+	old *baseline
+	now time.Time
+	// confirmed means that a marker declares the content complete and its deletions intended.
+	confirmed bool
 }
 
 func checksum(content []byte) string {
@@ -51,51 +70,134 @@ func checksum(content []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// parseVersion indexes content. known has the keys of the previous version. An error is a
-// *connectors.Error.
-func (f *format) parseVersion(info volume.Info, content []byte, known []connectors.Key) (*version, error) {
+// parseVersion indexes content and compares it with the previous version. An error is a *connectors.Error.
+func (f *format) parseVersion(info volume.Info, content []byte, c comparison) (*version, error) {
 	v := &version{format: f, info: info, content: content, sum: checksum(content), columns: map[string]int{}}
-	var err error
 	if content == nil {
 		content = f.dialect.Blank()
 	}
-	if v.sheet, err = sheet.Parse(content, f.dialect); err != nil {
+	dialect := f.dialect
+	dialect.Charset = c.old.charsetOf(content, v.sum, dialect.Charset)
+	var err error
+	if v.sheet, err = sheet.Parse(content, dialect); err != nil {
 		return nil, waiting(info.Name, "%v", err)
 	}
 	if line := v.lineWithNUL(); line != 0 {
 		return nil, waiting(info.Name, "has NUL characters on line %d, so it is partly written or scope.encoding is wrong", line)
 	}
-	v.header = sqlkit.Digest(v.sheet.Columns...)
-	for i, name := range v.sheet.Columns {
-		if name != "" && slices.Index(v.sheet.Columns, name) == i && !slices.Contains(v.sheet.Columns[i+1:], name) {
-			v.columns[name] = i
-		}
-	}
+	v.nameColumns(c.old)
 	for _, name := range f.Key {
 		if _, ok := v.columns[name]; !ok {
-			return nil, v.keyColumnError(name, len(known) == 0)
+			return nil, v.keyColumnError(name, len(c.old.Keys) == 0)
 		}
 	}
-	v.entries = make(map[connectors.Key]entry, len(v.sheet.Rows))
-	var malformed []*sheet.Row
-	for i := range v.sheet.Rows {
-		row := &v.sheet.Rows[i]
-		key, ok := v.keyOf(row)
-		switch first, duplicate := v.entries[key]; {
-		case v.repeatsHeader(row):
-			malformed = append(malformed, withProblem(row, "the row repeats the header"))
-		case !ok || row.Problem != "":
-			malformed = append(malformed, row)
-		case duplicate:
-			v.entries[key] = entry{row: first.row, problem: v.at(row, "the row has the same key as line %d; remove or change one of them", first.row.Line)}
-		default:
-			v.entries[key], v.keys = entry{row: row}, append(v.keys, key)
-		}
+	v.indexRows(c.old)
+	v.next = &baseline{
+		File: info, Sum: v.sum, Charset: v.sheet.Charset().Name(), Columns: v.names,
+		Rows: make(map[connectors.Key]*knownRow, len(v.keys)), Pending: map[connectors.Key]pending{},
 	}
-	if malformed = append(malformed, v.removeSwallowing(known)...); malformed != nil {
-		v.addMalformed(malformed, known)
-	}
+	v.readCells(c.old)
+	v.decidePending(c, v.findStale(c))
+	v.finishBaseline(c.old)
 	return v, nil
+}
+
+// nameColumns sets names, header, columns and layout.
+func (v *version) nameColumns(old *baseline) {
+	lacks := v.lackedCharacters()
+	v.names = slices.Clone(v.sheet.Columns)
+	for i, name := range v.names {
+		if i < len(old.Columns) && !slices.Contains(v.sheet.Columns, old.Columns[i]) && !slices.Contains(old.Columns, name) &&
+			reformat.Compare(old.Columns[i], name, lacks) != reformat.Edit {
+			v.names[i] = old.Columns[i]
+		}
+	}
+	named, oldNamed := uniqueNames(v.names), uniqueNames(old.Columns)
+	for i, name := range v.names {
+		c := column{codec: v.codec(name), format: v.format, title: name, old: -1, lacks: lacks}
+		if slices.Contains(named, name) {
+			v.columns[name], c.synced = i, true
+			if slices.Contains(oldNamed, name) {
+				c.old = slices.Index(old.Columns, name)
+			}
+		}
+		v.layout = append(v.layout, c)
+	}
+	v.header = sqlkit.Digest(named...)
+}
+
+// lackedCharacters returns a predicate for the characters that the program which saved the file may have been
+// unable to encode. A file in ASCII does not show its encoding.
+func (v *version) lackedCharacters() func(rune) bool {
+	charset := v.sheet.Charset()
+	if charset.IsUnicode() && sheet.IsASCII(v.content) {
+		charset, _ = sheet.LookupCharset("windows-1252")
+	}
+	return func(r rune) bool { return !charset.CanEncode(string(r)) }
+}
+
+// indexRows sets entries and keys.
+func (v *version) indexRows(old *baseline) {
+	lines := make([]line, len(v.sheet.Rows))
+	for i := range lines {
+		row := &v.sheet.Rows[i]
+		l := line{row: row, cells: v.sheet.Cells(row)}
+		if old.Sum != "" && v.sheet.Charset().Name() == "utf-8" { // Excel keeps the bytes that it has misread, and adds its own
+			for i, cell := range l.cells {
+				l.cells[i] = sheet.FromWindows1252(cell)
+			}
+		}
+		if l.key, l.keyed = v.keyOf(row, l.cells); v.repeatsHeader(row) {
+			l.row = withProblem(row, "the row repeats the header")
+		}
+		lines[i] = l
+	}
+	v.evenOut(lines, old)
+	v.rekey(lines, old)
+	v.entries = make(map[connectors.Key]entry, len(lines))
+	var malformed []*sheet.Row
+	for _, l := range lines {
+		switch first, duplicate := v.entries[l.key]; {
+		case !l.keyed || l.row.Problem != "":
+			malformed = append(malformed, l.row)
+		case duplicate:
+			v.entries[l.key] = entry{row: first.row, problem: v.at(l.row, "the row has the same key as line %d; remove or change one of them", first.row.Line)}
+		default:
+			v.entries[l.key], v.keys = entry{row: l.row, cells: l.cells}, append(v.keys, l.key)
+		}
+	}
+	if malformed = append(malformed, v.removeSwallowing(old.Keys)...); malformed != nil {
+		v.addMalformed(malformed, old.Keys)
+	}
+}
+
+// evenOut gives well-formed rows one cell for each column. Excel adds or omits empty cells at the end of whole
+// blocks of rows. An uneven row counts as well-formed if one of its length has kept its last cell in place, or
+// if all rows have the same further cells.
+func (v *version) evenOut(lines []line, old *baseline) {
+	last := len(v.names) - 1
+	for last > 0 && v.names[last] == "" {
+		last--
+	}
+	resize := func(cells []string) []string {
+		return append(cells, make([]string, max(0, len(v.names)-len(cells)))...)[:len(v.names)]
+	}
+	lengths, vouched := map[int]int{}, map[int]bool{}
+	for _, l := range lines {
+		lengths[len(l.cells)]++
+		if known, c := old.Rows[l.key], &v.layout[last]; l.row.Uneven && known != nil && c.old >= 0 && c.keeps(known, resize(l.cells)[last]) {
+			vouched[len(l.cells)] = true
+		}
+	}
+	for i := range lines {
+		l := &lines[i]
+		if n := len(l.cells); l.row.Uneven && (vouched[n] || n > len(v.names) && lengths[n] == len(lines) && len(lines) > 1) {
+			l.row = withProblem(l.row, "")
+		}
+		if l.row.Problem == "" {
+			l.cells = resize(l.cells)
+		}
+	}
 }
 
 // lineWithNUL returns the line of the first row with U+0000, or 0. A file has such holes where it was
@@ -130,9 +232,7 @@ func (v *version) removeSwallowing(known []connectors.Key) (rows []*sheet.Row) {
 		return nil
 	}
 	hasMissingKey := func(line string) bool {
-		key, _ := v.keyOf(&sheet.Row{Text: line})
-		unquoted, _ := v.keyOf(&sheet.Row{Text: strings.ReplaceAll(line, `"`, "")})
-		return missing[key] || missing[unquoted]
+		return missing[v.guessKey(&sheet.Row{Text: line})] || missing[v.guessKey(&sheet.Row{Text: strings.ReplaceAll(line, `"`, "")})]
 	}
 	v.keys = slices.DeleteFunc(v.keys, func(key connectors.Key) bool {
 		row := v.entries[key].row
@@ -149,7 +249,7 @@ func (v *version) removeSwallowing(known []connectors.Key) (rows []*sheet.Row) {
 
 func withProblem(row *sheet.Row, problem string) *sheet.Row {
 	malformed := *row
-	malformed.Problem = problem
+	malformed.Problem, malformed.Uneven = problem, false
 	return &malformed
 }
 
@@ -176,23 +276,10 @@ func (v *version) keyColumnError(name string, isNew bool) error {
 			message += " and more"
 		}
 	}
-	if delimiter := otherDelimiter(columns); delimiter != "" {
-		message += fmt.Sprintf("; its delimiter seems to be %q", delimiter)
-	}
 	return &connectors.Error{
 		Class: connectors.ClassUnavailable, Message: message,
-		Hint: "correct the file's header, or set key, delimiter and encoding in the binding's scope (with --from: --scope KEY=VALUE)",
+		Hint: "correct the file's header, or set key and encoding in the binding's scope (with --from: --scope KEY=VALUE)",
 	}
-}
-
-// otherDelimiter returns the likely delimiter of a header that was read as one column, or "".
-func otherDelimiter(columns []string) string {
-	if len(columns) == 1 {
-		if i := strings.IndexAny(columns[0], ",;|\t"); i >= 0 {
-			return strings.Replace(columns[0][i:i+1], "\t", "tab", 1)
-		}
-	}
-	return ""
 }
 
 // addMalformed adds the entries for malformed rows. The key of such a row is only a guess, and a line
@@ -200,14 +287,14 @@ func otherDelimiter(columns []string) string {
 func (v *version) addMalformed(rows []*sheet.Row, known []connectors.Key) {
 	missing := v.missing(known)
 	for _, row := range rows {
-		key, _ := v.keyOf(row)
+		key := v.guessKey(row)
 		if _, taken := v.entries[key]; taken || !missing[key] {
 			key = lineKey(row.Line)
 		}
 		problem := cmp.Or(row.Problem, "a key column is empty, too long or wrongly encoded")
 		v.entries[key] = entry{row: row, problem: v.at(row, "%s; correct the row", problem)}
 	}
-	// Such keys go first, except that the last key stays last for the check in isCutOff.
+	// Such keys go first, except that the last key stays last for the check in cutOff.
 	var held []connectors.Key
 	for i, key := range known {
 		if !missing[key] {
@@ -234,8 +321,13 @@ func (v *version) at(row *sheet.Row, format string, args ...any) string {
 	return fmt.Sprintf("%s, line %d: ", v.info.Name, row.Line) + fmt.Sprintf(format, args...)
 }
 
-func (v *version) keyOf(row *sheet.Row) (connectors.Key, bool) {
-	cells := v.sheet.Cells(row)
+// guessKey returns the key that a row shows, which may be malformed.
+func (v *version) guessKey(row *sheet.Row) connectors.Key {
+	key, _ := v.keyOf(row, v.sheet.Cells(row))
+	return key
+}
+
+func (v *version) keyOf(row *sheet.Row, cells []string) (connectors.Key, bool) {
 	parts := make([]string, len(v.Key))
 	for i, name := range v.Key {
 		column := v.columns[name]
@@ -252,25 +344,18 @@ func joinKey(parts []string) (connectors.Key, bool) {
 	return key, len(key) <= maxKeyBytes && !slices.ContainsFunc(parts, func(p string) bool { return strings.TrimSpace(p) == "" })
 }
 
-// isCutOff reports whether the previous last row is missing, as it is in a file that was cut off
-// between two rows. A malformed last row may be that row.
-func (v *version) isCutOff(known []connectors.Key) bool {
-	if len(known) == 0 || v.entries[known[len(known)-1]].row != nil {
-		return false
-	}
-	if len(v.sheet.Rows) == 0 {
-		return true
-	}
-	_, malformed := v.entries[lineKey(v.sheet.Rows[len(v.sheet.Rows)-1].Line)]
-	return !malformed
-}
-
-// revision is empty for an entry with a problem.
+// revision is empty for an entry with a problem. Reformatting does not change it.
 func (v *version) revision(e entry) string {
 	if e.problem != "" {
 		return ""
 	}
-	return checksum([]byte(v.header + e.row.Text))[:24]
+	parts := []string{v.header}
+	for i, cell := range e.known.Cells {
+		if v.layout[i].synced {
+			parts = append(parts, cell)
+		}
+	}
+	return checksum([]byte(strings.Join(append(parts, e.known.Stale...), "\x00")))[:24]
 }
 
 // find returns the entry of a row that can be synced.
@@ -295,10 +380,10 @@ func (v *version) record(key connectors.Key, sel connectors.Selection) (*connect
 	if err != nil {
 		return nil, err
 	}
-	rec := &connectors.Record{Key: key, Revision: v.revision(e), Fields: map[string]value.Value{}}
-	for i, cell := range v.sheet.Cells(e.row) {
-		name := v.sheet.Columns[i]
-		if _, ok := v.columns[name]; !ok || !sel.HasField(name) {
+	rec := &connectors.Record{Key: key, Revision: v.revision(e), Fields: map[string]value.Value{}, Stale: slices.Clone(e.known.Stale)}
+	for i, cell := range e.known.Cells {
+		name := v.names[i]
+		if !v.layout[i].synced || !sel.HasField(name) {
 			continue
 		}
 		if !v.sheet.IsDecoded(e.row, cell) {

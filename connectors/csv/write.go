@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -91,10 +92,11 @@ func (t *table) writeQueue(ctx context.Context) {
 
 // rewrite applies the valid writes to the file and fills in results.
 func (t *table) rewrite(ctx context.Context, ws []connectors.Write, results []connectors.WriteResult) {
-	var edits []sheet.Edit
+	var edits []rowEdit
 	planned := map[connectors.Key]bool{}
 	for i := range ws {
-		key, edit, err := t.current.plan(&ws[i])
+		edit, err := t.current.plan(&ws[i])
+		key := edit.Key
 		if err == nil && planned[key] {
 			err = &connectors.Error{Class: connectors.ClassUnavailable, Message: "another write has the same key"}
 		}
@@ -121,33 +123,126 @@ func (t *table) rewrite(ctx context.Context, ws []connectors.Write, results []co
 	}
 }
 
-// commit replaces the file with an edited one, and makes that the current version.
-func (t *table) commit(ctx context.Context, edits []sheet.Edit) error {
-	old, content, rows := t.current, t.current.sheet.Apply(edits), len(t.current.sheet.Rows)
-	removed := map[connectors.Key]bool{}
-	for _, e := range edits {
-		if e.Row == nil {
-			rows++
-		} else if e.Cells == nil {
-			rows--
-			key, _ := old.keyOf(e.Row)
-			removed[key] = true
+// restoreLostRows appends the rows whose time has come; see pendingLost. If that fails, they stay held until
+// the next call.
+func (t *table) restoreLostRows(ctx context.Context) {
+	var edits []rowEdit
+	for _, key := range t.saved.Keys {
+		if p := t.saved.Pending[key]; p.Kind == pendingLost && p.isDue(t.conn.env.Now()) {
+			cells := map[string]string{}
+			for name, i := range t.current.columns {
+				cells[name] = t.saved.Rows[key].Cells[i]
+			}
+			edits = append(edits, rowEdit{Key: key, Cells: cells})
 		}
 	}
-	if bytes.Equal(content, old.content) {
+	if len(edits) == 0 || t.Access != ReadWrite {
+		return
+	}
+	err := t.commit(ctx, edits)
+	t.conn.env.Log.Warn("a file was saved without rows that the agent had added, so it adds them again", "file", t.File, "rows", len(edits), "error", err)
+}
+
+// render returns the content with the edits, and sets their Shown. It also puts back what a spreadsheet has
+// removed from other cells, and returns further edits for those.
+func (v *version) render(edits []rowEdit) ([]byte, []rowEdit, error) {
+	position := map[connectors.Key]int{}
+	for i := range edits {
+		e := &edits[i]
+		position[e.Key], e.Shown = i, map[string]string{}
+		for name, cell := range e.Cells {
+			e.Shown[name] = v.layout[v.columns[name]].display(cell)
+		}
+	}
+	for _, key := range v.keys {
+		for name, cell := range v.repairs(v.entries[key]) {
+			if _, edited := position[key]; !edited {
+				position[key], edits = len(edits), append(edits, rowEdit{Key: key, Shown: map[string]string{}})
+			}
+			if e := &edits[position[key]]; !e.Remove {
+				if _, written := e.Cells[name]; !written {
+					e.Shown[name] = cell
+				}
+			}
+		}
+	}
+	target := v.sheet
+	changes := make([]sheet.Edit, len(edits))
+	for i, e := range edits {
+		if changes[i].Row = v.entries[e.Key].row; e.Remove {
+			continue
+		}
+		changes[i].Cells = map[int]string{}
+		for name, cell := range e.Shown {
+			changes[i].Cells[v.columns[name]] = cell
+			if target.Charset().CanEncode(cell) {
+				continue
+			}
+			var ok bool
+			if target, ok = target.Recode(); !ok {
+				return nil, nil, waiting(v.info.Name, "has bytes that are not valid in its encoding, which lacks a character that is to be written")
+			}
+		}
+	}
+	return target.Apply(changes), edits, nil
+}
+
+// repairs returns the cells of a row from which a spreadsheet has removed something, by column.
+func (v *version) repairs(e entry) (cells map[string]string) {
+	if e.known == nil || len(e.known.Shown) == 0 || !v.sheet.CanEdit(e.row) {
 		return nil
 	}
-	// A row that this write removes must not be held as one that a malformed row may hide.
-	known := slices.DeleteFunc(slices.Clone(t.saved.Keys), func(key connectors.Key) bool { return removed[key] })
-	v, err := t.parseVersion(old.info, content, known)
+	cells = map[string]string{}
+	for name, shown := range e.known.Shown {
+		c, cell := &v.layout[v.columns[name]], e.known.Cells[v.columns[name]]
+		if c.hasLost(cell, shown) && v.canEncode(cell) {
+			cells[name] = c.display(cell)
+		}
+	}
+	return cells
+}
+
+// canEncode reports whether a cell can be written. If the scope names a Unicode encoding, a file that was saved
+// in another is converted back once that is necessary.
+func (v *version) canEncode(cell string) bool {
+	return v.sheet.Charset().CanEncode(cell) || v.dialect.Charset.IsUnicode() && v.dialect.Charset.CanEncode(cell)
+}
+
+// commit replaces the file with an edited one, and makes that the current version.
+func (t *table) commit(ctx context.Context, edits []rowEdit) error {
+	old, rows := t.current, len(t.current.sheet.Rows)
+	for _, e := range edits {
+		if old.entries[e.Key].row == nil {
+			rows++
+		} else if e.Remove {
+			rows--
+		}
+	}
+	content, edits, err := old.render(edits)
+	if err != nil {
+		return err
+	}
+	write := &ownWrite{Sum: checksum(content), At: max(t.conn.env.Now().UnixNano(), t.saved.LastWrite+1)}
+	if t.Access != WriteOnly {
+		write.Edits = edits
+	}
+	v, err := t.parseVersion(old.info, content, comparison{old: t.saved.with(write), now: t.conn.env.Now()})
 	if err != nil || len(v.sheet.Rows) != rows { // a new quote has closed a stray one
 		return waiting(t.File, "has a malformed row that would swallow others after this write")
 	}
 	if err := t.startSyncing(); err != nil {
 		return err
 	}
-	// After a crash or a lost response, the content must be recognized as complete.
-	if err := t.conn.env.State.Set(t.writtenKey(), []byte(v.sum)); err != nil {
+	if bytes.Equal(content, old.content) { // a cell may now mean what it has shown
+		t.unsaved = true
+		return t.accept(v)
+	}
+	// After a crash or a lost response, the content must be recognized as the agent's.
+	encoded, err := json.Marshal(write)
+	if err != nil {
+		return err
+	}
+	if err := t.conn.env.State.Set(t.writtenKey(), encoded); err != nil {
 		return err
 	}
 	t.verified = false
@@ -158,7 +253,7 @@ func (t *table) commit(ctx context.Context, edits []sheet.Edit) error {
 	if err != nil {
 		return err
 	}
-	t.seen, t.seenAt = v.info, time.Now()
+	t.seen, t.seenAt, v.next.File = v.info, time.Now(), v.info
 	if err := t.accept(v); err != nil {
 		return &connectors.Error{Class: connectors.ClassAmbiguous, Err: err}
 	}
@@ -166,11 +261,11 @@ func (t *table) commit(ctx context.Context, edits []sheet.Edit) error {
 	return nil
 }
 
-// plan validates a write, and returns the key of its row and the edit.
-func (v *version) plan(w *connectors.Write) (key connectors.Key, edit sheet.Edit, err error) {
+// plan validates a write, and returns its edit.
+func (v *version) plan(w *connectors.Write) (rowEdit, error) {
 	switch {
 	case len(w.Deltas) > 0 || !slices.Contains([]connectors.WriteKind{connectors.WriteCreate, connectors.WriteUpdate, connectors.WriteDelete}, w.Kind):
-		return "", edit, invalid("", "rows can only be created, updated and deleted")
+		return rowEdit{}, invalid("", "rows can only be created, updated and deleted")
 	case w.Kind == connectors.WriteCreate:
 		return v.planCreate(w.Fields, w.Correlation)
 	}
@@ -179,88 +274,84 @@ func (v *version) plan(w *connectors.Write) (key connectors.Key, edit sheet.Edit
 	}
 	e, err := v.find(w.Key)
 	if err != nil {
-		return "", edit, err
+		return rowEdit{}, err
 	}
 	if w.IfRevision != "" && w.IfRevision != v.revision(e) {
-		return "", edit, &connectors.Error{Class: connectors.ClassConflict, Message: v.at(e.row, "the row changed since it was read")}
+		return rowEdit{}, &connectors.Error{Class: connectors.ClassConflict, Message: v.at(e.row, "the row changed since it was read")}
 	}
 	if w.Kind == connectors.WriteDelete {
-		return w.Key, sheet.Edit{Row: e.row}, nil
+		return rowEdit{Key: w.Key, Remove: true}, nil
 	}
-	edit, err = v.planUpdate(e.row, w.Fields)
-	return w.Key, edit, err
+	return v.planUpdate(w.Key, w.Fields)
 }
 
-func (v *version) planUpdate(row *sheet.Row, fields map[string]value.Value) (sheet.Edit, error) {
+func (v *version) planUpdate(key connectors.Key, fields map[string]value.Value) (rowEdit, error) {
 	cells, err := v.encodeAll(fields)
 	if err != nil {
-		return sheet.Edit{}, err
+		return rowEdit{}, err
 	}
-	if !v.sheet.CanEdit(row) {
-		return sheet.Edit{}, invalid("", v.at(row, "the row has bytes that a rewrite would change; correct them or scope.encoding"))
+	e := v.entries[key]
+	if !v.sheet.CanEdit(e.row) {
+		return rowEdit{}, invalid("", v.at(e.row, "the row has bytes that a rewrite would change; correct them or scope.encoding"))
 	}
-	old := v.sheet.Cells(row)
 	for _, name := range v.Key {
-		column := v.columns[name]
-		cell, written := cells[column]
-		was, _ := v.decode(name, old[column])
+		cell, written := cells[name]
+		was, _ := v.decode(name, e.known.Cells[v.columns[name]])
 		if now, _ := v.decode(name, cell); written && !now.Equal(was) {
-			return sheet.Edit{}, invalid(name, v.at(row, "the key column %q cannot be changed", name))
+			return rowEdit{}, invalid(name, v.at(e.row, "the key column %q cannot be changed", name))
 		}
-		delete(cells, column) // 007 and 7 are equal integers, but different keys
+		delete(cells, name) // 007 and 7 are equal integers, but different keys
 	}
-	return sheet.Edit{Row: row, Cells: cells}, nil
+	return rowEdit{Key: key, Cells: cells}, nil
 }
 
-func (v *version) planCreate(fields map[string]value.Value, correlation string) (connectors.Key, sheet.Edit, error) {
+func (v *version) planCreate(fields map[string]value.Value, correlation string) (rowEdit, error) {
 	cells, err := v.encodeAll(fields)
 	if err != nil {
-		return "", sheet.Edit{}, err
+		return rowEdit{}, err
 	}
-	generated := v.GenerateKey && cells[v.columns[v.Key[0]]] == ""
+	generated := v.GenerateKey && cells[v.Key[0]] == ""
 	if generated {
 		random := make([]byte, 16)
 		_, _ = rand.Read(random) // never fails
-		cells[v.columns[v.Key[0]]] = cmp.Or(correlation, hex.EncodeToString(random))
+		cells[v.Key[0]] = cmp.Or(correlation, hex.EncodeToString(random))
 	}
 	parts := make([]string, len(v.Key))
 	for i, name := range v.Key {
-		parts[i] = v.unescape(cells[v.columns[name]])
+		parts[i] = v.unescape(cells[name])
 		if _, ok := joinKey(parts[:i+1]); !ok {
-			return "", sheet.Edit{}, invalid(name, fmt.Sprintf("the key column %q is empty or too long; map it in the binding, or set scope.generate_key", name))
+			return rowEdit{}, invalid(name, fmt.Sprintf("the key column %q is empty or too long; map it in the binding, or set scope.generate_key", name))
 		}
 	}
 	key, _ := joinKey(parts)
 	e, exists := v.entries[key]
 	switch {
 	case !exists:
-		return key, sheet.Edit{Cells: cells}, nil
+		return rowEdit{Key: key, Cells: cells}, nil
 	case e.problem != "":
-		return "", sheet.Edit{}, invalid("", e.problem)
+		return rowEdit{}, invalid("", e.problem)
 	case generated || v.Access == WriteOnly: // a repetition after a lost response
-		edit, err := v.planUpdate(e.row, fields)
-		return key, edit, err
+		return v.planUpdate(key, fields)
 	}
-	return "", sheet.Edit{}, invalid("", v.at(e.row, "a row with this key exists; give the pact a natural key, so that such records are linked"))
+	return rowEdit{}, invalid("", v.at(e.row, "a row with this key exists; give the pact a natural key, so that such records are linked"))
 }
 
 // planRestore appends the whole row for an update of a write-only file whose reader has removed it.
-func (v *version) planRestore(w *connectors.Write) (connectors.Key, sheet.Edit, error) {
+func (v *version) planRestore(w *connectors.Write) (rowEdit, error) {
 	fields := maps.Clone(w.Previous)
 	maps.Copy(fields, w.Fields)
-	key, edit, err := v.planCreate(fields, string(w.Key))
-	if err == nil && key != w.Key {
+	edit, err := v.planCreate(fields, string(w.Key))
+	if err == nil && edit.Key != w.Key {
 		err = invalid(v.Key[0], "the key of a row cannot be changed")
 	}
-	return key, edit, err
+	return edit, err
 }
 
 // encodeAll returns the cells for fields, by column.
-func (v *version) encodeAll(fields map[string]value.Value) (map[int]string, error) {
-	cells := make(map[int]string, len(fields))
+func (v *version) encodeAll(fields map[string]value.Value) (map[string]string, error) {
+	cells := make(map[string]string, len(fields))
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		column, ok := v.columns[name]
-		if !ok {
+		if _, ok := v.columns[name]; !ok {
 			return nil, invalid(name, fmt.Sprintf("%s needs exactly one column %q", v.info.Name, name))
 		}
 		cell, err := v.encode(name, fields[name])
@@ -270,10 +361,10 @@ func (v *version) encodeAll(fields map[string]value.Value) (map[int]string, erro
 		if strings.Contains(cell, "\x00") {
 			return nil, invalid(name, fmt.Sprintf("%s, column %q: the text has a NUL character, which would make the file look partly written", v.info.Name, name))
 		}
-		if !v.sheet.Charset().CanEncode(cell) {
+		if !v.canEncode(cell) {
 			return nil, invalid(name, fmt.Sprintf("%s, column %q: the text has a character that the file's encoding lacks", v.info.Name, name))
 		}
-		cells[column] = cell
+		cells[name] = cell
 	}
 	return cells, nil
 }

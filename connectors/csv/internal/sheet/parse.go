@@ -1,6 +1,10 @@
 package sheet
 
-import "strings"
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
 
 // syntax is the outcome of scanning one row.
 type syntax uint8
@@ -37,6 +41,87 @@ func newParser(content []byte, d Dialect) *parser {
 	}
 	p.text = text.String()
 	return p
+}
+
+// separatorLine is a first line that tells Excel the delimiter.
+var separatorLine = regexp.MustCompile(`^"?(?i:sep)=([^"\r\n])"?[,;\t]*[\r\n]`)
+
+// chooseDelimiter skips a line such as sep=; and sets the delimiter: the dialect's if the first row fits
+// it, or else the one that splits the first rows most evenly. It returns another that does equally well, or "".
+func (p *parser) chooseDelimiter() (rival string) {
+	if m := separatorLine.FindStringSubmatch(p.text); m != nil {
+		p.dialect.Delimiter, p.next = m[1], 1
+	}
+	best := p.rate(p.dialect.Delimiter)
+	if best[0] > 0 {
+		return ""
+	}
+	for _, other := range []string{",", ";", "\t", "|"} {
+		switch rating := p.rate(other); {
+		case other == p.dialect.Delimiter:
+		case slices.Compare(rating, best) > 0:
+			p.dialect.Delimiter, best, rival = other, rating, ""
+		case slices.Equal(rating, best) && rating[1] > 0:
+			rival = other
+		}
+	}
+	return rival
+}
+
+// rate returns three numbers that are the greater, the better a delimiter fits: 1 if the first row has the
+// expected columns, the number of the first rows that have as many cells as it, and that number of cells.
+func (p parser) rate(delimiter string) []int {
+	const samples = 20
+	p.dialect.Delimiter, p.cells = delimiter, nil
+	fits, even, width := 0, 0, 0
+	for end := min(p.next+samples, p.lines()); p.next < end; {
+		_, cells, state := p.row()
+		if state != wellFormed || isBlank(cells) {
+			continue
+		}
+		if width == 0 {
+			width = len(cells)
+			if p.dialect.expects(cells) {
+				fits = 1
+			}
+		}
+		if len(cells) == width && width > 1 {
+			even++
+		}
+	}
+	return []int{fits, even, width}
+}
+
+// expects reports whether the raw cells of the first row have the columns of the dialect.
+func (d *Dialect) expects(cells []string) bool {
+	if d.NoHeader {
+		return len(cells) == len(d.Columns)
+	}
+	return len(d.Key) > 0 && !slices.ContainsFunc(d.Key, func(name string) bool {
+		return !slices.ContainsFunc(cells, func(cell string) bool { return strings.TrimSpace(unquote(cell)) == name })
+	})
+}
+
+func isBlank(cells []string) bool {
+	return !slices.ContainsFunc(cells, func(cell string) bool { return strings.TrimSpace(unquote(cell)) != "" })
+}
+
+// lineEndingOf returns the dialect's line ending, unless the first line of content ends with CR and the
+// dialect's is another, or the reverse.
+func (d *Dialect) lineEndingOf(content []byte) string {
+	text, quoted := d.Charset.decode(content[:min(len(content), 1<<16)]), false
+	for i, r := range text {
+		switch quoted = quoted != (r == '"'); {
+		case quoted || r != '\r' && r != '\n':
+		case r == '\r' && i+1 < len(text) && text[i+1] != '\n':
+			return "\r"
+		case d.LineEnding == "\r" && text[i:] != "\r":
+			return ""
+		default:
+			return d.LineEnding
+		}
+	}
+	return d.LineEnding
 }
 
 func (p *parser) lines() int { return len(p.textAt) - 1 }

@@ -17,16 +17,15 @@ import (
 // Dialect describes how a file is written.
 type Dialect struct {
 	Charset Charset
-	// Delimiter is one character.
+	// Delimiter is one character. Parse looks for another if the header then lacks the columns in Key.
 	Delimiter string
+	Key       []string
 	// LineEnding ends new rows. Empty means that of the file's first row, or else CR LF. LF and CR LF are
-	// both read, unless LineEnding is CR.
+	// both read, unless the first line ends with CR.
 	LineEnding string
 	// Columns names the columns of a new file, and of one without a header.
 	Columns  []string
 	NoHeader bool
-	// OpenEnded allows a last line without a line ending.
-	OpenEnded bool
 }
 
 // Sheet is a parsed file. It is immutable.
@@ -35,11 +34,14 @@ type Sheet struct {
 	Columns []string
 	// Rows leaves out the header and the rows whose cells are all empty.
 	Rows []Row
+	// Unfinished means that the last line has no line ending.
+	Unfinished bool
+	// Rival is a delimiter that would fit as well as the one that Parse chose, or "".
+	Rival string
 
-	dialect    Dialect
-	content    []byte
-	quoted     []bool // by column: new cells are quoted even if they need not be
-	unfinished bool   // the last line has no line ending
+	dialect Dialect
+	content []byte
+	quoted  []bool // by column: new cells are quoted even if they need not be
 }
 
 // Row is one row of a Sheet.
@@ -50,6 +52,8 @@ type Row struct {
 	Text string
 	// Problem describes a malformed row, and is otherwise empty.
 	Problem string
+	// Uneven means that the only Problem is that the row lacks its last cells, or has further empty ones.
+	Uneven bool
 
 	ending     string
 	start, end int // offsets in the content
@@ -75,11 +79,10 @@ func Parse(content []byte, d Dialect) (*Sheet, error) {
 	if unit, _ := d.Charset.encode("\n"); len(content)%len(unit) != 0 {
 		return nil, errors.New("ends in the middle of a character")
 	}
+	d.LineEnding = d.lineEndingOf(content)
 	p := newParser(content, d)
-	s := &Sheet{dialect: d, content: content, unfinished: p.text != "" && !strings.HasSuffix(p.text, p.newline)}
-	if s.unfinished && !d.OpenEnded {
-		return nil, fmt.Errorf("ends in the middle of line %d, or lacks the last line ending (see scope.open_ended)", p.lines())
-	}
+	rival := p.chooseDelimiter()
+	s := &Sheet{dialect: p.dialect, content: content, Rival: rival, Unfinished: p.text != "" && !strings.HasSuffix(p.text, p.newline)}
 	if d.NoHeader {
 		s.Columns = d.Columns
 	}
@@ -87,17 +90,18 @@ func Parse(content []byte, d Dialect) (*Sheet, error) {
 	unclosed := 0 // the line of a quote that is never closed
 	for p.next < p.lines() {
 		row, cells, state := p.row()
-		if state == wellFormed && !slices.ContainsFunc(cells, func(cell string) bool { return strings.TrimSpace(unquote(cell)) != "" }) {
+		if state == wellFormed && isBlank(cells) {
 			continue
 		}
-		if state == wellFormed && s.Columns != nil && len(cells) != len(s.Columns) {
-			row.Problem = fmt.Sprintf("the row has %d fields instead of %d", len(cells), len(s.Columns))
+		if n := len(cells); state == wellFormed && s.Columns != nil && (n > len(s.Columns) || strings.Join(s.Columns[n:], "") != "") {
+			row.Problem = fmt.Sprintf("the row has %d fields instead of %d", n, len(s.Columns))
+			row.Uneven = isBlank(cells[min(n, len(s.Columns)):])
 		}
 		// An unclosed quote is a typing error only if well-formed rows follow it.
 		switch last := p.next == p.lines(); {
 		case state == unclosedQuote && last, unclosed != 0 && row.Problem != "":
 			return nil, fmt.Errorf("ends inside the quoted field that starts on line %d", cmp.Or(unclosed, row.Line))
-		case row.Problem != "" && last && s.unfinished:
+		case row.Problem != "" && last && s.Unfinished && (!row.Uneven || len(cells) < len(s.Columns)):
 			return nil, fmt.Errorf("ends in the middle of line %d", row.Line)
 		case row.Problem != "" && s.Columns == nil:
 			return nil, fmt.Errorf("has a malformed header on line %d: %s", row.Line, row.Problem)
@@ -146,6 +150,17 @@ func (s *Sheet) learnQuoting(header Row) {
 // Charset returns the encoding of the file.
 func (s *Sheet) Charset() Charset { return s.dialect.Charset }
 
+// Delimiter returns the delimiter of the file.
+func (s *Sheet) Delimiter() string { return s.dialect.Delimiter }
+
+// Recode returns the same sheet in UTF-8 with a byte order mark. It reports false if a row has bytes that
+// are not valid in the present encoding.
+func (s *Sheet) Recode() (*Sheet, bool) {
+	text := s.dialect.Charset.decode(s.content[len(s.dialect.Charset.mark):])
+	recoded, err := Parse([]byte(MarkedUTF8.mark+text), s.dialect)
+	return recoded, err == nil && len(recoded.Rows) == len(s.Rows) && !strings.ContainsRune(text, utf8.RuneError)
+}
+
 func (s *Sheet) split(r *Row) []string {
 	cells, _, _ := s.dialect.scan(r.Text, nil)
 	return cells
@@ -173,7 +188,8 @@ func (s *Sheet) CanEdit(r *Row) bool {
 
 // Edit changes one row.
 type Edit struct {
-	// Row is a well-formed row for which CanEdit is true, or nil to append one.
+	// Row is a well-formed or uneven row for which CanEdit is true, or nil to append one. It may be from the
+	// sheet before Recode.
 	Row *Row
 	// Cells has the new texts by column, all of which the Charset can encode. Nil removes the row.
 	Cells map[int]string
@@ -182,8 +198,12 @@ type Edit struct {
 // Apply returns the content with the edits, no two of which name the same row.
 func (s *Sheet) Apply(edits []Edit) []byte {
 	existing := slices.DeleteFunc(slices.Clone(edits), func(e Edit) bool { return e.Row == nil })
+	for i, e := range existing {
+		at, _ := slices.BinarySearchFunc(s.Rows, e.Row.Line, func(r Row, line int) int { return r.Line - line })
+		existing[i].Row = &s.Rows[at]
+	}
 	slices.SortFunc(existing, func(a, b Edit) int { return a.Row.start - b.Row.start })
-	out, copied, unfinished := make([]byte, 0, len(s.content)+256*len(edits)), 0, s.unfinished
+	out, copied, unfinished := make([]byte, 0, len(s.content)+256*len(edits)), 0, s.Unfinished
 	add := func(text string) {
 		raw, _ := s.dialect.Charset.encode(text) // see Edit
 		out = append(out, raw...)
@@ -213,6 +233,7 @@ func (s *Sheet) Apply(edits []Edit) []byte {
 
 // format returns a row from its raw cells and the changed texts.
 func (s *Sheet) format(cells []string, changed map[int]string) string {
+	cells = append(cells, make([]string, max(0, len(s.Columns)-len(cells)))...)
 	for i, text := range changed {
 		old := unquote(cells[i])
 		if text == old {

@@ -12,11 +12,12 @@ func FuzzAppend(f *testing.F) {
 		f.Add([]byte(seed), "x\",\r\n")
 	}
 	f.Fuzz(func(t *testing.T, content []byte, text string) {
-		d := Dialect{Delimiter: ",", OpenEnded: true}
+		d := Dialect{Delimiter: ","}
 		s, err := Parse(content, d)
 		if err != nil {
 			return
 		}
+		d.Delimiter, d.Key = s.Delimiter(), s.Columns
 		text = "k" + text
 		if !s.Charset().CanEncode(text) || slices.ContainsFunc(s.Rows, func(r Row) bool { return s.Cells(&r) == nil || r.Problem != "" }) {
 			return

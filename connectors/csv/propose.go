@@ -1,0 +1,307 @@
+package csv
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
+	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
+)
+
+var (
+	// keyName matches the titles of columns that usually identify a row, and codeName those of other columns
+	// whose digits are no quantity. amountName matches those whose whole numbers may get decimal places.
+	keyName    = regexp.MustCompile(`(?i)(^|[^\pL])(id|key|sku|code|no|n°|r[eé]f|r[eé]f[eé]rence|num[eé]ro|ean|gtin|isbn|e-?mail)($|[^\pL])|(nr\.?|number|nummer)$|(?-i:\p{Ll}I[dD]$)`)
+	codeName   = regexp.MustCompile(`(?i)zip|post|plz|phone|t[eé]l|fax|mobil|iban|account|konto|barcode|upc|(^|[^\pL])cp$`)
+	amountName = regexp.MustCompile(`(?i)pri[cx]|preis|cost|kost|amount|betrag|montant|total|summe|weight|gewicht|poids|rate`)
+	zeroPadded = regexp.MustCompile(`^(\+|0\d)`)
+)
+
+// ProposeScope inspects the file, and returns the keys that its scope lacks, as they are written in a binding:
+// delimiter, encoding, key and types/COLUMN. It also returns the fields under the completed scope, and notes
+// for the user about what the file leaves open. Like ReadHeader, it neither waits nor stores anything.
+//
+// types has the type that a pact needs for a column, without a format, and key has the columns of the pact's key.
+// Both may be nil. It is a connectors.BadSetting if no column can be the key.
+func (t *table) ProposeScope(ctx context.Context, types map[string]string, key []string) (
+	scope map[string]string, schema connectors.Schema, notes []string, err error,
+) {
+	s, err := t.peek(ctx)
+	if err != nil {
+		return nil, schema, nil, t.conn.classify("read "+t.File, err)
+	}
+	p := newProposal(s)
+	p.proposeDialect(t.given)
+	completed := t.given
+	if len(completed.Key) == 0 {
+		if completed.Key, err = p.proposeKey(t.conn.env.Name, key, t.GenerateKey); err != nil {
+			return nil, schema, nil, err
+		}
+	}
+	for _, name := range completed.Key {
+		if !slices.Contains(p.names, name) {
+			return nil, schema, nil, connectors.BadSetting(t.conn.env.Name, "scope.key", "%s has no column %q, but %.60q", t.File, name, p.names)
+		}
+	}
+	completed.Types = cloned(completed.Types)
+	for _, name := range p.names {
+		wanted := types[name]
+		if wanted == "" && slices.Contains(completed.Key, name) {
+			wanted = "text"
+		}
+		if completed.Types[name] != "" || wanted == "text" || strings.Contains(name, "/") {
+			continue
+		}
+		if spec := p.proposeType(name, wanted); spec != "" {
+			completed.Types[name], p.scope["types/"+name] = spec, spec
+		}
+	}
+	if t.TimeZone == "" && slices.ContainsFunc(slices.Collect(maps.Values(p.scope)), func(s string) bool { return strings.HasPrefix(s, "datetime ") }) {
+		p.note("times without an offset count as UTC; if they are local, set time_zone, as in --scope time_zone=Europe/Berlin")
+	}
+	f, err := parseScope(t.conn.env.Name, completed)
+	if err != nil {
+		return nil, schema, nil, err
+	}
+	return p.scope, f.schema(p.names), p.notes, nil
+}
+
+// proposal collects the result of ProposeScope.
+type proposal struct {
+	sheet *sheet.Sheet
+	names []string
+	rows  int
+	cells map[string][]string // by column, without empty ones
+	// numbers and dates are the notations that the unambiguous columns agree on.
+	numbers, dates notation
+
+	scope map[string]string
+	notes []string
+}
+
+func newProposal(s *sheet.Sheet) *proposal {
+	p := &proposal{sheet: s, names: uniqueNames(s.Columns), cells: map[string][]string{}, scope: map[string]string{}}
+	for i := range s.Rows {
+		if s.Rows[i].Problem != "" {
+			continue
+		}
+		p.rows++
+		for column, cell := range s.Cells(&s.Rows[i]) {
+			if cell = strings.TrimSpace(cell); cell != "" {
+				p.cells[s.Columns[column]] = append(p.cells[s.Columns[column]], cell)
+			}
+		}
+	}
+	var numbers, dates tally
+	for _, name := range p.names {
+		numbers.addColumn(fitNotations(p.cells[name], isNumber))
+		dates.addColumn(fitNotations(p.cells[name], isDate))
+	}
+	p.numbers = notation{known: numbers.american*numbers.european == 0 && numbers.notation().known, european: numbers.european > 0}
+	p.dates = notation{known: dates.american*dates.european == 0 && dates.notation().known, european: dates.european > 0}
+	if dates.american == 0 && p.numbers.known && p.numbers.european { // no locale with a decimal comma puts the month first
+		p.dates = p.numbers
+	}
+	return p
+}
+
+func (t *tally) addColumn(american, european bool) {
+	if american && !european {
+		t.american++
+	} else if european && !american {
+		t.european++
+	}
+}
+
+func (p *proposal) note(format string, args ...any) {
+	p.notes = append(p.notes, fmt.Sprintf(format, args...))
+}
+
+func delimiterName(delimiter string) string { return strings.Replace(delimiter, "\t", "tab", 1) }
+
+func (p *proposal) proposeDialect(given Scope) {
+	if name := delimiterName(p.sheet.Delimiter()); given.Delimiter == "" {
+		p.scope["delimiter"] = name
+		if p.sheet.Rival != "" {
+			p.note("the delimiter may be %q instead of %q; if so, add --scope delimiter='%[1]s'", delimiterName(p.sheet.Rival), name)
+		}
+	}
+	if charset := p.sheet.Charset(); given.Encoding == "" {
+		p.scope["encoding"] = charset.Name()
+		if !charset.IsUnicode() {
+			p.note("the file is not in Unicode, and is read as %s (Western European); if its letters are others, "+
+				"add their encoding, as in --scope encoding=windows-1250", charset.Name())
+		}
+	}
+}
+
+// proposeKey returns the key columns. wanted has those of a pact's key, or is empty.
+func (p *proposal) proposeKey(system string, wanted []string, generated bool) (key []string, err error) {
+	unique := slices.DeleteFunc(slices.Clone(p.names), func(name string) bool {
+		return len(p.cells[name]) < p.rows || hasDuplicates(p.cells[name]) || strings.Contains(name, ",")
+	})
+	named := slices.DeleteFunc(slices.Clone(unique), func(name string) bool { return !keyName.MatchString(name) })
+	switch {
+	case slices.Contains(p.names, "id") && (generated || len(wanted) == 0):
+		key = []string{"id"}
+	case len(wanted) > 0 && !generated:
+		key = wanted
+	case len(named) > 0:
+		key = named[:1]
+		if len(named) > 1 {
+			p.note("the key is %q, but %q may identify a row too; to choose, add --scope key=COLUMN", named[0], named[1:])
+		}
+	case len(unique) > 0 && (unique[0] == p.names[0] || len(unique) == 1):
+		key = unique[:1]
+		p.note("the key is %q, only because its values are unique now; if they can change or repeat, add --scope key=COLUMN", key[0])
+	default:
+		return nil, connectors.BadSetting(system, "scope.key", "no column clearly identifies a row; choose one or several of %.60q, as in --scope key=A,B", p.names)
+	}
+	p.scope["key"] = strings.Join(key, ",")
+	return key, nil
+}
+
+func isNumber(cell string, european bool) bool {
+	n, ok := reformat.ParseNumber(cell, european)
+	return ok && n.Unit != "%" && !strings.ContainsAny(cell, "eE") && !zeroPadded.MatchString(cell)
+}
+
+func isDate(cell string, european bool) bool {
+	m, parsed := reformat.ParseMoment(cell)
+	_, ok := m.Time(european, 2000, time.UTC)
+	return parsed && ok && m.IsOutput()
+}
+
+// fitNotations reports in which notations all cells are valid.
+func fitNotations(cells []string, valid func(cell string, european bool) bool) (american, european bool) {
+	return !slices.ContainsFunc(cells, func(cell string) bool { return !valid(cell, false) }),
+		!slices.ContainsFunc(cells, func(cell string) bool { return !valid(cell, true) })
+}
+
+// proposeType returns the value of Scope.Types for a column, or "" for text. wanted is the type that a pact
+// needs, or "".
+func (p *proposal) proposeType(name, wanted string) string {
+	cells := p.cells[name]
+	if len(cells) == 0 && wanted == "" {
+		return ""
+	}
+	accepts := func(types ...string) bool { return wanted == "" || slices.Contains(types, wanted) }
+	if spec := boolType(cells, wanted == "bool"); spec != "" && accepts("bool") {
+		return spec
+	}
+	if american, european := fitNotations(cells, isNumber); (american || european) && accepts("integer", "decimal") {
+		return p.numberType(name, wanted, american, european)
+	}
+	if american, european := fitNotations(cells, isDate); (american || european) && accepts("date", "datetime") {
+		return p.dateType(name, wanted, american, european)
+	}
+	return ""
+}
+
+func boolType(cells []string, wanted bool) string {
+	words := [2]string{"false", "true"}
+	for _, cell := range cells {
+		switch truth, ok := reformat.ParseBool(cell); {
+		case ok && truth:
+			words[1] = cell
+		case ok:
+			words[0] = cell
+		case wanted:
+			plain, _ := boolCodec("") // it fails only for a format
+			if _, ok := plain.parse(cell); ok {
+				continue
+			}
+			fallthrough
+		default:
+			return ""
+		}
+	}
+	for _, pair := range [][2]string{{"FALSE", "TRUE"}, {"FALSCH", "WAHR"}, {"FAUX", "VRAI"}} {
+		if words[0] == pair[0] || words[1] == pair[1] {
+			return "bool " + pair[1] + "/" + pair[0]
+		}
+	}
+	return "bool"
+}
+
+func (p *proposal) numberType(name, wanted string, american, european bool) string {
+	const exactDigits = 11 // a spreadsheet shortens longer numbers, which are codes rather than quantities
+	cells := p.cells[name]
+	marked := slices.ContainsFunc(cells, func(cell string) bool { return strings.ContainsAny(cell, ".,") })
+	long := !marked && slices.ContainsFunc(cells, func(cell string) bool { return len(cell) > exactDigits })
+	if wanted == "" && (long || codeName.MatchString(name) || keyName.MatchString(name)) {
+		return ""
+	}
+	switch {
+	case american != european:
+	case p.numbers.known:
+		european = p.numbers.european
+	case marked:
+		p.note("column %q stays text, because its numbers may have a decimal point or a decimal comma; "+
+			"add --scope 'types/%[1]s=decimal 0.' or 'types/%[1]s=decimal 0,'", name)
+		return ""
+	default:
+		european = p.sheet.Delimiter() == ";" // only for what the agent writes
+	}
+	point := "."
+	if european {
+		point = ","
+	}
+	places, whole := -1, true
+	for _, cell := range cells {
+		_, fraction, found := strings.Cut(cell, point)
+		digits := len(fraction) - len(strings.TrimLeft(fraction, "0123456789"))
+		if whole = whole && !found; places < 0 || digits < places {
+			places = digits
+		}
+	}
+	if whole && (wanted == "integer" || wanted == "" && !amountName.MatchString(name)) {
+		return "integer"
+	}
+	return "decimal 0" + point + strings.Repeat("0", max(places, 0))
+}
+
+func (p *proposal) dateType(name, wanted string, american, european bool) string {
+	var moments []reformat.Moment
+	for _, cell := range p.cells[name] {
+		m, _ := reformat.ParseMoment(cell)
+		moments = append(moments, m)
+	}
+	has := func(f func(*reformat.Moment) bool) bool {
+		return slices.ContainsFunc(moments, func(m reformat.Moment) bool { return f(&m) })
+	}
+	kind := cmp.Or(wanted, "date")
+	if has(func(m *reformat.Moment) bool { return m.HasClock }) {
+		kind = "datetime"
+	}
+	if len(moments) == 0 || has((*reformat.Moment).HasOffset) {
+		return kind
+	}
+	day, month, separator := "DD", "MM", moments[0].Separator
+	if has(func(m *reformat.Moment) bool { return !m.IsPadded() }) {
+		day, month = "D", "M"
+	}
+	clock := ""
+	if kind == "datetime" {
+		clock = " HH:mm:ss"
+	}
+	dayFirst := kind + " " + strings.Join([]string{day, month, "YYYY"}, separator) + clock
+	monthFirst := kind + " " + strings.Join([]string{month, day, "YYYY"}, separator) + clock
+	switch {
+	case !moments[0].HasOpenOrder() && (separator != "." || moments[0].IsYearFirst()):
+		return kind + " YYYY-MM-DD" + clock
+	case separator == ".", european && (!american || p.dates.known && p.dates.european):
+		return dayFirst
+	case !european || p.dates.known:
+		return monthFirst
+	}
+	p.note("column %q stays text, because the day or the month may come first; add --scope 'types/%[1]s=%s' or 'types/%[1]s=%[3]s'", name, dayFirst, monthFirst)
+	return ""
+}
