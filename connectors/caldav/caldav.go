@@ -2,13 +2,21 @@
 //
 // A record is one calendar object resource: an event, or a series with its exceptions. Its key is
 // the resource's name and its revision is the ETag. Changes and deletions come from sync tokens
-// (RFC 6578), and updates are conditional. To-dos and journal entries are outside the scope.
+// (RFC 6578), or else from comparing listings of ETags (etags.go). Updates are conditional. Some servers
+// choose the name of a new event themselves (names.go).
+//
+// To-dos and journal entries are outside the scope.
 package caldav
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"net/http"
 	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -19,7 +27,7 @@ import (
 
 // Scope selects the events of an object.
 type Scope struct {
-	Calendar string `yaml:"calendar,required" doc:"name of one of the account's calendars, or a calendar's path on the server, starting with /"`
+	Calendar string `yaml:"calendar,required" doc:"name of one of the account's calendars, a calendar's path on the server, starting with /, or the ID of a Google calendar"`
 }
 
 // Spec describes the CalDAV connector.
@@ -31,15 +39,27 @@ func Spec() connectors.Spec {
 		TestedAgainst: "real Radicale 3.1.8 and Xandikos 0.2.8 servers",
 		Scope:         Scope{},
 		Objects:       []string{"event"},
-		Auth:          []connectors.AuthMethod{connectors.AuthBasic, connectors.AuthToken, connectors.AuthNone},
-		Bindings:      connectors.OneBinding(binding),
-		Open:          open,
+		Auth: []connectors.AuthMethod{
+			connectors.AuthBasic, connectors.AuthToken, connectors.AuthAuthorizationCode, connectors.AuthJWTBearer,
+			connectors.AuthClientCredentials, connectors.AuthNone,
+		},
+		// Google accepts only OAuth 2.0. https://developers.google.com/workspace/calendar/caldav/v2/guide
+		OAuth: connectors.OAuthEndpoint{
+			AuthURL: "https://accounts.google.com/o/oauth2/v2/auth", TokenURL: "https://oauth2.googleapis.com/token",
+			Scopes: []string{"https://www.googleapis.com/auth/calendar"},
+		},
+		Bindings: connectors.OneBinding(binding),
+		Open:     open,
 	}
 }
 
 const (
 	// defaultRate is higher than usual, because CalDAV writes one event per request.
 	defaultRate = 50
+	// googleRate stays below Google's default quota of 600 requests a minute for each user.
+	googleRate = 5
+	// googleRoot is followed by CALENDAR_ID/events, or by CALENDAR_ID/user for the principal.
+	googleRoot = "/caldav/v2/"
 	// maxResponseBytes allows for the listing of about 200,000 events.
 	maxResponseBytes = 64 << 20
 	// readBatch is the number of events in one calendar-multiget report.
@@ -59,8 +79,12 @@ type connection struct {
 
 func open(env connectors.Env) (connectors.Connection, error) {
 	env = env.WithDefaults()
+	rate := float64(defaultRate)
+	if strings.HasPrefix(env.URL, "https://apidata.googleusercontent.com") {
+		rate = googleRate
+	}
 	client, err := httpx.New(httpx.Config{
-		Env: env, RatePerSecond: defaultRate, MaxBodyBytes: maxResponseBytes, Classify: classify,
+		Env: env, RatePerSecond: rate, MaxBodyBytes: maxResponseBytes, Classify: classify,
 		Header: http.Header{"Accept": {"application/xml, text/xml, text/calendar"}},
 	})
 	if err != nil {
@@ -78,15 +102,21 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	case name == "":
 		return nil, connectors.BadSetting(c.env.Name, "scope.calendar", "set it to the calendar's name or path")
 	}
-	return &calendar{conn: c, name: name, path: cache.Value[string]{TTL: pathTTL, Now: c.env.Now}}, nil
+	return &calendar{conn: c, name: name, id: digest(cfg.Name, c.env.URL, name), path: cache.Value[string]{TTL: pathTTL, Now: c.env.Now}}, nil
 }
 
 func (c *connection) Close() error { return c.http.Close() }
 
 // Check verifies the address and the credentials.
 func (c *connection) Check(ctx context.Context) error {
-	_, err := c.propfind(ctx, c.base.Path, "resourcetype")
+	_, err := c.propfind(ctx, c.base.Path, "<resourcetype/>")
 	return err
+}
+
+// digest returns a part of a key in Env.State.
+func digest(parts ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
+	return hex.EncodeToString(sum[:12])
 }
 
 func (c *connection) fail(op string, class connectors.Class, field, message string) error {
@@ -103,7 +133,16 @@ type calendar struct {
 	conn   *connection
 	name   string              // Scope.Calendar
 	path   cache.Value[string] // unescaped, with a final slash
+	id     string              // distinguishes its keys in Env.State
 	recent recent
+	etags  etags
+	// lacksTokens is set once the server has refused a sync-collection report.
+	lacksTokens atomic.Bool
+	// keepsNames is set once the server has listed a new event under the name that the agent chose.
+	keepsNames atomic.Bool
+	// naming is held for reading while new events may have names that are not stored yet, and for writing while
+	// a listing needs those.
+	naming sync.RWMutex
 }
 
 func (c *calendar) Capabilities() connectors.Capabilities {
@@ -113,7 +152,8 @@ func (c *calendar) Capabilities() connectors.Capabilities {
 		ReadBatch: readBatch, WriteBatch: writeBatch,
 		// Servers parse and rewrite what they store.
 		Normalizes: []string{
-			event.Attendees, event.Description, event.Exceptions, event.Location, event.Other, event.Schedule, event.TimeZones, event.Title,
+			event.Attendees, event.Description, event.Exceptions, event.Location, event.Organizer, event.Other, event.Schedule,
+			event.TimeZones, event.Title,
 		},
 		QuietAdvice: "New events send no invitations, but a server with scheduling may tell attendees about changes " +
 			"to events that were made on it; its administrator can turn scheduling off until the backfill is done.",
@@ -128,13 +168,13 @@ func (c *calendar) Discover(ctx context.Context) (connectors.Schema, error) {
 	return event.Schema(), nil
 }
 
-// Check verifies that the calendar exists and supports sync tokens.
+// Check verifies that the calendar exists and can be listed.
 func (c *calendar) Check(ctx context.Context) error {
 	path, err := c.path.GetFresh(ctx, 0, c.locate)
 	if err != nil {
 		return err
 	}
-	_, err = c.sync(ctx, path, "")
+	_, err = c.listAll(ctx, path)
 	return err
 }
 

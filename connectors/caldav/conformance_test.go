@@ -16,28 +16,33 @@ import (
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	caldavtest.Each(t, func(t *testing.T, s *caldavtest.Server) {
-		c, other, proxy := s.NewCalendar("work"), s.NewCalendar("other"), s.Proxy()
-		d := conformance.Driver{
-			Spec: Spec(),
-			Scope: conformance.Scope{
-				Env:           connectors.Env{URL: proxy.URL, Auth: s.Auth(), RatePerSecond: unlimited},
-				Object:        connectors.ObjectConfig{Scope: Scope{Calendar: "My work"}},
-				Other:         &connectors.ObjectConfig{Scope: Scope{Calendar: other.Path}},
-				Calls:         proxy.Requests,
-				Users:         users(c),
-				ExpireCursors: func(context.Context) error { c.ForgetTokens(); return nil },
-			},
-			Fields: conformance.Fields{
-				Text: "title", Long: "description", Enum: "status", EnumValues: [2]string{"tentative", "confirmed"},
-				OnCreate: fields{"schedule": anySchedule},
-			},
-		}
-		if s.Name == "radicale" { // Xandikos has no authentication
-			d.Scope.BadAuth = &connectors.Auth{Method: connectors.AuthBasic, Username: s.Username, Secret: connectors.NewSecret("wrong-password")}
-		}
-		conformance.Run(t, d)
-	})
+	caldavtest.Each(t, func(t *testing.T, s *caldavtest.Server) { runConformance(t, s, caldavtest.Quirks{}) })
+}
+
+func runConformance(t *testing.T, s *caldavtest.Server, quirks caldavtest.Quirks) {
+	c, other, proxy := s.NewCalendar("work"), s.NewCalendar("other"), s.ProxyWith(quirks)
+	d := conformance.Driver{
+		Spec: Spec(),
+		Scope: conformance.Scope{
+			Env:           connectors.Env{URL: proxy.URL, Auth: s.Auth(), RatePerSecond: unlimited},
+			Object:        connectors.ObjectConfig{Scope: Scope{Calendar: "My work"}},
+			Other:         &connectors.ObjectConfig{Scope: Scope{Calendar: other.Path}},
+			Calls:         proxy.Requests,
+			Users:         users(c),
+			ExpireCursors: func(context.Context) error { c.ForgetTokens(); return nil },
+		},
+		Fields: conformance.Fields{
+			Text: "title", Long: "description", Enum: "status", EnumValues: [2]string{"tentative", "confirmed"},
+			OnCreate: fields{"schedule": anySchedule},
+		},
+	}
+	if s.Name == "radicale" { // Xandikos has no authentication
+		d.Scope.BadAuth = &connectors.Auth{Method: connectors.AuthBasic, Username: s.Username, Secret: connectors.NewSecret("wrong-password")}
+	}
+	if quirks.SyncStatus != 0 {
+		d.Scope.ExpireCursors = nil
+	}
+	conformance.Run(t, d)
 }
 
 // users edits the text directly, so that a bug in writing cannot hide one in reading.

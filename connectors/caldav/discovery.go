@@ -64,10 +64,12 @@ func findCalendars(ctx context.Context, transport discoveryTransport, url string
 	return client.FindCalendars(ctx, home)
 }
 
-// propfind reads one WebDAV property of the collection at path.
-func (c *connection) propfind(ctx context.Context, path, name string) (props, error) {
-	status, err := c.multistatus(ctx, opDiscover, "PROPFIND", strings.TrimRight(path, "/")+"/", "0",
-		`<propfind xmlns="DAV:"><prop><`+name+`/></prop></propfind>`)
+// propfind reads properties of the collection at path. names has their elements.
+func (c *connection) propfind(ctx context.Context, path, names string) (props, error) {
+	if !strings.HasPrefix(path, googleRoot) || !strings.HasSuffix(path, "/user") {
+		path = strings.TrimRight(path, "/") + "/"
+	}
+	status, err := c.multistatus(ctx, opDiscover, "PROPFIND", path, "0", `<propfind xmlns="DAV:"><prop>`+names+`</prop></propfind>`)
 	if err != nil || len(status.Responses) == 0 {
 		return props{}, err
 	}
@@ -76,13 +78,17 @@ func (c *connection) propfind(ctx context.Context, path, name string) (props, er
 
 // locate returns the path of the calendar, with a final slash.
 func (c *calendar) locate(ctx context.Context) (string, error) {
-	if strings.HasPrefix(c.name, "/") {
+	given := c.name
+	if strings.HasPrefix(c.conn.base.Path+"/", googleRoot) && strings.Contains(given, "@") && !strings.Contains(given, "/") {
+		given = googleRoot + given + "/events" // Google's home lists only the calendars that its user has selected
+	}
+	if strings.HasPrefix(given, "/") {
 		// Radicale would turn an event that is put into another collection into a new calendar.
-		found, err := c.conn.propfind(ctx, c.name, "resourcetype")
+		found, err := c.conn.propfind(ctx, given, "<resourcetype/>")
 		if err == nil && found.Calendar == nil {
 			err = c.conn.fail(opDiscover, connectors.ClassNotFound, "scope.calendar", c.name+" is not a calendar")
 		}
-		return strings.TrimRight(c.name, "/") + "/", err
+		return strings.TrimRight(given, "/") + "/", err
 	}
 	all, err := c.conn.calendars(ctx)
 	if err != nil {
@@ -119,12 +125,12 @@ func (c *calendar) CheckWrites(ctx context.Context, _ []string, _ bool) error {
 	if err != nil {
 		return err
 	}
-	found, err := c.conn.propfind(ctx, path, "current-user-privilege-set")
+	found, err := c.conn.propfind(ctx, path, "<current-user-privilege-set/>")
 	if err != nil {
 		return err
 	}
 	writes := func(p anyElement) bool {
-		return slices.Contains([]string{"all", "write", "write-content"}, p.Child.XMLName.Local)
+		return p.has("all") || p.has("write") || p.has("write-content") // DavMail puts several into one element
 	}
 	if len(found.Privileges) > 0 && !slices.ContainsFunc(found.Privileges, writes) {
 		return c.conn.fail("check", connectors.ClassDenied, "scope.calendar", "the account may only read the calendar")

@@ -17,7 +17,13 @@ var anySchedule = value.Map(fields{"start": value.Text("2027-01-04")})
 
 func openCalendar(t *testing.T, url string, auth connectors.Auth, name string) *calendar {
 	t.Helper()
-	conn, err := open(connectors.Env{Name: "caldav", URL: url, Auth: auth, RatePerSecond: unlimited})
+	return openWith(t, connectors.Env{URL: url, Auth: auth}, name)
+}
+
+func openWith(t *testing.T, env connectors.Env, name string) *calendar {
+	t.Helper()
+	env.Name, env.RatePerSecond = "caldav", unlimited
+	conn, err := open(env)
 	must(t, err)
 	t.Cleanup(func() { must(t, conn.Close()) })
 	object, err := conn.Object(connectors.ObjectConfig{Scope: Scope{Calendar: name}})

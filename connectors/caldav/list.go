@@ -7,9 +7,11 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 const (
@@ -59,8 +61,10 @@ func (c *calendar) sync(ctx context.Context, path, token string) (report, error)
 				return report{}, err
 			}
 		}
-		if status.SyncToken == "" || truncated && status.SyncToken == out.token {
-			return report{}, c.conn.fail(opList, connectors.ClassMalformed, "", "the response has no new sync token")
+		if status.SyncToken == "" || truncated && status.SyncToken == out.token { // DavMail answers any report with all events
+			e := c.conn.http.Fail(httpx.Request{Op: opList}, connectors.ClassMalformed, "", "the response has no new sync token")
+			e.Status = http.StatusMultiStatus
+			return report{}, e
 		}
 		if out.token = status.SyncToken; !truncated {
 			return out, nil
@@ -68,11 +72,59 @@ func (c *calendar) sync(ctx context.Context, path, token string) (report, error)
 	}
 }
 
-// changes is like sync, but also recognizes the status 500 with which Xandikos answers an unknown token.
+// isRefusal reports whether err may be how a server says that it lacks a report.
+func isRefusal(err error) bool {
+	e, ok := errors.AsType[*connectors.Error](err)
+	return ok && e.Class != connectors.ClassThrottled && e.Class != connectors.ClassUnauthenticated && e.Class != connectors.ClassCursorExpired &&
+		slices.Contains([]int{
+			http.StatusMultiStatus, http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed,
+			http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity, http.StatusNotImplemented,
+		}, e.Status)
+}
+
+func isServerError(err error) bool {
+	e, ok := errors.AsType[*connectors.Error](err)
+	return ok && e.Status == http.StatusInternalServerError
+}
+
+// listAll lists all members. The report has no token if the server has no sync tokens.
+func (c *calendar) listAll(ctx context.Context, path string) (report, error) {
+	if !c.lacksTokens.Load() {
+		all, err := c.sync(ctx, path, "")
+		if !isRefusal(err) && (!isServerError(err) || c.offersTokens(ctx, path)) {
+			maps.DeleteFunc(all.members, func(_ connectors.Key, m member) bool { return m.removed })
+			return all, err
+		}
+	}
+	all, err := c.listETags(ctx, path)
+	if err == nil {
+		c.lacksTokens.Store(true)
+	}
+	return all, err
+}
+
+// offersTokens reports whether the calendar's supported-report-set has sync-collection, or cannot be read.
+func (c *calendar) offersTokens(ctx context.Context, path string) bool {
+	found, err := c.conn.propfind(ctx, path, "<supported-report-set/>")
+	return err != nil || slices.ContainsFunc(found.Reports, func(r anyElement) bool { return r.has("sync-collection") })
+}
+
+// changes lists the members that changed since token, or all for the empty token.
 func (c *calendar) changes(ctx context.Context, path, token string) (report, error) {
+	if strings.HasPrefix(token, etagsToken) {
+		c.lacksTokens.Store(true)
+		return c.compareETags(ctx, path, token)
+	}
+	if token == "" {
+		all, err := c.listAll(ctx, path)
+		if err != nil || all.token != "" {
+			return all, err
+		}
+		return c.compareETags(ctx, path, "")
+	}
 	changed, err := c.sync(ctx, path, token)
-	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Status == http.StatusInternalServerError && token != "" {
-		if _, err := c.sync(ctx, path, ""); err == nil {
+	if isRefusal(err) || isServerError(err) { // the latter is how Xandikos answers an unknown token
+		if _, err := c.listAll(ctx, path); err == nil {
 			return report{}, cursor.Expired(c.conn.env.Name, "the server fails on the sync token, but works without it")
 		}
 	}
@@ -101,11 +153,10 @@ func (c *calendar) Scan(ctx context.Context, q connectors.Query) (connectors.Pag
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	all, err := c.sync(ctx, p.Path, "")
+	all, err := c.listAll(ctx, p.Path)
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	maps.DeleteFunc(all.members, func(_ connectors.Key, m member) bool { return m.removed })
 	return c.page(ctx, p, all, q.Limit, false)
 }
 
@@ -121,7 +172,6 @@ func (c *calendar) Changes(ctx context.Context, q connectors.Query) (connectors.
 	}
 	if p.Token == "" { // without a token, an absence proves nothing
 		forget()
-		maps.DeleteFunc(changed.members, func(_ connectors.Key, m member) bool { return m.removed })
 		return c.page(ctx, p, changed, q.Limit, false)
 	}
 	for key := range written {
@@ -147,7 +197,7 @@ func (c *calendar) isEmptied(ctx context.Context, path string, changed report) (
 	if len(changed.members) < 2 || slices.ContainsFunc(slices.Collect(maps.Values(changed.members)), exists) {
 		return false, nil
 	}
-	all, err := c.sync(ctx, path, "")
+	all, err := c.listAll(ctx, path)
 	if err != nil {
 		return false, err
 	}
@@ -184,6 +234,8 @@ func (c *calendar) page(ctx context.Context, p position, r report, limit int, ev
 		}
 		maps.Copy(found, fetched)
 	}
+	c.naming.Lock()
+	defer c.naming.Unlock()
 	for _, key := range keys {
 		item := connectors.Item{Key: key}
 		switch res, ok := found[key]; {

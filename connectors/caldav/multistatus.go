@@ -1,16 +1,19 @@
 package caldav
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/xml"
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/caldav/internal/event"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
@@ -38,12 +41,18 @@ type props struct {
 	Data       string       `xml:"calendar-data"`
 	Calendar   *struct{}    `xml:"resourcetype>calendar"`
 	Privileges []anyElement `xml:"current-user-privilege-set>privilege"`
+	CTag       string       `xml:"getctag"`
+	Reports    []anyElement `xml:"supported-report-set>supported-report>report"`
 }
 
-// anyElement is an element whose content is the name of its child, such as a privilege or a failed
+// anyElement is an element whose content is the names of its children, such as a privilege or a failed
 // precondition (RFC 4918, section 16).
 type anyElement struct {
-	Child struct{ XMLName xml.Name } `xml:",any"`
+	Children []struct{ XMLName xml.Name } `xml:",any"`
+}
+
+func (e anyElement) has(name string) bool {
+	return slices.ContainsFunc(e.Children, func(c struct{ XMLName xml.Name }) bool { return c.XMLName.Local == name })
 }
 
 // statusCode returns the code in a status line, or 0.
@@ -63,7 +72,7 @@ func (r *response) props() props {
 		if p := s.Props; statusCode(s.Status) == http.StatusOK {
 			all = props{
 				cmp.Or(all.ETag, p.ETag), cmp.Or(all.Modified, p.Modified), cmp.Or(all.Data, p.Data),
-				cmp.Or(all.Calendar, p.Calendar), append(all.Privileges, p.Privileges...),
+				cmp.Or(all.Calendar, p.Calendar), append(all.Privileges, p.Privileges...), cmp.Or(all.CTag, p.CTag), append(all.Reports, p.Reports...),
 			}
 		}
 	}
@@ -77,7 +86,7 @@ func (r *response) member(parent string) connectors.Key {
 	if err != nil {
 		return ""
 	}
-	if dir, name := path.Split(u.Path); dir == parent && isMember(connectors.Key(name)) {
+	if dir, name := path.Split(u.Path); strings.EqualFold(dir, parent) && isMember(connectors.Key(name)) {
 		return connectors.Key(name)
 	}
 	return ""
@@ -105,6 +114,9 @@ func (c *connection) multistatus(ctx context.Context, op, method, path, depth, b
 		e.Status = resp.Status
 		return nil, e
 	}
+	if r := status.Responses; method == "PROPFIND" && len(r) == 1 && statusCode(r[0].Status) == http.StatusNotFound { // as Xandikos does
+		return nil, c.http.Fail(req, connectors.ClassNotFound, "", "the collection does not exist")
+	}
 	return &status, nil
 }
 
@@ -123,7 +135,18 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 	if xml.Unmarshal(resp.Body, &body) == nil {
 		classifyCondition(body.anyElement, e)
 	}
-	if e.Message == "" && e.Status == http.StatusBadRequest {
+	has := func(text string) bool { return bytes.Contains(bytes.ToLower(resp.Body), []byte(text)) }
+	switch {
+	// https://developers.google.com/workspace/calendar/api/guides/errors
+	case e.Status == http.StatusForbidden && (has("limitexceeded") || has("quotaexceeded")):
+		e.Class, e.Message = connectors.ClassThrottled, "the account's quota is used up"
+	case e.Status == http.StatusForbidden && has("accessnotconfigured"):
+		e.Class, e.Message = connectors.ClassUnauthenticated, "the CalDAV API is not enabled for the OAuth client's project"
+		e.Hint = "enable the CalDAV API in the Google Cloud console"
+	case e.Status == http.StatusServiceUnavailable && has("meeting response, but event does not exist"):
+		e.Class, e.Field = connectors.ClassInvalid, event.Attendees
+		e.Message = "DavMail does not create an event with attendees unless the mailbox's owner is its organizer"
+	case e.Message == "" && e.Status == http.StatusBadRequest:
 		e.Message = "the server rejected the request or the event; its log has the reason"
 	}
 }
@@ -131,17 +154,21 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 // classifyCondition corrects e for the preconditions of RFC 4791, section 5.3.2.1, RFC 6578 and
 // RFC 6638, which servers report as 403, 409 or 412.
 func classifyCondition(c anyElement, e *connectors.Error) {
-	switch name := c.Child.XMLName.Local; {
-	case name == "" || e.Status >= http.StatusInternalServerError || e.Status == http.StatusUnauthorized || e.Status == http.StatusLocked:
+	if len(c.Children) == 0 {
+		return
+	}
+	condition := c.Children[len(c.Children)-1].XMLName
+	switch name := condition.Local; {
+	case e.Status >= http.StatusInternalServerError || e.Status == http.StatusUnauthorized || e.Status == http.StatusLocked:
 	case name == "valid-sync-token":
 		e.Class, e.Message = connectors.ClassCursorExpired, "the server no longer accepts the sync token"
 	case name == "supported-report":
-		e.Class, e.Message = connectors.ClassInvalid, "the calendar does not support sync tokens (RFC 6578)"
+		e.Class, e.Message = connectors.ClassInvalid, "the calendar does not support this report"
 	case name == "no-uid-conflict":
 		e.Class, e.Message = connectors.ClassInvalid, "another entry of the calendar has the same UID"
 	case name == "need-privileges":
 		e.Class, e.Message = connectors.ClassDenied, "the account lacks a privilege for the calendar"
-	case c.Child.XMLName.Space == "urn:ietf:params:xml:ns:caldav":
+	case condition.Space == "urn:ietf:params:xml:ns:caldav":
 		e.Class, e.Message = connectors.ClassInvalid, "the server rejected the event: "+name
 	}
 }

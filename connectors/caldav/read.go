@@ -61,9 +61,10 @@ func (c *calendar) multiget(ctx context.Context, path string, keys []connectors.
 	body.WriteString("</C:calendar-multiget>")
 	found := map[connectors.Key]resource{}
 	status, err := c.conn.multistatus(ctx, opRead, "REPORT", path, "1", body.String())
-	switch e, _ := errors.AsType[*connectors.Error](err); {
-	case e != nil && (e.Status == http.StatusMultiStatus || e.Status == http.StatusInternalServerError):
-		// One malformed entry can make the report fail or its XML invalid, and large ones exceed the limit.
+	switch {
+	case isRefusal(err) && connectors.ClassOf(err) != connectors.ClassDenied || isServerError(err):
+		// One malformed entry can make the report fail or its XML invalid, and large ones exceed the limit. The
+		// server may also lack the report.
 		failures := 0
 		for _, key := range keys {
 			found[key] = c.get(ctx, path, key)
@@ -71,14 +72,18 @@ func (c *calendar) multiget(ctx context.Context, path string, keys []connectors.
 				failures++
 			}
 			if failures > maxEntryFailures {
-				return nil, err
+				return nil, c.missingCalendar(opRead, err)
 			}
 		}
 	case err != nil:
 		return nil, c.missingCalendar(opRead, err)
 	default:
 		for _, r := range status.Responses {
-			found[r.member(path)] = resource{r.props(), c.responseError(opRead, &r)}
+			key, res := r.member(path), resource{r.props(), c.responseError(opRead, &r)}
+			if res.err == nil && res.ETag+res.Data == "" && key != "" { // DavMail reports both an absence and a failure like this
+				res = c.get(ctx, path, key)
+			}
+			found[key] = res
 		}
 	}
 	for key, res := range found {
@@ -95,7 +100,7 @@ func (c *calendar) get(ctx context.Context, path string, key connectors.Key) res
 	resp, err := c.conn.http.Do(ctx, httpx.Request{Op: "read " + string(key), Path: c.conn.url(path + string(key))})
 	if err != nil {
 		if connectors.ClassOf(err) == connectors.ClassNotFound { // may be the calendar's absence
-			_, err = c.conn.propfind(ctx, path, "resourcetype")
+			_, err = c.conn.propfind(ctx, path, "<resourcetype/>")
 			err = cmp.Or(c.missingCalendar(opRead, err), c.notFound(key))
 		}
 		return resource{err: err}
@@ -138,6 +143,10 @@ func (c *calendar) record(key connectors.Key, res resource) connectors.ReadResul
 	rec.Updated, _ = http.ParseTime(res.Modified)
 	if match := ownName.FindStringSubmatch(string(key)); match != nil {
 		rec.Correlation = match[1]
+	} else if created, err := c.loadCreation(c.nameKey(key)); err != nil {
+		return connectors.ReadResult{Err: err}
+	} else if created.Correlation != "" {
+		rec.Correlation, fields[event.UID] = created.Correlation, value.Text(created.UID)
 	}
 	return connectors.ReadResult{Record: rec}
 }
@@ -177,20 +186,4 @@ func (c *calendar) Read(ctx context.Context, keys []connectors.Key, _ connectors
 			}
 			return results, err
 		})
-}
-
-// Find looks for the resource whose name contains the correlation key.
-func (c *calendar) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
-	key := keyFor(correlation)
-	if !ownName.MatchString(string(key)) {
-		return nil, nil
-	}
-	switch err := c.fetchOne(ctx, key).err; connectors.ClassOf(err) {
-	case "":
-		return []connectors.Key{key}, nil
-	case connectors.ClassNotFound:
-		return nil, nil
-	default:
-		return nil, err
-	}
 }

@@ -3,7 +3,11 @@
 package caldav
 
 import (
+	"fmt"
+	"net/http"
 	"os"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,7 +31,63 @@ func TestServers(t *testing.T) {
 			user := s.NewCalendar(name)
 			t.Run(name, func(t *testing.T) { test(t, user, openCalendar(t, s.URL, s.Auth(), user.Path)) })
 		}
+		cases = map[string]func(*testing.T, *caldavtest.Calendar, *calendar){"todo": testToDo, "brief": testBriefEvent, "emptied": testEmptied, "deleted": testDeletedCalendar}
+		proxy := s.ProxyWith(caldavtest.Quirks{SyncStatus: http.StatusNotImplemented})
+		for name, test := range cases {
+			user := s.NewCalendar("plain-" + name)
+			t.Run(name+" without tokens", func(t *testing.T) { test(t, user, openCalendar(t, proxy.URL, s.Auth(), user.Path)) })
+		}
+		t.Run("refused report", func(t *testing.T) { testRefusedReport(t, s) })
+		t.Run("renamed", func(t *testing.T) { testRenamed(t, s) })
 	})
+}
+
+func testRefusedReport(t *testing.T, s *caldavtest.Server) {
+	for _, status := range []int{207, 400, 403, 404, 405, 501} {
+		user, proxy := s.NewCalendar(fmt.Sprint("refused", status)), s.ProxyWith(caldavtest.Quirks{SyncStatus: status})
+		for _, uid := range []string{"a", "b", "c"} {
+			user.Put(uid+".ics", caldavtest.Event(uid, "SUMMARY:old"))
+		}
+		state := new(connectors.MemoryState)
+		c := openWith(t, connectors.Env{URL: proxy.URL, Auth: s.Auth(), State: state}, user.Path)
+		must(t, c.Check(t.Context()))
+		var at connectors.Cursor
+		if items := poll(t, c, &at); len(items) != 3 {
+			t.Fatalf("with %d, the items are %v", status, items)
+		}
+		before := proxy.Requests()
+		if items := poll(t, c, &at); len(items) > 0 || proxy.Requests() != before+1 {
+			t.Errorf("with %d, an idle poll has %d requests and the items %v", status, proxy.Requests()-before, items)
+		}
+		user.Edit("a.ics", "old", "new")
+		user.Delete("b.ics")
+		c = openWith(t, connectors.Env{URL: proxy.URL, Auth: s.Auth(), State: state}, user.Path)
+		if items := poll(t, c, &at); len(items) != 2 || items["a.ics"].Record == nil || items["b.ics"].Deleted == nil {
+			t.Errorf("with %d, the items after a restart are %v", status, items)
+		}
+		_, err := openCalendar(t, proxy.URL, s.Auth(), user.Path).Changes(t.Context(), connectors.Query{Cursor: at})
+		wantError(t, err, connectors.ClassCursorExpired, "is gone")
+	}
+}
+
+func testRenamed(t *testing.T, s *caldavtest.Server) {
+	const correlation = "0123456789abcdef0123456789abcdef"
+	for _, location := range []bool{false, true} {
+		user := s.NewCalendar(fmt.Sprint("renamed", location))
+		user.Put("other.ics", caldavtest.Event("other"))
+		c := openCalendar(t, s.ProxyWith(caldavtest.Quirks{Rename: true, Location: location, Plain: true}).URL, s.Auth(), user.Path)
+		w := connectors.Write{Kind: connectors.WriteCreate, Correlation: correlation, Fields: fields{"uid": value.Text("a"), "schedule": anySchedule}}
+		for range 2 {
+			result := connectors.WriteOne(t.Context(), c, w)
+			if name, _ := user.Find("a"); result.Err != nil || string(result.Key) != name || result.Record.Correlation != correlation {
+				t.Fatalf("the server has %s, and the result is %+v", name, result)
+			}
+		}
+		keys, err := c.Find(t.Context(), correlation)
+		if items := poll(t, c, new(connectors.Cursor)); err != nil || len(keys) != 1 || len(items) != 2 || items[keys[0]].Record == nil {
+			t.Errorf("found %v, %v; the items are %v", keys, err, items)
+		}
+	}
 }
 
 // With on_initial_sync: hold, fields that differ are held when two events are linked, so the way in
@@ -161,7 +221,13 @@ func testDeletedCalendar(t *testing.T, user *caldavtest.Calendar, c *calendar) {
 	wantError(t, err, connectors.ClassUnavailable, "was not found")
 	wantError(t, create(t, c, fields{"schedule": anySchedule}).Err, connectors.ClassUnavailable, "was not found")
 
-	user.NewCalendar("deleted")
+	user.NewCalendar(path.Base(user.Path))
+	if c.lacksTokens.Load() { // only other events show that it is another calendar
+		if items := poll(t, c, new(slices.Clone(at))); len(items) != 2 || items["a.ics"].Deleted != nil {
+			t.Errorf("the items are %v, want two without tombstones", items)
+		}
+		return
+	}
 	_, err = c.Changes(t.Context(), connectors.Query{Cursor: at})
 	wantError(t, err, connectors.ClassCursorExpired, "token")
 	at = nil

@@ -8,6 +8,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
@@ -17,18 +18,15 @@ import (
 )
 
 func (c *calendar) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
-	results := batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
-		op := strings.TrimSpace(w.Kind.String() + " event " + string(w.Key))
-		switch {
-		case len(w.Deltas) > 0:
-			return connectors.WriteResult{Err: c.conn.fail(op, connectors.ClassInvalid, "", "events have no sets or counters")}
-		case w.Kind == connectors.WriteCreate:
-			return batch.Result(c.create(ctx, op, w))
-		case w.Kind == connectors.WriteUpdate, w.Kind == connectors.WriteDelete:
-			return batch.Result(c.change(ctx, op, w))
+	ws = slices.Clone(ws)
+	for i := range ws {
+		if w := &ws[i]; w.Kind == connectors.WriteCreate && w.Correlation == "" {
+			var random [16]byte
+			_, _ = rand.Read(random[:]) // never fails
+			w.Correlation = hex.EncodeToString(random[:])
 		}
-		return connectors.WriteResult{Err: c.conn.fail(op, connectors.ClassInvalid, "", "events have no comments or files")}
-	})
+	}
+	results := c.apply(ctx, ws)
 	// Servers rewrite events, so they are read back, with one request for the whole batch.
 	var keys []connectors.Key
 	var written []*connectors.WriteResult
@@ -45,26 +43,51 @@ func (c *calendar) Write(ctx context.Context, ws []connectors.Write) []connector
 	return results
 }
 
+// apply performs the writes, and gives new events their keys.
+func (c *calendar) apply(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
+	if !c.keepsNames.Load() {
+		c.naming.RLock()
+		defer c.naming.RUnlock()
+	}
+	results := batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
+		op := strings.TrimSpace(w.Kind.String() + " event " + string(w.Key))
+		switch {
+		case len(w.Deltas) > 0:
+			return connectors.WriteResult{Err: c.conn.fail(op, connectors.ClassInvalid, "", "events have no sets or counters")}
+		case w.Kind == connectors.WriteCreate:
+			return batch.Result(c.create(ctx, op, w))
+		case w.Kind == connectors.WriteUpdate, w.Kind == connectors.WriteDelete:
+			return batch.Result(c.change(ctx, op, w))
+		}
+		return connectors.WriteResult{Err: c.conn.fail(op, connectors.ClassInvalid, "", "events have no comments or files")}
+	})
+	c.nameCreated(ctx, ws, results)
+	return results
+}
+
 // create puts an event under a name that contains the correlation key, so repeating it has no effect.
 func (c *calendar) create(ctx context.Context, op string, w connectors.Write) (connectors.Receipt, error) {
-	if w.Correlation == "" {
-		var random [16]byte
-		_, _ = rand.Read(random[:]) // never fails
-		w.Correlation = hex.EncodeToString(random[:])
-	}
 	key := keyFor(w.Correlation)
 	if !ownName.MatchString(string(key)) {
 		return connectors.Receipt{}, c.conn.fail(op, connectors.ClassInvalid, "", "the correlation key is not 32 hex digits")
 	}
-	e := event.New(cmp.Or(w.Fields[event.UID].AsText(), w.Correlation))
-	receipt, err := c.put(ctx, op, key, e, w, http.Header{"If-None-Match": {"*"}})
-	switch failure, _ := errors.AsType[*connectors.Error](err); {
-	case failure != nil && failure.Class == connectors.ClassConflict && failure.Status == http.StatusPreconditionFailed:
-		return connectors.Receipt{Key: key}, nil // an earlier attempt took effect
-	case failure != nil && failure.Class == connectors.ClassConflict: // no parent (RFC 4918, section 9.7.1)
-		failure.Class = connectors.ClassNotFound
+	if earlier, err := c.beginCreate(ctx, creationOf(w)); err != nil || earlier != "" {
+		return connectors.Receipt{Key: earlier}, connectors.NotWritten(c.missingCalendar(op, err))
 	}
-	return receipt, c.missingCalendar(op, err)
+	receipt, err := c.put(ctx, op, key, event.New(creationOf(w).UID), w, http.Header{"If-None-Match": {"*"}})
+	failure, failed := errors.AsType[*connectors.Error](err)
+	switch {
+	case !failed || failure.Class == connectors.ClassAmbiguous:
+		return receipt, err
+	case failure.Class == connectors.ClassConflict && failure.Status == http.StatusPreconditionFailed:
+		return connectors.Receipt{Key: key}, nil // an earlier attempt took effect
+	case failure.Class == connectors.ClassConflict: // no parent (RFC 4918, section 9.7.1), or Google's word for a taken UID
+		if _, err = c.path.GetFresh(ctx, 0, c.locate); err == nil {
+			err = c.conn.fail(op, connectors.ClassInvalid, "", "the server rejected the event with HTTP 409; another entry may have the same UID")
+		}
+	}
+	c.forget(c.attemptKey(w.Correlation))
+	return receipt, connectors.NotWritten(c.missingCalendar(op, err))
 }
 
 // change updates or deletes an event. It needs the current text, to keep the rest of it and to
@@ -84,10 +107,18 @@ func (c *calendar) change(ctx context.Context, op string, w connectors.Write) (c
 	}
 	header := http.Header{"If-Match": {res.ETag}}
 	if w.Kind == connectors.WriteUpdate {
-		return c.put(ctx, op, w.Key, e, w, header)
+		receipt, err := c.put(ctx, op, w.Key, e, w, header)
+		if e, ok := errors.AsType[*connectors.Error](err); ok && e.Class == connectors.ClassConflict && e.Status == http.StatusConflict {
+			e.Class, e.Message = connectors.ClassInvalid, "the server rejected the change of the event" // an outdated ETag is a 412
+		}
+		receipt.Key = w.Key
+		return receipt, err
 	}
 	header.Set("Schedule-Reply", "F") // do not decline the invitation (RFC 6638, section 8.1)
 	_, err = c.send(ctx, w.Key, httpx.Request{Op: op, Method: http.MethodDelete, Header: header})
+	if err == nil && !ownName.MatchString(string(w.Key)) {
+		c.forget(c.nameKey(w.Key))
+	}
 	return connectors.Receipt{Key: w.Key}, err
 }
 
@@ -102,7 +133,12 @@ func (c *calendar) put(ctx context.Context, op string, key connectors.Key, e *ev
 	if err != nil {
 		return connectors.Receipt{}, err
 	}
-	c.recent.addWrite(key)
+	if w.Kind == connectors.WriteCreate {
+		path, _ := c.path.Get(ctx, c.locate) // send has used it
+		key = cmp.Or((&response{Href: resp.Header.Get("Location")}).member(path), key)
+	} else {
+		c.recent.addWrite(key)
+	}
 	// A server that rewrote the text may send no ETag (RFC 4791, section 5.3.4).
 	return connectors.Receipt{Key: key, Revision: resp.Header.Get("ETag")}, nil
 }

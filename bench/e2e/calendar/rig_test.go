@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/bench/e2e/rig"
 	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 )
 
@@ -20,9 +21,10 @@ import (
 type side struct {
 	*caldavtest.Calendar
 	proxy *caldavtest.Proxy
+	token string // replaces the password, if the proxy needs one
 }
 
-func newSide(s *caldavtest.Server, name string) side { return side{s.NewCalendar(name), s.Proxy()} }
+func newSide(s *caldavtest.Server, name string) side { return side{s.NewCalendar(name), s.Proxy(), ""} }
 
 // startAgents syncs two calendars with the built-in pact and the ready binding.
 func startAgents(t *testing.T, poll time.Duration, rate float64, sides ...side) *rig.Rig {
@@ -31,8 +33,12 @@ func startAgents(t *testing.T, poll time.Duration, rate float64, sides ...side) 
 	must(t, err)
 	var systems []rig.System
 	for _, s := range sides {
+		auth := s.Auth()
+		if s.token != "" {
+			auth = connectors.Auth{Method: connectors.AuthToken, Secret: connectors.NewSecret(s.token)}
+		}
 		systems = append(systems, rig.System{
-			Connector: "caldav", URL: s.proxy.URL, Auth: s.Auth(), Scope: map[string]string{"calendar": s.Path}, Poll: poll, Rate: rate,
+			Connector: "caldav", URL: s.proxy.URL, Auth: auth, Scope: map[string]string{"calendar": s.Path}, Poll: poll, Rate: rate,
 		})
 	}
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))

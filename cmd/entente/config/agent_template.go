@@ -192,7 +192,9 @@ func (c *ConnectionTemplate) write(w *yamlWriter) {
 func (c *ConnectionTemplate) Check() error {
 	var methods, names []string
 	for _, m := range c.Spec.Auth {
-		methods = append(methods, string(m))
+		if m != connectors.AuthNone {
+			methods = append(methods, string(m))
+		}
 	}
 	if c.Method != "" && !slices.Contains(c.Spec.Auth, c.Method) {
 		return fmt.Errorf("--auth: connector %s supports %s", c.Spec.Name, strings.Join(methods, ", "))

@@ -7,14 +7,10 @@ import (
 	"crypto/rand"
 	"net"
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -153,38 +149,6 @@ func (s *Server) awaitReady(exited <-chan struct{}) bool {
 func (s *Server) Auth() connectors.Auth {
 	return connectors.Auth{Method: connectors.AuthBasic, Username: s.Username, Secret: connectors.NewSecret(s.Password)}
 }
-
-// Proxy is a reverse proxy that counts requests.
-type Proxy struct {
-	URL string
-
-	requests atomic.Int64
-	writes   atomic.Int64
-}
-
-// Proxy starts a proxy to the server for the duration of the test.
-func (s *Server) Proxy() *Proxy {
-	target, err := url.Parse(s.URL)
-	s.must(err)
-	p, next := &Proxy{}, httputil.NewSingleHostReverseProxy(target)
-	next.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		p.requests.Add(1)
-		if r.Method == http.MethodPut || r.Method == http.MethodDelete {
-			p.writes.Add(1)
-		}
-		next.ServeHTTP(w, r)
-	}))
-	s.tb.Cleanup(server.Close)
-	p.URL = server.URL
-	return p
-}
-
-// Requests returns the number of requests so far.
-func (p *Proxy) Requests() int { return int(p.requests.Load()) }
-
-// Writes returns the number of PUT and DELETE requests so far.
-func (p *Proxy) Writes() int { return int(p.writes.Load()) }
 
 func (s *Server) must(err error) {
 	s.tb.Helper()

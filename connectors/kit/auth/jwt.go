@@ -12,6 +12,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
+	"strings"
 	"time"
 
 	"golang.org/x/oauth2"
@@ -30,10 +31,14 @@ const (
 // which ignores the context and drops the cause and the code of errors.
 func (s *server) jwtBearer(ctx context.Context) (accessToken, error) {
 	auth, now := s.env.Auth, s.env.Now()
-	assertion, err := SignJWT(auth.Secret, map[string]any{
+	claims := map[string]any{
 		"iss": auth.ClientID, "sub": cmp.Or(auth.Username, auth.ClientID), "aud": cmp.Or(auth.OAuth.Audience, s.tokenURL),
 		"iat": now.Unix(), "exp": now.Add(assertionLifetime).Unix(), "jti": rand.Text(),
-	})
+	}
+	if isGoogle(auth.OAuth.Scopes) {
+		claims["scope"] = strings.Join(auth.OAuth.Scopes, " ")
+	}
+	assertion, err := SignJWT(auth.Secret, claims)
 	if err != nil {
 		return accessToken{}, newError(s.env, connectors.ClassUnauthenticated, "auth.secret_file", err.Error())
 	}

@@ -112,6 +112,9 @@ func (l *PendingLogin) URL() string {
 	if audience := l.env.Auth.OAuth.Audience; audience != "" {
 		extra = append(extra, oauth2.SetAuthURLParam("audience", audience))
 	}
+	if isGoogle(config.Scopes) {
+		extra = append(extra, oauth2.AccessTypeOffline, oauth2.ApprovalForce)
+	}
 	return config.AuthCodeURL(l.State, extra...)
 }
 
