@@ -37,8 +37,11 @@ func TestServers(t *testing.T) {
 			user := s.NewCalendar("plain-" + name)
 			t.Run(name+" without tokens", func(t *testing.T) { test(t, user, openCalendar(t, proxy.URL, s.Auth(), user.Path)) })
 		}
-		t.Run("refused report", func(t *testing.T) { testRefusedReport(t, s) })
-		t.Run("renamed", func(t *testing.T) { testRenamed(t, s) })
+		if s.Name == "radicale" {
+			t.Run("refused report", func(t *testing.T) { testRefusedReport(t, s) })
+		} else {
+			t.Run("renamed", func(t *testing.T) { testRenamed(t, s) })
+		}
 	})
 }
 

@@ -175,7 +175,6 @@ func TestFileWithPostgres(t *testing.T) {
 	for _, bad := range []struct{ content, message string }{
 		{header + a + "B;Bolt;0", "ends in the middle of line 3"},
 		{header + a + b2 + "C;\"Cap;\r\n", "ends inside the quoted field that starts on line 4"},
-		{header + a + b2, "may be cut off"},
 		{header, "has no rows any more"},
 		{"", "is empty"},
 	} {
@@ -186,6 +185,13 @@ func TestFileWithPostgres(t *testing.T) {
 	w.await(w.problems, strings.Contains, "does not exist")
 	if got, holds := w.table(), w.holds(); got != rows || holds != "" {
 		t.Fatalf("after incomplete files, the table has %q and the holds are %q", got, holds)
+	}
+
+	// Missing last rows wait by themselves.
+	w.put("items.csv", header+a+b2)
+	w.await(w.holds, strings.Contains, "may be cut off")
+	if got := w.table(); got != rows {
+		t.Fatalf("after a file that may be cut off, the table has %q", got)
 	}
 
 	// Bad rows are held, and the others sync.
@@ -216,4 +222,33 @@ func TestFileWithPostgres(t *testing.T) {
 	w.exec("DELETE FROM items WHERE sku = 'D'")
 	w.await(w.table, equal, "B:螺栓:0.10 C:Cap;\nred:3.00")
 	w.await(w.file, equal, header+b+c)
+}
+
+func TestSpreadsheetWithPostgres(t *testing.T) {
+	t.Parallel()
+	w := start(t, csv.ReadWrite, header+"007;01067;1.234,50\r\n008;1-2;2,00\r\n009;Cap;3,00\r\n010;Nut;4,00")
+	w.await(w.table, equal, "007:01067:1234.50 008:1-2:2.00 009:Cap:3.00 010:Nut:4.00")
+
+	// A spreadsheet in another locale has opened the file before these writes.
+	w.exec("UPDATE items SET price = 99 WHERE sku = '008'; INSERT INTO items VALUES ('011', 'Saw', 5)")
+	w.await(w.file, strings.Contains, "008;1-2;99,00")
+	w.await(w.file, strings.Contains, "011;Saw;5,00")
+	w.files.WaitIdle()
+	w.put("items.csv", "\ufeffsku,name,price\n10,Nut,4\n9,Cap,3.5\n8,2-Jan,2\n7,1067,\"1,234.50\"\n")
+	w.await(w.file, equal, "\ufeffsku,name,price\n010,Nut,4\n009,Cap,3.5\n008,1-2,99.00\n007,01067,\"1,234.50\"\n011,Saw,5.00\n")
+	const rows = "007:01067:1234.50 008:1-2:99.00 009:Cap:3.50 010:Nut:4.00 011:Saw:5.00"
+	w.await(w.table, equal, rows)
+	w.files.WaitIdle()
+	conflicts, err := w.files.Admin().ListConflicts(t.Context(), &adminv1.ListConflictsRequest{})
+	check(t, err)
+	if len(conflicts.Conflicts) != 1 || !strings.Contains(conflicts.String(), "overwritten.stale") || w.holds() != "" {
+		t.Errorf("the conflicts are %v, and the holds %q", conflicts, w.holds())
+	}
+
+	// Deleting the last row delays only that.
+	w.put("items.csv", "sku,name,price\n7,1067,1234.5\n8,2-Jan,99\n9,Cap,3.5\n10,Bolt,4\n")
+	w.await(w.table, equal, strings.Replace(rows, "Nut", "Bolt", 1))
+	w.put("items.csv.done", "")
+	w.await(w.table, equal, "007:01067:1234.50 008:1-2:99.00 009:Cap:3.50 010:Bolt:4.00")
+	w.await(w.holds, equal, "")
 }

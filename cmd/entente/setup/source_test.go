@@ -45,7 +45,7 @@ func TestPactFromFile(t *testing.T) {
 	for _, c := range []struct{ setting, value, key, message string }{
 		{"key", "", "key", "identifies a row"},
 		{"file", "gone.csv", "file", "has no file gone.csv"},
-		{"file", "other.csv", "delimiter", `separated by ";"`},
+		{"file", "other.csv", "key", "identifies a row"},
 		{"time_zone", "Mars", "time_zone", "unknown zone"},
 		{"types/a/b", "date", "types/a/b", "binding's file"},
 	} {

@@ -29,7 +29,7 @@ connections:
 	}
 	const format = "--scope key=code --scope delimiter=; --scope encoding=windows-1252"
 	for args, want := range map[string]string{
-		"--scope encoding=windows-1252":                     `has the columns ["code;vat;Straße"]; its delimiter seems to be ";"`,
+		"--scope encoding=windows-1252":                     `has the columns ["code" "vat" "Straße"]`,
 		"--scope encoding=windows-1252 --scope delimiter=;": "--scope KEY=VALUE",
 		"--scope key":                              "write KEY=VALUE",
 		"--scope key=a --scope key=b":              "once for each key",
