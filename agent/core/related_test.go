@@ -30,6 +30,7 @@ kind: Pact
 metadata: {name: ops, version: 1}
 members: [acme, globex, initech]
 delete: {grant: [acme, globex, initech]}
+merge: {grant: [acme, globex, initech]}
 record: order
 fields:
   name: {type: text, required: true}
@@ -45,7 +46,7 @@ related:
     fields: {name: {type: text, required: true}, stage: {type: text}, consent: {type: consent}}
   product:
     key: [name]
-    fields: {name: {type: text, required: true}}
+    fields: {name: {type: text, required: true}, skus: {type: list<text>, identifies: true}}
   part:
     fields: {name: {type: text, required: true}, parent: {type: ref, required: true}}
   stock:
@@ -177,7 +178,7 @@ func (s *shop) addSystem(p *pact.Pact, record, end string, caps connectors.Capab
 	if b == nil {
 		s.w.t.Fatal(findings)
 	}
-	schema := []connectors.FieldSchema{{Name: "lines", Kind: connectors.FieldItems}, {Name: "available", Kind: connectors.FieldNumber}}
+	schema := []connectors.FieldSchema{{Name: "lines", Kind: connectors.FieldItems}, {Name: "available", Kind: connectors.FieldNumber}, {Name: "skus", Kind: connectors.FieldList}}
 	for _, name := range []string{"name", "stage", "consent", "customer", "product", "parent"} {
 		schema = append(schema, connectors.FieldSchema{Name: name, Kind: connectors.FieldText})
 	}

@@ -72,6 +72,7 @@ type field struct {
 	Required    bool           `yaml:"required" doc:"whether the field must have a value"`
 	Default     string         `yaml:"default" doc:"agreed meaning of an empty field; it takes effect only through default in a binding"`
 	NonNegative bool           `yaml:"non_negative" doc:"raise an alert while a counter is below zero, as when stock is oversold"`
+	Identifies  bool           `yaml:"identifies" doc:"for list<text>: records that two sites shared under different natural keys are the same if this list has a common element. A site with merge.grant merges them"`
 	Pattern     string         `yaml:"pattern" doc:"regular expression (RE2) that a text must match"`
 	Conflict    pact.Policy    `yaml:"conflict" as:"conflict" doc:"how to resolve concurrent edits: newest (default), prefer SITE, ask (open a hold), or merge (texts, addresses and items; the default for items)"`
 	Share       []string       `yaml:"share" as:"share" doc:"attributes of a person that are shared"`
@@ -212,7 +213,7 @@ func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 	return pact.Field{
 		Name: crdt.Field(name), Type: f.Type, To: f.To, Values: f.Values, Writers: writers, Readers: f.Readers, MaxLength: f.Max, Required: f.Required,
 		Default: f.Default, Pattern: f.Pattern, Conflict: f.Conflict, Share: f.Share, Withdraw: f.Withdraw, NonNegative: f.NonNegative,
-		Since: f.Since, Visibility: f.Visibility, Key: f.Key, Parts: parts(f.Fields),
+		Since: f.Since, Visibility: f.Visibility, Key: f.Key, Parts: parts(f.Fields), Identifies: f.Identifies,
 		Column: f.Column.column(doc, path+"/column", name),
 	}
 }

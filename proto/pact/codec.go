@@ -81,6 +81,23 @@ func (l Limits) append(b []byte) []byte {
 	return binary.AppendUvarint(b, uint64(l.MemberStoredBytes))
 }
 
+// Flags of a field.
+const (
+	flagNonNegative = 1 << iota
+	flagIdentifies
+	allFlags = 1<<iota - 1
+)
+
+func (f *Field) flags() (flags uint64) {
+	if f.NonNegative {
+		flags |= flagNonNegative
+	}
+	if f.Identifies {
+		flags |= flagIdentifies
+	}
+	return flags
+}
+
 func (f *Field) append(b []byte) []byte {
 	b = appendString(b, string(f.Name))
 	b = appendString(b, string(f.Type))
@@ -90,7 +107,7 @@ func (f *Field) append(b []byte) []byte {
 	b = appendStrings(b, sorted(f.Readers))
 	b = binary.AppendUvarint(b, uint64(f.MaxLength))
 	b = appendBool(b, f.Required)
-	b = appendBool(b, f.NonNegative)
+	b = binary.AppendUvarint(b, f.flags())
 	b = appendString(b, f.Default)
 	b = appendString(b, f.Pattern)
 	b = appendString(b, string(f.Policy()))
@@ -194,7 +211,12 @@ func (d *decoder) structure(field func() Field) RecordType {
 }
 
 func (d *decoder) field() Field {
-	return Field{
+	var flags uint64
+	readFlags := func() uint64 {
+		flags = d.uvarint(allFlags)
+		return flags
+	}
+	f := Field{
 		Name:        crdt.Field(d.string()),
 		Type:        FieldType(d.string()),
 		To:          crdt.Type(d.string()),
@@ -203,7 +225,7 @@ func (d *decoder) field() Field {
 		Readers:     readStrings[crdt.Site](d),
 		MaxLength:   int(d.uvarint(math.MaxInt32)),
 		Required:    d.uvarint(1) == 1,
-		NonNegative: d.uvarint(1) == 1,
+		NonNegative: readFlags()&flagNonNegative != 0,
 		Default:     d.string(),
 		Pattern:     d.string(),
 		Conflict:    Policy(d.string()),
@@ -212,6 +234,8 @@ func (d *decoder) field() Field {
 		Visibility:  Visibility(d.string()),
 		Since:       uint32(d.uvarint(math.MaxUint32)),
 	}
+	f.Identifies = flags&flagIdentifies != 0
+	return f
 }
 
 func sorted[S ~string](names []S) []S {

@@ -82,7 +82,10 @@ type Field struct {
 	// NonNegative makes agents raise an alert while a counter is below zero. They cannot prevent it,
 	// because concurrent subtractions are all valid.
 	NonNegative bool
-	Default     string
+	// Identifies means that records which two sites shared under different natural keys are the same
+	// record if this list has a common element in both, such as the SKU of a product's variant.
+	Identifies bool
+	Default    string
 	// Pattern is a regular expression (RE2) that text must match; "" means any.
 	Pattern string
 	// Conflict is the conflict policy; "" means the type's default. See Field.Policy.

@@ -191,6 +191,9 @@ func (c *collector) field(p *Pact, root string, record crdt.Type, f *Field) {
 	if f.NonNegative && f.Type != TypeCounter {
 		c.add(path+"/non_negative", "non_negative applies only to counters")
 	}
+	if f.Identifies && f.Type != TypeTextList {
+		c.add(path+"/identifies", "identifies applies only to the type list<text>")
+	}
 	c.pattern(path, f)
 	c.items(p, path, record, f)
 }

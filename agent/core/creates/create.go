@@ -94,6 +94,9 @@ func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64,
 		})
 		return cancelCreate(t, system, id)
 	}
+	if done, err := links.MergeWithSameRecord(t, rc, id, life.Op.ID()); err != nil || done {
+		return err
+	}
 	if waits, err := refs.DeferCreate(t, rc, id, life.Op.ID()); err != nil || waits {
 		return err
 	}

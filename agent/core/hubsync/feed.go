@@ -234,6 +234,9 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 		if err := links.IndexNaturalKey(t, p, r); err != nil {
 			return err
 		}
+		if err := links.IndexIdentifiers(t, p, key.Record, key.Field); err != nil {
+			return err
+		}
 	}
 	if a.changed && key.Field.Reserved() {
 		if err := erasure.NoteDeletion(t, r); err != nil {

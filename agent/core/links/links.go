@@ -25,7 +25,11 @@ func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, gener
 	b := t.Config.Systems[system].Binding
 	r := &shadow.Record{ID: id, Key: key, Generation: generation, Binding: b.Revision(), Rules: model.RuleDigests(b)}
 	r.Fields.Grow(len(b.Fields()))
-	if _, _, err := shadow.DropUnlinked(t.Tx, system, key); err != nil {
+	natural, had, err := shadow.DropUnlinked(t.Tx, system, key)
+	if err == nil && had {
+		err = wakeReferrersOfKey(t, system, natural)
+	}
+	if err != nil {
 		return nil, err
 	}
 	for _, held := range []crdt.RecordID{id, t.RecordID(system, key)} {

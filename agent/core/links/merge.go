@@ -13,11 +13,39 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
+
+// SetMerged merges source into target, which has the lower ID, or undoes that merge. The caller has
+// checked that the site may do so, and that both records are live and have no open write.
+func SetMerged(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, merged bool) error {
+	val, line := value.Bytes(target[:]), journal.Line{Kind: journal.Linked, Note: "merged into " + target.String()}
+	if !merged {
+		val, line = value.Null(), journal.Line{Kind: journal.Unlinked, Note: "unmerged from " + target.String()}
+	}
+	at := record.Key(p, source, crdt.FieldMergedInto)
+	was, err := t.DesiredRegister(at)
+	if err != nil {
+		return err
+	}
+	if _, err := record.Overwrite(t, &was, ops.Spec{
+		Key: at, Value: val, System: t.SystemsFor(p.Name, p.Record)[0], When: history.EditTime{Class: crdt.EvidenceCommit},
+	}); err != nil {
+		return err
+	}
+	t.AddJournalLine(p.Name, source, line)
+	if merged {
+		if err := CopyToMergeTarget(t, p, source, target, true); err != nil {
+			return err
+		}
+	}
+	return SyncMergeState(t, p, source, true)
+}
 
 // SyncMergeState updates the local links from a record's crdt.FieldMergedInto register, which names
 // its merge target or is null after an unmerge. firstSeen means that the register's version was not

@@ -21,22 +21,27 @@ import (
 // localNaturalKey returns the ID derived from a local record's natural key. ok is false if the pact
 // has no natural key or the record lacks part of it.
 func localNaturalKey(t *txn.Txn, rc *record.Context) (natural crdt.RecordID, ok bool) {
-	if len(rc.Pact.Key) == 0 {
+	values, ok := localKeyValues(rc)
+	if !ok {
 		return natural, false
 	}
-	values := make([]value.Value, 0, len(rc.Pact.Key))
+	return t.NaturalID(rc.Pact, values), true
+}
+
+// localKeyValues is localNaturalKey for the values of the key.
+func localKeyValues(rc *record.Context) (values []value.Value, ok bool) {
 	for _, f := range rc.Pact.Key {
 		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
 		if !complete {
-			return natural, false
+			return nil, false
 		}
 		val, problem := rc.Sys.Binding.Get(f, observed)
 		if problem != nil || val.IsNull() {
-			return natural, false
+			return nil, false
 		}
 		values = append(values, val)
 	}
-	return t.NaturalID(rc.Pact, values), true
+	return values, len(values) > 0
 }
 
 // sharedNaturalKey is like localNaturalKey for the current values of a shared record.
@@ -228,6 +233,9 @@ func IndexUnlinked(t *txn.Txn, rc *record.Context, outOfScope bool) error {
 
 // enqueueUnlinkedWithKey enqueues the shared records that have a natural key and no local record.
 func enqueueUnlinkedWithKey(t *txn.Txn, system string, p *pact.Pact, natural crdt.RecordID) error {
+	if err := wakeReferrersOfKey(t, system, natural); err != nil {
+		return err
+	}
 	all, err := recordsWithKey(t, p, natural)
 	for i := 0; err == nil && i < len(all); i++ {
 		var sh *shadow.Record

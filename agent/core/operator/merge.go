@@ -6,16 +6,12 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
-	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -60,31 +56,7 @@ func applyMerge(t *txn.Txn, e event.MergeCommand) (r effect.CommandResult, err e
 	case !e.Unmerge && (!current.IsZero() || !targetOfTarget.IsZero()):
 		return effect.Refuse(effect.RefusedMergeState, "one of the records is already merged into a third one; merge with that record instead"), nil
 	}
-	val := value.Bytes(target[:])
-	if e.Unmerge {
-		val = value.Null()
-	}
-	at := record.Key(p, source, crdt.FieldMergedInto)
-	was, err := t.DesiredRegister(at)
-	if err != nil {
-		return r, err
-	}
-	if _, err := record.Overwrite(t, &was, ops.Spec{
-		Key: at, Value: val, System: systems[0], When: history.EditTime{Class: crdt.EvidenceCommit},
-	}); err != nil {
-		return r, err
-	}
-	line := journal.Line{Kind: journal.Linked, Note: "merged into " + target.String()}
-	if e.Unmerge {
-		line = journal.Line{Kind: journal.Unlinked, Note: "unmerged from " + target.String()}
-	}
-	t.AddJournalLine(p.Name, source, line)
-	if !e.Unmerge {
-		if err := links.CopyToMergeTarget(t, p, source, target, true); err != nil {
-			return r, err
-		}
-	}
-	return r, links.SyncMergeState(t, p, source, true)
+	return r, links.SetMerged(t, p, source, target, !e.Unmerge)
 }
 
 // checkMergeable returns the reason why the records cannot be merged or unmerged now, or the zero

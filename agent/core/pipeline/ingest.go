@@ -177,6 +177,9 @@ func admitRecord(t *txn.Txn, rc *record.Context) error {
 		if waits, err := deferIfKeyMissing(t, rc, id, keyMatch); err != nil || waits {
 			return err
 		}
+		if held, err := links.HoldIfNeighborHasRival(t, rc); err != nil || held {
+			return err
+		}
 	}
 	if a.Linkable && !keyMatch {
 		if shared, err := relinkIfShared(t, rc, id, claim.Exempt && !a.Matches); err != nil || shared {
@@ -441,6 +444,9 @@ func shareNewRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err error
 			continue
 		}
 		if err := fields.KindOf(rc.Pact, f).Share(t, rc, f, observed); err != nil {
+			return err
+		}
+		if err := links.IndexIdentifiers(t, rc.Pact, id, f); err != nil { // a create may come before the op's echo
 			return err
 		}
 	}

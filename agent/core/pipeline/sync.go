@@ -60,7 +60,7 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if err := discardStaleShadow(t, rc); err != nil {
 		return err
 	}
-	if err := refs.WakeReferrers(t, rc); err != nil {
+	if err := refs.WakeReferrers(t, rc.System, rc.Shadow); err != nil {
 		return err
 	}
 	if err := refs.IndexTargets(t, rc); err != nil {

@@ -1,6 +1,7 @@
 package refs
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -73,13 +74,17 @@ func DeferSharing(t *txn.Txn, rc *record.Context) (bool, error) {
 		if err != nil {
 			return false, err
 		}
+		ambiguity, err := whyAmbiguous(t, d.target)
+		if err != nil {
+			return false, err
+		}
 		subject := fmt.Sprintf("not shared yet: field %s refers to %s, which ", d.field.Name, d.target.describe(rc.Pact.Target(d.ref)))
 		switch {
 		case underway:
 			h.Quiet, h.Message = true, subject+"is shared first"
 			return true, holdUntilStalled(t, h, d.target, referrer)
 		case d.isEssential():
-			h.Message = subject + "is not shared; it may be missing, held, or outside the binding's match"
+			h.Message = subject + cmp.Or(ambiguity, "is not shared; it may be missing, held, or outside the binding's match")
 			return true, holds.Open(t, h)
 		}
 	}
@@ -283,6 +288,9 @@ func whyStalled(t *txn.Txn, referrer, target place) (string, error) {
 	}
 	if underway, err := isUnderway(t, target); err != nil || underway {
 		return "", err
+	}
+	if ambiguity, err := whyAmbiguous(t, target); err != nil || ambiguity != "" {
+		return ambiguity, err
 	}
 	if deleted, err := isDeleted(t, target); err != nil || deleted {
 		return "was deleted", err

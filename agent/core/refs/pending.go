@@ -7,9 +7,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/queue"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -124,19 +124,19 @@ func WakeByID(t *txn.Txn, system string, id crdt.RecordID) (more bool, err error
 	return wakePending(t, sharedPlace(system, id), untilLinked)
 }
 
-// WakeReferrers enqueues the records whose references wait for the record in rc, by key or by ID.
-func WakeReferrers(t *txn.Txn, rc *record.Context) error {
-	if !IsTarget(t, rc.System) {
+// WakeReferrers enqueues the records whose references wait for a linked record, by key or by ID.
+func WakeReferrers(t *txn.Txn, system string, sh *shadow.Record) error {
+	if !IsTarget(t, system) {
 		return nil
 	}
-	for _, target := range []place{localPlace(rc.System, rc.Shadow.Key), sharedPlace(rc.System, rc.Shadow.ID)} {
+	for _, target := range []place{localPlace(system, sh.Key), sharedPlace(system, sh.ID)} {
 		for _, until := range []wait{untilLinked, untilStalled} {
 			more, err := wakePending(t, target, until)
 			if err != nil {
 				return err
 			}
 			if more { // the next read wakes the rest
-				return queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Shadow.Key))
+				return queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))
 			}
 		}
 	}

@@ -150,6 +150,11 @@ func isUnshared(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 // unresolved returns the problem of a field with a missing target. It alerts only if the target is
 // essential, of another type, and not on its way.
 func (b *refBinding) unresolved(d *dependency, message string) *model.Problem {
+	ambiguity, err := whyAmbiguous(b.txn, d.target)
+	b.txn.Fail(err)
+	if ambiguity != "" {
+		return &model.Problem{Code: holds.CodeRefUnresolved, Message: "the field refers to " + d.target.describe(b.pact.Target(d.ref)) + ", which " + ambiguity}
+	}
 	problem := &model.Problem{Code: holds.CodeRefUnresolved, Message: message, Keep: true}
 	if d.target.system == b.referrer.system {
 		return problem
@@ -236,7 +241,11 @@ func resolveKey(t *txn.Txn, system string, key connectors.Key, referrer place) (
 		return none, err
 	}
 	if !paused && !id.IsZero() {
-		return id, nil
+		if rival, err := rivalOf(t, system, id); err != nil || rival == "" {
+			return id, err
+		}
+		_, err := addPending(t, localPlace(system, key), untilLinked, referrer) // a read of the target would wake it again
+		return none, err
 	}
 	target := localPlace(system, key)
 	if added, err := addPending(t, target, untilLinked, referrer); err != nil || !added || system == referrer.system {
@@ -253,7 +262,7 @@ func resolveKey(t *txn.Txn, system string, key connectors.Key, referrer place) (
 }
 
 // localKeyOf returns the record that id stands for, which differs if it was merged, and its local key
-// in a system. The key is "" if the record does not exist there.
+// in a system. The key is "" if the record does not exist there, or is ambiguous; see rivalOf.
 func localKeyOf(t *txn.Txn, system string, id crdt.RecordID) (crdt.RecordID, connectors.Key, error) {
 	mergeTarget, _, err := t.MergeTargetOf(t.PactOf(system), id)
 	if err != nil {
@@ -261,6 +270,9 @@ func localKeyOf(t *txn.Txn, system string, id crdt.RecordID) (crdt.RecordID, con
 	}
 	if !mergeTarget.IsZero() {
 		id = mergeTarget
+	}
+	if rival, err := rivalOf(t, system, id); err != nil || rival != "" {
+		return id, "", err
 	}
 	key, err := liveKeyOf(t, system, id)
 	return id, key, err

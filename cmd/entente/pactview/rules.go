@@ -134,6 +134,7 @@ func fieldRules(f *pact.Field) (s sentences) {
 	s.add(f.MaxLength > 0, "At most %s.", count(f.MaxLength, "character"))
 	s.add(f.Pattern != "", "Must match the pattern “%s”.", f.Pattern)
 	s.add(f.Default != "", "An empty field means “%s”.", f.Default)
+	s.add(f.Identifies, "Records of two sites that have a common element here are the same record.")
 	s.add(f.NonNegative, "A total below zero raises an alert.")
 	s.add(len(f.Key) > 0, "Items are identified by %s.", Join(f.Key))
 	s.add(f.Since > 1, "Edits made before version %d of the pact are rejected.", f.Since)
