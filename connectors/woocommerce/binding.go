@@ -7,6 +7,13 @@ const productBinding = `fields:
   handle: slug
   title: name
   description: description
+  summary: short_description
+  kind: kind
+  sku: sku             # of a variable product
+  options: options     # the attributes that are used for variations
+  skus: skus
+  images: images
+  categories: categories
   status:
     field: status
     map:                                # all values of a list are read; the first is written
@@ -27,8 +34,17 @@ const variantBinding = `fields:
   sku: sku
   product: product
   title: title       # the options of a variation: "Red / L"
+  options: options
   price: price       # the regular price
+  sale_price: sale_price
+  sale_starts: sale_starts
+  sale_ends: sale_ends
   barcode: barcode
+  weight: weight     # in grams, whatever the store's unit
+  virtual: virtual
+  image: image
+  availability: availability
+  tracked: tracked
 tests:
   - name: the SKU is sent
     local: {sku: MUG-1}
@@ -39,6 +55,7 @@ const stockBinding = `fields:
   sku: sku
   location: location   # always "default"
   variant: variant
+  shared: shared       # the stock of a variable product
   available: available
 tests:
   - name: the only location is the default one

@@ -41,6 +41,12 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 		if id := body.Data.ResourceID; id != 0 {
 			e.Message = fmt.Sprintf("the product or variation with id %d already has this SKU; change one of the two SKUs", id)
 		}
+	case strings.HasSuffix(code, "_image_upload_error"), strings.HasSuffix(code, "_invalid_image_id"):
+		e.Field = "images"
+		if strings.Contains(code, "variation") {
+			e.Field = "image"
+		}
+		e.Message = "the store cannot load an image; its URL must be public, and end in the extension of an image"
 	case code == "product_invalid_global_unique_id":
 		e.Field, e.Message = "global_unique_id", "the barcode is invalid, or another product or variation has it"
 	case strings.HasPrefix(code, "registration-error-") && strings.Contains(code, "email"), strings.HasSuffix(code, "customer_invalid_email"):
@@ -212,4 +218,11 @@ func (c *connection) loadCurrency(ctx context.Context) (string, error) {
 		return "", c.fail(connectors.ClassMalformed, r.Op, "", "the response lacks a currency code")
 	}
 	return currency.Code, nil
+}
+
+// loadWeightUnit returns "kg", "g", "lbs" or "oz".
+func (c *connection) loadWeightUnit(ctx context.Context) (string, error) {
+	var setting struct{ Value string }
+	_, err := c.client.JSON(ctx, httpx.Request{Op: "read the store's unit of weight", Path: apiPath + "settings/products/woocommerce_weight_unit"}, &setting)
+	return setting.Value, err
 }

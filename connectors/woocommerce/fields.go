@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -20,6 +21,8 @@ func derivedField(f connectors.FieldSchema) schema.Field {
 	switch f.Kind {
 	case connectors.FieldEnum:
 		field.Codec = enumField(f.Name, f.Values...).Codec
+	case connectors.FieldList:
+		field.Codec = catalog.ListCodec()
 	case connectors.FieldMoney:
 		field.Codec.Encode = func(v value.Value) (any, error) {
 			if amount, _, ok := connectors.SplitMoney(v); !v.IsNull() && (!ok || strings.HasPrefix(amount, "-")) {
@@ -38,19 +41,61 @@ func derivedField(f connectors.FieldSchema) schema.Field {
 	return field
 }
 
-// textField returns a text field. It is cleared with "", because the API ignores null.
-func textField(name, path string) schema.Field {
+func listField(name string) schema.Field {
+	return derivedField(connectors.FieldSchema{Name: name, Kind: connectors.FieldList})
+}
+
+// textField returns a field of plain text, in which WordPress may store entities. It is cleared with "",
+// because the API ignores null.
+func textField(name, path string) schema.Field { return convertedField(name, path, unescape, nil) }
+
+// nameField is like textField for a text that the API takes as HTML.
+func nameField(name, path string) schema.Field {
+	return convertedField(name, path, unescape, func(text string) (string, error) { return escapeName(text), nil })
+}
+
+// convertedField returns a text field that is converted by decode, and by encode unless that is nil.
+func convertedField(name, path string, decode func(string) string, encode func(string) (string, error)) schema.Field {
+	plain := schema.CodecOf(connectors.FieldText)
 	return schema.Field{
 		FieldSchema: connectors.FieldSchema{Name: name, Kind: connectors.FieldText}, Path: path,
-		Codec: schema.Codec{Encode: func(v value.Value) (any, error) {
-			_, err := schema.CodecOf(connectors.FieldText).Encode(v)
-			return v.AsText(), err
-		}},
+		Codec: schema.Codec{
+			Decode: func(raw any) (value.Value, error) {
+				v, err := plain.Decode(raw)
+				return schema.Text(decode(v.AsText())), err
+			},
+			Encode: func(v value.Value) (any, error) {
+				if _, err := plain.Encode(v); err != nil || encode == nil {
+					return v.AsText(), err
+				}
+				return encode(v.AsText())
+			},
+		},
 	}
 }
 
+// timeField returns a member that ends in "_gmt". It is cleared with "".
+func timeField(name, path string) schema.Field {
+	codec := schema.Time(timeLayout)
+	encode := codec.Encode
+	codec.Encode = func(v value.Value) (any, error) {
+		if v.IsNull() {
+			return "", nil
+		}
+		return encode(v)
+	}
+	return schema.Field{FieldSchema: connectors.FieldSchema{Name: name, Kind: connectors.FieldTime}, Path: path, Codec: codec}
+}
+
+// htmlField returns a description. A text from which the API would remove content is not written.
 func htmlField(name string) schema.Field {
-	f := textField(name, name)
+	decode := func(text string) string { return strings.ReplaceAll(withParagraphs(text), backslash, `\`) }
+	f := convertedField(name, name, decode, func(text string) (string, error) {
+		if element := strippedElement(text); element != "" {
+			return "", fmt.Errorf("WooCommerce's API would remove the element <%s> from this text; make the edit in WooCommerce, and skip this hold", element)
+		}
+		return strings.ReplaceAll(text, `\`, backslash), nil
+	})
 	f.Kind, f.Format = connectors.FieldRichText, connectors.FormatHTML
 	return f
 }
@@ -87,9 +132,10 @@ func addressField(name, path string) schema.Field {
 		}
 		first, _ := doc["first_name"].(string)
 		last, _ := doc["last_name"].(string)
-		a := connectors.Address{Name: strings.TrimSpace(first + " " + last)}
+		a := connectors.Address{Name: unescape(strings.TrimSpace(first + " " + last))}
 		for member, part := range members(&a) {
-			*part, _ = doc[member].(string)
+			text, _ := doc[member].(string)
+			*part = unescape(text)
 		}
 		return a.Value(), nil
 	}
@@ -115,6 +161,9 @@ func addressField(name, path string) schema.Field {
 
 // money converts an amount of the API, where "" means none.
 func (c *connection) money(field, amount, currency string) (value.Value, error) {
+	if strings.HasPrefix(amount, ".") { // as a person may enter it
+		amount = "0" + amount
+	}
 	v, ok := connectors.Money(amount, currency)
 	if !ok && amount != "" {
 		return v, c.fail(connectors.ClassMalformed, "read", field, "the amount or its currency is malformed")

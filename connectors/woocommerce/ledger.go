@@ -43,9 +43,10 @@ type ledger struct {
 
 func ledgerOf(r *resource) ledger {
 	var l ledger
-	if json.Unmarshal([]byte(r.Meta.get(metaLedger)), &l) != nil || l.ID != r.ID {
-		return ledger{ID: r.ID}
+	if json.Unmarshal([]byte(r.Meta.get(metaLedger)), &l) != nil || l.ID != r.ID && l.ID != r.variantAddress().id {
+		l = ledger{}
 	}
+	l.ID = r.ID
 	return l
 }
 
@@ -157,6 +158,22 @@ func (c *connection) indexOrders(ctx context.Context, product, from int64, now t
 	index.listed = listed.Unix()
 	c.orders.Put(product, index)
 	return index, nil
+}
+
+// sharesOf returns the part of each order in the stock that some variants draw on.
+func (x *orderIndex) sharesOf(variants []int64) map[int64]orderShare {
+	if len(variants) == 1 {
+		return x.shares[variants[0]]
+	}
+	all := map[int64]orderShare{}
+	for _, variant := range variants {
+		for order, share := range x.shares[variant] {
+			sum := all[order]
+			share.quantity, share.taken, share.changing = share.quantity+sum.quantity, share.taken+sum.taken, share.changing || sum.changing
+			all[order] = share
+		}
+	}
+	return all
 }
 
 func (x *orderIndex) add(product int64, order *resource) {

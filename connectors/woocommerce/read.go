@@ -79,7 +79,7 @@ func (o *object) page(ctx context.Context, q connectors.Query, changes bool) (co
 		if err != nil {
 			return connectors.Page{}, err
 		}
-		if err := o.loadProducts(ctx, list); err != nil {
+		if err := o.loadFamilies(ctx, list); err != nil {
 			return connectors.Page{}, err
 		}
 		p.Started, page.More = cmp.Or(p.Started, now.Unix()), more
@@ -116,11 +116,11 @@ func mergeItem(items []connectors.Item, item connectors.Item) []connectors.Item 
 func (c *connection) overlapSeconds() int64 { return int64(c.opts.Overlap / time.Second) }
 
 // item leaves out a record that cannot be converted, so that Read reports the error for it alone.
-// It does the same for an order that Read must complete.
+// It does the same for a record that Read must complete.
 func (o *object) item(ctx context.Context, r *resource) connectors.Item {
 	rec, err := o.record(ctx, r)
-	if err != nil || o.detachedCustomer(r) != 0 {
-		return connectors.Item{Key: r.address().key()}
+	if err != nil || o.detachedCustomer(r) != 0 || o.needsRepair(r) {
+		return connectors.Item{Key: o.keyOf(r)}
 	}
 	return connectors.Item{Key: rec.Key, Revision: rec.Revision, Record: &rec}
 }
@@ -128,12 +128,14 @@ func (o *object) item(ctx context.Context, r *resource) connectors.Item {
 // Read implements connectors.Source. It returns all fields, because they cost no further call.
 func (o *object) Read(ctx context.Context, keys []connectors.Key, _ connectors.Selection) []connectors.ReadResult {
 	return batch.ReadChunks(ctx, o.env.Name, keys, maxPageSize, func(ctx context.Context, keys []connectors.Key) (map[connectors.Key]connectors.ReadResult, error) {
-		found := map[connectors.Key]connectors.ReadResult{}
+		found, wanted := map[connectors.Key]connectors.ReadResult{}, make([]address, len(keys))
+		for i, key := range keys {
+			wanted[i] = parseKey(key)
+		}
 		for _, s := range o.sources {
 			var ids []string
-			for _, key := range keys {
-				_, done := found[key]
-				if a := parseKey(key); !done && a.id != 0 && (a.parent != 0) == (s.path == "variations") {
+			for i, a := range wanted {
+				if _, done := found[keys[i]]; !done && a.id != 0 && (a.parent != 0 && a.parent != a.id) == (s.path == "variations") {
 					ids = append(ids, strconv.FormatInt(a.id, 10))
 				}
 			}
@@ -144,12 +146,17 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, _ connectors.S
 			if err != nil {
 				return nil, err
 			}
-			if err := o.loadProducts(ctx, list); err != nil {
+			if err := o.loadFamilies(ctx, list); err != nil {
 				return nil, err
 			}
 			for _, r := range list {
 				if o.includes(r) {
-					found[r.address().key()] = o.readResult(ctx, r)
+					found[o.keyOf(r)] = o.readResult(ctx, r)
+				}
+				if i := slices.Index(wanted, address{id: r.ID}); i >= 0 && o.name != typeProduct && r.hasVariations() {
+					if wanted[i], err = o.followConversion(ctx, r); err != nil {
+						return nil, err
+					}
 				}
 			}
 		}
@@ -157,7 +164,7 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, _ connectors.S
 	})
 }
 
-// readResult converts a resource, after it has completed an interrupted write of an order.
+// readResult converts a resource, after it has completed an interrupted write.
 func (o *object) readResult(ctx context.Context, r *resource) connectors.ReadResult {
 	if customer := o.detachedCustomer(r); customer != 0 {
 		var err error
@@ -166,6 +173,17 @@ func (o *object) readResult(ctx context.Context, r *resource) connectors.ReadRes
 		}
 		if err != nil {
 			return connectors.ReadResult{Err: err}
+		}
+	}
+	if o.needsRepair(r) {
+		product, err := o.repair(ctx, r)
+		switch {
+		case err != nil && connectors.ClassOf(err) != connectors.ClassDenied && connectors.ClassOf(err) != connectors.ClassInvalid:
+			return connectors.ReadResult{Err: err}
+		case err != nil: // the fields are right without it
+			o.env.Log.Warn("a copied product cannot be finished, and may not be on sale", "product", productOf(r.address()), "error", err)
+		case o.name == typeProduct:
+			r = product
 		}
 	}
 	rec, err := o.record(ctx, r)
@@ -191,24 +209,31 @@ func (c *connection) fetch(ctx context.Context, collection string, a address) (*
 }
 
 func (o *object) record(ctx context.Context, r *resource) (connectors.Record, error) {
-	key := r.address().key()
+	key := o.keyOf(r)
 	if r.err != nil {
 		return connectors.Record{}, o.fail(connectors.ClassMalformed, "read "+string(key), "", r.err.Error())
 	}
 	fields, err := o.fields.Read(o.env.Name, r.doc, connectors.Selection{})
+	if err == nil && o.name == typeOrder {
+		r.Lines, err = o.identifyLines(ctx, r.Lines)
+	}
 	if err == nil && o.derive != nil {
 		err = o.derive(ctx, o, r, fields)
 	}
 	if err != nil {
 		return connectors.Record{}, err
 	}
-	hidden, err := o.visibilityOf(ctx, r)
+	product, err := o.parentOf(ctx, r)
 	if err != nil {
 		return connectors.Record{}, err
 	}
+	hidden, created := max(product.ownVisibility(), r.ownVisibility()), r.Created.Time
+	if r.wasSimple() {
+		created = variantStateOf(r).Since
+	}
 	rec := connectors.Record{
-		Key: key, Number: r.Number, URL: r.Permalink, Correlation: r.Meta.get(o.correlationKey()), Fields: fields,
-		Deleted: r.Status == statusTrash, Created: r.Created.Time, Updated: cmp.Or(r.Modified.Time, r.Created.Time),
+		Key: key, Number: r.Number, URL: r.Permalink, Correlation: r.Meta.get(correlationKey(o.name)), Fields: fields,
+		Deleted: r.Status == statusTrash, Created: created, Updated: cmp.Or(r.Modified.Time, r.Created.Time),
 		Restricted: hidden != visible, Inactive: hidden == offSale,
 	}
 	sum := sha256.Sum256(fmt.Append(value.Map(fields).Canonical(), rec.Deleted, hidden, rec.Updated.Unix()))
@@ -218,7 +243,7 @@ func (o *object) record(ctx context.Context, r *resource) (connectors.Record, er
 
 // correlationKey returns the metadata key of Write.Correlation. A simple product is a record of
 // three types, so each has its own. The API ignores a customer's keys that start with "_".
-func (o *object) correlationKey() string { return "entente_" + o.name + "_correlation" }
+func correlationKey(objectName string) string { return "entente_" + objectName + "_correlation" }
 
 // Find implements connectors.Finder. It lists all customers, or the other records that changed
 // within findWindow.
@@ -227,12 +252,12 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 	if o.name == typeCustomer {
 		filter = url.Values{}
 	}
-	filter.Set("_fields", "id,parent_id,type,status,role,manage_stock,meta_data")
+	filter.Set("_fields", "id,parent_id,type,status,role,manage_stock,sku,regular_price,meta_data")
 	var keys []connectors.Key
 	for _, s := range o.sources {
 		_, err := o.each(ctx, s, filter, func(r *resource) {
-			if correlation != "" && r.Meta.get(o.correlationKey()) == correlation && o.includes(r) {
-				keys = append(keys, r.address().key())
+			if correlation != "" && r.Meta.get(correlationKey(o.name)) == correlation && o.includes(r) {
+				keys = append(keys, o.keyOf(r))
 			}
 		})
 		if err != nil {

@@ -46,7 +46,7 @@ func TestRejectedVariantHoldsOnlyItself(t *testing.T) {
 	}{
 		{values{"sku": value.Text("mug")}, "sku", "with id " + string(simple) + " already has this SKU"},
 		{values{"sku": value.Text("A"), "price": euros}, "price", "the store sells in USD"},
-		{values{"sku": value.Text("B"), "product": ref(simple)}, "", "change its type to variable"},
+		{values{"sku": value.Text("B"), "price": dollars("1"), "sale_price": dollars("1")}, "sale_price", "not below the regular price"},
 		{values{"sku": value.Text("C"), "product": ref("999")}, "product", "does not exist"},
 	} {
 		results := o.Write(t.Context(), []connectors.Write{

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -20,7 +21,8 @@ const (
 	maxAttempts = 8
 )
 
-// stockType is the variants that track their own stock.
+// stockType is the variants that track their own stock, and the variable products that share theirs among
+// their variations.
 func stockType() objectType {
 	return objectType{
 		name: typeStock, collection: "products", sources: variantSources(),
@@ -28,6 +30,7 @@ func stockType() objectType {
 			derivedField(connectors.FieldSchema{Name: "sku", Kind: connectors.FieldText}),
 			derivedField(connectors.FieldSchema{Name: "location", Kind: connectors.FieldText}),
 			derivedField(connectors.FieldSchema{Name: "variant", Kind: connectors.FieldRef, Target: typeVariant, Required: true}),
+			derivedField(connectors.FieldSchema{Name: "shared", Kind: connectors.FieldBool}),
 			derivedField(connectors.FieldSchema{Name: fieldAvailable, Kind: connectors.FieldNumber}),
 		},
 		caps: connectors.Capabilities{
@@ -38,7 +41,54 @@ func stockType() objectType {
 	}
 }
 
-func tracksStock(r *resource) bool { return isVariant(r) && r.ManageStock == true }
+// metaStockVariant holds the key of the variant that the shared stock of a product was created for.
+const metaStockVariant = "_entente_stock_variant"
+
+func tracksStock(r *resource) bool {
+	if r.hasVariations() && r.ManageStock == true {
+		return productStateOf(r).Converting == nil && (r.variations == nil || len(r.consumers()) > 0)
+	}
+	return isVariant(r) && r.ManageStock == true
+}
+
+// consumers returns the ids of the variants whose sales lower the stock of r, in ascending order.
+func (r *resource) consumers() (ids []int64) {
+	if !r.hasVariations() {
+		return []int64{r.ID}
+	}
+	for _, v := range r.variations {
+		if v.ManageStock != true {
+			ids = append(ids, v.ID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// identifyStock returns the SKU and the variant of a stock record. Shared stock has the SKU of its product,
+// and stands under the first variant that draws on it.
+func (o *object) identifyStock(ctx context.Context, r *resource) (sku string, variant connectors.Key, err error) {
+	if !r.hasVariations() {
+		product, err := o.parentOf(ctx, r)
+		if err != nil {
+			return "", "", err
+		}
+		return skuOf(r, product), r.variantAddress().key(), nil
+	}
+	if r.variations == nil {
+		if err := o.loadVariations(ctx, r); err != nil {
+			return "", "", err
+		}
+	}
+	consumers := r.consumers()
+	for _, v := range r.variations {
+		key := v.variantAddress().key()
+		if string(key) == r.Meta.get(metaStockVariant) || variant == "" && len(consumers) > 0 && v.ID == consumers[0] {
+			variant = key
+		}
+	}
+	return cmp.Or(r.SKU, variantStateOf(r).SKU, catalog.GenerateSKU(r.code(), nil)), variant, nil
+}
 
 // quantityOf returns the quantity that the store shows. It is zero if the stock is not tracked.
 func (o *object) quantityOf(r *resource) (int64, error) {
@@ -59,8 +109,12 @@ func deriveStock(ctx context.Context, o *object, r *resource, fields values) err
 		s, err = o.takeSnapshot(ctx, r, nil)
 		available = s.available
 	}
-	fields["sku"], fields["location"] = schema.Text(r.SKU), value.Text(location)
-	fields["variant"], fields[fieldAvailable] = value.Text(string(r.address().key())), value.Int(available)
+	if err != nil {
+		return err
+	}
+	sku, variant, err := o.identifyStock(ctx, r)
+	fields["sku"], fields["location"], fields["shared"] = schema.Text(sku), value.Text(location), value.Bool(r.hasVariations())
+	fields["variant"], fields[fieldAvailable] = schema.Text(string(variant)), value.Int(available)
 	return err
 }
 
@@ -69,6 +123,7 @@ type snapshot struct {
 	variant *resource
 	ledger  ledger
 	orders  *orderIndex
+	shares  map[int64]orderShare // by order
 	// quantity is what the store shows, and available what it would show without overwritten sales.
 	quantity, available int64
 }
@@ -83,18 +138,24 @@ func (o *object) takeSnapshot(ctx context.Context, r *resource, before *orderInd
 			from = w.From
 		}
 		var err error
+		if r.hasVariations() && r.variations == nil {
+			if err := o.loadVariations(ctx, r); err != nil {
+				return s, err
+			}
+		}
 		if s.quantity, err = o.quantityOf(r); err != nil {
 			return s, err
 		}
 		if s.orders, err = o.indexOrders(ctx, cmp.Or(r.address().parent, r.ID), from, r.readAt); err != nil {
 			return s, err
 		}
-		shares, recent, changing := s.orders.shares[r.ID], false, false
+		s.shares = s.orders.sharesOf(r.consumers())
+		shares, recent, changing := s.shares, false, false
 		for _, share := range shares {
 			recent = recent || share.modified > r.readAt.Unix()-o.overlapSeconds()
 			changing = changing || share.changing && share.modified > r.readAt.Unix()-stockDelay
 		}
-		if !tracksStock(r) || !changing && (!recent || before != nil && maps.Equal(before.shares[r.ID], shares)) {
+		if !tracksStock(r) || !changing && (!recent || before != nil && maps.Equal(before.sharesOf(r.consumers()), shares)) {
 			if s.available = s.quantity; s.ledger.Unverified != nil && tracksStock(r) {
 				s.available -= s.ledger.Unverified.overwritten(s.quantity, shares)
 			}
@@ -118,29 +179,13 @@ func saveStock(ctx context.Context, o *object, current *resource, w connectors.W
 	if !quantity.IsNull() && quantity.Kind() != value.KindInt {
 		return nil, o.invalid(fieldAvailable, "want a whole number")
 	}
-	variant, hasVariant := w.Fields["variant"]
 	if current == nil {
 		var err error
-		current, err = o.fetch(ctx, o.collection, parseKey(connectors.Key(variant.AsText())))
-		switch {
-		case connectors.ClassOf(err) == connectors.ClassNotFound || err == nil && !isVariant(current):
-			return nil, o.invalid("variant", "want the key of an existing variant")
-		case err != nil:
-			return nil, connectors.NotWritten(err)
-		case current.ManageStock != false:
-			return nil, o.invalid("", "the variant already tracks stock, or shares the stock of its product")
+		if current, err = o.startTracking(ctx, w.Fields, body); err != nil {
+			return nil, err
 		}
-		body["manage_stock"] = true
-	}
-	if hasVariant && variant.AsText() != string(current.address().key()) {
-		return nil, o.invalid("variant", "stock cannot move to another variant")
-	}
-	if sku, ok := w.Fields["sku"]; ok && sku.AsText() != current.SKU {
-		// Stock has the SKU of its variant. A change reaches both records, in either order.
-		if w.Kind == connectors.WriteCreate && current.SKU != "" {
-			return nil, o.invalid("", "the variant has another SKU than its stock")
-		}
-		body["sku"] = sku.AsText()
+	} else if err := o.encodeStockIdentity(ctx, current, w.Fields, body); err != nil {
+		return nil, err
 	}
 	if w.Kind == connectors.WriteUpdate && !isSet && len(w.Deltas) == 0 {
 		return o.put(ctx, o.collection, current, body)
@@ -175,11 +220,82 @@ func saveStock(ctx context.Context, o *object, current *resource, w connectors.W
 	return r, mayHaveWritten(err)
 }
 
+// startTracking returns the variant or the product that a new stock record belongs to, and adds the
+// settings that track its stock to the request.
+func (o *object) startTracking(ctx context.Context, fields values, body document) (*resource, error) {
+	variants := &object{connection: o.connection, objectType: variantType()}
+	variant, err := variants.fetchRecord(ctx, connectors.Key(fields["variant"].AsText()))
+	switch {
+	case connectors.ClassOf(err) == connectors.ClassNotFound || err == nil && !isVariant(variant):
+		return nil, o.invalid("variant", "want the key of an existing variant")
+	case err != nil:
+		return nil, connectors.NotWritten(err)
+	}
+	owner, sku := variant, fields["sku"].AsText()
+	if fields["shared"].AsBool() && variant.isVariation() {
+		if owner, err = o.fetchProduct(ctx, address{id: variant.ParentID}); err != nil {
+			return nil, connectors.NotWritten(err)
+		}
+		setMeta(body, metaStockVariant, fields["variant"].AsText())
+	} else if fields["shared"].AsBool() {
+		return nil, o.invalid("", "the stock is shared by all variants of a product, which is a simple one here; change its type to variable")
+	}
+	if owner.ManageStock == true {
+		return nil, o.invalid("", "the store already tracks this stock")
+	}
+	own, _, err := o.identifyStock(ctx, owner)
+	if err != nil {
+		return nil, connectors.NotWritten(err)
+	}
+	s := variantStateOf(owner)
+	if sku != "" && sku != own {
+		// Stock has the SKU of its variant. A change reaches both records, in either order.
+		if !catalog.IsGenerated(own) {
+			return nil, o.invalid("", "the variant has another SKU than its stock")
+		}
+		encodeSKU(sku, &s, body)
+	}
+	s.Awaiting, body["manage_stock"], body["backorders"] = "", true, backordersFor(availabilityOf(variant))
+	if availabilityOf(variant) == catalog.Unavailable && owner.isVariation() {
+		body["status"] = statusPrivate
+	}
+	setMetaJSON(body, metaVariant, s)
+	return owner, nil
+}
+
+// encodeStockIdentity adds a new SKU to the request for a stock record, and rejects a move to another variant.
+func (o *object) encodeStockIdentity(ctx context.Context, current *resource, fields values, body document) error {
+	sku, hasSKU := fields["sku"]
+	variant, hasVariant := fields["variant"]
+	if shared, ok := fields["shared"]; ok && shared.AsBool() != current.hasVariations() {
+		return o.invalid("shared", "stock cannot move between a variant and its product")
+	}
+	if !hasSKU && !hasVariant {
+		return nil
+	}
+	own, ownVariant, err := o.identifyStock(ctx, current)
+	switch key := connectors.Key(variant.AsText()); {
+	case err != nil:
+		return connectors.NotWritten(err)
+	case !hasVariant || key == ownVariant:
+	case current.hasVariations() && productOf(parseKey(key)) == current.address().key():
+		setMeta(body, metaStockVariant, string(key))
+	default:
+		return o.invalid("variant", "stock cannot move to another variant")
+	}
+	if hasSKU && sku.AsText() != own {
+		s := variantStateOf(current)
+		encodeSKU(sku.AsText(), &s, body)
+		setMetaJSON(body, metaVariant, s)
+	}
+	return nil
+}
+
 // writeQuantity writes s.available with a ledger that is yet to be verified.
 func (o *object) writeQuantity(ctx context.Context, s snapshot, body document) (*resource, error) {
 	at := s.variant.readAt.Unix()
 	w := &stockWrite{Quantity: s.available, At: at, From: s.orders.from, Since: at - o.overlapSeconds(), Recent: map[int64]int64{}}
-	for id, share := range s.orders.shares[s.variant.ID] {
+	for id, share := range s.shares {
 		if w.Taken += share.taken; share.modified > w.Since {
 			w.Recent[id] = share.taken
 		}

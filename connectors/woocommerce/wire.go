@@ -29,14 +29,29 @@ type resource struct {
 	Modified  timestamp `json:"date_modified_gmt"`
 	Meta      metadata  `json:"meta_data"`
 
+	Name         string
+	Slug         string
 	SKU          string
 	RegularPrice string `json:"regular_price"`
-	// ManageStock is "parent" for a variation that shares the stock of its product.
+	SalePrice    string `json:"sale_price"`
+	Weight       string
+	Virtual      bool
+	Downloadable bool
+	// ManageStock is a boolean, or sharedWithParent.
 	ManageStock   any         `json:"manage_stock"`
 	StockQuantity json.Number `json:"stock_quantity"`
+	StockStatus   string      `json:"stock_status"`
+	Backorders    string
 	Attributes    []attribute
 	Variations    []int64
 	Password      string `json:"post_password"`
+	Images        []image
+	Image         *image // of a variation
+	Categories    []term
+	Parent        int64 // of a category
+
+	// variations is nil until loadVariations has read those in Variations.
+	variations []*resource
 
 	Number     string
 	Currency   string
@@ -73,6 +88,14 @@ func (r *resource) address() address {
 	return address{id: r.ID}
 }
 
+// sharedWithParent is the value of ManageStock for a variation that draws on the stock of its product.
+const sharedWithParent = "parent"
+
+type image struct {
+	ID  int64
+	Src string
+}
+
 // attribute is a product's attribute with its Options, or a variation's with its Option.
 type attribute struct {
 	ID        int64    `json:"id"`
@@ -104,7 +127,8 @@ func (l line) variant() address {
 	return address{id: l.ProductID}
 }
 
-// address locates a resource. Only a variation has a parent.
+// address locates a resource. Only a variation has a parent, and the stock that a variable product shares
+// among its variations, whose parent is its own id.
 type address struct{ parent, id int64 }
 
 // parseKey returns an address whose id is zero if key is malformed.

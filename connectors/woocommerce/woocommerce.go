@@ -20,6 +20,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cache"
+	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
@@ -44,6 +45,7 @@ const (
 	defaultOverlap          = 30 * time.Second
 	defaultCustomerInterval = 5 * time.Minute
 	currencyTTL             = time.Hour
+	catalogTTL              = time.Minute
 	// maxOrderIndexes limits the products whose recent orders are kept in memory.
 	maxOrderIndexes = 1000
 )
@@ -69,11 +71,14 @@ type connection struct {
 	opts   Options
 	client *httpx.Client
 
-	currency cache.Value[string]
-	orders   cache.Map[int64, *orderIndex] // by product id
-	products cache.Map[int64, visibility]  // of the products that have variations
+	currency, weightUnit cache.Value[string]
+	attributes           cache.Value[[]attribute] // the global ones
+	categories           cache.Value[categoryTree]
+	orders               cache.Map[int64, *orderIndex] // by product id
+	products             cache.Map[int64, *resource]   // see cachedProduct
 
-	webhookMu sync.Mutex // products, variants and stock share their webhooks
+	locks     catalog.Locks // see lockProduct
+	webhookMu sync.Mutex    // products, variants and stock share their webhooks
 }
 
 func open(env connectors.Env) (connectors.Connection, error) {
@@ -98,7 +103,11 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	}
 	c := &connection{env: env, opts: opts, client: client}
 	c.currency.TTL, c.currency.Now = currencyTTL, env.Now
-	c.orders.Max, c.products.Max = maxOrderIndexes, maxVisibilities
+	c.weightUnit.TTL, c.weightUnit.Now = currencyTTL, env.Now
+	c.attributes.TTL, c.attributes.Now = catalogTTL, env.Now
+	c.categories.TTL, c.categories.Now = catalogTTL, env.Now
+	c.products.TTL, c.products.Now = catalogTTL, env.Now
+	c.orders.Max, c.products.Max = maxOrderIndexes, maxProducts
 	return c, nil
 }
 
@@ -136,8 +145,8 @@ type objectType struct {
 type object struct {
 	*connection
 	objectType
-	listedAt atomic.Pointer[time.Time]     // local time at which Changes last listed all customers
-	listed   cache.Map[int64, *visibility] // of each variable product when Changes last listed it
+	listedAt atomic.Pointer[time.Time] // local time at which Changes last listed all customers
+	listed   cache.Map[int64, string]  // what the variations of each product inherited when Changes last listed it
 }
 
 // Object implements connectors.Connection.
@@ -145,7 +154,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	for _, t := range []objectType{productType(), variantType(), stockType(), customerType(), orderType()} {
 		if t.name == cmp.Or(cfg.Type, typeProduct) {
 			o := &object{connection: c, objectType: t}
-			o.listed.Max = maxVisibilities
+			o.listed.Max = maxListed
 			return o, nil
 		}
 	}

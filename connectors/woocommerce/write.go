@@ -18,7 +18,7 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 		if err != nil {
 			return connectors.WriteResult{Err: o.nameField(err, w)}
 		}
-		result := connectors.WriteResult{Receipt: connectors.Receipt{Key: r.address().key()}}
+		result := connectors.WriteResult{Receipt: connectors.Receipt{Key: o.keyOf(r)}}
 		if w.Kind != connectors.WriteDelete {
 			result.Record = o.item(ctx, r).Record
 		}
@@ -39,13 +39,18 @@ func (o *object) write(ctx context.Context, w connectors.Write) (*resource, erro
 	if err != nil {
 		return nil, err
 	}
+	unlock, err := o.lockProduct(ctx, w)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	if w.Kind == connectors.WriteCreate {
 		if w.Correlation != "" {
-			setMeta(body, o.correlationKey(), w.Correlation)
+			setMeta(body, correlationKey(o.name), w.Correlation)
 		}
 		return o.save(ctx, o, nil, w, body)
 	}
-	current, err := o.fetch(ctx, o.collection, parseKey(w.Key))
+	current, err := o.fetchRecord(ctx, w.Key)
 	switch {
 	case err != nil:
 		return nil, connectors.NotWritten(err)

@@ -51,7 +51,9 @@ func (s *Store) view(pact, record string) (view, []string, error) {
 	v := view{is(customers), customerRow, s.editCustomer}
 	switch {
 	case record == "variant", record == "product" && pact == "order":
-		v = view{(*entity).isVariant, variantRow, s.editVariant}
+		v = view{func(e *entity) bool {
+			return e.isVariant() && e.text("sku")+e.text("regular_price")+e.meta.get(metaVariant) != "" || e.kind == variations
+		}, variantRow, s.editVariant}
 	case record == "product":
 		v = view{is(products), productRow, s.editProduct}
 	case record == "stock":
@@ -185,14 +187,24 @@ func (s *Store) editProduct(e *entity, fields values) (*entity, error) {
 // Custom fields in which the connector keeps what WooCommerce has no place for. A person sees them
 // on the edit screens.
 const (
-	metaVariantTitle = "_entente_variant_title"
-	metaUntitled     = "_entente_untitled"
-	metaOrder        = "_entente_order"
+	metaVariant = "_entente_variant"
+	metaOrder   = "_entente_order"
 )
 
+// variantNotes is the part of metaVariant that a row shows.
+type variantNotes struct {
+	Title    string `json:"title,omitempty"`
+	Untitled string `json:"untitled,omitempty"`
+}
+
+func (e *entity) notes() (n variantNotes) {
+	_ = json.Unmarshal([]byte(e.meta.get(metaVariant)), &n) // most variants have none
+	return n
+}
+
 func variantRow(e *entity) values {
-	title := e.meta.get(metaVariantTitle)
-	if e.kind == variations && e.title(" / ") != e.meta.get(metaUntitled) {
+	title := e.notes().Title
+	if e.kind == variations && e.title(" / ") != e.notes().Untitled {
 		title = e.title(" / ")
 	}
 	return values{
@@ -215,7 +227,7 @@ func (s *Store) editVariant(e *entity, fields values) (*entity, error) {
 		switch product := s.lookup(connectors.Key(fields["product"].AsText())); {
 		case fields["product"].IsNull():
 			e, body["name"] = newEntity(products, 0), cmp.Or(title.AsText(), fields["sku"].AsText())
-		case product == nil || product.text("type") != "variable":
+		case product == nil || !product.isVariable():
 			return nil, errors.New("the product does not exist or is not a variable product")
 		default:
 			e = newEntity(variations, product.id)
@@ -224,7 +236,11 @@ func (s *Store) editVariant(e *entity, fields values) (*entity, error) {
 	switch {
 	case !hasTitle:
 	case e.kind == products:
-		body["meta_data"] = []any{document{"key": metaVariantTitle, "value": title.AsText()}}
+		notes := document{}
+		_ = json.Unmarshal([]byte(e.meta.get(metaVariant)), &notes) // most variants have none
+		notes["title"] = title.AsText()
+		encoded, _ := json.Marshal(notes) // it was decoded from JSON
+		body["meta_data"] = []any{document{"key": metaVariant, "value": string(encoded)}}
 	default:
 		product := s.byID[e.parent]
 		if len(documents(product.members["attributes"])) == 0 {
@@ -271,8 +287,9 @@ func postalForm(a connectors.Address) document {
 
 func customerRow(e *entity) values {
 	return values{
-		"email": textValue(e.text("email")), "first_name": textValue(e.text("first_name")), "last_name": textValue(e.text("last_name")),
-		"phone": textValue(e.object("billing")["phone"]), "address": postalAddress(e.object("billing")).Value(),
+		"email": textValue(e.text("email")), "first_name": textValue(html.UnescapeString(e.text("first_name"))),
+		"last_name": textValue(html.UnescapeString(e.text("last_name"))),
+		"phone":     textValue(e.object("billing")["phone"]), "address": postalAddress(e.object("billing")).Value(),
 	}
 }
 

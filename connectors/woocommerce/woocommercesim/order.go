@@ -139,8 +139,8 @@ func (s *Store) adjustStock(e *entity, l *line) {
 
 // setTaken changes the stock so that a line has taken n units. It reports whether the stock changed.
 func (s *Store) setTaken(l *line, n int64) bool {
-	variant, before := s.variant(l), number(l.meta.get(metaReduced))
-	if variant == nil || !variant.tracksStock || n == before {
+	variant, before := s.stockOwner(s.variant(l)), number(l.meta.get(metaReduced))
+	if variant == nil || n == before {
 		return false
 	}
 	variant.quantity -= n - before
@@ -210,7 +210,7 @@ func (s *Store) renderOrder(e *entity, doc document, decimals int) {
 	for _, l := range e.lines {
 		var sku any
 		if variant := s.variant(l); variant != nil {
-			sku = variant.text("sku")
+			sku = s.skuOf(variant)
 		}
 		lines = append(lines, document{
 			"id": l.id, "name": l.name, "product_id": l.product, "variation_id": l.variation, "quantity": l.quantity, "sku": sku,

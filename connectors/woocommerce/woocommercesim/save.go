@@ -1,11 +1,7 @@
 package woocommercesim
 
 import (
-	"cmp"
-	"fmt"
-	"html"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -22,11 +18,14 @@ func newEntity(kind string, parent int64) *entity {
 	e := &entity{kind: kind, parent: parent}
 	switch kind {
 	case products:
-		e.members = blank("name", "slug", "description", "short_description", "sku", "global_unique_id", "regular_price", "post_password")
-		maps.Copy(e.members, document{"type": "simple", "status": "publish", "tags": []any{}, "attributes": []any{}})
+		e.members = blank("name", "slug", "description", "short_description", "post_password")
+		maps.Copy(e.members, document{"type": "simple", "tags": []any{}, "images": []any{}})
 	case variations:
-		e.members = blank("sku", "global_unique_id", "regular_price")
-		maps.Copy(e.members, document{"type": "variation", "status": "publish", "attributes": []any{}})
+		e.members = document{"type": "variation", "image": nil}
+	case categories:
+		e.members = document{"name": "", "parent": 0}
+	case globalAttributes:
+		e.members = blank("name")
 	case customers:
 		e.members = blank("email", "first_name", "last_name")
 		maps.Copy(e.members, document{"role": "customer", "billing": blank(append(address, "email")...), "shipping": blank(address...)})
@@ -36,6 +35,12 @@ func newEntity(kind string, parent int64) *entity {
 		}
 	case webhooks:
 		e.members = blank("name", "topic", "delivery_url", "secret", "status")
+	}
+	if kind == products || kind == variations {
+		maps.Copy(e.members, blank("sku", "global_unique_id", "regular_price", "sale_price", "weight"))
+		maps.Copy(e.members, document{
+			"status": "publish", "attributes": []any{}, "virtual": false, "downloadable": false, "stock_status": "instock", "backorders": "no",
+		})
 	}
 	return e
 }
@@ -75,7 +80,12 @@ func (s *Store) save(e *entity, body document) *apiError {
 		s.saveProduct(e, body)
 	case orders:
 		s.saveOrder(e, body)
+	case categories:
+		e.members["name"], e.members["parent"] = escapeName.Replace(e.text("name")), number(body["parent"])
 	case customers:
+		for _, name := range []string{"first_name", "last_name"} {
+			e.members[name] = escapeName.Replace(e.text(name))
+		}
 		if e.id == 0 {
 			s.Mails = append(s.Mails, e.text("email"))
 		}
@@ -85,13 +95,18 @@ func (s *Store) save(e *entity, body document) *apiError {
 }
 
 // escapeName stands for the HTML filter that the API applies to the name of a product.
-var escapeName = strings.NewReplacer("&amp;", "&amp;", "&lt;", "&lt;", "&gt;", "&gt;", "&", "&amp;", "<", "", ">", "")
+var escapeName = strings.NewReplacer("&amp;", "&amp;", "&lt;", "&lt;", "&gt;", "&gt;", "&#", "&#", `\`, "", "&", "&amp;", "<", "", ">", "")
 
 // checkRequest does what the API does to a request and the store's own pages do not. The store lets
 // customers choose their user names and passwords, which makes both required.
 func checkRequest(e *entity, body document) *apiError {
 	if name, ok := body["name"].(string); ok && e.kind == products {
 		body["name"] = escapeName.Replace(name)
+	}
+	for _, name := range []string{"description", "short_description"} {
+		if description, ok := body[name].(string); ok {
+			body[name] = strings.ReplaceAll(unsafeTag.ReplaceAllString(description, ""), `\`, "")
+		}
 	}
 	if e.kind == customers && e.id == 0 && (body["username"] == nil || body["password"] == nil) {
 		return reject("rest_missing_callback_param", "Missing parameter(s): username, password")
@@ -131,6 +146,13 @@ func (s *Store) validate(e *entity, body document) *apiError {
 		if s.holder(e, body, "global_unique_id") != nil {
 			return reject("product_invalid_global_unique_id", "Invalid or duplicated GTIN, UPC, EAN or ISBN.")
 		}
+		return s.validateImages(e, body)
+	case categories:
+		if s.find(func(other *entity) bool {
+			return other.kind == categories && number(other.members["parent"]) == number(body["parent"]) && strings.EqualFold(other.text("name"), text(body["name"]))
+		}) != nil {
+			return reject("term_exists", "A term with the name provided already exists with this parent.")
+		}
 	case customers:
 		if (e.id == 0 || body["email"] != nil) && !isEmail(text(body["email"])) {
 			return invalidParameter("email")
@@ -145,56 +167,4 @@ func (s *Store) validate(e *entity, body document) *apiError {
 		return s.validateOrder(e, body)
 	}
 	return nil
-}
-
-var notInSlug = regexp.MustCompile(`[^\pL\pN_]+`)
-
-func (s *Store) saveProduct(e *entity, body document) {
-	if tracks, ok := body["manage_stock"].(bool); ok {
-		e.tracksStock = tracks
-	}
-	if !e.tracksStock {
-		e.quantity = 0
-	} else if body["stock_quantity"] != nil {
-		e.quantity = number(body["stock_quantity"])
-	}
-	if body["attributes"] != nil {
-		attributes := []any{}
-		for _, a := range documents(body["attributes"]) {
-			// A variation can only use the attributes that its product varies.
-			if e.kind == products || slices.ContainsFunc(documents(s.byID[e.parent].members["attributes"]), func(offered document) bool {
-				return offered["name"] == a["name"] && offered["variation"] == true
-			}) {
-				attributes = append(attributes, a)
-			}
-		}
-		e.members["attributes"] = attributes
-	}
-	if e.kind == variations {
-		return
-	}
-	if body["tags"] != nil {
-		tags := []any{}
-		for _, tag := range documents(body["tags"]) {
-			tags = append(tags, document{"id": s.newID(), "name": html.EscapeString(text(tag["name"]))})
-		}
-		e.members["tags"] = tags
-	}
-	if body["slug"] == nil && e.text("slug") != "" || e.text("slug") == "" && e.text("status") == "draft" {
-		return
-	}
-	slug := strings.Trim(notInSlug.ReplaceAllString(strings.ToLower(cmp.Or(e.text("slug"), html.UnescapeString(e.text("name")))), "-"), "-")
-	e.members["slug"] = slug
-	for n := 2; s.holder(e, e.members, "slug") != nil; n++ {
-		e.members["slug"] = fmt.Sprintf("%s-%d", slug, n)
-	}
-}
-
-// title returns the options of a variation.
-func (e *entity) title(separator string) string {
-	var options []string
-	for _, a := range documents(e.members["attributes"]) {
-		options = append(options, text(a["option"]))
-	}
-	return strings.Join(options, separator)
 }

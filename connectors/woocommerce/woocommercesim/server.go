@@ -42,6 +42,18 @@ func (s *Store) routes() {
 	handle(http.MethodGet, "data/currencies/current", simkit.KindRead, func(http.Header, *http.Request) (any, *apiError) {
 		return document{"code": storeCurrency, "name": "United States (US) dollar", "symbol": "&#36;"}, nil
 	})
+	handle(http.MethodGet, "settings/products/woocommerce_weight_unit", simkit.KindRead, func(http.Header, *http.Request) (any, *apiError) {
+		return document{"id": "woocommerce_weight_unit", "value": WeightUnit}, nil
+	})
+	handle(http.MethodGet, "products/{parent}/variations", simkit.KindList, func(h http.Header, r *http.Request) (any, *apiError) {
+		q := r.URL.Query()
+		q.Set("parent", r.PathValue("parent"))
+		return s.list(variations, h, q)
+	})
+	for _, kind := range []string{categories, globalAttributes} {
+		handle(http.MethodGet, kind, simkit.KindRead, func(h http.Header, r *http.Request) (any, *apiError) { return s.list(kind, h, r.URL.Query()) })
+		handle(http.MethodPost, kind, simkit.KindWrite, func(_ http.Header, r *http.Request) (any, *apiError) { return s.serve(kind, r) })
+	}
 	for _, kind := range []string{products, variations, customers, orders, webhooks} {
 		handle(http.MethodGet, kind, simkit.KindList, func(h http.Header, r *http.Request) (any, *apiError) { return s.list(kind, h, r.URL.Query()) })
 		path := kind
@@ -172,6 +184,7 @@ func parseFilter(q url.Values) (func(*entity) bool, *apiError) {
 	return func(e *entity) bool {
 		return (e.kind == customers || e.created.After(times["after"]) && e.modified.After(times["modified_after"])) &&
 			(status == e.text("status") || status == "any" && e.text("status") != "trash") &&
+			(!q.Has("parent") || e.parent == number(q.Get("parent"))) &&
 			(!q.Has("include") || slices.Contains(include, text(e.id))) &&
 			(product == 0 || slices.ContainsFunc(e.lines, func(l *line) bool { return l.product == product }))
 	}, nil
@@ -192,13 +205,9 @@ func (s *Store) render(e *entity, q url.Values) document {
 	date("date_modified", e.modified)
 	switch e.kind {
 	case products, variations:
-		doc["parent_id"], doc["manage_stock"], doc["stock_quantity"] = e.parent, e.tracksStock, nil
-		if e.tracksStock {
-			doc["stock_quantity"] = e.quantity
-		}
-		if e.kind == products {
-			doc["variations"] = s.variationIDs(e)
-		}
+		date("date_on_sale_from", e.sale[0])
+		date("date_on_sale_to", e.sale[1])
+		s.renderProduct(e, doc)
 	case orders:
 		date("date_paid", e.paid)
 		date("date_completed", e.completed)

@@ -32,7 +32,7 @@ func Definition() simkit.Definition {
 		Options:  map[string]string{"overlap": "2s", "customer_interval": "1ns"},
 		SyncAuth: auth(syncKey), UserAuth: auth(userKey),
 		New: func(server *simkit.Server) simkit.Tracker {
-			s := &Store{server: server, byID: map[int64]*entity{}}
+			s := &Store{server: server, byID: map[int64]*entity{}, media: map[int64]string{}}
 			s.routes()
 			server.SetEditor(s)
 			return nil
@@ -45,10 +45,13 @@ type Store struct {
 	server *simkit.Server
 	// Mails has the recipient of each e-mail about an order or an account. The store's own is "owner".
 	Mails []string
+	// Uploads counts the images that the store has loaded from a URL.
+	Uploads int
 
 	lastID   int64
 	entities []*entity // by id
 	byID     map[int64]*entity
+	media    map[int64]string // the URL of each image
 }
 
 // Kinds of entities. Each is also the path of its list.
@@ -58,6 +61,9 @@ const (
 	customers  = "customers"
 	orders     = "orders"
 	webhooks   = "webhooks"
+
+	categories       = "products/categories"
+	globalAttributes = "products/attributes"
 )
 
 type document = map[string]any
@@ -73,6 +79,8 @@ type entity struct {
 
 	tracksStock bool
 	quantity    int64
+	sale        [2]time.Time // its start and end
+	categories  []*entity
 
 	lines                     []*line
 	refunds                   []document

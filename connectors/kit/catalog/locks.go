@@ -1,0 +1,45 @@
+package catalog
+
+import (
+	"context"
+	"sync"
+
+	"github.com/entente-sync/entente/connectors"
+)
+
+// Locks serializes the writes that share one object of a store, such as a product and its variants. The
+// zero value is ready to use.
+type Locks struct {
+	mu   sync.Mutex
+	held map[string]chan struct{}
+}
+
+// Lock waits until no other caller holds the lock with a name, and returns the function that releases it. If
+// ctx ends first, the error is of connectors.ClassUnavailable.
+func (l *Locks) Lock(ctx context.Context, name string) (unlock func(), err error) {
+	for {
+		l.mu.Lock()
+		released, busy := l.held[name]
+		if !busy {
+			if l.held == nil {
+				l.held = map[string]chan struct{}{}
+			}
+			released = make(chan struct{})
+			l.held[name] = released
+		}
+		l.mu.Unlock()
+		if !busy {
+			return func() {
+				l.mu.Lock()
+				defer l.mu.Unlock()
+				delete(l.held, name)
+				close(released)
+			}, nil
+		}
+		select {
+		case <-released:
+		case <-ctx.Done():
+			return nil, &connectors.Error{Class: connectors.ClassUnavailable, Op: "wait for another write to " + name, Message: "it has not finished", Err: ctx.Err()}
+		}
+	}
+}
