@@ -10,6 +10,12 @@ const productBinding = `fields:
     field: status
     map: {draft: draft, active: [active, unlisted], archived: archived}
   tags: tags
+  kind: kind
+  sku: sku                # only stored, because a product in Shopify has none
+  options: options
+  skus: skus
+  images: images
+  categories: categories  # collections
 tests:
   - name: an unlisted product is on sale
     local: {status: unlisted}
@@ -20,8 +26,17 @@ const variantBinding = `fields:
   sku: sku
   product: product
   title: title      # the values of the options: "Blue / Large"
-  price: price
+  options: options
+  price: price      # the regular price: during a sale, the compare-at price
+  sale_price: sale_price
+  sale_starts: sale_starts
+  sale_ends: sale_ends
   barcode: barcode
+  weight: weight    # in grams
+  virtual: virtual
+  image: image
+  availability: availability
+  tracked: tracked
 tests:
   - name: the SKU is shared
     local: {sku: MUG-1}
@@ -32,6 +47,7 @@ const stockBinding = `fields:
   sku: sku
   location: location    # the option default_location chooses the one that is called default
   variant: variant
+  shared: shared        # Shopify has no such stock, and holds it
   available: available  # to keep a reserve: {field: available, safety_stock: 5}
 tests:
   - name: the location is shared by name

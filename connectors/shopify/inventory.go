@@ -12,8 +12,10 @@ import (
 
 const (
 	levelFragment = `fragment level on InventoryLevel { createdAt updatedAt location { id } quantities(names: ["available"]) { name quantity }
-		item { id sku tracked variants(first: 1) { nodes { ` + stockKeys + ` } } } }`
+		item { id tracked variants(first: 1) { nodes { ` + stockKeys + ` ` + identityFields + ` } } } }`
 	stockKeys = `id metafields(first: 250, namespace: "` + metafieldNamespace + `") { nodes { key value } }`
+
+	fieldShared = "shared"
 
 	// defaultLocation is the name under which one location is synced with systems that have no others.
 	defaultLocation = "default"
@@ -21,13 +23,14 @@ const (
 	levelPageSize, levelReadBatch = 250, 25
 )
 
-// inventory is the inventory levels of the items that are tracked and have a SKU.
+// inventory is the inventory levels of the items that are tracked.
 // https://shopify.dev/docs/api/admin-graphql/2026-07/objects/InventoryLevel
 type inventory struct{ object }
 
 func newInventory(c *connection) *inventory {
 	return &inventory{object{c, typeInventory, schema.Table{
-		textField(fieldSKU, "item.sku", fieldSKU, maxName),
+		textField(fieldSKU, "", "", maxName),
+		field(fieldShared, connectors.FieldBool, "", ""),
 		required(field(fieldLocation, connectors.FieldText, "locationName", fieldLocation)),
 		required(refField(fieldVariant, typeVariant, "ProductVariant", "")),
 		field(fieldAvailable, connectors.FieldNumber, "", ""),
@@ -93,7 +96,9 @@ func (c *connection) loadLocations(ctx context.Context) (map[string]string, erro
 // decode converts a level. ok is false if it is outside the scope.
 func (v *inventory) decode(ctx context.Context, raw any) (key connectors.Key, result connectors.ReadResult, ok bool) {
 	level, _ := raw.(node)
-	if at(level, "item", "tracked") != true || text(level, "item", "sku") == "" {
+	variant := first(level, "item", "variants", "nodes")
+	state := variantStateOf(variant, at(variant, "product"))
+	if at(level, "item", "tracked") != true || state.CloneOf != "" {
 		return "", result, false
 	}
 	location := idOf(level, "location")
@@ -105,15 +110,38 @@ func (v *inventory) decode(ctx context.Context, raw any) (key connectors.Key, re
 	if names[location] == "" {
 		return key, connectors.ReadResult{Err: v.lacks(request{op: "list locations"}, "the location "+location)}, true
 	}
-	level["locationName"], level[fieldVariant] = names[location], first(level, "item", "variants", "nodes")
+	level["locationName"], level[fieldVariant] = names[location], variant
+	level[fieldSKU], level[fieldShared] = skuOf(variant, at(variant, "product")), false
 	for _, q := range list(level, "quantities") {
 		if text(q, "name") == fieldAvailable {
 			level[fieldAvailable] = at(q, "quantity")
 		}
 	}
 	result = v.record(key, level)
-	result.Record.Correlation = levelCorrelation(level[fieldVariant], location)
+	result.Record.Correlation = levelCorrelation(variant, location)
+	if state.Blocked && result.Record.Correlation == "" {
+		stocked, err := v.wasStocked(key, text(level, fieldAvailable))
+		if err != nil {
+			return key, connectors.ReadResult{Err: err}, true
+		}
+		return key, result, stocked
+	}
 	return key, result, true
+}
+
+// wasStocked reports whether a person has entered a quantity for a level of a variant with variantState.Blocked.
+// The level then stays a record when it is sold out.
+func (v *inventory) wasStocked(key connectors.Key, quantity string) (bool, error) {
+	name := "shopify/stocked/" + string(key)
+	stored, err := v.env.State.Get(name)
+	if err == nil && stored == nil && quantity != "0" {
+		stored = []byte{1}
+		err = v.env.State.Set(name, stored)
+	}
+	if err != nil {
+		return false, &connectors.Error{Class: connectors.ClassUnavailable, System: v.env.Name, Op: "read inventory", Message: err.Error()}
+	}
+	return stored != nil, nil
 }
 
 // levelMetafield returns the key of the metafield that holds the correlation key of a level. It
@@ -207,7 +235,7 @@ func (v *inventory) fetchItems(ctx context.Context, p *position, limit int) (pag
 	req := request{
 		"list inventory items", `query Items($first: Int!, $after: String, $query: String) {
 		inventoryItems(first: $first, after: $after, query: $query) {
-			nodes { id sku tracked inventoryLevels(first: 250) { nodes { location { id } } } } ` + pageInfo + ` } }`,
+			nodes { id tracked inventoryLevels(first: 250) { nodes { location { id } } } } ` + pageInfo + ` } }`,
 		node{"first": limit, "after": optional(p.After), "query": p.filter()},
 	}
 	if resp, err = v.call(ctx, req); err != nil {
@@ -218,7 +246,7 @@ func (v *inventory) fetchItems(ctx context.Context, p *position, limit int) (pag
 		return page, resp, err
 	}
 	for _, item := range items {
-		if at(item, "tracked") != true || text(item, "sku") == "" {
+		if at(item, "tracked") != true {
 			continue
 		}
 		for _, level := range list(item, "inventoryLevels", "nodes") {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -41,6 +42,9 @@ func (v *inventory) Write(ctx context.Context, ws []connectors.Write) []connecto
 }
 
 func (v *inventory) checkQuantities(w connectors.Write) error {
+	if w.Fields[fieldShared].AsBool() { // without a field name, or the stock would become that of one variant
+		return v.invalid("", "Shopify cannot share one stock among the variants of a product; track the stock of each variant in the other system")
+	}
 	for name, d := range w.Deltas {
 		if name != fieldAvailable || len(d.Add)+len(d.Remove) > 0 {
 			return v.invalid(name, "the field does not accept this delta")
@@ -96,7 +100,7 @@ func (v *inventory) locate(ctx context.Context, w connectors.Write, input node) 
 		return "", "", v.invalid(fieldLocation, "the store must have exactly one active location of this name; add it in Shopify")
 	}
 	resp, err := v.call(ctx, request{
-		opCreateLevel, `query Item($id: ID!, $location: ID!) { productVariant(id: $id) { ` + stockKeys + `
+		opCreateLevel, `query Item($id: ID!, $location: ID!) { productVariant(id: $id) { ` + stockKeys + ` ` + stateField + `
 		inventoryItem { id tracked inventoryLevel(locationId: $location) { quantities(names: ["available"]) { quantity } } } } }`,
 		node{"id": input[fieldVariant], "location": globalID("Location", location)},
 	})
@@ -106,6 +110,10 @@ func (v *inventory) locate(ctx context.Context, w connectors.Write, input node) 
 	variant := resp.data["productVariant"]
 	if item = idOf(variant, "inventoryItem"); item == "" {
 		return "", "", v.invalid(fieldVariant, "the variant does not exist")
+	}
+	if parseVariantState(variant).Any != nil {
+		return "", "", v.invalid("", "the variant leaves an option to the buyer, so Shopify has it several times and cannot share one stock among them; "+
+			"give each choice a variant of its own in the other system")
 	}
 	quantity := text(first(variant, "inventoryItem", "inventoryLevel", "quantities"), "quantity")
 	if at(variant, "inventoryItem", "tracked") == true && quantity != "" && quantity != "0" && levelCorrelation(variant, location) != w.Correlation {
@@ -141,7 +149,11 @@ func (v *inventory) update(ctx context.Context, w connectors.Write, input node) 
 	add := func(field, query string, vars node) {
 		mutations = append(mutations, mutation{request{op, query, vars}, field, true})
 	}
-	if sku, ok := input[fieldSKU]; ok {
+	if sku, ok := input[fieldSKU]; ok && catalog.IsGenerated(text(sku)) {
+		if err := v.renameVariant(ctx, w); err != nil {
+			return err
+		}
+	} else if ok {
 		if sku == "" {
 			return v.invalid(fieldSKU, "an inventory level must have a SKU")
 		}
@@ -167,6 +179,18 @@ func (v *inventory) update(ctx context.Context, w connectors.Write, input node) 
 			node{"item": item, "location": location, "delta": by, "key": w.Correlation})
 	}
 	_, err := v.mutateAll(ctx, mutations)
+	return err
+}
+
+// renameVariant writes a generated SKU, which only the variant of a level can store.
+func (v *inventory) renameVariant(ctx context.Context, w connectors.Write) error {
+	level, err := connectors.ReadOne(ctx, v, w.Key, connectors.Selection{})
+	if err != nil {
+		return connectors.NotWritten(err)
+	}
+	_, err = newVariants(v.connection).updateVariant(ctx, connectors.Write{
+		Key: connectors.Key(level.Fields[fieldVariant].AsText()), Fields: map[string]value.Value{fieldSKU: w.Fields[fieldSKU]}, Select: only(),
+	})
 	return err
 }
 

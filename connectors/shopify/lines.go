@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-const lineFields = `nodes { sku title quantity variant { id sku } customAttributes { key value }
+const lineFields = `nodes { id sku title quantity variant { id ` + stateField + ` } customAttributes { key value }
 	originalUnitPriceSet ` + moneyFields + ` } ` + pageInfo
 
 // variantProperty is the line property that holds the variant's global id. The underscore hides it
@@ -61,9 +61,6 @@ func exactPrice(line any, stored value.Value) value.Value {
 // variantOf returns the key of a line's variant, or "".
 func variantOf(line any) string {
 	if variant := at(line, "variant"); variant != nil {
-		if text(variant, "sku") == "" { // outside the scope of the variant object
-			return ""
-		}
 		return idOf(variant)
 	}
 	for _, p := range list(line, "customAttributes") {
@@ -164,6 +161,12 @@ func (o *orders) loadLines(ctx context.Context, order node) error {
 		lines, next, err := o.page(req, connection)
 		if err != nil {
 			return err
+		}
+		for _, line := range lines {
+			n, _ := line.(node)
+			if err := o.identifyLine(ctx, n); err != nil {
+				return err
+			}
 		}
 		if all = append(all, lines...); next == "" {
 			order["lineItems"] = node{"nodes": all}

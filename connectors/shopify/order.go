@@ -39,7 +39,7 @@ func newOrders(c *connection) *orders {
 			tagsField(),
 			linesField(c.env.Name),
 		}, []string{"ORDERS_CREATE", "ORDERS_UPDATED"}},
-		typeName: "Order", root: "order", always: "name", selections: orderSelections, pageSize: 100, readBatch: 25, sortKey: "UPDATED_AT",
+		typeName: "Order", root: "order", always: "name", selections: orderSelections, pageSize: 100, readBatch: 10, sortKey: "UPDATED_AT",
 		quietAdvice: "Customers get no mail. Turn off the staff notification for new orders in the store's settings.",
 		complete:    o.completeOrder, create: o.createOrder, update: o.updateOrder,
 	}

@@ -14,7 +14,10 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-const commonFields = `id createdAt updatedAt metafield(namespace: "` + metafieldNamespace + `", key: "` + metafieldKey + `") { value }`
+const (
+	correlationField = `metafield(namespace: "` + metafieldNamespace + `", key: "` + metafieldKey + `") { value }`
+	commonFields     = `id createdAt updatedAt ` + correlationField
+)
 
 // resource is an object type whose records have a global id and metafields: all but inventory.
 type resource struct {
@@ -39,6 +42,10 @@ type resource struct {
 	inScope func(node) bool
 	// complete adds to a record what its query did not return. It may be nil.
 	complete func(context.Context, node) error
+	// unsettled reports whether a record needs settle, which makes the mutations that the agent's writes still
+	// call for. They change no field. Both may be nil.
+	unsettled func(node) bool
+	settle    func(context.Context, node) error
 	// create and update get the fields of the write, encoded by the table.
 	create func(ctx context.Context, w connectors.Write, input node) (node, error)
 	update func(ctx context.Context, w connectors.Write, input node) ([]mutation, error)
@@ -96,7 +103,11 @@ func (r *resource) fetch(ctx context.Context, p *position, limit int, sel connec
 	}
 	for _, v := range nodes {
 		if n, ok := r.visible(v); ok {
-			page.Items = append(page.Items, itemOf(connectors.Key(idOf(n)), r.decode(ctx, n)))
+			item := itemOf(connectors.Key(idOf(n)), r.decode(ctx, n))
+			if r.unsettled != nil && r.unsettled(n) { // a listing has no side effects
+				item = connectors.Item{Key: item.Key}
+			}
+			page.Items = append(page.Items, item)
 		}
 	}
 	p.After, page.More = next, next != ""
@@ -115,10 +126,27 @@ func (r *resource) Read(ctx context.Context, keys []connectors.Key, sel connecto
 		nodes, err := r.load(ctx, sel, keys...)
 		results := map[connectors.Key]connectors.ReadResult{}
 		for _, n := range nodes {
-			results[connectors.Key(idOf(n))] = r.decode(ctx, n)
+			result := r.decode(ctx, n)
+			if result.Err == nil {
+				result.Err = r.settleIfDue(ctx, n)
+			}
+			results[connectors.Key(idOf(n))] = result
 		}
 		return results, err
 	})
+}
+
+// settleIfDue returns only the errors that a retry may avoid. The fields are right despite any other.
+func (r *resource) settleIfDue(ctx context.Context, n node) error {
+	if r.unsettled == nil || !r.unsettled(n) {
+		return nil
+	}
+	err := connectors.NotWritten(r.settle(ctx, n))
+	if class := connectors.ClassOf(err); class == connectors.ClassInvalid || class == connectors.ClassDenied {
+		r.env.Log.Warn("a copy cannot be finished, and may differ from its original", "object", r.name, "key", idOf(n), "error", err)
+		return nil
+	}
+	return err
 }
 
 // load returns those of the records that are in scope.

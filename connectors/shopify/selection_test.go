@@ -18,7 +18,7 @@ func TestFieldsThatTheAppMayNotRead(t *testing.T) {
 		{"order", "customer", "customer", "note", values{"line_items": connectors.Items([]values{line("MUG", 1, "5")})}},
 		{"order", "shippingAddress", "shipping_address", "note", values{"line_items": connectors.Items([]values{line("MUG", 1, "5")})}},
 		{"product", "vendor", "vendor", "title", values{"title": text("Mug")}},
-		{"variant", "price", "price", "barcode", values{"sku": text("MUG")}},
+		{"variant", "barcode", "barcode", "sku", values{"sku": text("MUG")}},
 	} {
 		t.Run(tc.object+" "+tc.field, func(t *testing.T) {
 			s := unlimited(t)

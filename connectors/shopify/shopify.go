@@ -17,6 +17,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cache"
+	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
@@ -74,10 +75,13 @@ type connection struct {
 	currency    cache.Value[string]
 	locations   cache.Value[map[string]string] // synced name by id
 	definitions cache.Map[string, bool]        // by the owner type and key of a metafield
+	parents     cache.Map[string, string]      // the key of each variant's product, which never changes
+	collections cache.Value[[]any]
+	onlineStore cache.Value[string] // see loadOnlineStore
 
-	// variantMu serializes creates of variants, each of which may replace a product's initial variant.
-	variantMu sync.Mutex
-	webhookMu sync.Mutex // products and variants share their topics
+	locks     catalog.Locks // see lockProduct
+	salesMu   sync.Mutex    // see editSales
+	webhookMu sync.Mutex    // products and variants share their topics
 }
 
 func open(env connectors.Env) (connectors.Connection, error) {
@@ -96,6 +100,9 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	c := &connection{env: env, options: options, client: client}
 	c.currency.TTL, c.currency.Now = metadataTTL, env.Now
 	c.locations.TTL, c.locations.Now = metadataTTL, env.Now
+	c.parents.TTL, c.parents.Now = 24*time.Hour, env.Now
+	c.collections.TTL, c.collections.Now = metadataTTL, env.Now
+	c.onlineStore.TTL, c.onlineStore.Now = metadataTTL, env.Now
 	c.definitions.TTL, c.definitions.Now = metadataTTL, env.Now
 	return c, nil
 }

@@ -72,12 +72,15 @@ func (o *object) userError(m mutation, problem any) error {
 	return e
 }
 
+// derivedInputs has the derived field that each of these members of an input is computed from.
+var derivedInputs = map[string]string{"media": fieldImages, "mediaId": fieldImage, "compareAtPrice": fieldSalePrice, "collectionsToJoin": fieldCategories}
+
 // fieldAt returns the field that a path into the input of a mutation leads through, or "".
 func (o *object) fieldAt(path []any) string {
 	for _, element := range path {
 		for _, f := range o.fields {
 			name := cmp.Or(f.WritePath, f.Path, f.Name)
-			if text(element) == name[strings.LastIndexByte(name, '.')+1:] {
+			if cmp.Or(derivedInputs[text(element)], text(element)) == name[strings.LastIndexByte(name, '.')+1:] {
 				return f.Name
 			}
 		}

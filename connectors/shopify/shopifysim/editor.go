@@ -92,7 +92,11 @@ func (s *Shop) saveProduct(key connectors.Key, fields values) (connectors.Key, *
 	in := inputOf(fields, map[string]string{"handle": "handle", "title": "title", "description": "descriptionHtml"})
 	in["id"], in["status"] = globalID("Product", string(key)), upper(fields["status"])
 	if key == "" {
-		return keyOf(s.createProduct(in))
+		p, e := s.createProduct(args{"product": in})
+		if e == nil {
+			p.published = true // as the admin does
+		}
+		return keyOf(p, e)
 	}
 	return keyOf(s.updateProduct(in))
 }
@@ -107,10 +111,17 @@ func (s *Shop) saveVariant(key connectors.Key, fields values) (connectors.Key, *
 		}
 	}
 	title, hasTitle := fields["title"]
-	if hasTitle || key == "" {
-		in["optionValues"] = []any{args{"optionName": defaultOption, "name": cmp.Or(title.AsText(), defaultTitle)}}
-	}
 	productKey := fields["product"].AsText()
+	if hasTitle || key == "" {
+		p, name := lookup[*product](s, globalID("Product", productKey)), defaultOption
+		if v := lookup[*variant](s, globalID("ProductVariant", string(key))); v != nil {
+			p = v.product
+		}
+		if p != nil {
+			name = p.options[0].name
+		}
+		in["optionValues"] = []any{args{"optionName": name, "name": cmp.Or(title.AsText(), defaultTitle)}}
+	}
 	a := args{"productId": globalID("Product", productKey), "variants": []any{in}}
 	if key != "" {
 		if v := lookup[*variant](s, globalID("ProductVariant", string(key))); v != nil && productKey == "" {
@@ -121,10 +132,11 @@ func (s *Shop) saveVariant(key connectors.Key, fields values) (connectors.Key, *
 		return key, e
 	}
 	if productKey == "" {
-		p, e := s.addProduct(args{"title": cmp.Or(title.AsText(), fields["sku"].AsText())}, []string{defaultOption}, in)
+		p, e := s.addProduct(args{"title": cmp.Or(title.AsText(), fields["sku"].AsText())}, s.defaultOptions(), in)
 		if e != nil {
 			return "", e
 		}
+		p.published = true
 		return p.variants[0].key(), nil
 	}
 	if p := lookup[*product](s, str(a, "productId")); p != nil && p.variants[0].item.sku != "" {

@@ -1,6 +1,7 @@
 package shopifysim
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 )
@@ -29,12 +30,25 @@ type item struct {
 	variant *variant
 	sku     string
 	tracked bool
+	virtual bool
+	weight  args // a WeightInput, or nil
 	levels  []*level
 }
 
+func (i *item) editShipping(in args) {
+	if ships, ok := in["requiresShipping"].(bool); ok {
+		i.virtual = !ships
+	}
+	if weight := child(child(in, "measurement"), "weight"); weight != nil {
+		i.weight = weight
+	}
+}
+
 func (i *item) render(s *Shop) object {
+	weight := object{"unit": "KILOGRAMS", "value": 0}
+	maps.Copy(weight, i.weight)
 	return i.object(object{
-		"sku": nullable(i.sku), "tracked": i.tracked,
+		"sku": nullable(i.sku), "tracked": i.tracked, "requiresShipping": !i.virtual, "measurement": object{"weight": weight},
 		"variants":        resolver(func(a args) any { return search(s, []*variant{i.variant}, a) }),
 		"inventoryLevels": resolver(func(a args) any { return search(s, i.levels, a) }),
 		"inventoryLevel": resolver(func(a args) any {
@@ -99,6 +113,7 @@ func (s *Shop) editItem(i *item, in args) {
 		return
 	}
 	old := i.sku
+	i.editShipping(in)
 	set(&i.sku, in, "sku")
 	if tracked, ok := in["tracked"].(bool); ok {
 		i.tracked = tracked

@@ -34,7 +34,7 @@ func payload(member string, v any, e *userError) object {
 	if e != nil {
 		v, problems = nil, []any{object{"field": e.field, "message": e.message, "code": nullable(e.code)}}
 	}
-	return object{member: v, "userErrors": problems, "orderCancelUserErrors": problems}
+	return object{member: v, "userErrors": problems, "orderCancelUserErrors": problems, "mediaUserErrors": problems}
 }
 
 // mutation adapts a function that returns a record or rejects its input.
@@ -47,10 +47,17 @@ func mutation[T any](member string, f func(args) (T, *userError)) resolver {
 
 func (s *Shop) mutationRoot() object {
 	return object{
-		"productCreate": mutation("product", func(a args) (*product, *userError) { return s.createProduct(child(a, "product")) }),
-		"productUpdate": mutation("product", func(a args) (*product, *userError) { return s.updateProduct(child(a, "product")) }),
+		"productCreate": mutation("product", s.createProduct),
+		"productUpdate": mutation("product", s.updateProductWithMedia),
 		"productSet":    mutation("product", s.setProduct),
 		"productDelete": mutation("deletedProductId", s.deleteProduct),
+
+		"productOptionsCreate": mutation("product", s.createOptions),
+		"productOptionsDelete": mutation("product", s.deleteOptions),
+		"productReorderMedia":  mutation("job", s.reorderMedia),
+		"fileUpdate":           mutation("files", s.updateFiles),
+		"collectionCreate":     mutation("collection", s.createCollection),
+		"publishablePublish":   mutation("publishable", s.publish),
 
 		"productVariantsBulkCreate": mutation("productVariants", s.createVariants),
 		"productVariantsBulkUpdate": mutation("productVariants", s.updateVariants),

@@ -17,40 +17,49 @@ type product struct {
 	record
 	handle, title, description, status, vendor, productType string
 
-	tags, options []string
-	variants      []*variant
+	tags        []string
+	options     []*option
+	images      []*image
+	collections []*collection
+	published   bool // in the online store
+	variants    []*variant
 }
 
 func (p *product) render(s *Shop) object {
+	options := make([]any, len(p.options))
+	for i, o := range p.options {
+		options[i] = object{"id": o.id, "name": o.name, "values": o.values}
+	}
 	return p.object(object{
 		"handle": p.handle, "title": p.title, "descriptionHtml": p.description, "status": p.status, "tags": p.tags,
-		"vendor": p.vendor, "productType": p.productType, "options": p.optionNames(),
-		"variants": resolver(func(a args) any { return search(s, p.variants, a) }),
+		"vendor": p.vendor, "productType": p.productType, "options": options,
+		"isGiftCard": false, "hasVariantsThatRequiresComponents": false, "media": imageList(p.images...),
+		"collections": resolver(func(a args) any { return search(s, p.collections, a) }),
+		"variants":    resolver(func(a args) any { return search(s, p.variants, a) }),
 	})
-}
-
-func (p *product) optionNames() []any {
-	names := make([]any, len(p.options))
-	for i, name := range p.options {
-		names[i] = object{"name": name}
-	}
-	return names
 }
 
 type variant struct {
 	record
-	product        *product
-	item           *item
-	values         []string // one for each of the product's options
-	price, barcode string
+	product           *product
+	item              *item
+	values            []string // one for each of the product's options
+	price, barcode    string
+	compareAt, policy string
+	image             *image
 }
 
 func (v *variant) title() string { return strings.Join(v.values, " / ") }
 
 func (v *variant) render(*Shop) object {
+	selected := make([]any, len(v.values))
+	for i, o := range v.product.options {
+		selected[i] = object{"name": o.name, "value": v.values[i]}
+	}
 	return v.object(object{
 		"sku": nullable(v.item.sku), "title": v.title(), "price": v.price, "barcode": nullable(v.barcode),
-		"selectedOptions": v.product.optionNames(), "product": v.product, "inventoryItem": v.item,
+		"compareAtPrice": nullable(v.compareAt), "inventoryPolicy": cmp.Or(v.policy, "DENY"), "inventoryQuantity": v.item.available(),
+		"media": imageList(v.image), "selectedOptions": selected, "product": v.product, "inventoryItem": v.item,
 	})
 }
 
@@ -75,6 +84,9 @@ func (s *Shop) editProduct(p product, in args) (product, *userError) {
 	if p.title = strings.TrimSpace(p.title); p.title == "" {
 		return p, reject("Title can't be blank", "title")
 	}
+	if e := s.editCollections(&p, in); e != nil {
+		return p, e
+	}
 	taken := func(handle string) bool {
 		return slices.ContainsFunc(s.products, func(other *product) bool { return other.handle == handle && other.id != p.id })
 	}
@@ -93,12 +105,12 @@ func (s *Shop) editProduct(p product, in args) (product, *userError) {
 }
 
 // addProduct creates a product with one variant.
-func (s *Shop) addProduct(in args, options []string, first args) (*product, *userError) {
+func (s *Shop) addProduct(in args, options []*option, first args) (*product, *userError) {
 	p, e := s.editProduct(product{status: "ACTIVE", vendor: "example", tags: []string{}, options: options}, in)
 	if e = cmp.Or(e, s.checkMetafields("Product", nil, in), s.checkMetafields("ProductVariant", nil, first)); e != nil {
 		return nil, e
 	}
-	v, e := editVariant(variant{product: &p, price: "0.00"}, first)
+	v, e := s.editVariant(variant{product: &p, price: "0.00"}, first)
 	if e != nil {
 		return nil, e
 	}
@@ -110,26 +122,50 @@ func (s *Shop) addProduct(in args, options []string, first args) (*product, *use
 	return &p, nil
 }
 
-func initialVariant() args {
-	return args{"optionValues": []any{args{"optionName": defaultOption, "name": defaultTitle}}}
-}
-
-func (s *Shop) createProduct(in args) (*product, *userError) {
-	return s.addProduct(in, []string{defaultOption}, initialVariant())
+// createProduct gives the product one variant, with the first value of each option. It is in no sales channel.
+func (s *Shop) createProduct(a args) (*product, *userError) {
+	in := child(a, "product")
+	options := s.newOptions(children(in, "productOptions"))
+	if options == nil {
+		options = s.defaultOptions()
+	}
+	var values []any
+	for _, o := range options {
+		if o.values == nil {
+			return nil, reject("Each option must have at least one value.", "productOptions")
+		}
+		values = append(values, args{"optionName": o.name, "name": o.values[0]})
+	}
+	if e := checkMedia(a); e != nil {
+		return nil, e
+	}
+	p, e := s.addProduct(in, options, args{"optionValues": values})
+	if e == nil {
+		s.addMedia(p, a)
+	}
+	return p, e
 }
 
 // setProduct implements productSet for a new product with one variant.
 func (s *Shop) setProduct(a args) (*product, *userError) {
 	in := child(a, "input")
-	var options []string
-	for _, option := range children(in, "productOptions") {
-		options = append(options, str(option, "name"))
-	}
+	options := s.newOptions(children(in, "productOptions"))
 	variants := children(in, "variants")
 	if a["identifier"] != nil || len(variants) != 1 || options == nil {
 		return nil, reject("Only a new product with options and one variant is simulated.", "input")
 	}
 	return s.addProduct(in, options, variants[0])
+}
+
+func (s *Shop) updateProductWithMedia(a args) (*product, *userError) {
+	if e := checkMedia(a); e != nil {
+		return nil, e
+	}
+	p, e := s.updateProduct(child(a, "product"))
+	if e == nil {
+		s.addMedia(p, a)
+	}
+	return p, e
 }
 
 func (s *Shop) updateProduct(in args) (*product, *userError) {
@@ -142,6 +178,7 @@ func (s *Shop) updateProduct(in args) (*product, *userError) {
 		return nil, e
 	}
 	*p = edited
+	s.storeMetafields(p, in)
 	s.productChanged(p)
 	return p, nil
 }
@@ -164,7 +201,7 @@ func (s *Shop) deleteProduct(a args) (string, *userError) {
 }
 
 // editVariant returns v with an input applied, except for its inventory item.
-func editVariant(v variant, in args) (variant, *userError) {
+func (s *Shop) editVariant(v variant, in args) (variant, *userError) {
 	if e := cmp.Or(checkLengths(in, maxName, "barcode"), checkLengths(child(in, "inventoryItem"), maxName, "sku")); e != nil {
 		return v, e
 	}
@@ -176,17 +213,30 @@ func editVariant(v variant, in args) (variant, *userError) {
 		}
 		v.price = price.FloatString(2)
 	}
+	set(&v.policy, in, "inventoryPolicy")
+	if set(&v.compareAt, in, "compareAtPrice"); v.compareAt != "" {
+		price := parseAmount(v.compareAt)
+		if price == nil {
+			return v, reject("Compare at price must be greater than or equal to 0", "variants", "0", "compareAtPrice")
+		}
+		v.compareAt = price.FloatString(2)
+	}
+	if id, ok := in["mediaId"]; ok {
+		if v.image = lookup[*image](s, str(in, "mediaId")); id != nil && !slices.Contains(v.product.images, v.image) {
+			return v, reject("Media does not exist on the product", "variants", "0", "mediaId")
+		}
+	}
 	values := make([]string, len(v.product.options))
 	copy(values, v.values)
 	for _, option := range children(in, "optionValues") {
-		i := slices.Index(v.product.options, str(option, "optionName"))
+		i := v.product.optionIndex(str(option, "optionName"))
 		if i < 0 {
 			return v, reject("Option does not exist", "variants", "0", "optionValues", "0")
 		}
 		values[i] = strings.TrimSpace(str(option, "name"))
 	}
 	if i := slices.Index(values, ""); i >= 0 {
-		return v, reject("You need to add option values for "+v.product.options[i], "variants", "0")
+		return v, reject("You need to add option values for "+v.product.options[i].name, "variants", "0")
 	}
 	v.values = values
 	return v, nil
@@ -204,6 +254,8 @@ func checkUnique(v, replaced *variant) *userError {
 func (s *Shop) addVariant(v *variant, in args) {
 	s.add(v, "ProductVariant")
 	v.item = &item{variant: v, sku: str(child(in, "inventoryItem"), "sku"), tracked: child(in, "inventoryItem")["tracked"] == true}
+	v.item.editShipping(child(in, "inventoryItem"))
+	v.listValues()
 	s.add(v.item, "InventoryItem")
 	s.variants, v.product.variants = append(s.variants, v), append(v.product.variants, v)
 	s.storeMetafields(v, in)
@@ -218,58 +270,59 @@ func (s *Shop) removeVariant(v *variant) {
 	s.variants, v.product.variants = remove(s, s.variants, v), remove(s, v.product.variants, v)
 }
 
-// oneVariant returns the product and the only variant input of a bulk mutation.
-func (s *Shop) oneVariant(a args) (*product, args, *userError) {
-	p, inputs := lookup[*product](s, str(a, "productId")), children(a, "variants")
+// eachVariant applies a bulk mutation. Unlike in Shopify, the inputs before a rejected one take effect.
+func (s *Shop) eachVariant(a args, save func(p *product, in args) (*variant, *userError)) ([]any, *userError) {
+	p, saved := lookup[*product](s, str(a, "productId")), []any{}
 	if p == nil {
-		return nil, nil, reject("Product does not exist", "productId").withCode("PRODUCT_DOES_NOT_EXIST")
+		return nil, reject("Product does not exist", "productId").withCode("PRODUCT_DOES_NOT_EXIST")
 	}
-	if len(inputs) != 1 {
-		return nil, nil, reject("Only one variant at a time is simulated.", "variants")
+	for _, in := range children(a, "variants") {
+		v, e := save(p, in)
+		if e != nil {
+			return nil, e
+		}
+		saved = append(saved, v)
+		s.productChanged(p)
 	}
-	return p, inputs[0], nil
+	return saved, nil
 }
 
 func (s *Shop) createVariants(a args) ([]any, *userError) {
-	p, in, e := s.oneVariant(a)
-	if e != nil {
-		return nil, e
-	}
-	var replaced *variant
-	if only, strategy := p.variants[0], cmp.Or(str(a, "strategy"), "DEFAULT"); len(p.variants) == 1 &&
-		(strategy == "REMOVE_STANDALONE_VARIANT" || strategy == "DEFAULT" && only.title() == defaultTitle) {
-		replaced = only
-	}
-	v, e := editVariant(variant{product: p, price: "0.00"}, in)
-	if e = cmp.Or(e, s.checkMetafields("ProductVariant", nil, in), checkUnique(&v, replaced)); e != nil {
-		return nil, e
-	}
-	if replaced != nil {
-		s.removeVariant(replaced)
-	}
-	s.addVariant(&v, in)
-	s.productChanged(p)
-	return []any{&v}, nil
+	strategy := cmp.Or(str(a, "strategy"), "DEFAULT")
+	return s.eachVariant(a, func(p *product, in args) (*variant, *userError) {
+		var replaced *variant
+		if only := p.variants[0]; len(p.variants) == 1 && (strategy == "REMOVE_STANDALONE_VARIANT" || strategy == "DEFAULT" && only.title() == defaultTitle) {
+			replaced = only
+		}
+		v, e := s.editVariant(variant{product: p, price: "0.00"}, in)
+		if e = cmp.Or(e, s.checkMetafields("ProductVariant", nil, in), checkUnique(&v, replaced)); e != nil {
+			return nil, e
+		}
+		if strategy = "PRESERVE_STANDALONE_VARIANT"; replaced != nil {
+			s.removeVariant(replaced)
+		}
+		s.addVariant(&v, in)
+		return &v, nil
+	})
 }
 
 func (s *Shop) updateVariants(a args) ([]any, *userError) {
-	p, in, e := s.oneVariant(a)
-	if e != nil {
-		return nil, e
-	}
-	v := lookup[*variant](s, str(in, "id"))
-	if v == nil || v.product != p {
-		return nil, reject("Product variant does not exist", "variants", "0", "id").withCode("PRODUCT_VARIANT_DOES_NOT_EXIST")
-	}
-	edited, e := editVariant(*v, in)
-	if e = cmp.Or(e, checkUnique(&edited, v)); e != nil {
-		return nil, e
-	}
-	*v = edited
-	s.editItem(v.item, child(in, "inventoryItem"))
-	s.touch(&v.record)
-	s.productChanged(p)
-	return []any{v}, nil
+	return s.eachVariant(a, func(p *product, in args) (*variant, *userError) {
+		v := lookup[*variant](s, str(in, "id"))
+		if v == nil || v.product != p {
+			return nil, reject("Product variant does not exist", "variants", "0", "id").withCode("PRODUCT_VARIANT_DOES_NOT_EXIST")
+		}
+		edited, e := s.editVariant(*v, in)
+		if e = cmp.Or(e, checkUnique(&edited, v)); e != nil {
+			return nil, e
+		}
+		*v = edited
+		v.listValues()
+		s.storeMetafields(v, in)
+		s.editItem(v.item, child(in, "inventoryItem"))
+		s.touch(&v.record)
+		return v, nil
+	})
 }
 
 func (s *Shop) deleteVariants(a args) (*product, *userError) {
@@ -285,7 +338,7 @@ func (s *Shop) deleteVariants(a args) (*product, *userError) {
 		s.removeVariant(v)
 	}
 	if len(p.variants) == 0 {
-		p.options = []string{defaultOption}
+		p.options = s.defaultOptions()
 		s.addVariant(&variant{product: p, price: "0.00", values: []string{defaultTitle}}, nil)
 	}
 	s.productChanged(p)

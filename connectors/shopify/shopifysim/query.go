@@ -31,7 +31,11 @@ func (s *Shop) queryRoot() object {
 			}
 			return nodes
 		}),
-		"locations":       resolver(func(a args) any { return search(s, s.locations, a) }),
+		"locations":   resolver(func(a args) any { return search(s, s.locations, a) }),
+		"collections": resolver(func(a args) any { return search(s, s.collections, a) }),
+		"publications": resolver(func(args) any {
+			return object{"nodes": []any{object{"id": onlineStore, "supportsFuturePublishing": true}}}
+		}),
 		"products":        resolver(func(a args) any { return search(s, s.products, a) }),
 		"productVariants": resolver(s.searchVariants),
 		"customers":       resolver(func(a args) any { return search(s, s.customers, a) }),

@@ -2,6 +2,7 @@ package shopifysim
 
 import (
 	"cmp"
+	"encoding/json"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
@@ -107,7 +108,9 @@ func (p *product) row() values {
 func (v *variant) row() values {
 	price, _ := connectors.Money(v.price, Currency) // editVariant has validated it
 	row := values{"sku": value.Text(v.item.sku), "product": v.product.ref(), "price": price, "barcode": schema.Text(v.barcode)}
-	if v.title() != defaultTitle {
+	var notes struct{ Title, Untitled string }                        // which the connector keeps in a metafield
+	_ = json.Unmarshal([]byte(v.metafields["entente.state"]), &notes) // most variants have none
+	if row["title"] = schema.Text(notes.Title); v.title() != defaultTitle && v.title() != notes.Untitled {
 		row["title"] = value.Text(v.title())
 	}
 	return row

@@ -76,20 +76,23 @@ type Shop struct {
 	AppSecret string
 	// Mails counts the messages that API calls have sent to customers.
 	Mails int
+	// Uploads counts the images that the store has loaded from a URL.
+	Uploads int
 	// Denied lists the GraphQL fields that the app may not read, such as "defaultPhoneNumber".
 	Denied []string
 
 	server          *simkit.Server
 	query, mutation object
 
-	lastID    int64
-	byID      map[string]entity // by global id
-	locations []*location
-	products  []*product
-	variants  []*variant
-	customers []*customer
-	orders    []*order
-	webhooks  []subscription
+	lastID      int64
+	byID        map[string]entity // by global id
+	locations   []*location
+	products    []*product
+	variants    []*variant
+	collections []*collection
+	customers   []*customer
+	orders      []*order
+	webhooks    []subscription
 
 	definitions map[string]string // type of a metafield by "OWNER namespace.key"
 	owners      map[string]entity // of unique metafield values, by "OWNER namespace.key value"
