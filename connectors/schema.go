@@ -2,6 +2,7 @@ package connectors
 
 import (
 	"slices"
+	"time"
 
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -52,6 +53,24 @@ type FieldSchema struct {
 	Target string `json:"target,omitempty"`
 	// Items describes the parts of each item of a FieldItems field, sorted by name.
 	Items []FieldSchema `json:"items,omitempty"`
+	// Column is set for a column of an SQL database. Such a field tells an empty text from null, and its values may
+	// be those of package literal.
+	Column *Column `json:"-"`
+}
+
+// Column describes how an SQL column stores values. The agent rounds an exact value before it writes it, so that
+// it can tell the rounded value from a user's edit.
+type Column struct {
+	NotNull, HasDefault bool
+	// Places is the number of digits that the column keeps after the point of a number or of the seconds of a
+	// time, or -1 for all.
+	Places int
+	// FloatBits is 32 or 64 for a floating-point column, and otherwise 0.
+	FloatBits int
+	// Zone is the connection's time zone if the column stores times without a zone, and otherwise nil.
+	Zone *time.Location
+	// Verbatim means that the column stores a time as the text that was written, as in SQLite.
+	Verbatim bool
 }
 
 // Field returns the field with the given name.

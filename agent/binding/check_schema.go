@@ -117,7 +117,7 @@ func (c *schemaCheck) checkRule(r *mapping.Rule) {
 			c.fail("binding.kind", path, "use map instead", "opt_out needs a boolean, but local field %q is %s", name, f.Kind)
 		case r.Table != nil && !r.Field.Type.IsSet():
 			c.checkTableOptions(r, i, f)
-		case r.Read == nil && !fits(r, f.Kind):
+		case r.Read == nil && !fits(r, f.Kind) && !FitsExact(r.Field, &f):
 			c.fail("binding.kind", path, conversionHint(r), "pact type %s is not compatible with local field %q, which is %s", r.Field.Type, name, f.Kind)
 		case r.Parts != nil && len(f.Items) > 0:
 			c.checkParts(r, f.Items)
@@ -180,6 +180,13 @@ func fits(r *mapping.Rule, k connectors.FieldKind) bool {
 		return true
 	}
 	return Compatible(t, k) || convertible(t, k)
+}
+
+// FitsExact reports whether f is an exact field that converts to a local field whatever its type is: to
+// any SQL column, or to a text.
+func FitsExact(f *pact.Field, local *connectors.FieldSchema) bool {
+	return f.Exact && (local.Column != nil && local.Kind != connectors.FieldRef || local.Kind == connectors.FieldText ||
+		f.Type == pact.TypeTextList && local.Kind == connectors.FieldSet)
 }
 
 // conversionHint suggests how to bind a local field that does not fit r.

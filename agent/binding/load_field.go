@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value/literal"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -186,6 +187,10 @@ func (l *loader) rule(n yamlfile.Node, f *pact.Field, in *fieldFile) *mapping.Ru
 	}
 	if in.Field != "" {
 		r.Locals = []string{in.Field}
+	}
+	if r.WallZone, err = wallZone(f); err != nil {
+		n.Fail("binding.pact", "", "field %s: %s", f.Name, err)
+		return nil
 	}
 	for i, name := range r.Locals {
 		if name == "" || slices.Contains(r.Locals[:i], name) {
@@ -440,6 +445,14 @@ func (l *loader) safetyStock(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 		return
 	}
 	r.SafetyStock = int64(in.SafetyStock)
+}
+
+// wallZone returns the zone of a pact's field, or nil if it has none.
+func wallZone(f *pact.Field) (*time.Location, error) {
+	if f.Zone == "" {
+		return nil, nil //nolint:nilnil // as documented
+	}
+	return literal.ParseZone(f.Zone)
 }
 
 // timeZone reads the time_zone key of a field. The default is UTC.

@@ -65,7 +65,13 @@ func (l *loader) structured(n yamlfile.Node, r *mapping.Rule, in *fieldFile) boo
 		for i := range r.Field.Parts { // the local items have the pact's names
 			f := &r.Field.Parts[i]
 			check, _ := pact.NewChecker(withTextRefs(f)) // it is a part of r.Checker
-			r.Parts = append(r.Parts, &mapping.Rule{Field: f, Checker: check, Path: n.Path, Locals: []string{string(f.Name)}, Direction: r.Direction, Zone: r.Zone, IsPart: true})
+			zone, err := wallZone(f)
+			if err != nil {
+				n.Fail("binding.pact", "", "field %s: %s", f.Name, err)
+			}
+			r.Parts = append(r.Parts, &mapping.Rule{
+				Field: f, Checker: check, Path: n.Path, Locals: []string{string(f.Name)}, Direction: r.Direction, Zone: r.Zone, WallZone: zone, IsPart: true,
+			})
 		}
 		return true
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 // InScope reports whether a local record satisfies the match expression. Without one, every record
@@ -114,6 +115,7 @@ func (view filterView) evaluate(condition *expr.Program, local map[string]value.
 
 // visibleValue returns a local value as conditions see it: without markup, and null if it is empty.
 func (view filterView) visibleValue(name string, v value.Value) (value.Value, *model.Problem) {
+	v = literal.Plain(v)
 	text, own, formatted := connectors.SplitFormatted(v)
 	if formatted {
 		v = value.Text(text)

@@ -94,7 +94,10 @@ func withoutPrivate(labels value.Value) value.Value {
 	return value.List(out...)
 }
 
-func (b testBinding) Put(f crdt.Field, v value.Value, _ map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (b testBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+	if local == nil && v.IsNull() {
+		return map[string]value.Value{}, nil // a create has nothing to clear
+	}
 	if f == "labels" {
 		v = withoutPrivate(v)
 	}

@@ -24,7 +24,7 @@ func fullPact() *pact.Pact {
 			{Name: "title", Type: pact.TypeText, Required: true, MaxLength: 9, Pattern: `^\w+: #$`},
 			{Name: "units", Type: pact.TypeItems, Key: []crdt.Field{"sku"}, Parts: []pact.Field{{Name: "price", Type: pact.TypeMoney}, {Name: "sku", Type: pact.TypeText, Required: true}}},
 		},
-		Related: []pact.RecordType{{Name: "account", Key: []crdt.Field{"name"}, PrimaryKey: true, Fields: []pact.Field{{Name: "aliases", Type: pact.TypeTextList, Identifies: true}, {Name: "name", Type: pact.TypeText, Required: true}, {Name: "seats", Type: pact.TypeCounter, NonNegative: true}, {Name: "ticket", Type: pact.TypeRef, To: "ticket"}}}},
+		Related: []pact.RecordType{{Name: "account", Key: []crdt.Field{"name"}, PrimaryKey: true, Fields: []pact.Field{{Name: "aliases", Type: pact.TypeTextList, Identifies: true}, {Name: "name", Type: pact.TypeText, Required: true}, {Name: "seats", Type: pact.TypeCounter, NonNegative: true}, {Name: "ticket", Type: pact.TypeRef, To: "ticket"}, {Name: "when", Type: pact.TypeDateTime, Exact: true, Zone: "+08:00"}}}},
 	}
 	p.Table = &pact.Table{Name: "Tickets", Dialect: "mysql", Site: "acme"}
 	p.Fields[2].Column = &pact.Column{
@@ -54,7 +54,7 @@ func TestFormatRoundTrips(t *testing.T) {
 func TestFullPactSetsEverything(t *testing.T) {
 	p := fullPact()
 	p.Unencrypted, p.Previous = true, fullPact() // Previous is not part of a document
-	for _, values := range [][]any{{*p}, {p.Limits}, {p.Related[0]}, {*p.Related[0].Table}, {p.Related[0].Table.ForeignKeys[0]}, {*p.Fields[2].Column}, {p.Fields[0], p.Fields[1], p.Fields[2], p.Fields[3], p.Fields[4], p.Related[0].Fields[0], p.Related[0].Fields[2], p.Related[0].Fields[3]}} {
+	for _, values := range [][]any{{*p}, {p.Limits}, {p.Related[0]}, {*p.Related[0].Table}, {p.Related[0].Table.ForeignKeys[0]}, {*p.Fields[2].Column}, {p.Fields[0], p.Fields[1], p.Fields[2], p.Fields[3], p.Fields[4], p.Related[0].Fields[0], p.Related[0].Fields[2], p.Related[0].Fields[3], p.Related[0].Fields[4]}} {
 		for field := range reflect.TypeOf(values[0]).Fields() {
 			set := false
 			for _, v := range values {

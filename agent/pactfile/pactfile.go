@@ -71,6 +71,8 @@ type field struct {
 	Max         int            `yaml:"max" as:"limit" doc:"maximum length of a text, in characters; default no limit"`
 	Required    bool           `yaml:"required" doc:"whether the field must have a value"`
 	Default     string         `yaml:"default" doc:"agreed meaning of an empty field; it takes effect only through default in a binding"`
+	Exact       bool           `yaml:"exact" doc:"carry values exactly as an SQL column stores them: empty texts, line endings, microseconds, NaN. They are never shortened"`
+	Zone        string         `yaml:"zone" doc:"for an exact datetime that has no zone in its column: the zone, such as Europe/Berlin or +08:00, in which other systems read it"`
 	NonNegative bool           `yaml:"non_negative" doc:"raise an alert while a counter is below zero, as when stock is oversold"`
 	Identifies  bool           `yaml:"identifies" doc:"for list<text>: records that two sites shared under different natural keys are the same if this list has a common element. A site with merge.grant merges them"`
 	Pattern     string         `yaml:"pattern" doc:"regular expression (RE2) that a text must match"`
@@ -95,6 +97,8 @@ type part struct {
 	Max      int            `yaml:"max" as:"limit" doc:"maximum length of a text, in characters; default no limit"`
 	Required bool           `yaml:"required" doc:"whether every item must have a value"`
 	Pattern  string         `yaml:"pattern" doc:"regular expression (RE2) that a text must match"`
+	Exact    bool           `yaml:"exact" doc:"as for a field of the record"`
+	Zone     string         `yaml:"zone" doc:"as for a field of the record"`
 }
 
 // parts converts the fields of an item, and sorts them by name.
@@ -103,6 +107,7 @@ func parts(in map[string]part) (out []pact.Field) {
 		p := in[name]
 		out = append(out, pact.Field{
 			Name: crdt.Field(name), Type: p.Type, To: p.To, Values: p.Values, MaxLength: p.Max, Required: p.Required, Pattern: p.Pattern, Conflict: pact.PolicyNewest,
+			Exact: p.Exact, Zone: p.Zone,
 		})
 	}
 	return out
@@ -213,7 +218,7 @@ func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 	return pact.Field{
 		Name: crdt.Field(name), Type: f.Type, To: f.To, Values: f.Values, Writers: writers, Readers: f.Readers, MaxLength: f.Max, Required: f.Required,
 		Default: f.Default, Pattern: f.Pattern, Conflict: f.Conflict, Share: f.Share, Withdraw: f.Withdraw, NonNegative: f.NonNegative,
-		Since: f.Since, Visibility: f.Visibility, Key: f.Key, Parts: parts(f.Fields), Identifies: f.Identifies,
+		Since: f.Since, Visibility: f.Visibility, Key: f.Key, Parts: parts(f.Fields), Identifies: f.Identifies, Exact: f.Exact, Zone: f.Zone,
 		Column: f.Column.column(doc, path+"/column", name),
 	}
 }

@@ -2,7 +2,6 @@ package csv
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -17,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 // codec converts between the cells of a column and values. Neither function sees an empty cell or null.
@@ -54,7 +54,7 @@ func parseType(spec string, zone *time.Location) (c codec, err error) {
 			return text, ok
 		}}
 	case spec == "json":
-		c = codec{kind: connectors.FieldJSON, parse: parseJSON, format: func(v value.Value) (string, bool) {
+		c = codec{kind: connectors.FieldJSON, parse: literal.ParseJSON, format: func(v value.Value) (string, bool) {
 			text, err := sqlkit.JSON.Format(v)
 			return text, err == nil
 		}}
@@ -80,11 +80,6 @@ func parseType(spec string, zone *time.Location) (c codec, err error) {
 func parseInteger(s string) (value.Value, bool) {
 	n, err := strconv.ParseInt(s, 10, 64)
 	return value.Int(n), err == nil
-}
-
-func parseJSON(s string) (value.Value, bool) {
-	v, ok := sqlkit.JSON.Parse(s)
-	return v, ok && json.Valid([]byte(s))
 }
 
 func parseRef(s string) (value.Value, bool) {

@@ -7,16 +7,18 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqltable"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 // dialect implements sqltable.Dialect.
-type dialect struct{}
+type dialect struct{ zone *sqlkit.Zone }
 
 func (dialect) Syntax() sqltable.Syntax {
 	return sqltable.Syntax{
@@ -37,7 +39,7 @@ const (
 
 	tableSQL   = "SELECT TABLE_NAME, TABLE_SCHEMA, TABLE_TYPE, ENGINE, VERSION() LIKE '%MariaDB%' FROM information_schema.TABLES" + ofTable
 	columnsSQL = `SELECT COLUMN_NAME, DATA_TYPE, COLUMN_TYPE, IS_NULLABLE = 'NO', COLUMN_DEFAULT, EXTRA, CHARACTER_MAXIMUM_LENGTH, CHARACTER_SET_NAME,
-		NUMERIC_PRECISION, NUMERIC_SCALE, ORDINAL_POSITION FROM information_schema.COLUMNS` + ofTable + " ORDER BY ORDINAL_POSITION"
+		NUMERIC_PRECISION, NUMERIC_SCALE, ORDINAL_POSITION, COLLATION_NAME FROM information_schema.COLUMNS` + ofTable + " ORDER BY ORDINAL_POSITION"
 	indexesSQL     = "SELECT INDEX_NAME, COLUMN_NAME FROM information_schema.STATISTICS" + ofTable + " AND NON_UNIQUE = 0 ORDER BY SEQ_IN_INDEX"
 	foreignKeysSQL = `SELECT CONSTRAINT_NAME, COLUMN_NAME, REFERENCED_TABLE_SCHEMA = DATABASE(), REFERENCED_TABLE_NAME, REFERENCED_COLUMN_NAME
 		FROM information_schema.KEY_COLUMN_USAGE` + ofTable + " AND REFERENCED_TABLE_NAME IS NOT NULL ORDER BY ORDINAL_POSITION"
@@ -48,7 +50,7 @@ const (
 // isMariaDB reports whether d describes a table of MariaDB, which unlike MySQL has RETURNING.
 func isMariaDB(d *sqltable.Definition) bool { return d.Returning }
 
-func (dialect) Describe(ctx context.Context, s sqltable.Session, table string) (*sqltable.Definition, error) {
+func (dl dialect) Describe(ctx context.Context, s sqltable.Session, table string) (*sqltable.Definition, error) {
 	rows, err := s.Query(ctx, tableSQL, table)
 	if len(rows) == 0 {
 		return nil, err
@@ -66,7 +68,12 @@ func (dialect) Describe(ctx context.Context, s sqltable.Session, table string) (
 		return nil, err
 	}
 	for _, r := range rows {
-		c, detail := newColumn(r)
+		t := columnType(r)
+		zone, err := dl.zone.For(t, func() (sqlkit.ServerZone, error) { return detectZone(ctx, s) })
+		if err != nil {
+			return nil, err
+		}
+		c, detail := newColumn(r, t, zone)
 		d.Add(c)
 		d.Details[c.Name] = detail
 	}
@@ -82,50 +89,55 @@ func (dialect) Describe(ctx context.Context, s sqltable.Session, table string) (
 	return d, addForeignKeys(ctx, s, d)
 }
 
-// kinds maps DATA_TYPE to a kind. Sessions are in UTC, so a timestamp needs no zone.
-var kinds = map[string]sqlkit.Kind{
-	"tinyint": sqlkit.Int, "smallint": sqlkit.Int, "mediumint": sqlkit.Int, "int": sqlkit.Int, "bigint": sqlkit.Int, "year": sqlkit.Int, "bit": sqlkit.Int,
-	"decimal": sqlkit.Decimal, "float": sqlkit.Decimal, "double": sqlkit.Decimal,
-	"char": sqlkit.Padded, "varchar": sqlkit.Text, "tinytext": sqlkit.Text, "text": sqlkit.Text, "mediumtext": sqlkit.Text, "longtext": sqlkit.Text,
-	"date": sqlkit.Date, "datetime": sqlkit.Timestamp, "timestamp": sqlkit.Timestamp, "enum": sqlkit.Enum, "json": sqlkit.JSON,
-	"time": sqlkit.Other, "set": sqlkit.Other, "uuid": sqlkit.Other, "inet4": sqlkit.Other, "inet6": sqlkit.Other,
+// zoneSQL returns the server's default zone and its offsets at two times. The zone may be SYSTEM.
+const zoneSQL = `SELECT @@global.time_zone, TIMESTAMPDIFF(SECOND, ?, CONVERT_TZ(?, '+00:00', @@global.time_zone)),
+	TIMESTAMPDIFF(SECOND, ?, CONVERT_TZ(?, '+00:00', @@global.time_zone))`
+
+func detectZone(ctx context.Context, s sqltable.Session) (sqlkit.ServerZone, error) {
+	rows, err := s.Query(ctx, zoneSQL, sqlkit.ProbeJanuary, sqlkit.ProbeJanuary, sqlkit.ProbeJuly, sqlkit.ProbeJuly)
+	if err != nil {
+		return sqlkit.ServerZone{}, err
+	}
+	return sqlkit.ServerZone{Name: rows[0].Text(0), January: rows[0].Int(1), July: rows[0].Int(2)}, nil
+}
+
+// columnType returns the type in a row of columnsSQL.
+func columnType(r sqltable.Row) sqlkit.ColumnType {
+	name, _, _ := strings.Cut(r.Text(2), " /*") // MariaDB notes an old storage format
+	t := sqlkit.ColumnType{Dialect: sqlkit.MySQL, Name: name, Collation: r.Text(11)}
+	if dataType := r.Text(1); dataType == "enum" || dataType == "set" {
+		t.Name, t.Labels = dataType, parseLabels(r.Text(2))
+	}
+	return t
 }
 
 // unkeyable lists the types that are compared inexactly, or are sorted otherwise than they are compared.
 var unkeyable = []string{"decimal", "float", "double", "bit", "enum", "set", "json"}
 
 // newColumn converts a row of columnsSQL.
-func newColumn(r sqltable.Row) (*sqlkit.Column, sqltable.Detail) {
+func newColumn(r sqltable.Row, t sqlkit.ColumnType, zone *time.Location) (*sqlkit.Column, sqltable.Detail) {
 	dataType, extra := r.Text(1), strings.ToLower(r.Text(5))
-	kind, known := kinds[dataType]
-	if !known {
-		kind = sqlkit.Bytes // binary strings and geometries
-	}
 	d := sqltable.Detail{Ordinal: r.Int(10) - 1, Charset: r.Text(7), AutoIncrement: strings.Contains(extra, "auto_increment"), Keyable: !slices.Contains(unkeyable, dataType)}
 	c := &sqlkit.Column{
-		Name: r.Text(0), Quoted: sqltable.Quote(r.Text(0)), Kind: kind, Type: r.Text(2), NotNull: r.Int(3) == 1,
+		Name: r.Text(0), Quoted: sqltable.Quote(r.Text(0)), Type: r.Text(2), NotNull: r.Int(3) == 1,
 		ReadOnly: strings.Contains(extra, "virtual generated") || strings.Contains(extra, "stored generated"),
 	}
 	d.Touched = strings.Contains(extra, "on update")
 	c.HasDefault = r[4] != nil || d.AutoIncrement || c.ReadOnly
-	if dataType == "bit" {
-		d.Select = c.Quoted + " + 0"
-	}
+	c.SetType(t, zone)
 	switch {
-	case c.Type == "tinyint(1)" || c.Type == "bit(1)":
-		c.Kind = sqlkit.Bool
-	case dataType == "decimal" && r.Int(9) == 0 && r.Int(8) <= 18:
-		c.Kind, d.Keyable = sqlkit.Int, true
-	case dataType == "char" || dataType == "varchar":
-		c.MaxLength = r.Int(6)
-	case (dataType == "tinytext" || dataType == "text") && strings.HasPrefix(d.Charset, "utf8"):
-		c.MaxBytes = r.Int(6)
-	case dataType == "enum":
-		c.Labels = parseLabels(c.Type)
+	case dataType == "bit":
+		d.Select = c.Quoted + " + 0"
+	case dataType == "float": // the server would print only six digits
+		d.Select = c.Quoted + " * 1e0"
+	case dataType == "decimal":
+		d.Keyable = c.Kind == sqlkit.Int
 	case dataType == "set":
-		c.Codec = setCodec{parseLabels(c.Type)}
-	case kind == sqlkit.Date || kind == sqlkit.Timestamp:
-		c.Codec = dateCodec{Kind: kind, zeroDefault: strings.Contains(r.Text(4), zeroDate)}
+		c.Codec = setCodec{t.Labels}
+	case dataType == "time":
+		c.Codec = durationCodec{c.Codec}
+	case c.Kind == sqlkit.Date || c.Kind == sqlkit.Timestamp || c.Kind == sqlkit.TimestampTZ:
+		c.Codec = dateCodec{Codec: c.Codec, zeroDefault: strings.Contains(r.Text(4), literal.ZeroDate)}
 	}
 	return c, d
 }
@@ -155,7 +167,7 @@ func markJSON(ctx context.Context, s sqltable.Session, d *sqltable.Definition) e
 	}
 	for _, c := range d.Columns {
 		if c.Type == "longtext" && strings.Contains(rows[0].Text(1), "CHECK (json_valid("+c.Quoted+"))") {
-			c.Kind, c.Codec = sqlkit.JSON, sqlkit.JSON
+			c.SetType(sqlkit.ColumnType{Dialect: sqlkit.MySQL, Name: "json"}, time.UTC)
 		}
 	}
 	return nil

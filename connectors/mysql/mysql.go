@@ -31,6 +31,7 @@ const (
 type Options struct {
 	Mode           string `yaml:"mode" enum:"binlog,poll" doc:"how changes are read: from the binary log, or by polling, which needs no replication rights but reads every table at every poll; default binlog"`
 	MaxConnections int    `yaml:"max_connections" doc:"most connections for queries, in addition to one replication connection; default 4"`
+	TimeZone       string `yaml:"time_zone" doc:"zone of the times in datetime columns, which have none, such as Europe/Berlin or +08:00; default the server's time_zone"`
 }
 
 // Scope selects a table and its rows.
@@ -74,6 +75,10 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	case o.MaxConnections < 2 || o.MaxConnections > 1000:
 		return nil, connectors.BadSetting(env.Name, "options.max_connections", "must be between 2 and 1000")
 	}
+	zone, err := sqlkit.NewZone(env.Name, o.TimeZone)
+	if err != nil {
+		return nil, err
+	}
 	c := &connection{options: o, server: server, guard: netguard.New(server.Host, env.Network.AllowPrivate)}
 	c.binlog.conn, c.binlog.feed = c, sqlkit.NewFeed(env.Timeout, c.binlog.read)
 	connector, err := c.connector(env)
@@ -84,7 +89,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	pool.SetMaxOpenConns(o.MaxConnections)
 	pool.SetMaxIdleConns(o.MaxConnections)
 	pool.SetConnMaxIdleTime(env.Timeout)
-	c.DB = sqltable.NewDB(env, pool, dialect{})
+	c.DB = sqltable.NewDB(env, pool, dialect{zone})
 	return c, nil
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqlkit/sqltest"
 	"github.com/entente-sync/entente/connectors/mysql"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 var pollMode = []string{mysql.ModePoll}
@@ -48,15 +49,15 @@ func TestColumnTypes(t *testing.T) {
 		{"date", "'1969-02-28'", value.Date(time.Date(1969, 2, 28, 0, 0, 0, 0, time.UTC))},
 		{"date NOT NULL DEFAULT '0000-00-00'", "'0000-00-00'", value.Null()},
 		{"datetime NOT NULL DEFAULT '0000-00-00'", "'0000-00-00'", value.Null()},
-		{"date", "'2026-00-00'", value.Text("2026-00-00")},
-		{"datetime(3)", "'2026-03-01 12:00:00.123'", value.Time(noon)},
+		{"date", "'2026-00-00'", literal.New(literal.Date, "2026-00-00")},
+		{"datetime(3)", "'2026-03-01 17:30:00.123'", value.Time(noon)}, // in the server's zone
 		{"timestamp(3) NULL", "'2026-03-01 17:30:00.123'", value.Time(noon)},
 		{"time", "'-838:00:01'", value.Text("-838:00:01")},
 		{"year", "2026", value.Int(2026)},
 		{"blob", "x'00ff5c'", value.Bytes([]byte{0, 255, '\\'})},
 		{"json", `'{"a":[1,2.5,null,"ü"]}'`, value.Map(fields{"a": value.List(value.Int(1), decimal("2.5"), value.Null(), value.Text("ü"))})},
 		{"enum('it''s', '1')", "'it''s'", value.Text("it's")},
-		{"set('b', 'a')", "'a,b'", connectors.SetOf([]string{"a", "b"})},
+		{"set('b', 'a')", "'a,b'", value.List(value.Text("b"), value.Text("a"))},
 	}
 	schema, insert := "CREATE TABLE items (id int PRIMARY KEY", "INSERT INTO items VALUES (1"
 	for i, c := range cases {
@@ -69,7 +70,7 @@ func TestColumnTypes(t *testing.T) {
 		f.Must(f.Do(sqltest.Create(copied)).Err)
 		for i, c := range cases {
 			name := fmt.Sprint("c", i)
-			if !copied[name].Equal(c.want) {
+			if !literal.Plain(copied[name]).Equal(c.want) {
 				f.Errorf("%s is %s, want %s", c.sqlType, copied[name], c.want)
 			}
 			f.want(fmt.Sprintf("SELECT a.%[1]s = b.%[1]s FROM items a, items b WHERE a.id = 1 AND b.id = 2", name), "1")

@@ -59,7 +59,8 @@ WITH RECURSIVE step(attnum, type, typmod, is_array, not_null, has_default, depth
 SELECT DISTINCT ON (attnum) attname, format_type(atttypid, -1), step.type, typmod, is_array, not_null, has_default,
 	attgenerated <> '',
 	ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = step.type ORDER BY enumsortorder), attnum,
-	format_type(step.type, -1) || CASE WHEN is_array THEN '[]' ELSE '' END, attidentity = 'a'
+	format_type(step.type, -1) || CASE WHEN is_array THEN '[]' ELSE '' END, attidentity = 'a',
+	format_type(step.type, typmod), format_type(atttypid, atttypmod), (SELECT collname FROM pg_collation WHERE oid = attcollation AND NOT collisdeterministic)
 FROM step JOIN pg_attribute USING (attnum) WHERE attrelid = $1
 ORDER BY attnum, depth DESC`
 
@@ -109,13 +110,17 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, err
 	}
 	for _, r := range rows {
-		l.Add(newColumn(r))
+		c, err := newColumn(ctx, s, r, t.conn.zone)
+		if err != nil {
+			return nil, err
+		}
+		l.Add(c)
 		l.numbers[r.text(0)], l.baseTypes[r.text(0)] = parseInt(r[9]), r.text(10)
 	}
 	if err := t.loadConstraints(ctx, s, l); err != nil {
 		return nil, err
 	}
-	l.Override(t.scope.AsText, t.scope.NoRefs)
+	l.Override(t.scope.NoRefs)
 	if err := t.loadTriggers(ctx, s, l); err != nil {
 		return nil, err
 	}
@@ -157,21 +162,48 @@ func readTimeline(ctx context.Context, s session) (string, error) {
 }
 
 // newColumn converts a row of columnsSQL.
-func newColumn(r row) *sqlkit.Column {
+func newColumn(ctx context.Context, s session, r row, connectionZone *sqlkit.Zone) (*sqlkit.Column, error) {
 	c := &sqlkit.Column{
-		Name: r.text(0), Quoted: quoteIdent(r.text(0)), Kind: kinds[parseUint(r[2])],
+		Name: r.text(0), Quoted: quoteIdent(r.text(0)), Declared: r.text(13),
 		Type:    r.text(1), // without a length, so that a cast never truncates
 		NotNull: r.bool(5), HasDefault: r.bool(6), ReadOnly: r.bool(7), Identity: r.bool(11),
 	}
-	if labels := parseTextArray(r[8]); len(labels) > 0 {
-		c.Kind, c.Labels = sqlkit.Enum, labels
+	t := sqlkit.ColumnType{Dialect: sqlkit.Postgres, Name: r.text(12), Labels: parseTextArray(r[8]), Collation: r.text(14)}
+	if len(t.Labels) > 0 {
+		t.Name = "enum"
+	} else {
+		t.Labels = nil
 	}
-	if r.bool(4) {
-		c.Codec = arrayCodec{c.Kind}
-	} else if c.Kind == sqlkit.Text || c.Kind == sqlkit.Padded {
-		c.MaxLength = max(0, parseInt(r[3])-4) // the modifier includes a 4-byte header
+	isMoney, isArray := t.Name == "money", r.bool(4)
+	if isArray {
+		t.Name += "[]"
 	}
-	return c
+	zone, err := connectionZone.For(t, func() (sqlkit.ServerZone, error) { return detectZone(ctx, s) })
+	if err != nil {
+		return nil, err
+	}
+	c.SetType(t, zone)
+	if isMoney {
+		c.Codec = moneyCodec{c.Codec}
+	}
+	if isArray {
+		c.Codec = arrayCodec{c.Codec}
+	}
+	return c, nil
+}
+
+// zoneSQL returns the zone that a session of the role has before sessionSettings, and its offsets at two times.
+const zoneSQL = `
+SELECT reset_val, extract(epoch FROM timezone(reset_val, $1::timestamp::timestamptz) - $1::timestamp)::int,
+	extract(epoch FROM timezone(reset_val, $2::timestamp::timestamptz) - $2::timestamp)::int
+FROM pg_settings WHERE name = 'TimeZone'`
+
+func detectZone(ctx context.Context, s session) (sqlkit.ServerZone, error) {
+	rows, err := s.query(ctx, zoneSQL, sqlkit.ProbeJanuary, sqlkit.ProbeJuly)
+	if err != nil {
+		return sqlkit.ServerZone{}, err
+	}
+	return sqlkit.ServerZone{Name: rows[0].text(0), January: parseInt(rows[0][1]), July: parseInt(rows[0][2])}, nil
 }
 
 // loadConstraints sets the constraints, the references and the key of l.

@@ -33,7 +33,7 @@ func (t *table) role() string { return quoteIdent(t.conn.config.User) }
 
 // checkScope verifies that the table can be read as the scope describes.
 func (t *table) checkScope(ctx context.Context, l *layout) error {
-	if err := l.CheckScope(t.scope.Counters, t.scope.AsText, t.scope.NoRefs); err != nil {
+	if err := l.CheckScope(t.scope.Counters, t.scope.NoRefs); err != nil {
 		return err
 	}
 	_, err := t.conn.query(ctx, "SELECT xmin, * FROM "+l.from+" WHERE "+t.filter+" LIMIT 0")

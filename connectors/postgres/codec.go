@@ -2,30 +2,26 @@ package postgres
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgtype"
-
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
-// kinds maps the OIDs of built-in types to their kind.
-var kinds = map[uint64]sqlkit.Kind{
-	pgtype.TextOID: sqlkit.Text, pgtype.VarcharOID: sqlkit.Text, pgtype.BPCharOID: sqlkit.Padded,
-	pgtype.BoolOID: sqlkit.Bool,
-	pgtype.Int2OID: sqlkit.Int, pgtype.Int4OID: sqlkit.Int, pgtype.Int8OID: sqlkit.Int,
-	pgtype.NumericOID: sqlkit.Decimal, pgtype.Float4OID: sqlkit.Decimal, pgtype.Float8OID: sqlkit.Decimal,
-	pgtype.DateOID: sqlkit.Date, pgtype.TimestampOID: sqlkit.Timestamp, pgtype.TimestamptzOID: sqlkit.TimestampTZ,
-	pgtype.ByteaOID: sqlkit.Bytes,
-	pgtype.JSONOID:  sqlkit.JSON, pgtype.JSONBOID: sqlkit.JSON,
+// moneyCodec is the sqlkit.Codec of money, which sessionSettings format as -$1,234.50.
+type moneyCodec struct{ sqlkit.Codec }
+
+func (c moneyCodec) Decode(raw []byte) value.Value {
+	return c.Codec.Decode(slices.DeleteFunc(slices.Clone(raw), func(b byte) bool { return b == '$' || b == ',' }))
 }
 
-// arrayCodec is the sqlkit.Codec of an array.
-type arrayCodec struct{ element sqlkit.Kind }
+// arrayCodec is the sqlkit.Codec of an array. Its value is a list, with a list for each further dimension.
+type arrayCodec struct{ element sqlkit.Codec }
 
 func (c arrayCodec) FieldKind() connectors.FieldKind {
 	if k := c.element.FieldKind(); k == connectors.FieldText || k == connectors.FieldEnum {
@@ -36,19 +32,31 @@ func (c arrayCodec) FieldKind() connectors.FieldKind {
 
 func (c arrayCodec) Empty() []byte { return []byte("{}") }
 
-func (c arrayCodec) Decode(raw []byte) (value.Value, bool) {
+func (c arrayCodec) Decode(raw []byte) value.Value {
 	if raw == nil {
-		return value.Null(), true
+		return value.Null()
 	}
 	// Bounds other than the default precede the elements: [0:1]={a,b}.
 	text := string(raw)
-	v, rest, ok := c.decodeArray(text[max(0, strings.IndexByte(text, '{')):])
-	return v, ok && rest == ""
+	start := max(0, strings.IndexByte(text, '{'))
+	list, rest, ok := c.decodeArray(text[start:])
+	if !ok || rest != "" { // the elements of a few types have another delimiter
+		return literal.New(literal.Text, text)
+	}
+	if start > 0 {
+		list = append(list, literal.New(literal.Bounds, text[:start-1]))
+	}
+	return value.List(list...)
 }
 
 func (c arrayCodec) Encode(v value.Value) ([]byte, error) {
-	if v.IsNull() {
+	switch k, text := literal.Split(v); {
+	case v.IsNull():
 		return nil, nil
+	case k == literal.Text:
+		return []byte(text), nil
+	case k == literal.JSON:
+		v = literal.Plain(v)
 	}
 	text, err := c.encodeArray(v)
 	return []byte(text), err
@@ -56,24 +64,24 @@ func (c arrayCodec) Encode(v value.Value) ([]byte, error) {
 
 // decodeArray parses the array at the start of text and returns the rest. See
 // https://www.postgresql.org/docs/17/arrays.html#ARRAYS-IO.
-func (c arrayCodec) decodeArray(text string) (v value.Value, rest string, ok bool) {
+func (c arrayCodec) decodeArray(text string) (list []value.Value, rest string, ok bool) {
 	if rest, ok = strings.CutPrefix(text, "{"); !ok {
-		return v, "", false
+		return nil, "", false
 	}
-	var list []value.Value
 	for !strings.HasPrefix(rest, "}") {
 		var element value.Value
 		if element, rest, ok = c.decodeElement(rest); !ok {
-			return v, "", false
+			return nil, "", false
 		}
 		list, rest = append(list, element), strings.TrimPrefix(rest, ",")
 	}
-	return value.List(list...), rest[1:], true
+	return list, rest[1:], true
 }
 
 func (c arrayCodec) decodeElement(text string) (v value.Value, rest string, ok bool) {
 	if strings.HasPrefix(text, "{") {
-		return c.decodeArray(text)
+		list, rest, ok := c.decodeArray(text)
+		return value.List(list...), rest, ok
 	}
 	if !strings.HasPrefix(text, `"`) {
 		end := strings.IndexAny(text, ",}")
@@ -83,14 +91,12 @@ func (c arrayCodec) decodeElement(text string) (v value.Value, rest string, ok b
 		if text[:end] == "NULL" {
 			return value.Null(), text[end:], true
 		}
-		v, ok = c.element.Parse(text[:end])
-		return v, text[end:], ok
+		return c.element.Decode([]byte(text[:end])), text[end:], true
 	}
-	var element []byte
+	element := []byte{}
 	for i := 1; i < len(text); i++ {
 		if text[i] == '"' {
-			v, ok = c.element.Parse(string(element))
-			return v, text[i+1:], ok
+			return c.element.Decode(element), text[i+1:], true
 		}
 		if text[i] == '\\' && i+1 < len(text) {
 			i++
@@ -104,23 +110,39 @@ func (c arrayCodec) encodeArray(v value.Value) (string, error) {
 	if v.Kind() != value.KindList {
 		return "", errors.New("an array column needs a list")
 	}
-	elements := make([]string, v.Len())
-	for i := range elements {
-		var err error
+	bounds, elements := "", make([]string, 0, v.Len())
+	for i := range v.Len() {
 		switch e := v.At(i); {
 		case e.IsNull():
-			elements[i] = "NULL"
-		case e.Kind() == value.KindList && c.element != sqlkit.JSON:
-			elements[i], err = c.encodeArray(e)
+			elements = append(elements, "NULL")
+		case literal.KindOf(e) == literal.Bounds:
+			_, bounds = literal.Split(e)
+			bounds += "="
+		case e.Kind() == value.KindList && (c.element != sqlkit.JSON || isDimension(e)):
+			text, err := c.encodeArray(e)
+			if err != nil {
+				return "", err
+			}
+			elements = append(elements, text)
 		default:
-			elements[i], err = c.element.Format(e)
-			elements[i] = string(appendElement(nil, elements[i]))
-		}
-		if err != nil {
-			return "", err
+			raw, err := c.element.Encode(e)
+			if err != nil {
+				return "", err
+			}
+			elements = append(elements, string(appendElement(nil, raw)))
 		}
 	}
-	return "{" + strings.Join(elements, ",") + "}", nil
+	return bounds + "{" + strings.Join(elements, ",") + "}", nil
+}
+
+// isDimension reports whether a list in an array of JSON holds elements of the array, and is not a document itself.
+func isDimension(list value.Value) bool {
+	for i := range list.Len() {
+		if e := list.At(i); !e.IsNull() && literal.KindOf(e) == "" && !isDimension(e) {
+			return false
+		}
+	}
+	return list.Kind() == value.KindList && list.Len() > 0
 }
 
 // appendElement appends text as a quoted element of an array.
@@ -154,12 +176,11 @@ func arrayParam(n int) string { return "(SELECT $" + strconv.Itoa(n) + "::text[]
 
 // parseTextArray reverses textArray. NULL is the empty array.
 func parseTextArray(raw []byte) []string {
-	v, _ := arrayCodec{sqlkit.Text}.Decode(raw)
-	return connectors.Elements(v)
+	return connectors.Elements(arrayCodec{sqlkit.Text}.Decode(raw))
 }
 
 // parseTimestamp returns the zero time for NULL.
 func parseTimestamp(raw []byte) time.Time {
-	t, _ := time.Parse(sqlkit.TimestampLayout, string(raw))
+	t, _ := time.Parse(literal.InstantLayout, string(raw))
 	return t.UTC()
 }

@@ -20,7 +20,8 @@ import (
 // sessionSettings fix the text format of values, whatever the defaults of the
 // server, the database or the role are.
 const sessionSettings = `SET datestyle = 'ISO, YMD'; SET timezone = 'UTC'; SET intervalstyle = 'postgres';
-	SET bytea_output = 'hex'; SET extra_float_digits = 3; SET standard_conforming_strings = on;`
+	SET bytea_output = 'hex'; SET extra_float_digits = 3; SET standard_conforming_strings = on;
+	SET lc_monetary = 'C'; SET xmloption = content; SET array_nulls = on;`
 
 // querySettings apply to pooled sessions. The timeouts, in milliseconds, make the
 // server release the locks of a client that vanished. A write is only reported as
@@ -37,6 +38,7 @@ type connection struct {
 	pool    *pgxpool.Pool
 	slot    *slot // unused in ModePoll
 	limiter *rate.Limiter
+	zone    *sqlkit.Zone
 	offset  atomic.Pointer[time.Duration] // how far the server's clock is ahead
 
 	// guardInterval is the time between two checks of Options.MaxWALMB.
@@ -58,6 +60,10 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
+	zone, err := sqlkit.NewZone(env.Name, options.TimeZone)
+	if err != nil {
+		return nil, err
+	}
 	config.MaxConns = int32(options.MaxConnections) //nolint:gosec // parseOptions limits it
 	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
 		c.Password = env.Auth.Secret.Reveal()
@@ -73,7 +79,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		return nil, connectors.BadSetting(env.Name, "url", "%v", err)
 	}
 	c := &connection{
-		env: env, options: options, config: config.ConnConfig.Config.Copy(), pool: pool,
+		env: env, options: options, config: config.ConnConfig.Config.Copy(), pool: pool, zone: zone,
 		limiter: rate.NewLimiter(rate.Inf, 1), guardInterval: 10 * time.Second,
 	}
 	if env.RatePerSecond > 0 {

@@ -86,13 +86,13 @@ func TestSkippedInsertDoesNotShiftKeys(t *testing.T) {
 }
 
 func TestBatchDoesNotTruncateTexts(t *testing.T) {
-	f := newFixture(t, 17, "CREATE DOMAIN code AS varchar(3); CREATE TABLE items (id int PRIMARY KEY, name code); INSERT INTO items VALUES (1), (2)")
-	f.scope.AsText = []string{"name"} // leaves the check of the length to the server
-	f.reopen()
-	results := f.Write(t.Context(), []connectors.Write{update("1", named("abc")), update("2", named("abcd"))})
+	// The length of an array's elements is left to the server.
+	f := newFixture(t, 17, "CREATE DOMAIN code AS varchar(3); CREATE TABLE items (id int PRIMARY KEY, name code[]); INSERT INTO items VALUES (1), (2)")
+	codes := func(code string) fields { return fields{"name": value.List(value.Text(code))} }
+	results := f.Write(t.Context(), []connectors.Write{update("1", codes("abc")), update("2", codes("abcd"))})
 	must(t, results[0].Err)
 	f.wantError(results[1].Err, connectors.ClassInvalid, "(field name)")
-	f.want("SELECT string_agg(name, ' ') FROM items", "abc")
+	f.want("SELECT string_agg(name[1], ' ') FROM items", "abc")
 }
 
 // Amazon Aurora rejects the WAL functions unless logical replication is on.

@@ -42,6 +42,7 @@ type Options struct {
 	SkipOrigins    string `yaml:"skip_origins" enum:"own,all" doc:"which writes are not synced: only the binding's own, or also all that have a replication origin, such as those of a subscription; default own"`
 	MaxWALMB       int    `yaml:"max_wal_mb" doc:"megabytes of WAL that the slot may retain before the agent drops it and lists the tables again; default 10240"`
 	MaxConnections int    `yaml:"max_connections" doc:"most connections for queries, in addition to one replication connection; default 4"`
+	TimeZone       string `yaml:"time_zone" doc:"zone of the times in timestamp columns, which have none, such as Europe/Berlin or +08:00; default the role's timezone on the server"`
 }
 
 // Scope selects a table and its rows.
@@ -50,7 +51,6 @@ type Scope struct {
 	Key        []string                     `yaml:"key" doc:"NOT NULL columns with a unique index that identify a row; default the primary key"`
 	Filter     string                       `yaml:"filter" setup:"file" doc:"SQL condition on the table's columns; other rows are neither read nor written"`
 	Counters   []string                     `yaml:"counters" doc:"integer columns that are changed by adding a difference, for pact fields of type counter"`
-	AsText     []string                     `yaml:"as_text" doc:"columns that are read and written in PostgreSQL's text format, whatever their type"`
 	NoRefs     []string                     `yaml:"no_refs" doc:"foreign key columns that are synced as their values and not as references"`
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
 	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for the agent's writes; with skip, nothing is written while one would; default skip"`

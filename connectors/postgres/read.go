@@ -137,11 +137,7 @@ func (b *recordBuilder) build(key connectors.Key, values row) *connectors.Record
 	record := b.shared
 	record.Key, record.Fields = key, make(map[string]value.Value, len(b.columns))
 	for i, c := range b.columns {
-		if v, ok := c.Decode(values[i]); ok {
-			record.Fields[c.Name] = v
-		} else {
-			b.table.Logged.NotSynced(b.table.conn.env.Log, b.layout.Table, c.Name, "a JSON value is nested too deeply or has too large a number, and is not synced; list the column in scope.as_text")
-		}
+		record.Fields[c.Name] = c.Decode(values[i])
 	}
 	return &record
 }

@@ -44,7 +44,7 @@ func newTable(c *connection, name string, scope Scope) *table {
 	for _, field := range slices.Sorted(maps.Keys(scope.Children)) {
 		child := newTable(c, name+"/"+field, Scope{
 			Table: qualify(scope.Children[field].Table), StableKeys: scope.StableKeys, Triggers: scope.Triggers,
-			AsText: sqlkit.ChildColumns(field, scope.AsText), NoRefs: sqlkit.ChildColumns(field, scope.NoRefs),
+			NoRefs: sqlkit.ChildColumns(field, scope.NoRefs),
 		})
 		child.field, t.children = field, append(t.children, child)
 	}

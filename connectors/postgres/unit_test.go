@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/netguard"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 func decimal(text string) value.Value {
@@ -30,22 +31,23 @@ func TestCodec(t *testing.T) {
 	}{
 		{sqlkit.Int, "-7", value.Int(-7), ""},
 		{sqlkit.Bool, "t", value.Bool(true), "true"},
-		{sqlkit.Text, "", value.Null(), ""},
+		{sqlkit.Text, "", value.Text(""), ""},
 		{sqlkit.Padded, "a  ", value.Text("a"), "a"},
-		{sqlkit.Decimal, "12.50", decimal("12.5"), "12.5"},
-		{sqlkit.Decimal, "1.5e-07", decimal("0.00000015"), "0.00000015"},
-		{sqlkit.Decimal, "1e+300", value.Text("1e+300"), ""},
+		{sqlkit.Decimal, "12.5", decimal("12.5"), ""},
+		{sqlkit.Decimal, "12.50", literal.New(literal.Number, "12.50"), ""},
+		{moneyCodec{sqlkit.Decimal}, "-$1,234.56", decimal("-1234.56"), "-1234.56"},
 		{sqlkit.Date, "2026-03-01", value.Date(noon), ""},
-		{sqlkit.Date, "0044-03-15 BC", value.Text("0044-03-15 BC"), ""},
-		{sqlkit.TimestampTZ, "2026-03-01 12:00:00.123456+00", value.Time(noon), "2026-03-01 12:00:00.123+00"},
+		{sqlkit.Date, "0044-03-15 BC", literal.New(literal.Date, "0044-03-15 BC"), ""},
+		{sqlkit.TimestampTZ, "2026-03-01 12:00:00.123+00", value.Time(noon), ""},
+		{sqlkit.TimestampTZ, "2026-03-01 12:00:00.123456+00", literal.New(literal.Instant, "2026-03-01 12:00:00.123456+00"), ""},
 		{sqlkit.Bytes, `\x00ff`, value.Bytes([]byte{0, 255}), ""},
-		{sqlkit.JSON, `{"a": [1.0, 2.5]}`, value.Map(map[string]value.Value{"a": value.List(value.Int(1), decimal("2.5"))}), `{"a":[1,2.5]}`},
-		{arrayCodec{sqlkit.Int}, "[0:1]={1,NULL}", value.List(value.Int(1), value.Null()), `{"1",NULL}`},
+		{sqlkit.JSON, `{"a": [1.0, 2.5]}`, literal.New(literal.JSON, `{"a": [1.0, 2.5]}`), ""},
+		{arrayCodec{sqlkit.Int}, "[0:1]={1,NULL}", value.List(value.Int(1), value.Null(), literal.New(literal.Bounds, "[0:1]")), `[0:1]={"1",NULL}`},
 		{arrayCodec{sqlkit.Text}, `{{"a\"}"},{""}}`, value.List(value.List(value.Text(`a"}`)), value.List(value.Text(""))), ""},
 		{arrayCodec{sqlkit.Text}, "{}", value.List(), ""},
 	} {
-		if got, ok := c.codec.Decode([]byte(c.text)); !ok || !got.Equal(c.want) {
-			t.Errorf("decode(%s) = %s, %t; want %s", c.text, got, ok, c.want)
+		if got := c.codec.Decode([]byte(c.text)); !got.Equal(c.want) {
+			t.Errorf("decode(%s) = %s, want %s", c.text, got, c.want)
 		}
 		if c.encoded == "" {
 			c.encoded = c.text
@@ -58,12 +60,12 @@ func TestCodec(t *testing.T) {
 
 func TestCodecRejectsInvalidInput(t *testing.T) {
 	for _, text := range []string{"1e999999999", strings.Repeat("[", 40) + strings.Repeat("]", 40), `{"a": 1e100}`} {
-		if v, ok := sqlkit.JSON.Decode([]byte(text)); ok {
+		if v := literal.Plain(sqlkit.JSON.Decode([]byte(text))); literal.KindOf(v) != literal.JSON {
 			t.Errorf("decode(%s) = %s", text, v)
 		}
 	}
 	for _, text := range []string{"", "{", `{"a`, `{"a\`, "{,}", "{a}b"} {
-		if v, ok := (arrayCodec{}).Decode([]byte(text)); ok {
+		if v := (arrayCodec{sqlkit.Text}).Decode([]byte(text)); literal.KindOf(v) != literal.Text {
 			t.Errorf("decode(%s) = %s", text, v)
 		}
 	}

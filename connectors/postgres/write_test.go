@@ -15,17 +15,18 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/postgres"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 func TestColumnTypes(t *testing.T) {
 	cases := []struct {
 		sqlType, literal string
 		kind             connectors.FieldKind
-		want             value.Kind
+		want             value.Kind // of the plain value
 	}{
 		{"bigint", "-9223372036854775808", connectors.FieldNumber, value.KindInt},
 		{"numeric(30,10)", "12345678901234567890.0123456789", connectors.FieldNumber, value.KindDecimal},
-		{"numeric", "NaN", connectors.FieldNumber, value.KindText},
+		{"numeric", "NaN", connectors.FieldNumber, value.KindMap},
 		{"float8", "1.2345678901234567e-20", connectors.FieldNumber, value.KindDecimal},
 		{"bool", "false", connectors.FieldBool, value.KindBool},
 		{"char(5)", "ab", connectors.FieldText, value.KindText},
@@ -33,7 +34,7 @@ func TestColumnTypes(t *testing.T) {
 		{"interval", "1 year 2 days 00:00:03", connectors.FieldText, value.KindText},
 		{"date", "1969-02-28", connectors.FieldDate, value.KindDate},
 		{"timestamptz", "2026-03-01 12:00:00.123+05:30", connectors.FieldTime, value.KindTime},
-		{"timestamptz", "infinity", connectors.FieldTime, value.KindText},
+		{"timestamptz", "infinity", connectors.FieldTime, value.KindMap},
 		{"timestamp", "2026-03-01 12:00:00.5", connectors.FieldTime, value.KindTime},
 		{"bytea", `\x00ff5c`, connectors.FieldBytes, value.KindBytes},
 		{"jsonb", `{"a": [1, 2.5, null, "ü\"", {}], "big": 123456789012345678901234567890}`, connectors.FieldJSON, value.KindMap},
@@ -46,7 +47,7 @@ func TestColumnTypes(t *testing.T) {
 		{"bytea[]", `{"\\x01"}`, connectors.FieldJSON, value.KindList},
 		{"positive", "7", connectors.FieldNumber, value.KindInt},
 		{"positive[]", "{7}", connectors.FieldJSON, value.KindList},
-		{"timestamptz", "2026-03-01 12:00:00.123456Z", connectors.FieldText, value.KindText}, // as_text
+		{"timestamptz", "2026-03-01 12:00:00.123456Z", connectors.FieldTime, value.KindTime},
 	}
 	schema := "CREATE TYPE mood AS ENUM ('good', 'so so'); CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE TABLE items (id int PRIMARY KEY"
 	insert := "INSERT INTO items VALUES (1"
@@ -55,7 +56,6 @@ func TestColumnTypes(t *testing.T) {
 	}
 	onEachVersion(t, schema+"); "+insert+")", func(f *fixture) {
 		f.exec("ALTER ROLE $ROLE SET bytea_output = 'escape'; ALTER ROLE $ROLE SET extra_float_digits = -5")
-		f.scope.AsText = []string{fmt.Sprintf("c%02d", len(cases)-1)}
 		f.reopen()
 		discovered, err := f.Discover(f.Context())
 		must(f.T, err)
@@ -73,7 +73,7 @@ func TestColumnTypes(t *testing.T) {
 		f.want(statementsSQL, "INSERT UPDATE")
 		for i, c := range cases {
 			field := discovered.Fields[i]
-			if got := copied[field.Name].Kind(); got != c.want || field.Kind != c.kind {
+			if got := literal.Plain(copied[field.Name]).Kind(); got != c.want || field.Kind != c.kind {
 				f.Errorf("%s is a %s field with a %s value, want %s and %s", c.sqlType, field.Kind, got, c.kind, c.want)
 			}
 			f.want("SELECT count(DISTINCT "+field.Name+"::text) || ' ' || count("+field.Name+") FROM items", "1 6")

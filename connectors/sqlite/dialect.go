@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"regexp"
-	"slices"
 	"strings"
+	"time"
 
 	driver "modernc.org/sqlite"
 	codes "modernc.org/sqlite/lib"
@@ -18,7 +18,7 @@ import (
 )
 
 // dialect implements sqltable.Dialect.
-type dialect struct{}
+type dialect struct{ zone *time.Location }
 
 func (dialect) Syntax() sqltable.Syntax {
 	return sqltable.Syntax{
@@ -50,7 +50,7 @@ SELECT f."from", f."table", k.name FROM (SELECT * FROM pragma_foreign_key_list(?
 WHERE k.pk = 1 AND coalesce(f."to", k.name) = k.name COLLATE NOCASE AND NOT EXISTS (SELECT 1 FROM pragma_table_info(f."table") WHERE pk > 1)`
 )
 
-func (dialect) Describe(ctx context.Context, s sqltable.Session, table string) (*sqltable.Definition, error) {
+func (dl dialect) Describe(ctx context.Context, s sqltable.Session, table string) (*sqltable.Definition, error) {
 	var results [4][]sqltable.Row
 	for i, query := range []string{tableSQL, columnsSQL, indexesSQL, referencesSQL} {
 		var err error
@@ -62,7 +62,7 @@ func (dialect) Describe(ctx context.Context, s sqltable.Session, table string) (
 		return nil, nil //nolint:nilnil // as the interface requires
 	}
 	d := &sqltable.Definition{Layout: sqlkit.NewLayout(results[0][0].Text(0)), Details: map[string]sqltable.Detail{}, Returning: true}
-	addColumns(d, results[1], strings.ToUpper(results[0][0].Text(1)))
+	dl.addColumns(d, results[1], strings.ToUpper(results[0][0].Text(1)))
 	for _, r := range results[2] {
 		var index sqlkit.Index
 		if err := json.Unmarshal(r[0], &index.Columns); err != nil {
@@ -80,16 +80,18 @@ func (dialect) Describe(ctx context.Context, s sqltable.Session, table string) (
 }
 
 // addColumns adds the rows of columnsSQL and the primary key. create is the table's CREATE statement.
-func addColumns(d *sqltable.Definition, rows []sqltable.Row, create string) {
+func (dl dialect) addColumns(d *sqltable.Definition, rows []sqltable.Row, create string) {
 	primary := map[int]string{}
 	for i, r := range rows {
 		c := &sqlkit.Column{
-			Name: r.Text(0), Quoted: sqltable.Quote(r.Text(0)), Type: r.Text(1), Kind: kindOf(r.Text(1)),
+			Name: r.Text(0), Quoted: sqltable.Quote(r.Text(0)), Type: r.Text(1),
 			NotNull: r.Int(2) != 0, HasDefault: r.Int(3)+r.Int(4) != 0, ReadOnly: r.Int(4) != 0,
 		}
+		c.SetType(sqlkit.ColumnType{Dialect: sqlkit.SQLite, Name: cmp.Or(c.Type, "ANY")}, dl.zone)
+		dynamic := &codec{Codec: c.Codec, kind: c.Kind, affinity: affinityOf(cmp.Or(c.Type, "ANY")), name: c.Name}
+		c.Codec = dynamic
 		d.Add(c)
-		// The unary plus hides the declared type from the driver, which would parse dates.
-		d.Details[c.Name] = sqltable.Detail{Select: "+" + c.Quoted, Ordinal: i, Keyable: c.Kind != sqlkit.Other && c.Kind != sqlkit.Decimal}
+		d.Details[c.Name] = sqltable.Detail{Select: dynamic.selectText(c.Quoted), Param: dynamic.param, Ordinal: i, Keyable: true}
 		if r.Int(5) > 0 {
 			primary[r.Int(5)] = c.Name
 		}
@@ -113,29 +115,6 @@ func addColumns(d *sqltable.Definition, rows []sqltable.Row, create string) {
 			d.Details[c.Name] = detail
 		}
 	}
-}
-
-// kindOf returns the kind of a declared type in upper case. It refines the rules for a column's affinity:
-// https://sqlite.org/datatype3.html#determination_of_column_affinity.
-func kindOf(declared string) sqlkit.Kind {
-	for _, rule := range []struct {
-		words string
-		kind  sqlkit.Kind
-	}{
-		{"BOOL", sqlkit.Bool},
-		{"DATETIME TIMESTAMP", sqlkit.Timestamp},
-		{"DATE", sqlkit.Date},
-		{"JSON", sqlkit.JSON},
-		{"INT", sqlkit.Int},
-		{"DEC NUMERIC REAL FLOA DOUB", sqlkit.Decimal}, //nolint:misspell // substrings of type names
-		{"CHAR CLOB TEXT UUID", sqlkit.Text},
-		{"BLOB", sqlkit.Bytes},
-	} {
-		if slices.ContainsFunc(strings.Fields(rule.words), func(word string) bool { return strings.Contains(declared, word) }) {
-			return rule.kind
-		}
-	}
-	return sqlkit.Other
 }
 
 // rejections explains why a row was rejected, by extended result code: https://sqlite.org/rescode.html.

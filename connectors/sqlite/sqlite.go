@@ -3,6 +3,7 @@
 package sqlite
 
 import (
+	"cmp"
 	"database/sql"
 	"fmt"
 	"net/url"
@@ -11,7 +12,13 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqltable"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
+
+// Options are the settings of a connection.
+type Options struct {
+	TimeZone string `yaml:"time_zone" doc:"zone of the times in DATETIME columns that have none, such as Europe/Berlin or +08:00; default UTC, as in CURRENT_TIMESTAMP"`
+}
 
 // Scope selects a table and its rows.
 type Scope = sqltable.Scope
@@ -23,6 +30,7 @@ func Spec() connectors.Spec {
 		Title:         "SQLite",
 		Summary:       "Rows of tables in an SQLite file, by polling.",
 		TestedAgainst: "real SQLite database files",
+		Options:       Options{},
 		Scope:         Scope{},
 		Objects:       []string{sqlkit.Object},
 		Auth:          []connectors.AuthMethod{connectors.AuthNone},
@@ -44,6 +52,10 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	if env.Auth.Method != connectors.AuthNone {
 		return nil, connectors.BadSetting(env.Name, "auth.method", "an SQLite file has no users; remove auth")
 	}
+	zone, err := literal.ParseZone(cmp.Or(connectors.Settings[Options](env.Options).TimeZone, "UTC"))
+	if err != nil {
+		return nil, connectors.BadSetting(env.Name, "options.time_zone", "%v", err)
+	}
 	// With mode=rw a missing file is an error, and not a new, empty database. See https://sqlite.org/uri.html.
 	u.RawQuery = fmt.Sprintf("mode=rw&_txlock=immediate&_pragma=busy_timeout(%d)&_pragma=foreign_keys(1)", busyTimeout.Milliseconds())
 	pool := sql.OpenDB(file{u})
@@ -51,7 +63,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	// lifetime makes the connector notice a file that was replaced.
 	pool.SetMaxOpenConns(1)
 	pool.SetConnMaxLifetime(sqlkit.LayoutTTL)
-	return connection{sqltable.NewDB(env, pool, dialect{})}, nil
+	return connection{sqltable.NewDB(env, pool, dialect{zone})}, nil
 }
 
 // Object implements connectors.Connection.

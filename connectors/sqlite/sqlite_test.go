@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqlkit/sqltest"
 	"github.com/entente-sync/entente/connectors/sqlite"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 type fields = sqltest.Fields
@@ -89,7 +90,8 @@ func TestColumnTypes(t *testing.T) {
 	exact, _ := value.ParseDecimal("12345678901234567890.123")
 	at := time.Date(2026, 3, 1, 10, 0, 0, 5e8, time.UTC)
 	want := fields{
-		"id": value.Text("a"), "b": value.Bool(true), "d": value.Date(at), "at": value.Time(at), "j": value.Map(fields{"a": value.List(value.Int(1))}),
+		"id": value.Text("a"), "b": value.Bool(true), "d": value.Date(at),
+		"at": literal.New(literal.Instant, "2026-03-01T12:00:00.5+02:00"), "j": literal.New(literal.JSON, `{"a": [1]}`),
 		"raw": value.Bytes([]byte{0, 255}), "price": price, "exact": exact, "n": value.Int(7),
 	}
 	if items, _ := f.AwaitRow("a"); len(items) != 1 || !value.Map(items[0].Record.Fields).Equal(value.Map(want)) {

@@ -85,6 +85,7 @@ func (l Limits) append(b []byte) []byte {
 const (
 	flagNonNegative = 1 << iota
 	flagIdentifies
+	flagExact
 	allFlags = 1<<iota - 1
 )
 
@@ -94,6 +95,9 @@ func (f *Field) flags() (flags uint64) {
 	}
 	if f.Identifies {
 		flags |= flagIdentifies
+	}
+	if f.Exact {
+		flags |= flagExact
 	}
 	return flags
 }
@@ -114,7 +118,10 @@ func (f *Field) append(b []byte) []byte {
 	b = appendStrings(b, sorted(f.Share))
 	b = appendBool(b, f.Withdraw)
 	b = appendString(b, string(f.Visibility))
-	return binary.AppendUvarint(b, uint64(f.Since))
+	if b = binary.AppendUvarint(b, uint64(f.Since)); f.Exact {
+		b = appendString(b, f.Zone)
+	}
+	return b
 }
 
 // Decode decodes and validates b, which must be exactly one canonical pact. Errors wrap ErrNewer,
@@ -235,6 +242,9 @@ func (d *decoder) field() Field {
 		Since:       uint32(d.uvarint(math.MaxUint32)),
 	}
 	f.Identifies = flags&flagIdentifies != 0
+	if f.Exact = flags&flagExact != 0; f.Exact {
+		f.Zone = d.string()
+	}
 	return f
 }
 

@@ -142,7 +142,7 @@ func (c *collector) items(p *Pact, path string, record crdt.Type, f *Field) {
 		switch part, ok := f.Part(name); {
 		case !ok:
 			c.add(path+"/key", "%q is not a field of the items", clip(string(name)))
-		case !part.Type.isKey() && part.Type != TypeDate && part.Type != TypeDateTime:
+		case !part.Type.isKey() && !part.Exact && part.Type != TypeDate && part.Type != TypeDateTime:
 			c.add(path+"/key", "%s is %s; the key of an item has texts, e-mail addresses, enums, numbers, dates or times", name, part.Type)
 		}
 	}

@@ -79,6 +79,13 @@ type Field struct {
 	// crdt.ValueBytesMax bytes.
 	MaxLength int
 	Required  bool
+	// Exact means that values are carried as an SQL column stores them. Agents neither normalize nor shorten
+	// them, an empty text is not null, and a value that Type cannot hold is a literal (see package
+	// crdt/value/literal) or, as in SQLite, of another kind. Only ExactTypes can be exact.
+	Exact bool
+	// Zone is set for an exact datetime whose values are times of day without a zone. It is the IANA name or the
+	// offset, such as +08:00, by which a system that stores points in time converts them.
+	Zone string
 	// NonNegative makes agents raise an alert while a counter is below zero. They cannot prevent it,
 	// because concurrent subtractions are all valid.
 	NonNegative bool
@@ -134,6 +141,11 @@ const (
 	TypeWorklogs    FieldType = "collection<worklog>"
 	TypeAttachments FieldType = "collection<attachment>"
 )
+
+// ExactTypes returns the types whose fields can be exact.
+func ExactTypes() []FieldType {
+	return []FieldType{TypeText, TypeNumber, TypeDecimal, TypeBool, TypeDate, TypeDateTime, TypeJSON, TypeTextList}
+}
 
 // IsCollection reports whether fields of type t have child records.
 func (t FieldType) IsCollection() bool {

@@ -194,8 +194,25 @@ func (c *collector) field(p *Pact, root string, record crdt.Type, f *Field) {
 	if f.Identifies && f.Type != TypeTextList {
 		c.add(path+"/identifies", "identifies applies only to the type list<text>")
 	}
+	c.exact(path, f)
 	c.pattern(path, f)
 	c.items(p, path, record, f)
+}
+
+// zoneName matches the syntax of a time zone. Only agents know the zones.
+var zoneName = regexp.MustCompile(`^[\w/:+-]{1,64}$`)
+
+func (c *collector) exact(path string, f *Field) {
+	switch {
+	case !f.Exact:
+	case !slices.Contains(ExactTypes(), f.Type):
+		c.add(path+"/exact", "exact applies only to the types %v", ExactTypes())
+	case f.Conflict == PolicyMerge:
+		c.add(path+"/conflict", "an exact value cannot be merged")
+	}
+	if f.Zone != "" && (!f.Exact || f.Type != TypeDateTime || !zoneName.MatchString(f.Zone)) {
+		c.add(path+"/zone", "only an exact datetime has a zone, such as Europe/Berlin or +08:00")
+	}
 }
 
 // target checks the record type that a reference points to.
@@ -253,7 +270,7 @@ func (c *collector) key(path string, t RecordType) {
 			c.add(path, "%q is not a field of the pact", clip(string(name)))
 		case t.PrimaryKey && !f.Type.isPrimaryKey():
 			c.add(path, "%s is %s; a field of a primary key holds one plain value, as in {type: number, to: order}", name, f.Type)
-		case !t.PrimaryKey && !f.Type.isKey():
+		case !t.PrimaryKey && !f.Type.isKey() && !f.Exact:
 			c.add(path, "%s is %s; key fields must be text, email, enum, number or person", name, f.Type)
 		case len(f.Readers) > 0:
 			c.add(path, "%s has readers, but every member needs the key fields", name)

@@ -130,7 +130,7 @@ func (c Checker) check(v value.Value) string {
 		}
 		return ""
 	}
-	if f.Type == TypeJSON {
+	if f.Type == TypeJSON || f.Exact && (v.Kind() != value.KindText || f.Type != TypeText) {
 		return "" // any value is valid; crdt.ValueBytesMax limits its size
 	}
 	kind, ok := f.Type.kind()

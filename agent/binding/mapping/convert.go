@@ -9,13 +9,14 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Canonical returns the form in which values are compared: empty text is null, and lines end with
-// LF. It is idempotent.
+// Canonical returns the form in which values are compared, unless they are exact: a literal is its plain
+// value, empty text is null, and lines end with LF. It is idempotent.
 func Canonical(v value.Value) value.Value {
-	if v.Kind() != value.KindText {
+	if v = literal.Plain(v); v.Kind() != value.KindText {
 		return v
 	}
 	text := v.AsText()
@@ -34,6 +35,12 @@ func Coerce(t pact.FieldType, v value.Value) (value.Value, *model.Problem) {
 	v = Canonical(v)
 	if v.IsNull() {
 		return v, nil
+	}
+	if k := literal.KindOf(v); k != "" {
+		return value.Null(), &model.Problem{
+			Code: CodeType, Message: fmt.Sprintf("cannot convert this SQL %s to %s without changing it", k, t),
+			Suggestion: "change the value; between databases, set exact: true for the field in the pact",
+		}
 	}
 	switch t {
 	case pact.TypeJSON:
@@ -139,10 +146,11 @@ func SameLocal(a, b value.Value) bool {
 
 // dateOf converts a local time to the pact's date. It returns other values unchanged.
 func (r *Rule) dateOf(v value.Value) value.Value {
-	if r.Field.Type != pact.TypeDate || v.Kind() != value.KindTime {
+	t, _, isTime := literal.TimeOf(v)
+	if r.Field.Type != pact.TypeDate || !isTime {
 		return v
 	}
-	return value.Date(v.AsTime().In(r.Zone))
+	return value.Date(t.In(r.Zone))
 }
 
 // localForm converts a number for a local field that holds a text, and a date for one that holds a
@@ -172,7 +180,7 @@ func Labels(vs []value.Value) string {
 
 // LabelText returns v in the form in which a schema lists the options, or labels, of an enum.
 func LabelText(v value.Value) string {
-	if v.Kind() == value.KindText {
+	if v = literal.Plain(v); v.Kind() == value.KindText {
 		return v.AsText()
 	}
 	return v.String()

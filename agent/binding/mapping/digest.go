@@ -15,6 +15,9 @@ func (r *Rule) WriteDigestInput(w io.Writer) {
 		slices.Sorted(maps.Keys(r.Except)), r.Read.Source(), r.Write.Source(), r.Currency,
 		fmt.Sprint(r.KeepUnmapped, r.ClearUnmapped, r.ByCategory, r.OptOut, r.Nested),
 	}
+	if r.Field.Exact {
+		parts = append(parts, "exact", r.Field.Zone)
+	}
 	tables := []*Table{r.Table}
 	if r.People != nil {
 		tables = append(tables, r.People.Table)

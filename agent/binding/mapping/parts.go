@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/threeway"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -35,10 +36,11 @@ func (r *Rule) decodeParts(current []value.Value) (value.Value, *model.Problem) 
 // partFields returns the values that the nested rules of an address or money rule see.
 func (r *Rule) partFields(current []value.Value) (map[string]value.Value, *model.Problem) {
 	if r.Nested {
-		if v := Canonical(current[0]); v.Kind() != value.KindMap && !v.IsNull() {
+		v := Canonical(current[0])
+		if v.Kind() != value.KindMap && !v.IsNull() {
 			return nil, typeProblem(v, r.Field.Type)
 		}
-		return entries(current[0]), nil
+		return entries(v), nil
 	}
 	local := make(map[string]value.Value, len(current))
 	for i, name := range r.Locals {
@@ -89,9 +91,9 @@ func (r *Rule) putParts(v value.Value, local map[string]value.Value) (map[string
 	var changed bool
 	var p *model.Problem
 	if r.Field.Type == pact.TypeItems {
-		next, changed, p = r.putItems(v, local[name])
+		next, changed, p = r.putItems(v, literal.Plain(local[name]))
 	} else {
-		next, changed, p = r.putInto(v, local[name])
+		next, changed, p = r.putInto(v, literal.Plain(local[name]))
 	}
 	if p != nil {
 		return nil, p
@@ -167,7 +169,13 @@ func (r *Rule) putItems(v, old value.Value) (next value.Value, changed bool, p *
 		if p != nil {
 			return next, false, within(fmt.Sprint("item ", j+1), p)
 		}
-		items, changed = append(items, entries(item)), changed || edited
+		parts := entries(item)
+		for _, part := range r.Parts {
+			if name := part.Locals[0]; local[i].IsNull() && parts[name].IsNull() && part.defaultsNull() {
+				parts[name] = literal.New(literal.Null, "") // a new row gets the default for a part that is left out
+			}
+		}
+		items, changed = append(items, parts), changed || edited
 	}
 	return connectors.Items(items), changed, nil
 }
@@ -206,6 +214,9 @@ func (r *Rule) ForParts(fields []connectors.FieldSchema) *Rule {
 		part = part.ForParts(fields)
 		if at := slices.IndexFunc(fields, func(f connectors.FieldSchema) bool { return f.Name == part.Locals[0] }); at >= 0 {
 			part.localKind = fields[at].Kind
+			if part.Field.Exact || fields[at].Column != nil {
+				part.account = &fields[at]
+			}
 		}
 		out.Parts = append(out.Parts, part)
 	}
@@ -256,6 +267,9 @@ func valuesOf(local map[string]value.Value, names []string) []value.Value {
 
 // CoerceField is Coerce for the type of f. It also converts items whose parts have the pact's names.
 func CoerceField(f *pact.Field, v value.Value) (value.Value, *model.Problem) {
+	if f.Exact && (literal.Contains(v) || f.Type == pact.TypeText && v.Kind() == value.KindText) {
+		return v, nil
+	}
 	if f.Type != pact.TypeItems {
 		return Coerce(f.Type, v)
 	}
@@ -269,6 +283,7 @@ func CoerceField(f *pact.Field, v value.Value) (value.Value, *model.Problem) {
 // coercePart is Coerce for a part of a structured value. Such values are often stored as JSON, where
 // a number, boolean or time may be a string, and a code or key may be a number.
 func coercePart(t pact.FieldType, v value.Value) (value.Value, *model.Problem) {
+	v = literal.Plain(v)
 	text := strings.TrimSpace(v.AsText())
 	switch t {
 	case pact.TypeNumber, pact.TypeDecimal:

@@ -57,8 +57,9 @@ type Rule struct {
 	Format         markup.Format // of the local text; "" means no conversion
 	FormatOverride markup.Format // the binding's format key, or ""
 	Zone           *time.Location
-	People         *People // nil if every person has one address
-	Fallback       string  // the local user who stands in for an unknown person, or ""
+	WallZone       *time.Location // Field.Zone, or nil
+	People         *People        // nil if every person has one address
+	Fallback       string         // the local user who stands in for an unknown person, or ""
 	Table          *Table
 	ExplicitTable  bool            // Table is written in the file
 	Except         map[string]bool // set elements that do not sync
@@ -81,11 +82,12 @@ type Rule struct {
 	// agent sends only the differences between local numbers.
 	SafetyStock int64
 
-	// ForField sets limit, syntax, localKind and account, and ForRecord sets files and mentions.
+	// ForField sets limit, syntax, localKind, account and isKey, and ForRecord sets files and mentions.
 	limit     limit
 	syntax    connectors.Syntax
 	localKind connectors.FieldKind
 	account   *connectors.FieldSchema
+	isKey     bool
 	files     markup.Attachments
 	mentions  markup.Mentions
 }
@@ -139,6 +141,8 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *model.Problem) {
 		return value.Null(), r.unmappedLocal(fmt.Sprintf("no mapping for %s %s", r.Field.Name, Labels(current)), current)
 	case allNull(current) && !r.Default.IsNull():
 		return r.Default, nil
+	case r.isExact():
+		return r.decodeExact(current[0])
 	case r.People != nil && current[0].Kind() == value.KindText:
 		if v, ok := r.People.read(current[0].AsText()); ok {
 			return v, nil
@@ -208,8 +212,8 @@ func (r *Rule) readInput(current []value.Value) value.Value {
 }
 
 // Put returns the local values to write for the pact's value v. local holds the current values, or
-// is nil before a create. The result has only the fields that differ, and no empty ones for a
-// create. It is empty if local already stands for v.
+// is nil before a create. The result has only the fields that differ. For a create, it has no empty
+// ones, except for columns that would get a default instead. It is empty if local already stands for v.
 func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
 	// Checks.CheckSchema reports a field that is not on the screen once, instead of a hold for each
 	// record. The elements of a set are converted in the same way for a create and an update.
@@ -218,6 +222,9 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 	}
 	if r.Field.Type.IsSet() {
 		return r.putSet(v, local)
+	}
+	if r.isExact() {
+		return r.putExact(v, local)
 	}
 	v = r.withoutUnmappedRefs(r.canonicalMarkdown(Canonical(v)))
 	if err := r.Checker.Check(v); err != nil {
@@ -243,7 +250,7 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 	}
 	writes := make(map[string]value.Value, len(out))
 	for i, name := range r.Locals {
-		if local == nil && out[i].IsNull() {
+		if local == nil && out[i].IsNull() && !r.defaultsNull() {
 			continue // a create has nothing to clear
 		}
 		if current, ok := local[name]; !ok || !SameLocal(current, out[i]) {

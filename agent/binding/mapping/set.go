@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -41,7 +42,7 @@ func (r *Rule) isReserved(local string) bool { return r.Reserved != nil && r.Res
 
 // getSet returns the elements that sync, sorted and without duplicates.
 func (r *Rule) getSet(current value.Value) (value.Value, *model.Problem) {
-	if current.Kind() != value.KindList && !current.IsNull() {
+	if current = literal.Plain(current); current.Kind() != value.KindList && !current.IsNull() {
 		return value.Null(), &model.Problem{Code: CodeType, Message: "cannot convert " + current.Kind().String() + " to a set"}
 	}
 	var out []string

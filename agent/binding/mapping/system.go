@@ -15,7 +15,7 @@ import (
 func (r *Rule) ForField(f connectors.FieldSchema, isKey bool) *Rule {
 	out := *r.ForParts(f.Items)
 	out.localKind = f.Kind
-	out.account = &f
+	out.account, out.isKey = &f, isKey
 	if r.ByCategory && r.Table != nil {
 		out.Table = r.Table.withCategories(&f)
 	}
@@ -36,9 +36,9 @@ func (r *Rule) ForField(f connectors.FieldSchema, isKey bool) *Rule {
 	return &out
 }
 
-// isText reports whether the rule maps a free text to one local field.
+// isText reports whether the rule maps a free text, which is not exact, to one local field.
 func (r *Rule) isText() bool {
-	return (r.Field.Type == pact.TypeText || r.Field.Type == pact.TypeRichText) && r.Table == nil && len(r.Locals) == 1
+	return (r.Field.Type == pact.TypeText || r.Field.Type == pact.TypeRichText) && !r.Field.Exact && r.Table == nil && len(r.Locals) == 1
 }
 
 // forValue returns the rule that reads v, and the text of v. They differ from r and v only if the

@@ -151,7 +151,7 @@ func compare(p *pact.Pact, f *pact.Field, schema *connectors.Schema, j int) (can
 			out.score, out.reason = scoreSameOptions, "its options resemble the values of "+string(f.Name)
 		}
 	}
-	fits := binding.Compatible(f.Type, local.Kind)
+	fits := binding.Compatible(f.Type, local.Kind) || binding.FitsExact(f, local)
 	if out.score == 0 && fits && isDistinctive(f.Type) && isOnlyOfKind(p, f, schema, local) {
 		out.byKind = true
 		out.score, out.reason = scoreOnlyOfKind, fmt.Sprintf("it is the only %s field on both sides", local.Kind)

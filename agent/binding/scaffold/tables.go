@@ -181,7 +181,7 @@ func naturalKey(l *sqlkit.Layout, parent *sqlkit.Column) []*sqlkit.Column {
 		}
 		unfit := slices.ContainsFunc(columns, func(c *sqlkit.Column) bool {
 			return c == nil || !c.NotNull || isGenerated(l, c) ||
-				c.FieldKind() != connectors.FieldText && c.Codec != sqlkit.Codec(sqlkit.Int)
+				c.FieldKind() != connectors.FieldText && !c.IsInteger()
 		})
 		if !unfit && len(columns) > 0 && len(columns) <= maxKeyFields {
 			return columns

@@ -95,7 +95,7 @@ func suspectOf(t *txn.Txn, system string, f crdt.Field, blamed string) suspect {
 	s.named = blamed != "" && slices.Contains(t.Config.Systems[system].Binding.Locals(field.Name), blamed)
 	// Many systems create records only in some statuses, so even a required enum may follow later.
 	s.optional = (!field.Required || field.Type == pact.TypeEnum) && !slices.Contains(p.Key, field.Name) &&
-		field.Type != pact.TypeCounter && field.Type != pact.TypeConsent
+		field.Type != pact.TypeCounter && field.Type != pact.TypeConsent && !field.Exact
 	switch field.Type {
 	case pact.TypePerson:
 		s.kind = people

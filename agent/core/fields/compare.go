@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -56,10 +57,16 @@ func hasValue(t *txn.Txn, rc *record.Context, r *crdt.Register, val value.Value)
 	return ok && wanted.Equal(val)
 }
 
-// isFreeText reports whether f is a text or rich text.
+// isFreeText reports whether f is a text or rich text that is not exact.
 func isFreeText(rc *record.Context, f crdt.Field) bool {
 	field, ok := rc.Pact.Field(f)
-	return ok && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
+	return ok && !field.Exact && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
+}
+
+// isExact reports whether f is an exact field.
+func isExact(rc *record.Context, f crdt.Field) bool {
+	field, ok := rc.Pact.Field(f)
+	return ok && field.Exact
 }
 
 // hasParts reports whether f is an address or a list of items.
@@ -79,20 +86,37 @@ func differsOnlyInForm(rc *record.Context, f crdt.Field, a, b model.Tuple) bool 
 }
 
 // sameConverted reports whether both local values convert to the same pact value, if f has a type
-// that systems parse and return in their own encoding: rich text, or a structured value.
+// that systems parse and return in their own encoding: rich text, a structured value, or the value of an
+// SQL column.
 func sameConverted(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
-	if field, ok := rc.Pact.Field(f); !ok || field.Type != pact.TypeRichText && field.Type != pact.TypeMoney && !field.Type.HasParts() {
+	field, ok := rc.Pact.Field(f)
+	if !ok || field.Type != pact.TypeRichText && field.Type != pact.TypeMoney && !field.Type.HasParts() && !field.Exact && !hasSQLForm(a) && !hasSQLForm(b) {
 		return false
 	}
 	first, problem := rc.Sys.Binding.Get(f, a)
-	return problem == nil && convertsTo(rc, f, b, first)
+	return problem == nil && convertsTo(rc, f, b, first) || sameDocuments(a, b)
+}
+
+// hasSQLForm reports whether local values have a form that only a database returns.
+func hasSQLForm(local model.Tuple) bool {
+	for _, v := range local {
+		if literal.Contains(v) || v.Kind() == value.KindText && v.AsText() == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// sameDocuments reports whether local values are the same JSON documents, which a database may reformat.
+func sameDocuments(a, b model.Tuple) bool {
+	return len(a) > 0 && maps.EqualFunc(a, b, literal.SameJSON)
 }
 
 // valueIgnored reports whether the system stored a different value from the written one, not just a
 // normalized form. For example, some systems give every new record the initial status and accept
 // another one only in an update.
 func valueIgnored(rc *record.Context, f crdt.Field, observed, want model.Tuple) bool {
-	if _, ok := rc.Pact.FieldForRegister(f); !ok || isFreeText(rc, f) {
+	if _, ok := rc.Pact.FieldForRegister(f); !ok || isFreeText(rc, f) || sameDocuments(observed, want) {
 		return false
 	}
 	wanted, problem := rc.Sys.Binding.Get(f, want)

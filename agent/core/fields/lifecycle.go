@@ -1,6 +1,8 @@
 package fields
 
 import (
+	"maps"
+
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
@@ -39,6 +41,7 @@ func (scalar) Share(t *txn.Txn, rc *record.Context, f crdt.Field, observed model
 			markAsUnbasedEdit(t, rc, f, observed)
 		}
 		return holdOutgoing(t, rc, f, problem)
+	case isExact(rc, f): // its null is sent, so that a column that cannot store it holds the row
 	case val.IsNull() && !hasUnmappedPerson(rc, f, observed): // else a partner's default assignee would replace that person
 		record.SetShadowField(t, rc, f, observed, shadow.Version{})
 		return nil
@@ -115,7 +118,13 @@ func (scalar) PlanCreate(t *txn.Txn, rc *record.Context, f crdt.Field, in *inten
 	}
 	required := field.Required && !field.Type.IsRef() // refs.DeferCreate waits for references
 	if r.IsZero() {
-		return required, nil
+		if required || isOnlyWriter(t, field) || field.Type.IsSet() {
+			return required, nil
+		}
+		if writes := nullWrites(rc, f); len(writes) > 0 {
+			in.Fields.Set(f, intents.Field{Writes: writes})
+		}
+		return false, nil
 	}
 	var writes model.Tuple
 	val, problem := incomingValue(t, rc, &r)
@@ -135,14 +144,34 @@ func (scalar) PlanCreate(t *txn.Txn, rc *record.Context, f crdt.Field, in *inten
 		}
 	}
 	if problem != nil {
-		return required, holds.Open(t, holds.Hold{
+		// Without an exact value, its column would get a default or an empty value.
+		return required || field.Exact, holds.Open(t, holds.Hold{
 			System: rc.System, Record: in.Record, Field: f, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: r.Op.ID(),
 		})
 	}
-	if val.IsNull() || len(writes) == 0 || rc.Sys.Binding.UsesTransitions(f) { // transitions start from the system's initial status
+	if val.IsNull() {
+		writes = nullWrites(rc, f)
+	}
+	if len(writes) == 0 || rc.Sys.Binding.UsesTransitions(f) { // transitions start from the system's initial status
 		return false, nil
 	}
 	return false, addToCreate(t, in, f, writes, &r)
+}
+
+// isOnlyWriter reports whether no other site may write a field.
+func isOnlyWriter(t *txn.Txn, field *pact.Field) bool {
+	return len(field.Writers) == 1 && field.Writers[0] == t.Config.Site
+}
+
+// nullWrites returns the nulls that a create must write for an empty field, because its columns would
+// otherwise get their defaults. A value under on_create takes precedence.
+func nullWrites(rc *record.Context, f crdt.Field) model.Tuple {
+	writes, _ := rc.Sys.Binding.Put(f, value.Null(), nil) // with a problem, the field is left out
+	maps.DeleteFunc(writes, func(name string, v value.Value) bool {
+		_, isFixed := rc.Sys.Binding.OnCreate()[name]
+		return isFixed || !v.IsNull()
+	})
+	return writes
 }
 
 // addToCreate adds the local values of the version in r to a create.

@@ -181,7 +181,7 @@ func (d *draft) suggestions() []scaffold.Match {
 func (d *draft) isCompatible(f *pact.Field, local *connectors.FieldSchema) bool {
 	tabular := (len(f.Choices()) > 0 || f.Type == pact.TypeBool) &&
 		slices.Contains([]connectors.FieldKind{connectors.FieldEnum, connectors.FieldText, connectors.FieldNumber, connectors.FieldBool}, local.Kind)
-	return (tabular || binding.Compatible(f.Type, local.Kind) || f.Type == pact.TypeMoney && local.Kind == connectors.FieldNumber) &&
+	return (tabular || binding.Compatible(f.Type, local.Kind) || binding.FitsExact(f, local) || f.Type == pact.TypeMoney && local.Kind == connectors.FieldNumber) &&
 		(!local.ReadOnly || slices.Contains(d.directions(f), string(mapping.Send)))
 }
 

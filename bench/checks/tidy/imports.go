@@ -52,7 +52,7 @@ func Layers() [][]string {
 			"agent/core/creates", "agent/core/published", "agent/core/erasure", "agent/core/pipeline", "agent/core/dryrun", "agent/core/jobs", "agent/core/pauses", "agent/core/disclosure", "agent/core/hubsync",
 			"agent/core/operator",
 		},
-		{"crdt/value", "crdt", "crdt/hlc", "crdt/seal", "crdt/sign", "crdt/crdttest"},
+		{"crdt/value", "crdt/value/literal", "crdt", "crdt/hlc", "crdt/seal", "crdt/sign", "crdt/crdttest"},
 		{
 			"connectors/markup/internal/scan", "connectors/markup/internal/urls", "connectors/markup/internal/tree", "connectors/markup/internal/inert",
 			"connectors/markup/internal/patch", "connectors/markup/internal/linemarkup", "connectors/markup/internal/wiki", "connectors/markup/internal/textile",

@@ -117,7 +117,7 @@ func changedFields(earlier []*pact.Pact, next *pact.Pact, matches func(old, f *p
 func isNarrower(f, old *pact.Field) bool {
 	return f.MaxLength > 0 && (old.MaxLength == 0 || f.MaxLength < old.MaxLength) ||
 		f.Pattern != "" && f.Pattern != old.Pattern ||
-		f.Required && !old.Required ||
+		f.Required && !old.Required || old.Exact && !f.Exact ||
 		f.Visibility == pact.VisibilityPublic && old.Visibility != f.Visibility ||
 		f.Type == pact.TypeEnum && slices.ContainsFunc(old.Values, func(v string) bool { return !slices.Contains(f.Values, v) })
 }

@@ -50,7 +50,7 @@ func TestRequestsCannotContainSQL(t *testing.T) {
 		t.Error("the form has the filter")
 	}
 	wantProblem(t, f.create("db", map[string]string{"table": "t", "filter": "1 = 1"}).Problems, "", "binding file")
-	f.create("db", map[string]string{"table": "t", "no_refs": `a], filter: "1 = 1", as_text: [b`})
+	f.create("db", map[string]string{"table": "t", "no_refs": `a], filter: "1 = 1", counters: [b`})
 	for _, h := range must(f.read()).Bindings {
 		if h.Scope()["filter"] != "" {
 			t.Errorf("a binding has the scope %v", h.Scope())

@@ -66,7 +66,7 @@ func (l *Layout) AddChild(field string, scope ChildScope, child *Layout) error {
 		return Misconfigured("scope.children needs a key of one column, but that of table %s has %d", l.Table, len(l.Key))
 	case c.Parent == nil:
 		return Misconfigured("child table %s has no column %s", child.Table, scope.Parent)
-	case scope.Position != "" && (c.Position == nil || c.Position.Codec != Codec(Int)):
+	case scope.Position != "" && (c.Position == nil || !c.Position.IsInteger()):
 		return Misconfigured("child table %s has no integer column %s", child.Table, scope.Position)
 	}
 	c.Parent.Codec = reference{}

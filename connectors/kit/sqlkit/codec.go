@@ -1,10 +1,9 @@
 package sqlkit
 
 import (
-	"encoding/hex"
-	"encoding/json"
+	"errors"
 	"fmt"
-	"slices"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 // Codec converts between the text of a column and values. A nil text is NULL.
@@ -20,8 +20,8 @@ type Codec interface {
 	FieldKind() connectors.FieldKind
 	// Empty returns the text that stands for null in a NOT NULL column, or nil if the type has none.
 	Empty() []byte
-	// Decode reports false for a text that no value can hold.
-	Decode(raw []byte) (value.Value, bool)
+	// Decode returns a value from which Encode restores the text. It is a literal if no ordinary value is exact.
+	Decode(raw []byte) value.Value
 	// Encode leaves it to the database to validate the result.
 	Encode(v value.Value) ([]byte, error)
 }
@@ -39,19 +39,11 @@ const (
 	Int
 	Decimal
 	Date
-	Timestamp // without a zone; taken as UTC
+	Timestamp // without a zone
 	TimestampTZ
 	Bytes // \x and hex digits
 	JSON
 )
-
-// TimestampLayout is the text format of a TimestampTZ.
-const TimestampLayout = plainTimestampLayout + "-07"
-
-const plainTimestampLayout = "2006-01-02 15:04:05.999999"
-
-// timestampLayouts are the formats that are read. SQLite stores whichever an application wrote.
-var timestampLayouts = []string{TimestampLayout, time.DateTime, time.RFC3339, "2006-01-02T15:04:05", "2006-01-02 15:04:05Z07:00"}
 
 // FieldKind implements Codec.
 func (k Kind) FieldKind() connectors.FieldKind {
@@ -87,58 +79,53 @@ func (k Kind) Empty() []byte {
 	}
 }
 
-// Decode implements Codec. An empty text is null, like an empty field in every other system.
-func (k Kind) Decode(raw []byte) (value.Value, bool) {
+// Decode implements Codec. It takes a time without a zone as UTC.
+func (k Kind) Decode(raw []byte) value.Value {
 	if raw == nil {
-		return value.Null(), true
+		return value.Null()
 	}
-	v, ok := k.Parse(string(raw))
-	if k != JSON && v.Kind() == value.KindText && v.AsText() == "" {
-		return value.Null(), true
+	text := string(raw)
+	if v, ok := k.parse(text); ok {
+		return v
 	}
-	return v, ok
+	if k == Date || k == Timestamp || k == TimestampTZ {
+		return literal.New(literal.Date, text)
+	}
+	return literal.New(literal.Text, text)
 }
 
-// Parse converts a text that is not NULL. It returns the text itself for what the kind's values cannot
-// hold, such as NaN, infinity and dates BC. The database accepts that text in a write. It reports false
-// for invalid UTF-8, and for JSON that no value can hold.
-func (k Kind) Parse(text string) (value.Value, bool) {
-	if !utf8.ValidString(text) {
-		return value.Null(), false
-	}
+func (k Kind) parse(text string) (value.Value, bool) {
 	switch k {
 	case Padded:
 		text = strings.TrimRight(text, " ")
 	case Bool:
-		return value.Bool(!slices.Contains([]string{"f", "false", "FALSE", "0", ""}, text)), true
+		if b, err := strconv.ParseBool(text); err == nil {
+			return value.Bool(b), true
+		}
+		return literal.New(literal.Bool, text), true
 	case Int:
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			return value.Int(n), true
 		}
-		return Decimal.Parse(text) // an unsigned integer may need all 64 bits
+		return literal.ParseFixed(text) // an unsigned integer may need all 64 bits
 	case Decimal:
-		if v, ok := parseDecimal(text); ok {
-			return v, true
-		}
+		return literal.ParseNumber(text)
 	case Date:
-		if t, err := time.Parse(time.DateOnly, text); err == nil {
-			return value.Date(t), true
-		}
-	case Timestamp, TimestampTZ:
-		for _, layout := range timestampLayouts {
-			if t, err := time.Parse(layout, text); err == nil {
-				return value.Time(t), true
-			}
-		}
+		t, err := time.Parse(time.DateOnly, text)
+		return value.Date(t), err == nil
+	case Timestamp:
+		t, _, ok := literal.ParseTime(text)
+		return literal.WallTime(t, time.UTC), ok
+	case TimestampTZ:
+		t, _, ok := literal.ParseTime(text)
+		return literal.Time(t), ok
 	case Bytes:
-		if b, err := hex.DecodeString(strings.TrimPrefix(text, `\x`)); err == nil {
-			return value.Bytes(b), true
-		}
+		return literal.ParseBytes(text)
 	case JSON:
-		return parseJSON(text)
+		return literal.New(literal.JSON, text), true
 	case Other, Text, Enum:
 	}
-	return value.Text(text), true
+	return value.Text(text), utf8.ValidString(text)
 }
 
 // Encode implements Codec.
@@ -150,33 +137,88 @@ func (k Kind) Encode(v value.Value) ([]byte, error) {
 	return []byte(text), err
 }
 
-// Format reverses Parse.
+// Format returns the text of a value that is not null.
 func (k Kind) Format(v value.Value) (string, error) {
 	if k == JSON {
-		b, err := json.Marshal(toJSON(v))
-		return string(b), err
-	}
-	switch v.Kind() {
-	case value.KindText:
-		return v.AsText(), nil
-	case value.KindBool:
-		return strconv.FormatBool(v.AsBool()), nil
-	case value.KindInt:
-		return strconv.FormatInt(v.AsInt(), 10), nil
-	case value.KindDecimal:
-		return v.AsDecimal(), nil
-	case value.KindDate:
-		return v.AsTime().Format(time.DateOnly), nil
-	case value.KindTime:
-		if k == Timestamp {
-			return v.AsTime().Format(plainTimestampLayout), nil
+		if text, ok := literal.FormatJSON(v); ok {
+			return text, nil
 		}
-		return v.AsTime().Format(TimestampLayout), nil
-	case value.KindBytes:
-		return `\x` + hex.EncodeToString(v.AsBytes()), nil
-	default:
-		return "", fmt.Errorf("the column cannot hold a %s", v.Kind())
+		return "", errors.New("an element is not valid JSON")
 	}
+	isScalar := v.Kind() != value.KindList && v.Kind() != value.KindMap || literal.KindOf(v) != ""
+	if text, ok := literal.Format(v); ok && isScalar {
+		return text, nil
+	}
+	return "", fmt.Errorf("the column cannot hold a %s", v.Kind())
+}
+
+// fixedCodec is the Codec of a decimal with a fixed number of places, which pads every value alike.
+type fixedCodec struct{ Kind }
+
+func (c fixedCodec) Decode(raw []byte) value.Value {
+	if v, ok := literal.ParseFixed(string(raw)); ok {
+		return v
+	}
+	return c.Kind.Decode(raw)
+}
+
+// floatCodec is the Codec of a float.
+type floatCodec struct {
+	Kind
+	bits int
+}
+
+func (c floatCodec) Decode(raw []byte) value.Value {
+	if f, err := strconv.ParseFloat(string(raw), c.bits); err == nil {
+		return literal.Float(f, c.bits)
+	}
+	return c.Kind.Decode(raw)
+}
+
+// Encode spells out a float of 32 bits. MySQL reads its text as a double, for which the shortest text of the
+// greatest float is out of range.
+func (c floatCodec) Encode(v value.Value) ([]byte, error) {
+	raw, err := c.Kind.Encode(v)
+	if f, rangeErr := strconv.ParseFloat(string(raw), 32); c.bits == 32 && rangeErr == nil && math.Abs(f) == math.MaxFloat32 {
+		return strconv.AppendFloat(nil, f, 'f', -1, 64), nil
+	}
+	return raw, err
+}
+
+// timeCodec is the Codec of a date with a time of day.
+type timeCodec struct {
+	Kind
+	zone    *time.Location // of the texts; UTC for a TimestampTZ
+	dialect Dialect
+}
+
+func (c timeCodec) Decode(raw []byte) value.Value {
+	text := string(raw)
+	t, wall, ok := literal.ParseTime(text)
+	switch {
+	case !ok:
+		return c.Kind.Decode(raw)
+	case c.Kind == TimestampTZ:
+		return literal.Time(t)
+	case !wall: // SQLite keeps whatever an application wrote
+		return literal.New(literal.Instant, text)
+	case c.dialect == SQLite:
+		return literal.InZone(literal.New(literal.Wall, text), c.zone)
+	}
+	return literal.WallTime(t, c.zone)
+}
+
+func (c timeCodec) Encode(v value.Value) ([]byte, error) {
+	t, wall, ok := literal.TimeOf(v)
+	switch {
+	case !ok, c.dialect == SQLite && v.Kind() != value.KindTime:
+		return c.Kind.Encode(v)
+	case c.Kind == TimestampTZ && c.dialect == Postgres:
+		return t.UTC().AppendFormat(nil, literal.InstantLayout), nil
+	case !wall || c.Kind == TimestampTZ:
+		t = t.In(c.zone)
+	}
+	return t.AppendFormat(nil, literal.WallLayout), nil
 }
 
 // reference is the Codec of a foreign key. Its value is the key of the referenced row.
@@ -186,11 +228,11 @@ func (reference) FieldKind() connectors.FieldKind { return connectors.FieldRef }
 
 func (reference) Empty() []byte { return nil }
 
-func (reference) Decode(raw []byte) (value.Value, bool) {
+func (reference) Decode(raw []byte) value.Value {
 	if raw == nil {
-		return value.Null(), true
+		return value.Null()
 	}
-	return Text.Parse(string(JoinKey([]string{string(raw)})))
+	return value.Text(string(JoinKey([]string{string(raw)})))
 }
 
 func (reference) Encode(v value.Value) ([]byte, error) {

@@ -5,17 +5,18 @@ import (
 	"encoding/hex"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
 )
 
 // JoinKey returns the key of a row from the texts of its key columns. They are
-// separated by commas, and quoted as in Go if they are empty or contain a comma
-// or a double quote: 42, or eu,"Smith, J.".
+// separated by commas, and quoted as in Go if they are empty or contain a comma,
+// a double quote, a carriage return or invalid UTF-8: 42, or eu,"Smith, J.".
 func JoinKey(parts []string) connectors.Key {
 	quoted := make([]string, 0, 4)
 	for _, p := range parts {
-		if p == "" || strings.ContainsAny(p, `,"`) {
+		if p == "" || strings.ContainsAny(p, ",\"\r") || !utf8.ValidString(p) {
 			p = strconv.Quote(p)
 		}
 		quoted = append(quoted, p)

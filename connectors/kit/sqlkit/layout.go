@@ -5,10 +5,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
 // Object is the only object type of an SQL connector.
@@ -31,7 +33,51 @@ type Column struct {
 	References string
 	// Identity means GENERATED ALWAYS AS IDENTITY: an insert may give the value, but an update cannot change it.
 	Identity bool
+	// Declared is PostgreSQL's name for the type with its modifiers, which may be a domain or an enum.
+	Declared string
+
+	columnType ColumnType
+	storage    connectors.Column
 }
+
+// SetType sets the column's Kind, Labels and limits, and the Codec of its values or of the elements of an
+// array. zone is that of the connection.
+func (c *Column) SetType(t ColumnType, zone *time.Location) {
+	s := t.shape()
+	c.Kind, c.storage = t.Kind(), connectors.Column{Places: -1}
+	c.Codec = c.Kind
+	switch {
+	case s.isWall():
+		t.Zone, c.storage.Zone, c.Codec = zone.String(), zone, timeCodec{c.Kind, zone, t.Dialect}
+	case s.family == familyTimestamp:
+		c.Codec = timeCodec{c.Kind, time.UTC, t.Dialect}
+	case s.family == familyFloat:
+		c.Codec, c.storage.FloatBits = floatCodec{c.Kind, s.bits}, s.bits
+	case c.Kind == Decimal && s.digits > 0 && !s.isDecimalText():
+		c.Codec = fixedCodec{c.Kind}
+	case s.family == familyEnum:
+		c.Labels = t.Labels
+	case s.family == familyText && !s.array:
+		c.MaxLength = s.characters
+		if t.Dialect == MySQL && strings.HasPrefix(t.Collation, "utf8") {
+			c.MaxBytes = s.bytes
+		}
+	}
+	if c.storage.Verbatim = t.Dialect == SQLite; !c.storage.Verbatim && (s.family == familyTimestamp || c.Kind == Decimal && s.digits > 0) {
+		c.storage.Places = max(s.places, 0)
+	}
+	c.columnType = t
+}
+
+// ColumnType returns what the column can store.
+func (c *Column) ColumnType() ColumnType {
+	t := c.columnType
+	t.NotNull = c.NotNull
+	return t
+}
+
+// IsInteger reports whether the column's values are integers, and not references or arrays.
+func (c *Column) IsInteger() bool { return c.Kind == Int && c.FieldKind() == connectors.FieldNumber }
 
 // Index is a unique index.
 type Index struct {
@@ -79,13 +125,10 @@ func (l *Layout) Add(c *Column) {
 	l.Columns, l.ByName[c.Name] = append(l.Columns, c), c
 }
 
-// Override applies the scope's settings as_text and no_refs, and makes the other foreign keys references.
-func (l *Layout) Override(asText, noRefs []string) {
+// Override makes the foreign keys references, except for those in the scope's setting no_refs.
+func (l *Layout) Override(noRefs []string) {
 	for _, c := range l.Columns {
-		switch {
-		case slices.Contains(asText, c.Name):
-			c.Codec, c.Labels, c.MaxLength, c.MaxBytes = Other, nil, 0, 0
-		case c.References != "" && !slices.Contains(noRefs, c.Name) && !slices.Contains(noRefs, "*"):
+		if c.References != "" && !slices.Contains(noRefs, c.Name) {
 			c.Codec, c.Labels, c.MaxLength, c.MaxBytes = reference{}, nil, 0, 0
 		}
 	}
@@ -152,6 +195,8 @@ func (l *Layout) Schema() connectors.Schema {
 			Name: c.Name, Label: c.Name, Kind: c.FieldKind(), Values: slices.Clone(c.Labels), MaxLength: c.MaxLength, MaxBytes: c.MaxBytes,
 			ReadOnly: c.ReadOnly, Required: c.NotNull && !c.HasDefault,
 		}
+		f.Column = new(c.storage)
+		f.Column.NotNull, f.Column.HasDefault = c.NotNull, c.HasDefault
 		if f.Kind == connectors.FieldRef {
 			f.Target = c.References
 		}
@@ -164,23 +209,19 @@ func (l *Layout) Schema() connectors.Schema {
 	return connectors.Schema{Fields: fields}
 }
 
-// CheckScope verifies that the columns in the scope's settings counters, as_text and no_refs exist.
-func (l *Layout) CheckScope(counters, asText, noRefs []string) error {
+// CheckScope verifies that the columns in the scope's settings counters and no_refs exist.
+func (l *Layout) CheckScope(counters, noRefs []string) error {
 	for _, name := range counters {
-		if c := l.ByName[name]; c == nil || c.Codec != Codec(Int) {
+		if c := l.ByName[name]; c == nil || !c.IsInteger() {
 			return Problem(connectors.ClassInvalid, "scope.counters", "the table has no integer column %q", name)
 		}
 	}
-	for i, name := range slices.Concat(asText, noRefs) {
+	for _, name := range noRefs {
 		field, column, _ := strings.Cut(name, ".")
 		if c := l.Child(field); l.ByName[name] != nil || c != nil && c.Layout.ByName[column] != nil {
 			continue
 		}
-		setting := "scope.as_text"
-		if i >= len(asText) {
-			setting = "scope.no_refs"
-		}
-		return Problem(connectors.ClassInvalid, setting, "the table has no column %q", name)
+		return Problem(connectors.ClassInvalid, "scope.no_refs", "the table has no column %q", name)
 	}
 	return nil
 }
@@ -239,7 +280,7 @@ func (l *Layout) Assignments(w connectors.Write, counters []string) ([]Assignmen
 		if err != nil {
 			return nil, err
 		}
-		if !slices.Contains(counters, name) || a.Column.Codec != Codec(Int) || len(delta.Add)+len(delta.Remove) > 0 {
+		if !slices.Contains(counters, name) || !a.Column.IsInteger() || len(delta.Add)+len(delta.Remove) > 0 {
 			return nil, Problem(connectors.ClassInvalid, name, "a delta needs an integer column that is listed in scope.counters")
 		}
 		a.Delta = true
@@ -249,6 +290,9 @@ func (l *Layout) Assignments(w connectors.Write, counters []string) ([]Assignmen
 }
 
 func (l *Layout) assign(name string, v value.Value) (Assignment, error) {
+	if literal.KindOf(v) == literal.Null {
+		v = value.Null()
+	}
 	c := l.ByName[name]
 	switch {
 	case c == nil:

@@ -138,18 +138,14 @@ func ListChanges(q connectors.Query, changes []Change, read func([]connectors.Ke
 // Warnings logs each warning about a column once. The zero value is ready to use.
 type Warnings struct{ logged sync.Map }
 
-// NotSynced logs why a column is not synced.
-func (w *Warnings) NotSynced(log *slog.Logger, table, column, reason string) {
-	if _, logged := w.logged.LoadOrStore([3]string{table, column, reason}, true); !logged {
-		log.Warn("a column is not synced", "table", table, "column", column, "reason", reason)
-	}
-}
-
 // Missing logs the selected fields that l lacks.
 func (w *Warnings) Missing(log *slog.Logger, l *Layout, sel connectors.Selection) {
 	for _, name := range sel.Fields {
-		if !l.Has(name) {
-			w.NotSynced(log, l.Table, name, "a bound column does not exist and is not synced")
+		if l.Has(name) {
+			continue
+		}
+		if _, logged := w.logged.LoadOrStore([2]string{l.Table, name}, true); !logged {
+			log.Warn("a column is not synced", "table", l.Table, "column", name, "reason", "a bound column does not exist and is not synced")
 		}
 	}
 }

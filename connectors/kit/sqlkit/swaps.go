@@ -249,8 +249,7 @@ func (c *Column) temporaryValue(current value.Value, try, n int) value.Value {
 	default:
 		text = shiftCharacter(text, try%2 == 0, 1+n+try/2*7)
 	}
-	v, _ := c.Decode(text)
-	return v
+	return c.Decode(text)
 }
 
 // shiftCharacter returns text with its first or last digit or ASCII letter replaced by another of the same class.

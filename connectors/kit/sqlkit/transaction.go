@@ -24,8 +24,8 @@ func (l *Layout) newStatement(w *connectors.Write, counters []string) (*Statemen
 	}
 	for _, a := range values {
 		if i := slices.Index(l.Key, a.Column); i >= 0 {
-			old, _ := a.Column.Decode([]byte(parts[i]))
-			if v, _ := a.Column.Decode(a.Text); a.Delta || !v.Equal(old) {
+			old := a.Column.Decode([]byte(parts[i]))
+			if v := a.Column.Decode(a.Text); a.Delta || !v.Equal(old) {
 				return nil, Problem(connectors.ClassInvalid, a.Column.Name, "a key column cannot be changed")
 			}
 		}

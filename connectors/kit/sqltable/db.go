@@ -51,7 +51,7 @@ type Syntax struct {
 	// They may use the table [CorrelationsTable].
 	Mark, Unmark string
 	Unchecked    Unchecked
-	// Typeless means that a column can hold a value of any type, and stores decimals as floats.
+	// Typeless means that a column can hold a value of any type.
 	Typeless bool
 }
 
@@ -76,6 +76,8 @@ type Definition struct {
 type Detail struct {
 	// Select is the expression that yields the column's text. Empty means its name.
 	Select string
+	// Param converts a text to a parameter. Nil means the conversion of its Kind.
+	Param func(text string) (any, error)
 	// Ordinal is the column's position in a row, from 0.
 	Ordinal int
 	// Charset is the character set in which a text is stored, if the database has several.

@@ -52,7 +52,7 @@ func (t *Table) loadFamily(ctx context.Context, s Session) (*Layout, error) {
 	for _, field := range slices.Sorted(maps.Keys(t.scope.Children)) {
 		child, err := t.db.loadLayout(ctx, s, Scope{
 			Table: t.scope.Children[field].Table, StableKeys: t.scope.StableKeys, Triggers: t.scope.Triggers,
-			AsText: sqlkit.ChildColumns(field, t.scope.AsText), NoRefs: sqlkit.ChildColumns(field, t.scope.NoRefs),
+			NoRefs: sqlkit.ChildColumns(field, t.scope.NoRefs),
 		})
 		if err != nil {
 			return nil, err
@@ -79,7 +79,7 @@ func (db *DB) loadLayout(ctx context.Context, s Session, scope Scope) (*Layout, 
 	if scope.Filter != "" {
 		l.filter = "(" + scope.Filter + "\n)" // the line break ends a trailing comment
 	}
-	l.Override(scope.AsText, scope.NoRefs)
+	l.Override(scope.NoRefs)
 	if err := l.SetKey(scope.Key, d.Indexes); err != nil {
 		return nil, err
 	}

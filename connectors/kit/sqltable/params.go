@@ -10,11 +10,11 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
-	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
 )
 
-// datePrefix matches the start of a date or a time, including MySQL's zero dates.
-var datePrefix = regexp.MustCompile(`^\d{4}-\d\d-\d\d`)
+// dateText matches a date or a time, including MySQL's zero dates.
+var dateText = regexp.MustCompile(`^\d{4}-\d\d-\d\d([ T][\d:.+-]+)?$`)
 
 // param converts the text of a column to a parameter. It rejects the texts that a database would
 // silently round or store with another type.
@@ -23,12 +23,15 @@ func (l *Layout) param(c *sqlkit.Column, raw []byte) (any, error) {
 		return nil, nil //nolint:nilnil // NULL
 	}
 	text, valid := string(raw), true
+	if convert := l.Details[c.Name].Param; convert != nil {
+		return convert(text)
+	}
 	switch c.Kind {
 	case sqlkit.Int, sqlkit.Bool:
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			return n, nil
 		}
-		if n, err := strconv.ParseUint(text, 10, 64); err == nil && !l.typeless {
+		if n, err := strconv.ParseUint(text, 10, 64); err == nil {
 			return n, nil
 		}
 		if b, err := strconv.ParseBool(text); err == nil && c.Kind == sqlkit.Bool {
@@ -42,15 +45,11 @@ func (l *Layout) param(c *sqlkit.Column, raw []byte) (any, error) {
 		}
 		valid = false
 	case sqlkit.Decimal:
-		v, _ := c.Kind.Parse(text)
-		valid = v.Kind() == value.KindDecimal
-		if valid && l.typeless && !strings.Contains(c.Type, "TEXT") && !fitsFloat(v) {
-			return nil, sqlkit.Problem(connectors.ClassInvalid, c.Name, "the column would round the number; give it the type DECIMAL_TEXT")
-		}
-	case sqlkit.Date, sqlkit.Timestamp:
-		valid = datePrefix.MatchString(text)
-	case sqlkit.Enum:
-		valid = c.Labels == nil || slices.Contains(c.Labels, text)
+		valid = literal.IsFinite(text)
+	case sqlkit.Date, sqlkit.Timestamp, sqlkit.TimestampTZ:
+		valid = dateText.MatchString(text)
+	case sqlkit.Enum: // another label may have just been added
+		valid = slices.Contains(c.Labels, text) || !isTakenForLabel(text, c.Labels)
 	default:
 	}
 	if !valid {
@@ -59,15 +58,18 @@ func (l *Layout) param(c *sqlkit.Column, raw []byte) (any, error) {
 	return text, nil
 }
 
-// fitsFloat reports whether a decimal is read back unchanged after it was stored as a float.
-func fitsFloat(decimal value.Value) bool {
-	f, err := strconv.ParseFloat(decimal.AsDecimal(), 64)
-	return err == nil && strconv.FormatFloat(f, 'f', -1, 64) == decimal.AsDecimal()
+// isTakenForLabel reports whether MySQL would store one of the labels for a text that is none: a number is a
+// position, and the comparison may ignore case and trailing spaces.
+func isTakenForLabel(text string, labels []string) bool {
+	if _, err := strconv.Atoi(strings.TrimSpace(text)); err == nil {
+		return true
+	}
+	return slices.ContainsFunc(labels, func(label string) bool { return strings.EqualFold(label, strings.TrimRight(text, " ")) })
 }
 
 // columnText converts what the driver returned for a column to the text that its Codec reads.
 func columnText(c *sqlkit.Column, raw []byte) []byte {
-	if c.Kind == sqlkit.Bytes && raw != nil {
+	if c.Kind == sqlkit.Bytes && raw != nil && c.ColumnType().Dialect != sqlkit.SQLite { // whose query does this
 		return hex.AppendEncode([]byte(`\x`), raw)
 	}
 	return raw

@@ -108,13 +108,8 @@ func (t *Table) selectRows(ctx context.Context, s Session, l *Layout, sel connec
 			if k := slices.Index(l.Key, c); k >= 0 {
 				key[k] = r[j]
 			}
-			if !sel.HasField(c.Name) {
-				continue
-			}
-			if v, ok := c.Decode(columnText(c, r[j])); ok {
-				fields[c.Name] = v
-			} else {
-				t.Logged.NotSynced(t.db.Env.Log, l.Table, c.Name, "a value is not valid UTF-8, or is JSON that is malformed, nested too deeply or has too large a number")
+			if sel.HasField(c.Name) {
+				fields[c.Name] = c.Decode(columnText(c, r[j]))
 			}
 		}
 		list[i] = &connectors.Record{Key: KeyOf(l.Key, key), KeySpace: l.keySpace, Revision: l.revision(r), Fields: fields}

@@ -17,7 +17,6 @@ type Scope struct {
 	Key        []string                     `yaml:"key" doc:"NOT NULL columns with a unique index that identify a row; default the primary key"`
 	Filter     string                       `yaml:"filter" setup:"file" doc:"SQL condition on the table's columns; other rows are neither read nor written"`
 	Counters   []string                     `yaml:"counters" doc:"integer columns that are changed by adding a difference, for pact fields of type counter"`
-	AsText     []string                     `yaml:"as_text" doc:"columns that are read and written in the database's text format, whatever their type"`
 	NoRefs     []string                     `yaml:"no_refs" doc:"foreign key columns that are synced as their values and not as references"`
 	Children   map[string]sqlkit.ChildScope `yaml:"children" doc:"child tables whose rows are the items of a field, by the field's name: {lines: {table: order_lines, parent: order_id}}"`
 	Triggers   string                       `yaml:"triggers" enum:"skip,run" doc:"whether the table's triggers run for the agent's writes; with skip, nothing is written while one would; default skip"`
@@ -60,7 +59,7 @@ func (t *Table) Check(ctx context.Context) error {
 	if err != nil {
 		return t.Fail("check", err)
 	}
-	problems := []error{l.CheckScope(t.scope.Counters, t.scope.AsText, t.scope.NoRefs)}
+	problems := []error{l.CheckScope(t.scope.Counters, t.scope.NoRefs)}
 	if warning := l.Details[l.Key[0].Name].KeyWarning; warning != "" && len(l.Key) == 1 && !t.scope.StableKeys {
 		problems = append(problems, sqlkit.Misconfigured("%s", warning))
 	}

@@ -1,7 +1,6 @@
-package sqlkit
+package literal
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"math/big"
 	"strconv"
@@ -15,13 +14,13 @@ import (
 // field's value.
 const maxJSONDepth = value.DepthMax - 4
 
-// parseJSON converts a JSON document. It reports false if the document is nested
-// too deeply or has a number that no value can hold exactly.
-func parseJSON(text string) (value.Value, bool) {
+// ParseJSON converts a JSON document. It reports false if the document is malformed or nested
+// too deeply, or has a number that no value can hold exactly.
+func ParseJSON(text string) (value.Value, bool) {
 	d := json.NewDecoder(strings.NewReader(text))
 	d.UseNumber()
 	var doc any
-	if d.Decode(&doc) != nil {
+	if d.Decode(&doc) != nil || strings.TrimSpace(text[d.InputOffset():]) != "" {
 		return value.Null(), false
 	}
 	return fromJSON(doc, 0)
@@ -62,9 +61,37 @@ func fromJSON(doc any, depth int) (v value.Value, ok bool) {
 	return value.Null(), true
 }
 
-// toJSON returns v in a form that encoding/json marshals. Times and dates become
-// RFC 3339 strings, and bytes become base64.
+// FormatJSON returns v as a JSON document. Times and dates become RFC 3339 strings, and bytes and the
+// literals that JSON lacks become strings as in [Format]. ok is false for a list with a malformed document.
+func FormatJSON(v value.Value) (text string, ok bool) {
+	if k, text := Split(v); k == JSON {
+		return text, true
+	}
+	b, err := json.Marshal(toJSON(v))
+	return string(b), err == nil
+}
+
+// SameJSON reports whether one of two values is a JSON literal, and the other is the same document apart
+// from white space, the order of keys and the spelling of numbers and strings.
+func SameJSON(a, b value.Value) bool {
+	if KindOf(a) != JSON && KindOf(b) != JSON {
+		return false
+	}
+	first, _ := FormatJSON(a)
+	second, _ := FormatJSON(b)
+	x, xOK := ParseJSON(first)
+	y, yOK := ParseJSON(second)
+	return xOK && yOK && x.Equal(y)
+}
+
+// toJSON returns v in a form that encoding/json marshals.
 func toJSON(v value.Value) any {
+	switch k, text := Split(v); {
+	case k == JSON, k == Number && IsFinite(text):
+		return json.RawMessage(text)
+	case k != "":
+		return text
+	}
 	switch v.Kind() {
 	case value.KindBool:
 		return v.AsBool()
@@ -75,15 +102,18 @@ func toJSON(v value.Value) any {
 	case value.KindText:
 		return v.AsText()
 	case value.KindBytes:
-		return base64.StdEncoding.EncodeToString(v.AsBytes())
+		text, _ := Format(v)
+		return text
 	case value.KindTime:
 		return v.AsTime().Format(time.RFC3339Nano)
 	case value.KindDate:
 		return v.AsTime().Format(time.DateOnly)
 	case value.KindList:
-		list := make([]any, v.Len())
-		for i := range list {
-			list[i] = toJSON(v.At(i))
+		list := make([]any, 0, v.Len())
+		for i := range v.Len() {
+			if KindOf(v.At(i)) != Bounds {
+				list = append(list, toJSON(v.At(i)))
+			}
 		}
 		return list
 	case value.KindMap:

@@ -1,0 +1,311 @@
+package mapping
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// An exact field has the values of an SQL column. They pass unchanged between equal columns. For another
+// column, they are converted so that one value has one form at all sites, which keys depend on. A system that
+// is not a database gets their plain form, or their text if its field is a text.
+
+// isExact reports whether the rule maps an exact field directly. Tables and expressions see plain values.
+func (r *Rule) isExact() bool {
+	return r.Field.Exact && r.Table == nil && r.Read == nil && len(r.Locals) == 1
+}
+
+// column returns the rule's SQL column, or nil.
+func (r *Rule) column() *connectors.Column {
+	if r.account == nil {
+		return nil
+	}
+	return r.account.Column
+}
+
+// defaultsNull reports whether a create must write null, because the column would otherwise get its default.
+func (r *Rule) defaultsNull() bool {
+	c := r.column()
+	return c != nil && c.HasDefault && !c.NotNull && !r.account.ReadOnly
+}
+
+// isLocalText reports whether the local field stores every value as a text.
+func (r *Rule) isLocalText() bool {
+	return r.localKind == connectors.FieldText || r.localKind == connectors.FieldEnum
+}
+
+// decodeExact is Decode for an exact field.
+func (r *Rule) decodeExact(v value.Value) (value.Value, *model.Problem) {
+	t, isColumn := r.Field.Type, r.column() != nil
+	if !isColumn && Canonical(v).IsNull() {
+		if t == pact.TypeText && r.Field.Required && !r.isKey { // the system cannot tell it from null
+			return value.Text(""), nil
+		}
+		return value.Null(), nil
+	}
+	if v.Kind() == value.KindText && t != pact.TypeText && (r.isLocalText() || !isColumn && t != pact.TypeJSON) {
+		var ok bool
+		if v, ok = parseExact(t, v.AsText()); !ok {
+			return value.Null(), &model.Problem{Code: CodeType, Message: fmt.Sprintf("the text is not a valid %s", t)}
+		}
+	}
+	v = r.sharedForm(v)
+	if isColumn || literal.Contains(v) {
+		return v, nil
+	}
+	if _, p := Coerce(t, v); p != nil && (t != pact.TypeNumber || v.Kind() != value.KindDecimal) {
+		return value.Null(), p
+	}
+	return v, nil
+}
+
+// specialDate matches the start of the dates and times that only a database can read.
+var specialDate = regexp.MustCompile(`^(-?infinity$|\d{4,}-\d\d-\d\d)`)
+
+// parseExact reverses literal.Format for a value of type t.
+func parseExact(t pact.FieldType, text string) (value.Value, bool) {
+	switch t {
+	case pact.TypeNumber, pact.TypeDecimal:
+		return literal.ParseNumber(text)
+	case pact.TypeBool:
+		if b, err := strconv.ParseBool(text); err == nil {
+			return value.Bool(b), true
+		}
+		return literal.ParseNumber(text)
+	case pact.TypeDate, pact.TypeDateTime:
+		at, wall, ok := literal.ParseTime(text)
+		if !ok {
+			return literal.New(literal.Date, text), specialDate.MatchString(text)
+		}
+		if wall {
+			return literal.WallTime(at, time.UTC), true
+		}
+		return literal.Time(at), true
+	default:
+		if b, ok := literal.ParseBytes(text); ok {
+			return b, true
+		}
+		if json.Valid([]byte(text)) {
+			return literal.New(literal.JSON, text), true
+		}
+		return value.Text(text), t == pact.TypeJSON
+	}
+}
+
+// sharedForm converts a local value to the form that the field's type gives it, as far as that loses nothing.
+func (r *Rule) sharedForm(v value.Value) value.Value {
+	switch r.Field.Type {
+	case pact.TypeText:
+		return r.sharedText(v)
+	case pact.TypeNumber:
+		if n, ok := asInt(literal.Plain(asNumber(v))); ok {
+			return n
+		}
+	case pact.TypeDecimal:
+		if n := asNumber(v); n.Kind() == value.KindInt {
+			v, _ = value.ParseDecimal(n.String())
+		}
+	case pact.TypeBool:
+		if n, ok := asInt(v); ok && (n.AsInt() == 0 || n.AsInt() == 1) {
+			return value.Bool(n.AsInt() == 1)
+		} else if ok {
+			return literal.New(literal.Bool, n.String())
+		}
+	case pact.TypeDate:
+		if t, wall, ok := literal.TimeOf(v); ok && wall {
+			return value.Date(t)
+		}
+		return r.dateOf(v)
+	case pact.TypeDateTime:
+		return r.sharedTime(v)
+	case pact.TypeTextList:
+		if list := literal.Plain(v); literal.KindOf(v) == literal.JSON && list.Kind() == value.KindList {
+			return list
+		}
+	}
+	return v
+}
+
+func (r *Rule) sharedText(v value.Value) value.Value {
+	switch k := literal.KindOf(v); {
+	case v.Kind() == value.KindList && r.localKind == connectors.FieldSet:
+		return value.Text(strings.Join(Texts(v), ","))
+	case v.Kind() == value.KindBytes && r.localKind == connectors.FieldBytes && utf8.Valid(v.AsBytes()):
+		return value.Text(string(v.AsBytes()))
+	case v.Kind() == value.KindText, v.Kind() == value.KindBytes, k == literal.Numeral:
+		return v
+	}
+	if text, ok := literal.Format(v); ok && utf8.ValidString(text) {
+		return value.Text(text)
+	}
+	return v
+}
+
+// sharedTime returns a time of day if the field has a zone, and otherwise a point in time.
+func (r *Rule) sharedTime(v value.Value) value.Value {
+	if v.Kind() == value.KindDate {
+		v = literal.WallTime(v.AsTime(), time.UTC)
+	}
+	switch t, _, ok := literal.TimeOf(v); {
+	case !ok:
+		return v
+	case r.WallZone == nil:
+		return literal.Time(t)
+	case literal.KindOf(v) == literal.Wall, r.column() != nil && r.column().Verbatim:
+		return literal.InZone(v, time.UTC) // the offset differs between sites
+	default:
+		return literal.WallTime(t.In(r.WallZone), time.UTC)
+	}
+}
+
+// asNumber returns a boolean as the integer that a database stores, and other values unchanged.
+func asNumber(v value.Value) value.Value {
+	if k, text := literal.Split(v); k == literal.Bool {
+		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
+			return value.Int(n)
+		}
+	}
+	switch {
+	case v.Kind() != value.KindBool:
+		return v
+	case v.AsBool():
+		return value.Int(1)
+	}
+	return value.Int(0)
+}
+
+// putExact is Put for an exact field.
+func (r *Rule) putExact(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+	if err := r.Checker.Check(v); err != nil {
+		return nil, &model.Problem{Code: CodeInvalid, Message: err.Error()}
+	}
+	out, p := r.encodeExact(v)
+	if p != nil {
+		return nil, p
+	}
+	name := r.Locals[0]
+	if local == nil && out.IsNull() && !r.defaultsNull() || r.holdsExact(local, v, out) {
+		return map[string]value.Value{}, nil
+	}
+	return map[string]value.Value{name: out}, nil
+}
+
+// holdsExact reports whether local has v, or out, which is the nearest value that the system can store.
+func (r *Rule) holdsExact(local map[string]value.Value, v, out value.Value) bool {
+	stored, ok := local[r.Locals[0]]
+	if !ok {
+		return false
+	}
+	_, stored = r.forValue(stored)
+	current, p := r.decodeExact(stored)
+	nearest, _ := r.decodeExact(out)
+	return p == nil && (current.Equal(v) || current.Equal(nearest))
+}
+
+// encodeExact returns the local form of v. It rounds numbers and times, but never shortens a text.
+func (r *Rule) encodeExact(v value.Value) (value.Value, *model.Problem) {
+	if r.WallZone != nil {
+		v = literal.InZone(v, r.WallZone)
+	}
+	c := r.column()
+	if v.IsNull() {
+		if c != nil && c.NotNull {
+			return v, &model.Problem{
+				Code: CodeInvalid, Message: fmt.Sprintf("received NULL, but column %s is NOT NULL", r.Locals[0]),
+				Suggestion: "allow NULL in the column, or give the field a value at the site that sent it",
+			}
+		}
+		return v, nil
+	}
+	v = r.localText(v)
+	if c != nil {
+		v = r.storedForm(v, c)
+	} else if v.Kind() != value.KindText || v.AsText() == "" {
+		var p *model.Problem
+		if v, p = r.plainForm(v); p != nil {
+			return v, p
+		}
+	}
+	if f := r.account; f != nil && !(limit{characters: f.MaxLength, bytes: f.MaxBytes, utf16: f.Syntax.UTF16}).allows(v.AsText()) {
+		return v, &model.Problem{
+			Code: CodeInvalid, Message: fmt.Sprintf("the received text is too long for %s, and an exact value is never shortened", f.Name),
+			Suggestion: "make the field longer, or shorten the text at the site that sent it",
+		}
+	}
+	return v, nil
+}
+
+// localText converts between a text and another kind if only one of v and the local field is a text.
+func (r *Rule) localText(v value.Value) value.Value {
+	isText := r.Field.Type == pact.TypeText
+	switch {
+	case !isText && r.isLocalText():
+		if text, ok := literal.Format(v); ok && utf8.ValidString(text) {
+			return value.Text(text)
+		}
+	case !isText || v.Kind() != value.KindText:
+	case r.localKind == connectors.FieldSet: // the text of a SET in MySQL
+		var list []value.Value
+		for _, element := range strings.FieldsFunc(v.AsText(), func(c rune) bool { return c == ',' }) {
+			list = append(list, value.Text(element))
+		}
+		return value.List(list...)
+	case r.localKind == connectors.FieldBytes:
+		return value.Bytes([]byte(v.AsText()))
+	case r.localKind == connectors.FieldJSON && r.column() != nil:
+		return literal.New(literal.JSON, v.AsText())
+	}
+	return v
+}
+
+// storedForm returns v as the column c will return it.
+func (r *Rule) storedForm(v value.Value, c *connectors.Column) value.Value {
+	t, wall, isTime := literal.TimeOf(v)
+	switch {
+	case r.localKind == connectors.FieldNumber && c.Places >= 0:
+		return literal.Round(asNumber(v), c.Places)
+	case r.localKind == connectors.FieldNumber && c.FloatBits > 0:
+		return literal.RoundToFloat(asNumber(v), c.FloatBits)
+	case r.localKind == connectors.FieldNumber:
+		return asNumber(v)
+	case isTime && r.localKind == connectors.FieldDate:
+		return value.Date(t)
+	case !isTime || r.localKind != connectors.FieldTime:
+		return v
+	case c.Verbatim && r.WallZone != nil && v.Kind() != value.KindTime:
+		return literal.InZone(v, c.Zone)
+	}
+	if c.Places >= 0 {
+		t = t.Round(time.Duration(math.Pow10(9 - c.Places)))
+	}
+	switch {
+	case c.Zone == nil:
+		return literal.Time(t)
+	case wall:
+		return literal.WallTime(t, c.Zone)
+	}
+	return literal.WallTime(t.In(c.Zone), c.Zone)
+}
+
+// plainForm returns v for a system that is not a database.
+func (r *Rule) plainForm(v value.Value) (value.Value, *model.Problem) {
+	if r.Field.Type == pact.TypeNumber && v.Kind() == value.KindDecimal { // an unsigned integer
+		return v, nil
+	}
+	v, p := Coerce(r.Field.Type, v)
+	if r.localKind == connectors.FieldSet && p == nil {
+		return connectors.SetOf(Texts(v)), nil
+	}
+	return r.localForm(v), p
+}
