@@ -59,6 +59,7 @@ const orderBinding = `fields:
   number: name
   placed_at: processed_at
   customer: customer
+  email: email
   status: status
   payment:
     field: financial_status
@@ -75,12 +76,28 @@ const orderBinding = `fields:
       unfulfilled: [unfulfilled, open, scheduled, on_hold, pending_fulfillment, in_progress, request_declined, restocked]
       partial: partially_fulfilled
       fulfilled: fulfilled
+  cash_on_delivery: cash_on_delivery
   total: total
+  discount: discount
+  shipping: shipping
+  fees: fees
+  tax: tax
+  tax_included: tax_included
+  refunded: refunded
+  shipping_method: shipping_method
   shipping_address: shipping_address
+  billing_address: billing_address
   note: note
   lines:
     field: line_items
-    items: {sku: sku, product: variant, title: title, quantity: quantity, price: price}
+    items:
+      sku: sku
+      product: variant
+      title: title
+      options: options
+      quantity: quantity
+      refunded_quantity: refunded_quantity
+      price: price
 tests:
   - name: an order is not paid until all of it is
     local: {financial_status: partially_paid, fulfillment_status: on_hold}

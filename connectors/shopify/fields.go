@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -174,22 +175,11 @@ func addressField(name, path, writePath string) schema.Field {
 	return f
 }
 
-// decimalsOf returns the decimal places of a currency in ISO 4217.
-func decimalsOf(currency string) int {
-	switch currency {
-	case "BIF", "CLP", "DJF", "GNF", "ISK", "JPY", "KMF", "KRW", "PYG", "RWF", "UGX", "VND", "VUV", "XAF", "XOF", "XPF":
-		return 0
-	case "BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND":
-		return 3
-	}
-	return 2
-}
-
 // checkDecimals rejects a MoneyInput with more decimal places than its currency has. Shopify would
 // round it, and the rounded amount would be sent back as an edit.
 func (o *object) checkDecimals(field string, money any) error {
 	currency := text(money, "currencyCode")
-	limit := decimalsOf(currency)
+	limit := sale.Decimals(currency)
 	if digits, _ := amountOf(money).FloatPrec(); digits > limit {
 		return o.invalid(field, fmt.Sprintf("an amount in %s can have at most %d decimal places in Shopify; round it in the system that it comes from", currency, limit))
 	}

@@ -30,7 +30,7 @@ func usd(amount string) value.Value {
 }
 
 func line(sku string, quantity int64, price string) values {
-	return values{"sku": text(sku), "title": text("A " + sku), "quantity": value.Int(quantity), "price": usd(price)}
+	return values{"sku": text(sku), "title": text("A " + sku), "quantity": value.Int(quantity), "refunded_quantity": value.Int(0), "price": usd(price)}
 }
 
 func must(t *testing.T, err error) {

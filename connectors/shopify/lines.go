@@ -11,11 +11,12 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-const lineFields = `nodes { id sku title quantity variant { id ` + stateField + ` } customAttributes { key value }
+const lineFields = `nodes { id sku title variantTitle quantity currentQuantity variant { id ` + stateField + ` } customAttributes { key value }
 	originalUnitPriceSet ` + moneyFields + ` } ` + pageInfo
 
 // variantProperty is the line property that holds the variant's global id. The underscore hides it
@@ -27,11 +28,46 @@ const variantProperty = "_entente_variant"
 // such as the net price of an item that was priced with tax. The connector reports this exact price.
 const priceProperty = "_entente_price"
 
+// optionsProperty is the line property that holds the options of a line in a copy as they were written.
+// Other properties show them.
+const optionsProperty = "_entente_options"
+
+// partRefunded is the part of a line with its refunded or removed units. completeOrder adds it to the node.
+const partRefunded = "refunded_quantity"
+
+// lineOptions returns what the buyer chose: the variant's title when it was ordered, and the visible properties.
+func lineOptions(line any) string {
+	var options []string
+	if title := text(line, "variantTitle"); title != "" && title != defaultTitle {
+		options = append(options, title)
+	}
+	for _, p := range list(line, "customAttributes") {
+		switch name, choice := text(p, "key"), text(p, "value"); {
+		case name == optionsProperty && at(line, "variant") == nil: // a customer can set properties too
+			return choice
+		case choice != "" && !strings.HasPrefix(name, "_"):
+			options = append(options, name+": "+choice)
+		}
+	}
+	return strings.Join(options, sale.OptionSeparator)
+}
+
+// optionProperties returns the properties of a new line with these options.
+func optionProperties(options string) (properties []any) {
+	if options == "" {
+		return nil
+	}
+	for _, option := range sale.SplitOptions(options) {
+		properties = append(properties, node{"name": option.Name, "value": option.Choice})
+	}
+	return append(properties, node{"name": optionsProperty, "value": options})
+}
+
 // roundPrice rounds the price of a line input to its currency, and returns the property with the
 // exact price, or nil if they are equal.
 func roundPrice(line node) node {
 	price, _ := at(line, "priceSet", "shopMoney").(node)
-	limit := decimalsOf(text(price, "currencyCode"))
+	limit := sale.Decimals(text(price, "currencyCode"))
 	if digits, _ := amountOf(price).FloatPrec(); digits <= limit {
 		return nil
 	}
@@ -50,7 +86,7 @@ func exactPrice(line any, stored value.Value) value.Value {
 		if !ok || text(p, "key") != priceProperty || at(line, "variant") != nil {
 			continue
 		}
-		limit := decimalsOf(currency)
+		limit := sale.Decimals(currency)
 		if amountOf(node{"amount": text(p, "value")}).FloatString(limit) == amountOf(price).FloatString(limit) {
 			return exact
 		}
@@ -77,7 +113,9 @@ func linesField(system string) schema.Field {
 	parts := schema.Table{
 		field(fieldSKU, connectors.FieldText, "", ""),
 		field(fieldTitle, connectors.FieldText, "", ""),
+		field(fieldOptions, connectors.FieldText, "", ""),
 		required(field("quantity", connectors.FieldNumber, "", "")),
+		field(partRefunded, connectors.FieldNumber, "", ""),
 		required(moneyField(fieldPrice, "originalUnitPriceSet.shopMoney", "priceSet.shopMoney")),
 		refField(fieldVariant, typeVariant, "ProductVariant", fieldVariant),
 	}
@@ -92,6 +130,7 @@ func linesField(system string) schema.Field {
 				return value.Null(), partError(err)
 			}
 			item[fieldVariant], item[fieldPrice] = schema.Text(variantOf(n)), exactPrice(n, item[fieldPrice])
+			item[fieldOptions] = schema.Text(lineOptions(n))
 			items = append(items, item)
 		}
 		return connectors.Items(items), nil
@@ -112,7 +151,12 @@ func linesField(system string) schema.Field {
 			}
 			line["title"] = cmp.Or(text(line, "title"), text(line, "sku"))
 			line["quantity"], line["requiresShipping"] = quantityOf(item["quantity"]), true
-			var properties []any
+			if n := item[partRefunded]; quantityOf(n) > quantityOf(item["quantity"]) || quantityOf(n) <= 0 && sale.Number(n).Sign() != 0 {
+				return nil, errors.New("the refunded quantity of a line item must be a whole number, and at most its quantity")
+			}
+			delete(line, partRefunded)
+			delete(line, fieldOptions)
+			properties := optionProperties(item[fieldOptions].AsText())
 			if id, _ := take(line, fieldVariant); id != nil {
 				properties = append(properties, node{"name": variantProperty, "value": id})
 			}
@@ -181,57 +225,43 @@ func (o *orders) loadLines(ctx context.Context, order node) error {
 	}
 }
 
-// sameLines reports whether two values have the same line items, in any order.
-func sameLines(a, b value.Value) bool {
-	sorted := func(v value.Value) []string {
-		lines := make([]string, v.Len())
-		for i := range lines {
-			lines[i] = string(v.At(i).Canonical())
-		}
-		slices.Sort(lines)
-		return lines
+// refundedUnits returns the refunded quantity that wanted has for each of the old lines. ok is false if
+// the lines differ in anything else. Their order does not matter, and a missing part keeps its value.
+func refundedUnits(wanted, old value.Value) (units []int64, ok bool) {
+	items, _ := connectors.ItemsOf(wanted)
+	lines, _ := connectors.ItemsOf(old)
+	if len(items) != len(lines) {
+		return nil, false
 	}
-	return slices.Equal(sorted(a), sorted(b))
+	units, matched := make([]int64, len(lines)), make([]bool, len(lines))
+	for _, ignored := range []string{"", partRefunded} {
+		items = slices.DeleteFunc(items, func(item map[string]value.Value) bool {
+			for i, l := range lines {
+				if !matched[i] && hasParts(l, item, ignored) {
+					matched[i], units[i] = true, quantityOf(l[partRefunded])
+					if n, ok := item[partRefunded]; ok {
+						units[i] = quantityOf(n)
+					}
+					return true
+				}
+			}
+			return false
+		})
+	}
+	return units, len(items) == 0
 }
 
-// setTotal sets the currency of a new order, and makes its total that of the original. Shopify
-// computes the total, so the difference to the sum of the lines becomes a shipping line or a discount.
-func (o *orders) setTotal(input node) error {
-	lines := list(input, "lineItems")
-	if len(lines) == 0 {
-		return o.invalid(fieldLines, "an order needs at least one line item")
-	}
-	currency := text(lines[0], "priceSet", "shopMoney", "currencyCode")
-	input["currency"] = currency
-	rest := new(big.Rat)
-	for _, line := range lines {
-		price := at(line, "priceSet", "shopMoney")
-		if text(price, "currencyCode") != currency {
-			return o.invalid(fieldLines, "the line items have different currencies")
+func hasParts(line, parts map[string]value.Value, ignored string) bool {
+	for name, v := range parts {
+		same := v.Equal(line[name])
+		if name == "quantity" || name == partRefunded {
+			same = quantityOf(v) == quantityOf(line[name])
 		}
-		quantity, _ := at(line, "quantity").(int64)
-		rest.Sub(rest, new(big.Rat).Mul(amountOf(price), big.NewRat(quantity, 1)))
+		if !same && name != ignored {
+			return false
+		}
 	}
-	total, ok := take(input, fieldTotal)
-	if !ok {
-		return nil
-	}
-	if text(total, "currencyCode") != currency {
-		return o.invalid(fieldTotal, "the total has another currency than the line items")
-	}
-	if err := o.checkDecimals(fieldTotal, total); err != nil {
-		return err
-	}
-	rest.Add(rest, amountOf(total))
-	digits, _ := rest.FloatPrec()
-	amount := node{"shopMoney": node{"amount": strings.TrimPrefix(rest.FloatString(digits), "-"), "currencyCode": currency}}
-	switch rest.Sign() {
-	case 1:
-		input["shippingLines"] = []any{node{"title": "Shipping and taxes", "priceSet": amount}}
-	case -1:
-		input["discountCode"] = node{"itemFixedDiscountCode": node{"code": "Discount", "amountSet": amount}}
-	}
-	return nil
+	return true
 }
 
 // amountOf returns the amount of a MoneyInput that moneyField has encoded.

@@ -2,18 +2,92 @@ package shopify
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
 	"maps"
+	"math/big"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-var orderSelections = map[string]string{
-	"processed_at": "processedAt", fieldStatus: "cancelledAt", "note": "note", fieldTags: "tags", fieldCustomer: "customer { id }",
-	fieldFinancial: "displayFinancialStatus", fieldFulfillment: "displayFulfillmentStatus", fieldTotal: "totalPriceSet " + moneyFields,
-	"shipping_address": "shippingAddress { " + addressFields + " }", fieldLines: "lineItems(first: 25) { " + lineFields + " }",
+const (
+	fieldBilling  = "billing_address"
+	fieldEmail    = "email"
+	fieldRefunded = "refunded"
+
+	// computed is the member of an order in which completeOrder puts the values of some fields.
+	computed = "computed"
+	// originKey is the metafield that holds the origin of a copy.
+	originKey = "order"
+)
+
+// orderAmounts selects what the terms, the refunded amount and the payment are derived from.
+const orderAmounts = "displayFinancialStatus taxesIncluded paymentGatewayNames shippingLine { title }" +
+	" totalPriceSet " + moneyFields + " currentTotalPriceSet " + moneyFields + " totalReceivedSet " + moneyFields +
+	" totalDiscountsSet " + moneyFields + " totalShippingPriceSet " + moneyFields + " totalTaxSet " + moneyFields + " totalRefundedSet " + moneyFields
+
+func orderSelections() map[string]string {
+	selections := map[string]string{
+		"processed_at": "processedAt", "note": "note", fieldTags: "tags", fieldCustomer: "customer { id }", fieldEmail: "email",
+		fieldFinancial: orderAmounts, fieldRefunded: orderAmounts, fieldFulfillment: "displayFulfillmentStatus",
+		"shipping_address": "shippingAddress { " + addressFields + " }", fieldBilling: "billingAddress { " + addressFields + " } phone",
+		fieldLines: "lineItems(first: 25) { " + lineFields + " }",
+	}
+	for _, f := range sale.Fields() {
+		selections[f.Name] = orderAmounts
+	}
+	return selections
+}
+
+// origin holds what the agent wrote to a copy, and Shopify has no place for or computes differently.
+type origin struct {
+	sale.Terms
+	// Email is not the order's own, from which Shopify would create a customer. That customer would sync,
+	// and a guest of another store would get an account there.
+	Email string `json:"email,omitempty"`
+	// Billing is set if the address has changed, which Shopify's API does not allow.
+	Billing *connectors.Address `json:"billing,omitempty"`
+	// Voided means that the original's pending payment was voided.
+	Voided bool `json:"voided,omitempty"`
+	// Waived is the refunded amount for which the copy had no payment to refund.
+	Waived string `json:"waived,omitempty"`
+	// Units has the refunded quantity of each line. It counts once the copy is canceled, because Shopify
+	// then reports all units as removed.
+	Units []int64 `json:"units,omitempty"`
+}
+
+// originOf returns nil for an order that was placed in this store.
+func originOf(order node) *origin {
+	var from origin
+	if json.Unmarshal([]byte(text(order, "origin", "value")), &from) != nil {
+		return nil
+	}
+	return &from
+}
+
+// computedField returns a field that completeOrder reads, and that a write takes from Write.Fields.
+func computedField(s connectors.FieldSchema) schema.Field {
+	f := schema.Field{FieldSchema: s, Path: computed + "." + s.Name}
+	f.Codec.Decode = func(raw any) (value.Value, error) {
+		v, _ := raw.(value.Value)
+		return v, nil
+	}
+	if s.Kind == connectors.FieldMoney {
+		f.Codec.Encode = func(v value.Value) (any, error) {
+			if _, _, ok := connectors.SplitMoney(v); !v.IsNull() && (!ok || sale.Number(v).Sign() < 0) {
+				return nil, errors.New("want an amount that is not negative, with its currency")
+			}
+			return "", nil
+		}
+	}
+	return f
 }
 
 // https://shopify.dev/docs/api/admin-graphql/2026-07/objects/Order
@@ -33,172 +107,132 @@ func newOrders(c *connection) *orders {
 				"unfulfilled", "open", "scheduled", "on_hold", "pending_fulfillment", "in_progress", "request_declined", "restocked",
 				"partially_fulfilled", "fulfilled",
 			}),
-			moneyField(fieldTotal, "totalPriceSet.shopMoney", fieldTotal),
+			computedField(connectors.FieldSchema{Name: fieldRefunded, Kind: connectors.FieldMoney}),
+			field(fieldEmail, connectors.FieldText, "", ""),
 			addressField("shipping_address", "shippingAddress", ""),
+			addressField(fieldBilling, "billingAddress", ""),
 			textField("note", "", "", maxNote),
 			tagsField(),
 			linesField(c.env.Name),
 		}, []string{"ORDERS_CREATE", "ORDERS_UPDATED"}},
-		typeName: "Order", root: "order", always: "name", selections: orderSelections, pageSize: 100, readBatch: 10, sortKey: "UPDATED_AT",
+		typeName: "Order", root: "order", selections: orderSelections(), pageSize: 100, readBatch: 10, sortKey: "UPDATED_AT",
+		always:      `name cancelledAt origin: metafield(namespace: "` + metafieldNamespace + `", key: "` + originKey + `") { value }`,
 		quietAdvice: "Customers get no mail. Turn off the staff notification for new orders in the store's settings.",
 		complete:    o.completeOrder, create: o.createOrder, update: o.updateOrder,
+	}
+	for _, f := range sale.Fields() {
+		o.fields = append(o.fields, computedField(f))
 	}
 	return o
 }
 
+// completeOrder loads all lines of an order, and adds or replaces the members that differ from Shopify's.
 func (o *orders) completeOrder(ctx context.Context, order node) error {
-	if canceledAt, ok := order["cancelledAt"]; ok {
-		order[fieldStatus] = "OPEN"
-		if canceledAt != nil {
-			order[fieldStatus] = "CANCELED"
-		}
+	if err := o.loadLines(ctx, order); err != nil {
+		return err
 	}
-	return o.loadLines(ctx, order)
-}
-
-// createOrder records an order that was placed elsewhere. It claims no inventory, has no
-// transactions and sends no mail.
-// https://shopify.dev/docs/api/admin-graphql/2026-07/mutations/orderCreate
-func (o *orders) createOrder(ctx context.Context, w connectors.Write, input node) (node, error) {
-	if err := o.setTotal(input); err != nil {
-		return nil, err
+	from, canceled := originOf(order), order["cancelledAt"] != nil
+	if order[fieldStatus] = "OPEN"; canceled {
+		order[fieldStatus] = "CANCELED"
 	}
-	if id, ok := input[fieldCustomer]; ok {
-		input[fieldCustomer] = node{"toAssociate": node{"id": id}}
-	}
-	if _, ok := input["financialStatus"]; !ok {
-		input["financialStatus"] = "PENDING"
-	}
-	switch state, _ := take(input, "fulfillmentStatus"); state {
-	case nil, "UNFULFILLED":
-	case "FULFILLED":
-		input["fulfillmentStatus"] = state
-	case "PARTIALLY_FULFILLED":
-		input["fulfillmentStatus"] = "PARTIAL"
-	default:
-		return nil, o.invalid(fieldFulfillment, "a new order can only be unfulfilled, partially_fulfilled or fulfilled")
-	}
-	status, _ := take(input, fieldStatus)
-	payload, err := o.mutate(ctx, mutation{request: request{"create order", `mutation CreateOrder($order: OrderCreateOrderInput!) {
-		orderCreate(order: $order, options: {inventoryBehaviour: BYPASS, sendReceipt: false, sendFulfillmentReceipt: false}) {
-			order { ...fields } ` + userErrors + ` } } ` + o.fragment(w.Select), node{"order": input}}})
-	created := o.nodeIn(payload)
-	if err != nil || status != "CANCELED" || created == nil {
-		return created, err
-	}
-	if _, err := o.mutateAll(ctx, []mutation{cancelMutation(created["id"], false)}); err != nil {
-		return nil, ambiguous(err)
-	}
-	return node{"id": created["id"]}, nil
-}
-
-// cancelMutation cancels an order without a refund.
-func cancelMutation(id any, restock bool) mutation {
-	return mutation{field: fieldStatus, request: request{"cancel order", `mutation Cancel($id: ID!, $restock: Boolean!) {
-		orderCancel(orderId: $id, reason: OTHER, restock: $restock, notifyCustomer: false) {
-			job { id done } userErrors: orderCancelUserErrors { field message } } }`, node{"id": id, "restock": restock}}}
-}
-
-func (o *orders) updateOrder(ctx context.Context, w connectors.Write, input node) ([]mutation, error) {
-	plain := node{}
-	for _, name := range []string{"note", "shippingAddress", fieldTags} {
-		if v, ok := take(input, name); ok {
-			plain[name] = v
-		}
-	}
-	var mutations []mutation
-	if len(plain) > 0 {
-		plain["id"] = globalID(o.typeName, w.Key)
-		mutations = append(mutations, mutation{byKey: true, request: request{"update order", `mutation UpdateOrder($input: OrderInput!) {
-			orderUpdate(input: $input) { order { ...fields } ` + userErrors + ` } } ` + o.fragment(w.Select), node{"input": plain}}})
-	}
-	if len(input) == 0 {
-		return mutations, nil
-	}
-	current, err := o.current(ctx, w.Key, slices.Collect(maps.Keys(w.Fields))...)
-	if err != nil {
-		return nil, err
-	}
-	read := o.decode(ctx, current)
-	if read.Err != nil {
-		return nil, connectors.NotWritten(read.Err)
-	}
-	// In alphabetical order, the status comes last. A canceled order takes no other changes.
-	for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
-		v, old := w.Fields[name], read.Record.Fields[name]
-		if name == "note" || name == "shipping_address" || name == fieldTags || v.Equal(old) || name == fieldLines && sameLines(v, old) {
+	for i, v := range list(order, "lineItems", "nodes") {
+		line, ok := v.(node)
+		if !ok || line["currentQuantity"] == nil {
 			continue
 		}
-		more, err := o.transition(ctx, read.Record, name, v)
-		if err != nil {
-			return nil, err
+		units := sale.Sub(sale.Parse(fmt.Sprint(line["quantity"])), sale.Parse(fmt.Sprint(line["currentQuantity"])))
+		if from != nil && canceled {
+			if units.SetInt64(0); i < len(from.Units) {
+				units.SetInt64(from.Units[i])
+			}
 		}
-		mutations = append(mutations, more...)
+		line[partRefunded] = json.Number(units.RatString())
 	}
-	return mutations, nil
+	if _, ok := order[fieldEmail]; ok && from != nil {
+		order[fieldEmail] = optional(from.Email)
+	}
+	if _, ok := order["billingAddress"]; ok {
+		order["billingAddress"] = billingOf(order, from)
+	}
+	if order["totalRefundedSet"] == nil {
+		return nil
+	}
+	terms, refunded := termsOf(order), shopMoney(order, "totalRefundedSet")
+	if from != nil {
+		terms, refunded = from.Terms, sale.Sum(refunded, sale.Parse(from.Waived))
+		order["displayFinancialStatus"] = from.payment(text(order, "displayFinancialStatus"), refunded, shopMoney(order, "totalPriceSet"))
+	}
+	fields := node{}
+	for name, v := range terms.Values() {
+		fields[name] = v
+	}
+	fields[fieldRefunded], _ = connectors.Money(sale.Format(refunded, terms.Currency), terms.Currency) // null without a currency
+	order[computed] = fields
+	return nil
 }
 
-// transition returns the mutations that change a field that orderUpdate does not cover.
-func (o *orders) transition(ctx context.Context, order connectors.Record, name string, v value.Value) ([]mutation, error) {
-	id := globalID(o.typeName, order.Key)
-	placedHere := order.Correlation == ""
-	one := func(query string, vars node) ([]mutation, error) {
-		return []mutation{{field: name, request: request{"update order", query, vars}}}, nil
+// billingOf returns the billing address, with the order's phone number if it has none itself.
+func billingOf(order node, from *origin) any {
+	if from != nil && from.Billing != nil {
+		a := from.Billing
+		return node{
+			"lastName": a.Name, "company": a.Company, "phone": a.Phone, "address1": a.Line1, "address2": a.Line2, "city": a.City,
+			"provinceCode": a.Region, "zip": a.PostalCode, "countryCodeV2": a.Country,
+		}
 	}
-	switch name {
-	case fieldCustomer:
-		if v.IsNull() {
-			return one(`mutation RemoveCustomer($id: ID!) { orderCustomerRemove(orderId: $id) { `+userErrors+` } }`, node{"id": id})
-		}
-		return one(`mutation SetCustomer($id: ID!, $customer: ID!) { orderCustomerSet(orderId: $id, customerId: $customer) { `+userErrors+` } }`,
-			node{"id": id, "customer": globalID("Customer", v.AsText())})
-	case fieldFinancial:
-		if v.AsText() != "paid" {
-			return nil, o.invalid(name, "an existing order can only be marked as paid; refund or void it in Shopify")
-		}
-		if placedHere && order.Fields[name].AsText() == "authorized" {
-			return nil, o.invalid(name, "marking the order as paid would charge the customer; capture the payment in Shopify")
-		}
-		return one(`mutation MarkAsPaid($id: ID!) { orderMarkAsPaid(input: {id: $id}) { `+userErrors+` } }`, node{"id": id})
-	case fieldFulfillment:
-		if v.AsText() != "fulfilled" {
-			return nil, o.invalid(name, "an existing order can only be fulfilled completely; make other changes in Shopify")
-		}
-		return o.fulfillments(ctx, id)
-	case fieldStatus:
-		if v.AsText() != "canceled" {
-			return nil, o.invalid(name, "Shopify cannot reopen a canceled order")
-		}
-		return []mutation{cancelMutation(id, placedHere)}, nil // only a sale in this store has claimed inventory
+	if from != nil || text(order, "phone") == "" || text(order, "billingAddress", "phone") != "" {
+		return order["billingAddress"]
 	}
-	return nil, o.invalid(name, "the field can be set only when the order is created")
+	address := node{}
+	stored, _ := order["billingAddress"].(node)
+	maps.Copy(address, stored)
+	address["phone"] = order["phone"]
+	return address
 }
 
-// fulfillments returns a mutation for each open fulfillment order, because they may be at different locations.
-// https://shopify.dev/docs/api/admin-graphql/2026-07/mutations/fulfillmentCreate
-func (o *orders) fulfillments(ctx context.Context, id string) ([]mutation, error) {
-	const op = "fulfill order"
-	resp, err := o.call(ctx, request{op, `query FulfillmentOrders($id: ID!) {
-		order(id: $id) { fulfillmentOrders(first: 250) { nodes { id status } } } }`, node{"id": id}})
-	if err != nil {
-		return nil, connectors.NotWritten(err)
+func shopMoney(n any, member string) *big.Rat { return amountOf(at(n, member, "shopMoney")) }
+
+// isUnpaid reports whether money is still expected in a financial status.
+func isUnpaid(status string) bool {
+	return slices.Contains([]string{"PENDING", "AUTHORIZED", "PARTIALLY_PAID"}, strings.ToUpper(status))
+}
+
+// payment returns the financial status of a copy for which Shopify shows status.
+func (from *origin) payment(status string, refunded, total *big.Rat) any {
+	switch {
+	case refunded.Sign() > 0 && refunded.Cmp(total) >= 0:
+		return "REFUNDED"
+	case refunded.Sign() > 0 && status == "PAID":
+		return "PARTIALLY_REFUNDED"
+	case from.Voided && isUnpaid(status):
+		return "VOIDED"
 	}
-	var mutations []mutation
-	for _, part := range list(resp.data, "order", "fulfillmentOrders", "nodes") {
-		switch text(part, "status") {
-		case "CLOSED", "CANCELLED":
-		case "OPEN", "IN_PROGRESS":
-			mutations = append(mutations, mutation{field: fieldFulfillment, request: request{
-				op, `mutation Fulfill($id: ID!) {
-				fulfillmentCreate(fulfillment: {lineItemsByFulfillmentOrder: [{fulfillmentOrderId: $id}], notifyCustomer: false}) { ` + userErrors + ` } }`,
-				node{"id": text(part, "id")},
-			}})
-		default:
-			return nil, o.invalid(fieldFulfillment, "a part of the order is on hold, scheduled or incomplete; release it in Shopify")
+	return optional(status)
+}
+
+// gatewayCashOnDelivery is the name of Shopify's own manual payment method.
+const gatewayCashOnDelivery = "Cash on Delivery (COD)"
+
+var cashOnDeliveryPattern = regexp.MustCompile(`(?i)cash.on.delivery|\bCOD\b`)
+
+// termsOf returns the terms of an order that was placed in this store. Shopify's total price still has the
+// units that an edit has removed, so the total is what is to be paid, or has been.
+func termsOf(order node) sale.Terms {
+	currency, total := text(order, "totalPriceSet", "shopMoney", "currencyCode"), shopMoney(order, "totalPriceSet")
+	switch received := shopMoney(order, "totalReceivedSet"); {
+	case isUnpaid(text(order, "displayFinancialStatus")):
+		if order["cancelledAt"] == nil {
+			total = shopMoney(order, "currentTotalPriceSet")
 		}
+	case received.Sign() > 0:
+		total = sale.Min(total, received)
 	}
-	if mutations == nil {
-		return nil, o.invalid(fieldFulfillment, "the order has no open fulfillment order that the app may see")
+	format := func(member string) string { return sale.Format(shopMoney(order, member), currency) }
+	return sale.Terms{
+		Currency: currency, Total: sale.Format(total, currency), Discount: format("totalDiscountsSet"), Shipping: format("totalShippingPriceSet"),
+		Fees: "0", Tax: format("totalTaxSet"), TaxIncluded: new(order["taxesIncluded"] == true), ShippingMethod: text(order, "shippingLine", "title"),
+		CashOnDelivery: new(slices.ContainsFunc(list(order, "paymentGatewayNames"), func(name any) bool {
+			return cashOnDeliveryPattern.MatchString(text(name))
+		})),
 	}
-	return mutations, nil
 }

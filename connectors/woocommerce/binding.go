@@ -67,15 +67,32 @@ const orderBinding = `fields:
   number: number
   placed_at: placed_at
   customer: customer   # empty for a guest
+  email: email
   status: state
   payment: payment
+  cash_on_delivery: cash_on_delivery
   fulfillment: fulfillment
   total: total
+  discount: discount
+  shipping: shipping
+  fees: fees
+  tax: tax
+  tax_included: tax_included
+  refunded: refunded
+  shipping_method: shipping_method
   shipping_address: shipping_address
+  billing_address: billing_address
   note: note
   lines:
     field: line_items
-    items: {sku: sku, product: variant, title: name, quantity: quantity, price: price}
+    items:
+      sku: sku
+      product: variant
+      title: name
+      options: options
+      quantity: quantity
+      refunded_quantity: refunded_quantity
+      price: price
 tests:
   - name: a cancellation is written
     local: {state: open}

@@ -92,7 +92,7 @@ func (c *connection) finishConversion(ctx context.Context, product *resource) (*
 		entries, _ := request["meta_data"].([]any)
 		for _, key := range moved {
 			if text := product.Meta.get(key); text != "" {
-				entries = append(entries, metaEntry{key, text})
+				entries = append(entries, metaEntry{Key: key, Value: text})
 			}
 		}
 		if request["meta_data"] = entries; product.ManageStock == true {

@@ -25,20 +25,23 @@ func validate(t *testing.T, h http.Handler) http.Handler {
 		return contract.Erratum{Contains: contains, Pattern: regexp.MustCompile(pattern), Evidence: evidence}
 	}
 	return contract.Wrap(t, "../fixtures/woocommerce-wtx-openapi/openapi.yml", contract.Options{
-		Prefix:      "/wp-json/wc/v3",
-		Undescribed: []string{"GET /variations", "GET /settings/products/woocommerce_weight_unit",
- "GET /data/currencies/current", "GET /webhooks", "POST /webhooks", "PUT /webhooks/{id}"},
+		Prefix: "/wp-json/wc/v3",
+		Undescribed: []string{
+			"GET /variations", "GET /data/currencies/current", "GET /webhooks", "POST /webhooks", "PUT /webhooks/{id}",
+			"GET /orders/{id}/refunds", "POST /orders/{id}/refunds", "GET /settings/products/woocommerce_weight_unit",
+		},
 		Errata: []contract.Erratum{
 			erratum("unknown query parameter", `"_fields"`, "https://developer.wordpress.org/rest-api/using-the-rest-api/global-parameters/"),
 			erratum("unknown query parameter", `"(context|dp)"`, controllers+": every response is built with the request's context and dp"),
 			erratum(`the format "date-time"`, `/date_\w+:|GET /(orders|products): request`, reference+": times have no zone in all examples"),
 			erratum("unknown query parameter", `GET /products/categories: .*"offset"`, controllers+": the lists of terms take an offset"),
 			erratum("value must be a boolean", `variations.*/manage_stock:`, controllers+`: it is "parent" for a variation that shares its product's stock`),
-			erratum("value must be an object", `meta_data/\d+/value:`, reference+"#product-meta-data-properties: a value is a string"),
+			erratum("value must be an object", `meta_data/\d+/(display_)?value:`, reference+"#product-meta-data-properties: a value is a string"),
 			erratum(`parameter "force"`, `DELETE /(orders|products)/`, reference+"#delete-a-product: the default is false"),
 			erratum("value is not one of", `GET /products: request`, controllers+": the status filter of products includes trash"),
 			erratum("not nullable", `line_items/\d+/sku:|request: /billing/email:`, controllers+": a line without a product has no SKU; the e-mail address may be null"),
 			erratum("not nullable", `/(stock_quantity|image|date_(paid|completed|on_sale_from|on_sale_to)(_gmt)?):`, reference+": the examples of products and orders"),
+			erratum("not nullable", `request: /(fee_lines/\d+/name|shipping_lines/\d+/method_id):`, controllers+": null removes the line"),
 		},
 	}, h)
 }

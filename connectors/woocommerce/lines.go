@@ -2,15 +2,14 @@ package woocommerce
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"html"
-	"maps"
 	"math/big"
-	"slices"
-	"strconv"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -23,179 +22,114 @@ const (
 	// how many a refund has returned. Saving a line takes the rest of its quantity from stock.
 	metaReduced   = "_reduced_stock"
 	metaRestocked = "_restock_refunded_items"
-	// metaSKU holds the SKU of a line that the agent wrote; see soldLines.
-	metaSKU = "_entente_sku"
+	// metaLine holds the article of a line that the agent wrote.
+	metaLine = "_entente_line"
 )
 
 func lineSchema() []connectors.FieldSchema {
 	return []connectors.FieldSchema{
 		{Name: "name", Kind: connectors.FieldText},
+		{Name: "options", Kind: connectors.FieldText},
 		{Name: "price", Kind: connectors.FieldMoney},
 		{Name: "quantity", Kind: connectors.FieldNumber},
+		{Name: "refunded_quantity", Kind: connectors.FieldNumber},
 		{Name: "sku", Kind: connectors.FieldText},
 		{Name: "variant", Kind: connectors.FieldRef, Target: typeVariant},
 	}
 }
 
-// soldLines returns the lines of an order with the SKUs under which they were sold. WooCommerce
-// reports a product's current SKU, so renaming one would look like an edit of all its orders. A line
-// without metaSKU keeps the SKU with which it was first read. That is kept in the connection's state,
-// because saving a line can change stock.
-func (o *object) soldLines(order *resource) ([]line, error) {
-	if len(order.Lines) == 0 {
-		return nil, nil
-	}
-	key, known := fmt.Sprint("woocommerce/skus/", order.ID), map[string]string{}
-	stored, err := o.env.State.Get(key)
-	if err == nil && stored != nil {
-		err = json.Unmarshal(stored, &known)
-	}
-	if err != nil {
-		return nil, o.fail(connectors.ClassUnavailable, "read", "", "cannot load the SKUs of an order: "+err.Error())
-	}
-	lines, seen := slices.Clone(order.Lines), map[string]string{}
-	for i, l := range lines {
-		id, written := fmt.Sprint(l.ID, "/", l.variant().key()), l.Meta.get(metaSKU)
-		if lines[i].SKU = cmp.Or(written, known[id], l.SKU); written == "" && lines[i].SKU != "" {
-			seen[id] = lines[i].SKU
-		}
-	}
-	if !maps.Equal(seen, known) {
-		stored, _ = json.Marshal(seen) // a map of strings
-		if err := o.env.State.Set(key, stored); err != nil {
-			return nil, o.fail(connectors.ClassUnavailable, "read", "", "cannot store the SKUs of an order: "+err.Error())
-		}
-	}
-	return lines, nil
+// article is what a line sells. WooCommerce derives it from the product as it is now, so renaming or
+// deleting a product would look like an edit of all its orders. A line therefore keeps the article
+// with which the agent wrote or first read it.
+type article struct {
+	SKU     string         `json:"sku,omitempty"`
+	Variant connectors.Key `json:"variant,omitempty"`
+	Options string         `json:"options,omitempty"`
 }
 
-func (o *object) readLines(order *resource) (value.Value, error) {
-	lines, err := o.soldLines(order)
-	if err != nil {
-		return value.Null(), err
-	}
-	items := make([]values, len(lines))
-	for i, l := range lines {
-		if items[i] = lineItem(l, order.Currency); items[i] == nil {
-			return value.Null(), o.fail(connectors.ClassMalformed, "read", "line_items", "a quantity or an amount is malformed")
-		}
-	}
-	return connectors.Items(items), nil
+// lineMemory is the article of a line without metaLine.
+type lineMemory struct {
+	article
+	// Choices is a hash of the metadata that Options was derived from.
+	Choices string `json:"choices,omitempty"`
 }
 
-// lineItem returns the parts of a line, or nil if it is malformed. The price is that of one unit
-// before discounts and taxes.
-func lineItem(l line, currency string) values {
-	quantity, err := schema.CodecOf(connectors.FieldNumber).Decode(l.Quantity)
-	subtotal, ok := value.ParseDecimal(l.Subtotal)
-	if err != nil || quantity.IsNull() || !ok {
-		return nil
+// soldLine is a line as the connector reports it.
+type soldLine struct {
+	line
+	article article
+	// price is that of one unit before discounts.
+	price, quantity, refunded *big.Rat
+}
+
+// soldLines returns the lines of an order without their refunds, and what to remember of them.
+func (o *object) soldLines(r *resource, withTax bool, known map[int64]lineMemory) ([]soldLine, map[int64]lineMemory, error) {
+	lines, seen := make([]soldLine, len(r.Lines)), map[int64]lineMemory{}
+	for i, l := range r.Lines {
+		_, isQuantity := value.ParseDecimal(l.Quantity.String())
+		if _, isAmount := value.ParseDecimal(l.Subtotal); !isQuantity || !isAmount {
+			return nil, nil, o.fail(connectors.ClassMalformed, "read", fieldLines, "a quantity or an amount is malformed")
+		}
+		sold := soldLine{line: l, quantity: sale.Parse(l.Quantity.String())}
+		if sold.price, _ = l.amounts(withTax, r.Currency); sold.quantity.Sign() != 0 {
+			sold.price = sale.Parse(sold.price.Quo(sold.price, sold.quantity).FloatString(decimals))
+		}
+		if json.Unmarshal([]byte(l.Meta.get(metaLine)), &sold.article) != nil {
+			seen[l.ID] = l.remember(known[l.ID])
+			sold.article = seen[l.ID].article
+		} else if sold.article.Variant != "" {
+			sold.article.Variant = cmp.Or(l.variant().key(), sold.article.Variant)
+		}
+		lines[i] = sold
 	}
-	unit := ratOf(subtotal)
-	if n := ratOf(quantity); n.Sign() != 0 {
-		unit.Quo(unit, n)
+	return lines, seen, nil
+}
+
+// remember returns m, brought up to date if a person has changed the line itself.
+func (l line) remember(m lineMemory) lineMemory {
+	if variant := l.variant().key(); variant != "" && variant != m.Variant {
+		m.Variant, m.SKU = variant, l.SKU
 	}
-	price, ok := connectors.Money(unit.FloatString(decimals), currency)
-	if !ok {
-		return nil
+	m.SKU = cmp.Or(m.SKU, l.SKU)
+	var options []string
+	hash := sha256.New()
+	for _, e := range l.Meta {
+		name, _ := e.DisplayKey.(string)
+		choice, _ := e.DisplayValue.(string)
+		if choice != "" && !strings.HasPrefix(e.Key, "_") {
+			options = append(options, unescape(name+": "+choice))
+			fmt.Fprintf(hash, "%q%q", e.Key, e.Value)
+		}
 	}
+	if choices := fmt.Sprintf("%.8x", hash.Sum(nil)); choices != m.Choices {
+		m.Choices, m.Options = choices, strings.Join(options, sale.OptionSeparator)
+	}
+	return m
+}
+
+// amounts returns the amount of a line before and after discounts. With tax, they are rounded as the buyer saw them.
+func (l line) amounts(withTax bool, currency string) (before, after *big.Rat) {
+	before, after = sale.Parse(l.Subtotal), sale.Parse(l.Total)
+	if !withTax {
+		return before, after
+	}
+	for _, tax := range l.Taxes {
+		before, after = sale.Sum(before, sale.Parse(tax.Subtotal)), sale.Sum(after, sale.Parse(tax.Total))
+	}
+	return sale.Round(before, currency), sale.Round(after, currency)
+}
+
+func (l soldLine) item(currency string) values {
+	number := func(n *big.Rat) value.Value {
+		if n.IsInt() && n.Num().IsInt64() {
+			return value.Int(n.Num().Int64())
+		}
+		v, _ := value.ParseDecimal(n.FloatString(decimals)) // a plugin allows fractions
+		return v
+	}
+	price, _ := connectors.Money(l.price.FloatString(decimals), currency) // deriveOrder has checked the currency
 	return values{
-		"name": schema.Text(html.UnescapeString(l.Name)), "price": price, "quantity": quantity,
-		"sku": schema.Text(l.SKU), "variant": schema.Text(string(l.variant().key())),
+		"name": schema.Text(unescape(l.Name)), "price": price, "quantity": number(l.quantity), "refunded_quantity": number(l.refunded),
+		"sku": schema.Text(l.article.SKU), "variant": schema.Text(string(l.article.Variant)), "options": schema.Text(l.article.Options),
 	}
-}
-
-// ratOf returns an integer or a decimal as a fraction, and zero for any other value.
-func ratOf(v value.Value) *big.Rat {
-	if v.Kind() == value.KindDecimal {
-		if r, ok := new(big.Rat).SetString(v.AsDecimal()); ok {
-			return r
-		}
-	}
-	return new(big.Rat).SetInt64(v.AsInt())
-}
-
-// lineChanges returns the line_items of a request that gives an order the wanted lines. Lines are
-// matched by SKU, or by name if they have none. Unchanged lines are left alone, with their discounts.
-func (o *object) lineChanges(order *resource, wanted value.Value, isCopy bool) ([]document, error) {
-	items, _ := connectors.ItemsOf(wanted) // the table has checked it
-	unmatched, err := o.soldLines(order)
-	if err != nil {
-		return nil, connectors.NotWritten(err)
-	}
-	changes := []document{}
-	for _, item := range items {
-		change, old := document{}, values{}
-		i := slices.IndexFunc(unmatched, func(l line) bool {
-			return l.SKU == item["sku"].AsText() && (l.SKU != "" || html.UnescapeString(l.Name) == item["name"].AsText())
-		})
-		if i >= 0 {
-			change["id"], old = unmatched[i].ID, lineItem(unmatched[i], order.Currency)
-			unmatched = slices.Delete(unmatched, i, i+1)
-		}
-		changed := i < 0
-		for name, v := range item {
-			if !slices.ContainsFunc(lineSchema(), func(f connectors.FieldSchema) bool { return f.Name == name }) {
-				return nil, o.invalid("line_items", "a line has no part %q", name)
-			}
-			changed = changed || !v.Equal(old[name])
-		}
-		if !changed {
-			continue
-		}
-		if err := o.encodeLine(change, item, old, order.Currency, isCopy); err != nil {
-			return nil, err
-		}
-		changes = append(changes, change)
-	}
-	for _, l := range unmatched {
-		changes = append(changes, document{"id": l.ID, "quantity": 0})
-	}
-	return changes, nil
-}
-
-// encodeLine adds item to a line of a request. A part that item lacks keeps its old value.
-func (o *object) encodeLine(change document, item, old values, orderCurrency string, isCopy bool) error {
-	part := func(name string) value.Value {
-		if v := item[name]; !v.IsNull() {
-			return v
-		}
-		return old[name]
-	}
-	quantity := ratOf(part("quantity"))
-	if !quantity.IsInt() || quantity.Sign() <= 0 || !quantity.Num().IsInt64() {
-		return o.invalid("line_items", "the quantity of a line must be a whole number above zero")
-	}
-	change["quantity"] = quantity.Num().Int64()
-	if isCopy {
-		setMeta(change, metaRestocked, strconv.FormatInt(quantity.Num().Int64(), 10))
-	}
-	if name := part("name").AsText(); name != "" {
-		change["name"] = escapeName(name)
-	}
-	if price := part("price"); !price.IsNull() && (!price.Equal(old["price"]) || !part("quantity").Equal(old["quantity"])) {
-		if _, currency, ok := connectors.SplitMoney(price); !ok || currency != orderCurrency {
-			return o.invalid("line_items", "the price of a line must be in the order's currency")
-		}
-		amount, _ := price.Get("amount")
-		if digits, _ := ratOf(amount).FloatPrec(); digits > decimals {
-			return o.invalid("line_items", "the price of a line can have at most %d decimal places; round it in the system that it comes from", decimals)
-		}
-		total := new(big.Rat).Mul(ratOf(amount), quantity).FloatString(decimals)
-		change["subtotal"], change["total"] = total, total
-	}
-	sku := part("sku").AsText()
-	if sku != "" {
-		setMeta(change, metaSKU, sku)
-	}
-	switch variant := parseKey(connectors.Key(part("variant").AsText())); {
-	case change["id"] != nil && part("variant").Equal(old["variant"]):
-	case variant.parent != 0:
-		change["product_id"], change["variation_id"] = variant.parent, variant.id
-	case variant.id != 0:
-		change["product_id"] = variant.id
-	case sku != "":
-		change["sku"] = sku
-	}
-	return nil
 }

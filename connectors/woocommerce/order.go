@@ -3,43 +3,50 @@ package woocommerce
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
-	"slices"
+	"fmt"
+	"maps"
+	"math/big"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-const statusCanceled = "cancelled" // the name in the API
-
 const (
 	// metaOrder holds an order's annotation.
 	metaOrder = "_entente_order"
-	// WooCommerce sets these flags once it has reduced the stock for an order, and has told the
-	// store's owner about it. It does neither again while the flag is set.
-	metaStockReduced = "_order_stock_reduced"
-	metaOwnerMailed  = "_new_order_email_sent"
+
+	methodCashOnDelivery = "cod"
+	fieldLines           = "line_items"
+	fieldRefunded        = "refunded"
 )
 
 func orderType() objectType {
 	field := func(name string, kind connectors.FieldKind, choices ...string) schema.Field {
 		return derivedField(connectors.FieldSchema{Name: name, Kind: kind, Values: choices})
 	}
+	fields := schema.Table{
+		textField("note", "customer_note"), addressField("shipping_address", "shipping"), addressField("billing_address", "billing"),
+		{FieldSchema: connectors.FieldSchema{Name: "status", Kind: connectors.FieldText, ReadOnly: true}},
+		field("number", connectors.FieldText), field("placed_at", connectors.FieldTime), field("email", connectors.FieldText),
+		field("state", connectors.FieldEnum, stateOpen, stateCanceled),
+		field("payment", connectors.FieldEnum, paymentPending, "authorized", paymentPaid, paymentPartlyRefunded, paymentRefunded, paymentVoided),
+		field("fulfillment", connectors.FieldEnum, unfulfilled, "partial", fulfilled),
+		field(fieldRefunded, connectors.FieldMoney),
+		derivedField(connectors.FieldSchema{Name: "customer", Kind: connectors.FieldRef, Target: typeCustomer}),
+		derivedField(connectors.FieldSchema{Name: fieldLines, Kind: connectors.FieldItems, Items: lineSchema()}),
+	}
+	for _, f := range sale.Fields() {
+		fields = append(fields, derivedField(f))
+	}
 	return objectType{
-		name: typeOrder, collection: "orders", sources: []source{{"orders", "any"}, {"orders", statusTrash}},
-		fields: schema.Table{
-			textField("note", "customer_note"), addressField("shipping_address", "shipping"),
-			{FieldSchema: connectors.FieldSchema{Name: "status", Kind: connectors.FieldText, ReadOnly: true}},
-			{FieldSchema: connectors.FieldSchema{Name: "billing_email", Kind: connectors.FieldText, ReadOnly: true}, Path: "billing.email"},
-			field("number", connectors.FieldText), field("placed_at", connectors.FieldTime), field("total", connectors.FieldMoney),
-			field("state", connectors.FieldEnum, "open", "canceled"),
-			field("payment", connectors.FieldEnum, "pending", "authorized", "paid", "partially_refunded", "refunded", "voided"),
-			field("fulfillment", connectors.FieldEnum, "unfulfilled", "partial", "fulfilled"),
-			derivedField(connectors.FieldSchema{Name: "customer", Kind: connectors.FieldRef, Target: typeCustomer}),
-			derivedField(connectors.FieldSchema{Name: "line_items", Kind: connectors.FieldItems, Items: lineSchema()}),
-		},
+		name: typeOrder, collection: "orders", sources: []source{{"orders", "any"}, {"orders", statusTrash}}, fields: fields,
 		caps: connectors.Capabilities{
 			Deletes: true, DeleteEvidence: true, Partition: typeOrder, Normalizes: []string{"note"},
 			QuietAdvice: "WooCommerce e-mails its owner about canceled orders, and its own customers about a new status. " +
@@ -50,29 +57,18 @@ func orderType() objectType {
 	}
 }
 
-// progress is the three aspects of an order that WooCommerce keeps in one status.
-type progress struct {
-	State       string `json:"state"`
-	Payment     string `json:"payment"`
-	Fulfillment string `json:"fulfillment"`
-}
-
 // annotation holds what the agent wrote to an order and WooCommerce has no place for.
 type annotation struct {
-	// Copy marks an order that another system took. Only a copy has the next five fields, because
-	// WooCommerce assigns its own number and time, and computes its own total.
+	// Copy marks an order that another system took. Only a copy has Number, PlacedAt and Terms, because
+	// WooCommerce assigns its own number and time, and computes its own amounts.
 	Copy     bool      `json:"copy,omitempty"`
 	Number   string    `json:"number,omitempty"`
 	PlacedAt time.Time `json:"placed_at,omitzero"`
-	Total    string    `json:"total,omitempty"`
-	Currency string    `json:"currency,omitempty"`
-	// Customer is set while the order is detached from its customer; see saveOrder.
-	Customer int64 `json:"customer,omitempty"`
-
-	// Progress is valid while the order has this Status and this number of Refunds.
-	Progress progress `json:"progress"`
-	Status   string   `json:"status"`
-	Refunds  int      `json:"refunds,omitempty"`
+	sale.Terms
+	// checkpoint is the result of the agent's last write.
+	checkpoint
+	// Unfinished is set between the requests that write a copy.
+	Unfinished *remainder `json:"unfinished,omitempty"`
 }
 
 func annotationOf(r *resource) annotation {
@@ -83,189 +79,122 @@ func annotationOf(r *resource) annotation {
 	return a
 }
 
-func progressOf(r *resource) progress {
-	a := annotationOf(r)
-	if a.Status == r.Status && a.Refunds == len(r.Refunds) {
-		return a.Progress
-	}
-	p := progress{"open", "pending", "unfulfilled"}
-	switch {
-	case r.Status == "refunded":
-		p.Payment = "refunded"
-	case len(r.Refunds) > 0:
-		p.Payment = "partially_refunded"
-	case slices.Contains(unpaidStatuses(), r.Status):
-	case !r.Paid.IsZero(), r.Status == "processing", r.Status == "completed":
-		p.Payment = "paid"
-	case r.Status == statusCanceled:
-		p.Payment = "voided"
-	}
-	if r.Status == statusCanceled {
-		p.State = "canceled"
-	}
-	if r.Status == "completed" || !r.Completed.IsZero() && (r.Status == "refunded" || r.Status == statusCanceled) {
-		p.Fulfillment = "fulfilled"
-	}
-	return p
+// order is an order as the connector reports it. Its annotation is complete also if it is no copy, and has
+// the current checkpoint.
+type order struct {
+	annotation
+	lines    []soldLine
+	refunded *big.Rat
 }
 
-func unpaidStatuses() []string { return []string{"pending", "on-hold", "failed"} }
-
-// status returns the closest status to p. It never changes to "pending", which would return the
-// order's items to stock and ask the customer to pay.
-func (p progress) status(current string) string {
-	paid := p.Payment == "paid" || p.Payment == "partially_refunded"
-	switch {
-	case p.State == "canceled":
-		return statusCanceled
-	case p.Payment == "refunded":
-		return "refunded"
-	case paid && p.Fulfillment == "fulfilled":
-		return "completed"
-	case paid:
-		return "processing"
-	case slices.Contains(unpaidStatuses(), current):
-		return current
-	}
-	return "on-hold"
+// orderMemory holds what earlier reads have shown of an order and WooCommerce does not keep. It is part of
+// the connection's state, because saving an order can change its stock and its amounts.
+type orderMemory struct {
+	Last checkpoint `json:"last"`
+	// Annotation is a hash of the annotation that Last started from.
+	Annotation string               `json:"annotation"`
+	Lines      map[int64]lineMemory `json:"lines,omitempty"`
 }
 
-func deriveOrder(_ context.Context, o *object, r *resource, fields values) error {
-	a, p := annotationOf(r), progressOf(r)
-	fields["state"], fields["payment"], fields["fulfillment"] = schema.Text(p.State), schema.Text(p.Payment), schema.Text(p.Fulfillment)
-	fields["customer"] = schema.Text(string(address{id: cmp.Or(r.CustomerID, a.Customer)}.key()))
-	if !a.Copy {
-		a = annotation{Number: r.Number, PlacedAt: r.Created.Time, Total: r.Total, Currency: r.Currency}
+// loadOrder interprets r. It makes a request if r has refunds.
+func (o *object) loadOrder(ctx context.Context, r *resource) (*order, error) {
+	key, memory := fmt.Sprint("woocommerce/orders/", r.ID), orderMemory{}
+	stored, err := o.env.State.Get(key)
+	if err == nil && stored != nil {
+		err = json.Unmarshal(stored, &memory)
 	}
-	fields["number"], fields["placed_at"] = schema.Text(a.Number), value.Null()
-	if !a.PlacedAt.IsZero() {
-		fields["placed_at"] = value.Time(a.PlacedAt)
+	if err != nil {
+		return nil, o.fail(connectors.ClassUnavailable, "read", "", "cannot load the state of an order: "+err.Error())
 	}
-	var err error
-	if fields["total"], err = o.money("total", a.Total, a.Currency); err != nil {
-		return err
+	ord := &order{annotation: annotationOf(r), refunded: new(big.Rat)}
+	sum := sha256.Sum256([]byte(r.Meta.get(metaOrder)))
+	if hash := hex.EncodeToString(sum[:8]); memory.Annotation != hash {
+		memory.Annotation, memory.Last = hash, ord.checkpoint
 	}
-	fields["line_items"], err = o.readLines(r)
-	return err
-}
-
-// saveOrder writes an order. An order that this store took changes stock as usual, because no other
-// system does that for it. A copy must neither change stock nor send e-mail to the customer.
-func saveOrder(ctx context.Context, o *object, current *resource, w connectors.Write, body document) (*resource, error) {
-	delete(body, derived)
-	old, a := current, annotation{Copy: true}
-	if current == nil {
-		old = &resource{Currency: currencyOf(w.Fields)}
-		if old.Currency != "" {
-			body["currency"] = old.Currency
-		}
-		setMeta(body, metaOwnerMailed, "true")
-	} else {
-		a = annotationOf(current)
-	}
-	a.Progress, a.Status, a.Refunds = progressOf(old), old.Status, len(old.Refunds)
-	a.Customer = cmp.Or(old.CustomerID, a.Customer)
-	before := a.Progress
-	if err := o.annotate(&a, w.Fields); err != nil {
+	memory.Last = memory.Last.advance(r)
+	ord.checkpoint = memory.Last
+	if ord.lines, memory.Lines, err = o.soldLines(r, r.TaxIncluded && !ord.Copy, memory.Lines); err != nil {
 		return nil, err
 	}
-	if lines, ok := w.Fields["line_items"]; ok {
-		changes, err := o.lineChanges(old, lines, a.Copy)
-		if err != nil {
-			return nil, err
-		}
-		body["line_items"] = changes
-	}
-	if current == nil || a.Progress != before {
-		a.Status = a.Progress.status(old.Status)
-	}
-	if a.Status != old.Status {
-		body["status"] = a.Status
-	}
-	customer, detach := a.Customer, a.Copy && a.Status != old.Status
-	if detach {
-		// A new status is mailed to the billing address, which WooCommerce copies from the customer
-		// whenever it saves an order. The order therefore has neither while its status changes. The
-		// schema in WC_REST_Orders_V2_Controller allows a null address, but not an empty one.
-		body["customer_id"] = 0
-		if old.CustomerID != 0 {
-			body["billing"] = document{"email": nil}
-		}
-		setMeta(body, metaStockReduced, "true")
-	} else {
-		if a.Customer = 0; customer != old.CustomerID {
-			body["customer_id"] = customer
+	if next, _ := json.Marshal(memory); string(next) != string(stored) { // it has only texts and flags
+		if err := o.env.State.Set(key, next); err != nil {
+			return nil, o.fail(connectors.ClassUnavailable, "read", "", "cannot store the state of an order: "+err.Error())
 		}
 	}
-	setMetaJSON(body, metaOrder, a)
-	saved, err := o.put(ctx, o.collection, current, body)
-	if err != nil || !detach {
-		return saved, err
+	if !ord.Copy {
+		ord.Number, ord.PlacedAt, ord.Terms = r.Number, r.Created.Time, termsOf(r, ord.lines)
 	}
+	ord.Currency = r.Currency
+	return ord, o.addRefunds(ctx, r, ord)
+}
 
-	// The fields read the same if this request fails, and the next read or write repeats it.
-	attached, err := o.attachCustomer(ctx, saved, customer)
+// termsOf returns the terms of an order that this store took. If its prices were entered with tax, so are
+// the amounts. A negative fee counts as a discount.
+func termsOf(r *resource, lines []soldLine) sale.Terms {
+	amount := func(c charge) *big.Rat {
+		if r.TaxIncluded {
+			return sale.Sum(sale.Parse(c.Total), sale.Parse(c.Tax))
+		}
+		return sale.Parse(c.Total)
+	}
+	discount, shipping, fees := new(big.Rat), new(big.Rat), new(big.Rat)
+	var methods []string
+	for _, l := range lines {
+		before, after := l.amounts(r.TaxIncluded, r.Currency)
+		discount.Add(discount, sale.Sub(before, after))
+	}
+	for _, c := range r.ShippingLines {
+		shipping, methods = sale.Sum(shipping, amount(c)), append(methods, unescape(c.Title))
+	}
+	for _, c := range r.FeeLines {
+		if fee := amount(c); fee.Sign() < 0 {
+			discount.Sub(discount, fee)
+		} else {
+			fees.Add(fees, fee)
+		}
+	}
+	if discount.Sign() < 0 { // a person has raised a line's total
+		discount, fees = new(big.Rat), sale.Sub(fees, discount)
+	}
+	format := func(amount *big.Rat) string { return sale.Format(amount, r.Currency) }
+	return sale.Terms{
+		Total: r.Total, Discount: format(discount), Shipping: format(shipping), Fees: format(fees), Tax: format(sale.Parse(r.TotalTax)),
+		TaxIncluded: new(r.TaxIncluded), CashOnDelivery: new(r.PaymentMethod == methodCashOnDelivery), ShippingMethod: strings.Join(methods, ", "),
+	}
+}
+
+func deriveOrder(ctx context.Context, o *object, r *resource, fields values) error {
+	if _, err := o.money("total", r.Total, r.Currency); err != nil {
+		return err
+	}
+	ord, err := o.loadOrder(ctx, r)
 	if err != nil {
-		o.env.Log.Warn("an order was saved without its customer; its next read attaches the customer", "order", saved.ID, "error", err)
-		return saved, nil
+		return err
 	}
-	return attached, nil
-}
-
-// detachedCustomer returns the customer that an interrupted saveOrder has not attached to r, or 0.
-func (o *object) detachedCustomer(r *resource) int64 {
-	if o.name != typeOrder || r.CustomerID != 0 || r.Status == statusTrash {
-		return 0
+	maps.Copy(fields, ord.Values())
+	p := ord.Progress
+	fields["state"], fields["payment"], fields["fulfillment"] = schema.Text(p.State), schema.Text(p.Payment), schema.Text(p.Fulfillment)
+	fields["customer"], fields["email"] = schema.Text(string(address{id: r.CustomerID}.key())), schema.Text(r.Billing.Email)
+	fields["number"], fields["placed_at"] = schema.Text(ord.Number), value.Null()
+	if !ord.PlacedAt.IsZero() {
+		fields["placed_at"] = value.Time(ord.PlacedAt)
 	}
-	return annotationOf(r).Customer
-}
-
-// attachCustomer is the last step of a change to a copy's status.
-func (o *object) attachCustomer(ctx context.Context, r *resource, customer int64) (*resource, error) {
-	body, a := document{"customer_id": customer}, annotationOf(r)
-	a.Customer = 0
-	setMeta(body, metaStockReduced, "true") // a cancellation has cleared it
-	setMetaJSON(body, metaOrder, a)
-	return o.put(ctx, o.collection, r, body)
-}
-
-// annotate applies the written fields that an annotation holds.
-func (o *object) annotate(a *annotation, fields values) error {
-	for _, name := range []string{"number", "placed_at", "total"} {
-		if _, ok := fields[name]; ok && !a.Copy {
-			return o.invalid(name, "WooCommerce sets this field for the orders that it took")
-		}
+	fields[fieldRefunded], _ = connectors.Money(ord.refunded.FloatString(decimals), r.Currency) // the currency is valid
+	items := make([]values, len(ord.lines))
+	for i, l := range ord.lines {
+		items[i] = l.item(r.Currency)
 	}
-	for name, v := range fields {
-		switch name {
-		case "number":
-			a.Number = v.AsText()
-		case "placed_at":
-			if a.PlacedAt = (time.Time{}); !v.IsNull() {
-				a.PlacedAt = v.AsTime()
-			}
-		case "total":
-			a.Total, a.Currency, _ = connectors.SplitMoney(v)
-		case "state":
-			a.Progress.State = v.AsText()
-		case "payment":
-			a.Progress.Payment = v.AsText()
-		case "fulfillment":
-			a.Progress.Fulfillment = v.AsText()
-		case "customer":
-			customer := parseKey(connectors.Key(v.AsText()))
-			if a.Customer = customer.id; !v.IsNull() && (customer.id == 0 || customer.parent != 0) {
-				return o.invalid(name, "want the id of a customer")
-			}
-		}
-	}
+	fields[fieldLines] = connectors.Items(items)
 	return nil
 }
 
-// currencyOf returns the currency of a new order, or "" for the store's.
+// currencyOf returns the currency of a new order, or "" if it has no amounts.
 func currencyOf(fields values) string {
-	_, currency, _ := connectors.SplitMoney(fields["total"])
-	items, _ := connectors.ItemsOf(fields["line_items"])
+	var currency string
+	items, _ := connectors.ItemsOf(fields[fieldLines])
+	for _, f := range sale.Fields() {
+		items = append(items, values{"price": fields[f.Name]})
+	}
 	for _, item := range items {
 		_, c, _ := connectors.SplitMoney(item["price"])
 		currency = cmp.Or(currency, c)

@@ -119,7 +119,7 @@ func (c *connection) overlapSeconds() int64 { return int64(c.opts.Overlap / time
 // It does the same for a record that Read must complete.
 func (o *object) item(ctx context.Context, r *resource) connectors.Item {
 	rec, err := o.record(ctx, r)
-	if err != nil || o.detachedCustomer(r) != 0 || o.needsRepair(r) {
+	if err != nil || o.isUnfinished(r) || o.needsRepair(r) {
 		return connectors.Item{Key: o.keyOf(r)}
 	}
 	return connectors.Item{Key: rec.Key, Revision: rec.Revision, Record: &rec}
@@ -166,10 +166,10 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, _ connectors.S
 
 // readResult converts a resource, after it has completed an interrupted write.
 func (o *object) readResult(ctx context.Context, r *resource) connectors.ReadResult {
-	if customer := o.detachedCustomer(r); customer != 0 {
+	if o.isUnfinished(r) {
 		var err error
-		if r, err = o.attachCustomer(ctx, r, customer); connectors.ClassOf(err) == connectors.ClassAmbiguous {
-			err = o.fail(connectors.ClassUnavailable, "attach the customer of an order", "", "the response was lost") // it can be repeated
+		if r, err = o.finishCopy(ctx, r, true); connectors.ClassOf(err) == connectors.ClassAmbiguous {
+			err = o.fail(connectors.ClassUnavailable, "complete the write of an order", "", "the response was lost") // it can be repeated
 		}
 		if err != nil {
 			return connectors.ReadResult{Err: err}

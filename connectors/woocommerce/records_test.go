@@ -88,7 +88,7 @@ func TestNamesArePlainText(t *testing.T) {
 	variant := s.mustWrite(s.open(typeVariant), "", values{"sku": value.Text("SALT"), "title": name, "price": dollars("2")})
 	s.wantFields(s.open(typeProduct), variant, values{"name": name})
 	s.wantFields(s.open(typeOrder), s.sell(variant, 1), values{"line_items": connectors.Items([]values{{
-		"sku": value.Text("SALT"), "variant": ref(variant), "name": name, "quantity": value.Int(1), "price": dollars("2"),
+		"sku": value.Text("SALT"), "variant": ref(variant), "name": name, "quantity": value.Int(1), "refunded_quantity": value.Int(0), "price": dollars("2"),
 	}})})
 }
 
@@ -118,6 +118,7 @@ func (s *store) mails() (recipients []string) {
 func lines(variant connectors.Key, quantity int64, more ...values) value.Value {
 	return connectors.Items(append([]values{{
 		"sku": value.Text("SKU-1"), "variant": ref(variant), "name": value.Text("Mug"), "quantity": value.Int(quantity), "price": dollars("3.33"),
+		"refunded_quantity": value.Int(0),
 	}}, more...))
 }
 
@@ -126,7 +127,7 @@ func TestCopiedOrderHasNoSideEffects(t *testing.T) {
 	variant, o := s.stocked(100), s.open(typeOrder)
 	customer := s.create("order", "customer", values{"email": value.Text("carol@example.com")})
 	s.mails()
-	custom := values{"name": value.Text("Wrapping"), "quantity": value.Int(1), "price": dollars("0.1")}
+	custom := values{"name": value.Text("Wrapping"), "quantity": value.Int(1), "refunded_quantity": value.Int(0), "price": dollars("0.1")}
 	order := s.mustWrite(o, "", values{
 		"number": value.Text("#1001"), "placed_at": value.Time(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), "total": dollars("15.49"),
 		"customer": ref(customer), "state": value.Text("open"), "payment": value.Text("authorized"), "fulfillment": value.Text("partial"),
@@ -179,15 +180,6 @@ func TestReadAttachesCustomerAfterInterruptedWrite(t *testing.T) {
 	}
 	if got := s.mails(); len(got) > 0 {
 		t.Errorf("e-mail went to %q", got)
-	}
-}
-
-func TestOrderWithUnknownSKUIsRejected(t *testing.T) {
-	s := newStore(t)
-	items := connectors.Items([]values{{"sku": value.Text("GONE"), "quantity": value.Int(1)}})
-	err := s.write(s.open(typeOrder), "", values{"line_items": items}).Err
-	if connectors.ClassOf(err) != connectors.ClassInvalid || !strings.Contains(err.Error(), "a product that the store lacks") {
-		t.Errorf("got %v, want a rejected order", err)
 	}
 }
 
@@ -255,6 +247,7 @@ func TestRenamedSKULeavesOldOrders(t *testing.T) {
 		return items
 	}
 	own, copied := s.sell(variant, 3), s.mustWrite(o, "", values{"line_items": lines(variant, 2)})
+	s.edit("order", "order", own, values{"payment": value.Text("pending")})
 	sold := linesOf(own)
 	s.edit("catalog", "variant", variant, values{"sku": value.Text("RENAMED")})
 
@@ -274,7 +267,7 @@ func TestLinePriceIsNotRounded(t *testing.T) {
 	s := newStore(t)
 	variant, o := s.stocked(100), s.open(typeOrder)
 	s.mustWrite(s.open(typeVariant), variant, values{"price": dollars("0.00000125")})
-	item := values{"name": value.Text("Call"), "quantity": value.Int(1), "price": dollars("0.000125")}
+	item := values{"name": value.Text("Call"), "quantity": value.Int(1), "refunded_quantity": value.Int(0), "price": dollars("0.000125")}
 	s.mustWrite(o, "", values{"line_items": connectors.Items([]values{item})})
 	item["price"] = dollars("0.0000004")
 	err := s.write(o, "", values{"line_items": connectors.Items([]values{item})}).Err

@@ -53,14 +53,22 @@ type resource struct {
 	// variations is nil until loadVariations has read those in Variations.
 	variations []*resource
 
-	Number     string
-	Currency   string
-	Total      string
-	CustomerID int64     `json:"customer_id"`
-	Paid       timestamp `json:"date_paid_gmt"`
-	Completed  timestamp `json:"date_completed_gmt"`
-	Lines      []line    `json:"line_items"`
-	Refunds    []struct{}
+	Number        string
+	Currency      string
+	Total         string
+	TotalTax      string `json:"total_tax"`
+	TaxIncluded   bool   `json:"prices_include_tax"`
+	PaymentMethod string `json:"payment_method"`
+	CustomerID    int64  `json:"customer_id"`
+	Billing       struct{ Email string }
+	Paid          timestamp `json:"date_paid_gmt"`
+	Completed     timestamp `json:"date_completed_gmt"`
+	Lines         []line    `json:"line_items"`
+	ShippingLines []charge  `json:"shipping_lines"`
+	FeeLines      []charge  `json:"fee_lines"`
+	Refunds       []charge
+	// Amount is that of a refund, which is a resource too.
+	Amount string
 
 	doc    document
 	readAt time.Time // on the store's clock
@@ -115,8 +123,18 @@ type line struct {
 	ProductID   int64 `json:"product_id"`
 	VariationID int64 `json:"variation_id"`
 	Quantity    json.Number
-	Subtotal    string
-	Meta        metadata `json:"meta_data"`
+	// Subtotal is before discounts and Total after them. Both are without Taxes.
+	Subtotal, Total string
+	Taxes           []struct{ Subtotal, Total string }
+	Meta            metadata `json:"meta_data"`
+}
+
+// charge is a shipping line, a fee line, or the summary of a refund, whose Total is negative.
+type charge struct {
+	ID    int64
+	Title string `json:"method_title"`
+	Total string
+	Tax   string `json:"total_tax"`
 }
 
 // variant returns the address of what was sold. It is zero if that product no longer exists.
@@ -169,6 +187,9 @@ type metadata []metaEntry
 type metaEntry struct {
 	Key   string `json:"key"`
 	Value any    `json:"value"`
+	// DisplayKey and DisplayValue are what the store shows for an entry of a line, as HTML.
+	DisplayKey   any `json:"display_key,omitempty"`
+	DisplayValue any `json:"display_value,omitempty"`
 }
 
 // get returns the text or number under a key, or "".
@@ -190,7 +211,7 @@ func (m metadata) get(key string) string {
 // setMeta adds a metadata entry to a request body.
 func setMeta(body document, key, text string) {
 	entries, _ := body["meta_data"].(metadata)
-	body["meta_data"] = append(entries, metaEntry{key, text})
+	body["meta_data"] = append(entries, metaEntry{Key: key, Value: text})
 }
 
 // setMetaJSON is like setMeta for a struct of texts and numbers.

@@ -79,6 +79,7 @@ type connection struct {
 
 	locks     catalog.Locks // see lockProduct
 	webhookMu sync.Mutex    // products, variants and stock share their webhooks
+	finishMu  sync.Mutex    // held by finishCopy
 }
 
 func open(env connectors.Env) (connectors.Connection, error) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
@@ -232,78 +231,4 @@ func (s *Shop) saveCustomer(key connectors.Key, fields values) (connectors.Key, 
 		c.consent = upper(consent)
 	}
 	return c.key(), nil
-}
-
-// saleInput returns the OrderCreateOrderInput of a sale. The store computes the total.
-func (s *Shop) saleInput(fields values) args {
-	in := inputOf(fields, map[string]string{"number": "name", "note": "note"})
-	items, _ := connectors.ItemsOf(fields["lines"])
-	var lines []any
-	for _, item := range items {
-		l := inputOf(item, map[string]string{"sku": "sku", "title": "title"})
-		l["quantity"] = cmp.Or(item["quantity"].AsDecimal(), fmt.Sprint(item["quantity"].AsInt()))
-		if v := s.findVariant(item["product"], item["sku"]); v != nil {
-			l["variantId"] = v.globalID()
-		} else {
-			l["title"] = cmp.Or(str(l, "title"), str(l, "sku"))
-		}
-		if amount, currency, ok := connectors.SplitMoney(item["price"]); ok {
-			l["priceSet"] = args{"shopMoney": args{"amount": amount, "currencyCode": currency}}
-		}
-		lines = append(lines, l)
-	}
-	in["lineItems"], in["shippingAddress"] = lines, addressInput(fields["shipping_address"])
-	if at := fields["placed_at"]; !at.IsNull() {
-		in["processedAt"] = at.AsTime().Format(time.RFC3339)
-	}
-	return in
-}
-
-func (s *Shop) saveOrder(key connectors.Key, fields values) (connectors.Key, *userError) {
-	ref, hasCustomer := fields["customer"]
-	buyer := lookup[*customer](s, globalID("Customer", ref.AsText()))
-	if buyer == nil && !ref.IsNull() {
-		return "", reject("the customer does not exist")
-	}
-	var o *order
-	var e *userError
-	if key == "" {
-		o, e = s.createOrder(s.saleInput(fields), args{"inventoryBehaviour": "DECREMENT_IGNORING_POLICY"})
-	} else {
-		o, e = s.editOrder(key, fields)
-	}
-	if e != nil {
-		return "", e
-	}
-	if hasCustomer {
-		o.customer = buyer
-	}
-	o.financial = cmp.Or(upper(fields["payment"]), o.financial)
-	o.fulfillment = cmp.Or(strings.Replace(upper(fields["fulfillment"]), "PARTIAL", "PARTIALLY_FULFILLED", 1), o.fulfillment)
-	if o.fulfillment == fulfilled {
-		s.ship(o)
-	}
-	if fields["status"].AsText() == "canceled" && o.canceled.IsZero() {
-		o.cancellation = args{"restock": true}
-		s.finishCancel(o)
-	}
-	return o.key(), nil
-}
-
-func (s *Shop) editOrder(key connectors.Key, fields values) (*order, *userError) {
-	in := inputOf(fields, map[string]string{"note": "note"})
-	in["id"] = globalID("Order", string(key))
-	if o := lookup[*order](s, str(in, "id")); o != nil {
-		fixed := []string{"number", "placed_at", "total", "lines"}
-		if !o.canceled.IsZero() {
-			fixed = append(fixed, "status")
-		}
-		if e := checkUnchanged(o.row(), fields, fixed...); e != nil {
-			return nil, e
-		}
-	}
-	if address, ok := fields["shipping_address"]; ok {
-		in["shippingAddress"] = addressInput(address)
-	}
-	return s.updateOrder(in)
 }

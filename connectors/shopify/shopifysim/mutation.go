@@ -82,6 +82,7 @@ func (s *Shop) mutationRoot() object {
 		"orderCustomerRemove": mutation("order", s.setOrderCustomer),
 		"orderMarkAsPaid":     mutation("order", s.markAsPaid),
 		"orderCancel":         mutation("job", s.startCancel),
+		"refundCreate":        idempotent(mutation("refund", s.createRefund)),
 		"fulfillmentCreate":   mutation("fulfillment", s.createFulfillment),
 
 		"tagsAdd":                   s.changeTags(true),

@@ -3,38 +3,47 @@ package shopifysim
 import (
 	"cmp"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/connectors/kit/sale"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 )
 
-const fulfilled = "FULFILLED"
+const (
+	fulfilled = "FULFILLED"
+	paid      = "PAID"
+)
 
 type order struct {
 	record
-	name, note, currency, financial, fulfillment string
+	name, note, email, currency, financial, fulfillment, shippingTitle string
 
-	processed, canceled time.Time
-	customer            *customer
-	address             args
-	tags                []string
-	lines               []*line
-	total               *big.Rat
+	processed, canceled     time.Time
+	customer                *customer
+	address, billing        args
+	attributes              []any
+	tags                    []string
+	lines                   []*line
+	discount, shipping, tax *big.Rat
+	taxesIncluded           bool
+	transactions            []*transaction
 	// cancellation holds the arguments of an orderCancel whose job has not run yet.
 	cancellation args
 }
 
 type line struct {
 	record
-	sku, title string
-	quantity   int64
-	price      object
-	variant    *variant
+	sku, title, variantTitle string
+	quantity, refunded       int64
+	price                    *big.Rat
+	order                    *order
+	variant                  *variant
 	// mentioned is a variant whose id is the value of a property. Only a person makes that connection.
 	mentioned *variant
-	// claimed is the level from which the line has taken its quantity, until it is shipped or restocked.
+	// claimed is the level from which the line has taken the units that are due, until it is shipped or restocked.
 	claimed *level
 	// bypassed means that the line has yet to take its quantity.
 	bypassed   bool
@@ -46,11 +55,16 @@ func moneyBag(amount *big.Rat, currency string) object {
 	return object{"shopMoney": object{"amount": amount.FloatString(max(1, digits)), "currencyCode": currency}}
 }
 
+func (l *line) due() int64 { return l.quantity - l.refunded }
+
 func (l *line) render(s *Shop) object {
 	o := l.object(object{
-		"sku": nullable(l.sku), "title": l.title, "quantity": l.quantity, "originalUnitPriceSet": l.price, "variant": nil,
-		"customAttributes": l.properties,
+		"sku": nullable(l.sku), "title": l.title, "quantity": l.quantity, "currentQuantity": l.due(), "variant": nil,
+		"variantTitle": nullable(l.variantTitle), "originalUnitPriceSet": moneyBag(l.price, l.order.currency), "customAttributes": l.properties,
 	})
+	if !l.order.canceled.IsZero() {
+		o["currentQuantity"] = 0
+	}
 	if l.variant != nil {
 		o["variant"] = s.byID[l.variant.globalID()] // it may have been deleted
 	}
@@ -64,11 +78,13 @@ func (o *order) render(s *Shop) object {
 	}
 	out := o.object(object{
 		"name": o.name, "note": nullable(o.note), "tags": o.tags, "processedAt": timestamp(o.processed), "cancelledAt": timestamp(o.canceled),
-		"displayFinancialStatus": o.financial, "displayFulfillmentStatus": o.fulfillment, "totalPriceSet": moneyBag(o.total, o.currency),
+		"displayFinancialStatus": o.financial, "displayFulfillmentStatus": o.fulfillment, "email": nullable(o.email), "phone": nil,
+		"billingAddress": renderAddress(globalID("MailingAddress", string(o.key())), o.billing), "customAttributes": append([]any{}, o.attributes...),
 		"shippingAddress": renderAddress(globalID("MailingAddress", string(o.key())), o.address), "customer": nil,
 		"lineItems":         resolver(func(a args) any { return search(s, o.lines, a) }),
 		"fulfillmentOrders": object{"nodes": []any{object{"id": globalID("FulfillmentOrder", string(o.key())), "status": status}}},
 	})
+	o.renderAmounts(out)
 	if o.customer != nil {
 		out["customer"] = o.customer
 	}
@@ -83,7 +99,7 @@ func amountIn(bag args, currency string) *big.Rat {
 	return parseAmount(str(child(bag, "shopMoney"), "amount"))
 }
 
-// addLines validates the lines of a new order and computes its total.
+// addLines validates the lines of a new order and adds them.
 func (s *Shop) addLines(o *order, in args) *userError {
 	for i, input := range children(in, "lineItems") {
 		l := &line{sku: str(input, "sku"), title: str(input, "title"), quantity: integer(input, "quantity"), properties: []any{}}
@@ -94,6 +110,9 @@ func (s *Shop) addLines(o *order, in args) *userError {
 		price := amountIn(child(input, "priceSet"), o.currency)
 		if l.variant = lookup[*variant](s, str(input, "variantId")); l.variant != nil {
 			l.sku, l.title = cmp.Or(l.sku, l.variant.item.sku), cmp.Or(l.title, l.variant.product.title)
+			if title := l.variant.title(); title != defaultTitle {
+				l.variantTitle = title
+			}
 			if input["priceSet"] == nil {
 				price = parseAmount(l.variant.price)
 			}
@@ -101,26 +120,11 @@ func (s *Shop) addLines(o *order, in args) *userError {
 		if price == nil || l.title == "" || l.quantity <= 0 || l.variant == nil && input["variantId"] != nil {
 			return reject("Line item is invalid", "order", "lineItems", strconv.Itoa(i)).withCode("INVALID")
 		}
-		l.typeName, l.id, l.price = "LineItem", s.newID(), moneyBag(price, o.currency)
+		l.typeName, l.id, l.price, l.order = "LineItem", s.newID(), price, o
 		o.lines = append(o.lines, l)
-		o.total.Add(o.total, price.Mul(price, big.NewRat(l.quantity, 1)))
 	}
 	if len(o.lines) == 0 {
 		return reject("Line items must have at least one line item", "order", "lineItems").withCode("INVALID")
-	}
-	if code := child(child(in, "discountCode"), "itemFixedDiscountCode"); code != nil {
-		discount := amountIn(child(code, "amountSet"), o.currency)
-		if discount == nil || discount.Cmp(o.total) > 0 {
-			return reject("Discount is invalid", "order", "discountCode").withCode("INVALID")
-		}
-		o.total.Sub(o.total, discount)
-	}
-	for _, shipping := range children(in, "shippingLines") {
-		price := amountIn(child(shipping, "priceSet"), o.currency)
-		if price == nil {
-			return reject("Shipping line is invalid", "order", "shippingLines").withCode("INVALID")
-		}
-		o.total.Add(o.total, price)
 	}
 	return nil
 }
@@ -132,8 +136,9 @@ func (s *Shop) createOrder(in, options args) (*order, *userError) {
 		name: cmp.Or(str(in, "name"), "#"+strconv.Itoa(firstNumber+len(s.orders))), note: str(in, "note"), tags: []string{},
 		currency: cmp.Or(str(in, "currency"), Currency), financial: cmp.Or(str(in, "financialStatus"), "PENDING"),
 		fulfillment: strings.Replace(cmp.Or(str(in, "fulfillmentStatus"), "UNFULFILLED"), "PARTIAL", "PARTIALLY_FULFILLED", 1),
-		processed:   s.now(), address: child(in, "shippingAddress"), total: new(big.Rat),
+		processed:   s.now(), address: child(in, "shippingAddress"), billing: child(in, "billingAddress"), email: str(in, "email"),
 	}
+	o.attributes, _ = in["customAttributes"].([]any)
 	setTags(&o.tags, in)
 	if at, err := time.Parse(time.RFC3339, str(in, "processedAt")); err == nil {
 		o.processed = at
@@ -143,7 +148,10 @@ func (s *Shop) createOrder(in, options args) (*order, *userError) {
 			return nil, reject("Customer not found", "order", "customer").withCode("INVALID")
 		}
 	}
-	if e := cmp.Or(checkLengths(in, maxNote, "note"), s.addLines(o, in), s.checkMetafields("Order", nil, in)); e != nil {
+	if e := cmp.Or(checkLengths(in, maxNote, "note"), s.addLines(o, in), s.addAmounts(o, in), s.checkMetafields("Order", nil, in)); e != nil {
+		return nil, e
+	}
+	if e := s.assignCustomer(o); e != nil {
 		return nil, e
 	}
 	s.add(o, "Order")
@@ -162,6 +170,19 @@ func (s *Shop) createOrder(in, options args) (*order, *userError) {
 	return o, nil
 }
 
+// assignCustomer gives an order with an e-mail address the customer who has it, as recordings show. It
+// creates that customer if necessary.
+func (s *Shop) assignCustomer(o *order) (e *userError) {
+	if o.customer != nil {
+		o.email = cmp.Or(o.email, o.customer.email)
+	} else if i := slices.IndexFunc(s.customers, func(c *customer) bool { return c.email == o.email }); o.email != "" && i >= 0 {
+		o.customer = s.customers[i]
+	} else if o.email != "" {
+		o.customer, e = s.createCustomer(args{"email": o.email})
+	}
+	return e
+}
+
 func (s *Shop) mailIf(option any) {
 	if option == true {
 		s.Mails++
@@ -172,8 +193,8 @@ func (s *Shop) mailIf(option any) {
 func (s *Shop) claim(l *line) {
 	if l.variant != nil && l.variant.item.tracked {
 		l.claimed = s.stock(l.variant.item, s.locations[0])
-		l.claimed.committed += l.quantity
-		s.adjust(l.claimed, -l.quantity)
+		l.claimed.committed += l.due()
+		s.adjust(l.claimed, -l.due())
 	}
 }
 
@@ -196,8 +217,8 @@ func (s *Shop) release(o *order, restock bool) {
 		if l.claimed == nil {
 			continue
 		}
-		if l.claimed.committed -= l.quantity; restock {
-			s.adjust(l.claimed, l.quantity)
+		if l.claimed.committed -= l.due(); restock {
+			s.adjust(l.claimed, l.due())
 		}
 		l.claimed = nil
 	}
@@ -217,6 +238,11 @@ func (s *Shop) updateOrder(in args) (*order, *userError) {
 		return nil, e
 	}
 	set(&o.note, in, "note")
+	set(&o.email, in, "email")
+	if attributes, ok := in["customAttributes"].([]any); ok {
+		o.attributes = attributes
+	}
+	s.storeMetafields(o, in)
 	setTags(&o.tags, in)
 	if _, ok := in["shippingAddress"]; ok {
 		o.address = child(in, "shippingAddress")
@@ -246,7 +272,8 @@ func (s *Shop) markAsPaid(a args) (*order, *userError) {
 	if o.financial != "PENDING" && o.financial != "AUTHORIZED" && o.financial != "PARTIALLY_PAID" || !o.canceled.IsZero() {
 		return nil, reject("Order cannot be marked as paid.", "id")
 	}
-	o.financial = "PAID"
+	s.addTransaction(o, "SALE", "SUCCESS", "manual", sale.Sub(o.currentTotal(), o.sum("SALE")))
+	o.financial = paid
 	s.orderChanged(o)
 	return o, nil
 }

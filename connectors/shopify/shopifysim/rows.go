@@ -1,7 +1,6 @@
 package shopifysim
 
 import (
-	"cmp"
 	"encoding/json"
 	"strings"
 
@@ -36,7 +35,7 @@ func (s *Shop) Types() []simkit.RecordType {
 		of(typeStock, "sku location variant available"),
 		of(typeCustomer, "email first_name last_name phone"),
 		of(typeOrdered, "sku"),
-		of(typeOrder, "number placed_at customer status payment fulfillment total shipping_address note lines"),
+		of(typeOrder, orderFields),
 		of(typeContact, "email first_name last_name phone address consent tags"),
 	}
 }
@@ -146,35 +145,4 @@ func addressValue(in args) value.Value {
 		Line1: str(in, "address1"), Line2: str(in, "address2"), City: str(in, "city"),
 		Region: str(in, "provinceCode"), PostalCode: str(in, "zip"), Country: str(in, "countryCode"),
 	}.Value()
-}
-
-func moneyValue(bag object) value.Value {
-	money, _ := bag["shopMoney"].(object)
-	v, _ := connectors.Money(str(money, "amount"), str(money, "currencyCode")) // moneyBag has made it
-	return v
-}
-
-var pactStates = strings.NewReplacer("PARTIALLY_FULFILLED", "PARTIAL", "PARTIALLY_PAID", "PENDING", "EXPIRED", "VOIDED", "RESTOCKED", "UNFULFILLED")
-
-func (o *order) row() values {
-	lines := make([]values, len(o.lines))
-	for i, l := range o.lines {
-		lines[i] = values{"sku": schema.Text(l.sku), "title": value.Text(l.title), "quantity": value.Int(l.quantity), "price": moneyValue(l.price)}
-		if v := cmp.Or(l.variant, l.mentioned); v != nil {
-			lines[i]["product"] = v.ref()
-		}
-	}
-	row := values{
-		"number": value.Text(o.name), "placed_at": value.Time(o.processed), "status": value.Text("open"),
-		"payment": lower(pactStates.Replace(o.financial)), "fulfillment": lower(pactStates.Replace(o.fulfillment)),
-		"total": moneyValue(moneyBag(o.total, o.currency)), "shipping_address": addressValue(o.address), "note": schema.Text(o.note),
-		"lines": connectors.Items(lines),
-	}
-	if !o.canceled.IsZero() {
-		row["status"] = value.Text("canceled")
-	}
-	if o.customer != nil {
-		row["customer"] = o.customer.ref()
-	}
-	return row
 }

@@ -10,7 +10,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
@@ -28,9 +27,7 @@ func (s *Store) Types() []simkit.RecordType {
 		{Pact: "contact", Record: "contact", Fields: []string{"email", "first_name", "last_name", "phone", "address"}},
 		{Pact: "order", Record: "customer", Fields: []string{"email", "first_name", "last_name", "phone"}},
 		{Pact: "order", Record: "product", Fields: []string{"sku"}},
-		{Pact: "order", Record: "order", Fields: []string{
-			"number", "placed_at", "customer", "status", "payment", "fulfillment", "total", "shipping_address", "note", "lines",
-		}},
+		{Pact: "order", Record: "order", Fields: orderFields()},
 	}
 }
 
@@ -302,123 +299,4 @@ func (s *Store) editCustomer(e *entity, fields values) (*entity, error) {
 	}
 	body["billing"] = billing
 	return s.submit(cmp.Or(e, newEntity(customers, 0)), body)
-}
-
-// orderRow shows the store's own status, lines and customer. Only the number, time and total of a
-// synced order come from its custom field.
-func (s *Store) orderRow(e *entity) values {
-	status, currency, shipping := e.text("status"), e.text("currency"), e.object("shipping")
-	a := postalAddress(shipping)
-	a.Name = strings.TrimSpace(text(shipping["first_name"]) + " " + text(shipping["last_name"]))
-	a.Company, a.Phone = text(shipping["company"]), text(shipping["phone"])
-	var lines []values
-	for _, l := range e.lines {
-		item := values{
-			"title": textValue(html.UnescapeString(l.name)), "quantity": value.Int(l.quantity),
-			"price": money(times(l.subtotal, 1, l.quantity).FloatString(6), currency),
-		}
-		if variant := s.variant(l); variant != nil {
-			item["sku"], item["product"] = textValue(variant.text("sku")), textValue(variant.key())
-		}
-		lines = append(lines, item)
-	}
-	row := values{
-		"number": textValue(e.id), "placed_at": value.Time(e.created), "total": money(e.total().FloatString(2), currency),
-		"customer": value.Null(), "shipping_address": a.Value(), "note": textValue(e.text("customer_note")), "lines": connectors.Items(lines),
-		"status": value.Text("open"), "payment": value.Text("pending"), "fulfillment": value.Text("unfulfilled"),
-	}
-	if e.customer != 0 {
-		row["customer"] = textValue(e.customer)
-	}
-	if status == statusCanceled {
-		row["status"], row["payment"] = value.Text("canceled"), value.Text("voided")
-	}
-	switch {
-	case status == "refunded":
-		row["payment"] = value.Text("refunded")
-	case len(e.refunds) > 0:
-		row["payment"] = value.Text("partially_refunded")
-	case !e.paid.IsZero():
-		row["payment"] = value.Text("paid")
-	}
-	if !e.completed.IsZero() && status != "processing" {
-		row["fulfillment"] = value.Text("fulfilled")
-	}
-	var origin struct {
-		Copy                    bool
-		Number, Total, Currency string
-		PlacedAt                time.Time `json:"placed_at"`
-	}
-	if json.Unmarshal([]byte(e.meta.get(metaOrder)), &origin) == nil && origin.Copy {
-		row["number"], row["total"], row["placed_at"] = textValue(origin.Number), money(origin.Total, origin.Currency), value.Null()
-		if !origin.PlacedAt.IsZero() {
-			row["placed_at"] = value.Time(origin.PlacedAt)
-		}
-	}
-	return row
-}
-
-func (s *Store) editOrder(e *entity, fields values) (*entity, error) {
-	e = cmp.Or(e, newEntity(orders, 0))
-	body := form(fields, map[string]string{"note": "customer_note", "customer": "customer_id"})
-	if v, ok := fields["shipping_address"]; ok {
-		a, _ := connectors.AddressOf(v)
-		shipping := postalForm(a)
-		shipping["first_name"], shipping["last_name"], _ = strings.Cut(a.Name, " ")
-		shipping["company"], shipping["phone"], body["shipping"] = a.Company, a.Phone, shipping
-	}
-	if v, ok := fields["lines"]; ok {
-		body["line_items"] = s.lineForms(e, v)
-	}
-	row := s.orderRow(e)
-	if e.id == 0 {
-		row["payment"] = value.Text("paid")
-	}
-	maps.Copy(row, fields)
-	switch payment := row["payment"].AsText(); {
-	case e.id != 0 && fields["status"].IsNull() && fields["payment"].IsNull() && fields["fulfillment"].IsNull():
-	case row["status"].AsText() == "canceled":
-		body["status"] = statusCanceled
-	case payment == "refunded":
-		body["status"] = "refunded"
-	case row["fulfillment"].AsText() == "fulfilled":
-		body["status"] = "completed"
-	case payment == "paid" || payment == "partially_refunded":
-		body["status"] = "processing"
-	default:
-		body["status"] = "on-hold"
-	}
-	// The edit screen saves every line, whether it changed or not.
-	for _, l := range e.lines {
-		s.adjustStock(e, l)
-	}
-	return s.submit(e, body)
-}
-
-// lineForms replaces all lines of an order.
-func (s *Store) lineForms(e *entity, lines value.Value) (forms []any) {
-	items, _ := connectors.ItemsOf(lines)
-	removed := slices.Clone(e.lines)
-	for _, item := range items {
-		quantity := max(1, item["quantity"].AsInt())
-		doc := form(item, map[string]string{"sku": "sku", "title": "name"})
-		doc["quantity"] = quantity
-		variant := cmp.Or(s.lookup(connectors.Key(item["product"].AsText())), s.holder(nil, doc, "sku"))
-		if variant != nil {
-			doc["sku"], doc["product_id"] = nil, variant.id
-		}
-		if i := slices.IndexFunc(removed, func(l *line) bool { return s.variant(l) == variant }); i >= 0 {
-			doc["id"] = removed[i].id
-			removed = slices.Delete(removed, i, i+1)
-		}
-		if price, _, ok := connectors.SplitMoney(item["price"]); ok {
-			total := times(amount(price), quantity, 1).FloatString(6)
-			doc["subtotal"], doc["total"] = total, total
-		}
-		forms = append(forms, doc)
-	}
-	for _, l := range removed {
-		forms = append(forms, document{"id": l.id, "quantity": 0})
-	}
-	return forms
 }

@@ -3,15 +3,23 @@ package woocommercesim
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
+	"html"
+	"maps"
 	"math/big"
 	"slices"
+	"strings"
+	"time"
 
-	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/connectors/kit/sale"
 )
 
-const statusCanceled = "cancelled" // the name in the API
+// Statuses of an order, with the names of the API.
+const (
+	statusProcessing = "processing"
+	statusCompleted  = "completed"
+	statusRefunded   = "refunded"
+	statusCanceled   = "cancelled"
+)
 
 const (
 	metaReduced   = "_reduced_stock"
@@ -19,21 +27,14 @@ const (
 )
 
 type line struct {
-	id, product, variation, quantity int64
-	name                             string
-	subtotal, total                  *big.Rat
-	meta                             metadata
+	id, product, variation, quantity       int64
+	name                                   string
+	subtotal, total, subtotalTax, totalTax *big.Rat
+	meta                                   metadata
 }
 
 // amount returns zero if v is not a decimal number.
-func amount(v any) *big.Rat {
-	if decimal, ok := value.ParseDecimal(text(v)); ok {
-		if r, ok := new(big.Rat).SetString(decimal.AsDecimal()); ok {
-			return r
-		}
-	}
-	return new(big.Rat)
-}
+func amount(v any) *big.Rat { return sale.Parse(text(v)) }
 
 func times(r *big.Rat, numerator, denominator int64) *big.Rat {
 	return new(big.Rat).Mul(r, big.NewRat(numerator, max(denominator, 1)))
@@ -65,19 +66,41 @@ func (s *Store) validateOrder(e *entity, body document) *apiError {
 		switch id := number(item["id"]); {
 		case id != 0 && e.line(id) == nil:
 			return reject("woocommerce_rest_invalid_item_id", "The order has no item with this ID.")
-		case id != 0 || s.named(item) != nil:
-		case text(item["sku"]) != "" || number(item["product_id"]) != 0 || number(item["variation_id"]) != 0:
-			return reject("woocommerce_rest_invalid_product_id", "Invalid product ID.")
-		case text(item["name"]) == "" || item["total"] == nil: // not a custom line either
+		case id == 0 && text(item["sku"]) == "" && number(item["product_id"]) == 0 && number(item["variation_id"]) == 0: // they need not exist
 			return reject("woocommerce_rest_required_product_reference", "Product ID or SKU is required.")
+		}
+	}
+	for _, item := range documents(body["coupon_lines"]) {
+		if s.coupons[text(item["code"])] == nil {
+			return reject("woocommerce_rest_invalid_coupon", "The coupon does not exist.")
 		}
 	}
 	return nil
 }
 
 func takesStock(status string) bool {
-	return status == "processing" || status == "on-hold" || status == "completed"
+	return status == statusProcessing || status == "on-hold" || status == statusCompleted
 }
+
+// setProperty sets the property of an order that a metadata key stands for, and reports whether there is one.
+func (e *entity) setProperty(key string, v any) bool {
+	member, part, _ := strings.Cut(strings.TrimPrefix(key, "_"), "_")
+	switch _, isPart := e.object(member)[part]; {
+	case key == "_order_stock_reduced":
+		e.stockReduced = v == "true"
+	case key == "_new_order_email_sent":
+		e.ownerMailed = v == "true"
+	case key == "_date_paid":
+		e.paid = time.Unix(number(v), 0).UTC()
+	case isPart && key[0] == '_':
+		e.object(member)[part] = text(v)
+	default:
+		return false
+	}
+	return true
+}
+
+func (e *entity) isCashOnDelivery() bool { return e.text("payment_method") == "cod" }
 
 func (s *Store) saveOrder(e *entity, body document) {
 	if body["customer_id"] != nil {
@@ -86,8 +109,18 @@ func (s *Store) saveOrder(e *entity, body document) {
 	if billing := e.object("billing"); billing["email"] == "" && e.customer != 0 {
 		billing["email"] = s.byID[e.customer].text("email")
 	}
+	if e.id == 0 {
+		e.members["prices_include_tax"] = s.settings["woocommerce_prices_include_tax"] == "yes"
+	}
 	for _, item := range documents(body["line_items"]) {
 		s.saveLine(e, item)
+	}
+	e.shipping, e.fees = s.saveCharges(e.shipping, body["shipping_lines"]), s.saveCharges(e.fees, body["fee_lines"])
+	for _, item := range documents(body["coupon_lines"]) {
+		e.discount(sale.Scale(e.subtotal(), s.coupons[text(item["code"])], big.NewRat(100, 1)))
+	}
+	if e.id == 0 || slices.ContainsFunc(strings.Fields("billing shipping line_items shipping_lines fee_lines coupon_lines"), func(member string) bool { return body[member] != nil }) {
+		s.calculate(e)
 	}
 	if status := text(body["status"]); status != "" && status != e.text("status") {
 		s.changeStatus(e, status)
@@ -103,7 +136,7 @@ func (s *Store) saveLine(e *entity, item document) {
 	}
 	isNew := l == nil
 	if isNew {
-		l = &line{id: s.newID(), subtotal: new(big.Rat), total: new(big.Rat)}
+		l = &line{id: s.newID(), subtotal: new(big.Rat), total: new(big.Rat), subtotalTax: new(big.Rat), totalTax: new(big.Rat)}
 		e.lines = append(e.lines, l)
 	}
 	l.quantity = cmp.Or(number(item["quantity"]), l.quantity, 1)
@@ -112,8 +145,13 @@ func (s *Store) saveLine(e *entity, item document) {
 		if variant.kind == variations {
 			l.product, l.variation, l.name = variant.parent, variant.id, s.byID[variant.parent].text("name")+" - "+variant.title(", ")
 		}
+		if variant.kind == variations {
+			for _, a := range documents(variant.members["attributes"]) {
+				s.setMeta(&l.meta, attributeKey(a), a["option"])
+			}
+		}
 		if isNew {
-			l.subtotal = times(amount(variant.members["regular_price"]), l.quantity, 1)
+			l.subtotal = times(s.netPrice(variant), l.quantity, 1)
 			l.total = l.subtotal
 		}
 	}
@@ -155,11 +193,14 @@ func (s *Store) setTaken(l *line, n int64) bool {
 
 func (s *Store) changeStatus(e *entity, status string) {
 	e.members["status"] = status
-	if status == "processing" || status == "completed" {
+	if status == statusProcessing && !e.isCashOnDelivery() || status == statusCompleted {
 		e.paid = cmp.Or(e.paid, s.now())
 	}
-	if status == "completed" {
+	if status == statusCompleted {
 		e.completed = s.now()
+	}
+	if rest := sale.Sub(e.total(), e.refunded()); status == statusRefunded && rest.Sign() > 0 {
+		e.refunds = append(e.refunds, &refund{id: s.newID(), amount: rest})
 	}
 	switch {
 	case takesStock(status) && !e.stockReduced:
@@ -178,46 +219,69 @@ func (s *Store) changeStatus(e *entity, status string) {
 	if takesStock(status) && !e.ownerMailed || status == statusCanceled && e.id != 0 {
 		s.Mails, e.ownerMailed = append(s.Mails, "owner"), true
 	}
-	if to := text(e.object("billing")["email"]); to != "" && status != "pending" {
+	if status != "pending" {
+		s.mailCustomer(e)
+	}
+}
+
+func (s *Store) mailCustomer(e *entity) {
+	if to := text(e.object("billing")["email"]); to != "" {
 		s.Mails = append(s.Mails, to)
 	}
 }
 
-// Refund refunds some units of an order's first line and returns them to stock.
-func (s *Store) Refund(order connectors.Key, units int64) error {
-	e := s.lookup(order)
-	if e == nil || len(e.lines) == 0 || units > number(e.lines[0].meta.get(metaReduced)) {
-		return errors.New("the order does not exist, or its first line has taken fewer units from stock")
+// attributeKey returns the metadata key under which a line has the option of an attribute.
+func attributeKey(attribute document) string {
+	key := notInSlug.ReplaceAllString(strings.ToLower(text(attribute["name"])), "-")
+	if number(attribute["id"]) != 0 {
+		return "pa_" + key
 	}
-	l := e.lines[0]
-	s.setTaken(l, number(l.meta.get(metaReduced))-units)
-	s.setMeta(&l.meta, metaRestocked, text(number(l.meta.get(metaRestocked))+units))
-	e.refunds = append(e.refunds, document{"id": s.newID(), "reason": "", "total": times(l.total, -units, l.quantity).FloatString(2)})
-	s.commit(e)
-	return nil
+	return key
 }
 
-func (e *entity) total() *big.Rat {
-	total := new(big.Rat)
-	for _, l := range e.lines {
-		total.Add(total, l.total)
+// lineMeta returns the metadata of a line with its display forms, which depend on the current product.
+func (s *Store) lineMeta(l *line) metadata {
+	entries := metadata{}
+	for _, entry := range l.meta {
+		entry = maps.Clone(entry)
+		entry["display_key"], entry["display_value"] = entry["key"], html.EscapeString(html.UnescapeString(text(entry["value"])))
+		if product := s.byID[l.product]; product != nil {
+			for _, a := range documents(product.members["attributes"]) {
+				if attributeKey(a) == entry["key"] {
+					entry["display_key"] = a["name"]
+				}
+			}
+		}
+		entries = append(entries, entry)
 	}
-	return total
+	return entries
 }
 
 func (s *Store) renderOrder(e *entity, doc document, decimals int) {
 	lines := []document{}
 	for _, l := range e.lines {
-		var sku any
-		if variant := s.variant(l); variant != nil {
-			sku = s.skuOf(variant)
+		item := document{
+			"id": l.id, "name": l.name, "product_id": 0, "variation_id": 0, "quantity": l.quantity, "sku": nil, "taxes": []document{},
+			"subtotal": l.subtotal.FloatString(decimals), "subtotal_tax": cents(l.subtotalTax).FloatString(decimals),
+			"total": l.total.FloatString(decimals), "total_tax": cents(l.totalTax).FloatString(decimals),
+			"price": json.Number(times(l.total, 1, l.quantity).FloatString(8)), "meta_data": s.lineMeta(l),
 		}
-		lines = append(lines, document{
-			"id": l.id, "name": l.name, "product_id": l.product, "variation_id": l.variation, "quantity": l.quantity, "sku": sku,
-			"subtotal": l.subtotal.FloatString(decimals), "total": l.total.FloatString(decimals),
-			"price": json.Number(times(l.total, 1, l.quantity).FloatString(8)), "meta_data": append(metadata{}, l.meta...),
-		})
+		if product := s.byID[l.product]; product != nil {
+			item["product_id"], item["sku"] = l.product, product.text("sku")
+		}
+		if variation := s.byID[l.variation]; variation != nil {
+			item["variation_id"], item["sku"] = l.variation, cmp.Or(variation.text("sku"), text(item["sku"]))
+		}
+		if l.subtotalTax.Sign() != 0 {
+			item["taxes"] = []document{{"id": 1, "subtotal": l.subtotalTax.FloatString(decimals), "total": l.totalTax.FloatString(decimals)}}
+		}
+		lines = append(lines, item)
 	}
-	doc["number"], doc["customer_id"], doc["total"] = text(e.id), e.customer, e.total().FloatString(decimals)
-	doc["line_items"], doc["refunds"] = lines, append([]document{}, e.refunds...)
+	refunds := []document{}
+	for _, r := range e.refunds {
+		refunds = append(refunds, document{"id": r.id, "reason": "", "total": "-" + r.amount.FloatString(decimals)})
+	}
+	doc["number"], doc["customer_id"], doc["line_items"], doc["refunds"] = text(e.id), e.customer, lines, refunds
+	doc["total"], doc["total_tax"] = e.total().FloatString(decimals), e.tax().FloatString(decimals)
+	doc["shipping_lines"], doc["fee_lines"] = renderCharges(e.shipping, "method_title", decimals), renderCharges(e.fees, "name", decimals)
 }

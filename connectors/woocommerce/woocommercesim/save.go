@@ -31,7 +31,8 @@ func newEntity(kind string, parent int64) *entity {
 		maps.Copy(e.members, document{"role": "customer", "billing": blank(append(address, "email")...), "shipping": blank(address...)})
 	case orders:
 		e.members = document{
-			"status": "pending", "currency": storeCurrency, "customer_note": "", "billing": blank(append(address, "email")...), "shipping": blank(address...),
+			"status": "pending", "currency": storeCurrency, "customer_note": "", "payment_method": "", "payment_method_title": "",
+			"billing": blank(append(address, "email")...), "shipping": blank(address...),
 		}
 	case webhooks:
 		e.members = blank("name", "topic", "delivery_url", "secret", "status")
@@ -67,10 +68,7 @@ func (s *Store) save(e *entity, body document) *apiError {
 	for _, entry := range documents(body["meta_data"]) {
 		switch key := text(entry["key"]); {
 		case e.kind == customers && strings.HasPrefix(key, "_"):
-		case e.kind == orders && key == "_order_stock_reduced":
-			e.stockReduced = entry["value"] == "true"
-		case e.kind == orders && key == "_new_order_email_sent":
-			e.ownerMailed = entry["value"] == "true"
+		case e.kind == orders && e.setProperty(key, entry["value"]):
 		default:
 			s.setMeta(&e.meta, key, entry["value"])
 		}

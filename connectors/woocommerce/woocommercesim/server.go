@@ -54,6 +54,7 @@ func (s *Store) routes() {
 		handle(http.MethodGet, kind, simkit.KindRead, func(h http.Header, r *http.Request) (any, *apiError) { return s.list(kind, h, r.URL.Query()) })
 		handle(http.MethodPost, kind, simkit.KindWrite, func(_ http.Header, r *http.Request) (any, *apiError) { return s.serve(kind, r) })
 	}
+	s.amountRoutes(handle)
 	for _, kind := range []string{products, variations, customers, orders, webhooks} {
 		handle(http.MethodGet, kind, simkit.KindList, func(h http.Header, r *http.Request) (any, *apiError) { return s.list(kind, h, r.URL.Query()) })
 		path := kind
@@ -108,6 +109,12 @@ func (s *Store) serve(kind string, r *http.Request) (any, *apiError) {
 			s.entities = slices.DeleteFunc(s.entities, func(other *entity) bool { return other == e })
 			delete(s.byID, e.id)
 			break
+		}
+		if r.URL.Query().Get("force") == "true" {
+			doc := s.render(e, r.URL.Query())
+			s.entities = slices.DeleteFunc(s.entities, func(other *entity) bool { return other == e || other.parent == e.id })
+			maps.DeleteFunc(s.byID, func(_ int64, other *entity) bool { return other == e || other.parent == e.id })
+			return doc, nil
 		}
 		if e.text("status") == "trash" {
 			return nil, &apiError{status: http.StatusGone, code: "woocommerce_rest_already_trashed", message: "It has already been deleted."}

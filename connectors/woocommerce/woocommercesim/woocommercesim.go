@@ -1,11 +1,13 @@
 // Package woocommercesim simulates the REST API v3 of a WooCommerce store. It is not the real system:
 // it follows the API reference, and the behavior of WooCommerce's source for stock and e-mail.
 //
-// The store sells in US dollars, and has no taxes, shipping costs, coupons or rate limits.
+// The store sells in US dollars, and has no rate limits. It has one tax rate for each country, and coupons for a
+// percentage.
 package woocommercesim
 
 import (
 	"fmt"
+	"math/big"
 	"net/http"
 	"slices"
 	"strings"
@@ -48,6 +50,10 @@ type Store struct {
 	// Uploads counts the images that the store has loaded from a URL.
 	Uploads int
 
+	settings map[string]string
+	taxRates map[string]*big.Rat // by country
+	coupons  map[string]*big.Rat // percentages by code
+
 	lastID   int64
 	entities []*entity // by id
 	byID     map[int64]*entity
@@ -83,7 +89,8 @@ type entity struct {
 	categories  []*entity
 
 	lines                     []*line
-	refunds                   []document
+	shipping, fees            []*charge
+	refunds                   []*refund
 	customer                  int64
 	paid, completed           time.Time
 	stockReduced, ownerMailed bool

@@ -3,22 +3,34 @@ limits: {history_days: 30}  # replaced values are kept for entente record trace 
 fields:
   number: {type: text}  # in the store that took the order
   placed_at: {type: datetime}
-  customer: {type: ref, to: customer}
+  customer: {type: ref, to: customer}  # empty for a guest
+  email: {type: email}  # the buyer's, also for a guest
   status: {type: enum, values: [open, canceled]}
   payment: {type: enum, values: [pending, authorized, paid, partially_refunded, refunded, voided]}
+  cash_on_delivery: {type: bool}  # ship while the payment is pending, and collect total - refunded
   fulfillment: {type: enum, values: [unfulfilled, partial, fulfilled]}
-  total: {type: money}
+  total: {type: money}  # lines - discount + shipping + fees, and + tax unless it is included; refunds do not lower it
+  discount: {type: money}
+  shipping: {type: money}
+  fees: {type: money}
+  tax: {type: money}
+  tax_included: {type: bool}  # whether the lines' prices, discount, shipping and fees include the tax
+  refunded: {type: money}  # the sum of all refunds
+  shipping_method: {type: text}
   shipping_address: {type: address}
-  note: {type: text}
+  billing_address: {type: address}  # with the buyer's phone
+  note: {type: text}  # the buyer's
   lines:
     type: items
     key: [sku]
     fields:
       sku: {type: text}
-      product: {type: ref, to: product}
+      product: {type: ref, to: product}  # empty if it was deleted before the order was shared
       title: {type: text}
-      quantity: {type: number}
-      price: {type: money}  # of one unit
+      options: {type: text}  # what the buyer chose: "Color: Red; Size: Small"
+      quantity: {type: number}  # as ordered
+      refunded_quantity: {type: number}  # quantity - refunded_quantity units are due
+      price: {type: money}  # of one unit, before the discount
 related:
   customer:
     key: [email]

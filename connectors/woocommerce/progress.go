@@ -1,0 +1,113 @@
+package woocommerce
+
+import "slices"
+
+// Statuses of an order, with the names of the API.
+const (
+	statusOnHold     = "on-hold"
+	statusProcessing = "processing"
+	statusCompleted  = "completed"
+	statusRefunded   = "refunded"
+	statusCanceled   = "cancelled"
+)
+
+func isUnpaidStatus(status string) bool {
+	return slices.Contains([]string{"pending", statusOnHold, "failed"}, status)
+}
+
+// Values of the fields state, payment and fulfillment.
+const (
+	stateOpen             = "open"
+	stateCanceled         = "canceled"
+	paymentPending        = "pending"
+	paymentPaid           = "paid"
+	paymentPartlyRefunded = "partially_refunded"
+	paymentRefunded       = "refunded"
+	paymentVoided         = "voided"
+	unfulfilled           = "unfulfilled"
+	fulfilled             = "fulfilled"
+)
+
+// progress is the three aspects of an order that WooCommerce keeps in one status.
+type progress struct {
+	State       string `json:"state"`
+	Payment     string `json:"payment"`
+	Fulfillment string `json:"fulfillment"`
+}
+
+func (p progress) isPaid() bool {
+	return p.Payment == paymentPaid || p.Payment == paymentPartlyRefunded
+}
+
+// status returns the closest status to p. It never changes to "pending", which would return the
+// order's items to stock and ask the customer to pay.
+func (p progress) status(current string, cashOnDelivery bool) string {
+	canShip := p.isPaid() || cashOnDelivery
+	switch {
+	case p.State == stateCanceled:
+		return statusCanceled
+	case p.Payment == paymentRefunded:
+		return statusRefunded
+	case canShip && p.Fulfillment == fulfilled:
+		return statusCompleted
+	case canShip:
+		return statusProcessing
+	case isUnpaidStatus(current):
+		return current
+	}
+	return statusOnHold
+}
+
+// checkpoint is the progress of an order at one moment, with what WooCommerce showed then. The zero
+// value precedes the order.
+type checkpoint struct {
+	Progress progress `json:"progress"`
+	Status   string   `json:"status"`
+	// Paid and Completed report whether the order had these dates, which WooCommerce never clears.
+	Paid      bool `json:"paid,omitempty"`
+	Completed bool `json:"completed,omitempty"`
+}
+
+// advance returns the checkpoint of r, which was at c earlier. A new status or date changes only the
+// aspects that it speaks about.
+func (c checkpoint) advance(r *resource) checkpoint {
+	p, hasPaid, hasCompleted := c.Progress, !r.Paid.IsZero(), !r.Completed.IsZero()
+	if c.Status == "" {
+		p = progress{stateOpen, paymentPending, unfulfilled}
+	}
+	status := r.Status
+	if status == statusTrash && c.Status != "" {
+		status = c.Status
+	}
+	moved := status != c.Status
+
+	switch {
+	case moved && status == statusCanceled:
+		p.State = stateCanceled
+	case moved && status != statusRefunded:
+		p.State = stateOpen
+	}
+
+	switch {
+	case moved && status == statusRefunded:
+		p.Payment = paymentRefunded
+	case isUnpaidStatus(status):
+		if moved {
+			p.Payment = paymentPending
+		}
+	case p.isPaid():
+	// Cash on delivery is "processing" without a date, until the order is completed.
+	case moved && (status == statusCompleted || status == statusProcessing && hasPaid), hasPaid && !c.Paid && p.Payment != paymentRefunded:
+		p.Payment = paymentPaid
+	}
+
+	switch {
+	case status == statusProcessing:
+		if c.Status == statusCompleted {
+			p.Fulfillment = unfulfilled
+		}
+	case moved && status == statusCompleted, hasCompleted && !c.Completed:
+		p.Fulfillment = fulfilled
+	}
+	return checkpoint{p, status, hasPaid, hasCompleted}
+}
