@@ -249,6 +249,12 @@ func (r attachmentReader) LookupValue(key crdt.Key, site crdt.Site) (at core.Lar
 	return at, ok, err
 }
 
+// LargeValues implements transfer.Store.
+func (r attachmentReader) LargeValues(system string) binding.LargeValues {
+	b, _ := r.engine.Core().Systems[system].Binding.(*binding.Binding) // an agent has no other kind
+	return binding.LargeValues{Binding: b}
+}
+
 // ReadFullText implements transfer.Store.
 func (r attachmentReader) ReadFullText(ctx context.Context, system string, from connectors.Source, key connectors.Key, attachment string) (string, error) {
 	cfg := r.engine.Core()

@@ -197,7 +197,9 @@ func (a *Agent) buildDrivers(s *system) {
 	s.writer = writer.New(writer.Config{
 		System: s.Name, Pact: s.Pact, Connector: s.Source, WriteBatch: s.Capabilities().WriteBatch, Select: selection, Engine: a.engine, Spool: a.spool,
 		Streak: s.Streak, Failures: s.Failures, Gate: s.Gate, Reach: writeReach, Listed: listed, Slots: slots,
-		Large:  func() writer.LargeValues { return a.hubs.of(s.Pact.Name).transfers },
+		Large: func() (writer.LargeValues, binding.LargeValues) {
+			return a.hubs.of(s.Pact.Name).transfers, attachmentReader{a.engine}.LargeValues(s.Name)
+		},
 		Outage: s.Poller.Outage, AwaitRecord: func(key connectors.Key) { s.Notes.Wait(key) },
 	})
 	if object, ok := s.Object.(notes.Object); ok {
@@ -272,6 +274,9 @@ func (a *Agent) readSelection(s *system) connectors.Selection {
 		return err
 	})
 	sel := s.Binding().Selection()
+	if schema := s.schema.Load(); schema != nil {
+		sel.Abbreviate = binding.LargeValues{Binding: s.Binding()}.Abbreviated(*schema)
+	}
 	if err != nil || job.Open() && job.Filter != "" {
 		sel.Fields = nil
 	}

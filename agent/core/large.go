@@ -13,15 +13,14 @@ import (
 // LargeValue is the current version of a register whose content is too large for an op.
 type LargeValue struct {
 	Value value.Value // of value.KindLarge
-	// Copies are the local fields that had the content when they were last read.
-	Copies []LocalField
+	// Copies are the local records that may have the content.
+	Copies []LocalRecord
 }
 
-// LocalField is one field of a record in a system.
-type LocalField struct {
+// LocalRecord is a record in a system.
+type LocalRecord struct {
 	System string
 	Key    connectors.Key
-	Name   string
 }
 
 // LocateLargeValue returns what to serve when site requests the content of a register. ok is false if its
@@ -45,19 +44,12 @@ func LocateLargeValue(tx store.Tx, cfg *model.Config, key crdt.Key, site crdt.Si
 	}
 	ok = r.Op.Author.Site == cfg.Site
 	for _, system := range t.SystemsFor(key.Pact, key.Type) {
-		b := cfg.Systems[system].Binding
 		sh, linked, err := shadow.Get(tx, system, key.Record)
 		if err != nil {
 			return large, false, err
 		}
-		if !linked || sh.State() != shadow.Synced || !b.Sends(key.Field) {
-			continue
-		}
-		ok = true
-		for _, name := range b.Locals(key.Field) {
-			if sh.Fields.Get(key.Field).Observed.Get(name).Abbreviated().Equal(large.Value) {
-				large.Copies = append(large.Copies, LocalField{system, sh.Key, name})
-			}
+		if linked && sh.State() == shadow.Synced && cfg.Systems[system].Binding.Sends(key.Field) {
+			ok, large.Copies = true, append(large.Copies, LocalRecord{system, sh.Key})
 		}
 	}
 	return large, ok, nil

@@ -130,7 +130,7 @@ func (tx *transaction) sendGroups(ctx context.Context, statements []*statement, 
 	var returned *returnedRows
 	outputs := ""
 	if !l.partitioned() && !slices.ContainsFunc(groups, func(g group) bool { return !g[0].leavesRow() }) {
-		returned = &returnedRows{recordBuilder{table: tx.table, layout: l, columns: l.Selected(sel)}, make([]*connectors.Record, 0, len(statements))}
+		returned = &returnedRows{recordBuilder{table: tx.table, layout: l, columns: l.Selected(sel), sel: sel}, make([]*connectors.Record, 0, len(statements))}
 		outputs = returned.outputs()
 	}
 	var batch pgconn.Batch

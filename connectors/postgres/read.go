@@ -94,7 +94,7 @@ func (t *table) selectRows(ctx context.Context, s session, l *layout, sel connec
 	}
 	sql := fmt.Sprintf("SELECT %s FROM %s WHERE %s AND %s", strings.Join(outputs, ", "), l.from, t.filter, condition)
 	var list []*connectors.Record
-	builder := recordBuilder{table: t, layout: l, columns: columns}
+	builder := recordBuilder{table: t, layout: l, columns: columns, sel: sel}
 	err := s.forEach(ctx, sql, args, func(r row) error {
 		if string(r[3]) != l.lastNumber {
 			return errStaleLayout
@@ -116,6 +116,7 @@ type recordBuilder struct {
 	table   *table
 	layout  *layout
 	columns []*sqlkit.Column
+	sel     connectors.Selection
 
 	xmin, file string
 	shared     connectors.Record // by consecutive rows of one transaction and file
@@ -137,7 +138,7 @@ func (b *recordBuilder) build(key connectors.Key, values row) *connectors.Record
 	record := b.shared
 	record.Key, record.Fields = key, make(map[string]value.Value, len(b.columns))
 	for i, c := range b.columns {
-		record.Fields[c.Name] = c.Decode(values[i])
+		record.Fields[c.Name] = c.Read(values[i], b.sel)
 	}
 	return &record
 }

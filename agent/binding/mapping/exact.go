@@ -47,6 +47,9 @@ func (r *Rule) isLocalText() bool {
 
 // decodeExact is Decode for an exact field.
 func (r *Rule) decodeExact(v value.Value) (value.Value, *model.Problem) {
+	if v.Kind() == value.KindLarge {
+		return v, nil
+	}
 	t, isColumn := r.Field.Type, r.column() != nil
 	if !isColumn && Canonical(v).IsNull() {
 		if t == pact.TypeText && r.Field.Required && !r.isKey { // the system cannot tell it from null
@@ -210,11 +213,14 @@ func (r *Rule) holdsExact(local map[string]value.Value, v, out value.Value) bool
 	_, stored = r.forValue(stored)
 	current, p := r.decodeExact(stored)
 	nearest, _ := r.decodeExact(out)
-	return p == nil && (current.Equal(v) || current.Equal(nearest))
+	return p == nil && (current.Abbreviated().Equal(v.Abbreviated()) || current.Equal(nearest))
 }
 
 // encodeExact returns the local form of v. It rounds numbers and times, but never shortens a text.
 func (r *Rule) encodeExact(v value.Value) (value.Value, *model.Problem) {
+	if v.Kind() == value.KindLarge { // see PutWhole
+		return v, nil
+	}
 	if r.WallZone != nil {
 		v = literal.InZone(v, r.WallZone)
 	}

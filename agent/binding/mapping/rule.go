@@ -142,7 +142,11 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *model.Problem) {
 	case allNull(current) && !r.Default.IsNull():
 		return r.Default, nil
 	case r.isExact():
-		return r.decodeExact(current[0])
+		v, p := r.decodeExact(current[0])
+		if !r.IsPart {
+			v = v.Abbreviated()
+		}
+		return v, p
 	case r.People != nil && current[0].Kind() == value.KindText:
 		if v, ok := r.People.read(current[0].AsText()); ok {
 			return v, nil

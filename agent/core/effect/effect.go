@@ -49,9 +49,9 @@ type Write struct {
 	Entry crdt.RecordID
 	// Large lists the values of Write.Fields that have value.KindLarge. The driver fetches their content.
 	Large []LargeValue
-	// Replaced lists the local fields whose large values the write overwrites or deletes. Their content is in
+	// Replaced lists the fields whose large values the write overwrites or deletes. Their content is in
 	// no op, so the driver keeps it for a restore or an undo.
-	Replaced []string
+	Replaced []crdt.Field
 	// Unguarded is nil unless the write can lose a user's edit.
 	Unguarded *Unguarded
 	// Priority ranks the call when the API quota runs low.

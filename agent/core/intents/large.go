@@ -5,26 +5,25 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
 // addLargeValues sets the fields Large and Replaced of the effect of an intent.
 func addLargeValues(t *txn.Txn, in *Intent, e *effect.Write) error {
-	replace := func(before map[string]value.Value, locals []string) {
-		for _, name := range locals {
-			if before[name].Kind() == value.KindLarge {
-				e.Replaced = append(e.Replaced, name)
-			}
+	b := t.Config.Systems[e.System].Binding
+	replace := func(f crdt.Field, before map[string]value.Value) {
+		if locals := b.Locals(f); len(locals) == 1 && before[locals[0]].Abbreviated().Kind() == value.KindLarge {
+			e.Replaced = append(e.Replaced, f)
 		}
 	}
-	b := t.Config.Systems[e.System].Binding
 	for f, written := range in.Fields.All() {
 		for _, name := range b.Locals(f) {
 			if e.Write.Fields[name].Kind() == value.KindLarge {
 				e.Large = append(e.Large, effect.LargeValue{Field: f, Local: name, Author: written.Version.ID.Author.Site})
 			}
 		}
-		replace(written.Before, b.Locals(f))
+		replace(f, written.Before)
 	}
 	if in.Kind != connectors.WriteDelete || !in.AppliesDelete() {
 		return nil
@@ -34,7 +33,7 @@ func addLargeValues(t *txn.Txn, in *Intent, e *effect.Write) error {
 		return err
 	}
 	for _, f := range b.Fields() {
-		replace(sh.Fields.Get(f).Observed.Tuple(), b.Locals(f))
+		replace(f, sh.Fields.Get(f).Observed.Tuple())
 	}
 	return nil
 }

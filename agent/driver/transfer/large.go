@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/driver/transfer/spool"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/connectors"
@@ -87,14 +89,11 @@ func (c *Service) localValue(ctx context.Context, key crdt.Key, site crdt.Site) 
 	}
 	reason := wire.ReasonBlobGone
 	for _, local := range at.Copies {
-		if from, ok := c.config.Systems[local.System].(connectors.Source); ok {
-			rec, err := connectors.ReadOne(ctx, from, local.Key, onlyFields(local.Name))
-			if v := rec.Fields[local.Name]; err == nil && v.Abbreviated().Equal(at.Value) {
-				return at.Value, v.Canonical(), ""
-			}
-			if err != nil && connectors.ClassOf(err) != connectors.ClassNotFound {
-				reason = wire.ReasonBlobInterrupted
-			}
+		v, err := c.readValue(ctx, local, key.Field)
+		if err != nil {
+			reason = wire.ReasonBlobInterrupted
+		} else if v.Abbreviated().Equal(at.Value) {
+			return at.Value, v.Canonical(), ""
 		}
 	}
 	sum, _ := at.Value.AsLarge()
@@ -104,27 +103,33 @@ func (c *Service) localValue(ctx context.Context, key crdt.Key, site crdt.Site) 
 	return value.Null(), nil, reason
 }
 
-// KeepValues copies the large values in the given fields of a local record into the spool, so that they can
-// be restored after the agent has overwritten or deleted them.
-func (c *Service) KeepValues(ctx context.Context, from connectors.Source, pact crdt.Pact, id crdt.RecordID, key connectors.Key, fields []string) error {
-	rec, err := connectors.ReadOne(ctx, from, key, onlyFields(fields...))
-	if connectors.ClassOf(err) == connectors.ClassNotFound {
-		return nil
-	}
+// KeepValue copies the large value of a register from a local record into the spool, so that it can be restored
+// after the agent has overwritten or deleted it.
+func (c *Service) KeepValue(ctx context.Context, key crdt.Key, local core.LocalRecord) error {
+	v, err := c.readValue(ctx, local, key.Field)
 	if err != nil {
 		return err
 	}
-	for _, name := range fields {
-		if v := rec.Fields[name]; v.Abbreviated().Kind() == value.KindLarge {
-			owner := spool.Owner{Pact: pact, Record: id, Replaced: true}
-			if _, _, err := c.config.Spool.Add(owner, bytes.NewReader(v.Canonical()), value.LargeBytesMax); err != nil {
-				return err
-			}
-		}
+	if v.Abbreviated().Kind() == value.KindLarge {
+		owner := spool.Owner{Pact: key.Pact, Record: key.Record, Replaced: true}
+		_, _, err = c.config.Spool.Add(owner, bytes.NewReader(v.Canonical()), value.LargeBytesMax)
 	}
-	return nil
+	if errors.Is(err, spool.ErrOversize) { // spool_bytes is too low to keep it
+		return nil
+	}
+	return err
 }
 
-func onlyFields(names ...string) connectors.Selection {
-	return connectors.Selection{Fields: names, Collections: []connectors.Collection{}}
+// readValue returns the whole value of a field in a local record, or null if it has none.
+func (c *Service) readValue(ctx context.Context, local core.LocalRecord, f crdt.Field) (value.Value, error) {
+	from, readable := c.config.Systems[local.System].(connectors.Source)
+	if !readable {
+		return value.Null(), nil
+	}
+	b := c.config.Store.LargeValues(local.System)
+	rec, err := connectors.ReadOne(ctx, from, local.Key, connectors.Selection{Fields: b.Locals(f), Collections: []connectors.Collection{}})
+	if connectors.ClassOf(err) == connectors.ClassNotFound {
+		return value.Null(), nil
+	}
+	return b.GetWhole(f, rec.Fields), err
 }

@@ -17,6 +17,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -43,6 +44,8 @@ type Store interface {
 	LookupAttachment(entry crdt.Key, site crdt.Site) (children.AttachmentLocation, bool, error)
 	// LookupValue is core.LocateLargeValue.
 	LookupValue(key crdt.Key, site crdt.Site) (core.LargeValue, bool, error)
+	// LargeValues returns the active binding of a system.
+	LargeValues(system string) binding.LargeValues
 	// ReadFullText returns the content of an attachment for which children.IsFullText is true.
 	ReadFullText(ctx context.Context, system string, from connectors.Source, key connectors.Key, attachment string) (string, error)
 }
@@ -73,7 +76,7 @@ type Service struct {
 // IsNeeded reports whether a pact can have attachments or large values.
 func IsNeeded(p *pact.Pact) bool {
 	return slices.ContainsFunc(p.RecordTypes(), func(t pact.RecordType) bool {
-		return slices.ContainsFunc(t.Fields, func(f pact.Field) bool { return f.Type == pact.TypeAttachments })
+		return slices.ContainsFunc(t.Fields, func(f pact.Field) bool { return f.Type == pact.TypeAttachments || f.Exact })
 	})
 }
 

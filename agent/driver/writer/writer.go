@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -42,8 +43,8 @@ type Config struct {
 	Engine     poller.Engine
 	// Spool holds the content of attachments.
 	Spool *spool.Spool
-	// Large is called only for a write that has or replaces large values.
-	Large func() LargeValues
+	// Large is called only for a write that has or replaces large values. It also returns the active binding.
+	Large func() (LargeValues, binding.LargeValues)
 	// Streak receives the result of each write that was sent. It may be nil.
 	Streak *Streak
 	// AwaitRecord, unless it is nil, is called before each write, and blocks while the agent writes

@@ -79,6 +79,15 @@ func (c *Column) ColumnType() ColumnType {
 // IsInteger reports whether the column's values are integers, and not references or arrays.
 func (c *Column) IsInteger() bool { return c.Kind == Int && c.FieldKind() == connectors.FieldNumber }
 
+// Read decodes a text of the column, and abbreviates the value if sel asks for that.
+func (c *Column) Read(raw []byte, sel connectors.Selection) value.Value {
+	v := c.Decode(raw)
+	if len(raw) > value.InlineBytesMax/2 && slices.Contains(sel.Abbreviate, c.Name) {
+		return v.Abbreviated()
+	}
+	return v
+}
+
 // Index is a unique index.
 type Index struct {
 	Columns []string

@@ -216,17 +216,24 @@ func (r Row) Int(i int) int {
 }
 
 // Query returns all rows of a statement.
-func (s Session) Query(ctx context.Context, query string, args ...any) ([]Row, error) {
+func (s Session) Query(ctx context.Context, query string, args ...any) (list []Row, err error) {
+	if err := s.forEach(ctx, query, args, func(r Row) { list = append(list, r) }); err != nil {
+		return nil, err
+	}
+	return list, nil
+}
+
+// forEach calls f with each row of a statement.
+func (s Session) forEach(ctx context.Context, query string, args []any, f func(Row)) error {
 	rows, err := s.runner.QueryContext(ctx, query, args...)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer rows.Close()
 	names, err := rows.Columns()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var list []Row
 	targets := make([]any, len(names))
 	for rows.Next() {
 		r := make(Row, len(names))
@@ -234,11 +241,11 @@ func (s Session) Query(ctx context.Context, query string, args ...any) ([]Row, e
 			targets[i] = &r[i]
 		}
 		if err := rows.Scan(targets...); err != nil {
-			return nil, err
+			return err
 		}
-		list = append(list, r)
+		f(r)
 	}
-	return list, rows.Err()
+	return rows.Err()
 }
 
 func (s Session) exec(ctx context.Context, query string, args ...any) error {

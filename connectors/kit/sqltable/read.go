@@ -97,22 +97,22 @@ func (l *Layout) selectSQL(condition string) string {
 
 // selectRows returns the rows of one table, without their children and correlations.
 func (t *Table) selectRows(ctx context.Context, s Session, l *Layout, sel connectors.Selection, condition string, args []any) ([]*connectors.Record, error) {
-	rows, err := s.Query(ctx, l.selectSQL(condition), args...)
-	if err != nil {
-		return nil, err
-	}
-	list, key := make([]*connectors.Record, len(rows)), make(Row, len(l.Key))
-	for i, r := range rows {
+	var list []*connectors.Record
+	key := make(Row, len(l.Key))
+	err := s.forEach(ctx, l.selectSQL(condition), args, func(r Row) {
 		fields := map[string]value.Value{}
 		for j, c := range l.Columns {
 			if k := slices.Index(l.Key, c); k >= 0 {
 				key[k] = r[j]
 			}
 			if sel.HasField(c.Name) {
-				fields[c.Name] = c.Decode(columnText(c, r[j]))
+				fields[c.Name] = c.Read(columnText(c, r[j]), sel)
 			}
 		}
-		list[i] = &connectors.Record{Key: KeyOf(l.Key, key), KeySpace: l.keySpace, Revision: l.revision(r), Fields: fields}
+		list = append(list, &connectors.Record{Key: KeyOf(l.Key, key), KeySpace: l.keySpace, Revision: l.revision(r), Fields: fields})
+	})
+	if err != nil {
+		return nil, err
 	}
 	return list, nil
 }
