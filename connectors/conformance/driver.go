@@ -31,6 +31,9 @@ type Driver struct {
 	// Capabilities.MaxStaleness. Zero means 5 seconds. Only failing cases wait
 	// that long.
 	ListingDelay time.Duration
+	// WaitOutOverlap makes the case entry-listed wait, for up to twice Capabilities.MaxStaleness, until its new
+	// record is no longer listed anyway. Set it if Changes overlaps its polls by that time.
+	WaitOutOverlap bool
 	// Except maps the name of a case to the reason why it cannot pass on this
 	// system. The case still runs and must fail, so that an obsolete exception
 	// is noticed.
@@ -38,6 +41,8 @@ type Driver struct {
 	// Skip maps the name of a case to the reason why it cannot run in this
 	// environment. Prefer Except in tests.
 	Skip map[string]string
+	// Only, unless it is nil, names the cases to run.
+	Only []string
 	// Cleanup deletes the records that the run created, if the object can.
 	Cleanup bool
 }

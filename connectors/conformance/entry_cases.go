@@ -15,7 +15,7 @@ func entryCases() []testCase {
 	}
 	return []testCase{
 		{"entry-fields", testEntryFields, writing(field("Entries")), "the entries of a connector's own collection are synced by their fields"},
-		{"entry-listed", testEntryListed, reading(isSink, some("the object cannot add entries", canAdd)), "a new entry is synced only if its record is listed"},
+		{"entry-listed", testEntryListed, reading(isSink, some("the object cannot add entries", canAdd), listsNewEntries), "a new entry is synced only if its record is listed"},
 		{"entry-update", testEntryUpdate, writing(some("the object cannot update entries", canUpdate)), "an edit must reach the copy of the edited entry and no other"},
 		{"entry-delete", testEntryDelete, writing(some("the object cannot delete entries", canDelete)), "a deletion must remove the copy of the deleted entry and no other"},
 		{"entry-change-listed", testEntryChangeListed, reading(isSink, some("the object cannot change entries", canChange)), "an edited or deleted entry is synced only if its record is listed"},
@@ -24,6 +24,11 @@ func entryCases() []testCase {
 		{"undeclared-entry-update", testUndeclaredUpdate, writing(some("no collection lacks Update", cannotUpdate)), whyUndeclared},
 		{"undeclared-entry-delete", testUndeclaredEntryDelete, writing(some("no collection lacks Delete", cannotDelete)), whyUndeclared},
 	}
+}
+
+var listsNewEntries = need{
+	unmet: "the object declares UnlistedNewEntries, so the agent rereads records in turn",
+	met:   func(s *session) bool { return !s.caps.UnlistedNewEntries },
 }
 
 type collectionFilter func(connectors.CollectionCapabilities) bool
@@ -161,6 +166,9 @@ func testEntryListed(c *check) {
 	for _, name := range c.collections(canAdd) {
 		_, keys := c.createListed(1)
 		key, before, cursor := keys[0], c.read(keys[0]), c.cursor
+		if c.driver.WaitOutOverlap {
+			cursor = c.awaitUnlisted(cursor, key)
+		}
 		switch {
 		case name == connectors.Comments && users.Comment != nil:
 			c.userComment(key, "listed", false)
@@ -175,6 +183,22 @@ func testEntryListed(c *check) {
 		}
 		c.awaitChange(cursor, "adding to "+string(name), before)
 	}
+}
+
+// awaitUnlisted follows the changes until a pass lacks key, and returns the cursor after it. An object that lists
+// every record in every pass makes it wait for the whole time.
+func (c *check) awaitUnlisted(cursor connectors.Cursor, key connectors.Key) connectors.Cursor {
+	c.eventually(c.caps.MaxStaleness+c.listingTimeout(), func() bool {
+		listed := false
+		for more := true; more; {
+			page, err := c.source.Changes(c.ctx, connectors.Query{Cursor: cursor})
+			c.must("Changes", err)
+			listed = listed || slices.ContainsFunc(page.Items, func(item connectors.Item) bool { return item.Key == key })
+			cursor, more = page.Next, page.More
+		}
+		return !listed
+	})
+	return cursor
 }
 
 func testEntryUpdate(c *check) {

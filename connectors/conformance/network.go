@@ -60,10 +60,10 @@ func copyBody(r *http.Request) (*http.Request, []byte, error) {
 	return r, body, err
 }
 
-// rpcMethod returns the method of a JSON-RPC request, or "" for another body.
+// rpcMethod returns the method of a JSON-RPC request of any version, or "" for another body.
 func rpcMethod(body []byte) string {
-	var call struct{ JSONRPC, Method string }
-	if json.Unmarshal(body, &call) != nil || call.JSONRPC == "" {
+	var call struct{ Method string }
+	if json.Unmarshal(body, &call) != nil {
 		return ""
 	}
 	return call.Method

@@ -151,6 +151,9 @@ func (s *session) skipResult(tc testCase) (Result, bool) {
 	if reason, ok := s.driver.Skip[tc.name]; ok {
 		return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: reason}, true
 	}
+	if s.driver.Only != nil && !slices.Contains(s.driver.Only, tc.name) {
+		return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: "not in Driver.Only"}, true
+	}
 	for _, n := range tc.needs {
 		if !n.met(s) {
 			return Result{Name: tc.name, Why: tc.why, Status: Skipped, Reason: n.unmet}, true

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -23,6 +24,8 @@ type progress struct {
 	Token    string    `json:"token,omitempty"`
 	Instance string    `json:"instance,omitempty"` // see digests
 	Serial   uint64    `json:"serial,omitempty"`
+	// Comments is like Since, for Comments.Changes.
+	Comments time.Time `json:"comments,omitzero"`
 
 	At position `json:"at,omitzero"`
 	// Final is the time up to which the system had committed all changes when this pass began, and
@@ -136,6 +139,9 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 		}
 		if p.At.Pages == 0 {
 			p.Final = o.final(page.header, p.Newest, sent)
+			if p.Comments, items, err = o.addCommented(ctx, p.Comments, page.header, sent, items); err != nil {
+				return nil, p, err
+			}
 		}
 		if page.next != nil {
 			p.At = *page.next
@@ -146,6 +152,29 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 		}
 		return items, p, nil
 	})
+}
+
+// addCommented adds the records that have got comments since a time to items, and returns the next such time. The
+// first pass lists all records anyway. h and sent belong to a request that preceded this call.
+func (o *object) addCommented(ctx context.Context, since time.Time, h http.Header, sent time.Time, items []connectors.Item) (time.Time, []connectors.Item, error) {
+	if o.comments == nil || o.comments.changes == nil {
+		return time.Time{}, items, nil
+	}
+	if date, err := http.ParseTime(h.Get("Date")); err == nil {
+		sent = date
+	}
+	if !since.IsZero() {
+		keys, err := o.commentedRecords(ctx, since)
+		if err != nil {
+			return since, nil, err
+		}
+		for _, key := range keys {
+			if !slices.ContainsFunc(items, func(item connectors.Item) bool { return item.Key == key }) {
+				items = append(items, connectors.Item{Key: key})
+			}
+		}
+	}
+	return sent.Add(-o.overlap), items, nil
 }
 
 func (o *object) listPage(ctx context.Context, op string, l *listing, p progress) (page, error) {
@@ -205,7 +234,7 @@ func (o *object) final(h http.Header, newest, sent time.Time) time.Time {
 
 // nextPass returns the progress after the last page.
 func (o *object) nextPass(p progress, last page) (progress, error) {
-	next := progress{Since: p.Final}
+	next := progress{Since: p.Final, Comments: p.Comments}
 	// Staying at the newest record is safe even if the API's times are in an unexpected zone.
 	if o.updated != nil && p.Newest.Before(p.Final) && !(p.Newest.IsZero() && p.Since.IsZero()) {
 		next.Since = p.Newest

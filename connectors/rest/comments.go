@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
@@ -22,6 +23,12 @@ type comments struct {
 	format              connectors.TextFormat
 	marker              bool
 	maxLength           int
+
+	// changes lists the recent comments of all records, and changedRecord selects the key of one's record.
+	changes       *listing
+	changedRecord *selector
+	since         timeFormat
+	touchesRecord bool
 
 	addedKey, key, text, created, author, authorName, authorEmail, internal, filter *selector
 }
@@ -40,6 +47,13 @@ func (c *compiler) comments(at string, in *Comments) *comments {
 	}
 	if !out.embedded {
 		c.mustUse(out.list.request, "key", "record")
+	}
+	if out.touchesRecord = in.TouchesRecord; in.Changes != nil {
+		out.changes, out.changedRecord = c.listing(at+".changes", in.Changes.Listing, "since"), pick("changes.record", in.Changes.Record)
+		out.since = c.timeFormat(at+".changes.time_format", in.Changes.TimeFormat)
+		if c.mustUse(out.changes.request, "since"); out.changedRecord == nil {
+			c.fail(at+".changes.record", "set it to the selector of the key of a comment's record")
+		}
 	}
 	if in.Add != nil {
 		out.add = c.mustUse(c.request(at+".add", in.Add.Request, http.MethodPost, "key", "record", "text", "internal", "correlation"), "text")
@@ -74,6 +88,30 @@ func (c *comments) capabilities() connectors.CollectionCapabilities {
 		caps.MaxLength = max(1, c.maxLength-markerLength)
 	}
 	return caps
+}
+
+// missesComments reports whether Changes may not list a record that gets a comment.
+func (r *resource) missesComments() bool {
+	c := r.comments
+	if c == nil || c.changes != nil || c.touchesRecord || r.reread {
+		return false
+	}
+	listed := c.embedded && r.changes == nil && (r.read == nil || r.list.Complete) // they are part of the digest
+	return !listed
+}
+
+// commentedRecords returns the keys of the records that have got comments since a time.
+func (o *object) commentedRecords(ctx context.Context, since time.Time) (keys []connectors.Key, err error) {
+	c := o.comments
+	err = o.conn.walk(ctx, o.op("list new comments of", ""), c.changes, o.vars.With("since", c.since.format(since)), func(r row) (bool, error) {
+		p := picker{document: r.document}
+		if key := p.text(c.changedRecord); key != "" {
+			keys = append(keys, connectors.Key(key))
+		}
+		return true, p.err
+	})
+	slices.Sort(keys)
+	return slices.Compact(keys), err
 }
 
 // readComments returns the comments of the record d, oldest first.

@@ -32,6 +32,7 @@ func TestSettingsReference(t *testing.T) {
 		{"An entry of `lookups`:", Lookup{}},
 		{"`correlation`:", Correlation{}},
 		{"`comments`:", Comments{}},
+		{"`comments.changes`:", CommentChanges{}},
 		{"`login`:", Login{}},
 		{"`account`:", Account{}},
 		{"An entry of `errors`:", ErrorRule{}},

@@ -115,9 +115,18 @@ func (f *field) pathText() string {
 	return f.Path
 }
 
-// Warnings implements agent.Warner. It names the paths that may be misspelled, because none of the
-// first records has a value there.
-func (o *object) Warnings(ctx context.Context) (warnings []string, err error) {
+// Warnings implements agent.Warner.
+func (o *object) Warnings(ctx context.Context) ([]string, error) {
+	warnings, err := o.warnOfEmptyPaths(ctx)
+	if o.missesComments() {
+		warnings = append(warnings, "a new comment may not change its record, so records are read again in turn, about 30 a minute, and comments can be "+
+			"that late; set options.resources."+o.name+".comments.changes, or comments.touches_record: true if it does")
+	}
+	return warnings, err
+}
+
+// warnOfEmptyPaths names the paths that may be misspelled, because none of the first records has a value there.
+func (o *object) warnOfEmptyPaths(ctx context.Context) (warnings []string, err error) {
 	const sample = 50
 	empty := slices.DeleteFunc(sortedKeys(o.fields), func(name string) bool { return !o.fields[name].mayBeAbsent() })
 	read, op := 0, o.op("list", "")

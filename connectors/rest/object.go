@@ -56,6 +56,9 @@ func (o *object) Capabilities() connectors.Capabilities {
 		Correlation: o.isCorrelated(), IdempotentCreate: o.isCorrelated() && o.idempotencyHeader != "", Partition: o.partition,
 		QuietAdvice: "Turn off notifications for the agent's account, if the system sends any.",
 	}
+	if caps.PermanentKeys = o.permanent; o.created != nil && !o.permanent {
+		caps.ReplacedAdvice = "if only its creation time has changed, and the API never reuses a key, set options.resources." + o.name + ".permanent_keys: true"
+	}
 	if o.changes != nil {
 		caps.MaxStaleness = o.overlap
 	}
@@ -73,6 +76,7 @@ func (o *object) Capabilities() connectors.Capabilities {
 	if o.comments != nil {
 		caps.Normalizes = append(caps.Normalizes, string(connectors.Comments))
 		caps.UnlistedEntryChanges = true // an unknown system may not update the record
+		caps.UnlistedNewEntries = o.missesComments()
 		caps.Collections = map[connectors.Collection]connectors.CollectionCapabilities{connectors.Comments: o.comments.capabilities()}
 	}
 	return caps
@@ -105,6 +109,10 @@ func (o *object) Check(ctx context.Context) error {
 	}
 	if err == nil && o.changes != nil && o.token == nil {
 		_, err = o.conn.fetchPage(ctx, "list changes", o.changes, o.vars.With("since", o.since.format(o.conn.env.Now())), position{}, "")
+	}
+	if err == nil && o.comments != nil && o.comments.changes != nil {
+		const sample = 24 * time.Hour
+		_, err = o.commentedRecords(ctx, o.conn.env.Now().Add(-sample))
 	}
 	if err == nil && len(first.Items) > 0 {
 		_, err = connectors.ReadOne(ctx, o, first.Items[0].Key, connectors.Selection{})
@@ -325,7 +333,7 @@ func (o *object) decodeRecord(ctx context.Context, key connectors.Key, d documen
 	}
 	// The agent recognizes a reused key by the creation time. A marker is only a substitute for that,
 	// because users delete it when they edit the text.
-	if o.correlation != nil || o.marker != nil && o.created == nil {
+	if !o.permanent && (o.correlation != nil || o.marker != nil && o.created == nil) {
 		rec.KeySpace = "correlation:" + rec.Correlation
 	}
 	if p.err == nil {

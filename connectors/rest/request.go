@@ -131,6 +131,13 @@ func (c *connection) build(op string, r *request, vars template.Vars) (*call, er
 	switch {
 	case r.graphQL != "":
 		out.Body = withMember(map[string]any{"query": r.graphQL}, "variables", body)
+	case r.rpc != "" && c.rpcBody != nil:
+		if body == nil {
+			body = []any{} // JSON-RPC 1.0 requires the member
+		}
+		if out.Body, err = c.rpcBody.Eval(vars.With("method", r.rpc).With("params", body)); err != nil {
+			return fail("options.rpc_body", err)
+		}
 	case r.rpc != "":
 		out.Body = withMember(map[string]any{"jsonrpc": "2.0", "id": 1, "method": r.rpc}, "params", body)
 	case r.form:

@@ -26,7 +26,7 @@ type resource struct {
 	since               timeFormat
 	overlap             time.Duration
 	token               *selector
-	reread              bool
+	reread, permanent   bool
 	include             map[string]*listing
 
 	read, create, update, delete          *request
@@ -53,7 +53,7 @@ func (c *compiler) resource(name string, options Options) *resource {
 	}
 	pick := func(key, text string) *selector { return c.selector(at+"."+key, text) }
 	r := &resource{
-		name: name, parameters: in.Parameters, list: c.listing(at+".list", in.List), reread: in.Reread, overlap: time.Minute,
+		name: name, parameters: in.Parameters, list: c.listing(at+".list", in.List), reread: in.Reread, permanent: in.PermanentKeys, overlap: time.Minute,
 		key: pick("key", cmp.Or(in.Key, "id")), number: pick("number", in.Number), url: pick("url", in.URL),
 		created: pick("created", in.Created), updated: pick("updated", in.Updated), author: pick("author", in.Author),
 		version: pick("version", in.Version), filter: pick("filter", in.Filter), deleted: pick("deleted", in.Deleted),

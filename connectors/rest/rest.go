@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/rest/internal/template"
 )
 
 const objectType = "record"
@@ -37,6 +38,7 @@ type connection struct {
 	client      *httpx.Client
 	common      *request // the headers and query of all requests
 	commonQuery map[string]any
+	rpcBody     *template.Template // nil for JSON-RPC 2.0
 	errorRules  []errorRule
 	times       timeFormat
 	resources   map[string]*resource
@@ -62,6 +64,12 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		env: env, commonQuery: in.Query, times: c.times, resources: map[string]*resource{}, webhook: c.webhook("options.webhook", in.Webhook),
 		common:  c.request("options", Request{Headers: in.Headers, Query: in.Query}, http.MethodGet),
 		account: cache.Value[string]{TTL: time.Hour, Now: env.Now},
+	}
+	if in.RPCBody != nil {
+		conn.rpcBody = c.template("options.rpc_body", in.RPCBody, "method", "params", "secret", "username", "now")
+		if !conn.rpcBody.Uses("method") || !conn.rpcBody.Uses("params") {
+			c.fail("options.rpc_body", "must use ${method} and ${params}")
+		}
 	}
 	for i, rule := range in.Errors {
 		conn.errorRules = append(conn.errorRules, c.errorRule("options.errors."+strconv.Itoa(i), rule))
@@ -106,9 +114,9 @@ func open(env connectors.Env) (connectors.Connection, error) {
 // login returns the function that obtains a session token.
 func (c *connection) login(compiler *compiler, in *Login) func(context.Context) (string, time.Time, error) {
 	r := compiler.request("options.login", in.Request, http.MethodGet)
-	token := compiler.selector("options.login.token", cmp.Or(in.Token, "."))
+	token := compiler.selector("options.login.token", cmp.Or(in.Token, "."), "username")
 	return func(ctx context.Context) (string, time.Time, error) {
-		call, err := c.build("log in", r, nil)
+		call, err := c.build("log in", r, template.Vars{"username": c.env.Auth.Username})
 		if err != nil {
 			return "", time.Time{}, err
 		}

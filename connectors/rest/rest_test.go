@@ -376,3 +376,34 @@ func TestWebhookSchemes(t *testing.T) {
 		wantEqual(t, string(connectors.ClassOf(err)), "unauthenticated")
 	}
 }
+
+func TestPermanentKeys(t *testing.T) {
+	r := things(map[string]Field{"title": {}})
+	r.Created = "date"
+	if caps := openThings(t, always(""), Options{}, r).Capabilities(); caps.PermanentKeys || !strings.Contains(caps.ReplacedAdvice, "things.permanent_keys") {
+		t.Errorf("the capabilities are %+v", caps)
+	}
+	r.PermanentKeys = true
+	if !openThings(t, always(""), Options{}, r).Capabilities().PermanentKeys {
+		t.Error("the keys are not permanent")
+	}
+}
+
+func TestOtherRPCEnvelopeWithLogin(t *testing.T) {
+	var token string
+	a := &api{respond: func(_ http.ResponseWriter, r *http.Request) string {
+		if token = r.Header.Get("X-Session"); token == "" {
+			return `{"id": 1, "error": null, "result": "s1"}`
+		}
+		return `{"id": 1, "error": null, "result": [{"id": 7}]}`
+	}}
+	r := things(map[string]Field{"title": {}})
+	r.List = Listing{Request: Request{RPC: "list"}, Records: "result"}
+	o := openThings(t, a, Options{
+		RPCBody: tree{"id": 1, "method": "${method}", "params": "${params}"}, TokenHeader: "X-Session",
+		Login: &Login{Request: Request{RPC: "login", Params: []any{"${username}"}}, Token: "${username}:${it.result}"},
+	}, r)
+	wantEqual(t, pass(t, o, new(connectors.Cursor)), "7")
+	wantEqual(t, strings.Join(a.requests, " "), `POST /v1 {"id":1,"method":"login","params":["ada"]} POST /v1 {"id":1,"method":"list","params":[]}`)
+	wantEqual(t, token, "ada:s1")
+}

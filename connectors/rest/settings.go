@@ -11,6 +11,7 @@ type Options struct {
 	Query       map[string]any      `yaml:"query" doc:"query parameters of every request, such as api_key: ${secret}"`
 	TokenHeader string              `yaml:"token_header" doc:"header for the token, also one from OAuth or login; default Authorization, with the prefix Bearer"`
 	TokenPrefix string              `yaml:"token_prefix" doc:"text before the token in token_header, including any space"`
+	RPCBody     map[string]any      `yaml:"rpc_body" doc:"template of the body of a request with rpc, over ${method} and ${params}; default: that of JSON-RPC 2.0"`
 	Login       *Login              `yaml:"login" doc:"request that exchanges the user name and the secret for a session token"`
 	Account     *Account            `yaml:"account" doc:"the agent's own account, to recognize the records and comments that it wrote"`
 	Errors      []ErrorRule         `yaml:"errors" doc:"rules that recognize errors, also in responses with status 200; the first match applies"`
@@ -34,14 +35,14 @@ type Request struct {
 	Form      bool           `yaml:"form" doc:"send body as a URL-encoded form, with nested members as a[b]"`
 	GraphQL   string         `yaml:"graphql" doc:"GraphQL query or mutation, instead of body"`
 	Variables any            `yaml:"variables" doc:"template of the variables of graphql"`
-	RPC       string         `yaml:"rpc" doc:"JSON-RPC 2.0 method, instead of body"`
+	RPC       string         `yaml:"rpc" doc:"JSON-RPC method, instead of body; see rpc_body of the options"`
 	Params    any            `yaml:"params" doc:"template of the parameters of rpc"`
 }
 
 // Login obtains a session token.
 type Login struct {
 	Request
-	Token    string        `yaml:"token,required" doc:"selector of the token in the response"`
+	Token    string        `yaml:"token,required" doc:"selector of the token in the response; it may use username"`
 	Lifetime time.Duration `yaml:"lifetime" doc:"how long a token is used, unless HTTP 401 ends it sooner; default 15m"`
 }
 
@@ -85,13 +86,15 @@ type Resource struct {
 	Key        string `yaml:"key" doc:"selector of a record's permanent ID; default id"`
 	Number     string `yaml:"number" doc:"selector of the ID that users see"`
 	URL        string `yaml:"url" doc:"selector of the record's web page"`
-	Created    string `yaml:"created" doc:"selector of the creation time"`
+	Created    string `yaml:"created" doc:"selector of the creation time; a record whose time changes is held as another one, unless permanent_keys is set"`
 	Updated    string `yaml:"updated" doc:"selector of the time of the last change"`
 	Author     string `yaml:"author" doc:"selector of the ID of the account that created the record"`
 	Version    string `yaml:"version" doc:"selector of the value that update sends as ${version} to detect concurrent edits, such as ${header.etag}"`
 	Filter     string `yaml:"filter" doc:"selector that is true for records in the scope; others are never listed, read or written"`
 	Deleted    string `yaml:"deleted" doc:"selector that is true or not empty for a deleted record"`
 	Restricted string `yaml:"restricted" doc:"selector that is true for a confidential record, which is not shared by default"`
+
+	PermanentKeys bool `yaml:"permanent_keys" doc:"the API never gives the key of a deleted record to another, so created may change, as it does when a draft is published"`
 
 	Fields      map[string]Field  `yaml:"fields,required" doc:"fields that bindings can map, by name"`
 	Lookups     map[string]Lookup `yaml:"lookups" doc:"listings that translate between names and IDs, by a name of your choice"`
@@ -202,10 +205,12 @@ type Correlation struct {
 
 // Comments describes the comments of a record.
 type Comments struct {
-	List   Listing  `yaml:"list,required" doc:"request for the comments of the record ${key}; with only records, they are taken from the record"`
-	Add    *Create  `yaml:"add" doc:"request that adds ${text} to the record ${key}"`
-	Update *Request `yaml:"update" doc:"request that replaces the text of the comment ${comment}"`
-	Delete *Request `yaml:"delete" doc:"request that deletes the comment ${comment}"`
+	List          Listing         `yaml:"list,required" doc:"request for the comments of the record ${key}; with only records, they are taken from the record"`
+	Changes       *CommentChanges `yaml:"changes" doc:"request for the comments of all records that were added since ${since}, if those do not change their record"`
+	TouchesRecord bool            `yaml:"touches_record" doc:"a new comment makes list or changes show its record as changed; with neither this nor changes, records are read again in turn"`
+	Add           *Create         `yaml:"add" doc:"request that adds ${text} to the record ${key}"`
+	Update        *Request        `yaml:"update" doc:"request that replaces the text of the comment ${comment}"`
+	Delete        *Request        `yaml:"delete" doc:"request that deletes the comment ${comment}"`
 
 	Key         string `yaml:"key" doc:"selector of a comment's ID; default id"`
 	Text        string `yaml:"text" doc:"selector of its text; default body"`
@@ -218,4 +223,11 @@ type Comments struct {
 	Filter      string `yaml:"filter" doc:"selector that is true for the entries that are comments"`
 	Marker      bool   `yaml:"marker" doc:"append the agent's ID of each comment as an HTML comment"`
 	MaxLength   int    `yaml:"max_length" doc:"characters to which a comment is shortened"`
+}
+
+// CommentChanges lists the recent comments of all records.
+type CommentChanges struct {
+	Listing
+	Record     string `yaml:"record,required" doc:"selector of the key of a comment's record; a comment for which it is empty is skipped"`
+	TimeFormat string `yaml:"time_format" doc:"format of ${since}; default: time_format of the options"`
 }

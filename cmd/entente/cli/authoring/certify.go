@@ -77,6 +77,7 @@ func (f *certifyFlags) run(c *cobra.Command, part config.Part) error {
 	}
 	defer conn.Close()
 	d := conformance.Driver{Spec: conn.Spec, Scope: conformance.Scope{Env: conn.Env}, Cleanup: true}
+	d.WaitOutOverlap = conn.Spec.Name == "rest" // the other connectors know what their systems list
 	if d.Scope.Object, err = f.objectConfig(conn.Spec, part); err != nil {
 		return render.UsageError(err)
 	}
