@@ -29,15 +29,24 @@ func (c *calendar) Write(ctx context.Context, ws []connectors.Write) []connector
 	results := c.apply(ctx, ws)
 	// Servers rewrite events, so they are read back, with one request for the whole batch.
 	var keys []connectors.Key
-	var written []*connectors.WriteResult
+	var written []int
 	for i := range results {
 		if results[i].Err == nil && ws[i].Kind != connectors.WriteDelete {
-			keys, written = append(keys, results[i].Key), append(written, &results[i])
+			keys, written = append(keys, results[i].Key), append(written, i)
 		}
 	}
 	for i, read := range c.Read(ctx, keys, connectors.Selection{}) {
-		if read.Err == nil { // otherwise the agent reads it
-			written[i].Record = &read.Record
+		if read.Err != nil { // the agent reads it
+			continue
+		}
+		r := &results[written[i]]
+		r.Record = &read.Record
+		// A server returns no ETag if it has changed the event (RFC 4791, section 5.3.4). Without a revision, the
+		// agent would send those changes as edits, and so remove from the original what this server cannot store.
+		// The read-back stands in for the response, unless another title shows that a user came between the two.
+		title, titled := ws[written[i]].Fields[event.Title]
+		if r.Revision == "" && (!titled || slices.Equal(strings.Fields(title.AsText()), strings.Fields(read.Record.Fields[event.Title].AsText()))) {
+			r.Revision = read.Record.Revision
 		}
 	}
 	return results
@@ -139,7 +148,6 @@ func (c *calendar) put(ctx context.Context, op string, key connectors.Key, e *ev
 	} else {
 		c.recent.addWrite(key)
 	}
-	// A server that rewrote the text may send no ETag (RFC 4791, section 5.3.4).
 	return connectors.Receipt{Key: key, Revision: resp.Header.Get("ETag")}, nil
 }
 

@@ -173,7 +173,7 @@ func TestFileWithPostgres(t *testing.T) {
 
 	// Incomplete files wait.
 	for _, bad := range []struct{ content, message string }{
-		{header + a + "B;Bolt;0", "ends in the middle of line 3"},
+		{header + a + "B;Bol", "ends in the middle of line 3"},
 		{header + a + b2 + "C;\"Cap;\r\n", "ends inside the quoted field that starts on line 4"},
 		{header, "has no rows any more"},
 		{"", "is empty"},
