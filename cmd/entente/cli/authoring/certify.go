@@ -218,7 +218,7 @@ func (r *certification) printPlan(w io.Writer, url string, object connectors.Obj
 		fmt.Fprintln(w, "The connector cannot delete records, so they will remain. No other records are changed.")
 	}
 	if _, ok := object.(connectors.Acker); ok && r.Connector == "postgres" { // other Ackers leave nothing behind
-		fmt.Fprintf(w, "The database keeps retaining changes for this table in a replication slot, which can fill its disk.\n"+
+		fmt.Fprintf(w, "The database keeps retaining changes in a replication slot, which can fill its disk.\n"+
 			"Drop the slot afterward; see %sdocs/connectors/%s.md\n", render.RepositoryURL, r.Connector)
 	}
 	fmt.Fprintln(w)
