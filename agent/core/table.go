@@ -42,6 +42,7 @@ func handleVanished(t *txn.Txn, e event.Vanished) error {
 // CompareSample compares the results of reading the keys of shadow.Sample with their shadows.
 func CompareSample(tx store.Tx, config *model.Config, system string, keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error) {
 	s := model.Sample{Size: len(keys), Moved: map[string]model.MovedCount{}}
+	b := config.Systems[system].Binding
 	for i, key := range keys {
 		id, _, err := shadow.ByKey(tx, system, key)
 		if err != nil {
@@ -55,7 +56,7 @@ func CompareSample(tx store.Tx, config *model.Config, system string, keys []conn
 			continue
 		}
 		rec, found := &results[i].Record, results[i].Err == nil
-		changed := found && hasEdit(config.Systems[system].Binding, sh, rec)
+		changed := found && hasEdit(b, sh, rec)
 		if found && sh.KeySpace != "" && sh.KeySpace != rec.KeySpace {
 			c := s.Moved[rec.KeySpace]
 			if changed {
@@ -69,7 +70,7 @@ func CompareSample(tx store.Tx, config *model.Config, system string, keys []conn
 		case err != nil:
 			return s, err
 		case busy:
-		case changed:
+		case changed && sh.Binding == b.Revision(): // under a new binding, the field may be another one
 			s.Changed++
 		case connectors.ClassOf(results[i].Err) == connectors.ClassNotFound:
 			s.Missing++
@@ -78,11 +79,12 @@ func CompareSample(tx store.Tx, config *model.Config, system string, keys []conn
 	return s, nil
 }
 
-// hasEdit reports whether a field that the binding sends differs from its shadow.
+// hasEdit reports whether a field that the binding sends differs from its shadow, other than by being added again.
 func hasEdit(b model.Binding, sh *shadow.Record, rec *connectors.Record) bool {
+	recreated := func(local string) bool { return sh.FieldSerial != 0 && rec.FieldSerials[local] > sh.FieldSerial }
 	return slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool {
 		old, locals := sh.Fields.Get(f).Observed, b.Locals(f)
-		return b.Sends(f) && old != "" && model.HasAll(rec.Fields, locals) && !old.Matches(rec.Fields, locals)
+		return b.Sends(f) && old != "" && model.HasAll(rec.Fields, locals) && !old.Matches(rec.Fields, locals) && !slices.ContainsFunc(locals, recreated)
 	})
 }
 

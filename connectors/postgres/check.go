@@ -85,9 +85,7 @@ func (t *table) checkWALLimit(ctx context.Context) error {
 const publicationSQL = `
 SELECT t.tablename IS NOT NULL, pubinsert AND pubupdate AND pubdelete AND pubtruncate AND rowfilter IS NULL,
 	c.relkind = 'p' AND NOT pubviaroot,
-	ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attname = ANY (attnames) AND attgenerated = ''
-		AND (relreplident = 'f' OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND attnum = ANY (indkey) AND indimmediate
-			AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END))),
+	ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attname = ANY (attnames) AND attgenerated = ''),
 	concat_ws('.', p.xmin, (SELECT oid FROM pg_publication_rel WHERE prpubid = p.oid AND prrelid = c.oid),
 		(SELECT oid FROM pg_publication_namespace WHERE pnpubid = p.oid AND pnnspid = c.relnamespace))
 FROM pg_publication p JOIN pg_class c ON c.oid = $2
@@ -113,13 +111,18 @@ func (t *table) checkPublication(ctx context.Context, l *layout) (string, error)
 
 // checkPublished is checkPublication for one table, whose columns key identify the record.
 func (t *table) checkPublished(ctx context.Context, l *layout, key []*sqlkit.Column) (string, error) {
+	// This comes first, because the server rejects every UPDATE and DELETE of a published table without an identity.
+	if err := t.checkIdentity(ctx, l, key); err != nil {
+		return "", err
+	}
 	name := quoteIdent(t.conn.options.Publication)
 	rows, err := t.conn.query(ctx, publicationSQL, t.conn.options.Publication, l.oidText(), t.schema)
 	switch {
 	case err != nil:
 		return "", err
 	case len(rows) == 0:
-		return "", sqlkit.Misconfigured("the publication does not exist; run as the table's owner: CREATE PUBLICATION %s FOR TABLE %s", name, t.quoted)
+		return "", sqlkit.Misconfigured("the publication does not exist; run as the table's owner: "+
+			"CREATE PUBLICATION %s FOR TABLE %s WITH (publish_via_partition_root = true)", name, t.quoted)
 	case rows[0].bool(2):
 		return "", sqlkit.Misconfigured("the table is partitioned; run: ALTER PUBLICATION %s SET (publish_via_partition_root = true)", name)
 	case !rows[0].bool(0):
@@ -127,45 +130,39 @@ func (t *table) checkPublished(ctx context.Context, l *layout, key []*sqlkit.Col
 	case !rows[0].bool(1):
 		return "", sqlkit.Misconfigured("publication %s must publish insert, update, delete and truncate, without a row filter; use scope.filter instead", name)
 	}
-	identity := parseTextArray(rows[0][3])
+	published := parseTextArray(rows[0][3])
 	for _, c := range key {
-		switch {
-		case slices.Contains(identity, c.Name):
-		case t.field != "":
-			return "", sqlkit.Misconfigured("the WAL does not name the parent of a deleted row; run: ALTER TABLE %s REPLICA IDENTITY FULL", t.quoted)
-		default:
-			return "", sqlkit.Misconfigured("key column %s is not in the table's published replica identity; run ALTER TABLE %s REPLICA IDENTITY USING INDEX "+
-				"with the key's index, or REPLICA IDENTITY FULL", c.Name, t.quoted)
+		if !slices.Contains(published, c.Name) {
+			return "", sqlkit.Misconfigured("key column %s is generated, or is missing from the table's column list in publication %s", c.Name, name)
 		}
-	}
-	if l.partitioned() {
-		return rows[0].text(4), t.checkPartitions(ctx, l, key)
 	}
 	return rows[0].text(4), nil
 }
 
-// partitionsSQL lists the partitions whose replica identity lacks one of the columns.
-const partitionsSQL = `
-SELECT c.oid::regclass::text FROM pg_partition_tree($1::oid::regclass) JOIN pg_class c ON c.oid = relid
-WHERE relkind = 'r' AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indimmediate
+// identitySQL lists those of a table and its partitions whose replica identity lacks one of the columns.
+const identitySQL = `
+SELECT c.oid::regclass::text FROM pg_class c
+WHERE c.oid = ANY ($1::oid || ARRAY(SELECT relid::oid FROM pg_partition_tree($1::oid::regclass) WHERE isleaf))
+	AND relkind IN ('r', 'p') AND relreplident <> 'f' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indimmediate
 	AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
 	AND $2::name[] <@ ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attnum = ANY (indkey)))
 ORDER BY 1`
 
-// checkPartitions verifies the replica identity of each partition, which does not inherit that of its table.
-func (t *table) checkPartitions(ctx context.Context, l *layout, key []*sqlkit.Column) error {
+// checkIdentity verifies that the WAL has the columns key for a deleted row. A partition does not inherit the replica
+// identity of its table.
+func (t *table) checkIdentity(ctx context.Context, l *layout, key []*sqlkit.Column) error {
 	var names, fixes []string
 	for _, c := range key {
 		names = append(names, c.Name)
 	}
-	rows, err := t.conn.query(ctx, partitionsSQL, l.oidText(), textArray(names))
+	rows, err := t.conn.query(ctx, identitySQL, l.oidText(), textArray(names))
 	if len(rows) == 0 {
 		return err
 	}
 	for _, r := range rows {
 		fixes = append(fixes, "ALTER TABLE "+r.text(0)+" REPLICA IDENTITY FULL")
 	}
-	return sqlkit.Misconfigured("the WAL does not name the deleted rows of every partition; run: %s", strings.Join(fixes, "; "))
+	return sqlkit.Misconfigured("the WAL does not have (%s) for a deleted row; run: %s", strings.Join(names, ", "), strings.Join(fixes, "; "))
 }
 
 func (l *layout) oidText() string { return strconv.FormatUint(uint64(l.oid), 10) }

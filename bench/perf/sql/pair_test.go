@@ -287,3 +287,13 @@ func (p *pair) describe() string {
 	}
 	return text
 }
+
+// want checks the result of a query on both sides.
+func (p *pair) want(sql string, want int) {
+	p.Helper()
+	for _, s := range p.sites {
+		if got := s.count(sql); got != want {
+			p.Fatalf("%s: %s = %d, want %d\n%v", s.name, sql, got, want, s.rows())
+		}
+	}
+}

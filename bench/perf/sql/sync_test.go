@@ -150,13 +150,3 @@ func TestConcurrentEditsOfDifferentColumns(t *testing.T) {
 	p.converge()
 	p.want("SELECT count(*) FROM customers WHERE seats = -1 AND balance = -1", 100)
 }
-
-// want checks the result of a query on both sides.
-func (p *pair) want(sql string, want int) {
-	p.Helper()
-	for _, s := range p.sites {
-		if got := s.count(sql); got != want {
-			p.Fatalf("%s: %s = %d, want %d\n%v", s.name, sql, got, want, s.rows())
-		}
-	}
-}
