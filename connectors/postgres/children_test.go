@@ -20,7 +20,7 @@ func TestRelatedTables(t *testing.T) {
 			f.wantError(f.Check(t.Context()), connectors.ClassDenied, `GRANT SELECT ON "public"."item_lines"`)
 			f.exec("GRANT SELECT, INSERT, UPDATE, DELETE ON item_lines TO $ROLE; ALTER PUBLICATION entente ADD TABLE item_lines")
 			if mode == postgres.ModeLogical {
-				f.wantError(f.Check(t.Context()), connectors.ClassUnavailable, `ALTER TABLE "public"."item_lines" REPLICA IDENTITY FULL`)
+				f.wantError(f.Check(t.Context()), connectors.ClassUnavailable, "ALTER TABLE item_lines REPLICA IDENTITY FULL")
 				f.exec("ALTER TABLE item_lines REPLICA IDENTITY FULL")
 			}
 			table := &sqltest.Table{T: t, Object: f.object, Exec: f.exec}
