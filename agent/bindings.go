@@ -256,7 +256,9 @@ func (a *Agent) coreConfig(candidate *binding.Binding) *model.Config {
 		if schema != nil { // otherwise the match would see markup
 			excludes = b.Excludes
 		}
+		onExisting, linkBy := binding.OnExisting(b)
 		out.Systems[name] = model.System{
+			KeyTargets: binding.KeyTargets(b, active), OnExisting: onExisting, LinkBy: linkBy,
 			Record: b.Record(), Targets: targets, Siblings: b.Siblings(active), Neighbors: neighbors, LinkOnly: b.LinkOnly(),
 			Capabilities: s.Capabilities(), Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
 			RefusalGrace:  refusalGracePolls * min(s.config.Poll, DefaultPoll),

@@ -36,6 +36,8 @@ type Binding struct {
 	Header
 	pact              *pact.Pact // the view for the binding's record type
 	onInitialSync     string
+	onExisting        model.Choice
+	linkBy            []crdt.Field
 	onAutomation      model.AutomationPolicy
 	match             *expr.Program
 	onOutOfScope      string
@@ -78,8 +80,12 @@ var (
 )
 
 // OnInitialSync returns the initial sync policy for an agent at site: "newest" (the default),
-// "local", "pact" or "hold". "prefer SITE" means "local" at that site and "pact" at all others.
+// "local", "pact" or "hold". "prefer SITE" means "local" at that site and "pact" at all others. For a
+// primary key the default is "".
 func (b *Binding) OnInitialSync(site crdt.Site) string {
+	if b.onInitialSync == "" && b.pact.PrimaryKey {
+		return ""
+	}
 	switch b.onInitialSync {
 	case "", initialSyncNewest:
 		return initialSyncNewest

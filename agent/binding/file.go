@@ -20,7 +20,9 @@ type file struct {
 	OnOutOfScope  string        `yaml:"on_out_of_scope" as:"on_out_of_scope" doc:"action when a shared record no longer satisfies match: detach (default) stops syncing it and deletes nothing, keep continues to sync it"`
 	OnDelete      yamlfile.Node `yaml:"on_delete" as:"on_delete" doc:"action when a record is deleted in another system, if the pact syncs deletes: hold (default), ignore, delete, or a mapping with a comment to add and fields to set"`
 	OnCreate      yamlfile.Node `yaml:"on_create" as:"locals" doc:"extra local fields to set on every record that the agent creates"`
-	OnInitialSync string        `yaml:"on_initial_sync" as:"on_initial_sync" doc:"which value wins if a field differs when two existing records are first linked: newest (default), prefer SITE, or hold"`
+	OnInitialSync string        `yaml:"on_initial_sync" as:"on_initial_sync" doc:"which value wins if a field differs when two existing records are first linked: newest (default), prefer SITE, or hold. With a primary key the default is hold, and the setting applies only to the rows that the table had at first"`
+	OnExisting    string        `yaml:"on_existing" as:"on_existing" doc:"action if the record type has no key, and this system and another both have records at first: ask (default) writes none of them and opens a hold, copy gives each side the other's, link treats them as copies of each other"`
+	LinkBy        []crdt.Field  `yaml:"link_by" doc:"with on_existing: link, the pact fields that must be equal; default: the primary key or number of the records"`
 	OnAutomation  string        `yaml:"on_automation" as:"on_automation" doc:"action when a rule or bot of the system changes a field: share (default) sends it as an edit, local keeps it in this system, revert writes the previous value back"`
 	ShareNumber   bool          `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente record link --file needs them"`
 	ShareHolds    bool          `yaml:"share_holds" doc:"let the other members see which of their changes this system cannot apply, but not why, so that the editor gets a note; default false"`

@@ -61,6 +61,7 @@ func (o SchemaOptions) shapes() yamlfile.Shapes {
 		"scalar":          {Title: "value"},
 		"bool":            {Type: "boolean"},
 		"elements":        yamlfile.ListOf(text),
+		"on_existing":     yamlfile.Enum(existingValues...),
 		"on_automation":   yamlfile.Enum(automationValues...),
 		"on_out_of_scope": yamlfile.Enum(outOfScopeValues...),
 		"on_initial_sync": yamlfile.AnyOf(yamlfile.Enum(initialSyncNewest, initialSyncHold), &yamlfile.Schema{Type: "string", Title: "prefer SITE", Pattern: "^" + preferPrefix + "."}),

@@ -178,6 +178,7 @@ func (l *loader) header(in *file) {
 		l.doc.Fail("binding.on_delete", "/on_delete", "use hold or ignore", "on_delete changes the record, but the binding is read_only")
 	}
 	l.b.onCreate = l.values(in.OnCreate)
+	l.onExisting(in)
 	l.brakes(in.Brakes)
 	if l.b.onAutomation = model.AutomationPolicy(in.OnAutomation); in.OnAutomation != "" && !slices.Contains(automationValues, in.OnAutomation) {
 		l.doc.Fail("binding.on_automation", "/on_automation", "use share, local or revert", "invalid value %q for on_automation", in.OnAutomation)

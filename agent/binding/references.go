@@ -83,6 +83,24 @@ func (b *Binding) Targets(bindings []*Binding) (systems map[crdt.Type]string, fi
 	return systems, findings
 }
 
+// KeyTargets is like [Binding.Targets] for the foreign keys that b maps. It omits a type that has no such system, or
+// several, because a foreign key syncs without one.
+func KeyTargets(b *Binding, bindings []*Binding) map[crdt.Type]string {
+	systems := map[crdt.Type]string{}
+	for _, name := range b.names {
+		f := b.fields[name].Field
+		if !f.IsForeignKey() {
+			continue
+		}
+		if f.To == b.Record() {
+			systems[f.To] = b.System()
+		} else if found := b.candidates(f.To, bindings); len(found) == 1 {
+			systems[f.To] = found[0]
+		}
+	}
+	return systems
+}
+
 // candidates returns the systems that could resolve b's references to a type.
 func (b *Binding) candidates(target crdt.Type, bindings []*Binding) (systems []string) {
 	chosen := b.references[string(target)]

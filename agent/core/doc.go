@@ -78,6 +78,8 @@
 //	loops       the sync loop detector
 //	fields      capturing, writing and confirming scalars, sets and counters
 //	links       links between shared and local records; natural keys; merges
+//	existing    the records that a system had before it was bound
+//	foreignkeys the order of rows that hold each other's primary keys
 //	children    comments, worklogs and attachments
 //	lifecycle   deletes, scope, restrictions, and systems restored from backup
 //	creates     creating local copies, and ambiguous creates

@@ -3,6 +3,7 @@ package core
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/queue"
@@ -60,7 +61,10 @@ func canSkipQueue(t *txn.Txn, system string) (bool, error) {
 	if paused, err := pauses.Refresh(t, system); err != nil || paused {
 		return false, err
 	}
-	return isReady(t, system)
+	if ready, err := isReady(t, system); err != nil || !ready {
+		return false, err
+	}
+	return existing.MayRead(t, system)
 }
 
 // isCaughtUp reports whether a system can start new work without overtaking a queued item.

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/jobs"
@@ -157,8 +158,10 @@ func enqueueListed(t *txn.Txn, system string, item connectors.Item, fresh, past 
 	if known {
 		return nil
 	}
-	if skip, err := pipeline.NeedsNoRead(t, system, item, t.Config.Systems[system].BackfillBefore); err != nil || skip {
+	if skip, err := pipeline.NeedsNoRead(t, system, item, t.Config.Systems[system].BackfillBefore); err != nil {
 		return err
+	} else if skip {
+		return existing.NoteUnread(t, system, item)
 	}
 	cause := queue.CauseOther
 	if item.Record != nil {
@@ -259,7 +262,10 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 		}
 	}
 	if !linked && e.Fault.Class == connectors.ClassNotFound {
-		for _, code := range []string{holds.CodeRefWaiting, holds.CodeRecordInvalid, holds.CodeMatchFailed} {
+		if err := pipeline.ForgetUnlinked(t, e.System, e.Key); err != nil {
+			return err
+		}
+		for _, code := range []string{holds.CodeRecordInvalid, holds.CodeMatchFailed} {
 			if err := holds.CloseWithCode(t, e.System, t.RecordID(e.System, e.Key), code); err != nil {
 				return err
 			}

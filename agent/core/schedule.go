@@ -8,6 +8,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/existing"
+	"github.com/entente-sync/entente/agent/core/foreignkeys"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/agent/core/intents"
@@ -103,6 +105,15 @@ func isReady(t *txn.Txn, system string) (bool, error) {
 // scheduleWork starts a system's due items, up to its capacity.
 func scheduleWork(t *txn.Txn, system string) error {
 	if ready, err := isReady(t, system); err != nil || !ready {
+		return err
+	}
+	if err := existing.Advance(t, system, func() (bool, error) { return jobs.IsBackfilling(t, system) }); err != nil {
+		return err
+	}
+	if ready, err := existing.MayRead(t, system); err != nil || !ready {
+		return err
+	}
+	if err := foreignkeys.Advance(t, system); err != nil {
 		return err
 	}
 	if err := holds.Advance(t, system); err != nil {

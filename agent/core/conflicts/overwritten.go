@@ -133,6 +133,15 @@ func KeepOverwritten(t *txn.Txn, rc *record.Context, o *Overwritten) error {
 	return o.row().Put(t.Tx, *o)
 }
 
+// KeepReplaced stores a shared value of f that the initial sync gives up without a conflict, unless it is empty.
+func KeepReplaced(t *txn.Txn, rc *record.Context, f crdt.Field, v value.Value) error {
+	if v.IsNull() {
+		return nil
+	}
+	locals, _ := rc.Sys.Binding.Put(f, v, rc.Rec.Fields) // restoring needs only the value
+	return KeepOverwritten(t, rc, &Overwritten{Field: f, Reason: shadow.UnsharedInitial, Locals: locals, Value: v, Converted: true})
+}
+
 // resolveOverwritten restores or drops the overwritten value that e names.
 func resolveOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, e event.RestoreCommand) (result effect.CommandResult, err error) {
 	for _, system := range t.SystemsFor(key.Pact, key.Type) {

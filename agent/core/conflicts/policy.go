@@ -149,7 +149,7 @@ func applyConflictPolicy(t *txn.Txn, rc *record.Context, c *Conflict) error {
 		return err
 	}
 	if concurrent {
-		return resolveConcurrentCreate(t, rc, c, mine)
+		return resolveConcurrentCreate(t, rc, c, mine, theirs)
 	}
 	if !isDefended || restates {
 		return nil
@@ -370,13 +370,19 @@ func isConcurrentCreate(t *txn.Txn, rc *record.Context, mine, theirs *crdt.Op) (
 }
 
 // resolveConcurrentCreate applies System.OnInitialSync to the conflict of a concurrent create.
-func resolveConcurrentCreate(t *txn.Txn, rc *record.Context, c *Conflict, mine value.Value) error {
+func resolveConcurrentCreate(t *txn.Txn, rc *record.Context, c *Conflict, mine, theirs value.Value) error {
 	switch rc.Sys.OnInitialSync {
 	case model.InitialSyncLocal:
+		if err := KeepReplaced(t, rc, c.Loser.Key.Field, theirs); err != nil {
+			return err
+		}
 		return emitPreferred(t, rc, c, mine, c.Current.Origin)
 	case model.InitialSyncHold:
 		return holdConflict(t, rc, c, holds.CodeConflictAsk, "both sides created the record with different values; restore the local value or skip the hold")
 	default:
+		if err := KeepReplaced(t, rc, c.Loser.Key.Field, mine); err != nil {
+			return err
+		}
 		return restateWinner(t, rc, c, &defendedEdit{})
 	}
 }

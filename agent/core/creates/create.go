@@ -7,8 +7,10 @@ import (
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
+	"github.com/entente-sync/entente/agent/core/foreignkeys"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
@@ -76,6 +78,13 @@ func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64,
 	if lifecycle.IsDeleted(&life) {
 		return cancelCreate(t, system, id)
 	}
+	if rc.Pact.PrimaryKey { // even this system may have given the record up for another with its key
+		if mark, err := txn.SharingEnd(t, life.Op.Key, ""); err != nil {
+			return err
+		} else if mark != nil {
+			return cancelCreate(t, system, id)
+		}
+	}
 	if blocked, err := CheckEarlierLink(t, rc, id, &life); err != nil || blocked {
 		return err
 	}
@@ -95,6 +104,12 @@ func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64,
 		return cancelCreate(t, system, id)
 	}
 	if done, err := links.MergeWithSameRecord(t, rc, id, life.Op.ID()); err != nil || done {
+		return err
+	}
+	if waits, err := existing.DeferCreate(t, rc, &life); err != nil || waits {
+		return err
+	}
+	if waits, err := foreignkeys.DeferCreate(t, rc, id, life.Op.ID()); err != nil || waits {
 		return err
 	}
 	if waits, err := refs.DeferCreate(t, rc, id, life.Op.ID()); err != nil || waits {
@@ -128,6 +143,12 @@ func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64,
 // cancelCreate closes the holds of a record that is no longer shared, and was not created.
 func cancelCreate(t *txn.Txn, system string, id crdt.RecordID) error {
 	if err := closeWaitingHolds(t, system, id); err != nil {
+		return err
+	}
+	if err := links.ReleasePrimaryKey(t, system, id); err != nil {
+		return err
+	}
+	if err := existing.Settle(t, system, id); err != nil {
 		return err
 	}
 	return holds.CloseWithCode(t, system, id, model.BrakeCreateIn.Code())

@@ -3,6 +3,7 @@ package creates
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/foreignkeys"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -117,6 +118,11 @@ func suspectOf(t *txn.Txn, system string, f crdt.Field, blamed string) suspect {
 // fewer fields, or else holds the record.
 func HandleRefused(t *txn.Txn, system string, in *intents.Intent, fault *model.Fault) error {
 	if in.MayExist || fault.Taken { // without a taken value, the system would make one up
+		return holdRefused(t, system, in, fault)
+	}
+	if required, err := foreignkeys.AwaitMissingTargets(t, system, in); err != nil {
+		return err
+	} else if required {
 		return holdRefused(t, system, in, fault)
 	}
 	switch cause, err := refs.ExplainRefusal(t, system, in, fault.Field); {

@@ -68,6 +68,9 @@ type ResolveHoldCommand struct {
 	Field      crdt.Field // "" for the hold of the whole record
 	Skip       bool
 	By, Reason string
+	// Choice, if set, answers the question of the hold instead. LinkBy is as in model.System.
+	Choice model.Choice
+	LinkBy []crdt.Field
 }
 
 // Now implements Event.

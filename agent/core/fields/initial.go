@@ -3,6 +3,7 @@ package fields
 import (
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/fields/rules"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/history"
@@ -34,7 +35,7 @@ func (scalar) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observed
 	}
 	switch facts.Decide() {
 	case rules.InitialUseLocal:
-		return emitEditOver(t, rc, f, observed, val, &want, when)
+		return replaceShared(t, rc, f, observed, val, &want, when)
 	case rules.InitialEmitUnbased:
 		return emitEdit(t, rc, f, observed, val, editBase{}, when)
 	case rules.InitialHold:
@@ -42,6 +43,16 @@ func (scalar) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observed
 	}
 	SetFirstValue(t, rc, f, observed, initialReason(rc, f)) // Plan writes the pact's value, if any
 	return closeHoldIfReverted(t, rc, f)
+}
+
+// replaceShared emits a local value over the version in r, which its user has never seen, and keeps that for restoring.
+func replaceShared(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, r *crdt.Register, when history.EditTime) error {
+	if replaced, ok := txn.ReadableValue(t, rc.Pact, r); ok && !rc.IsRebuilding() && !rc.Sys.Binding.UsesNumberOrURL(f) {
+		if err := conflicts.KeepReplaced(t, rc, f, replaced); err != nil {
+			return err
+		}
+	}
+	return emitEditOver(t, rc, f, observed, val, r, when)
 }
 
 func (element) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value) error {

@@ -2,27 +2,30 @@ package holds
 
 // Codes of the holds of whole records.
 const (
-	CodeNotFound         = "record.not_found"         // the system no longer returns the record
-	CodeDenied           = "record.denied"            // the agent's account may not read the record
-	CodeDeletedHere      = "record.deleted_here"      // deleted in this system, but the delete is not synced
-	CodeDeletedElsewhere = "record.deleted_elsewhere" // deleted at another site, and the delete policy did not apply it
-	CodeErased           = "record.erased"            // the local copy of an erased record is left to the operator
-	CodeCreateRefused    = "create.refused"           // the system rejected the create
-	CodeLinkUnreadable   = "link.unreadable"          // the store cannot tell which local record the link names
-	CodeLinkOtherAgent   = "link.other_agent"         // another agent of the site uses the system's name
-	CodeLinkUncertain    = "link.uncertain"           // a local record out of scope may be the result of its create
-	CodeMatchFailed      = "match.failed"             // the binding's match cannot be evaluated, so nothing is sent or written
-	CodeRecordOversize   = "record.oversize"          // its changes exceed one transaction
-	CodeRecordInvalid    = "record.invalid"           // its stored content is malformed
-	CodeRestricted       = "record.restricted"        // paused in both directions while it is restricted
-	CodeReplaced         = "record.replaced"          // its key belongs to another record now
-	CodeKeyReused        = "record.key_reused"        // its key may name another record; a release declares it the same
-	CodeMaybeMoved       = "record.maybe_moved"       // quiet: its delete waits for a listing that may show a move
-	CodeMerged           = "record.merged"            // a merge source, in a system that has the merge target too
-	CodeRefWaiting       = "ref.waiting"              // it is shared or created after a record that it refers to
-	CodeReferenced       = "record.referenced"        // its delete waits or was rejected because of references to it, and is retried
-	CodeDuplicateKey     = "key.duplicate"            // another record has the same natural key
-	CodeKeyOutOfScope    = "key.out_of_scope"         // the local record with this natural key is out of scope
+	CodeNotFound          = "record.not_found"         // the system no longer returns the record
+	CodeDenied            = "record.denied"            // the agent's account may not read the record
+	CodeDeletedHere       = "record.deleted_here"      // deleted in this system, but the delete is not synced
+	CodeDeletedElsewhere  = "record.deleted_elsewhere" // deleted at another site, and the delete policy did not apply it
+	CodeErased            = "record.erased"            // the local copy of an erased record is left to the operator
+	CodeCreateRefused     = "create.refused"           // the system rejected the create
+	CodeLinkUnreadable    = "link.unreadable"          // the store cannot tell which local record the link names
+	CodeLinkOtherAgent    = "link.other_agent"         // another agent of the site uses the system's name
+	CodeLinkUncertain     = "link.uncertain"           // a local record out of scope may be the result of its create
+	CodeMatchFailed       = "match.failed"             // the binding's match cannot be evaluated, so nothing is sent or written
+	CodeRecordOversize    = "record.oversize"          // its changes exceed one transaction
+	CodeRecordInvalid     = "record.invalid"           // its stored content is malformed
+	CodeRestricted        = "record.restricted"        // paused in both directions while it is restricted
+	CodeReplaced          = "record.replaced"          // its key belongs to another record now
+	CodeKeyReused         = "record.key_reused"        // its key may name another record; a release declares it the same
+	CodeMaybeMoved        = "record.maybe_moved"       // quiet: its delete waits for a listing that may show a move
+	CodeMerged            = "record.merged"            // a merge source, in a system that has the merge target too
+	CodeRefWaiting        = "ref.waiting"              // it is shared or created after a record that it refers to
+	CodeReferenced        = "record.referenced"        // its delete waits or was rejected because of references to it, and is retried
+	CodeDuplicateKey      = "key.duplicate"            // another record has the same natural key
+	CodeKeyCollision      = "key.collision"            // another site has a different row with the same primary key
+	CodeExisting          = "initial_sync.existing"    // of a system: it and another both have existing records, and no key
+	CodeExistingUnmatched = "initial_sync.unmatched"   // an existing record cannot be matched with one local record
+	CodeKeyOutOfScope     = "key.out_of_scope"         // the local record with this natural key is out of scope
 )
 
 // Codes of the holds of an absent record, which its system no longer returns. The agent reports the

@@ -297,6 +297,17 @@ func BlocksVersion(t *txn.Txn, h *Hold, op crdt.OpID) (bool, error) {
 	return IsSkipped(t.Tx, h)
 }
 
+// CodeFor returns the code of the holds that offer a choice, or "" if none does.
+func CodeFor(c model.Choice) string {
+	switch {
+	case c.IsSide():
+		return CodeKeyCollision
+	case c == model.ChooseCopy, c == model.ChooseLink:
+		return CodeExisting
+	}
+	return ""
+}
+
 // IsConflict reports whether a hold is about a conflict.
 func IsConflict(h *Hold) bool { return h.Code == CodeConflictAsk || h.Code == CodeConflictMerge }
 

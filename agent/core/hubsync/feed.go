@@ -18,6 +18,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/existing"
+	"github.com/entente-sync/entente/agent/core/foreignkeys"
 	"github.com/entente-sync/entente/agent/core/heads"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
@@ -136,6 +138,9 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp 
 	}
 	if key.Record == crdt.LeaseRecord() && key.Type == p.Whole().Record {
 		return receiveLease(t, r)
+	}
+	if _, _, load := key.Field.LoadOf(); load { // the scheduler reads it
+		return nil
 	}
 	if err := processForLaterMembers(t, p, r, caughtUp); err != nil {
 		return err
@@ -284,6 +289,9 @@ func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
 				return err
 			}
 		}
+		if site != t.Config.Site {
+			return foreignkeys.WakeByLink(t, key)
+		}
 		if !isOfEarlierRun(t, r, site, system) {
 			return nil
 		}
@@ -297,6 +305,11 @@ func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
 	}
 	if site, system, ok := key.Field.AmendmentsOf(); ok && isOfEarlierRun(t, r, site, system) {
 		return amendments.Receive(t, system, key.Record)
+	}
+	if _, _, numbers := key.Field.NumberOf(); numbers && a.changed {
+		if err := existing.RetryUnmatched(t, key); err != nil {
+			return err
+		}
 	}
 	if a.changed || !a.caughtUp {
 		return published.IndexNumber(t, r)

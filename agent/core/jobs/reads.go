@@ -148,7 +148,7 @@ func FinishRead(t *txn.Txn, e *event.Observed, read record.ReadInfo) (handled bo
 // ingestForJob syncs a record for a job. If chosen is set, the record may be shared even if it is
 // older than System.BackfillBefore.
 func ingestForJob(t *txn.Txn, e *event.Observed, read record.ReadInfo, chosen bool) (pipeline.IngestOutcome, error) {
-	if chosen {
+	if read.Backfill = chosen; chosen {
 		if err := pipeline.SelectForBackfill(t, e.System, &e.Record); err != nil {
 			return pipeline.IngestOutcome{}, err
 		}

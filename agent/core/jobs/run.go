@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
@@ -43,6 +44,11 @@ func Advance(t *txn.Txn, system string) error {
 	default:
 		return nil
 	}
+	if j.Kind == model.JobBackfill && !j.DryRun {
+		if ready, err := existing.AnnounceBackfill(t, system); err != nil || !ready {
+			return err
+		}
+	}
 	old := j
 	if err := fillJobQueue(t, system, &j); err != nil {
 		return err
@@ -57,6 +63,12 @@ func Advance(t *txn.Txn, system string) error {
 		return err
 	}
 	return startPendingRebind(t, system, &j)
+}
+
+// IsBackfilling reports whether a job of a system shares old records, or is paused in that.
+func IsBackfilling(t *txn.Txn, system string) (bool, error) {
+	j, ok, err := Get(t.Tx, system)
+	return ok && j.Open() && j.Kind == model.JobBackfill && !j.DryRun, err
 }
 
 // startPendingRebind starts the rebind that waits for j, once j has ended.

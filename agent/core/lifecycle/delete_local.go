@@ -2,7 +2,6 @@ package lifecycle
 
 import (
 	"slices"
-	"time"
 
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/fields"
@@ -20,10 +19,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
-
-// maxUnreadWait limits how long a delete waits for unread listed records, since one of them may
-// never be readable.
-const maxUnreadWait = time.Hour
 
 // CaptureDelete handles a record that the system reports as deleted. It emits the delete if the
 // pact permits that, and opens a hold otherwise.
@@ -186,7 +181,7 @@ func holdLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
 // deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so,
 // it holds the delete and schedules another read.
 func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
-	if len(rc.Pact.Key) == 0 {
+	if len(rc.Pact.Key) == 0 || rc.Pact.PrimaryKey { // a row's local key is its primary key
 		return false, nil
 	}
 	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
@@ -205,7 +200,7 @@ func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
 		}
 		return true, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Shadow.Key), 0, stale)
 	}
-	done, err := pollListingProcessed(t, rc.System, h.SinceMillis+stale.Milliseconds())
+	done, err := queue.PollListingProcessed(t, rc.System, h.SinceMillis+stale.Milliseconds())
 	if err != nil {
 		return false, err
 	}
@@ -213,31 +208,6 @@ func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
 		return true, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Shadow.Key), rc.Attempts, 0)
 	}
 	return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
-}
-
-// pollListingProcessed reports whether a listing that started at or after sinceMillis is complete
-// and all its unlinked records have been read. Thousands of deletes may call it, so it caches the
-// result and scans the queue at most once per minimum backoff.
-func pollListingProcessed(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
-	st, err := queue.LoadSystemState(t.Tx, system)
-	since := func(from, at int64) bool { return from <= at && at <= t.Now }
-	switch {
-	case err != nil || !since(sinceMillis, st.ListedMillis):
-		return false, err
-	case since(sinceMillis, st.ProcessedMillis) || t.Now-sinceMillis > maxUnreadWait.Milliseconds():
-		return true, nil
-	case since(t.Now-model.MinRetryDelay.Milliseconds(), st.CheckedMillis):
-		return false, nil
-	}
-	unread, err := queue.HasUnreadUnlinked(t, system)
-	if err != nil {
-		return false, err
-	}
-	return !unread, queue.UpdateSystemState(t, system, func(st *queue.SystemState) {
-		if st.CheckedMillis = t.Now; !unread {
-			st.ProcessedMillis = st.ListedMillis
-		}
-	})
 }
 
 // SkipLocalDelete keeps the held deletion h from being sent, at an operator's request. The record

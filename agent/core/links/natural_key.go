@@ -87,6 +87,11 @@ func IndexNaturalKey(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 // key changed, so that every record is indexed again. The caller stores f.
 func ReindexIfKeyChanged(t *txn.Txn, p *pact.Pact, f *inbox.Feed) error {
 	fields := slices.Clone(p.Key)
+	for _, view := range p.Views() {
+		if view.PrimaryKey { // it has other natural IDs
+			fields = append(fields, "~"+crdt.Field(view.Record))
+		}
+	}
 	for _, related := range p.Related {
 		for _, f := range related.Key {
 			fields = append(fields, crdt.Field(related.Name)+"."+f)
@@ -145,6 +150,9 @@ func MatchByKey(t *txn.Txn, rc *record.Context, own crdt.RecordID) (id crdt.Reco
 	natural, ok := localNaturalKey(t, rc)
 	if !ok {
 		return own, false, nil
+	}
+	if rc.Pact.PrimaryKey {
+		return matchByPrimaryKey(t, rc, natural)
 	}
 	all, err := recordsWithKey(t, rc.Pact, natural)
 	if err != nil {
@@ -283,12 +291,17 @@ func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, lif
 	if err != nil || !ok {
 		return false, err
 	}
-	scanned, err := pollInitialScan(t, rc.System)
+	scanned, err := PollInitialScan(t, rc.System)
 	if err != nil {
 		return false, err
 	}
 	if !scanned {
 		return true, awaitInitialScan(t, rc.System, id)
+	}
+	if rc.Pact.PrimaryKey {
+		if waits, err := deferCreateOfRow(t, rc, id, natural, attempts); err != nil || waits {
+			return true, err
+		}
 	}
 	unlinked, err := shadow.ListUnlinked(t.Tx, rc.System, natural)
 	if err != nil {
@@ -299,7 +312,13 @@ func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, lif
 		if err := queue.EnqueueNow(t, rc.System, queue.KeyItem(local.Key)); err != nil || local.OutOfScope {
 			return true, err // the read of a record that is out of scope opens the hold
 		}
+		if rc.Pact.PrimaryKey {
+			return true, awaitUnlinkedRow(t, rc.System, id, local)
+		}
 		return true, queue.RetryLater(t, rc.System, queue.RecordItem(id), attempts, 0)
+	}
+	if rc.Pact.PrimaryKey {
+		return false, nil
 	}
 	all, err := otherRecordsWithKey(t, rc.Pact, natural, id)
 	for i := 0; err == nil && i < len(all); i++ {
@@ -351,9 +370,9 @@ func RecheckOutOfScope(t *txn.Txn, key crdt.Key) error {
 	return nil
 }
 
-// pollInitialScan reports whether every record of the system's first listing has been read, and
+// PollInitialScan reports whether every record of the system's first listing has been read, and
 // stores a positive result.
-func pollInitialScan(t *txn.Txn, system string) (bool, error) {
+func PollInitialScan(t *txn.Txn, system string) (bool, error) {
 	st, err := queue.LoadSystemState(t.Tx, system)
 	if err != nil || st.InitialScanDone || st.ListedMillis == 0 {
 		return st.InitialScanDone, err
@@ -377,5 +396,5 @@ func ForgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
 // FindByKey returns the shared records of type p.Record whose natural key has the given values, in the
 // order of p.Key.
 func FindByKey(t *txn.Txn, p *pact.Pact, values ...value.Value) ([]crdt.RecordID, error) {
-	return recordsWithKey(t, p, t.Config.Keyring.IDKey(p.Name).NaturalID(p.Name, p.Record, values))
+	return recordsWithKey(t, p, t.NaturalID(p, values))
 }

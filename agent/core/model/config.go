@@ -75,6 +75,8 @@ type System struct {
 	// Targets names, for each other record type to which the binding maps references, the system that
 	// has those records. Each must be in Config.Systems, with that type of the same pact.
 	Targets map[crdt.Type]string
+	// KeyTargets is like Targets for foreign keys, and may name this system. It lacks the types that are not bound.
+	KeyTargets map[crdt.Type]string
 	// Siblings are the systems that sync the same local records as another record type of the pact.
 	Siblings []string
 	// Neighbors are the systems that sync the same local records in other pacts.
@@ -92,8 +94,13 @@ type System struct {
 	// RefusalGrace is how long the hold of a refused write is quiet, because a retry may succeed.
 	RefusalGrace time.Duration
 	// OnInitialSync decides the fields of a record that exists on both sides and has no shadow.
-	// Empty means InitialSyncNewest.
+	// Empty means InitialSyncNewest, except for the rows of a primary key; see existing.InitialSyncPolicy.
 	OnInitialSync InitialSyncPolicy
+	// OnExisting applies if the record type has no key, and this system and another both had records before they
+	// were bound. It is ChooseAsk, ChooseCopy or ChooseLink. Empty means that the system takes no part in that decision.
+	OnExisting Choice
+	// LinkBy lists the fields that ChooseLink compares. Without any, it compares the numbers of the records.
+	LinkBy []crdt.Field
 	// OnAutomation applies to the changes that the system's automations make. Empty means AutomationShare.
 	OnAutomation AutomationPolicy
 	// OnDelete applies to records that were deleted elsewhere.
@@ -148,6 +155,26 @@ const (
 	InitialSyncLocal  InitialSyncPolicy = "local"  // the local value wins
 	InitialSyncHold   InitialSyncPolicy = "hold"   // an operator decides
 )
+
+// Choice is an operator's answer to a question that the agent cannot decide.
+type Choice string
+
+// The choices for two different rows with one primary key, and for existing records without a key.
+const (
+	ChooseMine   Choice = "mine"   // the rows are the same, and the local values are right
+	ChooseTheirs Choice = "theirs" // the rows are the same, and the pact's values are right
+	ChooseCopy   Choice = "copy"   // the records are different, and each side gets the other's
+	ChooseLink   Choice = "link"   // the records are copies of each other
+	ChooseAsk    Choice = "ask"    // in a binding: open a hold
+)
+
+// IsSide reports whether c is ChooseMine or ChooseTheirs.
+func (c Choice) IsSide() bool { return c == ChooseMine || c == ChooseTheirs }
+
+// IsLinkable reports whether ChooseLink can compare f, which takes one value that is the same at every site.
+func IsLinkable(f *pact.Field) bool {
+	return len(f.Refs()) == 0 && !f.Type.IsSet() && !f.Type.IsCollection() && f.Type != pact.TypeCounter
+}
 
 // AutomationPolicy decides what happens to a change by one of a system's rules, triggers or bots.
 type AutomationPolicy string

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
@@ -30,6 +31,11 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 	case !ok:
 		t.AddEffect(effect.Refuse(effect.RefusedNoHold, "there is no such hold; it may have been closed already"))
 		return nil
+	}
+	if e.Choice != "" {
+		result, err := choose(t, &h, e)
+		t.AddEffect(result)
+		return err
 	}
 	if skipped, err := holds.IsSkipped(t.Tx, &h); err != nil {
 		return err
@@ -52,6 +58,29 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 	}
 	t.AddEffect(effect.CommandResult{})
 	return resolveHold(t, &h, e)
+}
+
+// choose answers the question of a hold.
+func choose(t *txn.Txn, h *holds.Hold, e event.ResolveHoldCommand) (r effect.CommandResult, err error) {
+	switch {
+	case t.PactOf(h.System) == nil:
+		return effect.RefuseUnknownSystem(), nil
+	case h.Code != holds.CodeFor(e.Choice):
+		return effect.Refuse(effect.RefusedNoHold, "the hold offers no such choice"), nil
+	case e.Choice.IsSide():
+		if err := brakes.GrantPass(t, model.BrakeKind(e.Choice), h); err != nil {
+			return r, err
+		}
+		if err := holds.Close(t, h.System, h.Record, ""); err != nil {
+			return r, err
+		}
+		return r, queue.EnqueueNow(t, h.System, queue.KeyItem(h.Key))
+	}
+	refusal, err := existing.Choose(t, h.System, e.Choice, e.LinkBy)
+	if refusal != "" {
+		r = effect.Refuse(effect.RefusedNoHold, refusal)
+	}
+	return r, err
 }
 
 // resolveHold skips or acknowledges a hold, depending on e.Skip.
@@ -98,6 +127,9 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	}
 	if links.IsAbsence(h.Field) { // only the other site can end it
 		return links.UpdateAbsenceHold(t, e.System, e.Record, e.Field)
+	}
+	if h.Code == holds.CodeExisting {
+		return existing.Recheck(t, e.System)
 	}
 	if h.Code == holds.CodeEntryKeptElsewhere { // likewise
 		return nil

@@ -5,6 +5,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/pipeline"
@@ -72,6 +73,12 @@ func applyLink(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err err
 		return r, err
 	}
 	links.Exempt(t, e.System, sh)
+	if _, err := existing.Forget(t, e.System, e.Key); err != nil {
+		return r, err
+	}
+	if err := existing.Settle(t, e.System, e.Record); err != nil {
+		return r, err
+	}
 	t.AddJournalLine(p.Name, e.Record, journal.Line{Kind: journal.Linked, System: e.System, Note: "linked to " + string(e.Key)})
 	if err := shadow.ReattachEntries(t.Tx, e.System, sh); err != nil {
 		return r, err

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -11,7 +12,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/value"
 )
 
 // Select marks an unlinked record as selected for sharing, by a backfill or an operator.
@@ -54,7 +54,8 @@ func markBackfill(t *txn.Txn, rc *record.Context) error {
 	if rc.ClockAhead.Abs() >= history.MinClockCorrection {
 		updatedMillis -= rc.ClockAhead.Milliseconds()
 	}
-	if rc.Rec.Updated.IsZero() || updatedMillis >= times.BeforeMillis {
+	mark, needed := existing.BackfillMark(t, rc)
+	if !needed && (rc.Rec.Updated.IsZero() || updatedMillis >= times.BeforeMillis) {
 		return nil
 	}
 	key := rc.Key(crdt.BackfillField(t.Config.Site, t.Config.Agent))
@@ -62,7 +63,7 @@ func markBackfill(t *txn.Txn, rc *record.Context) error {
 	if err != nil || !r.IsZero() {
 		return err
 	}
-	_, _, err = ops.Emit(t, ops.Spec{Key: key, Value: value.Bool(true), System: rc.System, When: history.EditTime{Class: crdt.EvidencePoll}})
+	_, _, err = ops.Emit(t, ops.Spec{Key: key, Value: mark, System: rc.System, When: history.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 

@@ -136,7 +136,7 @@ func listOutdated(t *txn.Txn, rc *record.Context) (outdated []crdt.Field, err er
 // and not on a conflict policy, a workflow, other records or entries.
 func isSelfContained(rc *record.Context, f crdt.Field) bool {
 	field, ok := rc.Pact.Field(f)
-	if !ok || field.Policy() != pact.PolicyNewest || rc.Sys.Binding.UsesTransitions(f) {
+	if !ok || field.Policy() != pact.PolicyNewest || field.IsForeignKey() || rc.Sys.Binding.UsesTransitions(f) {
 		return false
 	}
 	switch field.Type {

@@ -5,6 +5,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
+	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/history"
@@ -13,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -92,12 +94,18 @@ func newContext(t *txn.Txn, system string, rec *connectors.Record, read record.R
 // syncUnlinkedRecord handles a local record without a link. It may be the result of the agent's own
 // create, a record that the pact already has, or a new record to share.
 func syncUnlinkedRecord(t *txn.Txn, rc *record.Context) error {
+	if err := existing.Classify(t, rc); err != nil {
+		return err
+	}
 	if erased, err := erasure.HandleRead(t, rc); err != nil {
 		return err
 	} else if erased { // a new record with its natural key must neither reach it nor duplicate it
 		return refuseRecord(t, rc, links.Admission{Verdict: links.Erased}, !rc.Rec.Deleted || rc.Sys.Capabilities.Archives)
 	}
 	for _, code := range []string{holds.CodeRecordOversize, holds.CodeRecordInvalid, holds.CodeRefWaiting} {
+		if code == holds.CodeRefWaiting && len(rc.Sys.KeyTargets) > 0 { // its age limits the wait for a missing target
+			continue
+		}
 		if err := holds.CloseWithCode(t, rc.System, t.RecordID(rc.System, rc.Rec.Key), code); err != nil {
 			return err
 		}
@@ -247,6 +255,9 @@ func isShared(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (bool, error) {
 
 // refuseRecord handles an unlinked record that the gate has refused with a.
 func refuseRecord(t *txn.Txn, rc *record.Context, a links.Admission, keyMatch bool) error {
+	if err := ForgetUnlinked(t, rc.System, rc.Rec.Key); err != nil {
+		return err
+	}
 	if err := links.IndexUnlinked(t, rc, true); err != nil {
 		return err
 	}
@@ -321,18 +332,38 @@ func debounceUnlinked(t *txn.Txn, rc *record.Context, mapped []crdt.Field) (bool
 	if err := links.IndexUnlinked(t, rc, false); err != nil {
 		return true, err
 	}
+	if err := existing.Remember(t, rc); err != nil {
+		return true, err
+	}
 	return true, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), due)
 }
 
 // deferNewRecord reports whether a record must not be shared yet. It then opens a hold, unless the
 // binding sends nothing or the record only awaits a backfill.
 func deferNewRecord(t *txn.Txn, rc *record.Context, holdID crdt.RecordID) (bool, error) {
-	if sendsNoFields(rc) {
-		return true, nil
-	}
-	if waits, err := awaitsBackfill(t, rc); err != nil || waits {
+	old, err := awaitsBackfill(t, rc)
+	if err != nil {
 		return true, err
 	}
+	unshared := old || sendsNoFields(rc)
+	if err := holds.CloseWithCode(t, rc.System, holdID, holds.CodeKeyCollision); err != nil { // the other row is gone
+		return true, err
+	}
+	if waits, err := existing.DeferSharing(t, rc, unshared); err != nil || waits || unshared {
+		return true, err
+	}
+	if waits, err := deferRow(t, rc); err != nil || waits {
+		return true, err
+	}
+	held, err := holdNewRecord(t, rc, holdID)
+	if err != nil || !held || len(rc.Pact.Key) > 0 {
+		return held, err
+	}
+	return true, existing.Remember(t, rc)
+}
+
+// holdNewRecord opens a hold if a record that is to be shared must wait, and reports whether it did.
+func holdNewRecord(t *txn.Txn, rc *record.Context, holdID crdt.RecordID) (bool, error) {
 	if held, err := creates.HoldPossibleDuplicate(t, rc, holdID); err != nil || held {
 		return true, err
 	}
@@ -373,6 +404,14 @@ func identifyRecord(t *txn.Txn, rc *record.Context) (id crdt.RecordID, keyMatch 
 	named, ok := t.CorrelatedID(rc.Pact, rc.Rec.Correlation)
 	if !ok || !rc.Rec.CreatedBy.Self {
 		return links.MatchByKey(t, rc, own)
+	}
+	if rc.Pact.PrimaryKey { // a table may keep the correlation key of a deleted row for the next one
+		id, keyMatch, err = links.MatchByKey(t, rc, own)
+		if err != nil || id != named {
+			return id, keyMatch, err
+		}
+		link, err := links.Register(t, rc.System, id)
+		return id, keyMatch && !link.IsZero(), err // a lost store may not have published the link
 	}
 	if sh, err := t.LoadShadow(rc.System, named); err != nil {
 		return own, false, err
@@ -430,6 +469,9 @@ func shareNewRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err error
 	if rc.Shadow, err = links.Link(t, rc.System, id, rc.Rec.Key, t.Self.Generation); err != nil {
 		return err
 	}
+	if err := links.IndexSharedRow(t, rc); err != nil {
+		return err
+	}
 	if err := sets.Expand(t, rc, id); err != nil {
 		return err
 	}
@@ -455,6 +497,11 @@ func shareNewRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err error
 	}
 	if err := markBackfill(t, rc); err != nil {
 		return err
+	}
+	if rc.Existing { // another site may link it by its number
+		if err := published.UpdateNumber(t, rc); err != nil {
+			return err
+		}
 	}
 	if err := lifecycle.EmitCreated(t, rc, &crdt.Register{}); err != nil {
 		return err

@@ -36,6 +36,9 @@ func linkByNaturalKey(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 	if err != nil {
 		return err
 	}
+	if sh == nil && rc.Pact.PrimaryKey {
+		return linkRow(t, rc, id)
+	}
 	if sh == nil {
 		return linkAsReplacement(t, rc, id, nil)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/fields/sets"
+	"github.com/entente-sync/entente/agent/core/foreignkeys"
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
@@ -57,7 +58,13 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if stale, err := lifecycle.MarkPresent(t, rc); err != nil || stale {
 		return err
 	}
+	if reinserted, err := syncReinserted(t, rc); err != nil || reinserted {
+		return err
+	}
 	if err := discardStaleShadow(t, rc); err != nil {
+		return err
+	}
+	if err := foreignkeys.Wake(t, rc); err != nil {
 		return err
 	}
 	if err := refs.WakeReferrers(t, rc.System, rc.Shadow); err != nil {
@@ -102,6 +109,11 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	}
 	if scope == lifecycle.Excluded {
 		return withdrawIfPaused(t, rc)
+	}
+	if waits, _, err := foreignkeys.DeferSharing(t, rc); err != nil {
+		return err
+	} else if waits {
+		return saveCheckpoint(t, rc, before, forceCheckpoint)
 	}
 	if err := captureLocalChanges(t, rc, open); err != nil {
 		return err
@@ -377,6 +389,11 @@ func applyRemoteChanges(t *txn.Txn, rc *record.Context, reentered bool) error {
 func writeFields(t *txn.Txn, rc *record.Context) (outdated bool, err error) {
 	var planned sorted.Map[crdt.Field, intents.Field]
 	for _, f := range rc.Sys.Binding.Fields() {
+		if waits, err := foreignkeys.DeferWrite(t, rc, f); err != nil {
+			return false, err
+		} else if waits {
+			continue
+		}
 		w, ok, err := fields.KindOf(rc.Pact, f).Plan(t, rc, f)
 		if err != nil {
 			return false, err

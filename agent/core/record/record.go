@@ -28,6 +28,7 @@ type ReadInfo struct {
 	ClockAhead      time.Duration // how far the system's clock is ahead of the agent's
 	ReadStartMillis int64         // when the read started; 0 means now
 	Attempts        uint64        // how often the record's work item has failed before
+	Backfill        bool          // a backfill job has chosen the record
 }
 
 // Context holds a freshly read record with its shadow, binding and pact. It lives for one step.
@@ -43,6 +44,7 @@ type Context struct {
 
 	Released   bool // an operator accepted the record's state after a restore from backup as an edit
 	Recreated  bool // the record replaces a deleted one, and inherited its shadow
+	Existing   bool // the unlinked record was in its system before that was bound; see existing.Classify
 	FromShadow bool // Rec was not read, but has some values of the shadow; see pipeline.WriteFromShadow
 	// OwnAccount lists the fields that were edited under the agent's account, but not by the agent.
 	OwnAccount []crdt.Field

@@ -333,7 +333,7 @@ func CloseHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 	}
 	for _, h := range all {
 		field, _ := t.PactOf(system).Field(h.PactField())
-		if h.Code == holds.CodeRefWaiting || h.Code == holds.CodeReferenced || field != nil && len(field.Refs()) > 0 && (h.Code == holds.CodeRefUnresolved || h.IsUnapplied() || h.IsRefusal()) {
+		if h.Code == holds.CodeRefWaiting || h.Code == holds.CodeReferenced || field != nil && len(field.Dependencies()) > 0 && (h.Code == holds.CodeRefUnresolved || h.IsUnapplied() || h.IsRefusal()) {
 			if err := holds.Close(t, system, id, h.Field); err != nil {
 				return err
 			}

@@ -29,6 +29,13 @@ func IndexTargets(t *txn.Txn, rc *record.Context) error {
 			}
 		}
 	}
+	for _, k := range ForeignKeys(t, rc.System) {
+		if natural, ok := k.LocalTarget(t, rc.System, rc.Rec.Fields); ok {
+			if _, err := addPending(t, sharedPlace(k.System, natural), untilDeleted, sharedPlace(rc.System, rc.Shadow.ID)); err != nil {
+				return err
+			}
+		}
+	}
 	return nil
 }
 
@@ -51,7 +58,15 @@ func orderedTargets(t *txn.Txn, system string, r mappedRef, local map[string]val
 // therefore must not be deleted yet. It returns "" if there is none. more reports that it stopped
 // early, and must be called again in a later step.
 func FindReferrer(t *txn.Txn, rc *record.Context) (description string, more bool, err error) {
-	target, dropped := localPlace(rc.System, rc.Shadow.Key), 0
+	description, more, err = findReferrerOf(t, localPlace(rc.System, rc.Shadow.Key))
+	if row, ok := keyPlace(t, rc); ok && err == nil && description == "" && !more {
+		return findReferrerOf(t, row)
+	}
+	return description, more, err
+}
+
+func findReferrerOf(t *txn.Txn, target place) (description string, more bool, err error) {
+	dropped := 0
 	err = pendingKeys(t, target, untilDeleted, func(row table.Key, referrer place) error {
 		if more = dropped == maxRefWakeups; more {
 			return store.ErrStop
@@ -96,6 +111,11 @@ func findReference(t *txn.Txn, referrer, target place) (none place, err error) {
 		h, _, err := holds.Load(t, referrer.system, sh.ID, r.field.Name) // the shadow lacks a held edit
 		if err != nil || h.Outgoing || slices.Contains(orderedTargets(t, referrer.system, r, sh.Fields.Get(r.field.Name).Observed.Tuple()), target) {
 			return localPlace(referrer.system, sh.Key), err
+		}
+	}
+	for _, k := range ForeignKeys(t, referrer.system) {
+		if natural, ok := k.LocalTarget(t, referrer.system, sh.Fields.Get(k.Field.Name).Observed.Tuple()); ok && sharedPlace(k.System, natural) == target {
+			return localPlace(referrer.system, sh.Key), nil
 		}
 	}
 	return none, nil

@@ -33,6 +33,9 @@ func (t *Txn) ForkDryRun() *Txn {
 	return fork
 }
 
+// IsDryRun reports whether the writes of a step are discarded.
+func IsDryRun(t *Txn) bool { return t.preview || t.parent != nil }
+
 // IsPreview reports whether the step was made by NewDryRun.
 func (t *Txn) IsPreview() bool { return t.preview }
 

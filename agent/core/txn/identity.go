@@ -192,7 +192,11 @@ func (t *Txn) RecordID(system string, key connectors.Key) crdt.RecordID {
 // afterward.
 func (t *Txn) NaturalID(p *pact.Pact, values []value.Value) crdt.RecordID {
 	if c := &t.ids; c.pact != p || !slices.EqualFunc(c.values, values, value.Value.Equal) {
-		c.pact, c.values, c.natural = p, values, t.Config.Keyring.IDKey(p.Name).NaturalID(p.Name, p.Record, values)
+		c.pact, c.values = p, values
+		if p.PrimaryKey { // the texts in a list are not trimmed
+			values = []value.Value{value.List(values...)}
+		}
+		c.natural = t.Config.Keyring.IDKey(p.Name).NaturalID(p.Name, p.Record, values)
 	}
 	return t.ids.natural
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	coreholds "github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
@@ -20,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
 )
 
 // Service implements adminv1.HoldServiceHandler.
@@ -125,6 +127,9 @@ func actionsFor(h *coreholds.Hold) (actions []adminv1.HoldAction) {
 		if h.IsSkippable() {
 			actions = append(actions, adminv1.HoldAction_HOLD_ACTION_SKIP)
 		}
+	}
+	if h.Code == coreholds.CodeKeyCollision || h.Code == coreholds.CodeExisting {
+		actions = append(actions, adminv1.HoldAction_HOLD_ACTION_CHOOSE)
 	}
 	return append(actions, adminv1.HoldAction_HOLD_ACTION_ACK)
 }
@@ -307,9 +312,14 @@ func (s *Service) ResolveHolds(ctx context.Context, req *adminv1.ResolveHoldsReq
 	}
 	action, known := map[adminv1.HoldAction]string{
 		adminv1.HoldAction_HOLD_ACTION_RETRY: "retried", adminv1.HoldAction_HOLD_ACTION_SKIP: "skipped", adminv1.HoldAction_HOLD_ACTION_ACK: "acknowledged",
+		adminv1.HoldAction_HOLD_ACTION_CHOOSE: "decided",
 	}[req.Action]
 	if !known {
-		return nil, adminrpc.Invalidf("action must be retry, skip or ack")
+		return nil, adminrpc.Invalidf("action must be retry, skip, ack or choose")
+	}
+	req, err := withChoiceFilter(req)
+	if err != nil {
+		return nil, err
 	}
 	retry := req.Action == adminv1.HoldAction_HOLD_ACTION_RETRY
 	resp := &adminv1.ResolveHoldsResponse{}
@@ -347,11 +357,32 @@ func (s *Service) ResolveHolds(ctx context.Context, req *adminv1.ResolveHoldsReq
 	switch {
 	case resp.Resolved > 0 || resp.Refused == 0:
 		return resp, nil
+	case req.Choice != "":
+		return nil, adminrpc.Invalidf("%s", lastRefusal.Message)
 	case retry || lastRefusal.Temporary:
 		return nil, service.RefusalError(lastRefusal, "delete the record and try again, or close it and run: entente holds ack --code "+lastRefusal.Code)
 	}
 	return nil, adminrpc.Errorf(adminrpc.Refused, "hold.not_skippable", "this hold is on a whole record, and cannot be skipped").
 		WithHint("fix the cause and retry the holds, or acknowledge them to stop the alerts")
+}
+
+// withChoiceFilter validates the choice of a request, and returns one that matches only the holds that offer it.
+func withChoiceFilter(req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsRequest, error) {
+	code := coreholds.CodeFor(model.Choice(req.Choice))
+	switch chooses := req.Action == adminv1.HoldAction_HOLD_ACTION_CHOOSE; {
+	case !chooses && req.Choice == "":
+		return req, nil
+	case !chooses || code == "":
+		return nil, adminrpc.Invalidf("the action choose needs the choice mine, theirs, copy or link, and no other action takes one")
+	case len(req.LinkBy) > 0 && model.Choice(req.Choice) != model.ChooseLink:
+		return nil, adminrpc.Invalidf("only the choice link compares fields")
+	case cmp.Or(req.Filter.GetCode(), code) != code:
+		return nil, adminrpc.Invalidf("%s is a choice for holds with the code %s", req.Choice, code)
+	}
+	req = proto.CloneOf(req)
+	req.Filter = cmp.Or(req.Filter, &adminv1.HoldFilter{})
+	req.Filter.Code = code
+	return req, nil
 }
 
 func (s *Service) resolveAll(ctx context.Context, holds []coreholds.Hold, req *adminv1.ResolveHoldsRequest) ([]effect.Refusal, error) {
@@ -375,9 +406,13 @@ func (s *Service) resolveAll(ctx context.Context, holds []coreholds.Hold, req *a
 
 func (s *Service) resolve(ctx context.Context, h *coreholds.Hold, req *adminv1.ResolveHoldsRequest) (effect.Refusal, error) {
 	if req.Action != adminv1.HoldAction_HOLD_ACTION_RETRY {
+		var linkBy []crdt.Field
+		for _, name := range req.LinkBy {
+			linkBy = append(linkBy, crdt.Field(name))
+		}
 		result, err := s.env.Command(func(now int64) event.Event {
 			return event.ResolveHoldCommand{
-				NowMillis: now, System: h.System, Record: h.Record, Field: h.Field,
+				NowMillis: now, System: h.System, Record: h.Record, Field: h.Field, Choice: model.Choice(req.Choice), LinkBy: linkBy,
 				Skip: req.Action == adminv1.HoldAction_HOLD_ACTION_SKIP, By: service.Operator(ctx), Reason: req.Reason,
 			}
 		})

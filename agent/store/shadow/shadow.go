@@ -59,7 +59,7 @@ const (
 	UnsharedOneWay     Unshared = "overwritten.one_way"      // the binding does not send the field
 	UnsharedDiscarded  Unshared = "overwritten.discarded"    // an operator discarded the edit
 	UnsharedUnsendable Unshared = "overwritten.unsendable"   // the edit could not be sent
-	UnsharedInitial    Unshared = "overwritten.initial_sync" // the pact's value won the initial sync
+	UnsharedInitial    Unshared = "overwritten.initial_sync" // it lost the initial sync, here or at another site
 	UnsharedOwnAccount Unshared = "overwritten.own_account"  // it may be a write that the agent has forgotten
 	UnsharedStale      Unshared = "overwritten.stale"        // see connectors.Record.Stale
 	UnsharedReaction   Unshared = "overwritten.reaction"     // a rule reacted to something older than the shared value

@@ -48,3 +48,8 @@ func DropUnlinked(tx store.Tx, system string, key connectors.Key) (natural crdt.
 	}
 	return natural, true, table.UnlinkedRecords.At(system, table.ID(natural), string(key)).Delete(tx)
 }
+
+// NaturalIDOfUnlinked returns the natural ID under which a local record is indexed, if it is.
+func NaturalIDOfUnlinked(tx store.Tx, system string, key connectors.Key) (natural crdt.RecordID, ok bool, err error) {
+	return table.NaturalIDs.At(system, string(key)).Get(tx)
+}

@@ -124,6 +124,9 @@ var (
 	DuePurges   = define[agentv1.Marker]('7', "due purges", pact, text("type"), record)
 	Expiries    = define[agentv1.Marker]('0', "expiries", pact, number("time of the delete"), text("type"), record)
 
+	// agent/core/existing
+	ExistingRecords = define[agentv1.Marker]('T', "existing records", system, text("kind"), text("item"))
+
 	// agent/core/creates
 	Duplicates     = define[agentv1.Duplicate]('^', "duplicates", system, localKey)
 	CreateSearches = define[agentv1.CreateSearch]('\'', "create searches", system, record)

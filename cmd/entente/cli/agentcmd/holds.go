@@ -30,7 +30,54 @@ func newHolds() *cobra.Command {
 				"can be skipped only if a brake, an erasure or a deletion at another site caused it."),
 		newResolveHolds(adminv1.HoldAction_HOLD_ACTION_ACK, "acknowledged", "Acknowledge holds so that they stop alerting",
 			"Acknowledge holds. They stay open but no longer count as needing action. If a different value is held\n"+
-				"later, it opens a new hold."))
+				"later, it opens a new hold."),
+		newHoldsChoose())
+	return c
+}
+
+func newHoldsChoose() *cobra.Command {
+	var agents selector
+	var all bool
+	req := &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_CHOOSE, Filter: &adminv1.HoldFilter{}}
+	c := &cobra.Command{
+		Use:   "choose mine|theirs|copy|link",
+		Short: "Decide on rows with the same key, or on records that both sides had",
+		Long: "Answer the question of a hold.\n\n" +
+			"key.collision: two sites have different rows with one primary key. If they are the same row, choose mine to\n" +
+			"keep the local values or theirs to take the other site's; entente conflicts lists the replaced values. If they\n" +
+			"are not, give one of them another key in its table instead.\n\n" +
+			"initial_sync.existing: two systems had records before they were bound, and there is no key. Choose copy if\n" +
+			"these are different records, or link if they are copies of each other. Linking matches equal primary keys or\n" +
+			"numbers, or the fields in --by, and copies the records without a match.\n\n" +
+			"Select the holds with --record, --system or --all.",
+		Example:   "  entente holds choose theirs --all\n  entente holds choose link --system jira --by title",
+		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
+		ValidArgs: []string{string(model.ChooseMine), string(model.ChooseTheirs), string(model.ChooseCopy), string(model.ChooseLink)},
+		RunE: func(c *cobra.Command, args []string) error {
+			if proto.Size(req.Filter) == 0 && !all {
+				return render.Usagef("select holds with --record, --system or --all")
+			}
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			req.Choice = args[0]
+			total, err := agent.ResolveAllHolds(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			if req.DryRun {
+				return render.Done(c, fmt.Sprintf("dry run: would choose %s for %s", req.Choice, render.Count(int(total.Matched), "hold")), "", total)
+			}
+			return render.Done(c, fmt.Sprintf("chose %s for %s", req.Choice, render.Count(int(total.Resolved), "hold")), agent.command("holds ls"), total)
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	addHoldFilterFlags(c, req.Filter)
+	c.Flags().StringSliceVar(&req.LinkBy, "by", nil, "with link: pact fields that must be equal")
+	c.Flags().BoolVar(&all, "all", false, "select all holds that offer the choice")
+	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "count the selected holds without changing them")
 	return c
 }
 
@@ -97,6 +144,14 @@ func writeNextSteps(w io.Writer, agent *client, g *adminv1.HoldGroup, byCause bo
 	case "counter.negative": // that hold closes by itself
 	case "conflict.ask", "conflict.merge": // a retry would find the same two values
 		fmt.Fprintln(w, "to choose a value:", agent.command("conflicts show", g.System+":"+admin.RecordName(g.Oldest)))
+	case "key.collision":
+		name := admin.RecordName(g.Oldest)
+		fmt.Fprintln(w, "if it is the same row, keep this site's values:", agent.command("holds choose mine", "--system", g.System, "--record", name))
+		fmt.Fprintln(w, "or take the other site's for all such rows:", agent.command("holds choose theirs", "--all"))
+		fmt.Fprintln(w, "if it is another row, change its primary key in the table")
+	case "initial_sync.existing":
+		fmt.Fprintln(w, "if the two sides have different records:", agent.command("holds choose copy", "--system", g.System))
+		fmt.Fprintln(w, "if they have copies of the same records:", agent.command("holds choose link", "--system", g.System))
 	case "entry.not_removed", "entry.kept_elsewhere":
 		fmt.Fprintln(w, "if a hold stays open after the content was removed:", agent.command("holds ack", "--code", g.Code, "--record", admin.RecordName(g.Oldest)))
 	default:

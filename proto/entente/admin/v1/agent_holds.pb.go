@@ -32,6 +32,8 @@ const (
 	HoldAction_HOLD_ACTION_SKIP HoldAction = 2
 	// Keep the hold but stop alerting.
 	HoldAction_HOLD_ACTION_ACK HoldAction = 3
+	// Answer the question of a hold with ResolveHoldsRequest.choice.
+	HoldAction_HOLD_ACTION_CHOOSE HoldAction = 4
 )
 
 // Enum value maps for HoldAction.
@@ -41,12 +43,14 @@ var (
 		1: "HOLD_ACTION_RETRY",
 		2: "HOLD_ACTION_SKIP",
 		3: "HOLD_ACTION_ACK",
+		4: "HOLD_ACTION_CHOOSE",
 	}
 	HoldAction_value = map[string]int32{
 		"HOLD_ACTION_UNSPECIFIED": 0,
 		"HOLD_ACTION_RETRY":       1,
 		"HOLD_ACTION_SKIP":        2,
 		"HOLD_ACTION_ACK":         3,
+		"HOLD_ACTION_CHOOSE":      4,
 	}
 )
 
@@ -891,8 +895,13 @@ type ResolveHoldsRequest struct {
 	Filter    *HoldFilter            `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	Action    HoldAction             `protobuf:"varint,4,opt,name=action,proto3,enum=entente.admin.v1.HoldAction" json:"action,omitempty"`
 	// Only count the matching holds.
-	DryRun        bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	DryRun bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Reason string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	// With HOLD_ACTION_CHOOSE: "mine" or "theirs" for the holds key.collision, and "copy" or "link" for
+	// initial_sync.existing. The filter then matches only holds with that code.
+	Choice string `protobuf:"bytes,7,opt,name=choice,proto3" json:"choice,omitempty"`
+	// With "link": the fields whose values must be equal. Without any, records with equal numbers are linked.
+	LinkBy        []string `protobuf:"bytes,8,rep,name=link_by,json=linkBy,proto3" json:"link_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -967,6 +976,20 @@ func (x *ResolveHoldsRequest) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *ResolveHoldsRequest) GetChoice() string {
+	if x != nil {
+		return x.Choice
+	}
+	return ""
+}
+
+func (x *ResolveHoldsRequest) GetLinkBy() []string {
+	if x != nil {
+		return x.LinkBy
+	}
+	return nil
 }
 
 type ResolveHoldsResponse struct {
@@ -1702,7 +1725,7 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\"u\n" +
 	"\x16ListHoldGroupsResponse\x123\n" +
 	"\x06groups\x18\x01 \x03(\v2\x1b.entente.admin.v1.HoldGroupR\x06groups\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xee\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x9f\x02\n" +
 	"\x13ResolveHoldsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -1710,7 +1733,9 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\x06filter\x18\x03 \x01(\v2\x1c.entente.admin.v1.HoldFilterR\x06filter\x124\n" +
 	"\x06action\x18\x04 \x01(\x0e2\x1c.entente.admin.v1.HoldActionR\x06action\x12\x17\n" +
 	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12\x16\n" +
-	"\x06reason\x18\x06 \x01(\tR\x06reason\"\x8e\x01\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06choice\x18\a \x01(\tR\x06choice\x12\x17\n" +
+	"\alink_by\x18\b \x03(\tR\x06linkBy\"\x8e\x01\n" +
 	"\x14ResolveHoldsResponse\x12\x18\n" +
 	"\amatched\x18\x01 \x01(\rR\amatched\x12\x1a\n" +
 	"\bresolved\x18\x02 \x01(\rR\bresolved\x12\x18\n" +
@@ -1758,13 +1783,14 @@ const file_entente_admin_v1_agent_holds_proto_rawDesc = "" +
 	"\n" +
 	"SystemUser\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\tR\x03ref\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name*k\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name*\x83\x01\n" +
 	"\n" +
 	"HoldAction\x12\x1b\n" +
 	"\x17HOLD_ACTION_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11HOLD_ACTION_RETRY\x10\x01\x12\x14\n" +
 	"\x10HOLD_ACTION_SKIP\x10\x02\x12\x13\n" +
-	"\x0fHOLD_ACTION_ACK\x10\x032\xaa\x05\n" +
+	"\x0fHOLD_ACTION_ACK\x10\x03\x12\x16\n" +
+	"\x12HOLD_ACTION_CHOOSE\x10\x042\xaa\x05\n" +
 	"\vHoldService\x12Y\n" +
 	"\tListHolds\x12\".entente.admin.v1.ListHoldsRequest\x1a#.entente.admin.v1.ListHoldsResponse\"\x03\x90\x02\x01\x12h\n" +
 	"\x0eListHoldGroups\x12'.entente.admin.v1.ListHoldGroupsRequest\x1a(.entente.admin.v1.ListHoldGroupsResponse\"\x03\x90\x02\x01\x12]\n" +

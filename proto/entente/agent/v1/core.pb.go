@@ -132,19 +132,22 @@ type SystemState struct {
 	ListedMillis int64                  `protobuf:"varint,3,opt,name=listed_millis,json=listedMillis" json:"listed_millis,omitempty"` // when the last page of the latest complete listing was requested
 	// Every record of the first listing has been read, so all unlinked records are indexed by natural
 	// key.
-	InitialScanDone  bool         `protobuf:"varint,4,opt,name=initial_scan_done,json=initialScanDone" json:"initial_scan_done,omitempty"`
-	LinksUnreadable  bool         `protobuf:"varint,5,opt,name=links_unreadable,json=linksUnreadable" json:"links_unreadable,omitempty"`         // the pact has links that this store cannot decrypt
-	ProcessedMillis  int64        `protobuf:"varint,6,opt,name=processed_millis,json=processedMillis" json:"processed_millis,omitempty"`         // latest listed_millis whose unlinked records have all been read
-	CheckedMillis    int64        `protobuf:"varint,7,opt,name=checked_millis,json=checkedMillis" json:"checked_millis,omitempty"`               // when processed_millis was last checked
-	Items            int64        `protobuf:"varint,8,opt,name=items" json:"items,omitempty"`                                                    // number of queued items
-	Overtaken        int64        `protobuf:"varint,9,opt,name=overtaken" json:"overtaken,omitempty"`                                            // items started since the backlog's last turn
-	OtherAgent       string       `protobuf:"bytes,10,opt,name=other_agent,json=otherAgent" json:"other_agent,omitempty"`                        // another agent of the site that has links under this system's name
-	RetryMillis      int64        `protobuf:"varint,20,opt,name=retry_millis,json=retryMillis" json:"retry_millis,omitempty"`                    // when the refused writes next need attention; 0 if there are none
-	TakeoverMillis   int64        `protobuf:"varint,21,opt,name=takeover_millis,json=takeoverMillis" json:"takeover_millis,omitempty"`           // when this copy of an agent with failover became active
-	ClockAheadMillis int64        `protobuf:"zigzag64,12,opt,name=clock_ahead_millis,json=clockAheadMillis" json:"clock_ahead_millis,omitempty"` // how far the system's clock was ahead at the last page of the change stream
-	Past             *PastListing `protobuf:"bytes,11,opt,name=past" json:"past,omitempty"`                                                      // unset if all records from before the cursor's start have been listed
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	InitialScanDone  bool             `protobuf:"varint,4,opt,name=initial_scan_done,json=initialScanDone" json:"initial_scan_done,omitempty"`
+	LinksUnreadable  bool             `protobuf:"varint,5,opt,name=links_unreadable,json=linksUnreadable" json:"links_unreadable,omitempty"`         // the pact has links that this store cannot decrypt
+	ProcessedMillis  int64            `protobuf:"varint,6,opt,name=processed_millis,json=processedMillis" json:"processed_millis,omitempty"`         // latest listed_millis whose unlinked records have all been read
+	CheckedMillis    int64            `protobuf:"varint,7,opt,name=checked_millis,json=checkedMillis" json:"checked_millis,omitempty"`               // when processed_millis was last checked
+	Items            int64            `protobuf:"varint,8,opt,name=items" json:"items,omitempty"`                                                    // number of queued items
+	Overtaken        int64            `protobuf:"varint,9,opt,name=overtaken" json:"overtaken,omitempty"`                                            // items started since the backlog's last turn
+	OtherAgent       string           `protobuf:"bytes,10,opt,name=other_agent,json=otherAgent" json:"other_agent,omitempty"`                        // another agent of the site that has links under this system's name
+	RetryMillis      int64            `protobuf:"varint,20,opt,name=retry_millis,json=retryMillis" json:"retry_millis,omitempty"`                    // when the refused writes next need attention; 0 if there are none
+	TakeoverMillis   int64            `protobuf:"varint,21,opt,name=takeover_millis,json=takeoverMillis" json:"takeover_millis,omitempty"`           // when this copy of an agent with failover became active
+	ClockAheadMillis int64            `protobuf:"zigzag64,12,opt,name=clock_ahead_millis,json=clockAheadMillis" json:"clock_ahead_millis,omitempty"` // how far the system's clock was ahead at the last page of the change stream
+	Past             *PastListing     `protobuf:"bytes,11,opt,name=past" json:"past,omitempty"`                                                      // unset if all records from before the cursor's start have been listed
+	Existing         *ExistingRecords `protobuf:"bytes,30,opt,name=existing" json:"existing,omitempty"`
+	// The earliest time after which a listing must have started for the rows that wait for it; 0 if none waits.
+	AwaitedMillis int64 `protobuf:"varint,31,opt,name=awaited_millis,json=awaitedMillis" json:"awaited_millis,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SystemState) Reset() {
@@ -275,6 +278,105 @@ func (x *SystemState) GetPast() *PastListing {
 	return nil
 }
 
+func (x *SystemState) GetExisting() *ExistingRecords {
+	if x != nil {
+		return x.Existing
+	}
+	return nil
+}
+
+func (x *SystemState) GetAwaitedMillis() int64 {
+	if x != nil {
+		return x.AwaitedMillis
+	}
+	return 0
+}
+
+// ExistingRecords is a system's progress with the records that it had before it was bound; see package existing.
+type ExistingRecords struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Phase           string                 `protobuf:"bytes,1,opt,name=phase" json:"phase,omitempty"`
+	AnnouncedMillis int64                  `protobuf:"varint,2,opt,name=announced_millis,json=announcedMillis" json:"announced_millis,omitempty"`
+	WaitingMillis   int64                  `protobuf:"varint,3,opt,name=waiting_millis,json=waitingMillis" json:"waiting_millis,omitempty"` // since when a table has waited for its turn
+	Parked          bool                   `protobuf:"varint,4,opt,name=parked" json:"parked,omitempty"`                                    // records wait to be enqueued
+	Finished        bool                   `protobuf:"varint,5,opt,name=finished" json:"finished,omitempty"`                                // all were shared or linked
+	LinkBy          []string               `protobuf:"bytes,6,rep,name=link_by,json=linkBy" json:"link_by,omitempty"`                       // the fields by which they are linked; none for their numbers
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *ExistingRecords) Reset() {
+	*x = ExistingRecords{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExistingRecords) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExistingRecords) ProtoMessage() {}
+
+func (x *ExistingRecords) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExistingRecords.ProtoReflect.Descriptor instead.
+func (*ExistingRecords) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ExistingRecords) GetPhase() string {
+	if x != nil {
+		return x.Phase
+	}
+	return ""
+}
+
+func (x *ExistingRecords) GetAnnouncedMillis() int64 {
+	if x != nil {
+		return x.AnnouncedMillis
+	}
+	return 0
+}
+
+func (x *ExistingRecords) GetWaitingMillis() int64 {
+	if x != nil {
+		return x.WaitingMillis
+	}
+	return 0
+}
+
+func (x *ExistingRecords) GetParked() bool {
+	if x != nil {
+		return x.Parked
+	}
+	return false
+}
+
+func (x *ExistingRecords) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
+func (x *ExistingRecords) GetLinkBy() []string {
+	if x != nil {
+		return x.LinkBy
+	}
+	return nil
+}
+
 // PastListing is the progress of listing the records that were last changed before a system's change
 // stream began. It goes back in periods; see package queue.
 type PastListing struct {
@@ -288,7 +390,7 @@ type PastListing struct {
 
 func (x *PastListing) Reset() {
 	*x = PastListing{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -300,7 +402,7 @@ func (x *PastListing) String() string {
 func (*PastListing) ProtoMessage() {}
 
 func (x *PastListing) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -313,7 +415,7 @@ func (x *PastListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastListing.ProtoReflect.Descriptor instead.
 func (*PastListing) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{2}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PastListing) GetStartMillis() int64 {
@@ -355,7 +457,7 @@ type WorkState struct {
 
 func (x *WorkState) Reset() {
 	*x = WorkState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -367,7 +469,7 @@ func (x *WorkState) String() string {
 func (*WorkState) ProtoMessage() {}
 
 func (x *WorkState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -380,7 +482,7 @@ func (x *WorkState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkState.ProtoReflect.Descriptor instead.
 func (*WorkState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{3}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WorkState) GetDueMillis() int64 {
@@ -456,7 +558,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -468,7 +570,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -481,7 +583,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{4}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Tombstone) GetAtMillis() int64 {
@@ -515,7 +617,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -527,7 +629,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -540,7 +642,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Hold) GetSystem() string {
@@ -665,7 +767,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -677,7 +779,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -690,7 +792,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{6}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Refusal) GetGroup() string {
@@ -762,7 +864,7 @@ type RefusalGroup struct {
 
 func (x *RefusalGroup) Reset() {
 	*x = RefusalGroup{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -774,7 +876,7 @@ func (x *RefusalGroup) String() string {
 func (*RefusalGroup) ProtoMessage() {}
 
 func (x *RefusalGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +889,7 @@ func (x *RefusalGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalGroup.ProtoReflect.Descriptor instead.
 func (*RefusalGroup) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{7}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RefusalGroup) GetProbeMillis() int64 {
@@ -828,7 +930,7 @@ type RefusedRecord struct {
 
 func (x *RefusedRecord) Reset() {
 	*x = RefusedRecord{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +942,7 @@ func (x *RefusedRecord) String() string {
 func (*RefusedRecord) ProtoMessage() {}
 
 func (x *RefusedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +955,7 @@ func (x *RefusedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRecord.ProtoReflect.Descriptor instead.
 func (*RefusedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RefusedRecord) GetState() string {
@@ -876,7 +978,7 @@ type CreateSearch struct {
 
 func (x *CreateSearch) Reset() {
 	*x = CreateSearch{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -888,7 +990,7 @@ func (x *CreateSearch) String() string {
 func (*CreateSearch) ProtoMessage() {}
 
 func (x *CreateSearch) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -901,7 +1003,7 @@ func (x *CreateSearch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSearch.ProtoReflect.Descriptor instead.
 func (*CreateSearch) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CreateSearch) GetStage() uint32 {
@@ -945,7 +1047,7 @@ type RetriedHold struct {
 
 func (x *RetriedHold) Reset() {
 	*x = RetriedHold{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +1059,7 @@ func (x *RetriedHold) String() string {
 func (*RetriedHold) ProtoMessage() {}
 
 func (x *RetriedHold) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +1072,7 @@ func (x *RetriedHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetriedHold.ProtoReflect.Descriptor instead.
 func (*RetriedHold) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RetriedHold) GetCode() string {
@@ -1012,7 +1114,7 @@ type OpenConflict struct {
 
 func (x *OpenConflict) Reset() {
 	*x = OpenConflict{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1024,7 +1126,7 @@ func (x *OpenConflict) String() string {
 func (*OpenConflict) ProtoMessage() {}
 
 func (x *OpenConflict) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1037,7 +1139,7 @@ func (x *OpenConflict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenConflict.ProtoReflect.Descriptor instead.
 func (*OpenConflict) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *OpenConflict) GetLosingSite() string {
@@ -1069,7 +1171,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1183,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1196,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Resolution) GetSkip() bool {
@@ -1149,7 +1251,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1263,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1276,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AlertCount) GetHolds() int64 {
@@ -1198,7 +1300,7 @@ type Brake struct {
 
 func (x *Brake) Reset() {
 	*x = Brake{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1210,7 +1312,7 @@ func (x *Brake) String() string {
 func (*Brake) ProtoMessage() {}
 
 func (x *Brake) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1223,7 +1325,7 @@ func (x *Brake) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Brake.ProtoReflect.Descriptor instead.
 func (*Brake) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Brake) GetEngaged() bool {
@@ -1272,7 +1374,7 @@ type BrakePass struct {
 
 func (x *BrakePass) Reset() {
 	*x = BrakePass{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1284,7 +1386,7 @@ func (x *BrakePass) String() string {
 func (*BrakePass) ProtoMessage() {}
 
 func (x *BrakePass) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1297,7 +1399,7 @@ func (x *BrakePass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrakePass.ProtoReflect.Descriptor instead.
 func (*BrakePass) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *BrakePass) GetKind() string {
@@ -1345,7 +1447,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1459,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1472,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -1540,7 +1642,7 @@ type IntentField struct {
 
 func (x *IntentField) Reset() {
 	*x = IntentField{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1552,7 +1654,7 @@ func (x *IntentField) String() string {
 func (*IntentField) ProtoMessage() {}
 
 func (x *IntentField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1565,7 +1667,7 @@ func (x *IntentField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentField.ProtoReflect.Descriptor instead.
 func (*IntentField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *IntentField) GetName() string {
@@ -1612,7 +1714,7 @@ type EntryInput struct {
 
 func (x *EntryInput) Reset() {
 	*x = EntryInput{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1726,7 @@ func (x *EntryInput) String() string {
 func (*EntryInput) ProtoMessage() {}
 
 func (x *EntryInput) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1739,7 @@ func (x *EntryInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryInput.ProtoReflect.Descriptor instead.
 func (*EntryInput) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EntryInput) GetKey() string {
@@ -1700,7 +1802,7 @@ type BackfillTimes struct {
 
 func (x *BackfillTimes) Reset() {
 	*x = BackfillTimes{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1712,7 +1814,7 @@ func (x *BackfillTimes) String() string {
 func (*BackfillTimes) ProtoMessage() {}
 
 func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1725,7 +1827,7 @@ func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillTimes.ProtoReflect.Descriptor instead.
 func (*BackfillTimes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *BackfillTimes) GetConnectedMillis() int64 {
@@ -1754,7 +1856,7 @@ type Duplicate struct {
 
 func (x *Duplicate) Reset() {
 	*x = Duplicate{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1766,7 +1868,7 @@ func (x *Duplicate) String() string {
 func (*Duplicate) ProtoMessage() {}
 
 func (x *Duplicate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1779,7 +1881,7 @@ func (x *Duplicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Duplicate.ProtoReflect.Descriptor instead.
 func (*Duplicate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Duplicate) GetCreate() *Intent {
@@ -1816,7 +1918,7 @@ type DefendedEdit struct {
 
 func (x *DefendedEdit) Reset() {
 	*x = DefendedEdit{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1828,7 +1930,7 @@ func (x *DefendedEdit) String() string {
 func (*DefendedEdit) ProtoMessage() {}
 
 func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1841,7 +1943,7 @@ func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefendedEdit.ProtoReflect.Descriptor instead.
 func (*DefendedEdit) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DefendedEdit) GetOp() *OpID {
@@ -1884,7 +1986,7 @@ type Ancestor struct {
 
 func (x *Ancestor) Reset() {
 	*x = Ancestor{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1896,7 +1998,7 @@ func (x *Ancestor) String() string {
 func (*Ancestor) ProtoMessage() {}
 
 func (x *Ancestor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1909,7 +2011,7 @@ func (x *Ancestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ancestor.ProtoReflect.Descriptor instead.
 func (*Ancestor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Ancestor) GetOp() *OpID {
@@ -1943,7 +2045,7 @@ type RefRewrite struct {
 
 func (x *RefRewrite) Reset() {
 	*x = RefRewrite{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1955,7 +2057,7 @@ func (x *RefRewrite) String() string {
 func (*RefRewrite) ProtoMessage() {}
 
 func (x *RefRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1968,7 +2070,7 @@ func (x *RefRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefRewrite.ProtoReflect.Descriptor instead.
 func (*RefRewrite) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RefRewrite) GetFrom() string {
@@ -1990,7 +2092,7 @@ type FileSum struct {
 
 func (x *FileSum) Reset() {
 	*x = FileSum{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2002,7 +2104,7 @@ func (x *FileSum) String() string {
 func (*FileSum) ProtoMessage() {}
 
 func (x *FileSum) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2015,7 +2117,7 @@ func (x *FileSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSum.ProtoReflect.Descriptor instead.
 func (*FileSum) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FileSum) GetSha256() []byte {
@@ -2052,7 +2154,7 @@ type Recheck struct {
 
 func (x *Recheck) Reset() {
 	*x = Recheck{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2064,7 +2166,7 @@ func (x *Recheck) String() string {
 func (*Recheck) ProtoMessage() {}
 
 func (x *Recheck) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2077,7 +2179,7 @@ func (x *Recheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recheck.ProtoReflect.Descriptor instead.
 func (*Recheck) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Recheck) GetLastMillis() int64 {
@@ -2139,7 +2241,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2151,7 +2253,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2164,7 +2266,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Job) GetKind() uint32 {
@@ -2337,7 +2439,7 @@ type JobCounts struct {
 
 func (x *JobCounts) Reset() {
 	*x = JobCounts{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2349,7 +2451,7 @@ func (x *JobCounts) String() string {
 func (*JobCounts) ProtoMessage() {}
 
 func (x *JobCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2362,7 +2464,7 @@ func (x *JobCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCounts.ProtoReflect.Descriptor instead.
 func (*JobCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JobCounts) GetShared() uint64 {
@@ -2427,7 +2529,7 @@ type WriteCounts struct {
 
 func (x *WriteCounts) Reset() {
 	*x = WriteCounts{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2439,7 +2541,7 @@ func (x *WriteCounts) String() string {
 func (*WriteCounts) ProtoMessage() {}
 
 func (x *WriteCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2452,7 +2554,7 @@ func (x *WriteCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteCounts.ProtoReflect.Descriptor instead.
 func (*WriteCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *WriteCounts) GetRecords() uint64 {
@@ -2497,7 +2599,7 @@ type JobItem struct {
 
 func (x *JobItem) Reset() {
 	*x = JobItem{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2509,7 +2611,7 @@ func (x *JobItem) String() string {
 func (*JobItem) ProtoMessage() {}
 
 func (x *JobItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2522,7 +2624,7 @@ func (x *JobItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobItem.ProtoReflect.Descriptor instead.
 func (*JobItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobItem) GetIssued() bool {
@@ -2581,7 +2683,7 @@ type Sweep struct {
 
 func (x *Sweep) Reset() {
 	*x = Sweep{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2593,7 +2695,7 @@ func (x *Sweep) String() string {
 func (*Sweep) ProtoMessage() {}
 
 func (x *Sweep) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2606,7 +2708,7 @@ func (x *Sweep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sweep.ProtoReflect.Descriptor instead.
 func (*Sweep) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Sweep) GetDueMillis() int64 {
@@ -2693,7 +2795,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2705,7 +2807,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2718,7 +2820,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -2768,7 +2870,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2780,7 +2882,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2793,7 +2895,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -2835,7 +2937,7 @@ type HeadState struct {
 
 func (x *HeadState) Reset() {
 	*x = HeadState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2847,7 +2949,7 @@ func (x *HeadState) String() string {
 func (*HeadState) ProtoMessage() {}
 
 func (x *HeadState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2860,7 +2962,7 @@ func (x *HeadState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeadState.ProtoReflect.Descriptor instead.
 func (*HeadState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HeadState) GetDelivered() []uint64 {
@@ -2943,7 +3045,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2955,7 +3057,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2968,7 +3070,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *PartnerHead) GetMatchedMillis() int64 {
@@ -3038,7 +3140,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3050,7 +3152,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3063,7 +3165,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -3098,7 +3200,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\n" +
 	"superseded\x18\a \x01(\x04R\n" +
 	"superseded\x12#\n" +
-	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\x92\x04\n" +
+	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\xf8\x04\n" +
 	"\vSystemState\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\fR\x06cursor\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12#\n" +
@@ -3115,7 +3217,16 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\fretry_millis\x18\x14 \x01(\x03R\vretryMillis\x12'\n" +
 	"\x0ftakeover_millis\x18\x15 \x01(\x03R\x0etakeoverMillis\x12,\n" +
 	"\x12clock_ahead_millis\x18\f \x01(\x12R\x10clockAheadMillis\x121\n" +
-	"\x04past\x18\v \x01(\v2\x1d.entente.agent.v1.PastListingR\x04past\"`\n" +
+	"\x04past\x18\v \x01(\v2\x1d.entente.agent.v1.PastListingR\x04past\x12=\n" +
+	"\bexisting\x18\x1e \x01(\v2!.entente.agent.v1.ExistingRecordsR\bexisting\x12%\n" +
+	"\x0eawaited_millis\x18\x1f \x01(\x03R\rawaitedMillis\"\xc6\x01\n" +
+	"\x0fExistingRecords\x12\x14\n" +
+	"\x05phase\x18\x01 \x01(\tR\x05phase\x12)\n" +
+	"\x10announced_millis\x18\x02 \x01(\x03R\x0fannouncedMillis\x12%\n" +
+	"\x0ewaiting_millis\x18\x03 \x01(\x03R\rwaitingMillis\x12\x16\n" +
+	"\x06parked\x18\x04 \x01(\bR\x06parked\x12\x1a\n" +
+	"\bfinished\x18\x05 \x01(\bR\bfinished\x12\x17\n" +
+	"\alink_by\x18\x06 \x03(\tR\x06linkBy\"`\n" +
 	"\vPastListing\x12!\n" +
 	"\fstart_millis\x18\x01 \x01(\x03R\vstartMillis\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\rR\x06period\x12\x16\n" +
@@ -3380,77 +3491,79 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_entente_agent_v1_core_proto_goTypes = []any{
-	(*Identity)(nil),      // 0: entente.agent.v1.Identity
-	(*SystemState)(nil),   // 1: entente.agent.v1.SystemState
-	(*PastListing)(nil),   // 2: entente.agent.v1.PastListing
-	(*WorkState)(nil),     // 3: entente.agent.v1.WorkState
-	(*Tombstone)(nil),     // 4: entente.agent.v1.Tombstone
-	(*Hold)(nil),          // 5: entente.agent.v1.Hold
-	(*Refusal)(nil),       // 6: entente.agent.v1.Refusal
-	(*RefusalGroup)(nil),  // 7: entente.agent.v1.RefusalGroup
-	(*RefusedRecord)(nil), // 8: entente.agent.v1.RefusedRecord
-	(*CreateSearch)(nil),  // 9: entente.agent.v1.CreateSearch
-	(*RetriedHold)(nil),   // 10: entente.agent.v1.RetriedHold
-	(*OpenConflict)(nil),  // 11: entente.agent.v1.OpenConflict
-	(*Resolution)(nil),    // 12: entente.agent.v1.Resolution
-	(*AlertCount)(nil),    // 13: entente.agent.v1.AlertCount
-	(*Brake)(nil),         // 14: entente.agent.v1.Brake
-	(*BrakePass)(nil),     // 15: entente.agent.v1.BrakePass
-	(*Intent)(nil),        // 16: entente.agent.v1.Intent
-	(*IntentField)(nil),   // 17: entente.agent.v1.IntentField
-	(*EntryInput)(nil),    // 18: entente.agent.v1.EntryInput
-	(*BackfillTimes)(nil), // 19: entente.agent.v1.BackfillTimes
-	(*Duplicate)(nil),     // 20: entente.agent.v1.Duplicate
-	(*DefendedEdit)(nil),  // 21: entente.agent.v1.DefendedEdit
-	(*Ancestor)(nil),      // 22: entente.agent.v1.Ancestor
-	(*RefRewrite)(nil),    // 23: entente.agent.v1.RefRewrite
-	(*FileSum)(nil),       // 24: entente.agent.v1.FileSum
-	(*Recheck)(nil),       // 25: entente.agent.v1.Recheck
-	(*Job)(nil),           // 26: entente.agent.v1.Job
-	(*JobCounts)(nil),     // 27: entente.agent.v1.JobCounts
-	(*WriteCounts)(nil),   // 28: entente.agent.v1.WriteCounts
-	(*JobItem)(nil),       // 29: entente.agent.v1.JobItem
-	(*Sweep)(nil),         // 30: entente.agent.v1.Sweep
-	(*Pause)(nil),         // 31: entente.agent.v1.Pause
-	(*SyncLoop)(nil),      // 32: entente.agent.v1.SyncLoop
-	(*HeadState)(nil),     // 33: entente.agent.v1.HeadState
-	(*PartnerHead)(nil),   // 34: entente.agent.v1.PartnerHead
-	(*LostOp)(nil),        // 35: entente.agent.v1.LostOp
-	(*OpID)(nil),          // 36: entente.agent.v1.OpID
-	(*LocalValue)(nil),    // 37: entente.agent.v1.LocalValue
-	(*Version)(nil),       // 38: entente.agent.v1.Version
-	(*Base)(nil),          // 39: entente.agent.v1.Base
-	(*Position)(nil),      // 40: entente.agent.v1.Position
+	(*Identity)(nil),        // 0: entente.agent.v1.Identity
+	(*SystemState)(nil),     // 1: entente.agent.v1.SystemState
+	(*ExistingRecords)(nil), // 2: entente.agent.v1.ExistingRecords
+	(*PastListing)(nil),     // 3: entente.agent.v1.PastListing
+	(*WorkState)(nil),       // 4: entente.agent.v1.WorkState
+	(*Tombstone)(nil),       // 5: entente.agent.v1.Tombstone
+	(*Hold)(nil),            // 6: entente.agent.v1.Hold
+	(*Refusal)(nil),         // 7: entente.agent.v1.Refusal
+	(*RefusalGroup)(nil),    // 8: entente.agent.v1.RefusalGroup
+	(*RefusedRecord)(nil),   // 9: entente.agent.v1.RefusedRecord
+	(*CreateSearch)(nil),    // 10: entente.agent.v1.CreateSearch
+	(*RetriedHold)(nil),     // 11: entente.agent.v1.RetriedHold
+	(*OpenConflict)(nil),    // 12: entente.agent.v1.OpenConflict
+	(*Resolution)(nil),      // 13: entente.agent.v1.Resolution
+	(*AlertCount)(nil),      // 14: entente.agent.v1.AlertCount
+	(*Brake)(nil),           // 15: entente.agent.v1.Brake
+	(*BrakePass)(nil),       // 16: entente.agent.v1.BrakePass
+	(*Intent)(nil),          // 17: entente.agent.v1.Intent
+	(*IntentField)(nil),     // 18: entente.agent.v1.IntentField
+	(*EntryInput)(nil),      // 19: entente.agent.v1.EntryInput
+	(*BackfillTimes)(nil),   // 20: entente.agent.v1.BackfillTimes
+	(*Duplicate)(nil),       // 21: entente.agent.v1.Duplicate
+	(*DefendedEdit)(nil),    // 22: entente.agent.v1.DefendedEdit
+	(*Ancestor)(nil),        // 23: entente.agent.v1.Ancestor
+	(*RefRewrite)(nil),      // 24: entente.agent.v1.RefRewrite
+	(*FileSum)(nil),         // 25: entente.agent.v1.FileSum
+	(*Recheck)(nil),         // 26: entente.agent.v1.Recheck
+	(*Job)(nil),             // 27: entente.agent.v1.Job
+	(*JobCounts)(nil),       // 28: entente.agent.v1.JobCounts
+	(*WriteCounts)(nil),     // 29: entente.agent.v1.WriteCounts
+	(*JobItem)(nil),         // 30: entente.agent.v1.JobItem
+	(*Sweep)(nil),           // 31: entente.agent.v1.Sweep
+	(*Pause)(nil),           // 32: entente.agent.v1.Pause
+	(*SyncLoop)(nil),        // 33: entente.agent.v1.SyncLoop
+	(*HeadState)(nil),       // 34: entente.agent.v1.HeadState
+	(*PartnerHead)(nil),     // 35: entente.agent.v1.PartnerHead
+	(*LostOp)(nil),          // 36: entente.agent.v1.LostOp
+	(*OpID)(nil),            // 37: entente.agent.v1.OpID
+	(*LocalValue)(nil),      // 38: entente.agent.v1.LocalValue
+	(*Version)(nil),         // 39: entente.agent.v1.Version
+	(*Base)(nil),            // 40: entente.agent.v1.Base
+	(*Position)(nil),        // 41: entente.agent.v1.Position
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
-	2,  // 0: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
-	36, // 1: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
-	6,  // 2: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	36, // 3: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
-	36, // 4: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
-	36, // 5: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
-	17, // 6: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
-	18, // 7: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
-	36, // 8: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	37, // 9: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
-	37, // 10: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
-	38, // 11: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
-	16, // 12: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	36, // 13: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	39, // 14: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	22, // 15: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	36, // 16: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	40, // 17: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	27, // 18: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
-	28, // 19: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
-	36, // 20: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	3,  // 0: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
+	2,  // 1: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
+	37, // 2: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	7,  // 3: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
+	37, // 4: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
+	37, // 5: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
+	37, // 6: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
+	18, // 7: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
+	19, // 8: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
+	37, // 9: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
+	38, // 10: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
+	38, // 11: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
+	39, // 12: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
+	17, // 13: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
+	37, // 14: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	40, // 15: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	23, // 16: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	37, // 17: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	41, // 18: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	28, // 19: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
+	29, // 20: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
+	37, // 21: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	22, // [22:22] is the sub-list for method output_type
+	22, // [22:22] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }
@@ -3465,7 +3578,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   36,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
