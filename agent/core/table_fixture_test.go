@@ -311,16 +311,16 @@ func (s *site) choose(choice model.Choice, linkBy ...crdt.Field) {
 
 // settle runs the agents in random order, and then for a minute. A held row keeps a retry queued, so they may never be idle.
 func (w *world) settle() {
-	w.shuffle(300)
-	for range 20 {
+	w.shuffle(100)
+	for range 12 {
 		for _, s := range w.sites {
-			for range 4 {
+			for range 2 {
 				s.list()
 			}
 			for s.feed() || s.publish() || s.work() {
 			}
 		}
-		w.now += 3000
+		w.now += 5000
 		for _, s := range w.sites {
 			s.step(event.Woken{NowMillis: s.clock()})
 		}

@@ -226,11 +226,12 @@ func sharedTarget(t *txn.Txn, system string, id crdt.RecordID, k refs.ForeignKey
 
 // A blocker is a shared record for which another one waits.
 type blocker struct {
-	system string
-	id     crdt.RecordID
-	// awaited is the ID under which the wait is stored.
-	awaited crdt.RecordID
-	reason  string
+	system  string
+	id      crdt.RecordID
+	natural crdt.RecordID // of its key
+	// disputed means that it is linked here, but not at the site that set the foreign key, which means another row.
+	disputed bool
+	reason   string
 }
 
 // findBlocker returns what the foreign key k of the shared record id waits for, or nil.
@@ -249,7 +250,7 @@ func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k refs.ForeignKey)
 		return nil, err
 	}
 	if sh == nil && !t.Config.Systems[k.System].LinkOnly {
-		return &blocker{k.System, owner, g.natural, "a row of system " + k.System + " that is created first, or is held"}, nil
+		return &blocker{k.System, owner, g.natural, false, "a row of system " + k.System + " that is created first, or is held"}, nil
 	}
 	site := r.Op.Author.Site
 	for _, rival := range rivals {
@@ -267,14 +268,14 @@ func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k refs.ForeignKey)
 		if err != nil || len(linked) > 0 {
 			return nil, err
 		}
-		return &blocker{k.System, owner, owner, "a key of system " + k.System + " under which site " + string(site) + " has another row; its operator decides"}, nil
+		return &blocker{k.System, owner, g.natural, true, "a key of system " + k.System + " under which site " + string(site) + " has or had another row"}, nil
 	}
 	return nil, nil
 }
 
 // leadsTo reports whether the create of b waits for that of the record goal. visited has the records seen so far.
 func leadsTo(t *txn.Txn, b *blocker, goal crdt.RecordID, visited *[]crdt.RecordID) (bool, error) {
-	if b.id == goal || b.awaited == b.id || len(*visited) == maxCycleSearch || slices.Contains(*visited, b.id) {
+	if b.id == goal || b.disputed || len(*visited) == maxCycleSearch || slices.Contains(*visited, b.id) {
 		return b.id == goal, nil
 	}
 	*visited = append(*visited, b.id)
@@ -314,9 +315,27 @@ func DeferCreate(t *txn.Txn, rc *record.Context, id crdt.RecordID, life crdt.OpI
 				continue
 			}
 		}
-		return true, hold(t, b, holds.Hold{
+		return true, hold(t, b, queue.RecordItem(id), holds.Hold{
 			System: rc.System, Record: id, Code: holds.CodeRefWaiting, Version: life, Message: fmt.Sprintf("not created yet: field %s refers to ", k.Field.Name),
 		})
+	}
+	return false, nil
+}
+
+// DeferLink reports whether the unlinked row in rc must not be linked to the shared record id yet, because their
+// equal foreign keys may mean different rows.
+func DeferLink(t *txn.Txn, rc *record.Context, id crdt.RecordID) (bool, error) {
+	for _, k := range refs.ForeignKeys(t, rc.System) {
+		b, err := findBlocker(t, rc.System, id, k)
+		if err != nil {
+			return false, err
+		}
+		if b != nil && b.disputed {
+			return true, hold(t, b, queue.KeyItem(rc.Rec.Key), holds.Hold{
+				System: rc.System, Record: t.RecordID(rc.System, rc.Rec.Key), Key: rc.Rec.Key, Number: rc.Rec.Number, Code: holds.CodeRefWaiting,
+				Outgoing: true, Message: fmt.Sprintf("not linked yet: field %s refers to ", k.Field.Name),
+			})
+		}
 	}
 	return false, nil
 }
@@ -338,15 +357,20 @@ func DeferWrite(t *txn.Txn, rc *record.Context, f crdt.Field) (bool, error) {
 	if old, _, err := holds.Load(t, rc.System, rc.Shadow.ID, f); err != nil || old.Outgoing {
 		return true, err
 	}
-	return true, hold(t, b, holds.Hold{
+	return true, hold(t, b, queue.RecordItem(rc.Shadow.ID), holds.Hold{
 		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: holds.CodeRefUnresolved, Version: want, Message: "not written yet: the new value refers to ",
 	})
 }
 
 // hold opens h, whose message lacks its end, as a quiet hold until b is linked.
-func hold(t *txn.Txn, b *blocker, h holds.Hold) error {
-	if err := refs.Await(t, b.system, b.awaited, h.System, queue.RecordItem(h.Record)); err != nil {
+func hold(t *txn.Txn, b *blocker, referrer queue.Item, h holds.Hold) error {
+	if err := refs.Await(t, b.system, b.natural, h.System, referrer); err != nil {
 		return err
+	}
+	if b.disputed { // see WakeByLink
+		if err := refs.Await(t, b.system, b.id, h.System, referrer); err != nil {
+			return err
+		}
 	}
 	h.Quiet, h.Message = true, h.Message+b.reason
 	return holds.Open(t, h)

@@ -53,6 +53,11 @@ func linkRow(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 	if waits, err := deferRow(t, rc); err != nil || waits {
 		return err
 	}
+	if waits, err := foreignkeys.DeferLink(t, rc, id); err != nil {
+		return err
+	} else if waits {
+		return links.IndexUnlinked(t, rc, false)
+	}
 	if err := brakes.DropPass(t, rc.System, h.Record, ""); err != nil {
 		return err
 	}
@@ -169,14 +174,20 @@ func syncReinserted(t *txn.Txn, rc *record.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if in != nil && in.Kind == connectors.WriteDelete && in.State == intents.StateDone && in.Revision != rc.Rec.Revision {
-		if _, err := lifecycle.ConfirmOwnDelete(t, rc.System, rc.Shadow.ID); err != nil {
-			return false, err
-		}
-		return true, queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key))
-	}
-	if in != nil || rc.Shadow.State() != shadow.Detached {
+	switch detached := rc.Shadow.State() == shadow.Detached; {
+	case in == nil:
+	case in.Kind != connectors.WriteDelete || in.AwaitsDriver():
 		return false, nil
+	case detached: // a tombstone has confirmed it
+		err = intents.Delete(t, rc.System, in)
+	case in.State == intents.StateDone && in.Revision != rc.Rec.Revision:
+		_, err = lifecycle.ConfirmOwnDelete(t, rc.System, rc.Shadow.ID)
+	}
+	if err != nil {
+		return false, err
+	}
+	if rc.Shadow, err = t.LoadShadow(rc.System, rc.Shadow.ID); err != nil || rc.Shadow.State() != shadow.Detached {
+		return false, err
 	}
 	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
 	if err != nil || life.IsZero() || !lifecycle.IsDeleted(&life) || t.IsOwnAuthor(life.Op.Author) {

@@ -32,6 +32,7 @@ type action struct {
 	SelectedOnly bool
 
 	action adminv1.HoldAction
+	choice string // for HOLD_ACTION_CHOOSE
 	done   string // a format for the number of holds
 }
 
@@ -56,9 +57,30 @@ func actionsOf(g *adminv1.HoldGroup) []action {
 		Name: "ack", Label: "Acknowledge", Help: "Stops the alerts. The holds stay open, and nothing else changes.",
 		action: adminv1.HoldAction_HOLD_ACTION_ACK, done: "Acknowledged %s.",
 	}
-	return slices.DeleteFunc([]action{retry, skip, ack}, func(a action) bool {
+	return slices.DeleteFunc(append(choicesOf(g.Code), retry, skip, ack), func(a action) bool {
 		return !slices.Contains(g.Actions, a.action) || a.action == ack.action && g.Waiting == 0
 	})
+}
+
+// choicesOf returns the answers to the question of the holds with a code.
+func choicesOf(code string) []action {
+	choose := func(choice, label, help string) action {
+		return action{Name: choice, Label: label, Help: help, Confirm: help, action: adminv1.HoldAction_HOLD_ACTION_CHOOSE, choice: choice, done: "Decided %s."}
+	}
+	switch code {
+	case "key.collision":
+		return []action{
+			choose("mine", "Keep ours", "They are the same row, and both sites get your values. The replaced ones can be restored."),
+			choose("theirs", "Take theirs", "They are the same row, and it gets the other site's values. The replaced ones can be restored."),
+		}
+	case "initial_sync.existing":
+		return []action{
+			choose("copy", "Copy", "The two sides have different records, and each gets the other's. Any that both have will exist twice."),
+			choose("link", "Link", "Records with the same primary key or number are the same, and the others are copied. "+
+				"To compare a field instead, run entente holds choose link --by FIELD."),
+		}
+	}
+	return nil
 }
 
 // groupURL returns the address of a group's page, or of the page at suffix below it.
@@ -192,7 +214,7 @@ func (p *pages) resolveHolds(r *http.Request) (web.Response, error) {
 	if i < 0 {
 		return web.RedirectWith(submitted(r), web.ToneBad, "This action is not possible for these holds."), nil
 	}
-	req := &adminv1.ResolveHoldsRequest{Action: actions[i].action, Filter: filterOf(r), Reason: form.Get("reason")}
+	req := &adminv1.ResolveHoldsRequest{Action: actions[i].action, Choice: actions[i].choice, Filter: filterOf(r), Reason: form.Get("reason")}
 	if form.Get("selected") != "" {
 		if req.Filter.Ids = form.Values["id"]; len(req.Filter.Ids) == 0 {
 			return web.RedirectWith(submitted(r), web.ToneWarn, "Select at least one record first."), nil
