@@ -120,10 +120,16 @@ func HandleRefused(t *txn.Txn, system string, in *intents.Intent, fault *model.F
 	if in.MayExist || fault.Taken { // without a taken value, the system would make one up
 		return holdRefused(t, system, in, fault)
 	}
-	if required, err := foreignkeys.AwaitMissingTargets(t, system, in); err != nil {
+	switch missing, required, err := foreignkeys.AwaitMissingTargets(t, system, in); {
+	case err != nil:
 		return err
-	} else if required {
+	case required:
 		return holdRefused(t, system, in, fault)
+	case len(missing) > 0 && fault.ForeignKey: // rows of a cycle are created first, and refer to each other later
+		if err := deferFields(t, system, in, missing, fault.Message); err != nil {
+			return err
+		}
+		return enqueueFirst(t, system, in.Record)
 	}
 	switch cause, err := refs.ExplainRefusal(t, system, in, fault.Field); {
 	case err != nil:

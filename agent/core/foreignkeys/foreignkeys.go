@@ -376,28 +376,29 @@ func hold(t *txn.Txn, b *blocker, referrer queue.Item, h holds.Hold) error {
 	return holds.Open(t, h)
 }
 
-// AwaitMissingTargets makes the arrival of a missing target retry the refused create in. It reports whether the
-// record cannot be created without one of them.
-func AwaitMissingTargets(t *txn.Txn, system string, in *intents.Intent) (required bool, err error) {
+// AwaitMissingTargets makes the arrival of a missing target retry the refused create in. It returns the fields of in
+// whose targets are missing, and whether the record cannot be created without one of them.
+func AwaitMissingTargets(t *txn.Txn, system string, in *intents.Intent) (missing []string, required bool, err error) {
 	for _, k := range refs.ForeignKeys(t, system) {
 		g, _, ok, err := sharedTarget(t, system, in.Record, k)
 		if err != nil {
-			return false, err
+			return nil, false, err
 		}
-		if !ok {
+		if !ok || !in.Fields.Has(k.Field.Name) {
 			continue
 		}
 		linked, owner, err := isLinked(t, g)
 		if err != nil {
-			return false, err
+			return nil, false, err
 		}
 		if linked || owner == in.Record {
 			continue
 		}
 		if err := refs.Await(t, g.System, g.natural, system, queue.RecordItem(in.Record)); err != nil {
-			return false, err
+			return nil, false, err
 		}
+		missing = append(missing, string(k.Field.Name))
 		required = required || k.Field.Required || k.Field.Column != nil && k.Field.Column.NotNull
 	}
-	return required, nil
+	return missing, required, nil
 }
