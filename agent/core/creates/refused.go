@@ -126,6 +126,11 @@ func HandleRefused(t *txn.Txn, system string, in *intents.Intent, fault *model.F
 	case required:
 		return holdRefused(t, system, in, fault)
 	case len(missing) > 0 && fault.ForeignKey: // rows of a cycle are created first, and refer to each other later
+		if searching, err := searchRow(system, in.Record).Exists(t.Tx); err != nil {
+			return err
+		} else if searching { // the system has refused the row without them too
+			return holdRefused(t, system, in, fault)
+		}
 		if err := deferFields(t, system, in, missing, fault.Message); err != nil {
 			return err
 		}

@@ -115,10 +115,15 @@ func deferCreateOfRow(t *txn.Txn, rc *record.Context, id, natural crdt.RecordID,
 		if err != nil {
 			return false, err
 		}
-		if waits = sh != nil && !sh.State().IsDetached(); waits {
-			if err := giveUpRival(t, rc, sh); err != nil {
-				return false, err
-			}
+		switch {
+		case sh == nil:
+		case sh.State().IsDetached(): // otherwise a listing could show the new row as this one, restored
+			err = Revoke(t, rc.System, sh)
+		default:
+			waits, err = true, giveUpRival(t, rc, sh)
+		}
+		if err != nil {
+			return false, err
 		}
 	}
 	if !waits {
