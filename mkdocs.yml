@@ -70,6 +70,7 @@ nav:
   - Concepts:
       - concepts/index.md
       - Records: concepts/records.md
+      - Products: concepts/catalog.md
       - concepts/sync-rules.md
       - limitations.md
       - glossary.md
