@@ -47,7 +47,7 @@ const stockBinding = `fields:
   sku: sku
   location: location    # the option default_location chooses the one that is called default
   variant: variant
-  shared: shared        # Shopify has no such stock, and holds it
+  product: product      # set for stock that variants share, which Shopify holds
   available: available  # to keep a reserve: {field: available, safety_stock: 5}
 tests:
   - name: the location is shared by name

@@ -90,7 +90,7 @@ func TestCopyGoesOnSaleWhenComplete(t *testing.T) {
 		}
 	})
 	wantError(t, products.update(product, values{"images": list("nowhere")}), connectors.ClassInvalid, "images")
-	wantError(t, stock.tryCreate(values{"variant": text(red), "location": text("default"), "shared": value.Bool(true)}), connectors.ClassInvalid, "")
+	wantError(t, stock.tryCreate(values{"variant": text(red), "location": text("default"), "product": text(product)}), connectors.ClassInvalid, "")
 }
 
 func TestRenamedOptionLeavesNoTrace(t *testing.T) {

@@ -15,8 +15,6 @@ const (
 		item { id tracked variants(first: 1) { nodes { ` + stockKeys + ` ` + identityFields + ` } } } }`
 	stockKeys = `id metafields(first: 250, namespace: "` + metafieldNamespace + `") { nodes { key value } }`
 
-	fieldShared = "shared"
-
 	// defaultLocation is the name under which one location is synced with systems that have no others.
 	defaultLocation = "default"
 
@@ -30,7 +28,7 @@ type inventory struct{ object }
 func newInventory(c *connection) *inventory {
 	return &inventory{object{c, typeInventory, schema.Table{
 		textField(fieldSKU, "", "", maxName),
-		field(fieldShared, connectors.FieldBool, "", ""),
+		refField(fieldProduct, typeProduct, "Product", ""), // always empty
 		required(field(fieldLocation, connectors.FieldText, "locationName", fieldLocation)),
 		required(refField(fieldVariant, typeVariant, "ProductVariant", "")),
 		field(fieldAvailable, connectors.FieldNumber, "", ""),
@@ -111,7 +109,7 @@ func (v *inventory) decode(ctx context.Context, raw any) (key connectors.Key, re
 		return key, connectors.ReadResult{Err: v.lacks(request{op: "list locations"}, "the location "+location)}, true
 	}
 	level["locationName"], level[fieldVariant] = names[location], variant
-	level[fieldSKU], level[fieldShared] = skuOf(variant, at(variant, "product")), false
+	level[fieldSKU], level[fieldProduct] = skuOf(variant, at(variant, "product")), nil
 	for _, q := range list(level, "quantities") {
 		if text(q, "name") == fieldAvailable {
 			level[fieldAvailable] = at(q, "quantity")

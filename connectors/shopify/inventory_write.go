@@ -42,7 +42,7 @@ func (v *inventory) Write(ctx context.Context, ws []connectors.Write) []connecto
 }
 
 func (v *inventory) checkQuantities(w connectors.Write) error {
-	if w.Fields[fieldShared].AsBool() { // without a field name, or the stock would become that of one variant
+	if !w.Fields[fieldProduct].IsNull() { // without a field name, or the stock would become that of one variant
 		return v.invalid("", "Shopify cannot share one stock among the variants of a product; track the stock of each variant in the other system")
 	}
 	for name, d := range w.Deltas {

@@ -55,7 +55,7 @@ const stockBinding = `fields:
   sku: sku
   location: location   # always "default"
   variant: variant
-  shared: shared       # the stock of a variable product
+  product: product     # set if its variations share the stock
   available: available
 tests:
   - name: the only location is the default one

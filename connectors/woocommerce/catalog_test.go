@@ -223,7 +223,7 @@ func TestSharedStockRecoversASaleOfAnyVariation(t *testing.T) {
 	s := newStore(t)
 	product, sizes := s.socks()
 	stock, key := s.open(typeStock), product+"-"+product
-	s.wantFields(stock, key, values{"sku": value.Text("SOCK"), "variant": ref(sizes[0]), "shared": value.Bool(true), fieldAvailable: value.Int(30)})
+	s.wantFields(stock, key, values{"sku": value.Text("SOCK"), "variant": ref(sizes[0]), "product": ref(product), fieldAvailable: value.Int(30)})
 	sold := false
 	s.intercept(func(r *http.Request) bool {
 		if r.Method == http.MethodPut && !sold {

@@ -30,7 +30,7 @@ func stockType() objectType {
 			derivedField(connectors.FieldSchema{Name: "sku", Kind: connectors.FieldText}),
 			derivedField(connectors.FieldSchema{Name: "location", Kind: connectors.FieldText}),
 			derivedField(connectors.FieldSchema{Name: "variant", Kind: connectors.FieldRef, Target: typeVariant, Required: true}),
-			derivedField(connectors.FieldSchema{Name: "shared", Kind: connectors.FieldBool}),
+			derivedField(connectors.FieldSchema{Name: "product", Kind: connectors.FieldRef, Target: typeProduct}),
 			derivedField(connectors.FieldSchema{Name: fieldAvailable, Kind: connectors.FieldNumber}),
 		},
 		caps: connectors.Capabilities{
@@ -113,7 +113,10 @@ func deriveStock(ctx context.Context, o *object, r *resource, fields values) err
 		return err
 	}
 	sku, variant, err := o.identifyStock(ctx, r)
-	fields["sku"], fields["location"], fields["shared"] = schema.Text(sku), value.Text(location), value.Bool(r.hasVariations())
+	fields["sku"], fields["location"], fields["product"] = schema.Text(sku), value.Text(location), value.Null()
+	if r.hasVariations() {
+		fields["product"] = value.Text(string(r.address().key()))
+	}
 	fields["variant"], fields[fieldAvailable] = schema.Text(string(variant)), value.Int(available)
 	return err
 }
@@ -231,13 +234,13 @@ func (o *object) startTracking(ctx context.Context, fields values, body document
 	case err != nil:
 		return nil, connectors.NotWritten(err)
 	}
-	owner, sku := variant, fields["sku"].AsText()
-	if fields["shared"].AsBool() && variant.isVariation() {
+	owner, sku, shared := variant, fields["sku"].AsText(), !fields["product"].IsNull()
+	if shared && variant.isVariation() {
 		if owner, err = o.fetchProduct(ctx, address{id: variant.ParentID}); err != nil {
 			return nil, connectors.NotWritten(err)
 		}
 		setMeta(body, metaStockVariant, fields["variant"].AsText())
-	} else if fields["shared"].AsBool() {
+	} else if shared {
 		return nil, o.invalid("", "the stock is shared by all variants of a product, which is a simple one here; change its type to variable")
 	}
 	if owner.ManageStock == true {
@@ -267,8 +270,8 @@ func (o *object) startTracking(ctx context.Context, fields values, body document
 func (o *object) encodeStockIdentity(ctx context.Context, current *resource, fields values, body document) error {
 	sku, hasSKU := fields["sku"]
 	variant, hasVariant := fields["variant"]
-	if shared, ok := fields["shared"]; ok && shared.AsBool() != current.hasVariations() {
-		return o.invalid("shared", "stock cannot move between a variant and its product")
+	if product, ok := fields["product"]; ok && product.IsNull() == current.hasVariations() {
+		return o.invalid("product", "stock cannot move between a variant and its product")
 	}
 	if !hasSKU && !hasVariant {
 		return nil

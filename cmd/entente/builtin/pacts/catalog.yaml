@@ -28,7 +28,7 @@ related:
       sale_starts: {type: datetime}
       sale_ends: {type: datetime}
       barcode: {type: text}
-      weight: {type: number}  # in grams
+      weight: {type: decimal}  # in grams
       virtual: {type: bool}  # it is not shipped
       image: {type: text}  # a URL
       availability: {type: enum, values: [available, backorder, unavailable]}  # backorder: it also sells without stock
@@ -39,5 +39,5 @@ related:
       sku: {type: text, required: true}
       location: {type: text, required: true}
       variant: {type: ref, to: variant, required: true}
-      shared: {type: bool}  # all variants of the product draw on it; sku is then the product's
+      product: {type: ref, to: product}  # only for stock that the variants of a product share; sku is then the product's
       available: {type: counter, non_negative: true}  # sales and restocks at all sites add up; overselling raises an alert
