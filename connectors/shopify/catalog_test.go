@@ -178,3 +178,15 @@ func TestVariantWithoutSKU(t *testing.T) {
 		t.Errorf("the warnings are %q, %v; want one that lists the product", warnings, err)
 	}
 }
+
+func TestOriginalReplacesItsOnlyVariant(t *testing.T) {
+	s := unlimited(t)
+	products, variants := s.open("product"), s.open("variant")
+	product := products.copy(values{"title": text("Mug"), "skus": list("MUG")})
+	variants.copy(values{"sku": text("MUG"), "product": text(product), "price": usd("10")})
+	products.change(product, values{"skus": list("MUG-L", "MUG-S"), "options": list("Size: S | L")})
+	for _, size := range []string{"S", "L"} {
+		variants.copy(values{"sku": text("MUG-" + size), "product": text(product), "options": list("Size: " + size), "price": usd("12")})
+	}
+	s.wantOffers("Mug, Size: L for 12.00", "Mug, Size: S for 12.00")
+}

@@ -222,8 +222,8 @@ func (v *variants) addOptions(ctx context.Context, product node, current any, ch
 	return v.fetchProduct(ctx, product["id"])
 }
 
-// settleOptions makes the clones of a product's variants match their records, and removes the options that no
-// variant has a value for.
+// settleOptions makes the clones of a product's variants match their records. It removes a replaced variant, and
+// the options that no variant has a value for.
 func (o *object) settleOptions(ctx context.Context, product node) error {
 	wanted := map[string]any{} // the record of each clone, by its values
 	var created, updated, deleted []any
@@ -248,7 +248,7 @@ func (o *object) settleOptions(ctx context.Context, product node) error {
 		}
 	}
 	for _, v := range list(product, "variants", "nodes") {
-		if variantStateOf(v, product).CloneOf != "" && wanted[fmt.Sprintf("%q", valuesOf(v))] == nil {
+		if variantStateOf(v, product).CloneOf != "" && wanted[fmt.Sprintf("%q", valuesOf(v))] == nil || isReplaced(v, product) {
 			deleted = append(deleted, text(v, "id"))
 		}
 	}
@@ -262,6 +262,14 @@ func (o *object) settleOptions(ctx context.Context, product node) error {
 		return err
 	}
 	return o.removeUnusedOptions(ctx, product)
+}
+
+// isReplaced reports whether a variant was the only one of a copy, and the original has replaced it with variants
+// that have all arrived. It would remain as a choice without a name.
+func isReplaced(variant, product any) bool {
+	wanted := productStateOf(product).SKUs.Texts
+	return at(variant, "metafield") != nil && len(wanted) > 0 && !slices.Contains(wanted, skuOf(variant, product)) && choicesOf(variant) == nil &&
+		slices.Contains(valuesOf(variant), noValue) && isComplete(product)
 }
 
 // cloneInput returns what a clone of the record with a key has in common with it.

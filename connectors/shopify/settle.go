@@ -49,7 +49,7 @@ func isUnsettled(product node) bool {
 }
 
 // isComplete reports whether a copy has its variants. Shopify would give away one that lacks a price.
-func isComplete(product node) bool {
+func isComplete(product any) bool {
 	var have []string
 	for _, v := range variantsOf(product) {
 		if isUnpriced(v) {

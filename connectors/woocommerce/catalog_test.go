@@ -286,3 +286,26 @@ func TestParagraphs(t *testing.T) {
 		}
 	}
 }
+
+func TestOriginalReplacesItsOnlyVariant(t *testing.T) {
+	for _, productFirst := range []bool{true, false} {
+		s := newStore(t)
+		products := s.open(typeProduct)
+		variants := products.sibling(t, typeVariant)
+		product := s.copy(products, values{"name": value.Text("Mug"), "skus": list("MUG")})
+		s.copy(variants, values{"sku": value.Text("MUG"), "product": ref(product), "price": dollars("10")})
+		edit := values{"sku": value.Text("MUG"), "skus": list("MUG-L", "MUG-S"), "options": list("Size: S | L")}
+		if productFirst {
+			s.mustWrite(products, product, edit)
+		}
+		for _, size := range []string{"S", "L"} {
+			s.copy(variants, values{"sku": value.Text("MUG-" + size), "product": ref(product), "options": list("Size: " + size), "price": dollars("12")})
+		}
+		if !productFirst {
+			s.mustWrite(products, product, edit)
+		}
+		s.wantOffers("Mug, Size: L for 12", "Mug, Size: S for 12")
+		s.wantFields(products, product, edit)
+		s.wantFields(variants, product, values{"sku": value.Text("MUG"), "availability": value.Text(catalog.Unavailable)})
+	}
+}

@@ -145,3 +145,41 @@ func (c *connection) followConversion(ctx context.Context, product *resource) (a
 	}
 	return product.firstVariation(), nil
 }
+
+// firstHasSKU reports whether the variation that was a simple product has a SKU. The variations must be loaded.
+func (r *resource) firstHasSKU(sku string) bool {
+	return sku != "" && slices.ContainsFunc(r.variations, func(v *resource) bool { return v.wasSimple() && skuOf(v, r) == sku })
+}
+
+// replacedVariation returns the variation that was a simple product, if it is still on sale although the
+// original has replaced it: a person has made that product variable, and all its new variants have arrived.
+func (r *resource) replacedVariation() *resource {
+	wanted := productStateOf(r).SKUs.Texts
+	for _, v := range r.variations {
+		if v.wasSimple() && v.Status == statusPublish && len(wanted) > 0 && !slices.Contains(wanted, skuOf(v, r)) && r.isComplete() &&
+			variantStateOf(v).Untitled != "" {
+			return v
+		}
+	}
+	return nil
+}
+
+// retire disables the result of replacedVariation. Its SKU passes to the product if the original has kept it there.
+func (c *connection) retire(ctx context.Context, product, variation *resource) (*resource, error) {
+	body, s, sku := document{"status": statusPrivate}, variantStateOf(variation), productStateOf(product).SKU
+	passes := product.firstHasSKU(sku)
+	if passes {
+		s.SKU, body["sku"] = sku, ""
+		setMetaJSON(body, metaVariant, s)
+	}
+	saved, err := c.put(ctx, "products", variation, body)
+	if err != nil {
+		return nil, err
+	}
+	updated := *product // which the cache may share
+	updated.variations = slices.Clone(product.variations)
+	if updated.variations[slices.Index(product.variations, variation)] = saved; !passes {
+		return &updated, nil
+	}
+	return c.putProduct(ctx, &updated, document{"sku": sku})
+}

@@ -151,15 +151,36 @@ func (c *connection) loadVariations(ctx context.Context, products ...*resource) 
 // fetchProduct reads a product with its variations, and finishes its conversion if that was interrupted. The
 // caller holds the product's lock.
 func (c *connection) fetchProduct(ctx context.Context, a address) (*resource, error) {
+	r, err := c.fetchParent(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	return c.withVariations(ctx, r)
+}
+
+// fetchParent is like fetchProduct, but may leave out the variations, which are slow to list.
+func (c *connection) fetchParent(ctx context.Context, a address) (*resource, error) {
 	r, err := c.fetch(ctx, "products", a)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.loadVariations(ctx, r); err != nil {
+	c.products.Put(r.ID, r)
+	if productStateOf(r).Converting == nil {
+		return r, nil
+	}
+	if r, err = c.withVariations(ctx, r); err != nil {
 		return nil, err
 	}
-	c.products.Put(r.ID, r)
 	return c.finishConversion(ctx, r)
+}
+
+// withVariations returns a product whose variations are loaded. It does not modify r, which may be in the cache.
+func (c *connection) withVariations(ctx context.Context, r *resource) (*resource, error) {
+	if r.variations != nil {
+		return r, nil
+	}
+	loaded := *r
+	return &loaded, c.loadVariations(ctx, &loaded)
 }
 
 // fetchRecord reads the resource of a record before a write. The caller holds the lock from lockProduct.
@@ -167,9 +188,11 @@ func (o *object) fetchRecord(ctx context.Context, key connectors.Key) (r *resour
 	switch a := parseKey(key); {
 	case o.collection != "products", a.parent != 0 && a.parent != a.id:
 		r, err = o.fetch(ctx, o.collection, a)
-	default:
+	case o.name == typeProduct, a.parent != 0:
 		r, err = o.fetchProduct(ctx, address{id: a.id})
-		if err == nil && o.name != typeProduct && a.parent == 0 && r.firstVariation().id != 0 {
+	default:
+		r, err = o.fetchParent(ctx, a)
+		if err == nil && r.firstVariation().id != 0 {
 			r, err = o.fetch(ctx, o.collection, r.firstVariation())
 		}
 	}

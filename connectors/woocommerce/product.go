@@ -150,7 +150,7 @@ func deriveProduct(ctx context.Context, o *object, r *resource, fields values) e
 	if kind == catalog.Goods {
 		kind = cmp.Or(s.Kind, kind)
 	}
-	if r.Type != productSimple && !isVariant(r) {
+	if r.Type != productSimple && !isVariant(r) && (r.SKU != "" || !r.firstHasSKU(s.SKU)) {
 		s.SKU = r.SKU
 	}
 	all, own := r.skus()
@@ -278,7 +278,7 @@ func (o *object) encodeVariety(ctx context.Context, old *resource, fields values
 	}
 	productType, _ := body["type"].(string)
 	productType = cmp.Or(productType, old.Type)
-	if s.Empty = s.Empty && productType == productSimple; hasSKU && productType != productSimple {
+	if s.Empty = s.Empty && productType == productSimple; hasSKU && productType != productSimple && !old.firstHasSKU(s.SKU) {
 		body["sku"] = s.SKU
 	}
 	if !hasOptions {
@@ -298,7 +298,7 @@ func (o *object) encodeVariety(ctx context.Context, old *resource, fields values
 // isUnsettled reports whether settleProduct may have something to do. The variations must be loaded.
 func (r *resource) isUnsettled() bool {
 	s := productStateOf(r)
-	return r.Status != statusTrash && (s.Converting != nil || s.Images.Pending != nil || s.Incomplete && r.isComplete())
+	return r.Status != statusTrash && (s.Converting != nil || s.Images.Pending != nil || s.Incomplete && r.isComplete() || r.replacedVariation() != nil)
 }
 
 func (r *resource) isComplete() bool {
@@ -310,10 +310,16 @@ func (r *resource) isComplete() bool {
 	return catalog.IsComplete(productStateOf(r).SKUs.Texts, have, priced)
 }
 
-// settleProduct finishes the writes to a product that need a further request: it stores the ids of new
-// images, and publishes a copy that has become complete. The caller holds the product's lock, and has
-// loaded its variations. The fields of the product are the same before and after.
+// settleProduct finishes the writes to a product that need a further request: it retires a replaced
+// variation, stores the ids of new images, and publishes a copy that has become complete. The caller holds the
+// product's lock, and has loaded its variations. The fields of the product are the same before and after.
 func (c *connection) settleProduct(ctx context.Context, r *resource) (*resource, error) {
+	if replaced := r.replacedVariation(); replaced != nil {
+		var err error
+		if r, err = c.retire(ctx, r, replaced); err != nil {
+			return nil, err
+		}
+	}
 	if !r.isUnsettled() {
 		return r, nil
 	}

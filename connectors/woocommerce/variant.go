@@ -216,7 +216,7 @@ func saveVariant(ctx context.Context, o *object, current *resource, w connectors
 	if current != nil && !current.isVariation() {
 		return o.saveSimple(ctx, current, w.Fields, body)
 	}
-	product, err := o.fetchProduct(ctx, parseKey(key))
+	product, err := o.fetchParent(ctx, parseKey(key))
 	switch {
 	case connectors.ClassOf(err) == connectors.ClassNotFound:
 		return nil, o.invalid("product", "the product %s does not exist or is in the trash", key)
@@ -349,7 +349,7 @@ func (o *object) saveSimple(ctx context.Context, current *resource, fields value
 	return o.settleLater(ctx, saved), nil
 }
 
-// saveVariation writes a variation of a product whose variations are loaded. current is nil for a new one.
+// saveVariation writes a variation of a product. current is nil for a new one.
 func (o *object) saveVariation(ctx context.Context, product, current *resource, fields values, body document) (*resource, error) {
 	old := current
 	if current == nil {
@@ -368,7 +368,11 @@ func (o *object) saveVariation(ctx context.Context, product, current *resource, 
 	if url, ok := fields["image"]; ok {
 		s.Images, body["image"] = catalog.Sources{}, document{"id": 0}
 		if !url.IsNull() {
-			chosen := catalog.Choose([]string{url.AsText()}, product.knownImages())
+			family, err := o.withVariations(ctx, product)
+			if err != nil {
+				return nil, connectors.NotWritten(err)
+			}
+			chosen := catalog.Choose([]string{url.AsText()}, family.knownImages())
 			s.Images, body["image"] = catalog.SourcesOf(chosen), encodeImage(chosen[0])
 		}
 	}
@@ -408,8 +412,16 @@ func (o *object) finishVariation(ctx context.Context, product, saved *resource, 
 			saved = again
 		}
 	}
-	updated := *product // which the cache shares
-	updated.variations = append(slices.DeleteFunc(slices.Clone(product.variations), func(v *resource) bool { return v.ID == saved.ID }), saved)
+	state := productStateOf(product)
+	if !prune && (!state.Incomplete && state.First == 0 || len(product.Variations)+1 < len(state.SKUs.Texts)) {
+		return saved
+	}
+	family, err := o.withVariations(ctx, product)
+	if err != nil {
+		return saved
+	}
+	updated := *family // which the cache may share
+	updated.variations = append(slices.DeleteFunc(slices.Clone(family.variations), func(v *resource) bool { return v.ID == saved.ID }), saved)
 	if product = &updated; prune {
 		if pruned, err := o.offer(ctx, product, catalog.Union(product.wantedOptions(), product.usedOptions())); err == nil {
 			product = pruned
