@@ -82,6 +82,7 @@ nav:
       - tutorials/provider-to-customers.md
       - tutorials/store-and-warehouse.md
       - tutorials/calendars.md
+      - tutorials/copy-a-database.md
       - tutorials/legacy-database.md
       - tutorials/historical-load.md
       - tutorials/switch-from-another-tool.md

@@ -321,6 +321,9 @@ func (a *Agent) start(opened event.Opened) error {
 		a.spawn(func(ctx context.Context) error { s.Poller.Watch(ctx); return nil })
 		a.spawn(func(ctx context.Context) error { a.probe(ctx, s); return nil })
 	}
+	for _, conn := range a.config.Connections {
+		a.spawn(func(ctx context.Context) error { a.watchTables(ctx, conn); return nil })
+	}
 	for _, s := range a.unloaded {
 		a.spawn(func(ctx context.Context) error { a.awaitObject(ctx, s); return nil })
 	}

@@ -77,6 +77,7 @@ func Check(ctx context.Context, c *Config) []CheckResult {
 		all.Go(func() { out[i] = check() })
 	}
 	all.Wait()
+	checkTables(ctx, c, out)
 	return out
 }
 

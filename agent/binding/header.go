@@ -66,6 +66,9 @@ func readHeader(doc *yamlfile.Document, in *file, connectors []string) Header {
 	}
 	if h.system.Name = cmp.Or(in.System.Name, in.System.Connection, in.System.Connector); h.system.Name == "" {
 		doc.Fail("binding.system", "/system", "add connection, with a name from the agent's file", "system needs at least one of name, connection and connector")
+	} else if _, err := crdt.ParseSite(h.system.Name); err != nil { // the hub applies this rule to the name in a link
+		doc.Fail("binding.system", "/system/name", "set name to lower-case letters, digits and inner hyphens, at most 63",
+			"%q is not a valid name for a system", h.system.Name)
 	}
 	name, version, hasVersion := strings.Cut(in.Pact, "@")
 	h.pactName = crdt.Pact(name)

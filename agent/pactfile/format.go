@@ -94,11 +94,11 @@ func settings(p *pact.Pact) (out []setting) {
 	add(mapping("grant", sortedList(p.Merges)), "merge")
 	add(list(p.Key), keyName(p.PrimaryKey))
 	add(formatLimits(p.Limits), "limits")
-	add(formatTable(p.Table), "table")
+	add(FormatTable(p.Table), "table")
 	addFields(p.Fields)
 	for _, t := range p.Related {
 		add(list(t.Key), "related", string(t.Name), keyName(t.PrimaryKey))
-		add(formatTable(t.Table), "related", string(t.Name), "table")
+		add(FormatTable(t.Table), "related", string(t.Name), "table")
 		addFields(t.Fields, "related", string(t.Name))
 	}
 	return out
@@ -129,7 +129,7 @@ func formatField(f *pact.Field) string {
 		"exact", flag(f.Exact), "zone", text(f.Zone), "required", flag(f.Required), "non_negative", flag(f.NonNegative), "identifies", flag(f.Identifies),
 		"default", text(f.Default), "pattern", text(f.Pattern), "conflict", text(conflict), "share", sortedList(f.Share),
 		"withdraw", flag(f.Withdraw), "visibility", text(f.Visibility), "since", number(f.Since), "key", list(f.Key), "fields", mapping(parts...),
-		"column", formatColumn(f),
+		"column", FormatColumn(f),
 	)
 }
 

@@ -27,7 +27,7 @@ type foreignKey struct {
 
 type column struct {
 	Name       string   `yaml:"name" doc:"name of the column, without quotes; default: the field's name"`
-	Type       string   `yaml:"type" doc:"type in the table's dialect, such as numeric(5,2); enum, enum[] or set for a type with labels"`
+	Type       string   `yaml:"type" doc:"type in the table's dialect, such as numeric(5,2), optionally followed by collate NAME; enum, enum[] or set for a type with labels"`
 	TypeName   string   `yaml:"type_name" doc:"name of an enum type in PostgreSQL"`
 	Labels     []string `yaml:"labels" doc:"values of an enum or set type"`
 	Position   int      `yaml:"position" as:"limit" doc:"place among the table's columns"`
@@ -64,7 +64,8 @@ func (c column) column(doc *yamlfile.Document, path, field string) *pact.Column 
 	return out
 }
 
-func formatTable(t *pact.Table) string {
+// FormatTable returns the value of the key table, or "" for nil.
+func FormatTable(t *pact.Table) string {
 	if t == nil {
 		return ""
 	}
@@ -80,7 +81,8 @@ func formatTable(t *pact.Table) string {
 		"unique", enclose("[", unique, "]"), "foreign_keys", enclose("[", keys, "]"))
 }
 
-func formatColumn(f *pact.Field) string {
+// FormatColumn returns the value of a field's key column, or "" if it has none.
+func FormatColumn(f *pact.Field) string {
 	c := f.Column
 	if c == nil {
 		return ""

@@ -80,36 +80,13 @@ func guardTrigger(ctx context.Context, s sqltable.Session, name, head string) ([
 
 // checkTriggerGrant returns a problem if the user lacks the privilege without which triggers are hidden.
 func checkTriggerGrant(ctx context.Context, s sqltable.Session, d *sqltable.Definition) (t sqlkit.Triggers, err error) {
-	// Unlike information_schema, this includes the privileges of roles.
-	rows, err := s.Query(ctx, "SHOW GRANTS")
+	g, err := readGrants(ctx, s.Query)
 	if err != nil {
 		return t, err
 	}
-	if slices.ContainsFunc(rows, func(r sqltable.Row) bool { return grantsTrigger(r.Text(0), d.Database, d.Table) }) {
+	if g.has("TRIGGER", d.Database, d.Table) {
 		return t, nil
 	}
-	if rows, err = s.Query(ctx, "SELECT CURRENT_USER()"); err != nil {
-		return t, err
-	}
-	user := rows[0].Text(0)
-	at := strings.LastIndexByte(user, '@')
-	grant := "GRANT TRIGGER ON " + sqltable.Quote(d.Table) + " TO " + sqltable.Quote(user[:at]) + "@" + sqltable.Quote(user[at+1:])
+	grant := "GRANT TRIGGER ON " + sqltable.Quote(d.Table) + " TO " + g.account
 	return sqlkit.Triggers{Problem: "the user cannot see whether it has triggers, which would run a second time; run: " + grant, Setup: []string{grant}}, nil
-}
-
-var triggerGrant = regexp.MustCompile("^GRANT (?:ALL PRIVILEGES|(?:.*, )?TRIGGER(?:,.*)?) ON (\\*|`(?:[^`]|``)*`)\\.(\\*|`(?:[^`]|``)*`) TO ")
-
-// grantsTrigger reports whether a line of SHOW GRANTS gives the privilege TRIGGER on a table.
-func grantsTrigger(line, database, table string) bool {
-	m := triggerGrant.FindStringSubmatch(line)
-	switch {
-	case m == nil:
-		return false
-	case m[2] != "*":
-		return m[1] == sqltable.Quote(database) && m[2] == sqltable.Quote(table)
-	}
-	// The name of a database is a LIKE pattern.
-	pattern := strings.NewReplacer(`\\_`, "_", `\\%`, "%", "_", ".", "%", ".*").Replace(regexp.QuoteMeta(m[1]))
-	matches, _ := regexp.MatchString("^"+pattern+"$", sqltable.Quote(database))
-	return matches || m[1] == "*"
 }

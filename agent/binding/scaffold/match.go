@@ -27,7 +27,9 @@ type Match struct {
 	local  *connectors.FieldSchema // nil for a collection
 	table  *table                  // nil if the rule has no table
 	byKind bool                    // only the types of the fields are alike
-	parts  []Match                 // the nested rules of items, or of an address in several local fields
+	// isPlain means that the local field holds the pact's values as they are.
+	isPlain bool
+	parts   []Match // the nested rules of items, or of an address in several local fields
 }
 
 // The scores and penalties of a candidate.
@@ -173,6 +175,8 @@ func compare(p *pact.Pact, f *pact.Field, schema *connectors.Schema, j int) (can
 func scoreName(name string, local *connectors.FieldSchema) (score int, reason string) {
 	want, own, label := stripPrefixes(name), stripPrefixes(local.Name), stripPrefixes(local.Label)
 	switch {
+	case name == local.Name:
+		return scoreSameName, "same name"
 	case want == "":
 		return 0, ""
 	case want == own:

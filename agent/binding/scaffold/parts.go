@@ -21,7 +21,7 @@ func (m *Match) matchParts(schema connectors.Schema, bound map[string]bool) {
 			}
 		}
 		m.Certain = m.Certain && slices.ContainsFunc(m.parts, func(part Match) bool { return part.Certain })
-	case m.field.Type == pact.TypeAddress && (m.local == nil || m.local.Kind != connectors.FieldAddress):
+	case m.field.Type == pact.TypeAddress && (m.local == nil || m.local.Kind != connectors.FieldAddress) && !m.isPlain:
 		var address pact.Pact
 		for _, name := range []crdt.Field{"line1", "line2", "city", "region", "postal_code", "country"} {
 			address.Fields = append(address.Fields, pact.Field{Name: name, Type: pact.TypeText})

@@ -27,6 +27,10 @@ type System struct {
 	Scope        map[string]string
 	Schema       connectors.Schema
 	Capabilities connectors.Capabilities
+	// Known has the local fields of the pact fields that need no guess. "" leaves a field out of the binding.
+	Known map[crdt.Field]string
+	// Deletes makes the binding apply the deletes of other sites.
+	Deletes bool
 }
 
 // Binding is a generated binding.
@@ -46,7 +50,7 @@ func (s *System) BindingName() string { return string(s.Site) + "-" + s.Name }
 // match is certain, if a field of the natural key is not matched, or if a create needs fields that
 // the pact lacks.
 func New(s *System, p *pact.Pact) Binding {
-	out := Binding{Matches: append(matchFields(p, s.Schema), matchCollections(p, s.Capabilities)...)}
+	out := Binding{Matches: append(s.match(p), matchCollections(p, s.Capabilities)...)}
 	out.Matches = slices.DeleteFunc(out.Matches, func(m Match) bool { return !m.field.MayRead(s.Site) })
 	slices.SortFunc(out.Matches, func(a, b Match) int { return strings.Compare(string(a.Field), string(b.Field)) })
 	for {
@@ -56,6 +60,37 @@ func New(s *System, p *pact.Pact) Binding {
 			return out
 		}
 	}
+}
+
+// match matches the fields of p that are not collections. If p describes its columns, a similar name is never certain.
+func (s *System) match(p *pact.Pact) (out []Match) {
+	rest, schema := *p, s.Schema
+	rest.Fields, schema.Fields = nil, slices.Clone(schema.Fields)
+	for i := range p.Fields {
+		f := &p.Fields[i]
+		name, known := s.Known[f.Name]
+		at := slices.IndexFunc(s.Schema.Fields, func(local connectors.FieldSchema) bool { return local.Name == name })
+		if known && at >= 0 {
+			m := Match{
+				Field: f.Name, Local: name, Certain: true, Reason: "it is the column of that name", Required: f.Required, field: f, local: &s.Schema.Fields[at],
+			}
+			if options := m.local.Values; len(options) > 0 && slices.ContainsFunc(f.Choices(), func(v string) bool { return !slices.Contains(options, v) }) {
+				m.table = new(matchOptions(f.Choices(), options))
+			}
+			m.isPlain = m.table == nil
+			m.matchParts(s.Schema, nil)
+			out, schema.Fields = append(out, m), slices.DeleteFunc(schema.Fields, func(local connectors.FieldSchema) bool { return local.Name == name })
+		} else if !known || name != "" {
+			rest.Fields = append(rest.Fields, *f)
+		}
+	}
+	for _, m := range matchFields(&rest, schema) {
+		if m.Certain && m.field.Column != nil {
+			m.Certain, m.Reason = false, m.Reason+", but the pact's column is "+quote(m.field.Column.Name)
+		}
+		out = append(out, m)
+	}
+	return out
 }
 
 // matchCollections matches the pact's collections to those that the system supports.

@@ -43,6 +43,9 @@ func (b *Binding) write(s *System, p *pact.Pact) []byte {
 	if len(p.Whole().Related) > 0 {
 		fmt.Fprintf(&out, "record: %s\n", quote(string(p.Record)))
 	}
+	if s.Deletes {
+		out.WriteString("on_delete: delete\n")
+	}
 	for _, name := range b.MissingRequired {
 		example := "VALUE"
 		for _, f := range s.Schema.Fields {
@@ -112,7 +115,7 @@ func (m *Match) rule(site crdt.Site) []string {
 	switch {
 	case m.parts != nil:
 		return m.partsRule(parts)
-	case m.field.Type == pact.TypeMoney && m.local.Kind != connectors.FieldMoney:
+	case m.field.Type == pact.TypeMoney && m.local.Kind != connectors.FieldMoney && !(m.isPlain && m.local.Kind == connectors.FieldJSON):
 		parts = append(parts, "currency: CODE")
 	case m.field.Type == pact.TypeConsent && m.local.Kind == connectors.FieldBool:
 		parts = append(parts, "opt_out: true")
@@ -139,7 +142,7 @@ func (m *Match) rule(site crdt.Site) []string {
 
 // needsEmptyTable reports whether the field needs a table for which no local options are known.
 func (m *Match) needsEmptyTable() bool {
-	return m.table == nil && (len(m.field.Choices()) > 0 || m.field.Type == pact.TypeBool && m.local.Kind != connectors.FieldBool)
+	return m.table == nil && !m.isPlain && (len(m.field.Choices()) > 0 || m.field.Type == pact.TypeBool && m.local.Kind != connectors.FieldBool)
 }
 
 // direction returns the direction of f at site, or "" if every member may write it.

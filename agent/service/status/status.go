@@ -106,6 +106,8 @@ type System struct {
 	Sent, Written atomic.Uint64
 	// LastWriteMillis is when a write was last confirmed, or 0.
 	LastWriteMillis atomic.Int64
+	// Warnings holds SystemStatus.warnings, or nil.
+	Warnings atomic.Pointer[[]string]
 }
 
 // GetAgentStatus returns the state of the agent.
@@ -273,6 +275,9 @@ func (s *Service) systemStatus(tx store.Tx, system *System) (*adminv1.SystemStat
 		if b.Receives(f) {
 			status.ReceivedFields++
 		}
+	}
+	if warnings := system.Warnings.Load(); warnings != nil {
+		status.Warnings = *warnings
 	}
 	for _, name := range system.Poller.MissingFields() {
 		// The poller also selects fields that the binding only sets on a create or delete.

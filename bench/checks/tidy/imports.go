@@ -38,7 +38,7 @@ func Layers() [][]string {
 			"hub/admission", "hub/ledgers", "hub/fanout", "hub/webhookrelay", "hub/locks", "hub/gateway", "hub/presence", "hub/rpc", "hub/admin", "hub/enroll", "hub/cluster", "hub/metrics", "hub", "hub/hubtest",
 		},
 		{
-			"agent/atrest", "agent/audit", "agent/keyring", "agent/store/rowlog", "agent/store/sorted", "agent/store", "agent/store/table", "agent/threeway", "agent/notemark", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/store/pactrows", "agent/core", "agent/binding",
+			"agent/atrest", "agent/audit", "agent/keyring", "agent/store/rowlog", "agent/store/sorted", "agent/store", "agent/store/table", "agent/threeway", "agent/notemark", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/store/pactrows", "agent/core", "agent/binding", "agent/binding/tables",
 			"agent/driver/engine", "agent/driver/batcher", "agent/driver/authgate", "agent/driver/mirror", "agent/driver/poller", "agent/driver/writer", "agent/driver/uplink", "agent/driver/presence", "agent/lag", "agent/activity", "agent/admin",
 			"agent/notes", "agent/driver/webhook", "agent/service", "agent/service/lookup", "agent/service/pairing", "agent/service/plan",
 			"agent/service/holds", "agent/service/conflicts", "agent/service/history", "agent/service/erasures", "agent/service/undo", "agent/service/jobs",
@@ -58,7 +58,7 @@ func Layers() [][]string {
 			"connectors/markup/internal/patch", "connectors/markup/internal/linemarkup", "connectors/markup/internal/wiki", "connectors/markup/internal/textile",
 			"connectors/markup/internal/adf", "connectors/markup/internal/html", "connectors/markup/internal/commonmark", "connectors/markup",
 		},
-		{"connectors/kit/sqlkit", "connectors/kit/sqltable", "connectors/mysql", "connectors/sqlite"},
+		{"connectors/kit/sqlkit", "connectors/kit/sqlschema", "connectors/kit/sqltable", "connectors/mysql", "connectors/sqlite"},
 		{"connectors/markup", "connectors", "connectors/kit/httpx", "connectors/memory", "connectors/conformance", "connectors/all"},
 	}
 }

@@ -12,9 +12,28 @@ import (
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 )
 
+func TestCopyDatabaseTutorial(t *testing.T) {
+	t.Parallel()
+	p := newDatabasePage(t, "docs/tutorials/copy-a-database.md")
+	p.Run(nil)
+	for _, site := range []string{"acme", "globex"} {
+		p.Terminal(site).Await("entente holds", "no holds")
+		p.Terminal(site).Await("entente agent check", "checks passed")
+	}
+}
+
 func TestLegacyDatabaseTutorial(t *testing.T) {
 	t.Parallel()
-	p := page.New(t, "docs/tutorials/legacy-database.md")
+	p := newDatabasePage(t, "docs/tutorials/legacy-database.md")
+	p.Set("DIRECTORY", p.Terminal("new").Dir)
+	p.Run(nil)
+	p.Terminal("old").Await("entente holds", "no holds")
+	p.Terminal("new").Await("entente holds", "no holds")
+}
+
+// newDatabasePage starts a MySQL and a PostgreSQL server for a page, and points its clients at them.
+func newDatabasePage(t *testing.T, name string) *page.Page {
+	p := page.New(t, name)
 	my, pg := startServers(t, mysqltest.MySQL)
 	host, pgPort, err := net.SplitHostPort(pg.Addr)
 	must(t, err)
@@ -25,8 +44,5 @@ func TestLegacyDatabaseTutorial(t *testing.T) {
 	p.Env = []string{"PGHOST=" + host, "PGPORT=" + pgPort, "PGUSER=postgres", "MYSQL_HOME=" + home}
 	p.Set(p.Address("5432"), pg.Addr)
 	p.Set(p.Address("3306"), my.Addr)
-	p.Set("DIRECTORY", p.Terminal("new").Dir)
-	p.Run(nil)
-	p.Terminal("old").Await("entente holds", "no holds")
-	p.Terminal("new").Await("entente holds", "no holds")
+	return p
 }

@@ -5,6 +5,7 @@ package builtin
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"embed"
 	"errors"
 	"fmt"
@@ -200,7 +201,7 @@ func Binding(p *pact.Pact, t Target) ([]byte, error) {
 			continue
 		}
 		if t.Record == "" && len(p.Related) > 0 {
-			one.Name, one.System = t.Name+Suffix(view), cmp.Or(t.System, t.Connection)+Suffix(view)
+			one.Name, one.System = SystemName(t.Name, view), SystemName(cmp.Or(t.System, t.Connection), view)
 		}
 		documents = append(documents, document(view, builtinName, one, ready))
 	}
@@ -210,17 +211,41 @@ func Binding(p *pact.Pact, t Target) ([]byte, error) {
 	return append(fmt.Appendf(nil, comment, t.Spec.Title, builtinName), bytes.Join(documents, []byte("---\n"))...), nil
 }
 
-// Suffix returns the end of the name of a system that syncs the record type p.Record: "-PACT-TYPE",
-// or "-PACT" if the type is named like its pact. It is "" for a pact with one type. One connection
-// may serve several pacts that have types of the same name.
-func Suffix(p *pact.Pact) string {
-	switch {
-	case len(p.Whole().Related) == 0:
-		return ""
-	case string(p.Record) == string(p.Name):
-		return "-" + string(p.Name)
+// SystemName returns the name of a system that syncs the record type p.Record: BASE-PACT-TYPE, or BASE-PACT
+// if the type is named like its pact, or BASE for a pact with one type. One connection may serve several pacts
+// that have types of the same name. The name is valid, and differs from that of every other type.
+func SystemName(base string, p *pact.Pact) string {
+	full := func(record crdt.Type) string {
+		switch {
+		case len(p.Whole().Related) == 0:
+			return base
+		case string(record) == string(p.Name):
+			return base + "-" + string(p.Name)
+		}
+		return base + "-" + string(p.Name) + "-" + string(record)
 	}
-	return "-" + string(p.Name) + "-" + string(p.Record)
+	name := ValidName(full(p.Record))
+	if name != full(p.Record) && slices.ContainsFunc(p.RecordTypes(), func(t pact.RecordType) bool { return t.Name != p.Record && ValidName(full(t.Name)) == name }) {
+		return withDigest(name, full(p.Record))
+	}
+	return name
+}
+
+var invalidNameChars = regexp.MustCompile(`[^a-z0-9-]+`)
+
+// ValidName returns the nearest name that the hub accepts for a system.
+func ValidName(name string) string {
+	valid := strings.Trim(invalidNameChars.ReplaceAllString(strings.ToLower(name), "-"), "-")
+	if len(valid) > crdt.NameBytesMax {
+		return withDigest(valid, name)
+	}
+	return valid
+}
+
+// withDigest appends a digest of original to name, which it shortens if necessary.
+func withDigest(name, original string) string {
+	sum := sha256.Sum256([]byte(original))
+	return fmt.Sprintf("%.*s-%x", crdt.NameBytesMax-7, name, sum[:3])
 }
 
 // document returns one binding. p is the view for its record type.

@@ -69,11 +69,23 @@ type System struct {
 	Bindings []string
 
 	agentFile string
-	conn      connectors.Connection
+	conn      *connection
 }
 
 // Close closes the system's connection.
-func (s *System) Close() error { return s.conn.Close() }
+func (s *System) Close() error { return s.conn.conn.Close() }
+
+// OpenScope opens another object of the system's connection without network I/O. Close closes it too.
+func (s *System) OpenScope(scope map[string]string) (connectors.Object, error) {
+	object, errs := s.conn.object(s.Name, "", scope)
+	if len(errs) > 0 {
+		return nil, fmt.Errorf("%w: %s", ErrInvalid, errs[0].Message)
+	}
+	return object, nil
+}
+
+// Connection returns the system's connection.
+func (s *System) Connection() connectors.Connection { return s.conn.conn }
 
 // OpenSystem opens one object of a connection in an agent's file without network
 // I/O. The rest of the file need not be valid, because bindings are written before
@@ -96,7 +108,7 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 	if c == nil {
 		return nil, r.err()
 	}
-	out.Spec, out.Env, out.conn = c.spec, c.env, c.conn
+	out.Spec, out.Env, out.conn = c.spec, c.env, c
 	if err := cmp.Or(r.openPart(out, c, part), r.err()); err != nil {
 		return nil, errors.Join(err, out.Close())
 	}

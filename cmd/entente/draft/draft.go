@@ -29,8 +29,13 @@ const systemTimeout = 30 * time.Second
 type Options struct {
 	AgentFile string
 	Runtime   config.Runtime
-	// For a database, Part.Name lists tables as [TYPE=]TABLE[+CHILD], separated by commas.
+	// For a database, Part.Name lists tables as [TYPE=]TABLE[+CHILD], separated by commas. Without a
+	// list, a new pact has every table, and a binding every record type of its pact.
 	Part config.Part
+	// NewPact means that Source.NewPact will be called. Renumber makes it leave out the ids that a database generates.
+	NewPact, Renumber bool
+	// Prepare means that only Source.Prepare will be called, so the listed tables need not exist.
+	Prepare bool
 	// These are optional: the system's name, the only record type to bind, the binding's match
 	// expression, and the path of its file.
 	System, Record, Match, File string
@@ -63,9 +68,9 @@ type Source struct {
 
 	opts      Options
 	subject   scaffold.System
-	schemaErr error            // why a write-only system has no fields
-	tables    []scaffold.Table // if the system is a database
-	file      string           // set by place
+	schemaErr error     // why a write-only system has no fields
+	database  *database // if the system is one
+	file      string    // set by place
 }
 
 // Open opens a system and reads its fields. Errors in the agent's file wrap config.ErrInvalid.
@@ -75,13 +80,18 @@ func Open(ctx context.Context, opts Options) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	schema, err := Discover(ctx, s)
+	var schema connectors.Schema
+	if d.System = s; d.database != nil {
+		err = d.readTables(ctx)
+	} else {
+		schema, err = Discover(ctx, s)
+	}
 	// A write-only system has no fields to match, but may have a ready binding.
 	if _, readable := s.Object.(connectors.Source); err != nil && readable {
 		_ = s.Close() // the first error explains more
 		return nil, err
 	}
-	d.System, d.schemaErr, d.subject = s, err, scaffold.System{
+	d.schemaErr, d.subject = err, scaffold.System{
 		Site: s.Site, Name: cmp.Or(opts.System, s.Name), Connection: s.Name, Connector: s.Spec.Name, Object: opts.Part.Object,
 		Scope: s.Scope, Schema: schema, Capabilities: s.Object.Capabilities(),
 	}
@@ -112,8 +122,8 @@ func (d *Source) NewPact(name crdt.Pact, partner crdt.Site) ([]byte, error) {
 	switch {
 	case d.schemaErr != nil:
 		return nil, d.schemaErr
-	case len(d.tables) > 0:
-		return scaffold.NewTablesPact(name, d.tables, d.Site, partner), nil
+	case d.database != nil:
+		return d.newTablesPact(name, partner, scaffold.TablesOptions{Renumber: d.opts.Renumber})
 	}
 	return scaffold.NewPact(name, &d.subject, partner), nil
 }
@@ -125,6 +135,12 @@ type Result struct {
 	// Ready means that the binding is the connector's ready binding for a built-in pact.
 	Ready bool `json:"ready,omitempty"`
 	scaffold.Binding
+
+	// Notes are what the user should know about a database before the binding is used: tables that are left out,
+	// values that its columns cannot hold, triggers, and ids that can collide.
+	Notes []string `json:"notes,omitempty"`
+	// IsDatabase means that the bindings are of tables.
+	IsDatabase bool `json:"-"`
 
 	// Guessed has the pact's record types if there are several, and nothing but their order selected the first.
 	Guessed []string `json:"-"`

@@ -1,7 +1,6 @@
 package draft
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,7 +45,7 @@ func (d *Source) place(s *config.System, subject *scaffold.System, p *pact.Pact,
 	if d.opts.System == "" {
 		subject.Name = defaultSystemName(s, &n, p)
 		if d.opts.Record != "" {
-			subject.Name += builtin.Suffix(p.ViewFor(crdt.Type(d.opts.Record)))
+			subject.Name = builtin.SystemName(subject.Name, p.ViewFor(crdt.Type(d.opts.Record)))
 		}
 	}
 	if d.file == "" {
@@ -89,28 +88,28 @@ func findDuplicate(spec connectors.Spec, text []byte, neighbors []*binding.Heade
 
 // defaultSystemName returns CONNECTION, or CONNECTION-AGENT if the site has another agent in the
 // pact, because a site's systems in a pact need distinct names. A name that a binding of the pact
-// has already is kept, because its links are stored under it. The result lacks builtin.Suffix.
+// has already is kept, because its links are stored under it. The result is the base for builtin.SystemName.
 func defaultSystemName(s *config.System, n *config.Neighbors, p *pact.Pact) string {
-	qualified := s.Name + "-" + string(n.Agent)
+	plain, qualified := builtin.ValidName(s.Name), builtin.ValidName(s.Name+"-"+string(n.Agent))
 	for _, b := range n.Bindings {
-		name := strings.TrimSuffix(b.System(), builtin.Suffix(p.ViewFor(b.RecordIn(p))))
-		if b.Pact() == p.Name && (name == s.Name || name == qualified) {
-			return name
+		for _, name := range []string{plain, qualified} {
+			if b.Pact() == p.Name && (b.System() == name || b.System() == builtin.SystemName(name, p.ViewFor(b.RecordIn(p)))) {
+				return name
+			}
 		}
 	}
 	if slices.ContainsFunc(n.PactAgents, func(a *adminv1.PactAgent) bool { return a.Site == string(s.Site) && a.Agent != string(n.Agent) }) {
 		return qualified
 	}
-	return s.Name
+	return plain
 }
 
 // generate returns the ready binding for p, or else one that matches fields by name and type. The
 // latter fails with schemaErr, if that is not nil.
 func (d *Source) generate(ctx context.Context, s *config.System, subject *scaffold.System, schemaErr error, p *pact.Pact) (Result, error) {
 	out := Result{File: d.file}
-	if len(d.tables) > 0 {
-		var err error
-		if out.Binding, err = d.bindTables(subject, p); err != nil {
+	if d.database != nil {
+		if err := d.bindTables(ctx, &out, subject, p); err != nil {
 			return out, err
 		}
 	} else if out.Binding, out.Ready = d.readyBinding(ctx, s, subject, p); !out.Ready {
@@ -118,14 +117,11 @@ func (d *Source) generate(ctx context.Context, s *config.System, subject *scaffo
 			return out, schemaErr
 		}
 		if d.opts.Record == "" && d.opts.System == "" {
-			subject.Name += builtin.Suffix(p)
+			subject.Name = builtin.SystemName(subject.Name, p)
 		}
 		out.Binding = scaffold.New(subject, p.ViewFor(crdt.Type(d.opts.Record)))
 	}
-	if !out.Ready && d.opts.Record == "" && len(p.Related) > 0 && !slices.ContainsFunc(d.tables, func(t scaffold.Table) bool {
-		_, named := p.RecordType(cmp.Or(t.Record, t.DefaultRecord()))
-		return named
-	}) {
+	if !out.Ready && d.opts.Record == "" && len(p.Related) > 0 && d.database == nil {
 		out.Guessed = recordTypes(p)
 	}
 	if err := addMatch(&out.Binding, d.opts.Match, subject.Schema, p); err != nil {

@@ -57,10 +57,14 @@ func (h *Header) Terms() (*pact.Pact, error) {
 
 // Terms returns a pact with all fields of the system, whose only member is the agent's site.
 func (d *Source) Terms() (*pact.Pact, error) {
-	if len(d.tables) == 0 && d.schemaErr == nil {
+	if d.schemaErr != nil {
+		return nil, d.schemaErr
+	}
+	if d.database == nil {
 		return loadTerms(scaffold.NewFieldsPact(termsName, &d.subject, cmp.Or(d.opts.Part.Name, "record"), nil, otherSite(d.Site)), d.Site)
 	}
-	text, err := d.NewPact(termsName, otherSite(d.Site))
+	// The partner's system need not be a database, and the user may remove any field.
+	text, err := d.newTablesPact(termsName, otherSite(d.Site), scaffold.TablesOptions{Renumber: true, Plain: true})
 	if err != nil {
 		return nil, err
 	}

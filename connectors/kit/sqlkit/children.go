@@ -40,7 +40,7 @@ func ValidateScope(system, object, filter string, key []string, children map[str
 // ChildColumns returns the columns of one child table among names of the form FIELD.COLUMN.
 func ChildColumns(field string, names []string) (columns []string) {
 	for _, name := range names {
-		if column, ok := strings.CutPrefix(name, field+"."); ok {
+		if column, ok := strings.CutPrefix(name, field+"."); ok || name == "*" {
 			columns = append(columns, column)
 		}
 	}

@@ -137,7 +137,7 @@ func (l *Layout) Add(c *Column) {
 // Override makes the foreign keys references, except for those in the scope's setting no_refs.
 func (l *Layout) Override(noRefs []string) {
 	for _, c := range l.Columns {
-		if c.References != "" && !slices.Contains(noRefs, c.Name) {
+		if c.References != "" && !slices.Contains(noRefs, c.Name) && !slices.Contains(noRefs, "*") {
 			c.Codec, c.Labels, c.MaxLength, c.MaxBytes = reference{}, nil, 0, 0
 		}
 	}
@@ -227,7 +227,7 @@ func (l *Layout) CheckScope(counters, noRefs []string) error {
 	}
 	for _, name := range noRefs {
 		field, column, _ := strings.Cut(name, ".")
-		if c := l.Child(field); l.ByName[name] != nil || c != nil && c.Layout.ByName[column] != nil {
+		if c := l.Child(field); name == "*" || l.ByName[name] != nil || c != nil && c.Layout.ByName[column] != nil {
 			continue
 		}
 		return Problem(connectors.ClassInvalid, "scope.no_refs", "the table has no column %q", name)

@@ -183,6 +183,9 @@ func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 		for _, field := range system.MissingFields {
 			line("system %s: field %q is missing or hidden and is not synced; run entente agent check", system.System, field)
 		}
+		for _, warning := range system.Warnings {
+			line("system %s: %s", system.System, warning)
+		}
 		for _, write := range system.AmbiguousWrites {
 			subject := "the create of record " + write.Record
 			if write.Key != "" {

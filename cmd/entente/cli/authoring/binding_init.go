@@ -102,7 +102,7 @@ type initFlags struct {
 	agent, from, system, match, pact, newPact, partner, file string
 	record, object                                           string
 	scope                                                    []string
-	force                                                    bool
+	force, renumber                                          bool
 }
 
 func newBindingInit() *cobra.Command {
@@ -115,8 +115,9 @@ func newBindingInit() *cobra.Command {
 			"the system's fields.\n" +
 			"If the pact has several record types, the file has one binding for each, with the system name CONNECTION-PACT-TYPE.\n" +
 			"For any other pact, fields are matched by name and type, and uncertain matches are written as comments.\n" +
-			"For a database, SCOPE lists tables as [TYPE=]TABLE[+CHILD], such as db:customers,orders+order_lines. Each is bound\n" +
-			"to the record type TYPE, by default its name in the singular. The rows of a CHILD table become items.\n" +
+			"For a database, leave SCOPE out: a new pact then has every table, and --pact binds every record type to the table\n" +
+			"that the pact describes. Or list tables as [TYPE=]TABLE[+CHILD], such as db:customers,orders+order_lines. The rows\n" +
+			"of a CHILD table become items. Rows keep their primary keys, unless the pact is generated with --renumber.\n" +
 			"--new-pact also proposes a pact. The system is only read, and no file is overwritten without --force.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
@@ -131,6 +132,7 @@ func newBindingInit() *cobra.Command {
 	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of an active or proposed pact of the agent")
 	c.Flags().StringVar(&f.newPact, "new-pact", "", "also generate a pact and write it to this file")
 	c.Flags().StringVar(&f.partner, "partner", "partner", "with --new-pact, the name of the partner's site")
+	c.Flags().BoolVar(&f.renumber, "renumber", false, "with --new-pact for a database, let each site assign its own ids, and translate the foreign keys")
 	c.Flags().StringVarP(&f.file, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
 	c.Flags().BoolVar(&f.force, "force", false, "overwrite existing files")
 	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation if another pact syncs the same records")
@@ -157,7 +159,10 @@ func (f *initFlags) open(ctx context.Context) (*draft.Source, error) {
 	}
 	part := config.ParsePart(f.from)
 	part.Object, part.Scope = f.object, scope
-	s, err := draft.Open(ctx, draft.Options{AgentFile: f.agent, Runtime: rt, Part: part, System: f.system, Record: f.record, Match: f.match, File: f.file})
+	s, err := draft.Open(ctx, draft.Options{
+		AgentFile: f.agent, Runtime: rt, Part: part, System: f.system, Record: f.record, Match: f.match, File: f.file,
+		NewPact: f.newPact != "", Renumber: f.renumber,
+	})
 	if missing, ok := errors.AsType[*config.MissingScopeError](err); ok {
 		return nil, render.Usagef("--from needs the %s too; write --from %s", missing.Key, missing.Usage())
 	}
@@ -178,6 +183,9 @@ func (f *initFlags) run(c *cobra.Command) error {
 	if (f.pact == "") == (f.newPact == "") {
 		return render.Usagef("specify either --pact PACT or --new-pact FILE")
 	}
+	if f.renumber && f.newPact == "" {
+		return render.Usagef("--renumber applies only to --new-pact; an existing pact already says whether ids are kept")
+	}
 	s, err := f.open(c.Context())
 	if err != nil {
 		return err
@@ -194,6 +202,7 @@ func (f *initFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	printNotes(c, out.Notes)
 	if printWarnings(c, out.Warnings) && f.file != "-" {
 		if err := render.Confirm(c, "Write the binding?"); err != nil {
 			return err
@@ -217,7 +226,12 @@ func (f *initFlags) run(c *cobra.Command) error {
 		return err
 	}
 	next := "entente agent check -f " + render.Quote(f.agent)
-	if !out.Ready {
+	switch {
+	case out.IsDatabase && !slices.ContainsFunc(out.Matches, func(m scaffold.Match) bool { return !m.Certain }):
+		if proposed != nil {
+			next = prepareCommand(f.agent, s.Name, f.pact)
+		}
+	case !out.Ready:
 		next = "entente config lint " + render.Quote(out.File)
 		if filepath.Ext(out.Pact) != "" { // lint finds an active pact through the agent's file
 			next += " " + render.Quote(out.Pact)
@@ -232,6 +246,13 @@ func printWarnings(c *cobra.Command, warnings []string) bool {
 		fmt.Fprintf(c.ErrOrStderr(), "WARNING: %s\n", render.Printable(w))
 	}
 	return len(warnings) > 0
+}
+
+// printNotes prints remarks about a database to standard error.
+func printNotes(c *cobra.Command, notes []string) {
+	for _, note := range notes {
+		fmt.Fprintf(c.ErrOrStderr(), "! %s\n", render.Printable(note))
+	}
 }
 
 // summary describes a written binding and what the user must review.
@@ -423,6 +444,7 @@ func PrepareBinding(ctx context.Context, agentFile string, o *BindingOptions, p 
 		}
 		b.cautions = append(b.cautions, matchCautions(one, p.ViewFor(one.Record()), s.Site)...)
 	}
+	b.cautions = append(b.cautions, b.result.Notes...)
 	b.sends = describeAllSends(compiled, o.Match, p, s.Site, caps)
 	return b, nil
 }

@@ -2,6 +2,7 @@ package authoring
 
 import (
 	"database/sql"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,22 +20,24 @@ CREATE TABLE orders (id INTEGER PRIMARY KEY, company_id int NOT NULL REFERENCES 
 CREATE TABLE order_lines (order_id int NOT NULL REFERENCES orders, sku text NOT NULL, quantity int, PRIMARY KEY (order_id, sku))`
 
 const shopPact = `record: order
+table: {name: orders, dialect: sqlite, site: acme, foreign_keys: [{fields: [company], to: company}]}
 fields:
-  company: {type: ref, to: company, required: true}
-  total: {type: decimal}
+  company: {type: ref, to: company, required: true, column: {name: company_id, type: INT, position: 2, not_null: true}}
+  total: {type: decimal, exact: true, column: {type: "DECIMAL(10, 2)", position: 3}}
   lines:
     type: items
     key: [sku]
     fields:
-      sku: {type: text}
-      quantity: {type: number}
+      sku: {type: text, exact: true}
+      quantity: {type: number, exact: true}
 related:
   company:
     key: [code]
+    table: {name: companies, dialect: sqlite, site: acme, unique: [[vat]], foreign_keys: [{fields: [parent], to: company}]}
     fields:
-      code: {type: text, required: true}
-      vat: {type: text}
-      parent: {type: ref, to: company}
+      code: {type: text, exact: true, required: true, column: {type: TEXT, position: 2, not_null: true}}
+      vat: {type: text, exact: true, column: {type: TEXT, position: 3}}
+      parent: {type: ref, to: company, column: {name: parent_id, type: INT, position: 4}}
       # region_id refers to regions, which is not shared
 `
 
@@ -62,13 +65,13 @@ connections:
 		var out strings.Builder
 		c := newBindingInit()
 		c.SetOut(&out)
-		c.SetErr(&out)
+		c.SetErr(io.Discard)
 		c.SetArgs(strings.Fields(args))
 		err := c.ExecuteContext(t.Context())
 		return out.String(), err
 	}
 
-	text, err := run("--from db:orders+order_lines,companies --new-pact shop.yaml -f -")
+	text, err := run("--from db:orders+order_lines,companies --new-pact shop.yaml --renumber -f -")
 	must(err)
 	proposed, err := os.ReadFile("shop.yaml")
 	must(err)
@@ -83,6 +86,7 @@ connections:
 	}
 
 	for args, want := range map[string]string{
+		"db":                             "children: {lines: {parent: order_id, table: order_lines}}",
 		"db:companies":                   "record: company",
 		"db:orders,company=regions":      "record: company",
 		"db:orders,regions":              "write TYPE=regions with one of order, company",

@@ -1491,7 +1491,10 @@ type SystemStatus struct {
 	// True if all recent writes have failed.
 	WritesFailing bool `protobuf:"varint,52,opt,name=writes_failing,json=writesFailing,proto3" json:"writes_failing,omitempty"`
 	// The pact's record type that the system syncs.
-	RecordType    string `protobuf:"bytes,53,opt,name=record_type,json=recordType,proto3" json:"record_type,omitempty"`
+	RecordType string `protobuf:"bytes,53,opt,name=record_type,json=recordType,proto3" json:"record_type,omitempty"`
+	// What an administrator should change in the system although it syncs, such as a
+	// sequence whose ids can collide with another site's. Each has its remedy.
+	Warnings      []string `protobuf:"bytes,60,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1720,6 +1723,13 @@ func (x *SystemStatus) GetRecordType() string {
 		return x.RecordType
 	}
 	return ""
+}
+
+func (x *SystemStatus) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // JobProgress summarizes the newest backfill, resync or rebind of a system.
@@ -2821,7 +2831,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\apartner\x18\x02 \x01(\tR\apartner\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage\"\xbd\b\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"\xd9\b\n" +
 	"\fSystemStatus\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1e\n" +
 	"\n" +
@@ -2858,7 +2868,8 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x0freceived_fields\x183 \x01(\rR\x0ereceivedFields\x12%\n" +
 	"\x0ewrites_failing\x184 \x01(\bR\rwritesFailing\x12\x1f\n" +
 	"\vrecord_type\x185 \x01(\tR\n" +
-	"recordType\"m\n" +
+	"recordType\x12\x1a\n" +
+	"\bwarnings\x18< \x03(\tR\bwarnings\"m\n" +
 	"\vJobProgress\x12\x18\n" +
 	"\arunning\x18\x01 \x01(\bR\arunning\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\x04R\x06listed\x12\x12\n" +

@@ -1,0 +1,315 @@
+package scaffold
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sqlkit"
+	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// TablesOptions changes what NewTablesPact shares.
+type TablesOptions struct {
+	// Renumber leaves out generated keys and deletes. Foreign keys become references, and a unique index becomes
+	// the natural key.
+	Renumber bool
+	// Plain gives the fields ordinary types, for a partner that is no database, and describes no tables. It needs Renumber.
+	Plain bool
+}
+
+const copyPactHeader = `# Proposed pact between %s and %s. Remove the fields that you do not want to share.
+# Rows keep their primary keys. The keys table and column let the other site create or find its tables.
+apiVersion: entente/v1
+kind: Pact
+metadata: {name: %s, version: 1}
+members: [%[1]s, %[2]s]
+delete: {grant: [%[1]s, %[2]s]}   # the sites whose deletes are synced
+`
+
+// NewTablesPact proposes a pact with one record type for each of the tables of a database, and sets their Record.
+// By default it shares every column, and makes each table's key the primary key. It adds what it leaves out to notes.
+func NewTablesPact(name crdt.Pact, s *sqlschema.Schema, all []Table, site, partner crdt.Site, opts TablesOptions, notes *tables.Notes) []byte {
+	g := &generator{TablesOptions: opts, schema: s, tables: all, site: site, notes: notes, names: map[*sqlkit.Column]string{}}
+	nameRecords(all)
+	for i := range all {
+		g.nameFields(&all[i], all[i].Layout, nil)
+	}
+	var text strings.Builder
+	if opts.Renumber {
+		fmt.Fprintf(&text, fieldsPactHeader, site, partner, name)
+	} else {
+		fmt.Fprintf(&text, copyPactHeader, site, partner, name)
+	}
+	for i := range all {
+		t := &all[i]
+		lines := g.structure(t, t.Layout, nil)
+		if i == 1 {
+			text.WriteString("related:\n")
+		}
+		if i == 0 {
+			text.WriteString("record: " + quote(string(t.Record)) + "\n")
+		} else {
+			lines = indent(append([]string{quote(string(t.Record)) + ":"}, indent(lines)...))
+		}
+		text.WriteString(strings.Join(lines, "\n") + "\n")
+	}
+	return []byte(text.String())
+}
+
+func indent(lines []string) []string {
+	for i := range lines {
+		lines[i] = "  " + lines[i]
+	}
+	return lines
+}
+
+// nameRecords gives each table a distinct record type. If two have the same singular, each gets its full name.
+func nameRecords(all []Table) {
+	count, taken := map[crdt.Type]int{}, map[string]bool{}
+	for i := range all {
+		count[cmp.Or(all[i].Record, all[i].DefaultRecord())]++
+		taken[string(all[i].Record)] = true
+	}
+	for i := range all {
+		t := &all[i]
+		switch name := t.Definition.Name; {
+		case t.Record != "":
+		case count[t.DefaultRecord()] == 1 && tableIdentifier(name) != "":
+			t.Record = crdt.Type(uniqueName(string(t.DefaultRecord()), "table", name, taken))
+		default:
+			t.Record = crdt.Type(uniqueName(FieldName(name), "table", name, taken))
+		}
+	}
+}
+
+// uniqueName takes name or, if that is empty or taken, one with a digest of the original.
+func uniqueName(name, fallback, original string, taken map[string]bool) string {
+	if name == "" || taken[name] {
+		name = fmt.Sprintf("%.*s_%.6s", crdt.NameBytesMax-7, cmp.Or(name, fallback), sqlkit.Digest(original))
+	}
+	taken[name] = true
+	return name
+}
+
+type generator struct {
+	TablesOptions
+	schema *sqlschema.Schema
+	tables []Table
+	site   crdt.Site
+	notes  *tables.Notes
+	// names has the field of each column that is shared.
+	names map[*sqlkit.Column]string
+}
+
+// table returns the table with a name from a foreign key, or nil if it is not shared.
+func (g *generator) table(name string) *Table {
+	for i := range g.tables {
+		if t := &g.tables[i]; name != "" && t.Definition.Name == tables.Name(g.schema, name) {
+			return t
+		}
+	}
+	return nil
+}
+
+// isRef reports whether the column's field is a reference.
+func (g *generator) isRef(c *sqlkit.Column) bool { return g.Renumber && c.References != "" }
+
+// isLocal reports whether each database chooses the column's value. parent is the parent column of a child table, or else nil.
+func (g *generator) isLocal(l *sqlkit.Layout, c, parent *sqlkit.Column) bool {
+	return c == parent || c.ReadOnly && (g.Plain || parent != nil) ||
+		(g.Renumber || parent != nil) && c.HasDefault && len(l.Key) == 1 && l.Key[0] == c
+}
+
+// nameFields names the fields of the shared columns of t or of one of its child tables.
+func (g *generator) nameFields(t *Table, l *sqlkit.Layout, parent *sqlkit.Column) {
+	taken := map[string]bool{}
+	for _, child := range l.Children {
+		taken[child.Field] = true
+		g.nameFields(t, child.Layout, child.Parent)
+	}
+	for _, exact := range []bool{true, false} { // a column whose name is valid keeps it
+		for _, c := range l.Columns {
+			name := FieldName(c.Name)
+			if g.isRef(c) {
+				name = strings.TrimSuffix(name, "_id")
+			}
+			switch {
+			case (name == c.Name) != exact || g.isLocal(l, c, parent) || g.isRef(c) && g.table(c.References) == nil:
+			case !pact.IsSQLText(c.Name):
+				g.notes.Add("not shared, because the name has control characters; rename the column", t.Definition.Name+"."+quote(c.Name))
+			case parent == nil || slices.Contains(pact.PartTypes(), typeIn(g.definition(c))):
+				g.names[c] = uniqueName(name, "column", c.Name, taken)
+			}
+		}
+	}
+}
+
+// typeIn returns the type in a field's definition.
+func typeIn(definition string) pact.FieldType {
+	t, _, _ := strings.Cut(strings.TrimPrefix(definition, "type: "), ",")
+	return pact.FieldType(t)
+}
+
+// structure returns the keys of a record type, or of the items of one of its child tables.
+func (g *generator) structure(t *Table, l *sqlkit.Layout, parent *sqlkit.Column) (lines []string) {
+	key, primary := g.key(l, parent)
+	if len(key) > 0 && primary {
+		lines = append(lines, "primary_key: ["+strings.Join(quoteAll(g.fieldsOf(key)), ", ")+"]")
+	} else if len(key) > 0 {
+		lines = append(lines, "key: ["+strings.Join(quoteAll(g.fieldsOf(key)), ", ")+"]")
+	}
+	described := parent == nil && !g.Plain
+	if described {
+		lines = append(lines, "table: "+pactfile.FormatTable(g.describeTable(t, key)))
+	}
+	var fields []string
+	for i, c := range l.Columns {
+		name, shared := g.names[c]
+		switch {
+		case shared:
+		case g.isLocal(l, c, parent):
+			continue
+		case g.isRef(c) && g.table(c.References) == nil:
+			fields = append(fields, fmt.Sprintf("# %s refers to %s, which is not shared", quote(c.Name), quote(c.References)))
+			continue
+		default:
+			fields = append(fields, fmt.Sprintf("# %s needs a field that you write by hand", quote(c.Name)))
+			continue
+		}
+		definition := g.definition(c)
+		if parent == nil && (slices.Contains(key, c) || c.NotNull && (g.isRef(c) || !g.Plain && !c.HasDefault && !c.ReadOnly)) {
+			definition += ", required: true"
+		}
+		if c.ReadOnly && !slices.Contains(key, c) {
+			definition += ", writer: " + quote(string(g.site))
+		}
+		if described {
+			definition += ", column: " + pactfile.FormatColumn(&pact.Field{Name: crdt.Field(name), Column: g.describeColumn(t, c, i+1)})
+		}
+		fields = append(fields, quote(name)+": {"+definition+"}")
+	}
+	for _, c := range l.Children {
+		fields = append(fields, quote(c.Field)+":")
+		fields = append(fields, indent(append([]string{"type: items"}, g.structure(t, c.Layout, c.Parent)...))...)
+	}
+	return slices.Concat(lines, []string{"fields:"}, indent(fields))
+}
+
+// definition returns the type of a column's field, and the record type that it points to.
+func (g *generator) definition(c *sqlkit.Column) string {
+	target := g.table(c.References)
+	switch kind := c.FieldKind(); {
+	case g.isRef(c) && target != nil:
+		return "type: ref, to: " + quote(string(target.Record))
+	case !g.Plain:
+	case kind == connectors.FieldNumber && c.Kind == sqlkit.Decimal:
+		return "type: decimal"
+	case kind == connectors.FieldJSON || kind == connectors.FieldBytes:
+		return "type: json"
+	default:
+		return typeOf(&connectors.FieldSchema{Kind: kind, Values: c.Labels})
+	}
+	definition := c.ColumnType().Field()
+	if target != nil && len(target.Layout.Key) == 1 && typeIn(target.Layout.Key[0].ColumnType().Field()) == typeIn(definition) {
+		return definition + ", to: " + quote(string(target.Record))
+	}
+	return definition
+}
+
+// fieldsOf returns the fields of columns, or nil unless all are shared.
+func (g *generator) fieldsOf(columns []*sqlkit.Column) (names []string) {
+	for _, c := range columns {
+		if g.names[c] == "" {
+			return nil
+		}
+		names = append(names, g.names[c])
+	}
+	return names
+}
+
+func columnsOf(l *sqlkit.Layout, names []string) (columns []*sqlkit.Column) {
+	for _, name := range names {
+		columns = append(columns, l.ByName[name])
+	}
+	return columns
+}
+
+// key returns the columns that identify a row at all sites, if any, and whether they are a primary key. If ids are
+// not kept, that is the first unique index whose values mean the same in another database, without parent.
+func (g *generator) key(l *sqlkit.Layout, parent *sqlkit.Column) (columns []*sqlkit.Column, primary bool) {
+	if !g.Renumber && parent == nil && g.fieldsOf(l.Key) != nil {
+		return l.Key, true
+	}
+	for _, index := range l.Unique {
+		columns = slices.DeleteFunc(columnsOf(l, index.Columns), func(c *sqlkit.Column) bool { return c != nil && c == parent })
+		if g.fieldsOf(columns) != nil && !slices.ContainsFunc(columns, func(c *sqlkit.Column) bool {
+			t := typeIn(g.definition(c))
+			return !c.NotNull || c.ReadOnly || t != pact.TypeText && t != pact.TypeNumber
+		}) {
+			return columns, false
+		}
+	}
+	return nil, false
+}
+
+// describeTable describes the constraints of t whose columns are shared. key is the key of its record type.
+func (g *generator) describeTable(t *Table, key []*sqlkit.Column) *pact.Table {
+	out := &pact.Table{Name: t.Definition.Name, Dialect: string(g.schema.Dialect), Site: g.site}
+	fields := func(t *Table, names []string) (fields []crdt.Field) {
+		for _, name := range g.fieldsOf(columnsOf(t.Layout, names)) {
+			fields = append(fields, crdt.Field(name))
+		}
+		return fields
+	}
+	for _, names := range append([][]string{t.Definition.PrimaryKey}, t.Definition.Unique...) {
+		unique := fields(t, names)
+		if unique != nil && !slices.Equal(columnsOf(t.Layout, names), key) && !slices.ContainsFunc(out.Unique, func(o []crdt.Field) bool { return slices.Equal(o, unique) }) {
+			out.Unique = append(out.Unique, unique)
+		}
+	}
+	for _, k := range t.Definition.ForeignKeys {
+		target, columns := g.table(k.Table), columnsOf(t.Layout, k.Columns)
+		if target == nil || k.Partial || g.fieldsOf(columns) == nil {
+			continue
+		}
+		described := pact.ForeignKey{Fields: fields(t, k.Columns), To: target.Record, OnDelete: k.OnDelete, OnUpdate: k.OnUpdate, Deferred: k.Deferred}
+		switch targets := columnsOf(target.Layout, k.Targets); {
+		case len(columns) == 1 && g.isRef(columns[0]), !g.Renumber && slices.Equal(targets, target.Layout.Key):
+		case slices.ContainsFunc(columns, g.isRef) || g.fieldsOf(targets) == nil || slices.ContainsFunc(targets, g.isRef):
+			continue
+		default:
+			described.Targets = fields(target, k.Targets)
+		}
+		out.ForeignKeys = append(out.ForeignKeys, described)
+	}
+	return out
+}
+
+func (g *generator) describeColumn(t *Table, c *sqlkit.Column, position int) *pact.Column {
+	columnType, defined := c.ColumnType(), cmp.Or(t.Definition.Column(c.Name), &sqlschema.Column{})
+	out := &pact.Column{
+		Name: c.Name, Type: tables.DescribeType(columnType), Labels: columnType.Labels, Position: position, NotNull: c.NotNull,
+		Default: defined.Default, Generate: defined.Generate,
+	}
+	if !pact.IsSQLText(out.Type) || slices.ContainsFunc(out.Labels, func(label string) bool { return !pact.IsSQLText(label) }) {
+		out.Type, out.Labels = "text", nil
+	}
+	if name := strings.TrimSuffix(defined.Type, "[]"); g.schema.Dialect == sqlkit.Postgres && len(out.Labels) > 0 && pact.IsSQLText(name) {
+		out.TypeName = strings.Trim(name[strings.LastIndex(name, ".")+1:], `"`)
+	}
+	if out.Generate == sqlschema.GenerateOther || out.Default != nil && !pact.IsSQLText(*out.Default) {
+		out.Default, out.Generate = nil, ""
+		g.notes.Add("the pact cannot describe the default, so a table that the partner creates from it has none", t.Definition.Name+"."+c.Name)
+	}
+	if defined.Sequence != nil && out.Generate == sqlschema.GenerateSequence {
+		out.PartnerIDs = tables.PartnerIDs(g.schema.Dialect, defined.Sequence.Next, g.schema.IDMax(t.Definition, defined))
+	}
+	return out
+}
