@@ -83,7 +83,7 @@ func Open(ctx context.Context, opts Options) (*Source, error) {
 	var schema connectors.Schema
 	if d.System = s; d.database != nil {
 		err = d.readTables(ctx)
-	} else {
+	} else if !d.isFile() {
 		schema, err = Discover(ctx, s)
 	}
 	// A write-only system has no fields to match, but may have a ready binding.
@@ -94,6 +94,12 @@ func Open(ctx context.Context, opts Options) (*Source, error) {
 	d.schemaErr, d.subject = err, scaffold.System{
 		Site: s.Site, Name: cmp.Or(opts.System, s.Name), Connection: s.Name, Connector: s.Spec.Name, Object: opts.Part.Object,
 		Scope: s.Scope, Schema: schema, Capabilities: s.Object.Capabilities(),
+	}
+	if d.isFile() {
+		if err := d.openFile(ctx); err != nil {
+			_ = s.Close() // the first error explains more
+			return nil, err
+		}
 	}
 	return d, nil
 }
@@ -122,6 +128,8 @@ func (d *Source) NewPact(name crdt.Pact, partner crdt.Site) ([]byte, error) {
 	switch {
 	case d.schemaErr != nil:
 		return nil, d.schemaErr
+	case d.isFile():
+		return d.newFilePact(name, partner), nil
 	case d.database != nil:
 		return d.newTablesPact(name, partner, scaffold.TablesOptions{Renumber: d.opts.Renumber})
 	}
@@ -136,7 +144,7 @@ type Result struct {
 	Ready bool `json:"ready,omitempty"`
 	scaffold.Binding
 
-	// Notes are what the user should know about a database before the binding is used: tables that are left out,
+	// Notes are what the user should know before the binding is used: what a file leaves open, tables that are left out,
 	// values that its columns cannot hold, triggers, and ids that can collide.
 	Notes []string `json:"notes,omitempty"`
 	// IsDatabase means that the bindings are of tables.

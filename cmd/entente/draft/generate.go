@@ -108,6 +108,11 @@ func defaultSystemName(s *config.System, n *config.Neighbors, p *pact.Pact) stri
 // latter fails with schemaErr, if that is not nil.
 func (d *Source) generate(ctx context.Context, s *config.System, subject *scaffold.System, schemaErr error, p *pact.Pact) (Result, error) {
 	out := Result{File: d.file}
+	if d.isFile() {
+		if out.Notes, schemaErr = d.fitFile(ctx, subject, p.ViewFor(crdt.Type(d.opts.Record))); schemaErr != nil {
+			return out, schemaErr
+		}
+	}
 	if d.database != nil {
 		if err := d.bindTables(ctx, &out, subject, p); err != nil {
 			return out, err

@@ -248,7 +248,7 @@ func printWarnings(c *cobra.Command, warnings []string) bool {
 	return len(warnings) > 0
 }
 
-// printNotes prints remarks about a database to standard error.
+// printNotes prints remarks about a database or a file to standard error.
 func printNotes(c *cobra.Command, notes []string) {
 	for _, note := range notes {
 		fmt.Fprintf(c.ErrOrStderr(), "! %s\n", render.Printable(note))
