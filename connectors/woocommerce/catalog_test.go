@@ -309,3 +309,31 @@ func TestOriginalReplacesItsOnlyVariant(t *testing.T) {
 		s.wantFields(variants, product, values{"sku": value.Text("MUG"), "availability": value.Text(catalog.Unavailable)})
 	}
 }
+
+// WooCommerce lists a new post before it has saved the post's SKU and metadata.
+func TestHalfSavedVariantIsNotShared(t *testing.T) {
+	s := newStore(t)
+	o := s.open(typeVariant)
+	product, _ := s.socks()
+	s.advance(time.Hour)
+	s.post("products", document{"name": "Copy"})
+	half := s.post("products/"+string(product)+"/variations", document{"regular_price": "9"})
+	page, err := o.Scan(t.Context(), connectors.Query{})
+	if err != nil || len(page.Items) != 3 || page.Items[2].Key != half || page.Items[2].Record != nil {
+		t.Fatalf("Scan returned %+v, %v; want the two sizes, and only the key %s", page, err, half)
+	}
+	unlock, _ := o.lock(t.Context(), parseKey(half)) // as the write does
+	var reading sync.WaitGroup
+	listed := make(chan bool, 2)
+	s.intercept(func(r *http.Request) bool {
+		if r.URL.Query().Has("_fields") { // the read has the variation, and asks for its product
+			listed <- true
+		}
+		return true
+	})
+	reading.Go(func() { s.wantFields(o, half, values{"sku": value.Text("SOCK-L")}) })
+	<-listed
+	s.setMember(half, "sku", "SOCK-L")
+	unlock()
+	reading.Wait()
+}

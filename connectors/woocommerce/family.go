@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
@@ -34,7 +35,7 @@ const (
 	maxListed, maxProducts = 100_000, 1000
 
 	parentFields    = "id,type,status,post_password,slug,date_created_gmt,sku,regular_price,attributes,variations,images,meta_data"
-	variationFields = "id,parent_id,type,status,sku,regular_price,downloadable,manage_stock,stock_status,backorders,attributes,image,meta_data"
+	variationFields = "id,parent_id,type,status,date_created_gmt,sku,regular_price,downloadable,manage_stock,stock_status,backorders,attributes,image,meta_data"
 )
 
 // ownVisibility ignores the product of a variation.
@@ -231,6 +232,44 @@ func (o *object) lockProduct(ctx context.Context, w connectors.Write) (unlock fu
 
 func (c *connection) lock(ctx context.Context, a address) (unlock func(), err error) {
 	return c.locks.Lock(ctx, "the product "+string(productOf(a)))
+}
+
+// mayBeHalfSaved reports whether the store may have been in the middle of the agent's write of a variant when r
+// was read. WooCommerce saves a post, its SKU, its attributes and its metadata one after another. A variant that
+// lacks some of these would be taken for another one, and for a person's addition to a copied product.
+func (o *object) mayBeHalfSaved(r *resource) bool {
+	if o.name == typeProduct {
+		return r.Status != statusTrash && r.Meta.get(metaProduct) != "" && slices.ContainsFunc(r.variants(), isUnmarked)
+	}
+	return o.collection == "products" && isVariant(r) && isUnmarked(r)
+}
+
+// isUnmarked reports whether a variant lacks what the agent's write saves last, and is new enough for that write
+// to be under way.
+func isUnmarked(variant *resource) bool {
+	const longestCreate = 5 * time.Minute
+	if variant.isVariation() {
+		return variant.Meta.get(metaVariant) == "" && variant.readAt.Sub(variant.Created.Time) < longestCreate
+	}
+	return variant.SKU == "" && variantStateOf(variant).SKU == "" && variant.isCopy()
+}
+
+// rereadIfHalfSaved reads a resource again once the agent's writes to its product have finished, if it may be
+// half saved.
+func (o *object) rereadIfHalfSaved(ctx context.Context, r *resource) (*resource, error) {
+	if !o.mayBeHalfSaved(r) {
+		return r, nil
+	}
+	unlock, err := o.lock(ctx, r.address())
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if o.name == typeProduct {
+		r, err := o.fetchProduct(ctx, r.address())
+		return r, connectors.NotWritten(err)
+	}
+	return o.fetch(ctx, o.collection, r.address())
 }
 
 // needsRepair reports whether a read must first finish or correct one of the agent's writes to a product.

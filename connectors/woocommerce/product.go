@@ -34,11 +34,9 @@ type productState struct {
 	ID int64 `json:"id,omitempty"`
 	// Incomplete is set until a copy has its variants. It stays a draft until then, and is published
 	// afterward if Publish is set.
-	Incomplete bool `json:"incomplete,omitempty"`
-	Publish    bool `json:"publish,omitempty"`
-	// Empty marks a simple product that is not yet its own variant.
-	Empty bool   `json:"empty,omitempty"`
-	Kind  string `json:"kind,omitempty"`
+	Incomplete bool   `json:"incomplete,omitempty"`
+	Publish    bool   `json:"publish,omitempty"`
+	Kind       string `json:"kind,omitempty"`
 	// SKU is the one that a simple product gets when it becomes variable.
 	SKU     string          `json:"sku,omitempty"`
 	SKUs    catalog.Written `json:"skus,omitzero"`
@@ -119,7 +117,7 @@ func (r *resource) ownKind() string {
 
 // variants returns the variations of a product, or the product itself if it is its own variant.
 func (r *resource) variants() []*resource {
-	if r.ID != 0 && isVariant(r) {
+	if isVariant(r) {
 		return []*resource{r}
 	}
 	return r.variations
@@ -195,7 +193,7 @@ func saveProduct(ctx context.Context, o *object, current *resource, w connectors
 	old := cmp.Or(current, &resource{Type: productSimple, Status: statusDraft})
 	s := productStateOf(old)
 	if current == nil {
-		s = productState{Incomplete: true, Empty: true, SKUs: catalog.Remember(nil, nil), Options: catalog.Remember(nil, nil)}
+		s = productState{Incomplete: true, SKUs: catalog.Remember(nil, nil), Options: catalog.Remember(nil, nil)}
 	}
 	if err := o.encodeStatus(current, w.Fields, &s, body); err != nil {
 		return nil, err
@@ -278,7 +276,7 @@ func (o *object) encodeVariety(ctx context.Context, old *resource, fields values
 	}
 	productType, _ := body["type"].(string)
 	productType = cmp.Or(productType, old.Type)
-	if s.Empty = s.Empty && productType == productSimple; hasSKU && productType != productSimple && !old.firstHasSKU(s.SKU) {
+	if hasSKU && productType != productSimple && !old.firstHasSKU(s.SKU) {
 		body["sku"] = s.SKU
 	}
 	if !hasOptions {

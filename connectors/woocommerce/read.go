@@ -119,7 +119,7 @@ func (c *connection) overlapSeconds() int64 { return int64(c.opts.Overlap / time
 // It does the same for a record that Read must complete.
 func (o *object) item(ctx context.Context, r *resource) connectors.Item {
 	rec, err := o.record(ctx, r)
-	if err != nil || o.isUnfinished(r) || o.needsRepair(r) {
+	if err != nil || o.isUnfinished(r) || o.needsRepair(r) || o.mayBeHalfSaved(r) {
 		return connectors.Item{Key: o.keyOf(r)}
 	}
 	return connectors.Item{Key: rec.Key, Revision: rec.Revision, Record: &rec}
@@ -150,6 +150,11 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, _ connectors.S
 				return nil, err
 			}
 			for _, r := range list {
+				if r, err = o.rereadIfHalfSaved(ctx, r); connectors.ClassOf(err) == connectors.ClassNotFound {
+					continue
+				} else if err != nil {
+					return nil, err
+				}
 				if o.includes(r) {
 					found[o.keyOf(r)] = o.readResult(ctx, r)
 				}

@@ -59,6 +59,7 @@ func variantStateOf(r *resource) variantState {
 // variantSources list the things that can be sold.
 func variantSources() []source { return []source{{"products", "any"}, {"variations", "any"}} }
 
+// isVariant leaves out a simple product that has neither a SKU nor a price, as a new copy has until its variant arrives.
 func isVariant(r *resource) bool {
 	switch {
 	case r.isVariation():
@@ -66,7 +67,7 @@ func isVariant(r *resource) bool {
 	case r.hasVariations(), r.Type == "grouped", r.Type == "external":
 		return false
 	}
-	return r.SKU != "" || r.RegularPrice != "" || !productStateOf(r).Empty
+	return r.SKU != "" || r.RegularPrice != "" || r.Meta.get(metaVariant) != ""
 }
 
 // isCopy reports whether the agent created a variant.
@@ -338,10 +339,6 @@ func (o *object) saveSimple(ctx context.Context, current *resource, fields value
 		}
 	}
 	setMetaJSON(body, metaVariant, s)
-	if p := productStateOf(old); p.Empty {
-		p.Empty = false
-		setMetaJSON(body, metaProduct, p)
-	}
 	saved, err := o.put(ctx, o.collection, current, body)
 	if err != nil {
 		return nil, err
