@@ -1,0 +1,210 @@
+//go:build system
+
+package data_test
+
+import (
+	"bytes"
+	"cmp"
+	"database/sql"
+	"errors"
+	"fmt"
+	"net"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	_ "github.com/go-sql-driver/mysql"
+	_ "github.com/jackc/pgx/v5/stdlib"
+	_ "modernc.org/sqlite"
+
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
+	"github.com/entente-sync/entente/connectors/postgres/pgtest"
+)
+
+// The kinds of databases, which are also the names of their connectors.
+const (
+	postgres = "postgres"
+	mysql    = "mysql"
+	sqlite   = "sqlite"
+)
+
+const password = "choose-one"
+
+// site is a database and its agent.
+type site struct {
+	t          *testing.T
+	name, kind string
+	db         *sql.DB  // the application's, in which names are quoted with "
+	url        string   // for the agent
+	client     []string // the administrator's command, which reads SQL; nil for SQLite
+	agent      *deploytest.Server
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if errors.Is(err, pgtest.ErrNotInstalled) || errors.Is(err, mysqltest.ErrNotInstalled) {
+		t.Skip(err)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// newSite starts a server with an empty database, and an account for the agent that has only what
+// docs/tutorials/copy-a-database.md gives it.
+func newSite(t *testing.T, name, kind string) *site {
+	t.Helper()
+	s := &site{t: t, name: name, kind: kind}
+	var err error
+	switch kind {
+	case postgres:
+		server, startErr := pgtest.Start(15, "max_replication_slots=10", "max_wal_senders=10") // the server's defaults
+		must(t, startErr)
+		t.Cleanup(server.Close)
+		must(t, server.Exec(t.Context(), "CREATE DATABASE shop", "CREATE ROLE entente LOGIN PASSWORD '"+password+"'"))
+		admin := "postgres://postgres@" + server.Addr + "/shop?sslmode=disable"
+		s.url, s.client = "postgres://"+server.Addr+"/shop?sslmode=disable", []string{server.Program("psql"), "-q", "-v", "ON_ERROR_STOP=1", admin}
+		s.db, err = sql.Open("pgx", admin+"&timezone=UTC&default_query_exec_mode=simple_protocol")
+	case mysql:
+		server, startErr := mysqltest.Start(mysqltest.MySQL)
+		must(t, startErr)
+		t.Cleanup(server.Close)
+		must(t, server.Exec(t.Context(), "CREATE DATABASE shop; CREATE USER entente IDENTIFIED BY '"+password+"'; GRANT SELECT, TRIGGER ON shop.* TO entente"))
+		host, port, _ := net.SplitHostPort(server.Addr)
+		s.url = "mysql://" + server.Addr + "/shop?sslmode=disable"
+		s.client = []string{
+			filepath.Join(deploytest.ToolsDir(), "..", "servers", "mysql", "bin", "mysql"),
+			"--no-defaults", "--default-character-set=utf8mb4", "-h", host, "-P", port, "-u", "root", "shop",
+		}
+		s.db, err = sql.Open("mysql", "root@tcp("+server.Addr+")/shop?multiStatements=true&interpolateParams=true&sql_mode='ANSI_QUOTES,TRADITIONAL'&time_zone='%2B00:00'")
+	case sqlite:
+		path := filepath.Join(t.TempDir(), "shop.db")
+		s.url = "file://" + path
+		s.db, err = sql.Open("sqlite", s.url+"?_pragma=busy_timeout(30000)&_pragma=foreign_keys(1)&_pragma=journal_mode(wal)&_txlock=immediate")
+	}
+	must(t, err)
+	must(t, s.db.PingContext(t.Context()))
+	s.db.SetMaxIdleConns(0) // like an application that was restarted after the setup
+	t.Cleanup(func() { _ = s.db.Close() })
+	return s
+}
+
+// administer runs a script as the database's administrator.
+func (s *site) administer(script string) {
+	s.t.Helper()
+	if s.client == nil {
+		s.exec(script)
+		return
+	}
+	cmd := exec.CommandContext(s.t.Context(), s.client[0], s.client[1:]...)
+	cmd.Stdin = strings.NewReader(script)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		s.t.Fatalf("site %s: %v: %s\n%.20000s", s.name, err, out, script)
+	}
+}
+
+func (s *site) exec(statements string) {
+	s.t.Helper()
+	if _, err := s.db.ExecContext(s.t.Context(), statements); err != nil {
+		s.t.Fatalf("site %s: %.300s: %v", s.name, statements, err)
+	}
+}
+
+// entente runs a command in the agent's directory, logs what it reports, and returns its standard output.
+func (s *site) entente(args ...string) string {
+	s.t.Helper()
+	var stdout, stderr bytes.Buffer
+	cmd := exec.CommandContext(s.t.Context(), deploytest.Binary(s.t), args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = s.agent.Dir, &stdout, &stderr
+	err := cmd.Run()
+	if err != nil || *transcript {
+		s.t.Logf("%s$ entente %s\n%s%s", s.name, strings.Join(args, " "), &stderr, &stdout)
+	}
+	must(s.t, err)
+	return stdout.String()
+}
+
+// report returns the output of a command whose exit code depends on the agent's health.
+func (s *site) report(args ...string) string {
+	out, _ := deploytest.Try(s.t, s.agent.Dir, deploytest.Binary(s.t), args...)
+	return out
+}
+
+func (s *site) startAgent(hub *deploytest.Server) {
+	s.t.Helper()
+	s.agent = deploytest.NewServer(s.t, deploytest.Binary(s.t), "agent")
+	args := []string{"agent", "init", hub.Token(s.name), "--connector", s.kind, "--url", s.url, "--metrics", s.agent.Metrics}
+	if s.kind != sqlite {
+		args = append(args, "--username", "entente")
+	}
+	s.entente(args...)
+	deploytest.WriteFile(s.t, filepath.Join(s.agent.Dir, "secrets", s.kind), password)
+	s.agent.Start()
+	deploytest.Eventually(s.t, "the agent's admin API", func() error {
+		_, err := deploytest.Try(s.t, s.agent.Dir, deploytest.Binary(s.t), "pact", "list")
+		return err
+	})
+}
+
+var invitationCode = regexp.MustCompile(`entente-invite-\S+`)
+
+// connect runs the commands of docs/tutorials/copy-a-database.md, which copy every table of a to b.
+func connect(t *testing.T, a, b *site) {
+	t.Helper()
+	hub := deploytest.StartHub(t, deploytest.Binary(t), "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
+	a.startAgent(hub)
+	b.startAgent(hub)
+	a.entente("binding", "init", "--from", a.kind, "--new-pact", "shop.yaml", "--partner", b.name)
+	a.administer(a.entente("binding", "prepare", "--from", a.kind, "--pact", "shop.yaml"))
+	b.entente("pact", "accept", invitationCode.FindString(a.entente("pact", "invite", b.name, "--pact", "shop.yaml")), "--yes")
+	b.administer(b.entente("binding", "prepare", "--from", b.kind, "--pact", "shop"))
+	b.entente("binding", "init", "--from", b.kind, "--pact", "shop")
+}
+
+var linkedCount = regexp.MustCompile(`"linked": *(\d+)`)
+
+// awaitLinked waits until the agent has linked the given number of rows.
+func (s *site) awaitLinked(rows int) {
+	s.t.Helper()
+	began := time.Now()
+	for linked, progress := 0, began; linked != rows; time.Sleep(time.Second) {
+		now := 0
+		for _, match := range linkedCount.FindAllStringSubmatch(s.report("status", "--json"), -1) {
+			n, _ := strconv.Atoi(match[1])
+			now += n
+		}
+		if now != linked {
+			linked, progress = now, time.Now()
+		}
+		if time.Since(progress) > patience {
+			s.t.Fatalf("site %s has linked %d of %d rows\n%.6000s", s.name, linked, rows, s.report("holds")+s.report("status"))
+		}
+	}
+	s.t.Logf("site %s has linked %d rows, after %.0f s", s.name, rows, time.Since(began).Seconds())
+}
+
+// query returns the result of a statement. A nil cell is NULL.
+func (s *site) query(format string, args ...any) (all [][]*string) {
+	s.t.Helper()
+	statement := fmt.Sprintf(format, args...)
+	rows, err := s.db.QueryContext(s.t.Context(), statement)
+	if err != nil {
+		s.t.Fatalf("site %s: %s: %v", s.name, statement, err)
+	}
+	defer rows.Close()
+	columns, err := rows.Columns()
+	for err == nil && rows.Next() {
+		row, targets := make([]*string, len(columns)), make([]any, len(columns))
+		for i := range row {
+			targets[i] = &row[i]
+		}
+		err, all = rows.Scan(targets...), append(all, row)
+	}
+	must(s.t, cmp.Or(err, rows.Err()))
+	return all
+}
