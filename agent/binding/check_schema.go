@@ -176,6 +176,8 @@ func fits(r *mapping.Rule, k connectors.FieldKind) bool {
 	switch {
 	case r.Currency != "", r.IsPart && (t == pact.TypeDecimal || t == pact.TypeNumber):
 		return k == connectors.FieldNumber || k == connectors.FieldText
+	case k == connectors.FieldRef && t == pact.TypeText: // the local key, which a partner must not choose
+		return r.Direction == mapping.Send
 	case k == connectors.FieldJSON && (r.IsPart || t == pact.TypeTextList || len(partsOf(r.Field)) > 0):
 		return true
 	}

@@ -93,6 +93,11 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 	return table.Schema(), nil
 }
 
+// Identify returns the object's type and the property that has its keys.
+func (o *object) Identify(context.Context) (name, idField string, err error) {
+	return o.name, propertyID, nil
+}
+
 // extraFields returns the fields that are not properties. They hide properties of the same name.
 func (t *objectType) extraFields() (fields []connectors.FieldSchema) {
 	for _, a := range t.associations {

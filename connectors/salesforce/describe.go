@@ -203,6 +203,15 @@ func (o *object) Discover(ctx context.Context) (connectors.Schema, error) {
 	return schema, nil
 }
 
+// Identify returns the object's API name, in its exact case, and the field that has its keys.
+func (o *object) Identify(ctx context.Context) (name, idField string, err error) {
+	m, err := o.metadata(ctx)
+	if err != nil {
+		return "", "", err
+	}
+	return m.Name, "Id", nil
+}
+
 // caseStatuses groups the values of a case's status. If the user may not read CaseStatus, their names decide.
 // https://developer.salesforce.com/docs/atlas.en-us.object_reference.meta/object_reference/sforce_api_objects_casestatus.htm
 func (o *object) caseStatuses(ctx context.Context, values []string) (map[connectors.Category][]string, error) {

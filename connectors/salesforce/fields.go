@@ -56,6 +56,9 @@ func newField(c *column) *field {
 	case "reference":
 		if !slices.Contains(c.ReferenceTo, "User") && !slices.Contains(c.ReferenceTo, "RecordType") {
 			f.Kind = connectors.FieldRef
+			if len(c.ReferenceTo) == 1 {
+				f.Target = c.ReferenceTo[0]
+			}
 		}
 	default:
 		f.MaxLength, f.Syntax.SingleLine = c.Length, c.Type == "string"

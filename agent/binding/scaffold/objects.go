@@ -1,0 +1,158 @@
+package scaffold
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Object is one object of a CRM, such as Salesforce's Account, that is copied with all its fields.
+type Object struct {
+	System
+	// Name is the object's name as connectors.FieldSchema.Target has it.
+	Name string
+	// ID is the field that has each record's key.
+	ID string
+}
+
+// Record returns the name of the object's record type.
+func (o *Object) Record() crdt.Type {
+	return crdt.Type(cmp.Or(FieldName(strings.TrimSuffix(o.Name, "__c")), "record"))
+}
+
+const objectsPactHeader = `# Proposed pact between %s and %s. Remove the fields that you do not want to share.
+apiVersion: entente/v1
+kind: Pact
+metadata: {name: %s, version: 1}
+members: [%[1]s, %[2]s]
+delete: {grant: [%[1]s]}   # add %[2]s to let its deletes remove records here
+`
+
+// longTextLength is the length in characters from which a text may not fit into an op.
+const longTextLength = 16_000
+
+// objectField is a local field as a field of the pact.
+type objectField struct {
+	name       crdt.Field
+	local      *connectors.FieldSchema
+	definition string
+	// omitted is the reason why the pact has the field only as a comment, or "".
+	omitted string
+}
+
+// fields returns the fields that a pact can have for o, in the order of its schema.
+func (o *Object) fields(all []Object) (fields []objectField) {
+	taken := []crdt.Field{"id"} // for the key of the partner's table
+	for i := range o.Schema.Fields {
+		f := objectField{local: &o.Schema.Fields[i]}
+		if f.local.Name == o.Scope["external_id_field"] || o.isRedundant(f.local) {
+			continue
+		}
+		f.definition, f.omitted = o.definition(f.local, all)
+		names := []string{strings.TrimSuffix(f.local.Name, "__c"), f.local.Name, fmt.Sprint("field_", i+1)}
+		if f.local.Name == o.ID {
+			names[0] = o.Connector + "_id"
+		} else if strings.HasPrefix(f.definition, "type: ref") {
+			names = slices.Insert(names, 0, strings.TrimSuffix(names[0], "Id"))
+		}
+		for _, name := range names {
+			if f.name = crdt.Field(FieldName(name)); f.name != "" && !slices.Contains(taken, f.name) {
+				break
+			}
+		}
+		fields, taken = append(fields, f), append(taken, f.name)
+	}
+	return fields
+}
+
+// isRedundant reports whether other fields have the content of f: the parts of an address, or a user's id.
+func (o *Object) isRedundant(f *connectors.FieldSchema) bool {
+	_, hasID := o.Schema.Field(f.Name + "Id")
+	return f.Kind == connectors.FieldJSON || f.Kind == connectors.FieldPerson && (hasID || strings.HasSuffix(f.Name, "__r"))
+}
+
+// usefulReadOnly lists the standard fields that are shared although the system computes them. The others are mostly
+// statistics, which change all the time.
+var usefulReadOnly = []string{"Name", "CaseNumber", "CreatedDate", "IsClosed", "IsWon", "IsConverted", "createdate", "hs_createdate"}
+
+// definition returns the pact definition of a field, and the reason for omitting it, if any.
+func (o *Object) definition(f *connectors.FieldSchema, all []Object) (definition, omitted string) {
+	sendOnly := f.ReadOnly
+	switch f.Kind {
+	case connectors.FieldRef:
+		i := slices.IndexFunc(all, func(target Object) bool { return target.Name == f.Target })
+		if definition = "type: text"; i >= 0 {
+			definition = "type: ref, to: " + quote(string(all[i].Record()))
+		}
+		sendOnly = sendOnly || i < 0 // a partner must not link a record to one that it cannot see
+	case connectors.FieldRefs:
+		return "", "has several records, which a column cannot hold"
+	case connectors.FieldNumber:
+		definition = "type: decimal"
+	case connectors.FieldBool, connectors.FieldDate, connectors.FieldTime:
+		definition = "type: " + string(f.Kind)
+	case connectors.FieldSet:
+		definition = "type: json"
+	default: // also options, so that an administrator can add one
+		if definition = "type: text"; f.Kind == connectors.FieldRichText && f.MaxLength > longTextLength {
+			definition += ", exact: true"
+		}
+	}
+	if sendOnly {
+		definition += ", writers: [" + quote(string(o.Site)) + "]"
+	}
+	if f.ReadOnly && !f.Custom && f.Name != o.ID && !slices.Contains(usefulReadOnly, f.Name) {
+		omitted = "is computed by the system"
+	}
+	return definition, omitted
+}
+
+// NewObjectsPact proposes a pact with one record type for each object. Lookups between the objects become
+// references.
+func NewObjectsPact(name crdt.Pact, objects []Object, partner crdt.Site) []byte {
+	text := fmt.Sprintf(objectsPactHeader, objects[0].Site, partner, name)
+	for i := range objects {
+		o, lines := &objects[i], []string{"fields:"}
+		for _, f := range o.fields(objects) {
+			switch line := fmt.Sprintf("%s: {%s}", quote(string(f.name)), f.definition); {
+			case f.definition == "":
+				lines = append(lines, fmt.Sprintf("  # %s %s", quote(f.local.Name), f.omitted))
+			case f.omitted != "":
+				lines = append(lines, fmt.Sprintf("  # %s   # %s", line, f.omitted))
+			default:
+				lines = append(lines, "  "+line)
+			}
+		}
+		if i == 1 {
+			text += "related:\n"
+		}
+		if i == 0 {
+			text += "record: " + quote(string(o.Record())) + "\n"
+		} else {
+			lines = indent(append([]string{quote(string(o.Record())) + ":"}, indent(lines)...))
+		}
+		text += strings.Join(lines, "\n") + "\n"
+	}
+	return []byte(text)
+}
+
+// NewForObject generates the binding of one of the objects to p, the view for its record type. A field that is named
+// as NewObjectsPact names it needs no guess.
+func NewForObject(o *Object, all []Object, p *pact.Pact) Binding {
+	matches, fields := matchFields(p, o.Schema), o.fields(all)
+	for i, m := range matches {
+		if at := slices.IndexFunc(fields, func(f objectField) bool { return f.name == m.Field }); at >= 0 {
+			local := fields[at].local
+			matches[i] = Match{Field: m.Field, Local: local.Name, Certain: true, Reason: "same name", Required: m.Required, field: m.field, local: local}
+			if len(m.field.Choices()) > 0 || m.field.Type == pact.TypeMoney { // added by hand, and needs a table or a currency
+				matches[i] = m
+			}
+		}
+	}
+	return fromMatches(&o.System, p, matches)
+}
