@@ -51,7 +51,7 @@ func TestDatabaseCopy(t *testing.T) {
 			}
 			tables := a.tables()
 			before := snapshot(tables, a)
-			connect(t, a, b)
+			connect(t, a, b, a.kind)
 			awaitEqual(t, "first load", tables, a, b)
 			if target == existing {
 				a.awaitLinked(countRows(tables, a))

@@ -35,12 +35,13 @@ const (
 
 const password = "choose-one"
 
-// site is a database and its agent.
+// site is a database and its agent, or a CRM's agent.
 type site struct {
 	t          *testing.T
 	name, kind string
 	db         *sql.DB  // the application's, in which names are quoted with "
-	url        string   // for the agent
+	flags      []string // of agent init
+	secret     string
 	client     []string // the administrator's command, which reads SQL; nil for SQLite
 	agent      *deploytest.Server
 }
@@ -59,7 +60,7 @@ func must(t *testing.T, err error) {
 // docs/tutorials/copy-a-database.md gives it.
 func newSite(t *testing.T, name, kind string) *site {
 	t.Helper()
-	s := &site{t: t, name: name, kind: kind}
+	s := &site{t: t, name: name, kind: kind, secret: password}
 	var err error
 	switch kind {
 	case postgres:
@@ -68,7 +69,8 @@ func newSite(t *testing.T, name, kind string) *site {
 		t.Cleanup(server.Close)
 		must(t, server.Exec(t.Context(), "CREATE DATABASE shop", "CREATE ROLE entente LOGIN PASSWORD '"+password+"'"))
 		admin := "postgres://postgres@" + server.Addr + "/shop?sslmode=disable"
-		s.url, s.client = "postgres://"+server.Addr+"/shop?sslmode=disable", []string{server.Program("psql"), "-q", "-v", "ON_ERROR_STOP=1", admin}
+		s.flags = []string{"--url", "postgres://" + server.Addr + "/shop?sslmode=disable", "--username", "entente"}
+		s.client = []string{server.Program("psql"), "-q", "-v", "ON_ERROR_STOP=1", admin}
 		s.db, err = sql.Open("pgx", admin+"&timezone=UTC&default_query_exec_mode=simple_protocol")
 	case mysql:
 		server, startErr := mysqltest.Start(mysqltest.MySQL)
@@ -76,7 +78,7 @@ func newSite(t *testing.T, name, kind string) *site {
 		t.Cleanup(server.Close)
 		must(t, server.Exec(t.Context(), "CREATE DATABASE shop; CREATE USER entente IDENTIFIED BY '"+password+"'; GRANT SELECT, TRIGGER ON shop.* TO entente"))
 		host, port, _ := net.SplitHostPort(server.Addr)
-		s.url = "mysql://" + server.Addr + "/shop?sslmode=disable"
+		s.flags = []string{"--url", "mysql://" + server.Addr + "/shop?sslmode=disable", "--username", "entente"}
 		s.client = []string{
 			filepath.Join(deploytest.ToolsDir(), "..", "servers", "mysql", "bin", "mysql"),
 			"--no-defaults", "--default-character-set=utf8mb4", "-h", host, "-P", port, "-u", "root", "shop",
@@ -84,8 +86,8 @@ func newSite(t *testing.T, name, kind string) *site {
 		s.db, err = sql.Open("mysql", "root@tcp("+server.Addr+")/shop?multiStatements=true&interpolateParams=true&sql_mode='ANSI_QUOTES,TRADITIONAL'&time_zone='%2B00:00'")
 	case sqlite:
 		path := filepath.Join(t.TempDir(), "shop.db")
-		s.url = "file://" + path
-		s.db, err = sql.Open("sqlite", s.url+"?_pragma=busy_timeout(30000)&_pragma=foreign_keys(1)&_pragma=journal_mode(wal)&_txlock=immediate")
+		s.flags = []string{"--url", "file://" + path}
+		s.db, err = sql.Open("sqlite", "file://"+path+"?_pragma=busy_timeout(30000)&_pragma=foreign_keys(1)&_pragma=journal_mode(wal)&_txlock=immediate")
 	}
 	must(t, err)
 	must(t, s.db.PingContext(t.Context()))
@@ -138,12 +140,8 @@ func (s *site) report(args ...string) string {
 func (s *site) startAgent(hub *deploytest.Server) {
 	s.t.Helper()
 	s.agent = deploytest.NewServer(s.t, deploytest.Binary(s.t), "agent")
-	args := []string{"agent", "init", hub.Token(s.name), "--connector", s.kind, "--url", s.url, "--metrics", s.agent.Metrics}
-	if s.kind != sqlite {
-		args = append(args, "--username", "entente")
-	}
-	s.entente(args...)
-	deploytest.WriteFile(s.t, filepath.Join(s.agent.Dir, "secrets", s.kind), password)
+	s.entente(append([]string{"agent", "init", hub.Token(s.name), "--connector", s.kind, "--metrics", s.agent.Metrics}, s.flags...)...)
+	deploytest.WriteFile(s.t, filepath.Join(s.agent.Dir, "secrets", s.kind), s.secret)
 	s.agent.Start()
 	deploytest.Eventually(s.t, "the agent's admin API", func() error {
 		_, err := deploytest.Try(s.t, s.agent.Dir, deploytest.Binary(s.t), "pact", "list")
@@ -153,14 +151,16 @@ func (s *site) startAgent(hub *deploytest.Server) {
 
 var invitationCode = regexp.MustCompile(`entente-invite-\S+`)
 
-// connect runs the commands of docs/tutorials/copy-a-database.md, which copy every table of a to b.
-func connect(t *testing.T, a, b *site) {
+// connect runs the commands of docs/tutorials/copy-a-database.md, which copy the source from a to b.
+func connect(t *testing.T, a, b *site, source string) {
 	t.Helper()
 	hub := deploytest.StartHub(t, deploytest.Binary(t), "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
 	a.startAgent(hub)
 	b.startAgent(hub)
-	a.entente("binding", "init", "--from", a.kind, "--new-pact", "shop.yaml", "--partner", b.name)
-	a.administer(a.entente("binding", "prepare", "--from", a.kind, "--pact", "shop.yaml"))
+	a.entente("binding", "init", "--from", source, "--new-pact", "shop.yaml", "--partner", b.name)
+	if a.db != nil {
+		a.administer(a.entente("binding", "prepare", "--from", a.kind, "--pact", "shop.yaml"))
+	}
 	b.entente("pact", "accept", invitationCode.FindString(a.entente("pact", "invite", b.name, "--pact", "shop.yaml")), "--yes")
 	b.administer(b.entente("binding", "prepare", "--from", b.kind, "--pact", "shop"))
 	b.entente("binding", "init", "--from", b.kind, "--pact", "shop")

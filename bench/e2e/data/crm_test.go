@@ -1,0 +1,100 @@
+//go:build system
+
+package data_test
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/connectors/hubspot/hubspotsim"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// simulate returns a site with the simulator of a CRM.
+func simulate(t *testing.T, d simkit.Definition) (*site, *simkit.Server) {
+	t.Helper()
+	sim := simkit.New(d, simkit.Config{Quota: -1})
+	server := httptest.NewServer(sim)
+	t.Cleanup(sim.Close)
+	t.Cleanup(server.Close)
+	s := &site{t: t, name: "acme", kind: d.Connector, secret: d.SyncAuth.Secret.Reveal()}
+	s.flags = []string{"--url", server.URL, "--auth", string(d.SyncAuth.Method)}
+	if d.SyncAuth.ClientID != "" {
+		s.flags = append(s.flags, "--client-id", d.SyncAuth.ClientID, "--token-url", server.URL+d.SyncAuth.OAuth.TokenURL)
+	}
+	for key, v := range d.Options {
+		s.flags = append(s.flags, "--option", key+"="+v)
+	}
+	return s, sim
+}
+
+// The CRMs are simulators.
+func TestCRMObjectsBecomeTables(t *testing.T) {
+	if testing.Short() {
+		copyCRM(t, salesforcesim.Definition(), "Account,Contact,Case,Shipment__c", postgres)
+		return
+	}
+	for _, kind := range []string{postgres, mysql} {
+		t.Run("salesforce-to-"+kind, func(t *testing.T) { copyCRM(t, salesforcesim.Definition(), "Account,Contact,Case,Shipment__c", kind) })
+		t.Run("hubspot-to-"+kind, func(t *testing.T) { copyCRM(t, hubspotsim.Definition(), "companies,contacts,deals", kind) })
+	}
+}
+
+func copyCRM(t *testing.T, d simkit.Definition, objects, kind string) {
+	t.Helper()
+	t.Parallel()
+	names := map[string]*strings.Replacer{
+		"salesforce": strings.NewReplacer("COMPANY", "account", "LOOKUP", "account_id", "LAST", "last_name", "KEY", "salesforce_id"),
+		"hubspot":    strings.NewReplacer("COMPANY", "company", "LOOKUP", "primary_company_id", "LAST", "lastname", "KEY", "hubspot_id"),
+	}[d.Connector]
+	crm, sim := simulate(t, d)
+	var ada string
+	sim.Edit(func(e simkit.Editor) {
+		company, err := e.CreateRow("contact", "company", map[string]value.Value{"name": value.Text("O'Neil & Sons")})
+		must(t, err)
+		key, err := e.CreateRow("contact", "contact", map[string]value.Value{
+			"email": value.Text("ada@example.com"), "last_name": value.Text("Lovelace"), "company": value.Text(string(company)),
+		})
+		must(t, err)
+		ada = string(key)
+	})
+	db := newSite(t, "globex", kind)
+	connect(t, crm, db, d.Connector+":"+objects)
+	await := func(from string) {
+		t.Helper()
+		deploytest.Eventually(t, from, func() error {
+			if n := db.count(names.Replace(from)); n != 1 {
+				return fmt.Errorf("%d rows\n%s%s", n, crm.report("holds"), db.report("holds"))
+			}
+			return nil
+		})
+	}
+	await(`contact c JOIN COMPANY a ON a.id = c.LOOKUP WHERE a.name = 'O''Neil & Sons' AND c.LAST = 'Lovelace' AND c.KEY = '` + ada + `'`)
+
+	db.exec(names.Replace(`INSERT INTO COMPANY (name) VALUES ('Bletchley');
+		INSERT INTO contact (email, LAST, LOOKUP) SELECT 'alan@example.com', 'Turing', id FROM COMPANY WHERE name = 'Bletchley';
+		UPDATE contact SET LAST = 'King' WHERE email = 'ada@example.com'`))
+	await(`contact c JOIN COMPANY a ON a.id = c.LOOKUP WHERE c.LAST = 'Turing' AND c.KEY IS NOT NULL AND a.KEY IS NOT NULL`)
+	deploytest.Eventually(t, "the changes in the CRM", func() error {
+		companies, people := map[string]string{}, map[string]string{}
+		sim.Edit(func(e simkit.Editor) {
+			for _, r := range e.Rows("contact", "company") {
+				companies[string(r.Key)] = r.Fields["name"].AsText()
+			}
+			for _, r := range e.Rows("contact", "contact") {
+				people[r.Fields["last_name"].AsText()] += companies[r.Fields["company"].AsText()]
+			}
+		})
+		if holds := crm.report("holds") + db.report("holds"); people["King"] != "O'Neil & Sons" || people["Turing"] != "Bletchley" || strings.Count(holds, "no holds") != 2 {
+			return fmt.Errorf("the contacts are %v\n%s", people, holds)
+		}
+		return nil
+	})
+	crm.entente("agent", "check")
+	db.entente("agent", "check")
+}
