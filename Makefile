@@ -1,6 +1,6 @@
 # Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
-.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-day test-hostile test-move test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-scale bench-sql fuzz-markup peers verify
+.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-data test-day test-hostile test-move test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-scale bench-sql fuzz-markup peers verify
 
 # The number of seeds for make sim, and the number of rounds and the random seed for
 # make crash and make crash-agent.
@@ -68,6 +68,13 @@ test-browser: ## the web console in Chromium, by keyboard and with axe; SCREENSH
 test-day: ## an ordinary day on four pairs of simulators, and on real Redmine with RT (Debian, root); ARGS="-seed 2"
 	.ci/setup-real
 	go test -count=1 -tags integration,system -timeout 60m -v -run '^TestOrdinaryDay' ./bench/e2e/day $(ARGS)
+
+test-data: ## whole databases on real PostgreSQL and MySQL, every column type, and a shop's day (Debian, root); ARGS="-dump FILE"
+	.ci/setup-postgres
+	.ci/setup-servers mysql mariadb shopify-schema
+	go test -count=1 -tags system -timeout 60m -v ./bench/e2e/data $(ARGS)
+	go test -count=1 -tags system -timeout 30m -v -run '^TestEveryColumnType' ./bench/e2e/columns -rapid.checks 100
+	go test -count=1 -tags system -timeout 30m -v -run '^TestShopDay$$' ./bench/e2e/store
 
 test-hostile: ## every attack by a hostile member or hub, with one line for each
 	.ci/tool gotestsum --format testdox -- -count=1 -tags integration -run '^TestHostile' \

@@ -96,6 +96,7 @@ nav:
           - Notifications: guides/notifications.md
           - guides/ticket-users.md
           - guides/rich-text.md
+          - guides/crm-to-database.md
       - Daily work:
           - guides/holds-and-brakes.md
           - guides/conflicts-and-undo.md
