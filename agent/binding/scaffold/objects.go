@@ -8,7 +8,6 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Object is one object of a CRM, such as Salesforce's Account, that is copied with all its fields.
@@ -141,18 +140,11 @@ func NewObjectsPact(name crdt.Pact, objects []Object, partner crdt.Site) []byte 
 	return []byte(text)
 }
 
-// NewForObject generates the binding of one of the objects to p, the view for its record type. A field that is named
-// as NewObjectsPact names it needs no guess.
-func NewForObject(o *Object, all []Object, p *pact.Pact) Binding {
-	matches, fields := matchFields(p, o.Schema), o.fields(all)
-	for i, m := range matches {
-		if at := slices.IndexFunc(fields, func(f objectField) bool { return f.name == m.Field }); at >= 0 {
-			local := fields[at].local
-			matches[i] = Match{Field: m.Field, Local: local.Name, Certain: true, Reason: "same name", Required: m.Required, field: m.field, local: local}
-			if len(m.field.Choices()) > 0 || m.field.Type == pact.TypeMoney { // added by hand, and needs a table or a currency
-				matches[i] = m
-			}
-		}
+// Locals returns System.Known for a pact that NewObjectsPact has generated from all.
+func (o *Object) Locals(all []Object) map[crdt.Field]string {
+	known := map[crdt.Field]string{}
+	for _, f := range o.fields(all) {
+		known[f.name] = f.local.Name
 	}
-	return fromMatches(&o.System, p, matches)
+	return known
 }

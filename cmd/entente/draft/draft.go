@@ -30,7 +30,7 @@ type Options struct {
 	AgentFile string
 	Runtime   config.Runtime
 	// For a database, Part.Name lists tables as [TYPE=]TABLE[+CHILD], separated by commas. Without a
-	// list, a new pact has every table, and a binding every record type of its pact.
+	// list, a new pact has every table, and a binding every record type of its pact. For a CRM, it may list objects.
 	Part config.Part
 	// NewPact means that Source.NewPact will be called. Renumber makes it leave out the ids that a database generates.
 	NewPact, Renumber bool
@@ -68,15 +68,19 @@ type Source struct {
 
 	opts      Options
 	subject   scaffold.System
-	schemaErr error     // why a write-only system has no fields
-	database  *database // if the system is one
-	file      string    // set by place
+	schemaErr error             // why a write-only system has no fields
+	database  *database         // if the system is one
+	objects   []scaffold.Object // those of a CRM that the options list
+	file      string            // set by place
 }
 
 // Open opens a system and reads its fields. Errors in the agent's file wrap config.ErrInvalid.
 func Open(ctx context.Context, opts Options) (*Source, error) {
 	d := &Source{opts: opts}
-	s, err := d.open(ctx)
+	s, err := d.openObjects(ctx)
+	if s == nil && err == nil {
+		s, err = d.open(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +96,7 @@ func Open(ctx context.Context, opts Options) (*Source, error) {
 		return nil, err
 	}
 	d.schemaErr, d.subject = err, scaffold.System{
-		Site: s.Site, Name: cmp.Or(opts.System, s.Name), Connection: s.Name, Connector: s.Spec.Name, Object: opts.Part.Object,
+		Site: s.Site, Name: cmp.Or(opts.System, s.Name), Connection: s.Name, Connector: s.Spec.Name, Object: d.opts.Part.Object,
 		Scope: s.Scope, Schema: schema, Capabilities: s.Object.Capabilities(),
 	}
 	if d.isFile() {
@@ -132,6 +136,8 @@ func (d *Source) NewPact(name crdt.Pact, partner crdt.Site) ([]byte, error) {
 		return d.newFilePact(name, partner), nil
 	case d.database != nil:
 		return d.newTablesPact(name, partner, scaffold.TablesOptions{Renumber: d.opts.Renumber})
+	case d.copiesObjects():
+		return scaffold.NewObjectsPact(name, d.objects, partner), nil
 	}
 	return scaffold.NewPact(name, &d.subject, partner), nil
 }

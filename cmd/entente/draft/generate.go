@@ -117,6 +117,10 @@ func (d *Source) generate(ctx context.Context, s *config.System, subject *scaffo
 		if err := d.bindTables(ctx, &out, subject, p); err != nil {
 			return out, err
 		}
+	} else if d.bindsObjects(p) {
+		if err := d.bindObjects(&out, subject, p); err != nil {
+			return out, err
+		}
 	} else if out.Binding, out.Ready = d.readyBinding(ctx, s, subject, p); !out.Ready {
 		if schemaErr != nil {
 			return out, schemaErr
@@ -126,7 +130,7 @@ func (d *Source) generate(ctx context.Context, s *config.System, subject *scaffo
 		}
 		out.Binding = scaffold.New(subject, p.ViewFor(crdt.Type(d.opts.Record)))
 	}
-	if !out.Ready && d.opts.Record == "" && len(p.Related) > 0 && d.database == nil {
+	if !out.Ready && d.opts.Record == "" && len(p.Related) > 0 && d.database == nil && !d.bindsObjects(p) {
 		out.Guessed = recordTypes(p)
 	}
 	if err := addMatch(&out.Binding, d.opts.Match, subject.Schema, p); err != nil {

@@ -52,6 +52,9 @@ func (d *Source) openObjects(ctx context.Context) (*config.System, error) {
 	parts := objectParts(probe.Spec, d.opts.Part)
 	for _, part := range parts {
 		o, err := d.describeObject(ctx, part)
+		if err != nil && len(parts) == 1 && !d.opts.NewPact {
+			return nil, nil //nolint:nilerr // the name may be the scope of a ready binding, such as a pipeline
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -92,24 +95,27 @@ func (d *Source) copiesObjects() bool {
 	return len(d.objects) > 1 || len(d.objects) == 1 && !slices.Contains([]string{"Case", "ticket"}, d.objects[0].Name)
 }
 
-// bindsObjects reports whether p is a pact for d.objects, as opposed to one that has a ready binding.
+// bindsObjects reports whether p is a pact for d.objects, as opposed to one that may have a ready binding.
 func (d *Source) bindsObjects(p *pact.Pact) bool {
-	first, _ := p.RecordType(d.objects[0].Record())
-	_, generated := first.Field(crdt.Field(d.objects[0].Connector + "_id"))
-	return generated || len(d.objects) > 1
+	if len(d.objects) != 1 {
+		return len(d.objects) > 1
+	}
+	only, _ := p.RecordType(d.objects[0].Record())
+	_, generated := only.Field(crdt.Field(d.objects[0].Connector + "_id"))
+	return generated
 }
 
-// bindObjects returns a file with one binding for each of d.objects. subject has the system's name.
-func (d *Source) bindObjects(subject *scaffold.System, p *pact.Pact) (out scaffold.Binding, err error) {
+// bindObjects adds one binding for each of d.objects. subject has the system's name.
+func (d *Source) bindObjects(out *Result, subject *scaffold.System, p *pact.Pact) error {
 	for _, o := range d.objects {
 		if _, ok := p.RecordType(o.Record()); !ok {
-			return out, optionErrorf("from", "pact %s has no record type %s for %s; it has %s", p.Name, o.Record(), o.Name, strings.Join(recordTypes(p), ", "))
+			return optionErrorf("from", "pact %s has no record type %s for %s; it has %s", p.Name, o.Record(), o.Name, strings.Join(recordTypes(p), ", "))
 		}
-		view := p.ViewFor(o.Record())
-		if o.System.Name = subject.Name; len(d.objects) > 1 || d.opts.Record == "" && d.opts.System == "" {
-			o.System.Name += builtin.Suffix(view)
+		s, view := o.System, p.ViewFor(o.Record())
+		if s.Name, s.Known = subject.Name, o.Locals(d.objects); len(d.objects) > 1 || d.opts.Record == "" && d.opts.System == "" {
+			s.Name = builtin.SystemName(s.Name, view)
 		}
-		appendBinding(&out, scaffold.NewForObject(&o, d.objects, view), view)
+		out.add(scaffold.New(&s, view), view.Record, len(d.objects) > 1)
 	}
-	return out, nil
+	return nil
 }

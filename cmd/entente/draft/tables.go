@@ -317,7 +317,8 @@ func (d *Source) bindTables(ctx context.Context, out *Result, subject *scaffold.
 			return err
 		}
 		s.Schema, s.Capabilities, s.Known = layout.Schema(), capabilities, knownColumns(place, layout, d.Site)
-		s.Deletes = place.View.PrimaryKey && slices.ContainsFunc(p.Deletes, func(site crdt.Site) bool { return site != d.Site })
+		isCopy := place.View.PrimaryKey || len(db.listed) == 0
+		s.Deletes = isCopy && slices.ContainsFunc(p.Deletes, func(site crdt.Site) bool { return site != d.Site })
 		if len(places) > 1 || d.opts.Record == "" && d.opts.System == "" {
 			s.Name = builtin.SystemName(s.Name, place.View)
 		}

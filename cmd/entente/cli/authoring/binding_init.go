@@ -118,6 +118,7 @@ func newBindingInit() *cobra.Command {
 			"For a database, leave SCOPE out: a new pact then has every table, and --pact binds every record type to the table\n" +
 			"that the pact describes. Or list tables as [TYPE=]TABLE[+CHILD], such as db:customers,orders+order_lines. The rows\n" +
 			"of a CHILD table become items. Rows keep their primary keys, unless the pact is generated with --renumber.\n" +
+			"For Salesforce and HubSpot, SCOPE may list objects, such as salesforce:Account,Contact or hubspot:companies,deals.\n" +
 			"--new-pact also proposes a pact. The system is only read, and no file is overwritten without --force.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
