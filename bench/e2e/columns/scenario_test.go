@@ -1,0 +1,147 @@
+//go:build system
+
+package columns_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/bench/e2e/rig"
+)
+
+// awaitHolds waits until the agent of b has n holds.
+func (p *pair) awaitHolds(t *testing.T, n int) {
+	t.Helper()
+	p.eventually(t, func() error {
+		holds, err := p.Agents[1].Admin().Holds(t.Context(), nil)
+		if err != nil {
+			return err
+		}
+		if len(holds) != n {
+			return fmt.Errorf("%d holds, want %d: %v", len(holds), n, holds)
+		}
+		return nil
+	})
+}
+
+func TestNullDoesNotBecomeTheDefault(t *testing.T) {
+	const schema = "CREATE TABLE t (id int PRIMARY KEY, quota int DEFAULT 100, active bool DEFAULT true, note text DEFAULT 'none')"
+	for _, pact := range []string{"generated", "ordinary"} {
+		t.Run(pact, func(t *testing.T) {
+			a, b := newDatabase(t, "postgres", schema), newDatabase(t, "postgres", schema)
+			fields, want := a.generatedFields(t), "1|<null>|<null>|<null>;2|100|true|"
+			if pact == "ordinary" {
+				fields = map[string]string{"id": "type: number, required: true", "quota": "type: number", "active": "type: bool", "note": "type: text"}
+				want += "<null>" // such a field does not tell an empty text from null
+			}
+			a.exec(t, "INSERT INTO t VALUES (1, NULL, NULL, NULL), (2, DEFAULT, DEFAULT, '')")
+			p := connect(t, a, b, fields)
+			p.await(t, b, "SELECT * FROM t ORDER BY id", want)
+			p.await(t, a, "SELECT * FROM t ORDER BY id", "1|<null>|<null>|<null>;2|100|true|")
+		})
+	}
+}
+
+func TestLocalTimeArrivesAsItsPointInTime(t *testing.T) {
+	for _, pact := range []string{"generated", "ordinary"} {
+		t.Run(pact, func(t *testing.T) {
+			a := newDatabase(t, "mysql", "CREATE TABLE t (id int PRIMARY KEY, at datetime(6))") // in +08:00
+			b := newDatabase(t, "postgres", "CREATE TABLE t (id int PRIMARY KEY, at timestamptz)")
+			fields := a.generatedFields(t)
+			if pact == "ordinary" {
+				fields["at"] = "type: datetime"
+			}
+			p := connect(t, a, b, fields)
+			a.exec(t, "INSERT INTO t VALUES (1, '2026-03-01 10:00:00')")
+			p.await(t, b, "SELECT at::text FROM t", "2026-03-01 02:00:00+00")
+			b.exec(t, "UPDATE t SET at = '2026-07-01 20:00:00.5+00'")
+			p.await(t, a, "SELECT at FROM t", "2026-07-02 04:00:00.500000")
+		})
+	}
+}
+
+func TestRoundedValueIsNotSentBack(t *testing.T) {
+	const original = "1.23456|0.1234567890123|2026-11-01 06:30:00.654321+00|{\"b\":1,  \"a\":2}"
+	a := newDatabase(t, "postgres", "CREATE TABLE t (id int PRIMARY KEY, note text, amount numeric, ratio float8, at timestamptz, doc json)")
+	b := newDatabase(t, "mysql", "CREATE TABLE t (id int PRIMARY KEY, note text, amount decimal(5,2), ratio float, at datetime, doc json)")
+	b.system.Options["time_zone"] = "America/New_York" // where the clocks show 01:30 twice on that day
+	p := connect(t, a, b, a.generatedFields(t))
+	a.exec(t, "INSERT INTO t VALUES (1, 'a', '"+strings.ReplaceAll(original, "|", "', '")+"')")
+	p.await(t, b, "SELECT amount, ratio, at, doc FROM t", `1.23|0.123457|2026-11-01 01:30:01|{"a": 2, "b": 1}`)
+	must(t, p.Agents[1].Restart())
+	b.exec(t, "UPDATE t SET note = 'b'")
+	p.await(t, a, "SELECT note, amount::text, ratio::text, at::text, doc::text FROM t", "b|"+original)
+	b.exec(t, "UPDATE t SET amount = 2.5")
+	p.await(t, a, "SELECT amount::text FROM t", "2.5")
+}
+
+func TestValueThatDoesNotFitIsHeld(t *testing.T) {
+	a := newDatabase(t, "sqlite", "CREATE TABLE t (id int PRIMARY KEY, name text, label text, n int)")
+	b := newDatabase(t, "postgres", "CREATE TABLE t (id int PRIMARY KEY, name varchar(3) NOT NULL, label text NOT NULL DEFAULT 'none', n smallint DEFAULT 0)")
+	a.exec(t, `INSERT INTO t VALUES (1, 'abc', '', 1), (2, 'abcd', 'x', 1), (3, NULL, 'x', 1), (4, 'a', NULL, 1), (5, 'a', 'x', 40000)`)
+	p := connect(t, a, b, a.generatedFields(t))
+	p.awaitHolds(t, 4)
+	p.eventually(t, func() error {
+		if got := b.text(t, "SELECT * FROM t"); got != "1|abc||1" {
+			return errors.New("b has " + got)
+		}
+		return nil
+	})
+	a.exec(t, "UPDATE t SET name = 'new', label = 'y', n = 2 WHERE id > 1")
+	p.await(t, b, "SELECT count(*) FROM t WHERE name = 'new' AND label = 'y' AND n = 2", "4")
+
+	a.exec(t, "UPDATE t SET name = NULL, label = NULL WHERE id = 2")
+	p.awaitHolds(t, 2)
+	if got := b.text(t, "SELECT name, label FROM t WHERE id = 2"); got != "new|y" {
+		t.Errorf("b has %s", got)
+	}
+}
+
+func TestNewEnumValueNeedsNoNewPact(t *testing.T) {
+	a := newDatabase(t, "postgres", "CREATE TYPE mood AS ENUM ('good'); CREATE TABLE t (id int PRIMARY KEY, mood mood); INSERT INTO t VALUES (1, 'good')")
+	b := newDatabase(t, "mysql", "CREATE TABLE t (id int PRIMARY KEY, mood enum('good'))")
+	p := connect(t, a, b, a.generatedFields(t))
+	p.await(t, b, "SELECT mood FROM t", "good")
+	a.exec(t, "ALTER TYPE mood ADD VALUE 'bad'")
+	b.exec(t, "ALTER TABLE t MODIFY mood enum('good', 'bad')")
+	a.exec(t, "UPDATE t SET mood = 'bad'")
+	p.await(t, b, "SELECT mood FROM t", "bad")
+}
+
+func TestExactKeyLinksRowsOfTwoDialects(t *testing.T) {
+	a := newDatabase(t, "postgres", "CREATE TABLE t (id timestamptz PRIMARY KEY, note text); INSERT INTO t VALUES ('2026-03-01 02:00:00.000001+00', 'a')")
+	b := newDatabase(t, "mysql", "CREATE TABLE t (id datetime(6) PRIMARY KEY, note text); INSERT INTO t VALUES ('2026-03-01 10:00:00.000001', 'a')")
+	p := connect(t, a, b, a.generatedFields(t))
+	b.exec(t, "INSERT INTO t VALUES ('2026-03-01 10:00:00.000002', 'b')")
+	p.await(t, a, "SELECT id::text, note FROM t ORDER BY 1", "2026-03-01 02:00:00.000001+00|a;2026-03-01 02:00:00.000002+00|b")
+	a.exec(t, "UPDATE t SET note = 'c'")
+	p.await(t, b, "SELECT note FROM t", "c;c")
+}
+
+func TestFileBindsExactFields(t *testing.T) {
+	a := newDatabase(t, "postgres", `CREATE TABLE t (id int PRIMARY KEY, name text NOT NULL, amount numeric, at timestamptz, tags text[]);
+		INSERT INTO t VALUES (1, '', 1.50, '2026-03-01 02:00:00.123456+00', '{b,a,b}')`)
+	dir := t.TempDir()
+	path := filepath.Join(dir, "t.csv")
+	must(t, os.WriteFile(path, []byte("id,name,amount,at,tags\n"), 0o600))
+	b := &database{system: rig.System{
+		Connector: "csv", URL: "file://" + dir, Scope: map[string]string{"file": "t.csv", "key": "id"}, Poll: 100 * time.Millisecond,
+	}}
+	p := connect(t, a, b, a.generatedFields(t))
+	var content []byte
+	p.eventually(t, func() (err error) {
+		content, err = os.ReadFile(path)
+		if want := `1,,1.50,2026-03-01 02:00:00.123456+00,"[""b"",""a"",""b""]"`; !strings.Contains(string(content), want) {
+			return errors.Join(fmt.Errorf("the file has %q", content), err, p.CheckIdle())
+		}
+		return p.CheckIdle()
+	})
+	must(t, os.WriteFile(path, append(content, "2,,NaN,2026-03-01T04:00:00.000001+02:00,[]\n"...), 0o600))
+	p.await(t, a, "SELECT id, name, amount::text, at::text, tags::text FROM t ORDER BY id",
+		"1||1.50|2026-03-01 02:00:00.123456+00|{b,a,b};2||NaN|2026-03-01 02:00:00.000001+00|{}")
+}
