@@ -5,6 +5,7 @@ package columns_test
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -219,7 +220,10 @@ func connect(t *testing.T, a, b *database, fields map[string]string) *pair {
 	}
 	systems := []rig.System{a.system, b.system}
 	for i := range systems {
-		systems[i].Binding = body
+		scope, err := json.Marshal(systems[i].Scope)
+		must(t, err)
+		systems[i].BindingFile = fmt.Sprintf("apiVersion: entente/v1\nkind: Binding\nmetadata: {name: t}\npact: copy@1\nsystem: {name: t, connection: %s, scope: %s}\n%s",
+			systems[i].Connector, scope, body)
 	}
 	r, err := rig.StartPact(t.Context(), t.TempDir(), slog.New(slog.DiscardHandler), p, systems)
 	must(t, err)

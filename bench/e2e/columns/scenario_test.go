@@ -130,7 +130,7 @@ func TestFileBindsExactFields(t *testing.T) {
 	path := filepath.Join(dir, "t.csv")
 	must(t, os.WriteFile(path, []byte("id,name,amount,at,tags\n"), 0o600))
 	b := &database{system: rig.System{
-		Connector: "csv", URL: "file://" + dir, Scope: map[string]string{"file": "t.csv", "key": "id"}, Poll: 100 * time.Millisecond,
+		Connector: "csv", URL: "file://" + dir, Scope: map[string]string{"file": "t.csv"}, Poll: 100 * time.Millisecond,
 	}}
 	p := connect(t, a, b, a.generatedFields(t))
 	var content []byte

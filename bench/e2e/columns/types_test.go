@@ -74,10 +74,14 @@ func floats(bits int) texts {
 	})
 }
 
-// times generates times with microseconds between two years.
+// times generates times with microseconds between two years. The part of layout after a | is not formatted.
 func times(layout string, first, last int) texts {
-	micros := func(year int) int64 { return time.Date(year, 1, 2, 0, 0, 0, 0, time.UTC).UnixMicro() }
-	return quoted(rapid.Map(rapid.Int64Range(micros(first), micros(last)), func(n int64) string { return time.UnixMicro(n).UTC().Format(layout) }))
+	layout, suffix, _ := strings.Cut(layout, "|")
+	return rapid.Custom(func(t *rapid.T) string {
+		year := rapid.OneOf(rapid.IntRange(first, last), rapid.IntRange(max(first, 1990), min(last, 2030))).Draw(t, "year")
+		since := time.Duration(rapid.IntRange(0, 363).Draw(t, "day"))*24*time.Hour + time.Duration(rapid.IntRange(0, 86399).Draw(t, "second"))*time.Second
+		return quote(time.Date(year, 1, 2, 0, 0, 0, 1000*rapid.IntRange(0, 999999).Draw(t, "microsecond"), time.UTC).Add(since).Format(layout) + suffix)
+	})
 }
 
 const (
@@ -126,9 +130,9 @@ func postgresTypes() []columnType {
 		{"date", times(time.DateOnly, 1, 9999), quoteAll("infinity", "-infinity", "0044-03-15 BC", "5874897-12-31")},
 		{"timestamp", rapid.OneOf(times(wallLayout, 1, 9999), oneOf(summerTimeGap)), quoteAll("infinity", "4713-01-01 00:00:00.000001 BC", "294276-12-31 23:59:59.999999")},
 		{"timestamp(0)", times(time.DateTime, 1900, 2100), nil},
-		{"timestamptz", times(wallLayout+"+05:45", 2, 9998), quoteAll("-infinity", "0001-01-01 00:00:00+14", "10000-01-01 00:00:00.5+00")},
+		{"timestamptz", times(wallLayout+"|+05:45", 2, 9998), quoteAll("-infinity", "0001-01-01 00:00:00+14", "10000-01-01 00:00:00.5+00")},
 		{"time", times("15:04:05.000000", 2000, 2001), quoteAll("24:00:00")},
-		{"timetz", times("15:04:05.000000-03:30", 2000, 2001), nil},
+		{"timetz", times("15:04:05.000000|-03:30", 2000, 2001), nil},
 		{"interval", oneOf(quoteAll("0", "1 year -2 mons 3 days -04:05:06.000007", "-178000000 years", "36 hours")...), nil},
 		{"interval day to second(2)", oneOf(quoteAll("3 days 00:00:01.25")...), nil},
 		{"bytea", hexed(`'\x%s'`, anyBytes(40)), nil},
@@ -172,7 +176,7 @@ func mysqlTypes() []columnType {
 	return []columnType{
 		{"longtext", text(40), []string{"_utf8mb4 x'610062'"}},
 		{"tinytext", text(40), nil},
-		{"varchar(8)", text(8), []string{"_utf8mb4 x'00'", "_utf8mb4 x'eda080'"}}, // a surrogate is not valid UTF-8
+		{"varchar(8)", text(8), []string{"_utf8mb4 x'00'", "CONCAT('a' /*M! , _utf8mb4 x'eda080' */)"}}, // MariaDB accepts a surrogate
 		{"char(8)", text(8), nil},
 		{"varchar(8) CHARACTER SET latin1", oneOf("'Grüße€'", "_latin1 x'81ff'"), nil},
 		{"enum('a', 'it''s', '2', '1', '')", oneOf("1", "2", "3", "4", "5"), nil},

@@ -48,6 +48,8 @@ type System struct {
 	Settings any
 	// Binding, if set, replaces the Body of the ready binding.
 	Binding string
+	// BindingFile, if set, is a whole binding, which a pact that is not built in needs. It replaces Scope.
+	BindingFile string
 	// FromAccount generates the ready binding from the system's statuses and fields at the first start, as
 	// the commands do. Otherwise it has the product's defaults.
 	FromAccount bool
@@ -145,7 +147,9 @@ func (a *Agent) loadBinding(spec connectors.Spec, settings any) (*binding.Bindin
 	text, err := builtin.Binding(a.rig.pact, builtin.Target{
 		Site: a.site, Name: string(a.site), Connection: a.Connector, Spec: spec, Options: settings, Scope: a.Scope, Schema: a.schema,
 	})
-	if err != nil {
+	if a.BindingFile != "" {
+		text = []byte(a.BindingFile)
+	} else if err != nil {
 		return nil, err
 	}
 	if a.EditBinding != nil {

@@ -52,7 +52,8 @@ func StartSites(ctx context.Context, dir string, log *slog.Logger, sites []crdt.
 	return StartPact(ctx, dir, log, p, systems)
 }
 
-// StartPact is like StartSites for the members of p, which must be based on the built-in pact.
+// StartPact is like StartSites for the members of p, which must be based on the built-in pact
+// unless each system has a BindingFile.
 func StartPact(ctx context.Context, dir string, log *slog.Logger, p *pact.Pact, systems []System) (*Rig, error) {
 	r := &Rig{dir: dir, log: log, pact: p, ledger: ledgertest.Found(p, hubtest.Agent), Agents: make([]*Agent, len(p.Members))}
 	var err error
