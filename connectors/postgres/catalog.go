@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"strconv"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -185,6 +186,10 @@ func newColumn(ctx context.Context, s session, r row, connectionZone *sqlkit.Zon
 	isMoney, isArray := t.Name == "money", r.bool(4)
 	if isArray {
 		t.Name += "[]"
+	} else if element, ok := strings.CutSuffix(t.Name, "[]"); ok {
+		// The elements of box[] or geometry[] have another delimiter, so it is carried as a text, under its internal name.
+		dot := strings.LastIndexByte(element, '.') + 1
+		t.Name = element[:dot] + "_" + element[dot:]
 	}
 	zone, err := connectionZone.For(t, func() (sqlkit.ServerZone, error) { return detectZone(ctx, s) })
 	if err != nil {

@@ -40,7 +40,7 @@ func (c arrayCodec) Decode(raw []byte) value.Value {
 	text := string(raw)
 	start := max(0, strings.IndexByte(text, '{'))
 	list, rest, ok := c.decodeArray(text[start:])
-	if !ok || rest != "" { // the elements of a few types have another delimiter
+	if !ok || rest != "" {
 		return literal.New(literal.Text, text)
 	}
 	if start > 0 {

@@ -203,7 +203,8 @@ func (d *database) generatedFields(t *testing.T) map[string]string {
 // pair is two databases whose agents run.
 type pair struct {
 	*rig.Rig
-	a, b *database
+	a, b  *database
+	stuck error // of the first wait that failed, after which rapid repeats the case
 }
 
 // connect starts the agents, with a pact that has the fields and the primary key id.
@@ -228,7 +229,7 @@ func connect(t *testing.T, a, b *database, fields map[string]string) *pair {
 	r, err := rig.StartPact(t.Context(), t.TempDir(), slog.New(slog.DiscardHandler), p, systems)
 	must(t, err)
 	t.Cleanup(func() { must(t, r.Close()) })
-	return &pair{r, a, b}
+	return &pair{Rig: r, a: a, b: b}
 }
 
 // await waits until a query has the wanted result, and then until the agents have no work and no holds.
@@ -242,9 +243,12 @@ func (p *pair) await(t failer, d *database, query, want string) {
 	})
 }
 
-func (*pair) eventually(t failer, check func() error) {
+func (p *pair) eventually(t failer, check func() error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	must(t, rig.Await(ctx, check))
+	if p.stuck == nil {
+		ctx, cancel := context.WithTimeout(context.Background(), 40*time.Second)
+		defer cancel()
+		p.stuck = rig.Await(ctx, check)
+	}
+	must(t, p.stuck)
 }
