@@ -30,7 +30,7 @@ func (l *loader) onExisting(in *file) {
 	}
 	for _, name := range in.LinkBy {
 		if f, ok := l.pact.Field(name); !ok || !model.IsLinkable(f) {
-			l.doc.Fail("binding.on_existing", "/link_by", "", "%q is not a field of the pact with one plain value", name)
+			l.doc.Fail("binding.on_existing", "/link_by", "name a text, number or date", "%q is not a field of the pact with one plain value", name)
 		}
 	}
 }

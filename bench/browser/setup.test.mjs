@@ -33,6 +33,14 @@ async function start(tab, choice) {
   await tab.open(tab.button('Start syncing'));
 }
 
+// copyExisting answers the question that an agent asks if both systems have old tickets.
+async function copyExisting(tab) {
+  await tab.goto('/inbox');
+  await tab.seeAfterReload('Both sides already have records');
+  await tab.open(tab.link(/Both sides already have records/));
+  await tab.confirm(tab.button('Copy all'));
+}
+
 test('two administrators go from an invitation to a synced ticket', async (t) => {
   const demo = await startDemo(t, '--systems', 'jira,servicenow', '--unpaired');
   const jira = demo.info.acme.connection;
@@ -87,6 +95,7 @@ test('two administrators go from an invitation to a synced ticket', async (t) =>
   const titles = async (site) => (await demo.tickets(site)).map((ticket) => ticket.title);
   assert.ok(!(await titles('globex')).includes('Printer jams'), 'a ticket has synced before the start');
   await start(globex, 'Only from now on');
+  await copyExisting(globex);
 
   await demo.awaitTicket('globex', { title: 'Printer jams' });
   await demo.createTicket('globex', { title: 'Newer than the sync' });
@@ -125,6 +134,7 @@ test('one administrator syncs two systems, and signs in with OAuth', async (t) =
   await connect(tab, 'ServiceNow', demo.info.globex.connection);
   await toPreview(tab, 'Table', 'incident');
   await start(tab, 'Only from now on');
+  await copyExisting(tab);
   await demo.awaitTicket('globex', { title: 'Printer jams' });
 
   // A stand-in for a vendor's OAuth server. As localhost, it is another site than the console.

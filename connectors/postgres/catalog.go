@@ -130,6 +130,9 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 		return nil, err
 	}
 	l.Override(t.scope.NoRefs)
+	if err := l.Declare(t.scope.Refs); err != nil {
+		return nil, err
+	}
 	if err := t.loadTriggers(ctx, s, l); err != nil {
 		return nil, err
 	}

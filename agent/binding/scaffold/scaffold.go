@@ -31,6 +31,8 @@ type System struct {
 	Known map[crdt.Field]string
 	// Deletes makes the binding apply the deletes of other sites.
 	Deletes bool
+	// SharesNumber makes the binding publish the keys of its rows, by which another site can link an existing copy.
+	SharesNumber bool
 }
 
 // Binding is a generated binding.

@@ -304,6 +304,16 @@ func Choose(t *txn.Txn, system string, choice model.Choice, linkBy []crdt.Field)
 	return "", enter(t, system, next)
 }
 
+// CopyUnlinked chooses copying for a system whose copies an operator links one by one, unless it has a choice.
+func CopyUnlinked(t *txn.Txn, system string) error {
+	st, err := load(t, system)
+	if err != nil || !isGuarded(t, system) || !phase(st.GetPhase()).isUndecided() {
+		return err
+	}
+	_, err = Choose(t, system, model.ChooseCopy, nil)
+	return err
+}
+
 // Recheck reads some of the local records again that wait for the decision, because they may be gone.
 func Recheck(t *txn.Txn, system string) error {
 	_, err := wake(t, system, waiting)

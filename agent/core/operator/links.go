@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -121,6 +122,13 @@ func HandlePair(t *txn.Txn, e event.PairCommand) error {
 	t.AddEffect(result)
 	if result != (effect.CommandResult{}) {
 		return nil
+	}
+	if _, paused, err := pauses.Get(t.Tx, e.System); err != nil {
+		return err
+	} else if paused { // the operator links all copies before resuming
+		if err := existing.CopyUnlinked(t, e.System); err != nil {
+			return err
+		}
 	}
 	rc := record.NewContext(t, e.System)
 	if rc.Shadow, err = t.LoadShadow(e.System, e.Record); err != nil {

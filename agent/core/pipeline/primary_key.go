@@ -110,7 +110,7 @@ func holdCollision(t *txn.Txn, rc *record.Context, id crdt.RecordID, h holds.Hol
 		names = append(names, fmt.Sprintf("%d more", more))
 	}
 	h.Message = fmt.Sprintf("site %s has another %s with this primary key, which differs in: %s; nothing was overwritten. If they are the same row, run "+
-		"entente holds choose mine or entente holds choose theirs; otherwise give one of them another key", h.Version.Author.Site, rc.Pact.Record, strings.Join(names, ", "))
+		"entente holds choose mine (or theirs) with --record KEY or --all; otherwise give one of them another key", h.Version.Author.Site, rc.Pact.Record, strings.Join(names, ", "))
 	if err := links.IndexUnlinked(t, rc, false); err != nil {
 		return err
 	}

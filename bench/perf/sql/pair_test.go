@@ -132,7 +132,7 @@ func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int, br
 		if len(findings) > 0 {
 			t.Fatal(findings)
 		}
-		bound, findings := binding.Load("binding.yaml", []byte(text+brakes), agreed)
+		bound, findings := binding.Load("binding.yaml", []byte(text+brakes+"on_existing: copy\n"), agreed)
 		if len(findings) > 0 {
 			t.Fatal(findings)
 		}

@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net"
@@ -82,6 +83,8 @@ func (h *host) writeBinding(site crdt.Site, name string, text []byte) error {
 	if h.cfg.Unpaired {
 		return nil
 	}
+	// The demo's systems start with different records.
+	text = bytes.ReplaceAll(text, []byte("\nfields:"), []byte("\non_existing: copy\nfields:"))
 	return h.writeFile(site, filepath.Join(config.BindingsDir, name), text)
 }
 

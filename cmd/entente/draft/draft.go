@@ -34,6 +34,12 @@ type Options struct {
 	Part config.Part
 	// NewPact means that Source.NewPact will be called. Renumber makes it leave out the ids that a database generates.
 	NewPact, Renumber bool
+	// References declares foreign keys without a constraint for a new pact, each as TABLE.COLUMN=TABLE. An empty
+	// target declares that the column is none.
+	References []string
+	// Existing, LinkBy and OnInitialSync, if set, become the keys on_existing, link_by and on_initial_sync of each binding.
+	Existing, OnInitialSync string
+	LinkBy                  []string
 	// Prepare means that only Source.Prepare will be called, so the listed tables need not exist.
 	Prepare bool
 	// These are optional: the system's name, the only record type to bind, the binding's match

@@ -136,6 +136,9 @@ func (d *Source) generate(ctx context.Context, s *config.System, subject *scaffo
 	if err := addMatch(&out.Binding, d.opts.Match, subject.Schema, p); err != nil {
 		return out, err
 	}
+	if err := d.addChoices(&out.Binding, p); err != nil {
+		return out, err
+	}
 	for i := range out.Findings {
 		out.Findings[i].File = d.file
 	}

@@ -215,6 +215,19 @@ func (d *Source) newTablesPact(name crdt.Pact, partner crdt.Site, opts scaffold.
 	if len(db.tables) == 0 {
 		return nil, optionErrorf("from", "name a table")
 	}
+	declared, err := d.declareReferences()
+	if err != nil {
+		return nil, err
+	}
+	switch unsure := undeclaredReferences(db.tables, declared); {
+	case len(unsure) == 0 || !opts.Renumber:
+	case opts.Plain: // the partner may have no such ids
+		db.notes.Add(scaffold.UnsureMarker+": no foreign key, so copied as numbers that mean nothing at the other site; remove them from the pact, or add the constraints: "+
+			strings.Join(unsure, ", "), "")
+	default:
+		return nil, optionErrorf("renumber", "%s: these columns look like ids of renumbered tables, but have no foreign key, so as numbers they would name "+
+			"the wrong rows; add --reference %s, and leave out the name after = for a column that is no such id", scaffold.UnsureMarker, strings.Join(unsure, " --reference "))
+	}
 	return scaffold.NewTablesPact(name, db.schema, db.tables, d.Site, partner, opts, &db.notes), nil
 }
 
@@ -316,6 +329,13 @@ func (d *Source) bindTables(ctx context.Context, out *Result, subject *scaffold.
 		if err != nil {
 			return err
 		}
+		if refs := declaredRefs(place, layout); refs != "" {
+			s.Scope["refs"] = strings.TrimPrefix(s.Scope["refs"]+","+refs, ",")
+			if layout, capabilities, err = d.describe(ctx, s.Scope); err != nil {
+				return err
+			}
+		}
+		s.SharesNumber = tables.IsCopy(place.View) && len(place.View.Key) == 0
 		s.Schema, s.Capabilities, s.Known = layout.Schema(), capabilities, knownColumns(place, layout, d.Site)
 		isCopy := place.View.PrimaryKey || len(db.listed) == 0
 		s.Deletes = isCopy && slices.ContainsFunc(p.Deletes, func(site crdt.Site) bool { return site != d.Site })

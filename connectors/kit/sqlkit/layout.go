@@ -1,6 +1,7 @@
 package sqlkit
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -31,6 +32,8 @@ type Column struct {
 	Labels []string
 	// References is the table whose primary key this column alone refers to, or "".
 	References string
+	// declaredTarget is the table that scope.refs names for the column, or "".
+	declaredTarget string
 	// Identity means GENERATED ALWAYS AS IDENTITY: an insert may give the value, but an update cannot change it.
 	Identity bool
 	// Declared is PostgreSQL's name for the type with its modifiers, which may be a domain or an enum.
@@ -143,6 +146,20 @@ func (l *Layout) Override(noRefs []string) {
 	}
 }
 
+// Declare makes references of the columns in the scope's setting refs, whose items have the form COLUMN=TABLE.
+// They need no constraint, so Column.References stays as it is.
+func (l *Layout) Declare(refs []string) error {
+	for _, item := range refs {
+		name, table, _ := strings.Cut(item, "=")
+		c := l.ByName[name]
+		if c == nil || table == "" {
+			return Misconfigured("scope.refs has %q; write COLUMN=TABLE, with a column of table %s", item, l.Table)
+		}
+		c.Codec, c.Labels, c.MaxLength, c.MaxBytes, c.declaredTarget = reference{}, nil, 0, 0, table
+	}
+	return nil
+}
+
 // SetKey makes the named columns the key, or the primary key if there are none.
 func (l *Layout) SetKey(names []string, indexes []Index) error {
 	l.Unique = slices.SortedFunc(slices.Values(indexes), func(a, b Index) int { return slices.Compare(a.Columns, b.Columns) })
@@ -207,7 +224,7 @@ func (l *Layout) Schema() connectors.Schema {
 		f.Column = new(c.storage)
 		f.Column.NotNull, f.Column.HasDefault = c.NotNull, c.HasDefault
 		if f.Kind == connectors.FieldRef {
-			f.Target = c.References
+			f.Target = cmp.Or(c.declaredTarget, c.References)
 		}
 		fields = append(fields, f)
 	}

@@ -80,6 +80,9 @@ func (db *DB) loadLayout(ctx context.Context, s Session, scope Scope) (*Layout, 
 		l.filter = "(" + scope.Filter + "\n)" // the line break ends a trailing comment
 	}
 	l.Override(scope.NoRefs)
+	if err := l.Declare(scope.Refs); err != nil {
+		return nil, err
+	}
 	if err := l.SetKey(scope.Key, d.Indexes); err != nil {
 		return nil, err
 	}

@@ -102,6 +102,8 @@ type initFlags struct {
 	agent, from, system, match, pact, newPact, partner, file string
 	record, object                                           string
 	scope                                                    []string
+	existing, onInitialSync                                  string
+	linkBy, references                                       []string
 	force, renumber                                          bool
 }
 
@@ -134,6 +136,11 @@ func newBindingInit() *cobra.Command {
 	c.Flags().StringVar(&f.newPact, "new-pact", "", "also generate a pact and write it to this file")
 	c.Flags().StringVar(&f.partner, "partner", "partner", "with --new-pact, the name of the partner's site")
 	c.Flags().BoolVar(&f.renumber, "renumber", false, "with --new-pact for a database, let each site assign its own ids, and translate the foreign keys")
+	c.Flags().StringArrayVar(&f.references, "reference", nil,
+		"with --new-pact for a database, declare a foreign key that has no constraint as `TABLE.COLUMN=TABLE`; leave the last part empty if the column is none; may be repeated")
+	c.Flags().StringVar(&f.existing, "existing", "", "if both sites have records and there is no key: copy them to each other, or link them (default: a hold asks)")
+	c.Flags().StringSliceVar(&f.linkBy, "link-by", nil, "with --existing link, the pact fields that must be equal (default: the primary key or number)")
+	c.Flags().StringVar(&f.onInitialSync, "on-initial-sync", "", "whose values win if existing records differ: 'prefer SITE', newest or hold (default: hold for rows with a primary key, otherwise newest)")
 	c.Flags().StringVarP(&f.file, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
 	c.Flags().BoolVar(&f.force, "force", false, "overwrite existing files")
 	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation if another pact syncs the same records")
@@ -162,7 +169,8 @@ func (f *initFlags) open(ctx context.Context) (*draft.Source, error) {
 	part.Object, part.Scope = f.object, scope
 	s, err := draft.Open(ctx, draft.Options{
 		AgentFile: f.agent, Runtime: rt, Part: part, System: f.system, Record: f.record, Match: f.match, File: f.file,
-		NewPact: f.newPact != "", Renumber: f.renumber,
+		NewPact: f.newPact != "", Renumber: f.renumber, References: f.references,
+		Existing: f.existing, LinkBy: f.linkBy, OnInitialSync: f.onInitialSync,
 	})
 	if missing, ok := errors.AsType[*config.MissingScopeError](err); ok {
 		return nil, render.Usagef("--from needs the %s too; write --from %s", missing.Key, missing.Usage())
@@ -183,6 +191,9 @@ func (f *initFlags) generate(ctx context.Context, s *draft.Source, p *pact.Pact,
 func (f *initFlags) run(c *cobra.Command) error {
 	if (f.pact == "") == (f.newPact == "") {
 		return render.Usagef("specify either --pact PACT or --new-pact FILE")
+	}
+	if len(f.references) > 0 && f.newPact == "" {
+		return render.Usagef("--reference applies only to --new-pact; an existing pact already says which fields are references")
 	}
 	if f.renumber && f.newPact == "" {
 		return render.Usagef("--renumber applies only to --new-pact; an existing pact already says whether ids are kept")

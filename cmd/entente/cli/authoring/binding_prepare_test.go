@@ -214,7 +214,8 @@ func TestPrepare(t *testing.T) {
 	})
 	t.Run("renumber", func(t *testing.T) {
 		renumbered := filepath.Join(a.dir, "other.yaml")
-		(&sqlSite{t, a.dir, a.client}).run("init", "--new-pact", renumbered, "--partner", "b", "--renumber", "-f", "-")
+		(&sqlSite{t, a.dir, a.client}).run("init", "--new-pact", renumbered, "--partner", "b", "--renumber", "-f", "-",
+			"--reference", "a_table_with_a_name_that_is_as_long_as_postgresql_allows_it_one.user_id=user")
 		b := newPostgresSite(t, pg, "b", "renumbered")
 		b.join(renumbered)
 		b.want(b.sql(`INSERT INTO sales.team DEFAULT VALUES RETURNING 'id ' || id || '.'`), "id 1.")
@@ -347,4 +348,25 @@ func testHostilePact(b *sqlSite, dialect string) {
 	if _, err := os.Stat(marker); err == nil {
 		b.Error("the client ran a command from the pact")
 	}
+}
+
+func TestRenumberingNeedsTheReferencesWithoutAConstraint(t *testing.T) {
+	if _, err := exec.LookPath("sqlite3"); err != nil {
+		t.Skip(err)
+	}
+	file := filepath.Join(t.TempDir(), "shop.db")
+	a := newSQLSite(t, "a", fmt.Sprintf(`connector: sqlite, url: "file://%s"`, file), "sqlite3", "-bail", file)
+	a.sql(`CREATE TABLE customers (id INTEGER PRIMARY KEY AUTOINCREMENT, name text);
+		CREATE TABLE payment (id INTEGER PRIMARY KEY AUTOINCREMENT, customer_id int, CustomerId int, tax_id int)`)
+	pact := filepath.Join(a.dir, "shop.yaml")
+	args := []string{"--new-pact", pact, "--partner", "b", "--renumber", "-f", "-"}
+	_, _, err := a.try("init", args...)
+	a.want(fmt.Sprint(err), "UNSURE", "add --reference payment.customer_id=customers --reference payment.CustomerId=customers, and")
+
+	args = append(args, "--reference", "payment.customer_id=customers", "--reference", "payment.CustomerId=")
+	_, _, err = a.try("init", append(args, "--existing", "merge")...)
+	a.want(fmt.Sprint(err), "--existing: invalid value")
+	out := a.run("init", append(args, "--existing", "link", "--on-initial-sync", "prefer a")...)
+	a.want(out, "customer_id=customers", "share_number: true", "on_initial_sync: \"prefer a\"\non_existing: \"link\"\nfields:", "  customer: customer_id\n")
+	a.want(a.read("shop.yaml"), "customer: {type: ref, to: customer", "customer_id: {type: number")
 }
