@@ -200,6 +200,7 @@ func TestFeedWaitsForNewerPactVersion(t *testing.T) {
 
 func TestOpsAreSignedBeforeTheyAreStored(t *testing.T) {
 	s := newSignedPact(t)
+	s.config = copyingExisting(t, s.config)
 	s.hub.deferOps.Store(true)
 	s.desk.Create("jane", titled("Printer on fire"), time.Time{})
 	a := start(t, s.config)

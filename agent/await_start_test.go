@@ -45,6 +45,11 @@ func TestSystemAwaitsItsStart(t *testing.T) {
 
 	await("")
 	s.reload("wiki", bindingOf("wiki"))
+	s.waitForValues("wiki", "title", "private", "scanner") // both desk and wiki had a record at first
+	eventually(t, "the choice to be asked for", func() bool {
+		_, err := s.ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_CHOOSE, Choice: "copy"})
+		return err == nil
+	})
 	s.waitForValues("wiki", "title", "printer", "private", "scanner")
 	s.waitForValues("crm", "title", "printer", "private", "scanner")
 }

@@ -378,6 +378,12 @@ func titled(title string) map[string]value.Value {
 	return map[string]value.Value{"title": value.Text(title)}
 }
 
+// copyingExisting returns c for an agent that shares its existing records without waiting for the hub's order.
+func copyingExisting(t *testing.T, c Config) Config {
+	c.Systems[0].Binding = loadBinding(t, bindingText+"on_existing: copy\n", c.Pacts[0])
+	return c
+}
+
 func loadBinding(t *testing.T, text string, p *pact.Pact) *binding.Binding {
 	t.Helper()
 	b, findings := binding.Load("binding.yaml", []byte(text), p)

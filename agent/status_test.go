@@ -12,7 +12,7 @@ func TestStatusShowsTrafficLagAndLastFailure(t *testing.T) {
 	h, desk := &hub{}, newDesk()
 	h.deferOps.Store(true)
 	desk.SetFaults(sandbox.Fault{Kind: sandbox.Denied, Calls: []sandbox.Call{sandbox.CallList}})
-	a := start(t, newConfig(t, h, desk))
+	a := start(t, copyingExisting(t, newConfig(t, h, desk)))
 	a.waitFor("the failure", func(s *adminv1.AgentStatus) bool {
 		return s.Systems[0].LastFailure.GetCode() == "system.denied" && s.Systems[0].Sent == 0
 	})

@@ -80,6 +80,9 @@ func DeferSharing(t *txn.Txn, rc *record.Context, unshared bool) (bool, error) {
 		if _, err := announce(t, rc.System); err != nil {
 			return true, err
 		}
+		if rc.Sys.OnExisting == model.ChooseCopy { // whichever system goes first
+			return false, enter(t, rc.System, phaseCopy)
+		}
 		return true, park(t, rc.System, waiting, it)
 	case !p.links() || p == phaseLinked && !unshared:
 		return false, nil
