@@ -17,12 +17,12 @@ import (
 )
 
 // await waits until check returns nil. If it never does, the failure shows both agents' state.
-func (w *world) await(what string, check func() error) {
+func (w *sites) await(what string, check func() error) {
 	w.t.Helper()
 	start := time.Now()
 	for err := check(); err != nil; err = check() {
 		if time.Since(start) > w.timeout || w.t.Failed() {
-			for _, agent := range w.agents() {
+			for _, agent := range w.agents {
 				for _, command := range []string{"status", "holds"} {
 					out, _ := deploytest.Try(w.t, agent.Dir, agent.Command[0], command)
 					w.t.Log("\n" + out)
@@ -129,8 +129,8 @@ func (w *world) check(p plan) error {
 }
 
 // checkNoWork reports whether the agents have no holds and no work left.
-func (w *world) checkNoWork() error {
-	for _, agent := range w.agents() {
+func (w *sites) checkNoWork() error {
+	for _, agent := range w.agents {
 		for _, name := range []string{"outbox_ops", "feed_behind_offsets", "reads_waiting", "writes_waiting", "writes_in_doubt"} {
 			if n := w.metric(agent, name); n != 0 {
 				return fmt.Errorf("an agent's %s is %v", name, n)

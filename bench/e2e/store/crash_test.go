@@ -88,8 +88,8 @@ func (w *world) killUntil(done <-chan struct{}, maxPause time.Duration, random *
 		case <-time.After(time.Duration(random.Int64N(int64(maxPause)))):
 		}
 		i := random.IntN(len(kills))
-		must(w.t, w.agents()[i].Kill())
-		w.agents()[i].Start()
+		must(w.t, w.agents[i].Kill())
+		w.agents[i].Start()
 		kills[i]++
 	}
 }

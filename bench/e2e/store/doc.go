@@ -1,4 +1,4 @@
-// Package store tests a simulated online store with a warehouse in a real PostgreSQL server. The hub and
-// both agents are processes. The warehouse's schema and bindings are those of
+// Package store tests simulated online stores with each other, and with a warehouse in a real PostgreSQL
+// server. The hub and the agents are processes. The warehouse's schema and bindings are those of
 // docs/tutorials/store-and-warehouse.md.
 package store

@@ -59,16 +59,21 @@ func tutorialFile(t *testing.T, name string) string {
 	return string(m[1])
 }
 
+// sites are the agents of a test.
+type sites struct {
+	t       *testing.T
+	agents  []*deploytest.Server
+	timeout time.Duration // of each wait
+}
+
 // world is a store and a warehouse that share the pacts catalog and order.
 type world struct {
-	t     *testing.T
+	sites
 	shop  *simkit.Server
 	db    *pgtest.Database
 	proxy *pgtest.Proxy // between the warehouse's agent and its database
 
 	store, warehouse *deploytest.Server // the agents
-
-	timeout time.Duration // of each wait
 
 	mu             sync.Mutex
 	deltas         map[string]bool // bodies of Shopify's inventory adjustments
@@ -78,7 +83,7 @@ type world struct {
 // newWorld starts everything, with no records on either side.
 func newWorld(t *testing.T, d simkit.Definition, seed uint64) *world {
 	t.Helper()
-	w := &world{t: t, shop: simkit.New(d, simkit.Config{Quota: -1, Seed: seed}), timeout: deploytest.Timeout, deltas: map[string]bool{}}
+	w := &world{sites: sites{t: t, timeout: deploytest.Timeout}, shop: simkit.New(d, simkit.Config{Quota: -1, Seed: seed}), deltas: map[string]bool{}}
 	t.Cleanup(w.shop.Close)
 	api := httptest.NewServer(w)
 	t.Cleanup(api.Close)
@@ -92,17 +97,28 @@ func newWorld(t *testing.T, d simkit.Definition, seed uint64) *world {
 	must(t, err)
 	t.Cleanup(w.proxy.Close)
 
-	binary := deploytest.Binary(t)
-	hub := deploytest.StartHub(t, binary, "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
-	join := func(site, connector, url, secret string, auth, options map[string]string) *deploytest.Server {
-		agent := deploytest.NewServer(t, binary, "agent")
-		agent.Entente("agent", "init", hub.Token(site))
-		path := filepath.Join(agent.Dir, "agent.yaml")
-		written, err := os.ReadFile(path)
-		must(t, err)
-		auth["secret_file"] = "secret"
-		deploytest.WriteFile(t, filepath.Join(agent.Dir, "secret"), secret)
-		deploytest.WriteFile(t, path, fmt.Sprintf(`apiVersion: entente/v1
+	hub := startHub(t)
+	w.store, w.warehouse = joinShop(t, hub, "store", d, api.URL), joinWarehouse(t, hub, "warehouse", w.db, w.proxy.Addr)
+	w.agents = []*deploytest.Server{w.store, w.warehouse}
+	agree(t, w.store, d.Connector, w.warehouse, "warehouse", "postgres")
+	return w
+}
+
+func startHub(t *testing.T) *deploytest.Server {
+	return deploytest.StartHub(t, deploytest.Binary(t), "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
+}
+
+// join starts the agent of a site with one connection.
+func join(t *testing.T, hub *deploytest.Server, site, connector, url, secret string, auth, options map[string]string) *deploytest.Server {
+	binary := hub.Command[0]
+	agent := deploytest.NewServer(t, binary, "agent")
+	agent.Entente("agent", "init", hub.Token(site))
+	path := filepath.Join(agent.Dir, "agent.yaml")
+	written, err := os.ReadFile(path)
+	must(t, err)
+	auth["secret_file"] = "secret"
+	deploytest.WriteFile(t, filepath.Join(agent.Dir, "secret"), secret)
+	deploytest.WriteFile(t, path, fmt.Sprintf(`apiVersion: entente/v1
 kind: Agent
 metadata: {site: %s, name: main}
 dir: data
@@ -119,28 +135,39 @@ connections:
     rate: 500
     ambiguous_wait: 5s
 `, site, agent.Metrics, hubSection.Find(written), connector, url, yamlfile.FormatMapping(auth), yamlfile.FormatMapping(options)))
-		agent.Start()
-		deploytest.Eventually(t, "the agent's admin API", func() error {
-			_, err := deploytest.Try(t, agent.Dir, binary, "pact", "list")
-			return err
-		})
-		return agent
-	}
+	agent.Start()
+	deploytest.Eventually(t, "the agent's admin API", func() error {
+		_, err := deploytest.Try(t, agent.Dir, binary, "pact", "list")
+		return err
+	})
+	return agent
+}
+
+func joinShop(t *testing.T, hub *deploytest.Server, site string, d simkit.Definition, url string) *deploytest.Server {
 	auth := map[string]string{"method": string(d.SyncAuth.Method), "username": d.SyncAuth.Username}
 	if d.SyncAuth.ClientID != "" {
 		auth = map[string]string{"method": string(d.SyncAuth.Method), "client_id": d.SyncAuth.ClientID}
 	}
-	w.store = join("store", d.Connector, api.URL, d.SyncAuth.Secret.Reveal(), auth, d.Options)
-	w.warehouse = join("warehouse", "postgres", w.db.URL(w.proxy.Addr), pgtest.Password, map[string]string{"method": "basic", "username": w.db.Name}, nil)
+	return join(t, hub, site, d.Connector, url, d.SyncAuth.Secret.Reveal(), auth, d.Options)
+}
 
+func joinWarehouse(t *testing.T, hub *deploytest.Server, site string, db *pgtest.Database, address string) *deploytest.Server {
+	return join(t, hub, site, "postgres", db.URL(address), pgtest.Password, map[string]string{"method": "basic", "username": db.Name}, nil)
+}
+
+// agree makes a store and its partner share the pacts catalog and order. A store gets its ready bindings,
+// and a warehouse those of the tutorial.
+func agree(t *testing.T, store *deploytest.Server, connector string, partner *deploytest.Server, partnerSite, partnerConnector string) {
 	for _, pact := range []string{"catalog", "order"} {
-		code := invitationCode.FindString(w.store.Entente("pact", "invite", "warehouse", "--pact", pact, "--from", d.Connector))
-		w.warehouse.Entente("pact", "accept", code, "--yes")
-		file := "bindings/" + pact + ".yaml"
-		deploytest.WriteFile(t, filepath.Join(w.warehouse.Dir, file), tutorialFile(t, file))
+		code := invitationCode.FindString(store.Entente("pact", "invite", partnerSite, "--pact", pact, "--from", connector))
+		partner.Entente("pact", "accept", code, "--yes")
+		if file := "bindings/" + pact + ".yaml"; partnerConnector == "postgres" {
+			deploytest.WriteFile(t, filepath.Join(partner.Dir, file), tutorialFile(t, file))
+		} else {
+			partner.Entente("binding", "init", "--from", partnerConnector, "--pact", pact)
+		}
 	}
-	w.warehouse.Entente("agent", "reload")
-	return w
+	partner.Entente("agent", "reload")
 }
 
 var (
@@ -166,8 +193,6 @@ func (w *world) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 	w.shop.ServeHTTP(rw, r)
 }
 
-func (w *world) agents() []*deploytest.Server { return []*deploytest.Server{w.store, w.warehouse} }
-
 // edit acts as a person in the store.
 func (w *world) edit(f func(simkit.Editor) error) (err error) {
 	w.shop.Edit(func(e simkit.Editor) { err = f(e) })
@@ -190,7 +215,7 @@ func (w *world) query(sql string) []string {
 }
 
 // metric returns the sum of the series of an agent's metric entente_agent_NAME.
-func (w *world) metric(agent *deploytest.Server, name string) (sum float64) {
+func (w *sites) metric(agent *deploytest.Server, name string) (sum float64) {
 	w.t.Helper()
 	text, err := deploytest.Get("http://" + agent.Metrics + "/metrics")
 	must(w.t, err)
@@ -208,8 +233,8 @@ func (w *world) metric(agent *deploytest.Server, name string) (sum float64) {
 }
 
 // checkHolds reports an error unless the output of "entente holds" has a text at both sites.
-func (w *world) checkHolds(want string) (err error) {
-	for _, agent := range w.agents() {
+func (w *sites) checkHolds(want string) (err error) {
+	for _, agent := range w.agents {
 		if out, _ := deploytest.Try(w.t, agent.Dir, agent.Command[0], "holds"); !strings.Contains(out, want) {
 			err = errors.Join(err, fmt.Errorf("got these holds, want %s:\n%s", want, out))
 		}
