@@ -310,26 +310,35 @@ func (c *connection) repair(ctx context.Context, r *resource) (*resource, error)
 
 // affectedVariations returns the keys of a changed product's variations, unless what they inherit is the same
 // as when it was last listed. A change of a product does not change the time of its variations.
-func (o *object) affectedVariations(r *resource) (keys []connectors.Key) {
+// With all set, the caller lists every variation anyway, and gets none.
+func (o *object) affectedVariations(ctx context.Context, r *resource, all bool) (keys []connectors.Key, err error) {
 	if o.name != typeVariant && o.name != typeStock || !r.hasVariations() {
-		return nil
+		return nil, nil
 	}
 	inherited := fmt.Sprint(r.ownVisibility(), r.SKU, r.handle(), len(r.Variations) > 1)
 	if o.name == typeVariant {
 		inherited += fmt.Sprint(r.Weight, r.ManageStock, r.Backorders, catalog.Format(r.options()))
 	}
-	if o.listed.Peek(r.ID) == inherited {
-		return nil
+	ids := r.Variations
+	switch {
+	case all || o.listed.Peek(r.ID) == inherited:
+		ids = nil
+	case o.name == typeStock: // the agent would wait for a listed record that does not exist
+		found, err := o.readByID(ctx, "variations", variationFields, ids)
+		if err != nil {
+			return nil, err
+		}
+		ids = slices.DeleteFunc(slices.Clone(ids), func(id int64) bool { return found[id] == nil || found[id].ManageStock != true })
 	}
 	o.listed.Put(r.ID, inherited)
-	for _, id := range r.Variations {
+	for _, id := range ids {
 		a := address{r.ID, id}
 		if a == r.firstVariation() {
 			a = address{id: r.ID}
 		}
 		keys = append(keys, a.key())
 	}
-	return keys
+	return keys, nil
 }
 
 // identifyLines returns the lines of an order with the SKU and the address under which their variants are

@@ -93,9 +93,11 @@ func (o *object) page(ctx context.Context, q connectors.Query, changes bool) (co
 			if !changes {
 				continue
 			}
-			if keys := o.affectedVariations(r); p.Since != 0 { // the first pass lists all variations anyway
-				p.Affected = append(p.Affected, keys...)
+			keys, err := o.affectedVariations(ctx, r, p.Since == 0)
+			if err != nil {
+				return connectors.Page{}, err
 			}
+			p.Affected = append(p.Affected, keys...)
 		}
 	}
 	if page.More = p.Source < len(o.sources); !page.More {
