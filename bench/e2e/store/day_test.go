@@ -21,7 +21,7 @@ import (
 // must be new and for tests only, so select one pair with -run.
 func TestShopDay(t *testing.T) {
 	rounds := 3
-	if testing.Short() {
+	if testing.Short() || realStores != "" {
 		rounds = 1
 	}
 	for _, pair := range []struct {
@@ -41,6 +41,9 @@ func TestShopDay(t *testing.T) {
 		t.Run(pair.name, func(t *testing.T) {
 			t.Parallel()
 			d := &day{sites: sites{t: t, timeout: deploytest.Timeout}, home: pair.home(t, true), partner: pair.partner(t, false)}
+			if realStores != "" {
+				d.timeout *= 4
+			}
 			d.open()
 			d.trade(rounds)
 			d.close()

@@ -16,7 +16,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -98,7 +97,7 @@ const gramsPerPound = 453.59237
 // adds another tax. Neither taxes goods for Switzerland.
 func newWooCommerce(t *testing.T, home bool) business {
 	w := &wooCommerce{}
-	if stores := strings.Split(os.Getenv("WOOCOMMERCE_STORES"), ","); stores[0] == "" {
+	if stores := strings.Split(realStores, ","); stores[0] == "" {
 		w.simulated = simulate(t, woocommercesim.Definition())
 	} else {
 		u, err := url.Parse(stores[len(stores)-1])

@@ -27,6 +27,9 @@ import (
 
 const tutorial = "docs/tutorials/store-and-warehouse.md"
 
+// realStores replace the simulated WooCommerce in TestShopDay.
+var realStores = os.Getenv("WOOCOMMERCE_STORES")
+
 var tables = []string{"products", "variants", "stock", "customers", "orders", "order_lines"}
 
 func must(t *testing.T, err error) {
@@ -130,11 +133,11 @@ connections:
     url: %q
     auth: %s
     options: %s
-    poll: 250ms
-    idle_poll: 250ms
+    poll: %[8]s
+    idle_poll: %[8]s
     rate: 500
     ambiguous_wait: 5s
-`, site, agent.Metrics, hubSection.Find(written), connector, url, yamlfile.FormatMapping(auth), yamlfile.FormatMapping(options)))
+`, site, agent.Metrics, hubSection.Find(written), connector, url, yamlfile.FormatMapping(auth), yamlfile.FormatMapping(options), choose(realStores == "", "250ms", "5s")))
 	agent.Start()
 	deploytest.Eventually(t, "the agent's admin API", func() error {
 		_, err := deploytest.Try(t, agent.Dir, binary, "pact", "list")
