@@ -244,14 +244,14 @@ func (w *orderWrite) encodeLine(ctx context.Context, l wantedLine) (document, er
 	if l.old == nil || l.article != l.old.article {
 		setMetaJSON(change, metaLine, l.article)
 	}
-	if l.old != nil {
-		change["id"] = l.old.ID
-	} else {
-		setOptions(change, l.article.Options)
-	}
 	variant, err := w.locateVariant(ctx, l.article.Variant)
 	if err != nil {
 		return nil, err
+	}
+	if l.old != nil {
+		change["id"] = l.old.ID
+	} else if err := w.setOptions(ctx, change, variant, l.article.Options); err != nil {
+		return nil, connectors.NotWritten(err)
 	}
 	switch {
 	case l.old != nil && (variant.id == 0 || l.article.Variant == l.old.article.Variant):
@@ -270,15 +270,30 @@ func (w *orderWrite) encodeLine(ctx context.Context, l wantedLine) (document, er
 	return change, nil
 }
 
-var oneWord = regexp.MustCompile(`^[A-Za-z0-9]+$`)
+var plainName = regexp.MustCompile(`^[A-Za-z0-9]+( [A-Za-z0-9]+)*$`)
 
-// setOptions makes a new line show its options. A name of one word is written as the key that WooCommerce
-// gives a product's attribute of that name, so that it replaces the variation's own entry.
-func setOptions(change document, options string) {
-	for _, option := range sale.SplitOptions(options) {
-		if oneWord.MatchString(option.Name) && option.Name != sale.Unnamed {
-			option.Name = strings.ToLower(option.Name)
+// setOptions makes a new line show its options. One that is an attribute of the product is written under that
+// attribute's key, so that it replaces the entry which WooCommerce takes from the variation.
+func (w *orderWrite) setOptions(ctx context.Context, change document, variant address, options string) error {
+	keys := map[string]string{}
+	if variant.parent != 0 && options != "" {
+		product, err := w.cachedProduct(ctx, variant.parent)
+		if err != nil {
+			return err
 		}
-		setMeta(change, escapeName(option.Name), escapeName(option.Choice))
+		attributes, _ := product.doc["attributes"].([]any)
+		for _, element := range attributes {
+			a, _ := element.(document)
+			name, _ := a["name"].(string)
+			if slug, _ := a["slug"].(string); strings.HasPrefix(slug, "pa_") { // a global attribute
+				keys[strings.ToLower(unescape(name))] = slug
+			} else if plainName.MatchString(name) {
+				keys[strings.ToLower(name)] = strings.ReplaceAll(strings.ToLower(name), " ", "-")
+			}
+		}
 	}
+	for _, option := range sale.SplitOptions(options) {
+		setMeta(change, cmp.Or(keys[strings.ToLower(option.Name)], escapeName(option.Name)), escapeName(option.Choice))
+	}
+	return nil
 }

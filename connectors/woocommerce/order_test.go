@@ -211,6 +211,7 @@ func TestLineOutlivesItsProduct(t *testing.T) {
 	shared, unseen := s.create("order", "order", values{"lines": chosen}), s.sell(variant, 2)
 	sold := s.withParts(o, shared, values{"options": value.Text("Option: Red; Engraving: R&D"), "variant": ref(variant)})
 	copied := s.mustWrite(o, "", sold)
+	s.wantShown(copied, values{"lines": s.row("order", "order", shared)["lines"]})
 	s.api(http.MethodDelete, fmt.Sprint("products/", parseKey(variant).parent, "?force=true"), "")
 	s.wantFields(o, shared, sold)
 	s.wantFields(o, copied, sold)

@@ -141,7 +141,7 @@ func (w *orderWrite) setStatus() {
 	switch {
 	case w.next.Status == statusCompleted: // sets both dates, also if cash is still to be collected
 		w.next.Paid, w.next.Completed = true, true
-	case terms.IsCashOnDelivery() && w.next.Progress.isPaid() && !w.next.Paid:
+	case w.next.Progress.isPaid() && !w.next.Paid: // "processing" sets it neither for cash on delivery, nor without goods to ship
 		setMeta(w.body, metaPaid, fmt.Sprint(w.env.Now().Unix()))
 	}
 }

@@ -28,6 +28,12 @@ const (
 	fulfilled             = "fulfilled"
 )
 
+// isPaidWhenProcessing reports whether that status means that r is paid. Cash on delivery, also by a plugin, has
+// no date of payment until the order is completed. Neither has an order without goods to ship.
+func isPaidWhenProcessing(r *resource) bool {
+	return !r.Paid.IsZero() || slices.Contains([]string{"", "bacs", "cheque"}, r.PaymentMethod)
+}
+
 // progress is the three aspects of an order that WooCommerce keeps in one status.
 type progress struct {
 	State       string `json:"state"`
@@ -96,8 +102,7 @@ func (c checkpoint) advance(r *resource) checkpoint {
 			p.Payment = paymentPending
 		}
 	case p.isPaid():
-	// Cash on delivery is "processing" without a date, until the order is completed.
-	case moved && (status == statusCompleted || status == statusProcessing && hasPaid), hasPaid && !c.Paid && p.Payment != paymentRefunded:
+	case moved && (status == statusCompleted || status == statusProcessing && isPaidWhenProcessing(r)), hasPaid && !c.Paid && p.Payment != paymentRefunded:
 		p.Payment = paymentPaid
 	}
 
