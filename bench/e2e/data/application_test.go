@@ -20,8 +20,6 @@ type application struct {
 	rng  *rand.Rand
 	// inserts, updates and deletes count the statements that changed a row.
 	inserts, updates, deletes int
-	// expected has the conditions that must each match the given number of rows at the end, as "TABLE WHERE ...".
-	expected map[string]int
 }
 
 // changesPerTable is how many statements of each kind an application tries on each table.
@@ -33,14 +31,6 @@ func (a *application) literal(text string) string {
 		text = strings.ReplaceAll(text, `\`, `\\`)
 	}
 	return "'" + strings.ReplaceAll(text, "'", "''") + "'"
-}
-
-// asComparable is like asText, but its result equals its own literal.
-func (a *application) asComparable(c column) string {
-	if a.kind == sqlite {
-		return "CAST(" + a.asText(c) + " AS text)"
-	}
-	return a.asText(c)
 }
 
 // pickRows returns the conditions for rows of its half, and for rows of either half, in random order.
@@ -85,7 +75,6 @@ func (a *application) plan(t *table) (run func()) {
 			a.update(t, own[i], all[a.rng.IntN(len(all))])
 			if j := len(own) - 1 - i; !t.isParent && j >= changesPerTable && a.try("DELETE FROM %s WHERE %s", quote(t.name), own[j]) {
 				a.deletes++
-				a.expected[quote(t.name)+" WHERE "+own[j]] = 0
 			}
 		}
 	}
@@ -116,11 +105,6 @@ func (a *application) update(t *table, row, other string) {
 	}
 	if !c.isKey && a.try("UPDATE %[1]s SET %s = (SELECT v FROM (SELECT %[2]s v FROM %[1]s WHERE %[3]s LIMIT 1) o) WHERE %s", quote(t.name), quote(c.name), other, row) {
 		a.updates++
-		if v := a.query("SELECT %s FROM %s WHERE %s", a.asComparable(c), quote(t.name), row)[0][0]; v == nil {
-			a.expected[fmt.Sprintf("%s WHERE %s AND %s IS NULL", quote(t.name), row, quote(c.name))] = 1
-		} else if len(*v) < 1000 {
-			a.expected[fmt.Sprintf("%s WHERE %s AND %s = %s", quote(t.name), row, a.asComparable(c), a.literal(*v))] = 1
-		}
 	}
 }
 
@@ -137,16 +121,59 @@ func (s *site) count(from string) (n int) {
 	return n
 }
 
+// contents has the rows of each table by their keys.
+type contents map[string]map[string][]string
+
+func (s *site) contents(tables []*table, mixed bool) contents {
+	all := contents{}
+	for _, t := range tables {
+		all[t.name] = s.cells(t, mixed)
+	}
+	return all
+}
+
+// countLost returns how many of the changes from before to own are not in final. It leaves out a cell that other
+// has changed too, as triggers do.
+func countLost(t *testing.T, before, own, other, final contents) (changes, lost int) {
+	t.Helper()
+	check := func(ok bool, table, key string) {
+		if changes++; !ok {
+			lost++
+			t.Errorf("a change of row %s of %s was lost", key, table)
+		}
+	}
+	for table, rows := range own {
+		for key := range before[table] {
+			if rows[key] == nil {
+				check(final[table][key] == nil, table, key)
+			}
+		}
+		for key, row := range rows {
+			old, theirs, got := before[table][key], other[table][key], final[table][key]
+			if old == nil {
+				check(slices.Equal(row, got), table, key)
+			}
+			for i := range old {
+				if row[i] != old[i] && (theirs == nil || theirs[i] == old[i]) {
+					check(got != nil && got[i] == row[i], table, key)
+				}
+			}
+		}
+	}
+	return changes, lost
+}
+
 // writeOnBothSides lets two applications write while b's agent is down, so that their ids would collide and their
 // changes cross. It then checks that the databases are equal, and that no change was lost.
 func writeOnBothSides(t *testing.T, tables []*table, a, b *site) {
 	t.Helper()
-	rows := countRows(tables, a)
+	rows, mixed := countRows(tables, a), a.kind != b.kind
+	before := a.contents(tables, mixed)
 	must(t, b.agent.Kill())
 	var apps []*application
 	var work []func()
 	for i, s := range []*site{a, b} {
-		app := &application{site: s, half: uint32(i), rng: rand.New(rand.NewPCG(*seed, uint64(i))), expected: map[string]int{}}
+		app := &application{site: s, half: uint32(i), rng: rand.New(rand.NewPCG(*seed, uint64(i)))}
 		for _, table := range tables {
 			work = append(work, app.plan(table))
 		}
@@ -155,22 +182,18 @@ func writeOnBothSides(t *testing.T, tables []*table, a, b *site) {
 	for _, run := range work {
 		run()
 	}
+	written := []contents{a.contents(tables, mixed), b.contents(tables, mixed)}
 	b.agent.Start()
-	for _, app := range apps {
-		t.Logf("the application at %s: %d inserts, %d updates, %d deletes", app.name, app.inserts, app.updates, app.deletes)
+	awaitEqual(t, "writes on both sides", tables, a, b)
+	final := a.contents(tables, mixed)
+	for i, app := range apps {
+		changes, lost := countLost(t, before, written[i], written[1-i], final)
+		t.Logf("the application at %s: %d inserts, %d updates, %d deletes; %d of %d changes lost", app.name, app.inserts, app.updates, app.deletes, lost, changes)
 		if rows += app.inserts - app.deletes; min(app.inserts, app.updates, app.deletes) == 0 {
-			t.Errorf("the application at %s did not try every kind of change", app.name)
+			t.Errorf("the application at %s did not make every kind of change", app.name)
 		}
 	}
-	awaitEqual(t, "writes on both sides", tables, a, b)
 	if got := countRows(tables, a); got != rows {
 		t.Errorf("each database has %d rows, want %d", got, rows)
-	}
-	for _, app := range apps {
-		for from, want := range app.expected {
-			if got := app.count(from); got != want {
-				t.Errorf("site %s: %s has %d rows, want %d", app.name, from, got, want)
-			}
-		}
 	}
 }

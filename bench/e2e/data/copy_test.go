@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 )
@@ -50,7 +51,7 @@ func TestDatabaseCopy(t *testing.T) {
 				b.administer(script)
 			}
 			tables := a.tables()
-			before := snapshot(tables, a)
+			before := a.contents(tables, false)
 			connect(t, a, b, a.kind)
 			awaitEqual(t, "first load", tables, a, b)
 			if target == existing {
@@ -58,7 +59,7 @@ func TestDatabaseCopy(t *testing.T) {
 				b.awaitLinked(countRows(tables, a))
 				awaitEqual(t, "linking", tables, a, b)
 			}
-			if snapshot(tables, a) != before {
+			if !reflect.DeepEqual(a.contents(tables, false), before) {
 				t.Fatal("the first load changed the source")
 			}
 			if *dump == "" {
@@ -70,14 +71,6 @@ func TestDatabaseCopy(t *testing.T) {
 			}
 		})
 	}
-}
-
-func snapshot(tables []*table, s *site) string {
-	var all strings.Builder
-	for _, t := range tables {
-		fmt.Fprintln(&all, s.cells(t, false)) // sorted by key
-	}
-	return all.String()
 }
 
 // doRoutineWork does to the test's own schema what applications and administrators do in any week.

@@ -135,7 +135,7 @@ func fieldRules(f *pact.Field) (s sentences) {
 	s.add(f.Pattern != "", "Must match the pattern “%s”.", f.Pattern)
 	s.add(f.Default != "", "An empty field means “%s”.", f.Default)
 	s.add(f.Identifies, "Records of two sites that have a common element here are the same record.")
-	s.add(f.Exact, "Copied exactly as the database stores it.")
+	s.add(f.Exact && f.Column == nil, "Copied exactly as the database stores it.")
 	s.add(f.Zone != "", "A local time in %s.", f.Zone)
 	s.add(f.NonNegative, "A total below zero raises an alert.")
 	s.add(len(f.Key) > 0, "Items are identified by %s.", Join(f.Key))
