@@ -243,12 +243,19 @@ func (v *inventory) fetchItems(ctx context.Context, p *position, limit int) (pag
 	if err != nil {
 		return page, resp, err
 	}
+	var keys []connectors.Key
 	for _, item := range items {
 		if at(item, "tracked") != true {
 			continue
 		}
 		for _, level := range list(item, "inventoryLevels", "nodes") {
-			page.Items = append(page.Items, connectors.Item{Key: levelKey(idOf(item), idOf(level, "location"))})
+			keys = append(keys, levelKey(idOf(item), idOf(level, "location")))
+		}
+	}
+	// Not every tracked level is a record, and the agent would wait for a listed one that it cannot read.
+	for i, result := range v.Read(ctx, keys, connectors.Selection{}) {
+		if connectors.ClassOf(result.Err) != connectors.ClassNotFound {
+			page.Items = append(page.Items, itemOf(keys[i], result))
 		}
 	}
 	p.After, page.More = next, next != ""

@@ -75,6 +75,10 @@ func HoldIfNeighborHasRival(t *txn.Txn, rc *record.Context) (bool, error) {
 		if len(linked) == 0 || slices.ContainsFunc(linked, func(sh *shadow.Record) bool { return sh.Key == rc.Rec.Key }) {
 			continue
 		}
+		// Once this system has linked the rival too, the record is an ordinary duplicate, which needs no retries.
+		if own, err := linkedWithKey(t, rc.System, t.NaturalID(rc.Pact, values)); err != nil || len(own) > 0 {
+			return false, err
+		}
 		return true, holdForRival(t, rc, system, linked[0])
 	}
 	return false, nil
