@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // These tests script the parts of the standards that neither Radicale nor Xandikos implements.
@@ -85,5 +86,19 @@ func TestInvalidEventIsNotSent(t *testing.T) {
 	})
 	for _, f := range []fields{{}, {"schedule": anySchedule, "title": anySchedule}} {
 		wantError(t, connectors.WriteOne(t.Context(), c, connectors.Write{Kind: connectors.WriteCreate, Fields: f}).Err, connectors.ClassInvalid, "")
+	}
+}
+
+func TestWriteWithoutETagDoesNotHideANewTitle(t *testing.T) {
+	c := scripted(t, func(*http.Request, string) string { return "" })
+	for title, same := range map[value.Kind]bool{value.KindNull: true, value.KindText: false} {
+		w := connectors.Write{Kind: connectors.WriteUpdate, Key: "a", Fields: fields{"title": value.Null()}}
+		if title == value.KindText { // the server keeps returning the event without one
+			w.Fields["title"] = value.Text("New")
+		}
+		r := connectors.WriteOne(t.Context(), c, w)
+		if r.Err != nil || r.Revision != r.Record.Revision || (r.Revision == `"1"`) != same || !r.Record.Fields["title"].Equal(w.Fields["title"]) {
+			t.Errorf("the result is %+v", r)
+		}
 	}
 }

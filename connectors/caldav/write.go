@@ -40,16 +40,28 @@ func (c *calendar) Write(ctx context.Context, ws []connectors.Write) []connector
 			continue
 		}
 		r := &results[written[i]]
-		r.Record = &read.Record
-		// A server returns no ETag if it has changed the event (RFC 4791, section 5.3.4). Without a revision, the
-		// agent would send those changes as edits, and so remove from the original what this server cannot store.
-		// The read-back stands in for the response, unless another title shows that a user came between the two.
-		title, titled := ws[written[i]].Fields[event.Title]
-		if r.Revision == "" && (!titled || slices.Equal(strings.Fields(title.AsText()), strings.Fields(read.Record.Fields[event.Title].AsText()))) {
+		if r.Revision == "" {
+			read.Record = asWritten(read.Record, ws[written[i]])
 			r.Revision = read.Record.Revision
 		}
+		r.Record = &read.Record
 	}
 	return results
+}
+
+// asWritten returns the event as the server has stored it, from the read-back of a write that returned no ETag.
+// A server omits that if it has changed the event (RFC 4791, section 5.3.4). Without a revision, the agent would
+// send those changes as edits, and so remove from the original what this server cannot store.
+//
+// Another title or location is not the server's doing but a user's, who came between the write and the read. The
+// result then has the written one and a revision of its own, so that the next listing shows the edit.
+func asWritten(rec connectors.Record, w connectors.Write) connectors.Record {
+	for _, name := range []string{event.Title, event.Location} {
+		if v, ok := w.Fields[name]; ok && !slices.Equal(strings.Fields(v.AsText()), strings.Fields(rec.Fields[name].AsText())) {
+			rec.Fields[name], rec.Revision = v, rec.Revision+" before an edit"
+		}
+	}
+	return rec
 }
 
 // apply performs the writes, and gives new events their keys.
