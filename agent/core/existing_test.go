@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 )
@@ -122,4 +123,63 @@ func TestNewTicketsSyncButBackfillOfAnImportWaits(t *testing.T) {
 		globex.wantTitles("imported", "new", "old at acme", "old at globex", "today at acme", "today at globex")
 		acme.wantTitles("imported", "new", "old at acme", "today at acme", "today at globex")
 	})
+}
+
+func TestValueThatLosesTheInitialSyncCanBeRestored(t *testing.T) {
+	for name, test := range map[string]struct {
+		policy     model.InitialSyncPolicy
+		concurrent bool
+		loser      string
+	}{
+		"the local value is newer":  {model.InitialSyncNewest, false, "ines"},
+		"the pact is preferred":     {model.InitialSyncPact, false, "omar"},
+		"double create, local wins": {model.InitialSyncLocal, true, "ines"},
+		"double create, pact wins":  {model.InitialSyncPact, true, "omar"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, acme, globex := newKeyedWorld(t, 1, nil)
+			globex.configure(func(sys *model.System) { sys.OnInitialSync = test.policy })
+			var b connectors.Key
+			if test.concurrent { // the site with the older value decides
+				w.runUntilIdle()
+				b = globex.createRecord("2", "omar")
+			}
+			acme.createRecord("2", "ines")
+			if test.concurrent {
+				globex.observe(b)
+			} else {
+				w.without(globex, func() {})
+				for globex.feed() {
+				}
+				b = globex.createRecord("2", "omar")
+				globex.observe(b)
+			}
+			w.without(globex, func() {})
+			w.runUntilIdle()
+			globex.restoreOverwritten(b, "title", shadow.UnsharedInitial)
+			acme.wantTitles(test.loser)
+			globex.wantTitles(test.loser)
+		})
+	}
+}
+
+func TestPairingWhilePausedChoosesToCopyTheRest(t *testing.T) {
+	w := newWorld(t, 1, memory.All())
+	acme, globex := w.sites[0], w.sites[1]
+	earlier := time.UnixMilli(w.now).Add(-time.Hour)
+	var copies []connectors.Key
+	for _, s := range w.sites {
+		s.configure(func(sys *model.System) { sys.OnExisting = model.ChooseAsk })
+		copies = append(copies, s.sys.Create("jane", fields("title", "synced before"), earlier))
+		s.sys.Create("jane", fields("title", "only at "+string(s.name)), earlier)
+	}
+	globex.pause(untilResumed)
+	w.settle()
+	globex.runCommand(event.PairCommand{NowMillis: w.now, System: "desk", Record: acme.recordOf(copies[0]), Key: copies[1]})
+	globex.resume()
+	w.settle()
+	for _, s := range w.sites {
+		s.wantHoldCodes()
+		s.wantTitles("only at acme", "only at globex", "synced before")
+	}
 }
