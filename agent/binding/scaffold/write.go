@@ -46,6 +46,9 @@ func (b *Binding) write(s *System, p *pact.Pact) []byte {
 	if s.Deletes {
 		out.WriteString("on_delete: delete\n")
 	}
+	if s.CopiesAll {
+		out.WriteString("brakes: {create_out: none}   # the first load may have any size\n")
+	}
 	if s.SharesNumber {
 		out.WriteString("share_number: true   # lets a site with a copy of the table link its rows by primary key\n")
 	}

@@ -112,6 +112,7 @@ func (d *Source) bindObjects(out *Result, subject *scaffold.System, p *pact.Pact
 			return optionErrorf("from", "pact %s has no record type %s for %s; it has %s", p.Name, o.Record(), o.Name, strings.Join(recordTypes(p), ", "))
 		}
 		s, view := o.System, p.ViewFor(o.Record())
+		s.CopiesAll = true
 		if s.Name, s.Known = subject.Name, o.Locals(d.objects); len(d.objects) > 1 || d.opts.Record == "" && d.opts.System == "" {
 			s.Name = builtin.SystemName(s.Name, view)
 		}
