@@ -112,7 +112,7 @@ func columnType(r sqltable.Row) sqlkit.ColumnType {
 }
 
 // unkeyable lists the types that are compared inexactly, or are sorted otherwise than they are compared.
-var unkeyable = []string{"decimal", "float", "double", "bit", "enum", "set", "json"}
+var unkeyable = []string{"float", "double", "bit", "enum", "set", "json"}
 
 // newColumn converts a row of columnsSQL.
 func newColumn(r sqltable.Row, t sqlkit.ColumnType, zone *time.Location) (*sqlkit.Column, sqltable.Detail) {
@@ -130,8 +130,9 @@ func newColumn(r sqltable.Row, t sqlkit.ColumnType, zone *time.Location) (*sqlki
 		d.Select = c.Quoted + " + 0"
 	case dataType == "float": // the server would print only six digits
 		d.Select = c.Quoted + " * 1e0"
-	case dataType == "decimal":
-		d.Keyable = c.Kind == sqlkit.Int
+	case dataType == "decimal" && c.Kind != sqlkit.Int: // a text would be compared as a float
+		d.Placeholder = fmt.Sprintf("CAST(? AS DECIMAL(%d,%d))", r.Int(8), r.Int(9))
+		d.Keyable = !strings.Contains(c.Type, "zerofill") // the log has no padding
 	case dataType == "set":
 		c.Codec = setCodec{t.Labels}
 	case dataType == "time":

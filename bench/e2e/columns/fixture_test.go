@@ -1,11 +1,10 @@
-//go:build system
+//go:build system && !short
 
 package columns_test
 
 import (
 	"context"
 	"database/sql"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -78,13 +77,14 @@ type database struct {
 	dialect sqlkit.Dialect
 	db      *sql.DB // the application's
 	system  rig.System
+	scope   string // of its binding
 }
 
 // newDatabase runs schema in a new database. kind is postgres, mysql, mariadb or sqlite. MySQL's default zone
 // is +08:00, and that of the others is UTC.
 func newDatabase(t *testing.T, kind, schema string) *database {
 	t.Helper()
-	d := &database{dialect: dialectOf(kind)}
+	d := &database{dialect: dialectOf(kind), scope: "{table: t}"}
 	var env connectors.Env
 	var err error
 	switch d.dialect {
@@ -116,7 +116,7 @@ func newDatabase(t *testing.T, kind, schema string) *database {
 	}
 	must(t, err)
 	t.Cleanup(func() { _ = d.db.Close() })
-	d.system = rig.System{Connector: string(d.dialect), URL: env.URL, Auth: env.Auth, Options: map[string]string{}, Scope: map[string]string{"table": "t"}, Poll: 100 * time.Millisecond}
+	d.system = rig.System{Connector: string(d.dialect), URL: env.URL, Auth: env.Auth, Options: map[string]string{}, Poll: 100 * time.Millisecond}
 	return d
 }
 
@@ -174,7 +174,7 @@ func (d *database) columns(t *testing.T) []*sqlkit.Column {
 	t.Helper()
 	spec := map[sqlkit.Dialect]connectors.Spec{sqlkit.Postgres: postgres.Spec(), sqlkit.MySQL: mysql.Spec(), sqlkit.SQLite: sqlite.Spec()}[d.dialect]
 	settings, problems := options.Parse(spec.Options, d.system.Options)
-	scope, scopeProblems := options.Parse(spec.Scope, d.system.Scope)
+	scope, scopeProblems := options.Parse(spec.Scope, map[string]string{"table": "t"})
 	if len(problems)+len(scopeProblems) > 0 {
 		t.Fatal(problems, scopeProblems)
 	}
@@ -220,11 +220,9 @@ func connect(t *testing.T, a, b *database, fields map[string]string) *pair {
 		t.Fatal(findings)
 	}
 	systems := []rig.System{a.system, b.system}
-	for i := range systems {
-		scope, err := json.Marshal(systems[i].Scope)
-		must(t, err)
+	for i, d := range []*database{a, b} {
 		systems[i].BindingFile = fmt.Sprintf("apiVersion: entente/v1\nkind: Binding\nmetadata: {name: t}\npact: copy@1\nsystem: {name: t, connection: %s, scope: %s}\n%s",
-			systems[i].Connector, scope, body)
+			systems[i].Connector, d.scope, body)
 	}
 	r, err := rig.StartPact(t.Context(), t.TempDir(), slog.New(slog.DiscardHandler), p, systems)
 	must(t, err)

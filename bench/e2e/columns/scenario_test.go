@@ -1,8 +1,9 @@
-//go:build system
+//go:build system && !short
 
 package columns_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/connectors"
 )
 
 // awaitHolds waits until the agent of b has n holds.
@@ -65,19 +67,87 @@ func TestLocalTimeArrivesAsItsPointInTime(t *testing.T) {
 	}
 }
 
+// forgetful loses the result of every write, as a crash of the agent would.
+type forgetful struct{ table }
+
+type table interface {
+	connectors.Object
+	connectors.Source
+	connectors.Sink
+	connectors.Finder
+	connectors.Discoverer
+}
+
+func (f forgetful) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
+	results := f.table.Write(ctx, ws)
+	for i := range results {
+		if results[i].Err == nil {
+			results[i] = connectors.WriteResult{Err: &connectors.Error{Class: connectors.ClassAmbiguous, Message: "the result was lost"}}
+		}
+	}
+	return results
+}
+
 func TestRoundedValueIsNotSentBack(t *testing.T) {
-	const original = "1.23456|0.1234567890123|2026-11-01 06:30:00.654321+00|{\"b\":1,  \"a\":2}"
-	a := newDatabase(t, "postgres", "CREATE TABLE t (id int PRIMARY KEY, note text, amount numeric, ratio float8, at timestamptz, doc json)")
-	b := newDatabase(t, "mysql", "CREATE TABLE t (id int PRIMARY KEY, note text, amount decimal(5,2), ratio float, at datetime, doc json)")
-	b.system.Options["time_zone"] = "America/New_York" // where the clocks show 01:30 twice on that day
+	const (
+		first  = `1.23456|0.1234567890123|2026-11-01 06:30:00.654321+00|{"b":1,  "a":2}`
+		second = `-7.005|16777217|2026-01-01 00:00:00.4+00|[1,2]`
+		atA    = "SELECT note, amount::text, ratio::float8::numeric::text, at::text, doc::text FROM t"
+		atB    = "SELECT amount, ratio, at, doc FROM t"
+	)
+	for _, results := range []string{"known", "lost"} {
+		t.Run("the results of writes are "+results, func(t *testing.T) {
+			a := newDatabase(t, "postgres", "CREATE TABLE t (id int PRIMARY KEY, note text, amount numeric, ratio float8, at timestamptz, doc json)")
+			b := newDatabase(t, "mysql", "CREATE TABLE t (id int PRIMARY KEY, note text, amount decimal(5,2), ratio float, at datetime, doc json)")
+			b.system.Options["time_zone"] = "America/New_York" // where the clocks show 01:30 twice on November 1
+			if results == "lost" {
+				b.system.Wrap = func(o connectors.Object) connectors.Object { return forgetful{o.(table)} }
+			}
+			p := connect(t, a, b, a.generatedFields(t))
+			a.exec(t, "INSERT INTO t VALUES (1, 'a', '"+strings.ReplaceAll(first, "|", "', '")+"')")
+			p.await(t, b, atB, `1.23|0.123457|2026-11-01 01:30:01|{"a": 2, "b": 1}`)
+			b.exec(t, "UPDATE t SET note = 'b'")
+			p.await(t, a, atA, "b|"+first)
+
+			a.exec(t, "UPDATE t SET (amount, ratio, at, doc) = ('"+strings.ReplaceAll(second, "|", "', '")+"')")
+			p.await(t, b, atB, `-7.01|1.67772e+07|2025-12-31 19:00:00|[1, 2]`)
+			b.exec(t, "UPDATE t SET note = 'c'")
+			p.await(t, a, atA, "c|"+second)
+
+			b.exec(t, "UPDATE t SET amount = 2.5")
+			p.await(t, a, "SELECT amount::text FROM t", "2.5")
+		})
+	}
+}
+
+func TestExactItems(t *testing.T) {
+	const schema = `CREATE TABLE t (id INT PRIMARY KEY);
+		CREATE TABLE lines (parent INT NOT NULL REFERENCES t, at DATETIME NOT NULL, note TEXT DEFAULT 'none', price DECIMAL_TEXT, PRIMARY KEY (parent, at))`
+	const query = "SELECT +at, note, price FROM lines ORDER BY at"
+	a, b := newDatabase(t, "sqlite", schema), newDatabase(t, "sqlite", schema)
+	b.system.Options["time_zone"] = "Asia/Tokyo"
+	a.exec(t, `INSERT INTO t VALUES (1); INSERT INTO lines VALUES (1, '2026-01-01 00:00:00.000001', NULL, '1.50'), (1, '2026-01-01 00:00:00.000002', '', NULL)`)
+	a.scope = "{table: t, children: {lines: {table: lines, parent: parent}}}"
+	b.scope = a.scope
+	p := connect(t, a, b, map[string]string{
+		"id":    "type: number, exact: true, required: true",
+		"lines": "type: items, key: [at], fields: {at: {type: datetime, exact: true, zone: UTC}, note: {type: text, exact: true}, price: {type: decimal, exact: true}}",
+	})
+	p.await(t, b, query, "2026-01-01 00:00:00.000001|<null>|1.50;2026-01-01 00:00:00.000002||<null>")
+	b.exec(t, "UPDATE lines SET note = iif(note IS NULL, '', NULL), price = '1.500'")
+	p.await(t, a, query, "2026-01-01 00:00:00.000001||1.500;2026-01-01 00:00:00.000002|<null>|1.500")
+}
+
+func TestLongDecimalKey(t *testing.T) {
+	const low, high = "12345678901234567890.01", "12345678901234567890.02" // the same as floats
+	a := newDatabase(t, "postgres", "CREATE TABLE t (id numeric(22,2) PRIMARY KEY, note text); INSERT INTO t VALUES ("+low+", 'a'), ("+high+", 'b'), (1.5, 'c')")
+	b := newDatabase(t, "mysql", "CREATE TABLE t (id decimal(22,2) PRIMARY KEY, note text)")
 	p := connect(t, a, b, a.generatedFields(t))
-	a.exec(t, "INSERT INTO t VALUES (1, 'a', '"+strings.ReplaceAll(original, "|", "', '")+"')")
-	p.await(t, b, "SELECT amount, ratio, at, doc FROM t", `1.23|0.123457|2026-11-01 01:30:01|{"a": 2, "b": 1}`)
-	must(t, p.Agents[1].Restart())
-	b.exec(t, "UPDATE t SET note = 'b'")
-	p.await(t, a, "SELECT note, amount::text, ratio::text, at::text, doc::text FROM t", "b|"+original)
-	b.exec(t, "UPDATE t SET amount = 2.5")
-	p.await(t, a, "SELECT amount::text FROM t", "2.5")
+	p.await(t, b, "SELECT note FROM t ORDER BY id", "c;a;b")
+	a.exec(t, "UPDATE t SET note = 'd' WHERE id = "+low)
+	p.await(t, b, "SELECT note FROM t ORDER BY id", "c;d;b")
+	b.exec(t, "UPDATE t SET note = 'e' WHERE id <> "+low)
+	p.await(t, a, "SELECT note FROM t ORDER BY id", "e;d;e")
 }
 
 func TestValueThatDoesNotFitIsHeld(t *testing.T) {
@@ -129,9 +199,7 @@ func TestFileBindsExactFields(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "t.csv")
 	must(t, os.WriteFile(path, []byte("id,name,amount,at,tags\n"), 0o600))
-	b := &database{system: rig.System{
-		Connector: "csv", URL: "file://" + dir, Scope: map[string]string{"file": "t.csv"}, Poll: 100 * time.Millisecond,
-	}}
+	b := &database{scope: "{file: t.csv, settle: 100ms}", system: rig.System{Connector: "csv", URL: "file://" + dir, Poll: 100 * time.Millisecond}}
 	p := connect(t, a, b, a.generatedFields(t))
 	var content []byte
 	p.eventually(t, func() (err error) {

@@ -254,7 +254,7 @@ func (c *Child) insert(it item, parent connectors.Key, position int64) connector
 func sameText(c *Column, a, b value.Value) bool {
 	first, err := c.Encode(a)
 	second, _ := c.Encode(b) // b was read from the column
-	return err == nil && bytes.Equal(first, second)
+	return err == nil && bytes.Equal(first, second) && (first == nil) == (second == nil)
 }
 
 // Blame turns the error of a write to the child table into one of the parent's field, and returns it.

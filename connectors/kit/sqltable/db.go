@@ -78,6 +78,8 @@ type Detail struct {
 	Select string
 	// Param converts a text to a parameter. Nil means the conversion of its Kind.
 	Param func(text string) (any, error)
+	// Placeholder is the expression of a parameter that the column is compared with. Empty means a question mark.
+	Placeholder string
 	// Ordinal is the column's position in a row, from 0.
 	Ordinal int
 	// Charset is the character set in which a text is stored, if the database has several.

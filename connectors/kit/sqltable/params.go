@@ -1,6 +1,7 @@
 package sqltable
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"regexp"
@@ -103,6 +104,11 @@ func (l *Layout) keyParams(columns []*sqlkit.Column, key connectors.Key) ([]any,
 	return params, true
 }
 
+// placeholder returns the parameter with which a column is compared.
+func (l *Layout) placeholder(c *sqlkit.Column) string {
+	return cmp.Or(l.Details[c.Name].Placeholder, "?")
+}
+
 // Match returns the condition that the columns have one of the keys. A collation may make it match
 // other spellings of a key too.
 func (l *Layout) Match(columns []*sqlkit.Column, keys ...connectors.Key) (condition string, args []any) {
@@ -114,11 +120,11 @@ func (l *Layout) Match(columns []*sqlkit.Column, keys ...connectors.Key) (condit
 	case len(args) == 0:
 		return "1 = 0", nil
 	case len(columns) == 1:
-		return columns[0].Quoted + " IN (" + repeat("?", ", ", len(args)) + ")", args
+		return columns[0].Quoted + " IN (" + repeat(l.placeholder(columns[0]), ", ", len(args)) + ")", args
 	}
 	terms := make([]string, len(columns))
 	for i, c := range columns {
-		terms[i] = c.Quoted + " = ?"
+		terms[i] = c.Quoted + " = " + l.placeholder(c)
 	}
 	return "(" + repeat(strings.Join(terms, " AND "), " OR ", len(args)/len(columns)) + ")", args
 }
@@ -134,9 +140,9 @@ func (l *Layout) after(key connectors.Key) (condition string, args []any, ok boo
 		return "", nil, false
 	}
 	last := len(params) - 1
-	condition, args = l.Key[last].Quoted+" > ?", params[last:]
+	condition, args = l.Key[last].Quoted+" > "+l.placeholder(l.Key[last]), params[last:]
 	for i := last - 1; i >= 0; i-- {
-		condition = fmt.Sprintf("%[1]s >= ? AND (%[1]s > ? OR %[2]s)", l.Key[i].Quoted, condition)
+		condition = fmt.Sprintf("%[1]s >= %[2]s AND (%[1]s > %[2]s OR %[3]s)", l.Key[i].Quoted, l.placeholder(l.Key[i]), condition)
 		args = append([]any{params[i], params[i]}, args...)
 	}
 	return condition, args, true
