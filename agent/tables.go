@@ -13,8 +13,12 @@ import (
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
-// tablesInterval is the time between two inspections of a database that has no warnings.
-const tablesInterval = 5 * time.Minute
+const (
+	// tablesInterval is the time between two inspections of a database that has no warnings.
+	tablesInterval = time.Minute
+	// columnsInterval is how often the agent looks whether a connector has noticed other columns.
+	columnsInterval = time.Second
+)
 
 // tableWarnings inspects the database of a connection once, and returns warnings by the name of the system. It
 // returns nil for any other connection.
@@ -48,7 +52,25 @@ func (c *Config) tableWarnings(ctx context.Context, conn Connection, bindings []
 			warnings[b.System()] = append(warnings[b.System()], text)
 		}
 	}
+	c.addDrift(warnings, schema, bindings)
 	return warnings, nil
+}
+
+// addDrift adds the warnings about columns, enum values and tables that a database and its pacts do not both have.
+func (c *Config) addDrift(warnings map[string][]string, schema *sqlschema.Schema, bindings []*binding.Binding) {
+	var headers []*binding.Header
+	for i := range c.Systems {
+		headers = append(headers, c.Systems[i].header())
+	}
+	for _, p := range c.Pacts {
+		own := slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool { return b.Pact() != p.Name })
+		if len(own) == 0 {
+			continue
+		}
+		for system, lines := range tables.FindDrift(p, schema, own, headers, c.Site).Warnings() {
+			warnings[system] = append(warnings[system], lines...)
+		}
+	}
 }
 
 // checkTables adds the tableWarnings to the results of the systems that have passed, which come first in results.
@@ -63,7 +85,7 @@ func checkTables(ctx context.Context, c *Config, results []CheckResult) {
 		warnings, err := c.tableWarnings(ctx, conn, bindings)
 		for i, b := range bindings {
 			if b != nil && err != nil {
-				results[i].Warnings = append(results[i].Warnings, "its sequences were not checked: "+err.Error())
+				results[i].Warnings = append(results[i].Warnings, "its sequences and columns were not checked: "+err.Error())
 			} else if b != nil {
 				results[i].Warnings = append(results[i].Warnings, warnings[b.System()]...)
 			}
@@ -87,6 +109,7 @@ func (a *Agent) watchTables(ctx context.Context, conn Connection) {
 				systems, bindings = append(systems, s), append(bindings, s.binding.Load())
 			}
 		}
+		columns := columnsOf(systems)
 		warnings, err := a.config.tableWarnings(ctx, conn, bindings)
 		if err != nil {
 			a.config.Log.Debug("cannot inspect the tables", "connection", conn.Name, "error", err)
@@ -99,8 +122,24 @@ func (a *Agent) watchTables(ctx context.Context, conn Connection) {
 		if err != nil || len(warnings) > 0 {
 			wait = backoff.Next()
 		}
-		if !retry.Sleep(ctx, wait) {
-			return
+		for ; wait > 0 && columnsOf(systems) == columns; wait -= columnsInterval {
+			if !retry.Sleep(ctx, columnsInterval) {
+				return
+			}
+		}
+		if wait > 0 {
+			backoff.Reset()
 		}
 	}
+}
+
+// columnsOf returns a text that changes when one of the systems has noticed other columns.
+func columnsOf(systems []*system) string {
+	var all strings.Builder
+	for _, s := range systems {
+		if table, ok := s.Object.(interface{ ColumnsDigest() string }); ok {
+			all.WriteString(table.ColumnsDigest())
+		}
+	}
+	return all.String()
 }

@@ -102,6 +102,9 @@ var introducedText = regexp.MustCompile(`^_\w+\\'([^\\']*)\\'$`)
 // inspectColumn converts a row of allColumnsSQL.
 func inspectColumn(r sqltable.Row, mariaDB bool) *sqlschema.Column {
 	c := &sqlschema.Column{Name: r.Text(1), Type: r.Text(2), NotNull: r.Int(4) == 1}
+	if strings.HasPrefix(c.Type, "enum(") || strings.HasPrefix(c.Type, "set(") {
+		c.Labels = parseLabels(c.Type)
+	}
 	if r[3] != nil {
 		c.Type += " COLLATE " + r.Text(3)
 	}

@@ -106,6 +106,11 @@ func (c *connection) Inspect(ctx context.Context) (*sqlschema.Schema, error) {
 			s.Namespaces = append(s.Namespaces, r.text(0))
 		}
 	}
+	for _, t := range s.Tables {
+		for _, column := range t.Columns {
+			column.Labels = s.Types[s.TypeName(column)]
+		}
+	}
 	return s, nil
 }
 

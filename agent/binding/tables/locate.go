@@ -1,5 +1,6 @@
 // Package tables relates the record types of a pact to the tables of a database. [Locate] finds or names
-// the tables, [Prepare] plans what the database lacks, and [Collisions] checks its sequences.
+// the tables, [Prepare] plans what the database lacks, [Collisions] checks its sequences, and [FindDrift] finds
+// later changes.
 package tables
 
 import (

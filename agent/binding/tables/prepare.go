@@ -147,6 +147,9 @@ func (p *planner) plan() {
 		}
 	}
 	for _, place := range all {
+		p.addLabels(place)
+	}
+	for _, place := range all {
 		p.defineColumns(place)
 	}
 	keys := map[*Place][]sqlschema.ForeignKey{}

@@ -40,7 +40,7 @@ type Options struct {
 	// Existing, LinkBy and OnInitialSync, if set, become the keys on_existing, link_by and on_initial_sync of each binding.
 	Existing, OnInitialSync string
 	LinkBy                  []string
-	// Prepare means that only Source.Prepare will be called, so the listed tables need not exist.
+	// Prepare means that only Source.Prepare or Source.Update will be called, so the listed tables need not exist.
 	Prepare bool
 	// These are optional: the system's name, the only record type to bind, the binding's match
 	// expression, and the path of its file.

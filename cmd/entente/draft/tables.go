@@ -350,7 +350,7 @@ func (d *Source) bindTables(ctx context.Context, out *Result, subject *scaffold.
 		return err
 	}
 	out.IsDatabase, out.Notes = true, db.notes.Lines()
-	return nil
+	return d.listUnshared(out, p)
 }
 
 // checkExist returns an error that names the missing tables, if there are any.

@@ -83,6 +83,18 @@ func (t *Table[L]) Describe(ctx context.Context) (*Layout, error) {
 	return l.Base(), nil
 }
 
+// ColumnsDigest identifies the columns and their enum values as they were last loaded. It does no I/O.
+func (t *Table[L]) ColumnsDigest() string {
+	var none L
+	var parts []string
+	if l := t.Layouts.Peek(); l != none {
+		for _, c := range l.Base().Columns {
+			parts = append(append(parts, c.Name), c.ColumnType().Labels...)
+		}
+	}
+	return Digest(parts...)
+}
+
 // Reload returns the table's current definition.
 func (t *Table[L]) Reload(ctx context.Context) (L, error) {
 	t.Layouts.Invalidate()

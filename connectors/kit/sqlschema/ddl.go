@@ -196,6 +196,35 @@ func (d *DDL) AddColumn(t *Table, c *Column, key *ForeignKey) {
 	}
 }
 
+// TypeName returns the key of Schema.Types for the type of a column, or that of its elements.
+func (s *Schema) TypeName(c *Column) string {
+	return JoinName(SplitName(strings.ReplaceAll(strings.TrimSuffix(c.Type, "[]"), `"`, "")))
+}
+
+// AddLabels adds those of labels that an enum or a set lacks. PostgreSQL keeps their order. MySQL appends them,
+// because it would otherwise rewrite the table.
+func (d *DDL) AddLabels(t *Table, c *Column, labels []string) {
+	all := slices.Clone(c.Labels)
+	for i, label := range labels {
+		if slices.Contains(all, label) {
+			continue
+		}
+		if all = append(all, label); d.Dialect == sqlkit.Postgres {
+			position := " BEFORE " + d.QuoteText(all[0])
+			if i > 0 {
+				position = " AFTER " + d.QuoteText(labels[i-1])
+			}
+			d.addBefore("ALTER TYPE " + d.QuoteTable(d.TypeName(c)) + " ADD VALUE IF NOT EXISTS " + d.QuoteText(label) + position)
+		}
+	}
+	if d.Dialect == sqlkit.MySQL {
+		changed := *c
+		base, _ := splitType(c.Type)
+		changed.Type = base + "(" + join(all, d.QuoteText) + ")" + c.Type[strings.LastIndexByte(c.Type, ')')+1:]
+		d.Add("ALTER TABLE " + d.QuoteTable(t.Name) + " MODIFY COLUMN " + d.column(t, &changed))
+	}
+}
+
 func (d *DDL) column(t *Table, c *Column) string {
 	if base, _ := splitType(strings.TrimPrefix(c.Type, "public.")); d.Dialect == sqlkit.Postgres && extensions[base] != "" {
 		if _, exists := d.Types[base]; !exists {

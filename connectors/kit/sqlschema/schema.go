@@ -127,6 +127,8 @@ type Column struct {
 	// Type is SQL that declares the column's type in this database.
 	Type    string
 	NotNull bool
+	// Labels are the values of an enum or a set.
+	Labels []string
 	// Default is the text of a constant default, or nil.
 	Default *string
 	// Generate is one of the generators below, or "".
