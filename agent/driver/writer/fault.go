@@ -55,8 +55,7 @@ func allUnavailable(calls string) bool {
 // maxSuspects limits the records that suspects remembers.
 const maxSuspects = 10_000
 
-// suspects has the records whose last write was in a batch that caused an internal server error. One of
-// them may be the cause, so their next writes are sent separately.
+// suspects has the records whose last write failed with a kind of fault, until one succeeds.
 type suspects struct {
 	mu      sync.Mutex
 	records map[crdt.RecordID]bool
@@ -68,19 +67,21 @@ func (s *suspects) has(id crdt.RecordID) bool {
 	return s.records[id]
 }
 
-// update records the faults of a batch.
-func (s *suspects) update(batch []*effect.Write, faults []*model.Fault) {
-	crashed := func(f *model.Fault) bool { return f != nil && f.Status == http.StatusInternalServerError }
+func isCrash(f *model.Fault) bool { return f != nil && f.Status == http.StatusInternalServerError }
+func isTaken(f *model.Fault) bool { return f != nil && f.Taken }
+
+// update records the faults of a batch that are of the kind.
+func (s *suspects) update(batch []*effect.Write, faults []*model.Fault, isKind func(*model.Fault) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.records) == 0 && !slices.ContainsFunc(faults, crashed) {
+	if len(s.records) == 0 && !slices.ContainsFunc(faults, isKind) {
 		return
 	}
 	if s.records == nil || len(s.records) > maxSuspects {
 		s.records = map[crdt.RecordID]bool{}
 	}
 	for i, w := range batch {
-		if crashed(faults[i]) {
+		if isKind(faults[i]) {
 			s.records[w.Intent.Record] = true
 		} else if faults[i] == nil {
 			delete(s.records, w.Intent.Record)

@@ -2,7 +2,10 @@ package writer_test
 
 import (
 	"context"
+	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -76,4 +79,36 @@ func TestWritesOfCrashedBatchAreSentSeparately(t *testing.T) {
 	if len(d.sizes) != 4 || d.sizes[0] != 3 {
 		t.Errorf("batches of %v", d.sizes)
 	}
+}
+
+// refusing rejects every write because a unique value is taken.
+type refusing crashing
+
+func (r *refusing) Write(_ context.Context, ws []connectors.Write) []connectors.WriteResult {
+	r.sizes = append(r.sizes, len(ws))
+	return slices.Repeat([]connectors.WriteResult{{Err: &connectors.Error{Class: connectors.ClassInvalid, Taken: true}}}, len(ws))
+}
+
+func TestBlockedUpdatesWaitForEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := &refusing{fake: &fake{}}
+		l := writer.New(writer.Config{Connector: d, Engine: d, WriteBatch: 10})
+		for range 2 {
+			for i := range byte(3) {
+				w := effect.Write{Intent: model.IntentRef{Record: crdt.RecordID{i}}, Write: connectors.Write{Kind: connectors.WriteUpdate}}
+				if run := l.Write(t.Context(), w); run != nil {
+					go func() {
+						if err := run(); err != nil {
+							t.Error(err)
+						}
+					}()
+				}
+				synctest.Wait()
+			}
+			time.Sleep(time.Minute)
+		}
+		if synctest.Wait(); !slices.Equal(d.sizes, []int{1, 1, 1, 3}) {
+			t.Errorf("batches of %v", d.sizes)
+		}
+	})
 }

@@ -16,6 +16,9 @@ const (
 	// more, because a transaction costs as much as about 50 rows. See batcher.Batcher.BulkSize.
 	bulkSize = 64
 	bulkWait = 50 * time.Millisecond
+	// swapWait is how long a blocked update waits for the next. The core retries all of them at the same time, but
+	// in several steps.
+	swapWait = 400 * time.Millisecond
 )
 
 // pacer counts the writes whose results the core does not have yet.

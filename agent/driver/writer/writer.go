@@ -64,12 +64,17 @@ type Config struct {
 
 // Loop writes to one system. Its methods are safe for concurrent use.
 type Loop struct {
-	config   Config
-	writes   [connectors.PrioritySweep + 1]batcher.Batcher[*effect.Write] // by priority
-	single   batcher.Batcher[*effect.Write]                               // for suspects and large values
+	config Config
+	writes [connectors.PrioritySweep + 1]batcher.Batcher[*effect.Write] // by priority
+	single batcher.Batcher[*effect.Write]                               // for suspects and large values
+	// suspects were in a batch that caused an internal server error. One of them may be the cause.
 	suspects suspects
-	pacer    pacer
-	limit    batcher.Limit
+	// blocked need a unique value that another record has. A database can apply a swap only as one batch, so
+	// their updates wait for each other in swaps.
+	blocked suspects
+	swaps   batcher.Batcher[*effect.Write]
+	pacer   pacer
+	limit   batcher.Limit
 }
 
 // New returns a loop.
@@ -79,6 +84,7 @@ func New(c Config) *Loop {
 	}
 	l := &Loop{config: c}
 	l.single.Slots = c.Slots
+	l.swaps.Size, l.swaps.Slots, l.swaps.BulkSize, l.swaps.BulkWait = c.WriteBatch, c.Slots, 1, swapWait
 	for priority := range l.writes {
 		b := &l.writes[priority]
 		b.Size, b.Slots, b.MaxWait = c.WriteBatch, c.Slots, poller.MaxBatchWait(connectors.Priority(priority))
@@ -99,6 +105,8 @@ func (l *Loop) Write(ctx context.Context, w effect.Write) (run func() error) {
 	writes := &l.writes[w.Priority]
 	if l.suspects.has(w.Intent.Record) || len(w.Large)+len(w.Replaced) > 0 {
 		writes = &l.single
+	} else if w.Write.Kind == connectors.WriteUpdate && l.blocked.has(w.Intent.Record) {
+		writes = &l.swaps
 	}
 	if batch := writes.Add(&w); batch != nil {
 		return func() error {
@@ -163,7 +171,8 @@ func (l *Loop) writeBatch(ctx context.Context, batch []*effect.Write) error {
 		l.config.Streak.record(batch[sent[i]], result.Err)
 	}
 	faults := l.faultsOf(ctx, batch, results, time.Since(began), calls.String())
-	l.suspects.update(batch, faults)
+	l.suspects.update(batch, faults, isCrash)
+	l.blocked.update(batch, faults, isTaken)
 	l.readBack(call, batch, results, sel)
 	l.pacer.observe(time.Since(began))
 	return l.report(batch, results, faults, calls.String())
