@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build system && long && !short
 
 package legacy_test
 
