@@ -1,4 +1,4 @@
-//go:build system && long && !short
+//go:build long
 
 package legacy_test
 
