@@ -81,7 +81,8 @@ connections:
 	p, _ := pactfile.Load("shop.yaml", proposed)
 	bindings, findings := binding.LoadAll("bindings.yaml", []byte(text), p)
 	if len(bindings) != 2 || len(findings) > 0 || len(bindings[0].UnmappedFields())+len(bindings[1].UnmappedFields()) > 0 ||
-		!strings.Contains(text, "scope: {table: orders, children: {lines: {parent: order_id, table: order_lines}}}") {
+		!strings.Contains(text, `scope: {table: orders, children: {lines: {parent: order_id, table: order_lines}}`) ||
+		!strings.Contains(text, `unshared_tables: ["*"]}`) {
 		t.Errorf("got the findings %v for\n%s", findings, text)
 	}
 
