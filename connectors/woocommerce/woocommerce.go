@@ -56,7 +56,7 @@ func Spec() connectors.Spec {
 		Name:          "woocommerce",
 		Title:         "WooCommerce",
 		Summary:       "Products, variants, stock, customers and orders of a WooCommerce store.",
-		TestedAgainst: "a simulator and a third party's OpenAPI description; not a real WooCommerce",
+		TestedAgainst: "a simulator, recordings and a third party's OpenAPI description; a real WooCommerce only by hand",
 		Options:       Options{},
 		Objects:       []string{typeProduct, typeVariant, typeStock, typeCustomer, typeOrder},
 		Auth:          []connectors.AuthMethod{connectors.AuthBasic},
