@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
@@ -258,7 +259,9 @@ func (o *object) startTracking(ctx context.Context, fields values, body document
 		}
 		encodeSKU(sku, &s, body)
 	}
-	s.Awaiting, body["manage_stock"], body["backorders"] = "", true, backordersFor(availabilityOf(variant))
+	// s.Awaiting stays until settle. WooCommerce saves metadata first, and a read in between would report a
+	// variant that is neither tracked nor available, which would turn off the tracking of the original.
+	body["manage_stock"], body["backorders"] = true, backordersFor(availabilityOf(variant))
 	if availabilityOf(variant) == catalog.Unavailable && owner.isVariation() {
 		body["status"] = statusPrivate
 	}
@@ -319,6 +322,9 @@ func (o *object) settle(ctx context.Context, s snapshot) (*resource, error) {
 		if s.available == s.quantity {
 			s.ledger.Unverified = nil
 			setMetaJSON(body, metaLedger, s.ledger)
+			if s.variant.ManageStock == true && strings.Contains(s.variant.Meta.get(metaVariant), `"awaiting"`) {
+				setMetaJSON(body, metaVariant, variantStateOf(s.variant)) // which has cleared it
+			}
 			return o.put(ctx, o.collection, s.variant, body)
 		}
 		written, err := o.writeQuantity(ctx, s, body)

@@ -103,8 +103,9 @@ func TestCustomersOrdersAreFound(t *testing.T) {
 		for _, email := range []string{"ann@example.org", "bob@example.org"} {
 			customer, err := e.CreateRow("order", "customer", map[string]value.Value{"email": value.Text(email)})
 			w.must(err)
-			_, err = e.CreateRow("order", "order", map[string]value.Value{"customer": value.Text(string(customer)), "lines": lines})
+			order, err := e.CreateRow("order", "order", map[string]value.Value{"customer": value.Text(string(customer)), "lines": lines})
 			w.must(err)
+			w.must(e.EditRow("order", "order", order, map[string]value.Value{"email": value.Null()})) // only the reference names the person
 		}
 	})
 	w.await("both orders at globex", func() bool {
