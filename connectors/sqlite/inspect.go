@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +16,7 @@ import (
 
 const (
 	// The shadow tables of a virtual table are left out.
-	allTablesSQL = `SELECT l.name, l.type, l.wr, upper(s.sql) LIKE '%AUTOINCREMENT%' FROM pragma_table_list l JOIN sqlite_schema s ON s.name = l.name AND s.type <> 'trigger'
+	allTablesSQL = `SELECT l.name, l.type, l.wr, s.sql FROM pragma_table_list l JOIN sqlite_schema s ON s.name = l.name AND s.type <> 'trigger'
 WHERE l.schema = 'main' AND l.type <> 'shadow' AND l.name NOT GLOB 'sqlite_*' AND l.name <> '` + sqltable.CorrelationsTable + `' ORDER BY l.name`
 	inspectColumnsSQL = `SELECT name, type, "notnull" OR pk, dflt_value, hidden > 1, pk FROM pragma_table_xinfo(?) ORDER BY cid`
 	inspectIndexesSQL = `SELECT (SELECT json_group_array(name) FROM pragma_index_info(i.name)) AS columns FROM pragma_index_list(?) i
@@ -38,7 +39,7 @@ func (c connection) Inspect(ctx context.Context) (*sqlschema.Schema, error) {
 		}
 		t, err := c.inspectTable(ctx, r.Text(0))
 		if err == nil && r.Int(2) == 0 {
-			err = c.inspectRowID(ctx, t, r.Int(3) == 1)
+			err = c.inspectRowID(ctx, t, r.Text(3))
 		}
 		if err != nil {
 			return nil, c.FailSetup(op, err)
@@ -98,14 +99,18 @@ func (c connection) inspectTable(ctx context.Context, name string) (*sqlschema.T
 	return t, nil
 }
 
+// keyClause matches the plain forms of a primary key, as a table's constraint or as a column's, up to where
+// AUTOINCREMENT belongs.
+var keyClause = regexp.MustCompile(`(?i)(PRIMARY +KEY *\( *[\["\x60]?\w+[\]"\x60]?) *\)|(PRIMARY +KEY)\s*(?:[,)]|NOT\s+NULL|UNIQUE)`)
+
 // inspectRowID adds the sequence of an INTEGER PRIMARY KEY: https://sqlite.org/autoinc.html. A key that is
 // also a foreign key gets its value from the application.
-func (c connection) inspectRowID(ctx context.Context, t *sqlschema.Table, autoIncrement bool) error {
+func (c connection) inspectRowID(ctx context.Context, t *sqlschema.Table, create string) error {
 	if len(t.PrimaryKey) != 1 || !strings.EqualFold(t.Column(t.PrimaryKey[0]).Type, "integer") ||
 		slices.ContainsFunc(t.ForeignKeys, func(key sqlschema.ForeignKey) bool { return slices.Equal(key.Columns, t.PrimaryKey) }) {
 		return nil
 	}
-	column := t.Column(t.PrimaryKey[0])
+	column, autoIncrement := t.Column(t.PrimaryKey[0]), strings.Contains(strings.ToUpper(create), "AUTOINCREMENT")
 	query, args := "SELECT coalesce(max(%s), 0) FROM %s", []any(nil)
 	if autoIncrement {
 		query, args = "SELECT max(coalesce(max(%s), 0), coalesce((SELECT seq FROM sqlite_sequence WHERE name = ?), 0)) FROM %s", []any{t.Name}
@@ -116,6 +121,9 @@ func (c connection) inspectRowID(ctx context.Context, t *sqlschema.Table, autoIn
 	}
 	last, err := strconv.ParseInt(rows[0].Text(0), 10, 64)
 	column.Generate, column.Sequence = sqlschema.GenerateSequence, &sqlschema.Sequence{Next: max(last, last+1), Fixed: !autoIncrement}
+	if m := keyClause.FindAllStringSubmatch(create, -1); !autoIncrement && len(m) == 1 && strings.Count(strings.ToUpper(create), "PRIMARY") == 1 {
+		column.Sequence.KeyClause = m[0][1] + m[0][2]
+	}
 	return err
 }
 

@@ -41,6 +41,9 @@ func Prepare(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema, pl
 	// Settings of the server come last, so that the rest succeeds without the right to change them.
 	var settings []string
 	for _, statement := range p.moves {
+		if strings.HasPrefix(statement, "PRAGMA writable_schema") {
+			p.notes.Add("the statements add AUTOINCREMENT to existing tables, so back the file up first; if sqlite3 refuses to modify sqlite_master, use --apply", "")
+		}
 		if !strings.HasPrefix(statement, "SET ") {
 			p.Add(statement)
 		} else if !slices.Contains(settings, statement) {
@@ -227,7 +230,33 @@ func (p *planner) defineColumns(place *Place) {
 	t.Unique = slices.DeleteFunc(t.Unique, func(columns []string) bool {
 		return len(columns) == 0 || slices.ContainsFunc(columns, func(name string) bool { return t.Column(name) == nil })
 	})
-	p.limitSequences(place)
+	if p.limitSequences(place); p.Dialect == sqlkit.MySQL {
+		p.limitRowSize(place)
+	}
+}
+
+// limitRowSize turns the last varchar columns of a wide table into texts, which do not count toward MySQL's limit
+// of 65,535 bytes for a row.
+func (p *planner) limitRowSize(place *Place) {
+	room := 50_000 // the rest is for indexed columns and other types
+	for _, f := range ordered(place.View) {
+		c, length := place.Column(f.Name), 0
+		if c == nil || isIndexed(place.View, f) {
+			continue
+		}
+		if _, err := fmt.Sscanf(c.Type, "varchar(%d)", &length); err == nil && 4*length > room {
+			c.Type = "mediumtext CHARACTER SET utf8mb4"
+		} else {
+			room -= 4 * length
+		}
+	}
+}
+
+// isIndexed reports whether the column of a field is part of a primary, unique or foreign key.
+func isIndexed(view *pact.Pact, f *pact.Field) bool {
+	has := func(fields []crdt.Field) bool { return slices.Contains(fields, f.Name) }
+	return has(view.Key) || f.To != "" || view.Table != nil && (slices.ContainsFunc(view.Table.Unique, has) ||
+		slices.ContainsFunc(view.Table.ForeignKeys, func(key pact.ForeignKey) bool { return has(key.Fields) }))
 }
 
 func (p *Place) names(fields []crdt.Field) (names []string) {
@@ -294,8 +323,7 @@ func (p *planner) confine(place *Place) {
 func (p *planner) column(place *Place, f *pact.Field) *sqlschema.Column {
 	view := place.View
 	isKey := slices.Contains(view.Key, f.Name)
-	indexed := isKey || f.To != "" || view.Table != nil && (slices.ContainsFunc(view.Table.Unique, func(fields []crdt.Field) bool { return slices.Contains(fields, f.Name) }) ||
-		slices.ContainsFunc(view.Table.ForeignKeys, func(key pact.ForeignKey) bool { return slices.Contains(key.Fields, f.Name) }))
+	indexed := isIndexed(view, f)
 	c := &sqlschema.Column{Name: place.Columns[f.Name], NotNull: isKey}
 	source, described := SourceType(view, f)
 	if !described {

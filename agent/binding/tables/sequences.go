@@ -191,7 +191,7 @@ func checkRange(s *sqlschema.Schema, t *sqlschema.Table, c *sqlschema.Column, r 
 		if s.Dialect == sqlkit.Postgres {
 			return "", nil
 		}
-	case q.Fixed:
+	case q.Fixed && q.KeyClause == "":
 		return problemRange + ", because a table without AUTOINCREMENT cannot be given a range; " +
 			"create the table again with INTEGER PRIMARY KEY AUTOINCREMENT", nil
 	default:

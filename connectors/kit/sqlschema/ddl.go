@@ -153,7 +153,7 @@ func (d *DDL) CreateTable(t *Table) {
 		case d.Dialect == sqlkit.SQLite:
 			line, rowid = d.Quote(c.Name)+" INTEGER PRIMARY KEY AUTOINCREMENT", true
 			if confined {
-				d.Add(d.Move(t, c, r)[1])
+				d.Add(d.startAt(t, r))
 			}
 		}
 		lines = append(lines, line)

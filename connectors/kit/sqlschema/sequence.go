@@ -15,8 +15,10 @@ type Sequence struct {
 	Next int64
 	// Min and Max are a PostgreSQL sequence's bounds.
 	Min, Max int64
-	// Fixed means that no statement can move it: an SQLite table without AUTOINCREMENT.
-	Fixed bool
+	// Fixed means that it cannot be moved as it is: an SQLite table without AUTOINCREMENT. KeyClause is then the
+	// part of the table's definition after which that word belongs, or "" if that is not certain.
+	Fixed     bool
+	KeyClause string
 }
 
 // Range is the part of a column's numbers that one database generates.
@@ -50,10 +52,26 @@ func (s *Schema) Move(t *Table, c *Column, r Range) []string {
 	case sqlkit.MySQL:
 		return []string{fmt.Sprintf("ALTER TABLE %s AUTO_INCREMENT = %d", s.QuoteTable(t.Name), r.Min)}
 	}
-	name := s.QuoteText(t.Name)
+	return append(s.addAutoIncrement(t, c), "DELETE FROM sqlite_sequence WHERE name = "+s.QuoteText(t.Name), s.startAt(t, r))
+}
+
+// startAt returns the statement that sets the counter of an SQLite table that has none yet.
+func (s *Schema) startAt(t *Table, r Range) string {
+	return fmt.Sprintf("INSERT INTO sqlite_sequence (name, seq) VALUES (%s, %d)", s.QuoteText(t.Name), r.Min-1)
+}
+
+// addAutoIncrement edits the definition of an SQLite table, which leaves its rows as they are:
+// https://sqlite.org/lang_altertable.html#otheralter. Copying the table instead would lose them if the client went
+// on after an error. The temporary table creates sqlite_sequence, and makes other connections reload the schema.
+func (s *Schema) addAutoIncrement(t *Table, c *Column) []string {
+	if c.Sequence.KeyClause == "" {
+		return nil
+	}
 	return []string{
-		"DELETE FROM sqlite_sequence WHERE name = " + name,
-		fmt.Sprintf("INSERT INTO sqlite_sequence (name, seq) VALUES (%s, %d)", name, r.Min-1),
+		"CREATE TABLE entente_trial (id INTEGER PRIMARY KEY AUTOINCREMENT)", "DROP TABLE entente_trial", "PRAGMA writable_schema = ON",
+		fmt.Sprintf("UPDATE sqlite_schema SET sql = replace(sql, %s, %[1]s || ' AUTOINCREMENT') WHERE type = 'table' AND name = %s AND sql NOT LIKE '%%AUTOINCREMENT%%'",
+			s.QuoteText(c.Sequence.KeyClause), s.QuoteText(t.Name)),
+		"PRAGMA writable_schema = RESET",
 	}
 }
 

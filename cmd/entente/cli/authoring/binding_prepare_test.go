@@ -291,6 +291,13 @@ func testMySQL(t *testing.T, flavor mysqltest.Flavor, pg *pgtest.Server, postgre
 	testPlainPact(newMySQLSite(t, server, "b", "plain"))
 	testHostilePact(newMySQLSite(t, server, "b", "hostile"), "mysql")
 
+	wide := pactStart + "record: wide\ntable: {name: wide, dialect: postgres, site: a}\nfields:\n"
+	for i := range 100 {
+		wide += fmt.Sprintf("  c%d: {type: text, column: {type: character varying(255)}}\n", i)
+	}
+	b.must(os.WriteFile(filepath.Join(b.dir, "crm.yaml"), []byte(wide), 0o600))
+	b.prepare(filepath.Join(b.dir, "crm.yaml"))
+
 	a := newMySQLSite(t, server, "a", "source")
 	a.sql(untidyMySQL)
 	pact := filepath.Join(a.dir, "music.yaml")
@@ -332,6 +339,11 @@ func testSQLite(t *testing.T, pg *pgtest.Server, postgresPact string) {
 	b = newPostgresSite(t, pg, "b", "from_sqlite")
 	b.join(pact)
 	b.want(b.sql("INSERT INTO album DEFAULT VALUES RETURNING id"), "-1000000000")
+	b = newSite("b")
+	b.sql(`CREATE TABLE users (id INTEGER PRIMARY KEY); CREATE TABLE [User] ([Id] INTEGER NOT NULL, CONSTRAINT [PK] PRIMARY KEY  ([Id])); INSERT INTO user VALUES (7)`)
+	b.want(b.run("prepare", "--pact", postgresPact, "--apply"), "add AUTOINCREMENT to existing tables")
+	b.want(b.sql("INSERT INTO user DEFAULT VALUES; INSERT INTO users DEFAULT VALUES; SELECT id FROM user UNION ALL SELECT id FROM users; PRAGMA integrity_check"),
+		"7\n1000000000\n1000000000\nok")
 	b = newSite("b")
 	b.want(b.prepare(pact), "Artist.id, album.id: the ids cannot be kept apart")
 }
