@@ -44,7 +44,7 @@ type file struct {
 }
 
 type systemFile struct {
-	Name       string        `yaml:"name" doc:"name of this synced system in commands, status and metrics; unique within the agent and never changed; default: the connection's name"`
+	Name       string        `yaml:"name" doc:"name of this synced system in commands, status and metrics: lower-case letters, digits and inner hyphens; unique within the agent and never changed; default: the connection's name"`
 	Connection string        `yaml:"connection" doc:"name of the connection in the agent's file; default: name, or else the connector's name"`
 	Connector  string        `yaml:"connector" as:"connector" doc:"connector that the binding was written for"`
 	Object     string        `yaml:"object" doc:"type of the local records, such as issue; default: the connector's first"`

@@ -247,7 +247,7 @@ func drawSystem(t *rapid.T) scaffold.System {
 		connectors.FieldText, connectors.FieldRichText, connectors.FieldEnum, connectors.FieldNumber, connectors.FieldBool,
 		connectors.FieldDate, connectors.FieldTime, connectors.FieldPerson, connectors.FieldSet,
 	}
-	s := scaffold.System{Site: "acme", Name: words.Draw(t, "system"), Connector: "c"}
+	s := scaffold.System{Site: "acme", Name: rapid.SampledFrom([]string{"jira", "no", "007", "a-1"}).Draw(t, "system"), Connector: "c"}
 	for _, name := range rapid.SliceOfNDistinct(words, 1, 8, rapid.ID).Draw(t, "fields") {
 		f := connectors.FieldSchema{
 			Name: name, Label: words.Draw(t, "label"), Kind: rapid.SampledFrom(kinds).Draw(t, "kind"),

@@ -98,6 +98,19 @@ func uniqueName(name, fallback, original string, taken map[string]bool) string {
 	return name
 }
 
+// IsNamedAfter reports whether NewTablesPact could give a name to the table or column original by itself.
+func IsNamedAfter(name, original string) bool {
+	singular := (&Table{Scope: map[string]string{"table": original}}).DefaultRecord()
+	for _, base := range []string{FieldName(original), strings.TrimSuffix(FieldName(original), "_id"), string(singular)} {
+		for _, fallback := range []string{"table", "column"} {
+			if name == base || name == uniqueName(base, fallback, original, map[string]bool{base: true}) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 type generator struct {
 	TablesOptions
 	schema *sqlschema.Schema

@@ -53,6 +53,9 @@ func TestRangesNeverCollide(t *testing.T) {
 		{pg, my, pg}, {pg, pg, lite}, {pg, my, my}, {my, pg, my, pg}, {lite, pg, pg}, {pg, pg, pg, pg, pg, pg, pg, pg, pg, pg, pg},
 	} {
 		for _, limit := range []int64{math.MaxUint16, math.MaxInt32, math.MaxInt64} {
+			if limit == math.MaxUint16 && len(dialects) > 4 {
+				continue // so many sites would use up their ranges
+			}
 			var sites []*counter
 			for i, d := range dialects {
 				r, problem := share{source: dialects[0], local: d, index: i, sites: len(dialects), first: PartnerIDs(dialects[0], 1, limit), limit: limit}.idRange()

@@ -350,12 +350,12 @@ func shareIfUnset(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 	return emitEdit(t, rc, f, observed, val, editBase{}, history.EditTime{At: life.Op.Stamp.Time().Add(rc.ClockAhead), Class: crdt.EvidenceHistory})
 }
 
-// setBySystem reports whether a field that a create left out was then set by an automation, or has
-// a default assignee. Other defaults count as the system's form of an empty field.
+// setBySystem reports whether a field that a create left out was then set by an automation, has a default
+// assignee, or is a generated column. Other defaults count as the system's form of an empty field.
 func setBySystem(rc *record.Context, f crdt.Field) bool {
 	field, ok := rc.Pact.Field(f)
 	_, changed := history.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
-	return ok && (changed || field.Type == pact.TypePerson)
+	return ok && (changed || field.Type == pact.TypePerson || field.Column != nil && field.Column.Generate == "computed")
 }
 
 // storedValue returns the local values that a write of f left, before automations changed them.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -82,6 +83,9 @@ type Source struct {
 
 // Open opens a system and reads its fields. Errors in the agent's file wrap config.ErrInvalid.
 func Open(ctx context.Context, opts Options) (*Source, error) {
+	if valid := builtin.ValidName(opts.System); valid != opts.System {
+		return nil, optionErrorf("", "a system's name has up to 63 lower-case letters, digits and inner hyphens; use --system %s", cmp.Or(valid, "NAME"))
+	}
 	d := &Source{opts: opts}
 	s, err := d.openObjects(ctx)
 	if s == nil && err == nil {
@@ -164,7 +168,7 @@ type Result struct {
 
 	// Guessed has the pact's record types if there are several, and nothing but their order selected the first.
 	Guessed []string `json:"-"`
-	// Warnings name other pacts that sync the same records.
+	// Warnings name other pacts that sync the same records, and tables that a pact shares under another name.
 	Warnings []string `json:"-"`
 	// Duplicate is the file of a binding next to which the agent would refuse this one, or "". See config.FindDuplicate.
 	Duplicate string `json:"-"`
@@ -180,7 +184,7 @@ func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.
 		return Result{}, err
 	}
 	out, err := d.generate(ctx, d.System, &subject, d.schemaErr, p)
-	out.Warnings = chainWarnings(d.Spec, out.Text, neighbors)
+	out.Warnings = append(out.Warnings, chainWarnings(d.Spec, out.Text, neighbors)...)
 	out.Duplicate = findDuplicate(d.Spec, out.Text, neighbors, p)
 	return out, err
 }

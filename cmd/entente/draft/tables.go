@@ -344,13 +344,31 @@ func (d *Source) bindTables(ctx context.Context, out *Result, subject *scaffold.
 		}
 		out.add(scaffold.New(&s, place.View), place.View.Record, len(places) > 1)
 		subject.Schema = s.Schema
-		d.noteTable(place, layout)
+		if d.noteTable(place, layout); place.View.Table != nil && place.View.Table.Site != d.Site {
+			out.Warnings = append(out.Warnings, renamings(place, choices[place.View.Record].Scope != nil)...)
+		}
 	}
 	if err := d.noteCollisions(ctx, places, p); err != nil {
 		return err
 	}
 	out.IsDatabase, out.Notes = true, db.notes.Lines()
 	return d.listUnshared(out, p)
+}
+
+// renamings warns of each table and column that the pact shares under an unrelated name. The user has accepted the
+// names of the record types and fields, and the partner must not reach other data behind them. chosen means that the
+// user has named the table.
+func renamings(place *tables.Place, chosen bool) (warnings []string) {
+	view := place.View
+	if !chosen && !scaffold.IsNamedAfter(string(view.Record), view.Table.Name) {
+		warnings = append(warnings, fmt.Sprintf("the pact shares your table %s as the record type %s", place.Table.Name, view.Record))
+	}
+	for i := range view.Fields {
+		if f := &view.Fields[i]; f.Column != nil && place.Column(f.Name) != nil && !scaffold.IsNamedAfter(string(f.Name), f.Column.Name) {
+			warnings = append(warnings, fmt.Sprintf("the pact shares your column %s.%s as the field %s", place.Table.Name, place.Columns[f.Name], f.Name))
+		}
+	}
+	return warnings
 }
 
 // checkExist returns an error that names the missing tables, if there are any.

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/cmd/entente/draft"
 	"github.com/entente-sync/entente/connectors"
@@ -113,7 +114,7 @@ func (s *Service) CreateSetup(ctx context.Context, req *adminv1.CreateSetupReque
 		if len(rejected) > 0 {
 			return &adminv1.CreateSetupResponse{Problems: rejected}, nil
 		}
-		opts.System = fmt.Sprintf("%s-%d", req.Connection, n)
+		opts.System = builtin.ValidName(fmt.Sprintf("%s-%d", req.Connection, n))
 	}
 	if err := s.install(ctx, files, out); errors.Is(err, errNameUsed) {
 		rejected.add("system", "%v", err)
@@ -131,8 +132,8 @@ func (s *Service) draftOptions(spec connectors.Spec, req *adminv1.CreateSetupReq
 		AgentFile: s.config.File, Runtime: s.runtime(), System: req.System, Record: req.Record,
 		Part: config.Part{Connection: req.Connection, Object: req.Object, Scope: map[string]string{}},
 	}
-	if req.System != "" && !config.IsConnectionName(req.System) { // it becomes part of a file name
-		rejected.add("system", "use up to 63 letters, digits, '.', '_' and '-', and begin with a letter or digit")
+	if req.System != "" && builtin.ValidName(req.System) != req.System {
+		rejected.add("system", "use up to 63 lower-case letters, digits and inner hyphens")
 	}
 	settings := describeOptions("", spec.Scope)
 	for key, text := range req.Scope {

@@ -143,7 +143,7 @@ func newBindingInit() *cobra.Command {
 	c.Flags().StringVar(&f.onInitialSync, "on-initial-sync", "", "whose values win if existing records differ: 'prefer SITE', newest or hold (default: hold for rows with a primary key, otherwise newest)")
 	c.Flags().StringVarP(&f.file, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
 	c.Flags().BoolVar(&f.force, "force", false, "overwrite existing files")
-	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation if another pact syncs the same records")
+	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation after a warning, such as that another pact syncs the same records")
 	render.AddOutputFlag(c)
 	cmdutil.RequireFlag(c, "from")
 	return c

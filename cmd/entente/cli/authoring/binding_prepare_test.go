@@ -399,6 +399,9 @@ func testHostilePact(b *sqlSite, dialect string) {
 	b.must(os.WriteFile(pact, []byte(text), 0o600))
 	b.prepare(pact)
 	b.sql("SELECT * FROM kept")
+	b.must(os.WriteFile(pact, []byte(pactStart+"record: ticket\ntable: {name: kept, dialect: mysql, site: a}\nfields: {title: {type: number, column: {name: id}}}\n"), 0o600))
+	_, warnings, err := b.try("init", "--pact", pact)
+	b.want(warnings+fmt.Sprint(err), "your table kept as the record type ticket", "your column kept.id as the field title", "add --yes")
 	if _, err := os.Stat(marker); err == nil {
 		b.Error("the client ran a command from the pact")
 	}

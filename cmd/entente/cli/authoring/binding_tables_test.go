@@ -10,6 +10,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 const shopTables = `
@@ -102,5 +105,25 @@ connections:
 		if !strings.Contains(got, want) {
 			t.Errorf("--from %s: got %s, want %q", args, got, want)
 		}
+	}
+}
+
+func TestSystemNamesAreValidAndDistinct(t *testing.T) {
+	p := &pact.Pact{Name: "shop", Record: "order_item"}
+	long := crdt.Type(strings.Repeat("x", 60))
+	for _, name := range []crdt.Type{"order-item", "media_type", "_", long + "a", long + "b"} {
+		p.Related = append(p.Related, pact.RecordType{Name: name})
+	}
+	seen := map[string]bool{}
+	for _, view := range p.Views() {
+		name := builtin.SystemName("My_DB", view)
+		if _, _, ok := crdt.NumberField("acme", name).NumberOf(); !ok || seen[name] {
+			t.Errorf("the hub refuses %q, or another record type has it", name)
+		}
+		seen[name] = true
+	}
+	const text = "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: shop\nsystem: {name: db-order_item}\nfields: {}\n"
+	if _, findings := binding.LoadHeader("b.yaml", []byte(text), binding.Sources{}); len(findings) != 1 || findings[0].Path != "/system/name" {
+		t.Errorf("a name with an underscore has the findings %v", findings)
 	}
 }

@@ -113,11 +113,25 @@ func (s *session) lacksBinding(name string) bool {
 		!slices.ContainsFunc(status.Problems, func(p *adminv1.AgentProblem) bool { return p.Kind == adminv1.AgentProblem_KIND_SYSTEM_STOPPED })
 }
 
+// describesTables reports whether the active version of a pact was generated from tables.
+func (s *session) describesTables(name string) bool {
+	info, _, err := s.get(name)
+	if err != nil {
+		return false
+	}
+	p, err := pact.Decode(info.GetActive().GetDocument())
+	return err == nil && p.Table != nil
+}
+
 // install writes the binding of a pact, which may be nil, and makes the agent load it. It returns a
 // description for the user, or "". The pact has been signed by now, so a failure does not fail the
 // command.
 func (f *bindingFlags) install(s *session, b *authoring.NewBinding, pactName string) string {
 	if b == nil && s.lacksBinding(pactName) {
+		if s.describesTables(pactName) {
+			return "nothing syncs until the pact has a binding; for a database, run the SQL of entente binding prepare --from CONNECTION --pact " +
+				pactName + ", and then entente binding init with the same flags"
+		}
 		return "nothing syncs until the pact has a binding; write one with " + f.initCommand(s, pactName)
 	}
 	if b == nil {
