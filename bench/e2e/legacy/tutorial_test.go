@@ -12,6 +12,9 @@ func TestCopyDatabaseTutorial(t *testing.T) {
 		p.Terminal(site).Await("entente holds", "no holds")
 		p.Terminal(site).Await("entente agent check", "checks passed")
 	}
+	// A habit after a restore makes Acme continue among Globex's ids.
+	p.Terminal("acme").Await(`psql shop -c "SELECT setval('customers_id_seq', max(id)) FROM customers" && entente agent check`,
+		"the ids of customers.id can collide with those of another site")
 }
 
 func TestLegacyDatabaseTutorial(t *testing.T) {
