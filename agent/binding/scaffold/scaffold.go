@@ -66,7 +66,7 @@ func New(s *System, p *pact.Pact) Binding {
 	}
 }
 
-// match matches the fields of p that are not collections. If p describes its columns, a similar name is never certain.
+// match matches the fields of p that are not collections. Between two tables, a similar name is never certain.
 func (s *System) match(p *pact.Pact) (out []Match) {
 	rest, schema := *p, s.Schema
 	rest.Fields, schema.Fields = nil, slices.Clone(schema.Fields)
@@ -89,7 +89,7 @@ func (s *System) match(p *pact.Pact) (out []Match) {
 		}
 	}
 	for _, m := range matchFields(&rest, schema) {
-		if m.Certain && m.field.Column != nil {
+		if m.Certain && m.field.Column != nil && s.Known != nil {
 			m.Certain, m.Reason = false, m.Reason+", but the pact's column is "+quote(m.field.Column.Name)
 		}
 		out = append(out, m)
