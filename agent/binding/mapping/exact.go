@@ -40,13 +40,16 @@ func (r *Rule) defaultsNull() bool {
 	return c != nil && c.HasDefault && !c.NotNull && !r.account.ReadOnly
 }
 
+// exactRule converts the values of a rule for which isExact is true.
+type exactRule struct{ *Rule }
+
 // isLocalText reports whether the local field stores every value as a text.
-func (r *Rule) isLocalText() bool {
+func (r exactRule) isLocalText() bool {
 	return r.localKind == connectors.FieldText || r.localKind == connectors.FieldEnum
 }
 
-// decodeExact is Decode for an exact field.
-func (r *Rule) decodeExact(v value.Value) (value.Value, *model.Problem) {
+// decode is Decode for an exact field.
+func (r exactRule) decode(v value.Value) (value.Value, *model.Problem) {
 	if v.Kind() == value.KindLarge {
 		return v, nil
 	}
@@ -107,7 +110,7 @@ func parseExact(t pact.FieldType, text string) (value.Value, bool) {
 }
 
 // sharedForm converts a local value to the form that the field's type gives it, as far as that loses nothing.
-func (r *Rule) sharedForm(v value.Value) value.Value {
+func (r exactRule) sharedForm(v value.Value) value.Value {
 	switch r.Field.Type {
 	case pact.TypeText:
 		return r.sharedText(v)
@@ -140,7 +143,7 @@ func (r *Rule) sharedForm(v value.Value) value.Value {
 	return v
 }
 
-func (r *Rule) sharedText(v value.Value) value.Value {
+func (r exactRule) sharedText(v value.Value) value.Value {
 	switch k := literal.KindOf(v); {
 	case v.Kind() == value.KindList && r.localKind == connectors.FieldSet:
 		return value.Text(strings.Join(Texts(v), ","))
@@ -156,7 +159,7 @@ func (r *Rule) sharedText(v value.Value) value.Value {
 }
 
 // sharedTime returns a time of day if the field has a zone, and otherwise a point in time.
-func (r *Rule) sharedTime(v value.Value) value.Value {
+func (r exactRule) sharedTime(v value.Value) value.Value {
 	if v.Kind() == value.KindDate {
 		v = literal.WallTime(v.AsTime(), time.UTC)
 	}
@@ -188,36 +191,36 @@ func asNumber(v value.Value) value.Value {
 	return value.Int(0)
 }
 
-// putExact is Put for an exact field.
-func (r *Rule) putExact(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+// put is Put for an exact field.
+func (r exactRule) put(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
 	if err := r.Checker.Check(v); err != nil {
 		return nil, &model.Problem{Code: CodeInvalid, Message: err.Error()}
 	}
-	out, p := r.encodeExact(v)
+	out, p := r.encode(v)
 	if p != nil {
 		return nil, p
 	}
 	name := r.Locals[0]
-	if local == nil && out.IsNull() && !r.defaultsNull() || r.holdsExact(local, v, out) {
+	if local == nil && out.IsNull() && !r.defaultsNull() || r.holds(local, v, out) {
 		return map[string]value.Value{}, nil
 	}
 	return map[string]value.Value{name: out}, nil
 }
 
-// holdsExact reports whether local has v, or out, which is the nearest value that the system can store.
-func (r *Rule) holdsExact(local map[string]value.Value, v, out value.Value) bool {
+// holds reports whether local has v, or out, which is the nearest value that the system can store.
+func (r exactRule) holds(local map[string]value.Value, v, out value.Value) bool {
 	stored, ok := local[r.Locals[0]]
 	if !ok {
 		return false
 	}
 	_, stored = r.forValue(stored)
-	current, p := r.decodeExact(stored)
-	nearest, _ := r.decodeExact(out)
+	current, p := r.decode(stored)
+	nearest, _ := r.decode(out)
 	return p == nil && (current.Abbreviated().Equal(v.Abbreviated()) || current.Equal(nearest))
 }
 
-// encodeExact returns the local form of v. It rounds numbers and times, but never shortens a text.
-func (r *Rule) encodeExact(v value.Value) (value.Value, *model.Problem) {
+// encode returns the local form of v. It rounds numbers and times, but never shortens a text.
+func (r exactRule) encode(v value.Value) (value.Value, *model.Problem) {
 	if v.Kind() == value.KindLarge { // see PutWhole
 		return v, nil
 	}
@@ -253,7 +256,7 @@ func (r *Rule) encodeExact(v value.Value) (value.Value, *model.Problem) {
 }
 
 // localText converts between a text and another kind if only one of v and the local field is a text.
-func (r *Rule) localText(v value.Value) value.Value {
+func (r exactRule) localText(v value.Value) value.Value {
 	isText := r.Field.Type == pact.TypeText
 	switch {
 	case !isText && r.isLocalText():
@@ -276,7 +279,7 @@ func (r *Rule) localText(v value.Value) value.Value {
 }
 
 // storedForm returns v as the column c will return it.
-func (r *Rule) storedForm(v value.Value, c *connectors.Column) value.Value {
+func (r exactRule) storedForm(v value.Value, c *connectors.Column) value.Value {
 	t, wall, isTime := literal.TimeOf(v)
 	switch {
 	case r.localKind == connectors.FieldNumber && c.Places >= 0:
@@ -305,7 +308,7 @@ func (r *Rule) storedForm(v value.Value, c *connectors.Column) value.Value {
 }
 
 // plainForm returns v for a system that is not a database.
-func (r *Rule) plainForm(v value.Value) (value.Value, *model.Problem) {
+func (r exactRule) plainForm(v value.Value) (value.Value, *model.Problem) {
 	if r.Field.Type == pact.TypeNumber && v.Kind() == value.KindDecimal { // an unsigned integer
 		return v, nil
 	}

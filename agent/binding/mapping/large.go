@@ -16,12 +16,12 @@ func GetWhole(r *Rule, local map[string]value.Value) value.Value {
 		return value.Null()
 	}
 	r, stored := r.forValue(local[r.Locals[0]])
-	v, _ := r.decodeExact(stored)
+	v, _ := exactRule{r}.decode(stored)
 	return v
 }
 
 // PutWhole returns the local value for the content of a large value.
-func PutWhole(r *Rule, v value.Value) (value.Value, *model.Problem) { return r.encodeExact(v) }
+func PutWhole(r *Rule, v value.Value) (value.Value, *model.Problem) { return exactRule{r}.encode(v) }
 
 // SharesUnchanged reports whether every large value of the local field is also the pact's, so that the connector
 // may abbreviate it.

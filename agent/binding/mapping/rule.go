@@ -142,7 +142,7 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *model.Problem) {
 	case allNull(current) && !r.Default.IsNull():
 		return r.Default, nil
 	case r.isExact():
-		v, p := r.decodeExact(current[0])
+		v, p := exactRule{r}.decode(current[0])
 		if !r.IsPart {
 			v = v.Abbreviated()
 		}
@@ -228,7 +228,7 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 		return r.putSet(v, local)
 	}
 	if r.isExact() {
-		return r.putExact(v, local)
+		return exactRule{r}.put(v, local)
 	}
 	v = r.withoutUnmappedRefs(r.canonicalMarkdown(Canonical(v)))
 	if err := r.Checker.Check(v); err != nil {
