@@ -22,7 +22,7 @@ const (
 // variables once, so the variables depend only on the write.
 // https://shopify.dev/docs/api/usage/implementing-idempotency
 func (v *inventory) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
-	return batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
+	return batch.WriteEach(catalog.WithinWrite(ctx), ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
 		w.Correlation = cmp.Or(w.Correlation, rand.Text()) // Shopify requires a key
 		input, err := v.fields.Write(v.env.Name, w.Fields)
 		if err == nil {

@@ -336,7 +336,7 @@ func (p *products) deleteProduct(_ context.Context, key connectors.Key) (mutatio
 
 // Write implements connectors.Sink.
 func (p *products) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
-	return batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
+	return batch.WriteEach(catalog.WithinWrite(ctx), ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
 		if w.Key != "" {
 			unlock, err := p.lockProduct(ctx, string(w.Key))
 			if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -138,7 +139,7 @@ func (r *resource) Read(ctx context.Context, keys []connectors.Key, sel connecto
 
 // settleIfDue returns only the errors that a retry may avoid. The fields are right despite any other.
 func (r *resource) settleIfDue(ctx context.Context, n node) error {
-	if r.unsettled == nil || !r.unsettled(n) {
+	if r.unsettled == nil || !r.unsettled(n) || catalog.IsWithinWrite(ctx) {
 		return nil
 	}
 	err := connectors.NotWritten(r.settle(ctx, n))

@@ -216,7 +216,7 @@ func (o *object) checkSKUFree(ctx context.Context, id, sku string) error {
 
 // Write implements connectors.Sink.
 func (v *variants) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
-	return batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
+	return batch.WriteEach(catalog.WithinWrite(ctx), ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
 		if w.Kind != connectors.WriteUpdate || !isID(w.Key) {
 			return v.resource.Write(ctx, []connectors.Write{w})[0]
 		}

@@ -1,6 +1,7 @@
 package woocommerce
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -336,4 +337,21 @@ func TestHalfSavedVariantIsNotShared(t *testing.T) {
 	s.setMember(half, "sku", "SOCK-L")
 	unlock()
 	reading.Wait()
+}
+
+// The agent may read a record again right before the first request of its write, which holds the product's lock.
+func TestReadWithinAWriteDoesNotWaitForIt(t *testing.T) {
+	s := newStore(t)
+	o, variant := s.open(typeVariant), s.stocked(3)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	ctx = connectors.WithPrecondition(ctx, func(ctx context.Context) error {
+		_, err := connectors.ReadOne(ctx, o, variant, connectors.Selection{})
+		return err
+	})
+	w := connectors.Write{Kind: connectors.WriteUpdate, Key: variant, Fields: values{"options": list("Option: Blue")}}
+	if err := connectors.WriteOne(ctx, o, w).Err; err != nil {
+		t.Fatal(err)
+	}
+	s.wantOffers("SKU-1, Option: Blue for 4.5")
 }

@@ -136,7 +136,7 @@ func (r *resource) firstVariation() address {
 
 // followConversion is firstVariation after a conversion that is under way has finished.
 func (c *connection) followConversion(ctx context.Context, product *resource) (address, error) {
-	if productStateOf(product).Converting == nil {
+	if productStateOf(product).Converting == nil || catalog.IsWithinWrite(ctx) {
 		return product.firstVariation(), nil
 	}
 	product, err := c.repair(ctx, product)

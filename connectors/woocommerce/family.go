@@ -257,7 +257,7 @@ func isUnmarked(variant *resource) bool {
 // rereadIfHalfSaved reads a resource again once the agent's writes to its product have finished, if it may be
 // half saved.
 func (o *object) rereadIfHalfSaved(ctx context.Context, r *resource) (*resource, error) {
-	if !o.mayBeHalfSaved(r) {
+	if !o.mayBeHalfSaved(r) || catalog.IsWithinWrite(ctx) {
 		return r, nil
 	}
 	unlock, err := o.lock(ctx, r.address())

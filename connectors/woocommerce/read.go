@@ -15,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -182,7 +183,7 @@ func (o *object) readResult(ctx context.Context, r *resource) connectors.ReadRes
 			return connectors.ReadResult{Err: err}
 		}
 	}
-	if o.needsRepair(r) {
+	if o.needsRepair(r) && !catalog.IsWithinWrite(ctx) {
 		product, err := o.repair(ctx, r)
 		switch {
 		case err != nil && connectors.ClassOf(err) != connectors.ClassDenied && connectors.ClassOf(err) != connectors.ClassInvalid:

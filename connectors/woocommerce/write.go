@@ -9,11 +9,12 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/catalog"
 )
 
 // Write implements connectors.Sink.
 func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
-	return batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
+	return batch.WriteEach(catalog.WithinWrite(ctx), ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
 		r, err := o.write(ctx, w)
 		if err != nil {
 			return connectors.WriteResult{Err: o.nameField(err, w)}

@@ -4,7 +4,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -15,7 +14,7 @@ import (
 // to either of them.
 func rivalOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, error) {
 	p := t.PactOf(system)
-	if len(p.Key) == 0 || table.UnlinkedRecords.IsKnownEmpty(t.Tx) {
+	if len(p.Key) == 0 || !shadow.MayHaveUnlinked(t.Tx) {
 		return "", nil
 	}
 	if sh, err := t.LoadShadow(system, id); err != nil || sh == nil {

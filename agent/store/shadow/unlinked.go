@@ -25,6 +25,9 @@ func ListUnlinked(tx store.Tx, system string, natural crdt.RecordID) (out []Unli
 	return out, err
 }
 
+// MayHaveUnlinked is false only if ListUnlinked would find nothing in any system. It reads no row.
+func MayHaveUnlinked(tx store.Tx) bool { return !table.UnlinkedRecords.IsKnownEmpty(tx) }
+
 // PutUnlinked indexes an unlinked record by its natural ID, replacing any earlier entry for it.
 func PutUnlinked(tx store.Tx, system string, natural crdt.RecordID, s Unlinked) error {
 	if _, _, err := DropUnlinked(tx, system, s.Key); err != nil {

@@ -43,3 +43,14 @@ func (l *Locks) Lock(ctx context.Context, name string) (unlock func(), err error
 		}
 	}
 }
+
+type writingKey struct{}
+
+// WithinWrite marks the context of a write that takes a lock.
+func WithinWrite(ctx context.Context) context.Context {
+	return context.WithValue(ctx, writingKey{}, true)
+}
+
+// IsWithinWrite reports whether a read is a part of such a write, as that of a connectors.Precondition is. It must
+// not wait for a lock then, because the write may hold it.
+func IsWithinWrite(ctx context.Context) bool { return ctx.Value(writingKey{}) != nil }
