@@ -355,3 +355,21 @@ func TestReadWithinAWriteDoesNotWaitForIt(t *testing.T) {
 	}
 	s.wantOffers("SKU-1, Option: Blue for 4.5")
 }
+
+func TestListingDuringAWriteHasOnlyKeys(t *testing.T) {
+	s := newStore(t)
+	variant, o := s.stocked(3), s.open(typeStock)
+	s.advance(time.Hour)
+	for _, writes := range []bool{true, false} {
+		s.intercept(func(*http.Request) bool {
+			if writes {
+				unlock, _ := o.lock(t.Context(), parseKey(variant))
+				unlock()
+			}
+			return true
+		})
+		if page, err := o.Scan(t.Context(), connectors.Query{}); err != nil || len(page.Items) != 1 || (page.Items[0].Record == nil) != writes {
+			t.Errorf("with writes %t, Scan returned %+v, %v", writes, page, err)
+		}
+	}
+}

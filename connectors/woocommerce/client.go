@@ -100,6 +100,7 @@ func (c *connection) list(ctx context.Context, s source, filter url.Values) ([]*
 		query.Set("status", s.status)
 	}
 	var page []json.RawMessage
+	mark := c.locks.Mark()
 	resp, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + s.path, Query: query}, &page)
 	if err != nil {
 		return nil, time.Time{}, err
@@ -113,6 +114,7 @@ func (c *connection) list(ctx context.Context, s source, filter url.Values) ([]*
 		if list[i] = parseResource(raw, now); list[i].ID == 0 {
 			return nil, now, c.fail(connectors.ClassMalformed, op, "", "an element of the list lacks its id")
 		}
+		list[i].listedAt = mark
 	}
 	return list, now, nil
 }

@@ -231,13 +231,19 @@ func (o *object) lockProduct(ctx context.Context, w connectors.Write) (unlock fu
 }
 
 func (c *connection) lock(ctx context.Context, a address) (unlock func(), err error) {
-	return c.locks.Lock(ctx, "the product "+string(productOf(a)))
+	return c.locks.Lock(ctx, lockName(a))
 }
+
+func lockName(a address) string { return "the product " + string(productOf(a)) }
 
 // mayBeHalfSaved reports whether the store may have been in the middle of the agent's write of a variant when r
 // was read. WooCommerce saves a post, its SKU, its attributes and its metadata one after another. A variant that
 // lacks some of these would be taken for another one, and for a person's addition to a copied product.
+// During an update, the state in the metadata may not match the rest, which would be taken for an edit.
 func (o *object) mayBeHalfSaved(r *resource) bool {
+	if o.collection == "products" && r.Status != statusTrash && o.locks.HeldSince(lockName(r.address()), r.listedAt) {
+		return true
+	}
 	if o.name == typeProduct {
 		return r.Status != statusTrash && r.Meta.get(metaProduct) != "" && slices.ContainsFunc(r.variants(), isUnmarked)
 	}

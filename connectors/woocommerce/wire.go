@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/catalog"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -70,8 +71,9 @@ type resource struct {
 	// Amount is that of a refund, which is a resource too.
 	Amount string
 
-	doc    document
-	readAt time.Time // on the store's clock
+	doc      document
+	readAt   time.Time    // on the store's clock
+	listedAt catalog.Mark // the start of the request, if that was for a list
 	// err is set if a member has an unexpected type, which plugins can cause. It concerns only this record.
 	err error
 }
