@@ -1,6 +1,7 @@
 package woocommerce
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -202,6 +203,23 @@ func TestRefunds(t *testing.T) {
 	s.setStatus(own, statusRefunded)
 	s.wantFields(o, own, all)
 	s.wantStock(variant, 98)
+}
+
+func TestPreconditionMayReadAnUnfinishedCopy(t *testing.T) {
+	s := newStore(t)
+	o := s.open(typeOrder)
+	s.intercept(func(r *http.Request) bool { return r.Method != http.MethodPut })
+	order := s.write(o, "", values{"email": value.Text("ida@example.com")}).Key
+	s.intercept(nil)
+	ctx := connectors.WithPrecondition(t.Context(), func(ctx context.Context) error {
+		_, err := connectors.ReadOne(ctx, o, order, connectors.Selection{})
+		return err
+	})
+	note := values{"note": value.Text("Ring twice")}
+	if err := connectors.WriteOne(ctx, o, connectors.Write{Kind: connectors.WriteUpdate, Key: order, Fields: note}).Err; err != nil {
+		t.Fatal(err)
+	}
+	s.wantShown(order, values{"note": note["note"], "email": value.Text("ida@example.com")})
 }
 
 func TestLineOutlivesItsProduct(t *testing.T) {

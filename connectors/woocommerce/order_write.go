@@ -52,7 +52,9 @@ type orderWrite struct {
 func saveOrder(ctx context.Context, o *object, current *resource, write connectors.Write, body document) (saved *resource, err error) {
 	delete(body, derived)
 	if current != nil && o.isUnfinished(current) {
-		if current, err = o.finishCopy(ctx, current, true); err != nil {
+		// The precondition reads the order, and that read would wait for finishCopy.
+		unchecked := connectors.WithPrecondition(ctx, func(context.Context) error { return nil })
+		if current, err = o.finishCopy(unchecked, current, true); err != nil {
 			return nil, connectors.NotWritten(err)
 		}
 	}
