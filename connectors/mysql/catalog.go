@@ -74,6 +74,9 @@ func (dl dialect) Describe(ctx context.Context, s sqltable.Session, table string
 			return nil, err
 		}
 		c, detail := newColumn(r, t, zone)
+		if c.Kind == sqlkit.JSON && !isMariaDB(d) {
+			c.Codec = jsonCodec{c.Codec}
+		}
 		d.Add(c)
 		d.Details[c.Name] = detail
 	}

@@ -67,6 +67,20 @@ func TestPurgedBinlogDeletesNothing(t *testing.T) {
 }
 
 // The log has no column names, so a stale layout would take another column for the key.
+func TestChangedEnumLabelIsListed(t *testing.T) {
+	const schema = "CREATE TABLE items (id int PRIMARY KEY, color enum('red', 'blue')); INSERT INTO items VALUES (1, 'blue')"
+	onEachServer(t, bothModes, schema, func(f *fixture) {
+		f.AwaitRow("1")
+		before := f.Get("1").Revision
+		f.Exec("ALTER TABLE items MODIFY color enum('red', 'BLUE')")
+		f.reopen() // instead of waiting for the cached layout to expire
+		f.AwaitRow("1")
+		if r := f.Get("1"); r.Revision == before || r.Fields["color"].AsText() != "BLUE" {
+			f.Errorf("the row has %s, and its revision went from %s to %s", r.Fields["color"], before, r.Revision)
+		}
+	})
+}
+
 func TestSchemaChange(t *testing.T) {
 	onEachServer(t, bothModes, itemsSchema+"; INSERT INTO items VALUES (1, 'a', 2), (2, 'b', 1), (7, 'c', 1)", func(f *fixture) {
 		f.AwaitRow("1")

@@ -2,8 +2,10 @@ package mysql
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
@@ -69,4 +71,45 @@ func (c setCodec) Encode(v value.Value) ([]byte, error) {
 		return nil, errors.New("the column needs a list of the values in its SET")
 	}
 	return []byte(strings.Join(elements, ",")), nil
+}
+
+// jsonCodec is the sqlkit.Codec of MySQL's JSON, which stores a number as an integer of 64 bits or as a double. The
+// next edit of a document would send a rounded number to all sites. MariaDB's JSON is a text, and keeps every number.
+type jsonCodec struct{ sqlkit.Codec }
+
+var errJSONNumber = errors.New("the document has a number that MySQL's json type would round, because it fits neither a 64-bit integer " +
+	"nor a double; write the number as a string, or change the column to longtext")
+
+func (c jsonCodec) Encode(v value.Value) ([]byte, error) {
+	raw, err := c.Codec.Encode(v)
+	if err != nil {
+		return nil, err
+	}
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.UseNumber()
+	// The server rejects a malformed document.
+	for token, end := d.Token(); end == nil; token, end = d.Token() {
+		if n, ok := token.(json.Number); ok && !keepsNumber(string(n)) {
+			return nil, errJSONNumber
+		}
+	}
+	return raw, nil
+}
+
+// keepsNumber reports whether a JSON number fits an integer of 64 bits, or has the same value after a round trip
+// through a double.
+func keepsNumber(text string) bool {
+	if _, err := strconv.ParseInt(text, 10, 64); err == nil {
+		return true
+	}
+	if _, err := strconv.ParseUint(text, 10, 64); err == nil {
+		return true
+	}
+	f, err := strconv.ParseFloat(text, 64)
+	return err == nil && significantDigits(text) == significantDigits(strconv.FormatFloat(f, 'e', -1, 64))
+}
+
+func significantDigits(number string) string {
+	mantissa, _, _ := strings.Cut(strings.ToLower(number), "e")
+	return strings.Trim(strings.Replace(mantissa, ".", "", 1), "-0")
 }

@@ -81,6 +81,28 @@ func TestColumnTypes(t *testing.T) {
 	})
 }
 
+func TestJSONNumbersAreNotRounded(t *testing.T) {
+	onEachServer(t, pollMode, "CREATE TABLE items (id int AUTO_INCREMENT PRIMARY KEY, doc json)", func(f *fixture) {
+		for number, fits := range map[string]bool{
+			"19.90": true, "0.1": true, "1e3": true, "-0.0": true, "-1.50E-7": true, "0.30000000000000004": true, "100000000000000000000": true,
+			"-9223372036854775808": true, "18446744073709551615": true, `"12345678901234567890123"`: true,
+			"12345678901234567890123": false, "0.1234567890123456789": false, "18446744073709551617": false, "-9223372036854775809": false,
+			"9007199254740993.0": false, "1e400": false, "1e-400": false,
+		} {
+			doc := literal.New(literal.JSON, `{"a": [1, {"b": `+number+`}]}`)
+			r := f.Do(sqltest.Create(fields{"doc": doc}))
+			if !fits && f.isMySQL() {
+				f.WantError(r.Err, connectors.ClassInvalid, "doc", "would round")
+				continue
+			}
+			f.Must(r.Err)
+			if got := r.Record.Fields["doc"]; !got.Equal(doc) && !literal.SameJSON(got, doc) {
+				f.Errorf("%s is stored as %s", number, got)
+			}
+		}
+	})
+}
+
 func TestBadRowsDoNotFailTheirBatch(t *testing.T) {
 	const schema = `CREATE TABLE items (id int AUTO_INCREMENT PRIMARY KEY, name varchar(10) CHARACTER SET latin1, qty int unsigned,
 			due date NOT NULL DEFAULT '2026-01-01', n int CHECK (n > 0), twice int AS (n * 2));

@@ -156,7 +156,13 @@ func (t *table) loadLayout(ctx context.Context, s session) (*layout, error) {
 	if !l.partitioned() {
 		files = l.identity.KeySpace // unlike the file number, this survives VACUUM FULL
 	}
-	l.Contents = sqlkit.Digest(r.text(0), l.KeyList(), t.scope.Filter, r.text(8), files, strconv.FormatBool(t.scope.StableKeys))
+	contents := []string{r.text(0), l.KeyList(), t.scope.Filter, r.text(8), files, strconv.FormatBool(t.scope.StableKeys)}
+	for _, column := range rows {
+		if labels := column.text(8); labels != "{}" { // renaming an enum's label changes rows without writing them
+			contents = append(contents, labels)
+		}
+	}
+	l.Contents = sqlkit.Digest(contents...)
 	return l, t.loadChildLayouts(ctx, s, l)
 }
 

@@ -228,6 +228,25 @@ func TestDetachedPartition(t *testing.T) {
 	}
 }
 
+func TestRenamedEnumLabelIsListed(t *testing.T) {
+	const schema = `CREATE TYPE color AS ENUM ('red', 'blue'); CREATE TABLE items (id int PRIMARY KEY, color color); INSERT INTO items VALUES (1, 'blue')`
+	for _, mode := range []string{postgres.ModeLogical, postgres.ModePoll} {
+		t.Run(mode, func(t *testing.T) {
+			f := newFixture(t, 17, schema)
+			f.env.Options = postgres.Options{Mode: mode}
+			f.reopen()
+			before := f.until("1")["1"]
+			f.exec("ALTER TYPE color RENAME VALUE 'blue' TO 'navy'")
+			f.reopen() // instead of waiting for the cached layout to expire
+			f.untilExpired("columns")
+			after := f.until("1")["1"]
+			if color := after.Record.Fields["color"].AsText(); color != "navy" || after.Revision == before.Revision {
+				t.Errorf("the row has %s, and its revision went from %s to %s", color, before.Revision, after.Revision)
+			}
+		})
+	}
+}
+
 func TestDeletesAndKeyChanges(t *testing.T) {
 	onEachVersion(t, itemsSchema, func(f *fixture) {
 		for range 3 {

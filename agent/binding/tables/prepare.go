@@ -342,13 +342,24 @@ func (p *planner) column(place *Place, f *pact.Field) *sqlschema.Column {
 		p.useEnum(place.Table, c, f.Column)
 		return c
 	}
-	if f.Type != pact.TypeRef {
-		local.NotNull, local.Zone = c.NotNull || source.NotNull, source.Zone
-		for _, loss := range sqlkit.Losses(source, local, isKey) {
-			p.notes.Add(loss, place.Table.Name+"."+c.Name)
-		}
+	local.NotNull, local.Zone = c.NotNull || source.NotNull, source.Zone
+	for _, loss := range Losses(view, f, source, local) {
+		p.notes.Add(loss, place.Table.Name+"."+c.Name)
 	}
 	return c
+}
+
+// Losses is [sqlkit.Losses] for the columns of a field, which may be a key or a foreign key.
+func Losses(view *pact.Pact, f *pact.Field, source, local sqlkit.ColumnType) []string {
+	if f.Type == pact.TypeRef {
+		return sqlkit.ReferenceLosses(source, local)
+	}
+	isKey := slices.Contains(view.Key, f.Name)
+	losses := sqlkit.Losses(source, local, isKey)
+	if !isKey && view.Table != nil && slices.ContainsFunc(view.Table.ForeignKeys, func(key pact.ForeignKey) bool { return slices.Contains(key.Fields, f.Name) }) {
+		losses = append(losses, sqlkit.ReferenceLosses(source, local)...)
+	}
+	return losses
 }
 
 // useEnum gives a column of PostgreSQL an enum type with the described labels, which may have to be created.

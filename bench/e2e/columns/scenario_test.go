@@ -183,6 +183,16 @@ func TestNewEnumValueNeedsNoNewPact(t *testing.T) {
 	p.await(t, b, "SELECT mood FROM t", "bad")
 }
 
+func TestRenamedEnumLabelSyncs(t *testing.T) {
+	a := newDatabase(t, "postgres", "CREATE TYPE color AS ENUM ('red', 'blue'); CREATE TABLE t (id int PRIMARY KEY, c color); INSERT INTO t VALUES (1, 'blue'), (2, 'red')")
+	b := newDatabase(t, "postgres", "CREATE TABLE t (id int PRIMARY KEY, c text)")
+	p := connect(t, a, b, a.generatedFields(t))
+	p.await(t, b, "SELECT c FROM t ORDER BY id", "blue;red")
+	a.exec(t, "ALTER TYPE color RENAME VALUE 'blue' TO 'navy'")
+	p.await(t, b, "SELECT c FROM t ORDER BY id", "navy;red")
+	p.awaitHolds(t, 0)
+}
+
 func TestExactKeyLinksRowsOfTwoDialects(t *testing.T) {
 	a := newDatabase(t, "postgres", "CREATE TABLE t (id timestamptz PRIMARY KEY, note text); INSERT INTO t VALUES ('2026-03-01 02:00:00.000001+00', 'a')")
 	b := newDatabase(t, "mysql", "CREATE TABLE t (id datetime(6) PRIMARY KEY, note text); INSERT INTO t VALUES ('2026-03-01 10:00:00.000001', 'a')")

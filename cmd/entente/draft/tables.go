@@ -441,11 +441,11 @@ func (d *Source) noteTable(place *tables.Place, layout *sqlkit.Layout) {
 	for _, c := range layout.Columns {
 		for i := range place.View.Fields {
 			f := &place.View.Fields[i]
-			if place.Columns[f.Name] != c.Name || f.Type == pact.TypeRef {
+			if place.Columns[f.Name] != c.Name {
 				continue
 			}
 			if source, described := tables.SourceType(place.View, f); described {
-				for _, loss := range sqlkit.Losses(source, c.ColumnType(), slices.Contains(place.View.Key, f.Name)) {
+				for _, loss := range tables.Losses(place.View, f, source, c.ColumnType()) {
 					d.database.notes.Add(loss, place.Table.Name+"."+c.Name)
 				}
 			}

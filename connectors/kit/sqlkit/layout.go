@@ -82,6 +82,15 @@ func (c *Column) ColumnType() ColumnType {
 // IsInteger reports whether the column's values are integers, and not references or arrays.
 func (c *Column) IsInteger() bool { return c.Kind == Int && c.FieldKind() == connectors.FieldNumber }
 
+// isCaseSensitive reports whether c, which may be nil, is a text whose collation distinguishes case.
+func (c *Column) isCaseSensitive() bool {
+	if c == nil {
+		return false
+	}
+	s := c.columnType.shape()
+	return s.family == familyText && !s.ignoresCase()
+}
+
 // Read decodes a text of the column, and abbreviates the value if sel asks for that.
 func (c *Column) Read(raw []byte, sel connectors.Selection) value.Value {
 	v := c.Decode(raw)
@@ -111,7 +120,7 @@ type Layout struct {
 	// Children are the child tables, sorted by field.
 	Children []*Child
 	// Contents is a digest that changes when rows may have changed without being listed: the table
-	// was replaced or rewritten, or lost a column, or the filter changed.
+	// was replaced or rewritten, or lost a column, or an enum's labels or the filter changed.
 	Contents string
 	// HasCorrelations means that the correlations table exists.
 	HasCorrelations bool

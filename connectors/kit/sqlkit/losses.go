@@ -29,20 +29,47 @@ func Losses(source, target ColumnType, key bool) []string {
 		}
 		add("in both directions", []string{loss})
 	}
+	if key {
+		all = append(all, ReferenceLosses(source, target)...)
+	}
 	return all
+}
+
+// ReferenceLosses is the part of [Losses] that concerns both ends of a foreign key: a reference that is valid only
+// because one of the databases ignores case.
+func ReferenceLosses(source, target ColumnType) []string {
+	const loss = "a foreign key that differs from the referenced key in case, accents or trailing spaces is held, " +
+		"and is NULL meanwhile if the column allows that"
+	switch from, to := source.shape(), target.shape(); {
+	case from.family != familyText || to.family != familyText:
+	case from.isLaxerThan(&to):
+		return []string{"to here: " + loss}
+	case to.isLaxerThan(&from):
+		return []string{"to the source: " + loss}
+	}
+	return nil
 }
 
 func oneWayLosses(from, to *shape, key bool) (losses []string) {
 	if to.NotNull && !from.NotNull {
 		losses = append(losses, "a row with NULL is held")
 	}
-	if key && to.ignoresCase() && !from.ignoresCase() && from.family != familyUUID && (from.Dialect != to.Dialect || from.Collation != "" && to.Collation != "") {
+	if key && to.isLaxerThan(from) && from.family != familyUUID {
 		losses = append(losses, "keys that differ only in case, accents or trailing spaces may collide; such a row is held")
 	}
 	if from.Dialect == to.Dialect && strings.EqualFold(from.Name, to.Name) && slices.Equal(from.Labels, to.Labels) {
 		return losses
 	}
-	return append(losses, valueLosses(from, to)...)
+	losses = append(losses, valueLosses(from, to)...)
+	if to.Dialect == MySQL && to.family == familyJSON && (from.family == familyJSON || from.array && from.family == familyDecimal) {
+		losses = append(losses, "a document with a number that fits neither a 64-bit integer nor a double is held, except by MariaDB")
+	}
+	return losses
+}
+
+// isLaxerThan reports whether s is known to ignore case while other does not.
+func (s *shape) isLaxerThan(other *shape) bool {
+	return s.ignoresCase() && !other.ignoresCase() && (s.Dialect != other.Dialect || s.Collation != "" && other.Collation != "")
 }
 
 // ignoresCase reports whether the column's collation takes different texts for equal. That is MySQL's default.

@@ -46,6 +46,7 @@ func TestTranslation(t *testing.T) {
 }
 
 func TestLosses(t *testing.T) {
+	const spelling = "a foreign key that differs from the referenced key in case, accents or trailing spaces is held, and is NULL meanwhile if the column allows that"
 	for _, c := range []struct {
 		source, target string
 		key            bool
@@ -65,7 +66,17 @@ func TestLosses(t *testing.T) {
 		{
 			"postgres character varying(9)", "mysql varchar(9)", true,
 			"to here: keys that differ only in case, accents or trailing spaces may collide; such a row is held; " +
-				"to the source: a text with a NUL character or invalid UTF-8 is held",
+				"to the source: a text with a NUL character or invalid UTF-8 is held; to the source: " + spelling,
+		},
+		{
+			"mysql varchar(9)", "postgres character varying(9)", true,
+			"to here: a text with a NUL character or invalid UTF-8 is held; " +
+				"to the source: keys that differ only in case, accents or trailing spaces may collide; such a row is held; to here: " + spelling,
+		},
+		{
+			"postgres json", "mysql json", false,
+			"to here: the database may change the white space, the order of keys and the form of numbers in a document; " +
+				"to here: a document with a number that fits neither a 64-bit integer nor a double is held, except by MariaDB",
 		},
 		{
 			"postgres timestamp with time zone", "mysql datetime", false,

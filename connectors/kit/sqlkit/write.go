@@ -231,6 +231,9 @@ func (b *writer[L]) reject(ctx context.Context, l L, st *Statement, err error) e
 		f.Err.Message, columns = f.Err.Message+"; other rows still refer to this row", nil
 	}
 	blame(f.Err, w, columns)
+	if f.Err.ForeignKey && slices.ContainsFunc(columns, func(name string) bool { return table.ByName[name].isCaseSensitive() }) {
+		f.Err.Message += "; the spelling must match the referenced key exactly, including case, accents and trailing spaces"
+	}
 	if child != nil {
 		return &rejected{index: st.Index, err: child.Blame(f.Err)}
 	}
