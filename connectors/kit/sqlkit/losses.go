@@ -62,7 +62,7 @@ func oneWayLosses(from, to *shape, key bool) (losses []string) {
 	}
 	losses = append(losses, valueLosses(from, to)...)
 	if to.Dialect == MySQL && to.family == familyJSON && (from.family == familyJSON || from.array && from.family == familyDecimal) {
-		losses = append(losses, "a document with a number that fits neither a 64-bit integer nor a double is held, except by MariaDB")
+		losses = append(losses, "a document with a number that fits neither a 64-bit integer nor a double is held, and the last digits of a double may change; MariaDB keeps both")
 	}
 	return losses
 }

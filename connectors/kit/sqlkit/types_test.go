@@ -76,7 +76,7 @@ func TestLosses(t *testing.T) {
 		{
 			"postgres json", "mysql json", false,
 			"to here: the database may change the white space, the order of keys and the form of numbers in a document; " +
-				"to here: a document with a number that fits neither a 64-bit integer nor a double is held, except by MariaDB",
+				"to here: a document with a number that fits neither a 64-bit integer nor a double is held, and the last digits of a double may change; MariaDB keeps both",
 		},
 		{
 			"postgres timestamp with time zone", "mysql datetime", false,
