@@ -188,8 +188,12 @@ func (c *column) display(cell string) string {
 	return cell
 }
 
-// hasLost reports whether the text in the file lacks a part of the cell that it stands for.
+// hasLost reports whether the text in the file lacks a part of the cell that it stands for. In a text, every
+// character counts: 356,064 may be a list, which 356064 is not.
 func (c *column) hasLost(cell, shown string) bool {
+	if c.kind == connectors.FieldText {
+		return shown != cell
+	}
 	v, valid := c.format.decode(c.title, cell)
 	if !valid || !c.hasNotation() {
 		return c.compare(cell, shown) == reformat.Loss

@@ -22,6 +22,8 @@ var (
 	codeName   = regexp.MustCompile(`(?i)zip|post|plz|phone|t[eé]l|fax|mobil|iban|account|konto|barcode|upc|(^|[^\pL])cp$`)
 	amountName = regexp.MustCompile(`(?i)pri[cx]|preis|cost|kost|amount|betrag|montant|total|summe|weight|gewicht|poids|rate`)
 	zeroPadded = regexp.MustCompile(`^(\+|0\d)`)
+	// commaPlaces matches a decimal comma and its places.
+	commaPlaces = regexp.MustCompile(`,\d+`)
 )
 
 // ProposeScope inspects the file, and returns the keys that its scope lacks, as they are written in a binding:
@@ -81,6 +83,8 @@ type proposal struct {
 	cells map[string][]string // by column, without empty ones
 	// numbers and dates are the notations that the unambiguous columns agree on.
 	numbers, dates notation
+	// lists has the columns whose commas may separate values; see possibleLists.
+	lists []string
 
 	scope map[string]string
 	notes []string
@@ -100,8 +104,11 @@ func newProposal(s *sheet.Sheet) *proposal {
 		}
 	}
 	var numbers, dates tally
+	p.lists = p.possibleLists()
 	for _, name := range p.names {
-		numbers.addColumn(fitNotations(p.cells[name], isNumber))
+		if !slices.Contains(p.lists, name) {
+			numbers.addColumn(fitNotations(p.cells[name], isNumber))
+		}
 		dates.addColumn(fitNotations(p.cells[name], isDate))
 	}
 	p.numbers = notation{known: numbers.american*numbers.european == 0 && numbers.notation().known, european: numbers.european > 0}
@@ -110,6 +117,42 @@ func newProposal(s *sheet.Sheet) *proposal {
 		p.dates = p.numbers
 	}
 	return p
+}
+
+// possibleLists returns the columns of a comma-delimited file that are numbers only with a decimal comma, unless the
+// file has evidence of one: most cells of a column have the same two or more places, or most cells of several
+// columns have a comma. Locales with a decimal comma rarely use that delimiter, so "2,4" is more likely a list.
+func (p *proposal) possibleLists() (names []string) {
+	if p.sheet.Delimiter() != "," {
+		return nil
+	}
+	fractional := 0 // columns
+	for _, name := range p.names {
+		cells := p.cells[name]
+		if american, european := fitNotations(cells, isNumber); american || !european {
+			continue
+		}
+		commas, byPlaces := 0, map[int]int{}
+		for _, cell := range cells {
+			if fraction := commaPlaces.FindString(cell); fraction != "" {
+				places := len(fraction) - 1
+				commas++
+				if byPlaces[places]++; places >= 2 && 2*byPlaces[places] > len(cells) {
+					return nil
+				}
+			}
+		}
+		if 2*commas > len(cells) {
+			fractional++
+		}
+		if commas > 0 {
+			names = append(names, name)
+		}
+	}
+	if fractional > 1 {
+		return nil
+	}
+	return names
 }
 
 func (t *tally) addColumn(american, european bool) {
@@ -240,6 +283,10 @@ func (p *proposal) numberType(name, wanted string, american, european bool) stri
 		return ""
 	}
 	switch {
+	case slices.Contains(p.lists, name):
+		p.note("column %q stays text, because its commas may separate the values of a list; "+
+			"if they are decimal commas, add --scope 'types/%[1]s=decimal 0,'", name)
+		return ""
 	case american != european:
 	case p.numbers.known:
 		european = p.numbers.european

@@ -42,6 +42,18 @@ func TestProposeScope(t *testing.T) {
 			content: "name,day,n\na,03/07/2026,1.234\nb,04/07/2026,2.500\n", scope: "delimiter:, encoding:utf-8 key:name",
 			note: "only because its values are unique.*the day or the month may come first.*decimal point or a decimal comma",
 		},
+		"lists of digits": {
+			content: "id,units,n,day\n1,2,1.234,03/07/2026\n2,\"2,4\",,\n3,0,,\n4,\"2,2\",,\n5,2,,\n", scope: "delimiter:, encoding:utf-8 key:id",
+			note: "values of a list.*decimal point or a decimal comma.*the day or the month may come first",
+		},
+		"quoted prices": {
+			content: "id,price,n\n1,\"12,50\",1\n2,\"3,00\",\"2,5\"\n3,4,1\n",
+			scope:   "delimiter:, encoding:utf-8 key:id types/n:decimal 0, types/price:decimal 0,",
+		},
+		"quoted fractions in several columns": {
+			content: "id,a,b\n1,\"1,5\",\"0,25\"\n2,\"2,75\",\"2,5\"\n",
+			scope:   "delimiter:, encoding:utf-8 key:id types/a:decimal 0,0 types/b:decimal 0,0",
+		},
 		"types of a pact": {
 			content: "id;n;price;day\n1;2;3;\n", types: map[string]string{"n": "text", "price": "decimal", "day": "date"},
 			scope: "delimiter:; encoding:utf-8 key:id types/day:date types/price:decimal 0,",

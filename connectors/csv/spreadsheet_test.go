@@ -129,6 +129,17 @@ func TestEditsInAReformattedFileSync(t *testing.T) {
 	}
 }
 
+func TestWriteRestoresEveryReformattedText(t *testing.T) {
+	const original = "id,codes,n\n1,\"356,064\",a\n2,\"858,927\",a\n3,008,a\n4,1.10,a\n5,true,a\n6,2026-07-03,"
+	f := newFixture(t, csv.Scope{}, original+"a\n")
+	f.wantChanges("1 2 3 4 5 6")
+	f.put("data.csv", "id,codes,n\n1,356064,a\n2,858927,a\n3,8,a\n4,1.1,a\n5,TRUE,a\n6,7/3/26,a\n")
+	f.wantChanges("")
+	check(t, f.write(update("6", "n", value.Text("b"))))
+	f.wantContent(original + "b\n")
+	f.wantChanges("6")
+}
+
 func TestUnreadableEditsAreHeld(t *testing.T) {
 	f := newFixture(t, csv.Scope{Types: map[string]string{"day": "date", "n": "decimal"}}, "id,ean,name,day,n\n1,,螺栓,,\n2,,,,\n3,,,,\n4,,,,\n")
 	f.wantChanges("1 2 3 4")
@@ -240,7 +251,7 @@ func TestSaveOfAnOutdatedCopy(t *testing.T) {
 		f.wantRow("2", "id=2 name=b price=22 stale:price")
 		f.wantRow("5", "id=5 name= price=50")
 		f.wantHeld("3", "has this deleted row again")
-		f.wantContent(saved + "5,50,\n")
+		f.wantContent(strings.Replace(saved, "10.5", "10.50", 1) + "5,50,\n")
 		check(t, f.write(update("1", "price", value.Text("99"))))
 		check(t, f.write(update("2", "price", value.Text("21"))))
 		f.wantRow("1", "id=1 name="+name+" price=99")
