@@ -9,6 +9,7 @@ const productBinding = `fields:
   status:
     field: status
     map: {draft: draft, active: [active, unlisted], archived: archived}
+  visibility: visibility  # any restriction makes an active product unlisted
   tags: tags
   kind: kind
   sku: sku                # only stored, because a product in Shopify has none

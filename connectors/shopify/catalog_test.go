@@ -94,6 +94,44 @@ func TestCopyGoesOnSaleWhenComplete(t *testing.T) {
 	wantError(t, stock.tryCreate(values{"variant": text(red), "location": text("default"), "product": text(product)}), connectors.ClassInvalid, "")
 }
 
+func TestRestrictedCopyIsUnlisted(t *testing.T) {
+	s := unlimited(t)
+	products := s.open("product")
+	fields := values{"title": text("Hoodie"), "status": text("active"), "visibility": text("search")}
+	key := products.copy(fields)
+	s.open("variant").copy(values{"sku": text("H"), "product": text(key), "price": usd("9")})
+	wantStatus := func(want string) {
+		t.Helper()
+		s.shop(func(shop *shopifysim.Shop) {
+			if got := shop.ProductStatus(key); got != want {
+				t.Errorf("the status is %s, want %s", got, want)
+			}
+		})
+	}
+	wantStatus("UNLISTED")
+	products.want(key, fields)
+	products.change(key, values{"status": text("draft")})
+	products.change(key, values{"status": text("active")})
+	wantStatus("UNLISTED")
+	products.change(key, values{"visibility": value.Null()})
+	wantStatus("ACTIVE")
+	products.change(key, values{"visibility": text("hidden")})
+	wantStatus("UNLISTED")
+
+	for _, status := range []string{"active", "draft"} { // a person ends the restriction
+		s.edit("catalog", "product", key, values{"status": text(status)})
+		products.want(key, values{"status": text(status), "visibility": value.Null()})
+	}
+
+	products.change(key, values{"status": text("unlisted")})
+	products.want(key, values{"visibility": text("hidden")})
+	must(t, products.write(connectors.Write{
+		Kind: connectors.WriteUpdate, Key: key, Fields: values{"status": text("draft")},
+		Select: connectors.Selection{Fields: []string{"status", "visibility"}},
+	}).Err)
+	products.want(key, values{"visibility": text("hidden")})
+}
+
 func TestRenamedOptionLeavesNoTrace(t *testing.T) {
 	s := unlimited(t)
 	products, variants := s.open("product"), s.open("variant")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
@@ -18,8 +19,11 @@ const (
 	fieldKind       = "kind"
 	fieldOptions    = "options"
 	fieldSKUs       = "skus"
+	fieldVisibility = "visibility"
 
-	statusDraft = "DRAFT"
+	statusActive   = "ACTIVE"
+	statusDraft    = "DRAFT"
+	statusUnlisted = "UNLISTED"
 
 	// stateField selects the metafield with a productState or a variantState.
 	stateKey   = "state"
@@ -37,7 +41,7 @@ const (
 var productSelections = map[string]string{
 	"handle": "handle", fieldTitle: "title", "description": "descriptionHtml", fieldStatus: "status", fieldTags: "tags", "vendor": "vendor",
 	"product_type": "productType", fieldKind: kindFields, fieldOptions: varietyFields, fieldSKUs: varietyFields, fieldImages: galleryFields,
-	fieldCategories: `collections(first: 50) { nodes { ` + collectionFields + ` } }`,
+	fieldVisibility: "status", fieldCategories: `collections(first: 50) { nodes { ` + collectionFields + ` } }`,
 }
 
 // productState holds what the agent wrote to a product and Shopify has no place for.
@@ -52,6 +56,8 @@ type productState struct {
 	SKUs       catalog.Written `json:"skus,omitzero"`
 	Options    catalog.Written `json:"options,omitzero"`
 	Images     catalog.Sources `json:"images,omitzero"`
+	// Visibility is the written restriction. While it is set, the product is unlisted instead of active.
+	Visibility string `json:"visibility,omitempty"`
 	// Gallery has the written images while Arranging is set; see arrangeGallery.
 	Gallery   []string `json:"gallery,omitempty"`
 	Arranging bool     `json:"arranging,omitempty"`
@@ -105,6 +111,7 @@ func newProducts(c *connection) *products {
 			required(textField(fieldTitle, "", "", maxName)),
 			description,
 			enumField(fieldStatus, "$status", fieldStatus, []string{"active", "draft", "archived", "unlisted"}),
+			derivedField(fieldVisibility, connectors.FieldEnum, "catalog", "search", "hidden"),
 			tagsField(),
 			textField("vendor", "", "", maxName),
 			textField("product_type", "productType", "", maxName),
@@ -130,6 +137,18 @@ func ownKind(product any) string {
 	return catalog.Goods
 }
 
+// visibilityOf returns the restriction of a product, or "" if it is listed whenever it is on sale.
+func visibilityOf(product any) string {
+	switch written := productStateOf(product).Visibility; text(product, fieldStatus) {
+	case statusActive:
+		return ""
+	case statusUnlisted:
+		return cmp.Or(written, "HIDDEN")
+	default:
+		return written
+	}
+}
+
 // derive computes the fields whose members the query has selected.
 func (p *products) derive(ctx context.Context, n node) error {
 	s := productStateOf(n)
@@ -138,6 +157,10 @@ func (p *products) derive(ctx context.Context, n node) error {
 		if n["$status"] = status; s.Incomplete && status == statusDraft {
 			n["$status"] = cmp.Or(s.Status, statusDraft)
 		}
+		if n["$status"] == statusUnlisted && s.Visibility != "" {
+			n["$status"] = statusActive
+		}
+		n["$visibility"] = visibilityOf(n)
 	}
 	if _, ok := n["isGiftCard"]; ok {
 		if n["$kind"] = ownKind(n); n["$kind"] == catalog.Goods {
@@ -270,6 +293,7 @@ func (p *products) encode(ctx context.Context, current node, w connectors.Write,
 	if err := p.encodeStatus(current, w, s, input); err != nil {
 		return nil, err
 	}
+	encodeVisibility(current, w, s, input)
 	for name, v := range w.Fields {
 		switch name {
 		case fieldSKU:
@@ -316,7 +340,7 @@ func (p *products) encodeStatus(current node, w connectors.Write, s *productStat
 		return nil
 	}
 	if status == "" && current == nil {
-		status = "ACTIVE"
+		status = statusActive
 	}
 	if isOnSale(status) {
 		s.Status, input[fieldStatus] = status, statusDraft
@@ -327,7 +351,36 @@ func (p *products) encodeStatus(current node, w connectors.Write, s *productStat
 	return nil
 }
 
-func isOnSale(status string) bool { return status == "ACTIVE" || status == "UNLISTED" }
+// encodeVisibility makes a product with a restriction unlisted instead of active, also one that goes on sale later.
+// It follows encodeStatus. A binding without the field chooses between the two by the status alone.
+func encodeVisibility(current node, w connectors.Write, s *productState, input node) {
+	v, written := w.Fields[fieldVisibility]
+	switch {
+	case written:
+		s.Visibility = strings.ToUpper(v.AsText())
+	case slices.Contains(w.Select.Fields, fieldVisibility):
+		s.Visibility = visibilityOf(current)
+	}
+	onSale := statusUnlisted
+	if s.Visibility == "" {
+		if !written {
+			return
+		}
+		onSale = statusActive
+	}
+	if s.Status != "" {
+		s.Status = onSale
+	}
+	status := text(input, fieldStatus)
+	if status == "" && written {
+		status = text(current, fieldStatus)
+	}
+	if isOnSale(status) {
+		input[fieldStatus] = onSale
+	}
+}
+
+func isOnSale(status string) bool { return status == statusActive || status == statusUnlisted }
 
 func (p *products) deleteProduct(_ context.Context, key connectors.Key) (mutation, error) {
 	return mutation{byKey: true, request: request{"delete product", `mutation DeleteProduct($id: ID!) {

@@ -41,11 +41,16 @@ func (o *object) fetchProduct(ctx context.Context, id any) (node, error) {
 // isUnsettled reports whether settleProduct may have something to do.
 func isUnsettled(product node) bool {
 	s := productStateOf(product)
-	return s.Arranging || s.Images.Pending != nil || s.Incomplete && isComplete(product) ||
+	return s.Arranging || s.Images.Pending != nil || s.Incomplete && isComplete(product) || isRelisted(product) ||
 		slices.ContainsFunc(list(product, "variants", "nodes"), func(v any) bool {
 			state := variantStateOf(v, product)
 			return state.Any != nil || state.CloneOf != "" || at(v, "metafield") != nil && state.Literal == nil && slices.Contains(valuesOf(v), noValue)
 		})
+}
+
+// isRelisted reports whether a person has made a product active that has a written restriction, which ends that.
+func isRelisted(product node) bool {
+	return product[fieldStatus] == statusActive && productStateOf(product).Visibility != ""
 }
 
 // isComplete reports whether a copy has its variants. Shopify would give away one that lacks a price.
@@ -82,8 +87,11 @@ func (o *object) settleProduct(ctx context.Context, id any) error {
 	}
 	s, input := productStateOf(product), node{"id": id}
 	completed := s.Incomplete && isComplete(product)
-	if !completed && !s.Arranging && s.Images.Pending == nil {
+	if !completed && !s.Arranging && s.Images.Pending == nil && !isRelisted(product) {
 		return nil
+	}
+	if isRelisted(product) {
+		s.Visibility = ""
 	}
 	if err := o.arrangeGallery(ctx, product, &s); err != nil {
 		return err

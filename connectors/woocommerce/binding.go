@@ -8,6 +8,7 @@ const productBinding = `fields:
   title: name
   description: description
   summary: short_description
+  visibility: visibility
   kind: kind
   sku: sku             # of a variable product
   options: options     # the attributes that are used for variations

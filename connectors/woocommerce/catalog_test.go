@@ -97,6 +97,31 @@ func TestConcurrentVariantsAreAllOffered(t *testing.T) {
 	s.wantOffers(want...)
 }
 
+func TestCopyIsNoMoreVisibleThanItsOriginal(t *testing.T) {
+	s := newStore(t)
+	products := s.open(typeProduct)
+	wantStored := func(key connectors.Key, want string) {
+		t.Helper()
+		stored, err := products.call(t.Context(), http.MethodGet, "products/"+string(key), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := stored.doc["catalog_visibility"]; got != want {
+			t.Errorf("catalog_visibility is %v, want %s", got, want)
+		}
+	}
+	for _, visibility := range []string{"hidden", "search", "catalog"} {
+		original := s.post("products", document{"name": "Hoodie", "catalog_visibility": visibility})
+		s.wantFields(products, original, values{"visibility": value.Text(visibility)})
+		key := s.copy(products, values{"name": value.Text("Copy"), "visibility": value.Text(visibility)})
+		s.copy(products.sibling(t, typeVariant), values{"sku": value.Text(visibility), "product": ref(key), "price": dollars("9")})
+		wantStored(key, visibility)
+		s.mustWrite(products, key, values{"visibility": value.Null()})
+		wantStored(key, "visible")
+		s.wantFields(products, key, values{"visibility": value.Null()})
+	}
+}
+
 func TestCopyGoesOnSaleWhenComplete(t *testing.T) {
 	s := newStore(t)
 	s.post("products/attributes", document{"name": "Size"})

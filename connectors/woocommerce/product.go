@@ -70,7 +70,7 @@ func productType() objectType {
 		name: typeProduct, collection: "products", sources: []source{{"products", "any"}, {"products", statusTrash}},
 		fields: schema.Table{
 			name, textField("slug", "slug"), htmlField("description"), htmlField("short_description"),
-			enumField("status", statusDraft, "pending", statusPrivate, statusPublish, "future"),
+			enumField("status", statusDraft, "pending", statusPrivate, statusPublish, "future"), visibilityField(),
 			enumField("type", productVariable, productSimple, "grouped", "external"),
 			{FieldSchema: connectors.FieldSchema{Name: "tags", Kind: connectors.FieldSet}, Codec: schema.Set(tag)},
 			derivedField(connectors.FieldSchema{Name: "kind", Kind: connectors.FieldEnum, Values: catalog.Kinds()}),
@@ -84,6 +84,28 @@ func productType() objectType {
 		includes: func(r *resource) bool { return !r.isVariation() },
 		derive:   deriveProduct, save: saveProduct,
 	}
+}
+
+// visibilityField returns the member catalog_visibility. It is null for a product that is listed everywhere, so
+// that a restriction is kept when two products are linked.
+func visibilityField() schema.Field {
+	const visible = "visible"
+	f := enumField("visibility", "catalog", "search", "hidden")
+	encode := f.Codec.Encode
+	f.Path = "catalog_visibility"
+	f.Codec.Decode = func(raw any) (value.Value, error) {
+		if raw == visible {
+			return value.Null(), nil
+		}
+		return schema.CodecOf(connectors.FieldText).Decode(raw)
+	}
+	f.Codec.Encode = func(v value.Value) (any, error) {
+		if v.IsNull() {
+			return visible, nil
+		}
+		return encode(v)
+	}
+	return f
 }
 
 // handle returns the slug of a product, which WordPress stores percent-encoded. A draft may have none.

@@ -260,3 +260,13 @@ func (s *Shop) Offers() (offers []Offer) {
 	}
 	return offers
 }
+
+// ProductStatus returns the status of a product as the API has it, such as "UNLISTED", or "" if there is none.
+func (s *Shop) ProductStatus(key connectors.Key) string {
+	for _, p := range s.products {
+		if p.key() == key {
+			return p.status
+		}
+	}
+	return ""
+}

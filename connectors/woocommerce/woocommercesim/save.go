@@ -19,7 +19,7 @@ func newEntity(kind string, parent int64) *entity {
 	switch kind {
 	case products:
 		e.members = blank("name", "slug", "description", "short_description", "post_password")
-		maps.Copy(e.members, document{"type": "simple", "tags": []any{}, "images": []any{}})
+		maps.Copy(e.members, document{"type": "simple", "catalog_visibility": "visible", "tags": []any{}, "images": []any{}})
 	case variations:
 		e.members = document{"type": "variation", "image": nil}
 	case categories:
@@ -130,6 +130,9 @@ func (s *Store) validate(e *entity, body document) *apiError {
 	}[e.kind]
 	if statuses != nil && body["status"] != nil && !slices.Contains(statuses, text(body["status"])) {
 		return invalidParameter("status")
+	}
+	if v := body["catalog_visibility"]; v != nil && !slices.Contains([]string{"visible", "catalog", "search", "hidden"}, text(v)) {
+		return invalidParameter("catalog_visibility")
 	}
 	if billing, _ := body["billing"].(document); billing["email"] != nil && !isEmail(text(billing["email"])) {
 		return invalidParameter("billing")

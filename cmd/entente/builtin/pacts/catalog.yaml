@@ -8,6 +8,7 @@ fields:
   description: {type: richtext, conflict: merge}  # concurrent edits are merged
   summary: {type: richtext, conflict: merge}
   status: {type: enum, values: [draft, active, archived]}
+  visibility: {type: enum, values: [catalog, search, hidden]}  # the only place that lists it, or none; empty: everywhere
   kind: {type: enum, values: [goods, download, bundle, external, other]}  # a store puts only copies of goods on sale
   sku: {type: text}  # of a product with options as a whole
   options: {type: list<text>}  # what a buyer chooses: "Size: S | M | L"
