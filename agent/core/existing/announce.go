@@ -15,9 +15,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// maxTurnWait limits how long a table waits for another site or table. Rows that two sites then share at once are
-// still linked, at a higher cost.
-const maxTurnWait = 10 * time.Minute
+const (
+	// maxTurnWait limits how long a table waits for another site or table that makes no progress. Rows that two
+	// sites then share at once are still linked, at a higher cost.
+	maxTurnWait = 10 * time.Minute
+	// minLoadProgress is the number of feed entries within maxTurnWait that shows a running load.
+	minLoadProgress = 1000
+)
 
 // An announcement is the content of a crdt.LoadField. The zero value stands for an unwritten register.
 type announcement struct {
@@ -157,10 +161,14 @@ func advanceTable(t *txn.Txn, system string, st *state) error {
 	if finished, err := finishIfShared(t, system); err != nil || finished || phase(st.GetPhase()) == phaseFirst {
 		return err
 	}
-	since := st.GetWaitingMillis()
-	if since == 0 || since > t.Now {
+	feed, err := inbox.GetFeed(t.Tx, t.PactOf(system).Name)
+	if err != nil {
+		return err
+	}
+	since, offset := st.GetWaitingMillis(), uint64(feed.Offset)
+	if since == 0 || since > t.Now || offset >= st.GetWaitingOffset()+minLoadProgress {
 		since = t.Now
-		if err := update(t, system, func(st *state) { st.WaitingMillis = since }); err != nil {
+		if err := update(t, system, func(st *state) { st.WaitingMillis, st.WaitingOffset = since, offset }); err != nil {
 			return err
 		}
 	}

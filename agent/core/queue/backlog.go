@@ -56,14 +56,18 @@ func belongsInBacklog(t *txn.Txn, system string, it Item) (bool, error) {
 	return !linked, err
 }
 
-// HasBacklog reports whether any system has as many work items as a bulk load causes.
+// HasBacklog reports whether any system has as much work as a bulk load causes, or is behind its pact's feed.
 func HasBacklog(t *txn.Txn) (bool, error) {
 	for system := range t.Config.Systems { // order does not matter
 		st, err := LoadSystemState(t.Tx, system)
 		if err != nil {
 			return false, err
 		}
-		if st.Items > backlogMin {
+		caughtUp, err := t.FeedCaughtUp(t.PactOf(system).Name)
+		if err != nil {
+			return false, err
+		}
+		if st.Items > backlogMin || st.InFlight > backlogMin || !caughtUp {
 			return true, nil
 		}
 	}

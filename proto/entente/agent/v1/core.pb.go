@@ -301,6 +301,7 @@ type ExistingRecords struct {
 	Parked          bool                   `protobuf:"varint,4,opt,name=parked" json:"parked,omitempty"`                                    // records wait to be enqueued
 	Finished        bool                   `protobuf:"varint,5,opt,name=finished" json:"finished,omitempty"`                                // all were shared or linked
 	LinkBy          []string               `protobuf:"bytes,6,rep,name=link_by,json=linkBy" json:"link_by,omitempty"`                       // the fields by which they are linked; none for their numbers
+	WaitingOffset   uint64                 `protobuf:"varint,7,opt,name=waiting_offset,json=waitingOffset" json:"waiting_offset,omitempty"` // of the feed at waiting_millis
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -375,6 +376,13 @@ func (x *ExistingRecords) GetLinkBy() []string {
 		return x.LinkBy
 	}
 	return nil
+}
+
+func (x *ExistingRecords) GetWaitingOffset() uint64 {
+	if x != nil {
+		return x.WaitingOffset
+	}
+	return 0
 }
 
 // PastListing is the progress of listing the records that were last changed before a system's change
@@ -3219,14 +3227,15 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x12clock_ahead_millis\x18\f \x01(\x12R\x10clockAheadMillis\x121\n" +
 	"\x04past\x18\v \x01(\v2\x1d.entente.agent.v1.PastListingR\x04past\x12=\n" +
 	"\bexisting\x18\x1e \x01(\v2!.entente.agent.v1.ExistingRecordsR\bexisting\x12%\n" +
-	"\x0eawaited_millis\x18\x1f \x01(\x03R\rawaitedMillis\"\xc6\x01\n" +
+	"\x0eawaited_millis\x18\x1f \x01(\x03R\rawaitedMillis\"\xed\x01\n" +
 	"\x0fExistingRecords\x12\x14\n" +
 	"\x05phase\x18\x01 \x01(\tR\x05phase\x12)\n" +
 	"\x10announced_millis\x18\x02 \x01(\x03R\x0fannouncedMillis\x12%\n" +
 	"\x0ewaiting_millis\x18\x03 \x01(\x03R\rwaitingMillis\x12\x16\n" +
 	"\x06parked\x18\x04 \x01(\bR\x06parked\x12\x1a\n" +
 	"\bfinished\x18\x05 \x01(\bR\bfinished\x12\x17\n" +
-	"\alink_by\x18\x06 \x03(\tR\x06linkBy\"`\n" +
+	"\alink_by\x18\x06 \x03(\tR\x06linkBy\x12%\n" +
+	"\x0ewaiting_offset\x18\a \x01(\x04R\rwaitingOffset\"`\n" +
 	"\vPastListing\x12!\n" +
 	"\fstart_millis\x18\x01 \x01(\x03R\vstartMillis\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\rR\x06period\x12\x16\n" +
