@@ -32,6 +32,7 @@ func creationOf(w connectors.Write) creation {
 func (c *calendar) attemptKey(correlation string) string {
 	return "caldav-create-" + digest(c.id, correlation)
 }
+
 func (c *calendar) nameKey(key connectors.Key) string {
 	return "caldav-name-" + digest(c.id, string(key))
 }

@@ -209,9 +209,11 @@ func (v *variants) addOptions(ctx context.Context, product node, current any, ch
 		return nil, v.invalid("", fmt.Sprintf("a product in Shopify can have at most %d options", maxOptions))
 	}
 	if missing != nil {
-		_, err := v.mutate(ctx, mutation{request: request{"add options", `mutation AddOptions($product: ID!, $options: [OptionCreateInput!]!) {
+		_, err := v.mutate(ctx, mutation{request: request{
+			"add options", `mutation AddOptions($product: ID!, $options: [OptionCreateInput!]!) {
 			productOptionsCreate(productId: $product, options: $options, variantStrategy: LEAVE_AS_IS) { ` + userErrors + ` } }`,
-			node{"product": product["id"], "options": optionInputs(missing)}}})
+			node{"product": product["id"], "options": optionInputs(missing)},
+		}})
 		if err != nil {
 			return nil, err
 		}

@@ -76,12 +76,14 @@ func TestRefundsOfCopy(t *testing.T) {
 	}{
 		"in steps": {
 			[]values{state("paid", "0", 0), state("partially_refunded", "10", 1), state("partially_refunded", "12", 1), state("refunded", "35", 3)},
-			values{"payment": text("refunded"), "refunded": usd("35")}, 3,
+			values{"payment": text("refunded"), "refunded": usd("35")},
+			3,
 		},
 		"before the copy": {[]values{state("partially_refunded", "10", 1)}, values{"payment": text("partially_refunded"), "refunded": usd("10")}, 1},
 		"before the payment": {
 			[]values{state("pending", "0", 0), state("pending", "10", 1), state("partially_refunded", "10", 1), state("partially_refunded", "15", 1)},
-			values{"refunded": usd("5")}, 1,
+			values{"refunded": usd("5")},
+			1,
 		},
 		"and canceled": {[]values{state("pending", "10", 1), canceled}, values{"status": text("canceled")}, 1},
 	} {

@@ -25,7 +25,7 @@ const triggersSQL = `
 SELECT name, sql, EXISTS (SELECT 1 FROM sqlite_schema v WHERE v.sql LIKE 'CREATE VIRTUAL TABLE%' AND instr(lower(t.sql), lower(v.name)))
 FROM sqlite_schema t WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE ORDER BY name`
 
-func (d dialect) Triggers(ctx context.Context, s sqltable.Session, table *sqltable.Definition, run bool) (t sqlkit.Triggers, err error) {
+func (dl dialect) Triggers(ctx context.Context, s sqltable.Session, table *sqltable.Definition, run bool) (t sqlkit.Triggers, err error) {
 	rows, err := s.Query(ctx, triggersSQL, table.Table)
 	for _, r := range rows {
 		trigger := sqlkit.Trigger{Name: r.Text(0), Effect: sqlkit.TriggerBlocks}
@@ -40,7 +40,7 @@ func (d dialect) Triggers(ctx context.Context, s sqltable.Session, table *sqltab
 		t.List = append(t.List, trigger)
 	}
 	if t.Setup != nil {
-		t.Setup = slices.Concat([]string{"SAVEPOINT entente", d.Syntax().CreateCorrelations}, t.Setup, []string{"RELEASE entente"})
+		t.Setup = slices.Concat([]string{"SAVEPOINT entente", dl.Syntax().CreateCorrelations}, t.Setup, []string{"RELEASE entente"})
 	}
 	t.Block("add WHEN " + guardSQL + " to each")
 	return t, err

@@ -57,7 +57,7 @@ func (c *connection) loadCategories(ctx context.Context) (categoryTree, error) {
 // assigns to a product without any.
 func (c *connection) categoryPaths(ctx context.Context, terms []term) (paths []string, err error) {
 	for _, t := range terms {
-		if t.Slug == "uncategorized" || t.Slug == "uncategorised" { //nolint:misspell // in a British store
+		if t.Slug == "uncategorized" || t.Slug == "uncategorised" { // the latter in a British store
 			continue
 		}
 		tree, err := c.categories.Get(ctx, c.loadCategories)

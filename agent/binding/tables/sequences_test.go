@@ -49,8 +49,18 @@ func (c *counter) insert(id int64) {
 func TestRangesNeverCollide(t *testing.T) {
 	const pg, my, lite = sqlkit.Postgres, sqlkit.MySQL, sqlkit.SQLite
 	for _, dialects := range [][]sqlkit.Dialect{
-		{pg, pg}, {pg, my}, {pg, lite}, {my, pg}, {my, my}, {lite, pg},
-		{pg, my, pg}, {pg, pg, lite}, {pg, my, my}, {my, pg, my, pg}, {lite, pg, pg}, {pg, pg, pg, pg, pg, pg, pg, pg, pg, pg, pg},
+		{pg, pg},
+		{pg, my},
+		{pg, lite},
+		{my, pg},
+		{my, my},
+		{lite, pg},
+		{pg, my, pg},
+		{pg, pg, lite},
+		{pg, my, my},
+		{my, pg, my, pg},
+		{lite, pg, pg},
+		{pg, pg, pg, pg, pg, pg, pg, pg, pg, pg, pg},
 	} {
 		for _, limit := range []int64{math.MaxUint16, math.MaxInt32, math.MaxInt64} {
 			if limit == math.MaxUint16 && len(dialects) > 4 {

@@ -180,9 +180,8 @@ func awaitEqual(t *testing.T, stage string, tables []*table, a, b *site) {
 	for {
 		compared := time.Now()
 		c := compare(tables, a, b)
-		holds := ""
 		if c.differing == 0 {
-			holds = a.report("holds") + b.report("holds")
+			holds := a.report("holds") + b.report("holds")
 			if strings.Count(holds, "no holds") == 2 {
 				t.Logf("%s: %d tables, %d rows, %d cells, 0 differing, 0 holds, after %.0f s", stage, len(tables), c.rows, c.cells, time.Since(began).Seconds())
 				return

@@ -121,7 +121,7 @@ func (s *site) exec(statements string) {
 func (s *site) entente(args ...string) string {
 	s.t.Helper()
 	var stdout, stderr bytes.Buffer
-	cmd := exec.CommandContext(s.t.Context(), deploytest.Binary(s.t), args...)
+	cmd := exec.CommandContext(s.t.Context(), s.agent.Command[0], args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = s.agent.Dir, &stdout, &stderr
 	err := cmd.Run()
 	if err != nil || *transcript {
@@ -133,18 +133,18 @@ func (s *site) entente(args ...string) string {
 
 // report returns the output of a command whose exit code depends on the agent's health.
 func (s *site) report(args ...string) string {
-	out, _ := deploytest.Try(s.t, s.agent.Dir, deploytest.Binary(s.t), args...)
+	out, _ := deploytest.Try(s.t, s.agent.Dir, s.agent.Command[0], args...)
 	return out
 }
 
 func (s *site) startAgent(hub *deploytest.Server) {
 	s.t.Helper()
-	s.agent = deploytest.NewServer(s.t, deploytest.Binary(s.t), "agent")
+	s.agent = deploytest.NewServer(s.t, hub.Command[0], "agent")
 	s.entente(append([]string{"agent", "init", hub.Token(s.name), "--connector", s.kind, "--metrics", s.agent.Metrics}, s.flags...)...)
 	deploytest.WriteFile(s.t, filepath.Join(s.agent.Dir, "secrets", s.kind), s.secret)
 	s.agent.Start()
 	deploytest.Eventually(s.t, "the agent's admin API", func() error {
-		_, err := deploytest.Try(s.t, s.agent.Dir, deploytest.Binary(s.t), "pact", "list")
+		_, err := deploytest.Try(s.t, s.agent.Dir, s.agent.Command[0], "pact", "list")
 		return err
 	})
 }
