@@ -43,6 +43,8 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent) error 
 	switch {
 	case in.Kind == connectors.WriteDelete && e.Fault.Class == connectors.ClassInvalid && (e.Fault.ForeignKey || refs.IsTarget(t, e.System)):
 		return lifecycle.RetryDelete(t, e.System, in, e.Fault.Message)
+	case in.Kind == connectors.WriteUpdate && in.AppliesDelete() && t.Config.Systems[e.System].OnDelete.Delete: // it was to unblock the delete
+		return lifecycle.RetryDelete(t, e.System, in, e.Fault.Message)
 	case in.AppliesDelete():
 		return holds.Open(t, holds.Hold{
 			System: e.System, Record: in.Record, Key: in.Key, Code: holds.CodeDeletedElsewhere, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID,

@@ -117,6 +117,11 @@ func suspectOf(t *txn.Txn, system string, f crdt.Field, blamed string) suspect {
 // HandleRefused handles a create, or the lookup before it, that the system refused. It tries again with
 // fewer fields, or else holds the record.
 func HandleRefused(t *txn.Txn, system string, in *intents.Intent, fault *model.Fault) error {
+	if fault.Taken && !fault.KeyTaken {
+		if err := refs.ClaimUniqueValues(t, system, in); err != nil {
+			return err
+		}
+	}
 	if in.MayExist || fault.Taken { // without a taken value, the system would make one up
 		return holdRefused(t, system, in, fault)
 	}

@@ -209,7 +209,8 @@ func applyDeletePolicy(t *txn.Txn, rc *record.Context, life *crdt.Register) erro
 	if err != nil {
 		return err
 	}
-	if retried := h.Code == holds.CodeReferenced && h.Version == life.Op.ID(); !commented && !retried {
+	retried := h.Code == holds.CodeReferenced && h.Version == life.Op.ID()
+	if !commented && !retried {
 		if stopped, err := brakes.Apply(t, model.BrakeDeleteIn, holds.Hold{
 			System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Version: life.Op.ID(),
 			Message: "more records were deleted elsewhere within an hour than the brake allows",
@@ -232,9 +233,18 @@ func applyDeletePolicy(t *txn.Txn, rc *record.Context, life *crdt.Register) erro
 	if err != nil {
 		return err
 	}
+	var unblocking model.Tuple
+	if policy.Delete && retried {
+		if unblocking, err = planUnblocking(t, rc); err != nil {
+			return err
+		}
+	}
+	if len(unblocking) > 0 {
+		writes = unblocking
+	}
 	in.Kind = connectors.WriteUpdate
 	in.Fields.Set(crdt.FieldLifecycle, intents.Field{Writes: writes, Version: version})
-	if policy.Delete {
+	if policy.Delete && len(unblocking) == 0 {
 		if waits, err := deferDeleteIfReferenced(t, rc, life); err != nil || waits {
 			return err
 		}
@@ -308,7 +318,11 @@ func hasDeleteComment(t *txn.Txn, rc *record.Context, life *crdt.Register) bool 
 // write that did not happen is repeated. It returns the intent if that stays open.
 func ConfirmDeleteWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.Intent, error) {
 	writes := in.Fields.Get(crdt.FieldLifecycle).Writes
-	if in.Kind == connectors.WriteUpdate {
+	if in.Kind == connectors.WriteUpdate && rc.Sys.OnDelete.Delete {
+		if adoptUnblocking(t, rc, in) || intents.AmbiguityDeadline(t, rc.System, in) <= t.Now {
+			return nil, intents.Delete(t, rc.System, in)
+		}
+	} else if in.Kind == connectors.WriteUpdate {
 		if err := intents.Delete(t, rc.System, in); err != nil {
 			return nil, err
 		}
@@ -344,10 +358,10 @@ func ConfirmOwnDelete(t *txn.Txn, system string, id crdt.RecordID) (bool, error)
 	if err := intents.Delete(t, system, in); err != nil {
 		return true, err
 	}
-	if err := holds.Close(t, system, id, ""); err != nil {
+	if err := refs.CloseHolds(t, system, id); err != nil {
 		return true, err
 	}
-	if err := refs.CloseHolds(t, system, id); err != nil {
+	if err := holds.Close(t, system, id, ""); err != nil {
 		return true, err
 	}
 	if err := links.StopSyncing(t, system, id); err != nil {

@@ -332,6 +332,11 @@ func CloseHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 		return err
 	}
 	for _, h := range all {
+		if h.Code == holds.CodeReferenced {
+			if err := withdrawUniqueValues(t, system, id); err != nil {
+				return err
+			}
+		}
 		field, _ := t.PactOf(system).Field(h.PactField())
 		if h.Code == holds.CodeRefWaiting || h.Code == holds.CodeReferenced || field != nil && len(field.Dependencies()) > 0 && (h.Code == holds.CodeRefUnresolved || h.IsUnapplied() || h.IsRefusal()) {
 			if err := holds.Close(t, system, id, h.Field); err != nil {

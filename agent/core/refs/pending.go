@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // maxRefWakeups limits the referring records that one step enqueues for one target.
@@ -55,11 +56,17 @@ const (
 	untilLinked  wait = "l"
 	untilStalled wait = "s" // the target is not linked, and no longer on its way; see isUnderway
 	untilDeleted wait = "d" // nothing is woken: the record has or had a reference to the target; see FindReferrer
+	untilClaimed wait = "c" // the target is a unique value of a row whose delete waits; see OfferUniqueValues
+	untilFreed   wait = "f" // a create needs that value
 )
+
+func pendingRow(target place, until wait, referrer place) table.Row[*agentv1.Marker] {
+	return table.PendingRefs.At(target.system, string(until)+target.item.String(), referrer.system, referrer.item.String())
+}
 
 // addPending stores that referrer waits for target, and reports whether that is new.
 func addPending(t *txn.Txn, target place, until wait, referrer place) (added bool, err error) {
-	row := table.PendingRefs.At(target.system, string(until)+target.item.String(), referrer.system, referrer.item.String())
+	row := pendingRow(target, until, referrer)
 	if known, err := row.Exists(t.Tx); err != nil || known {
 		return false, err
 	}

@@ -84,6 +84,10 @@ func doRoutineWork(t *testing.T, tables []*table, a, b *site) {
 	a.exec(`DELETE FROM "order" WHERE id IN (1003, 1004); DELETE FROM "größen" WHERE "größe" = 'S'`)
 	a.exec(`UPDATE documents SET body = concat(body, 'end') WHERE id = '00000000-0000-0000-0000-000000000004'`)
 	a.exec(`UPDATE payments SET paid_at = '2026-02-01 00:00:00' WHERE id = 9; UPDATE "größen" SET "größe" = 'L' WHERE "größe" = 'M'`)
+	a.exec(`UPDATE suppliers SET id = 100 WHERE id = 1`)
+	a.exec(`BEGIN; INSERT INTO suppliers VALUES (3, 'new', 3, NULL); UPDATE contracts SET supplier_id = 3 WHERE supplier_id = 2;
+		DELETE FROM suppliers WHERE id = 2; UPDATE suppliers SET email = 'b@example.com' WHERE id = 3; COMMIT`)
+	a.exec(`BEGIN; UPDATE folders SET up = NULL WHERE id = 30; DELETE FROM folders WHERE id = 31; DELETE FROM folders WHERE id = 30; COMMIT`)
 	b.exec(`DELETE FROM "order" WHERE id = 1008; UPDATE customers SET name = 'edited at globex' WHERE id = 3`)
 	b.exec(`UPDATE documents SET body = replace(body, 'é', 'è') WHERE id = '00000000-0000-0000-0000-000000000003'`)
 	rewrite := map[string]string{postgres: `ALTER TABLE visits ALTER id TYPE bigint`, mysql: `ALTER TABLE visits MODIFY id bigint AUTO_INCREMENT`}
@@ -102,6 +106,8 @@ func doRoutineWork(t *testing.T, tables []*table, a, b *site) {
 		`order_items WHERE order_id IN (1003, 1004, 1008)`: 0, `"ItemNote" WHERE order_id IN (1003, 1004, 1008)`: 0,
 		`documents WHERE body LIKE '%long end' AND length(scan) = 5100000`: 1, `documents WHERE body = repeat('è', 50000)`: 1,
 		`visits WHERE seconds = -1`: 30, `customer_tags WHERE customer_id <= 8`: 0, `"größen" WHERE cm IN (47, 52)`: 2,
+		`suppliers WHERE (id, email, code) IN ((100, 'a@example.com', 1), (3, 'b@example.com', 3))`: 2, `suppliers`: 2,
+		`contracts WHERE supplier_id IN (3, 100)`: 3, `profiles WHERE id = 100`: 1, `folders`: 1,
 	} {
 		if got := a.count(from); got != want {
 			t.Errorf("%s has %d rows, want %d", from, got, want)

@@ -29,6 +29,12 @@ CREATE TABLE documents (id char(36) PRIMARY KEY, body longtext NOT NULL, scan lo
 CREATE TABLE branches (id int AUTO_INCREMENT PRIMARY KEY, name text, manager_id int NOT NULL, FOREIGN KEY (manager_id) REFERENCES staff (id));
 CREATE TABLE staff (id int AUTO_INCREMENT PRIMARY KEY, name text, branch_id int NOT NULL, FOREIGN KEY (branch_id) REFERENCES branches (id));
 CREATE TABLE "größen" ("größe" varchar(10) PRIMARY KEY, cm int);
+CREATE TABLE suppliers (
+  id int PRIMARY KEY, email varchar(100) NOT NULL UNIQUE, code smallint NOT NULL UNIQUE, changed timestamp(6) NULL ON UPDATE CURRENT_TIMESTAMP(6));
+CREATE TABLE contracts (
+  id int PRIMARY KEY, supplier_id int NOT NULL, FOREIGN KEY (supplier_id) REFERENCES suppliers (id) ON UPDATE CASCADE ON DELETE CASCADE);
+CREATE TABLE profiles (id int PRIMARY KEY, about text, FOREIGN KEY (id) REFERENCES suppliers (id) ON UPDATE CASCADE ON DELETE CASCADE);
+CREATE TABLE folders (id int PRIMARY KEY, up int, FOREIGN KEY (up) REFERENCES folders (id));
 CREATE VIEW pro_customers AS SELECT * FROM customers WHERE tier <> 'free';
 
 INSERT INTO countries VALUES ('DE', 'Deutschland'), ('CI', 'Côte d''Ivoire'), ('JP', '日本');
@@ -55,5 +61,10 @@ INSERT INTO documents VALUES
 INSERT INTO branches VALUES (1, 'North', 2), (2, 'South', 1);
 INSERT INTO staff VALUES (1, 'Mika', 2), (2, 'Jon', 1);
 INSERT INTO "größen" VALUES ('S', 48), ('M', 52), ('', 0);
+INSERT INTO suppliers VALUES (1, 'a@example.com', 1, NULL), (2, 'b@example.com', 2, NULL);
+INSERT INTO contracts VALUES (1, 1), (2, 1), (3, 2);
+INSERT INTO profiles VALUES (1, 'bells');
+INSERT INTO folders VALUES (29, NULL), (30, NULL), (31, 30);
+UPDATE folders SET up = 31 WHERE id = 30;
 
 CREATE TRIGGER take_stock AFTER INSERT ON sales FOR EACH ROW UPDATE stock SET qty = qty - NEW.n WHERE sku = NEW.sku;

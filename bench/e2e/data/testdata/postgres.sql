@@ -31,6 +31,10 @@ CREATE TABLE branches (id serial PRIMARY KEY, name text, manager_id int NOT NULL
 CREATE TABLE staff (id serial PRIMARY KEY, name text, branch_id int NOT NULL REFERENCES branches DEFERRABLE INITIALLY DEFERRED);
 ALTER TABLE branches ADD FOREIGN KEY (manager_id) REFERENCES staff DEFERRABLE INITIALLY DEFERRED;
 CREATE TABLE "größen" ("größe" varchar(10) PRIMARY KEY, cm int);
+CREATE TABLE suppliers (id int PRIMARY KEY, email varchar(100) NOT NULL UNIQUE, code smallint NOT NULL UNIQUE, changed timestamp);
+CREATE TABLE contracts (id int PRIMARY KEY, supplier_id int NOT NULL REFERENCES suppliers ON UPDATE CASCADE ON DELETE CASCADE);
+CREATE TABLE profiles (id int PRIMARY KEY REFERENCES suppliers ON UPDATE CASCADE ON DELETE CASCADE, about text);
+CREATE TABLE folders (id int PRIMARY KEY, up int REFERENCES folders);
 CREATE VIEW pro_customers AS SELECT * FROM customers WHERE tier <> 'free';
 
 INSERT INTO countries VALUES ('DE', 'Deutschland'), ('CI', 'Côte d''Ivoire'), ('JP', '日本');
@@ -58,6 +62,11 @@ INSERT INTO branches VALUES (1, 'North', 2), (2, 'South', 1);
 INSERT INTO staff VALUES (1, 'Mika', 2), (2, 'Jon', 1);
 COMMIT;
 INSERT INTO "größen" VALUES ('S', 48), ('M', 52), ('', 0);
+INSERT INTO suppliers VALUES (1, 'a@example.com', 1, NULL), (2, 'b@example.com', 2, NULL);
+INSERT INTO contracts VALUES (1, 1), (2, 1), (3, 2);
+INSERT INTO profiles VALUES (1, 'bells');
+INSERT INTO folders VALUES (29, NULL), (30, NULL), (31, 30);
+UPDATE folders SET up = 31 WHERE id = 30;
 
 SELECT setval('customers_id_seq', 2 * SCALE + 1), setval('order_id_seq', 2 * SCALE + 1001), setval('"ItemNote_ItemNoteId_seq"', 2 * SCALE + 1001),
   setval('tags_id_seq', 12), setval('payments_id_seq', 6 * SCALE + 5), setval('visit_ids', SCALE), setval('branches_id_seq', 2), setval('staff_id_seq', 2);
