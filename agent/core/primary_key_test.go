@@ -45,6 +45,50 @@ func TestRowsKeepTheirKeysInAnEmptyDatabase(t *testing.T) {
 	})
 }
 
+func TestNewRowTakesOverUniqueValueAndReferrers(t *testing.T) {
+	forSeeds(t, func(t *testing.T, seed uint64) {
+		w, acme, globex := newDatabases(t, seed, "account login")
+		acme.put("account email=ines id=1", "login account=1 id=1")
+		w.settle()
+		acme.remove("account", "1")
+		acme.put("account email=ines id=100", "login account=100 id=1")
+		w.settle()
+		wantSynced(acme, globex, "account email=ines id=100", "login account=100 id=1")
+	})
+}
+
+func TestDeletedRowKeepsUniqueValueUnlessNeeded(t *testing.T) {
+	forSeeds(t, func(t *testing.T, seed uint64) {
+		w, acme, globex := newDatabases(t, seed, "account login")
+		acme.put("account email=ines id=1", "login account=1 id=1")
+		w.settle()
+		acme.remove("account", "1") // its login stays
+		w.settle()
+		globex.wantRows("account email=ines id=1", "login account=1 id=1")
+		acme.put("account email=ines id=2")
+		w.settle()
+		if n := len(globex.tables["account"].rows); n != 2 {
+			w.fatalf("globex has %d accounts, want 2", n)
+		}
+		acme.remove("account", "2")
+		acme.put("account email=ines id=1")
+		w.settle()
+		w.settle()
+		wantSynced(acme, globex, "account email=ines id=1", "login account=1 id=1")
+	})
+}
+
+func TestDeletedCycleIsBroken(t *testing.T) {
+	forSeeds(t, func(t *testing.T, seed uint64) {
+		w, acme, globex := newDatabases(t, seed, "order employee")
+		acme.put("employee boss=2 id=1", "employee boss=3 id=2", "employee boss=1 id=3")
+		w.settle()
+		acme.remove("employee", "1", "2", "3")
+		w.settle()
+		wantSynced(acme, globex)
+	})
+}
+
 func TestEqualCopiesLinkWithoutWrites(t *testing.T) {
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, allTables)

@@ -22,8 +22,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// tablesPact has a parent and its lines, a self-reference, a cycle of required foreign keys, and a type whose
-// primary key is not shared.
+// tablesPact has a parent and its lines, a self-reference, a cycle of required foreign keys, a unique column, and
+// a type whose primary key is not shared.
 const tablesPact = `apiVersion: entente/v1
 kind: Pact
 metadata: {name: ops, version: 1}
@@ -45,6 +45,13 @@ related:
   store:
     primary_key: [id]
     fields: {id: {type: number, required: true}, manager: {type: number, to: staff, required: true}}
+  account:
+    primary_key: [id]
+    table: {name: account, dialect: postgres, site: acme, unique: [[email]]}
+    fields: {id: {type: number, required: true}, email: {type: text, required: true}}
+  login:
+    primary_key: [id]
+    fields: {id: {type: number, required: true}, account: {type: number, to: account, required: true}}
   tag:
     key: [name]
     fields: {name: {type: text, required: true}}
@@ -191,6 +198,8 @@ func (c *sqlTable) WriteOne(_ context.Context, w connectors.Write) (none connect
 		return none, &connectors.Error{Class: connectors.ClassNotFound}
 	case w.IfRevision != "" && w.IfRevision != r.Revision:
 		return none, &connectors.Error{Class: connectors.ClassConflict}
+	case c.isEmailTaken(&w):
+		return none, &connectors.Error{Class: connectors.ClassInvalid, Taken: true, Field: "email", Message: "duplicate value"}
 	case c.violatesForeignKey(&w):
 		c.db.refused++
 		return none, &connectors.Error{Class: connectors.ClassInvalid, ForeignKey: true, Message: "foreign key violation"}
@@ -201,6 +210,16 @@ func (c *sqlTable) WriteOne(_ context.Context, w connectors.Write) (none connect
 		r = connectors.Record{Key: w.Key, Correlation: w.Correlation, CreatedBy: connectors.Actor{Self: true}}
 	}
 	return c.store(r, w.Fields), nil
+}
+
+func (c *sqlTable) isEmailTaken(w *connectors.Write) bool {
+	email, set := w.Fields["email"]
+	for key, r := range c.rows {
+		if set && key != w.Key && r.Fields["email"].Equal(email) {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *sqlTable) violatesForeignKey(w *connectors.Write) bool {
