@@ -52,6 +52,12 @@ related:
   login:
     primary_key: [id]
     fields: {id: {type: number, required: true}, account: {type: number, to: account, required: true}}
+  shipper:
+    primary_key: [id]
+    table: {site: acme, dialect: postgres, name: shippers}
+    fields:
+      id: {type: number, required: true, column: {name: id, type: integer}}
+      rating: {type: number, exact: true, column: {name: rating, type: integer, default: "0"}}
   tag:
     key: [name]
     fields: {name: {type: text, required: true}}
@@ -144,9 +150,12 @@ func cellText(v value.Value) string {
 }
 
 func (c *sqlTable) store(r connectors.Record, cells map[string]value.Value) connectors.Receipt {
-	row := map[string]value.Value{}
-	for _, f := range c.view.Fields {
-		row[string(f.Name)] = r.Fields[string(f.Name)]
+	row := maps.Clone(r.Fields)
+	if row == nil {
+		row = map[string]value.Value{}
+		for _, f := range c.view.Fields {
+			row[string(f.Name)] = value.Null()
+		}
 	}
 	maps.Copy(row, cells)
 	c.revision++

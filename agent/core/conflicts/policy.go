@@ -144,6 +144,9 @@ func applyConflictPolicy(t *txn.Txn, rc *record.Context, c *Conflict) error {
 	if err != nil || held && h.Outgoing && !holds.IsConflict(&h) {
 		return err
 	}
+	if rc.Pact.PrimaryKey && c.Loser.Base == (crdt.Base{}) && c.Loser.Stamp.Millis() == 0 { // see DefaultTime
+		return restateWinner(t, rc, c, defended)
+	}
 	concurrent, err := isConcurrentCreate(t, rc, &c.Loser, &cur.Op)
 	if err != nil {
 		return err
@@ -352,6 +355,12 @@ func CloseIfAgreed(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 		err = dropDefendedEdit(t, rc.System, rc.Shadow.ID, f)
 	}
 	return err
+}
+
+// DefaultTime returns the edit time for a row's value that is only the default of a new column. It is before 1970 on
+// every clock, so the op has the lowest stamp and loses to any other site's value. That conflict closes by itself.
+func DefaultTime() history.EditTime {
+	return history.EditTime{At: time.Date(1900, time.January, 1, 0, 0, 0, 0, time.UTC), Class: crdt.EvidencePoll}
 }
 
 // When two sites concurrently share records with the same natural key, the hub keeps the newer

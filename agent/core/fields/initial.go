@@ -27,6 +27,9 @@ func (scalar) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observed
 	if decided, err := recoverField(t, rc, f, observed, val, &want, when); err != nil || decided {
 		return err
 	}
+	if decided, err := syncNewColumn(t, rc, f, observed, val, &want); err != nil || decided {
+		return err
+	}
 	facts := rules.InitialScalar{
 		Policy: rc.Sys.OnInitialSync, Pact: pactValueOf(t, rc, &want), Local: !val.IsNull(),
 		Newer: !when.At.IsZero() && isAfter(t, rc, when.At, &want), ByAgent: writtenByAgent(rc, f), NumberOrURL: rc.Sys.Binding.UsesNumberOrURL(f),
@@ -39,10 +42,14 @@ func (scalar) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observed
 	case rules.InitialEmitUnbased:
 		return emitEdit(t, rc, f, observed, val, editBase{}, when)
 	case rules.InitialHold:
-		return record.HoldLocalEdit(t, rc, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip the hold to use the pact's value", false)
+		return holdMismatch(t, rc, f)
 	}
 	SetFirstValue(t, rc, f, observed, initialReason(rc, f)) // Plan writes the pact's value, if any
 	return closeHoldIfReverted(t, rc, f)
+}
+
+func holdMismatch(t *txn.Txn, rc *record.Context, f crdt.Field) error {
+	return record.HoldLocalEdit(t, rc, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip the hold to use the pact's value", false)
 }
 
 // replaceShared emits a local value over the version in r, which its user has never seen, and keeps that for restoring.

@@ -78,9 +78,9 @@ func closeMappingHold(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 func remapField(t *txn.Txn, rc *record.Context, f crdt.Field, newRule bool) error {
 	b, sh := rc.Sys.Binding, rc.Shadow.Fields.Get(f)
 	observed, complete := model.TupleOf(sh.Observed.Tuple(), b.Locals(f))
-	if sh.Observed == "" || !complete { // the rule now reads other local fields: do an initial sync
-		if sh.Observed != "" {
-			rc.Shadow.Fields.Set(f, shadow.Field{})
+	if sh.Observed == "" || !complete { // the rule now reads other local fields
+		if sh.Observed != "" && !followRename(rc, f) {
+			rc.Shadow.Fields.Set(f, shadow.Field{}) // forces an initial sync
 		}
 		return nil
 	}
