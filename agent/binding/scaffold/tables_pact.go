@@ -22,6 +22,9 @@ type TablesOptions struct {
 	Renumber bool
 	// Plain gives the fields ordinary types, for a partner that is no database, and describes no tables. It needs Renumber.
 	Plain bool
+	// Previous is the pact that the new one replaces, or nil. Columns keep its partner_ids, because their sequences
+	// may already have moved into the ranges that follow from it.
+	Previous *pact.Pact
 }
 
 const copyPactHeader = `# Proposed pact between %s and %s. Remove the fields that you do not want to share.
@@ -322,7 +325,25 @@ func (g *generator) describeColumn(t *Table, c *sqlkit.Column, position int) *pa
 		g.notes.Add("the pact cannot describe the default, so a table that the partner creates from it has none", t.Definition.Name+"."+c.Name)
 	}
 	if defined.Sequence != nil && out.Generate == sqlschema.GenerateSequence {
-		out.PartnerIDs = tables.PartnerIDs(g.schema.Dialect, defined.Sequence.Next, g.schema.IDMax(t.Definition, defined))
+		out.PartnerIDs = cmp.Or(g.previousPartnerIDs(t, out), tables.PartnerIDs(g.schema.Dialect, defined.Sequence.Next, g.schema.IDMax(t.Definition, defined)))
 	}
 	return out
+}
+
+// previousPartnerIDs returns the partner_ids of a column in TablesOptions.Previous, or 0 if it is new or has another type.
+func (g *generator) previousPartnerIDs(t *Table, c *pact.Column) int64 {
+	if g.Previous == nil {
+		return 0
+	}
+	for _, old := range g.Previous.RecordTypes() {
+		if old.Table == nil || old.Table.Site != g.site || old.Table.Name != t.Definition.Name {
+			continue
+		}
+		for _, f := range old.Fields {
+			if f.Column != nil && f.Column.Name == c.Name && f.Column.Type == c.Type {
+				return f.Column.PartnerIDs
+			}
+		}
+	}
+	return 0
 }

@@ -225,7 +225,10 @@ func (d *TableDrift) extend(t *pact.RecordType, now pact.RecordType) {
 			}
 			if local, _ := SourceType(source, f); now.Table.Dialect != t.Table.Dialect && f.Column.Type != "enum" {
 				described := local.In(sqlkit.Dialect(t.Table.Dialect), false)
-				f.Column.Type, f.Column.Labels, f.Column.Default = described.Name, nil, nil
+				if !slices.Contains([]pact.FieldType{pact.TypeNumber, pact.TypeDecimal, pact.TypeBool, pact.TypeText}, f.Type) || f.Column.Type == "set" {
+					f.Column.Default = nil // it may be in this dialect's format
+				}
+				f.Column.Type, f.Column.Labels = described.Name, nil
 			}
 			position++
 			f.Required, f.Column.Position = false, position // the existing records have no value yet

@@ -51,6 +51,9 @@ func Prepare(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema, pl
 			p.notes.Add(interleaveNote(s), "")
 		}
 	}
+	if slices.ContainsFunc(places, func(place *Place) bool { return place.New && place.View.Table != nil }) {
+		p.notes.Add("triggers are not copied; if the source's tables have any, create them here too, or have the source set scope.triggers to run", "")
+	}
 	if s.Hidden != "" && slices.ContainsFunc(places, func(place *Place) bool { return place.New }) {
 		p.notes.Add(s.Hidden, "")
 	}

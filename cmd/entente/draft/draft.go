@@ -35,6 +35,8 @@ type Options struct {
 	Part config.Part
 	// NewPact means that Source.NewPact will be called. Renumber makes it leave out the ids that a database generates.
 	NewPact, Renumber bool
+	// PactFile is where the new pact will be written, or "".
+	PactFile string
 	// References declares foreign keys without a constraint for a new pact, each as TABLE.COLUMN=TABLE. An empty
 	// target declares that the column is none.
 	References []string
@@ -145,11 +147,21 @@ func (d *Source) NewPact(name crdt.Pact, partner crdt.Site) ([]byte, error) {
 	case d.isFile():
 		return d.newFilePact(name, partner), nil
 	case d.database != nil:
-		return d.newTablesPact(name, partner, scaffold.TablesOptions{Renumber: d.opts.Renumber})
+		return d.newTablesPact(name, partner, scaffold.TablesOptions{Renumber: d.opts.Renumber, Previous: d.previousPact(name)})
 	case d.copiesObjects():
 		return scaffold.NewObjectsPact(name, d.objects, partner), nil
 	}
 	return scaffold.NewPact(name, &d.subject, partner), nil
+}
+
+// previousPact returns the agent's pact with a name, or else the one in Options.PactFile, or nil.
+func (d *Source) previousPact(name crdt.Pact) *pact.Pact {
+	for _, source := range []string{string(name), d.opts.PactFile} {
+		if p, err := d.Pact(source); err == nil {
+			return p
+		}
+	}
+	return nil
 }
 
 // Result is a generated binding file, which has one binding for each record type.

@@ -432,6 +432,14 @@ func (d *Source) noteTable(place *tables.Place, layout *sqlkit.Layout) {
 			if trigger.Effect == sqlkit.TriggerBlocks {
 				note += ", so nothing is written to its table until the statements of entente binding prepare have run"
 			}
+			const lacking = "; rows written at a partner that lacks this trigger get its effect nowhere, so in that case "
+			switch trigger.Effect {
+			case sqlkit.TriggerSkipped, sqlkit.TriggerBlocks:
+				note += lacking + "use --scope triggers=run, or set scope.triggers to run in the table's binding"
+			case sqlkit.TriggerGuarded:
+				note += lacking + "remove the guard and set scope.triggers to run in the table's binding"
+			case sqlkit.TriggerRuns:
+			}
 			d.database.notes.Add(note, name+"."+trigger.Name)
 		}
 		if l.Triggers.Problem != "" && len(l.Triggers.List) == 0 {

@@ -169,7 +169,7 @@ func (f *initFlags) open(ctx context.Context) (*draft.Source, error) {
 	part.Object, part.Scope = f.object, scope
 	s, err := draft.Open(ctx, draft.Options{
 		AgentFile: f.agent, Runtime: rt, Part: part, System: f.system, Record: f.record, Match: f.match, File: f.file,
-		NewPact: f.newPact != "", Renumber: f.renumber, References: f.references,
+		NewPact: f.newPact != "", PactFile: f.newPact, Renumber: f.renumber, References: f.references,
 		Existing: f.existing, LinkBy: f.linkBy, OnInitialSync: f.onInitialSync,
 	})
 	if missing, ok := errors.AsType[*config.MissingScopeError](err); ok {

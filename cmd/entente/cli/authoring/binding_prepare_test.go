@@ -305,6 +305,9 @@ func testMySQL(t *testing.T, flavor mysqltest.Flavor, pg *pgtest.Server, postgre
 	a.want(a.read("music.yaml"), `default: "it's"`, "generate: now", "on_delete: cascade")
 	a.want(a.prepare(pact), "auto_increment_increment = 2", "auto_increment_offset = 1", "IF @entente_agent IS NULL")
 	a.want(a.sql("INSERT INTO MediaType (Name) VALUES ('x'); SELECT max(MediaTypeId) FROM MediaType"), "1500000001")
+	first := a.read("music.yaml")
+	a.run("init", "--new-pact", pact, "--partner", "b", "--force", "-f", "-")
+	a.want(a.read("music.yaml"), first) // partner_ids stays, although the counter has moved
 
 	b = newPostgresSite(t, pg, "b", "from_"+strings.ToLower(string(flavor)))
 	b.sql("CREATE TABLE media_type (media_type_id serial PRIMARY KEY, name varchar(10), size text)")
