@@ -12,8 +12,8 @@ import (
 )
 
 // Table describes the SQL table from which a record type was generated, so that another site can create
-// or find its own. It has no effect on syncing. It comes from another company: no text in it may reach a
-// statement unless it is quoted, or parsed and built anew.
+// or find its own. An agent also reads its constraints when a delete is blocked. It comes from another
+// company: no text in it may reach a statement unless it is quoted, or parsed and built anew.
 type Table struct {
 	// Name is the table's name without quotes. In PostgreSQL, it begins with the schema and a dot unless
 	// the schema is public.

@@ -22,12 +22,12 @@ import (
 // is not a database gets their plain form, or their text if its field is a text.
 
 // isExact reports whether the rule maps an exact field directly. Tables and expressions see plain values.
-func (r *Rule) isExact() bool {
+func isExact(r *Rule) bool {
 	return r.Field.Exact && r.Table == nil && r.Read == nil && len(r.Locals) == 1
 }
 
 // column returns the rule's SQL column, or nil.
-func (r *Rule) column() *connectors.Column {
+func (r exactRule) column() *connectors.Column {
 	if r.account == nil {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (r *Rule) column() *connectors.Column {
 }
 
 // defaultsNull reports whether a create must write null, because the column would otherwise get its default.
-func (r *Rule) defaultsNull() bool {
+func (r exactRule) defaultsNull() bool {
 	c := r.column()
 	return c != nil && c.HasDefault && !c.NotNull && !r.account.ReadOnly
 }

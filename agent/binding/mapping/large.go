@@ -12,7 +12,7 @@ import (
 
 // GetWhole returns the value that r.Get abbreviates, or null if r cannot convert the local one.
 func GetWhole(r *Rule, local map[string]value.Value) value.Value {
-	if !r.isExact() {
+	if !isExact(r) {
 		return value.Null()
 	}
 	r, stored := r.forValue(local[r.Locals[0]])
@@ -26,7 +26,7 @@ func PutWhole(r *Rule, v value.Value) (value.Value, *model.Problem) { return exa
 // SharesUnchanged reports whether every large value of the local field is also the pact's, so that the connector
 // may abbreviate it.
 func SharesUnchanged(r *Rule, local connectors.FieldSchema) bool {
-	if !r.isExact() || local.Column == nil {
+	if !isExact(r) || local.Column == nil {
 		return false
 	}
 	return r.Field.Type == pact.TypeText && local.Kind == connectors.FieldText ||

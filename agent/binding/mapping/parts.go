@@ -171,7 +171,7 @@ func (r *Rule) putItems(v, old value.Value) (next value.Value, changed bool, p *
 		}
 		parts := entries(item)
 		for _, part := range r.Parts {
-			if name := part.Locals[0]; local[i].IsNull() && parts[name].IsNull() && part.defaultsNull() {
+			if name := part.Locals[0]; local[i].IsNull() && parts[name].IsNull() && (exactRule{part}).defaultsNull() {
 				parts[name] = literal.New(literal.Null, "") // a new row gets the default for a part that is left out
 			}
 		}

@@ -141,7 +141,7 @@ func (r *Rule) Decode(current []value.Value) (value.Value, *model.Problem) {
 		return value.Null(), r.unmappedLocal(fmt.Sprintf("no mapping for %s %s", r.Field.Name, Labels(current)), current)
 	case allNull(current) && !r.Default.IsNull():
 		return r.Default, nil
-	case r.isExact():
+	case isExact(r):
 		v, p := exactRule{r}.decode(current[0])
 		if !r.IsPart {
 			v = v.Abbreviated()
@@ -227,7 +227,7 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 	if r.Field.Type.IsSet() {
 		return r.putSet(v, local)
 	}
-	if r.isExact() {
+	if isExact(r) {
 		return exactRule{r}.put(v, local)
 	}
 	v = r.withoutUnmappedRefs(r.canonicalMarkdown(Canonical(v)))
@@ -254,7 +254,7 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 	}
 	writes := make(map[string]value.Value, len(out))
 	for i, name := range r.Locals {
-		if local == nil && out[i].IsNull() && !r.defaultsNull() {
+		if local == nil && out[i].IsNull() && !(exactRule{r}).defaultsNull() {
 			continue // a create has nothing to clear
 		}
 		if current, ok := local[name]; !ok || !SameLocal(current, out[i]) {
