@@ -62,6 +62,7 @@ var testedPages = map[string]string{
 	"docs/tutorials/historical-load.md":             "bench/e2e/docs/tutorials: TestHistoricalLoad",
 	"docs/tutorials/switch-from-another-tool.md":    "bench/e2e/docs/tutorials: TestSwitchFromAnotherTool",
 	"docs/tutorials/legacy-database.md":             "bench/e2e/legacy: TestLegacyDatabaseTutorial",
+	"docs/tutorials/copy-a-database.md":             "bench/e2e/legacy: TestCopyDatabaseTutorial",
 	"docs/tutorials/pair-with-a-partner.md":         "bench/e2e/docs/tutorials: TestPairWithAPartner",
 	"docs/tutorials/sales-and-marketing.md":         "bench/e2e/docs/tutorials: TestSalesAndMarketing",
 	"docs/tutorials/store-and-warehouse.md":         "bench/e2e/store: TestStoreAndWarehouseTutorial",
