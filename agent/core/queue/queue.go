@@ -9,6 +9,7 @@
 package queue
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
@@ -320,18 +321,38 @@ func HasUnreadUnlinked(t *txn.Txn, system string) (found bool, err error) {
 	if st, err := LoadSystemState(t.Tx, system); err != nil || st.Past != nil {
 		return err == nil, err
 	}
-	err = work.Range(system).Keys(t.Tx, func(key table.Key) error {
-		it, err := ParseItem(key.Text(1))
-		if err != nil || it.Kind != itemKey {
-			return err
-		}
-		if _, known, err := t.RecordByKey(system, connectors.Key(it.Name)); err != nil || known {
+	err = forEachKeyItem(t, system, func(key connectors.Key) error {
+		if _, known, err := t.RecordByKey(system, key); err != nil || known {
 			return err
 		}
 		found = true
 		return store.ErrStop
 	})
 	return found, err
+}
+
+// forEachKeyItem calls f for the queued local records of a system, until f returns store.ErrStop. Items are sorted by
+// length, so those of shared records lie between short and long keys. It skips them, because each of them may call
+// this while it waits for a first listing.
+func forEachKeyItem(t *txn.Txn, system string, f func(connectors.Key) error) error {
+	atRecords := false
+	visit := func(key table.Key) error {
+		switch it, err := ParseItem(key.Text(1)); {
+		case err != nil:
+			return err
+		case it.Kind == ItemRecord:
+			atRecords = true
+			return store.ErrStop
+		case it.Kind == itemKey:
+			return f(connectors.Key(it.Name))
+		}
+		return nil
+	}
+	if err := work.Range(system).Keys(t.Tx, visit); err != nil || !atRecords {
+		return err
+	}
+	last := RecordItem(crdt.RecordID(bytes.Repeat([]byte{0xff}, len(crdt.RecordID{}))))
+	return work.Range(system).After(work.At(system, last.String()).Key()).Keys(t.Tx, visit)
 }
 
 // next returns the cause of a read that repeats one with cause c. Only CauseHint is kept.
