@@ -263,7 +263,7 @@ func decide(t *txn.Txn, system string, st *state) error {
 		System: system, Record: holdID(), Code: holds.CodeExisting,
 		Message: fmt.Sprintf("this system and another one both have existing records of type %s, which has no key, so none of them is shared or created here. "+
 			"If they are different records, run: entente holds choose copy --system %[2]s. If they are copies of each other, run: entente holds choose link "+
-			"--system %[2]s, which matches equal primary keys or numbers, or add --by FIELD", t.PactOf(system).Record, system),
+			"--system %[2]s, which matches equal primary keys or numbers, or add --link-by FIELD", t.PactOf(system).Record, system),
 	})
 }
 

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"os"
 	"os/exec"
 	"regexp"
 	"strconv"
@@ -91,4 +92,9 @@ func provisionPact(ts *testscript.TestScript, neg bool, args []string) {
 		founders = append(founders, pacts.Founder{Dir: ts.MkAbs(dir), Identity: creds.Identity()})
 	}
 	ts.Check(pacts.Provision(terms, founders...))
+}
+
+// expand replaces the variables in a file: expand FILE
+func expand(ts *testscript.TestScript, _ bool, args []string) {
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(os.Expand(ts.ReadFile(args[0]), ts.Getenv)), 0o600))
 }

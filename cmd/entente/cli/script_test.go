@@ -66,7 +66,7 @@ func runScripts(t *testing.T, background bool) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": exits, "await": await, "capture": capture, "poll_now": pollNow, "edit_ticket": editTicket, "create_tickets": createTickets, "find_ticket": findTicket, "page_contains": pageContains,
-			"wait_idle": waitIdle, "paste": paste, "issue_credentials": issueCredentials, "provision_pact": provisionPact,
+			"wait_idle": waitIdle, "paste": paste, "expand": expand, "issue_credentials": issueCredentials, "provision_pact": provisionPact,
 		},
 	})
 }

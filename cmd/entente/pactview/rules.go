@@ -12,7 +12,7 @@ const Unencrypted = "encryption is off, so the hub's operator can read all share
 
 // Rules returns sentences about the terms of p that concern no single field.
 func Rules(p *pact.Pact) (rules []string) {
-	for _, key := range []string{"record", "key", "delete", "merge", "limits", "former_members", "hub"} {
+	for _, key := range []string{"record", "key", "table", "delete", "merge", "limits", "former_members", "hub"} {
 		rules = append(rules, Explain(p, key)...)
 	}
 	if !p.Unencrypted {
@@ -39,14 +39,23 @@ func Explain(p *pact.Pact, key string) []string {
 		return explainField(p, path[1])
 	case path[0] == "related" && len(path) == 4: // related.TYPE.fields.FIELD
 		return explainField(p, path[1]+"."+path[3])
-	case key == "key" || path[0] == "related":
-		var keys []string
+	case path[len(path)-1] == "table":
+		var tables []string
 		for _, t := range p.RecordTypes() {
-			if len(t.Key) > 0 {
-				keys = append(keys, fmt.Sprintf("%s (%s)", t.Name, Join(t.Key)))
+			if t.Table != nil {
+				tables = append(tables, fmt.Sprintf("%q", t.Table.Name))
 			}
 		}
-		s.add(len(keys) > 0, "Existing records with the same key are linked: %s.", Join(keys))
+		s.add(len(tables) > 0, "The pact describes these tables, so that a site can create or find its own: %s.", Join(tables))
+	case key == "key" || key == "primary_key" || path[0] == "related":
+		keys := map[bool][]string{} // by whether they are primary keys
+		for _, t := range p.RecordTypes() {
+			if len(t.Key) > 0 {
+				keys[t.PrimaryKey] = append(keys[t.PrimaryKey], fmt.Sprintf("%s (%s)", t.Name, Join(t.Key)))
+			}
+		}
+		s.add(len(keys[false]) > 0, "Existing records with the same key are linked: %s.", Join(keys[false]))
+		s.add(len(keys[true]) > 0, "Rows keep their primary keys, and different rows with one key are held: %s.", Join(keys[true]))
 	case key == "record":
 		var types []string
 		for _, t := range p.RecordTypes() {
@@ -136,6 +145,9 @@ func fieldRules(f *pact.Field) (s sentences) {
 	s.add(f.Default != "", "An empty field means “%s”.", f.Default)
 	s.add(f.Identifies, "Records of two sites that have a common element here are the same record.")
 	s.add(f.Exact && f.Column == nil, "Copied exactly as the database stores it.")
+	if f.Column != nil {
+		s.add(true, "Column %q, of type %q.", f.Column.Name, f.Column.Type)
+	}
 	s.add(f.Zone != "", "A local time in %s.", f.Zone)
 	s.add(f.NonNegative, "A total below zero raises an alert.")
 	s.add(len(f.Key) > 0, "Items are identified by %s.", Join(f.Key))

@@ -38,11 +38,13 @@ func TestEveryTermIsDescribed(t *testing.T) {
 	newPact := func() *pact.Pact {
 		return &pact.Pact{
 			Members: []crdt.Site{"acme", "globex"}, Record: "ticket", Fields: []pact.Field{{Name: "title", Type: pact.TypeText}},
-			Related: []pact.RecordType{{Name: "contact", Fields: []pact.Field{{Name: "email", Type: pact.TypeText}}}},
+			Related: []pact.RecordType{{Name: "contact", Fields: []pact.Field{{Name: "email", Type: pact.TypeText}}, Key: []crdt.Field{"email"}}},
+			Key:     []crdt.Field{"title"},
 		}
 	}
 	values := map[string]any{
 		"Field.Conflict": pact.Prefer("globex"), "Field.Visibility": pact.VisibilityInternal, "Field.Since": uint32(2),
+		"Pact.Table": &pact.Table{Name: "tickets"}, "RecordType.Table": &pact.Table{Name: "contacts"}, "Field.Column": &pact.Column{Name: "Title", Type: "text"},
 		"Field.Parts": []pact.Field{{Name: "sku", Type: pact.TypeText, Required: true}},
 	}
 	for _, target := range []func(*pact.Pact) any{

@@ -48,9 +48,9 @@ func newHoldsChoose() *cobra.Command {
 			"are not, give one of them another key in its table instead.\n\n" +
 			"initial_sync.existing: two systems had records before they were bound, and there is no key. Choose copy if\n" +
 			"these are different records, or link if they are copies of each other. Linking matches equal primary keys or\n" +
-			"numbers, or the fields in --by, and copies the records without a match.\n\n" +
+			"numbers, or the fields in --link-by, and copies the records without a match.\n\n" +
 			"Select the holds with --record, --system or --all.",
-		Example:   "  entente holds choose theirs --all\n  entente holds choose link --system jira --by title",
+		Example:   "  entente holds choose theirs --all\n  entente holds choose link --system jira --link-by title",
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: []string{string(model.ChooseMine), string(model.ChooseTheirs), string(model.ChooseCopy), string(model.ChooseLink)},
 		RunE: func(c *cobra.Command, args []string) error {
@@ -75,7 +75,7 @@ func newHoldsChoose() *cobra.Command {
 	agents.addFlags(c)
 	addReasonFlag(c, &req.Reason)
 	addHoldFilterFlags(c, req.Filter)
-	c.Flags().StringSliceVar(&req.LinkBy, "by", nil, "with link: pact fields that must be equal")
+	c.Flags().StringSliceVar(&req.LinkBy, "link-by", nil, "with link: pact fields that must be equal")
 	c.Flags().BoolVar(&all, "all", false, "select all holds that offer the choice")
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "count the selected holds without changing them")
 	return c

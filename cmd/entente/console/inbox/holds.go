@@ -77,7 +77,7 @@ func choicesOf(code string) []action {
 		return []action{
 			choose("copy", "Copy", "The two sides have different records, and each gets the other's. Any that both have will exist twice."),
 			choose("link", "Link", "Records with the same primary key or number are the same, and the others are copied. "+
-				"To compare a field instead, run entente holds choose link --by FIELD."),
+				"To compare a field instead, run entente holds choose link --link-by FIELD."),
 		}
 	}
 	return nil
