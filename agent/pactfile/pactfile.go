@@ -74,7 +74,7 @@ type field struct {
 	Exact       bool           `yaml:"exact" doc:"carry values exactly as an SQL column stores them: empty texts, line endings, microseconds, NaN. They are never shortened"`
 	Zone        string         `yaml:"zone" doc:"for an exact datetime that has no zone in its column: the zone, such as Europe/Berlin or +08:00, in which other systems read it"`
 	NonNegative bool           `yaml:"non_negative" doc:"raise an alert while a counter is below zero, as when stock is oversold"`
-	Identifies  bool           `yaml:"identifies" doc:"for list<text>: records that two sites shared under different natural keys are the same if this list has a common element. A site with merge.grant merges them"`
+	Identifies  bool           `yaml:"identifies" doc:"for a list of texts: records that two sites shared under different natural keys are the same if this list has a common element. A site with merge.grant merges them"`
 	Pattern     string         `yaml:"pattern" doc:"regular expression (RE2) that a text must match"`
 	Conflict    pact.Policy    `yaml:"conflict" as:"conflict" doc:"how to resolve concurrent edits: newest (default), prefer SITE, ask (open a hold), or merge (texts, addresses and items; the default for items)"`
 	Share       []string       `yaml:"share" as:"share" doc:"attributes of a person that are shared"`

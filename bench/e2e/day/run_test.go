@@ -97,9 +97,10 @@ func (c *company) binding(t *testing.T) (path, text string) {
 	return files[0], string(content)
 }
 
-// pact runs "pact invite" or "pact accept" with the flags that write the ready binding.
+// pact runs "pact invite" or "pact accept" with the flags that write the ready binding. The tickets from
+// before the pairing are no copies of each other.
 func (c *company) pact(args ...string) string {
-	args = append(append([]string{"pact"}, args...), "--yes", "--from", c.connector)
+	args = append(append([]string{"pact"}, args...), "--yes", "--from", c.connector, "--existing", "copy")
 	for key, value := range c.scope {
 		args = append(args, "--scope", key+"="+value)
 	}

@@ -81,6 +81,9 @@ func withExitCode(err error) error {
 // MatchUsage describes the flag --match of the commands that write a binding.
 const MatchUsage = `share only the records that match this CEL expression, such as '"partner" in it.labels'; false shares none of your own`
 
+// ExistingUsage describes the flag --existing.
+const ExistingUsage = "if both sites have records and there is no key: copy them to each other, or link them (default: a hold asks)"
+
 // ScopeUsage describes the flag --scope.
 const ScopeUsage = "further key of the binding's scope as `KEY=VALUE`, such as delimiter=';' or types/price=decimal; may be repeated"
 
@@ -138,7 +141,7 @@ func newBindingInit() *cobra.Command {
 	c.Flags().BoolVar(&f.renumber, "renumber", false, "with --new-pact for a database, let each site assign its own ids, and translate the foreign keys")
 	c.Flags().StringArrayVar(&f.references, "reference", nil,
 		"with --new-pact for a database, declare a foreign key that has no constraint as `TABLE.COLUMN=TABLE`; leave the last part empty if the column is none; may be repeated")
-	c.Flags().StringVar(&f.existing, "existing", "", "if both sites have records and there is no key: copy them to each other, or link them (default: a hold asks)")
+	c.Flags().StringVar(&f.existing, "existing", "", ExistingUsage)
 	c.Flags().StringSliceVar(&f.linkBy, "link-by", nil, "with --existing link, the pact fields that must be equal (default: the primary key or number)")
 	c.Flags().StringVar(&f.onInitialSync, "on-initial-sync", "", "whose values win if existing records differ: 'prefer SITE', newest or hold (default: hold for rows with a primary key, otherwise newest)")
 	c.Flags().StringVarP(&f.file, "file", "f", "", "file to write; - prints the binding (default SITE-SYSTEM.yaml, where the agent's file expects it)")
@@ -391,8 +394,8 @@ type NewBinding struct {
 
 // BindingOptions are the flags of "binding init" that other commands have too.
 type BindingOptions struct {
-	From, System, Record, Match string
-	Scope                       []string
+	From, System, Record, Match, Existing string
+	Scope                                 []string
 }
 
 // Args returns the options that are set, as command-line arguments.
@@ -409,6 +412,7 @@ func (o *BindingOptions) Args() (args []string) {
 	add("--record", o.Record)
 	add("--system", o.System)
 	add("--match", o.Match)
+	add("--existing", o.Existing)
 	return args
 }
 
@@ -427,7 +431,7 @@ func (o *BindingOptions) InitCommand(pactName string) string {
 // fails if the binding's file exists. invited are the agents that an invitation to p lists, or nil if
 // this agent is not joining.
 func PrepareBinding(ctx context.Context, agentFile string, o *BindingOptions, p *pact.Pact, invited []*adminv1.PactAgent) (*NewBinding, error) {
-	b := &NewBinding{flags: initFlags{agent: agentFile, from: o.From, system: o.System, record: o.Record, match: o.Match, scope: o.Scope}}
+	b := &NewBinding{flags: initFlags{agent: agentFile, from: o.From, system: o.System, record: o.Record, match: o.Match, scope: o.Scope, existing: o.Existing}}
 	s, err := b.flags.open(ctx)
 	if err != nil {
 		return nil, err
