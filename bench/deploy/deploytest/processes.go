@@ -150,6 +150,7 @@ fields:
 // Binding binds Pact to a System on the connection tracker. The priority Urgent opens a hold.
 const Binding = `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: tracker}
 pact: tickets@1
 system: {name: tracker, connector: sandbox}

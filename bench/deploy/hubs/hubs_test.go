@@ -33,6 +33,7 @@ import (
 
 const shopBinding = `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: shop}
 pact: goods@1
 system: {name: shop, connector: memory}

@@ -38,6 +38,7 @@ fields:
   comments: {type: collection<comment>}
 `, Binding: `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: tracker}
 pact: tickets@1
 system: {name: tracker, connector: memory}

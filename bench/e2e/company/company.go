@@ -50,6 +50,7 @@ fields:
 
 const bindingText = `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: tracker}
 pact: tickets@1
 system: {name: tracker, connector: memory}

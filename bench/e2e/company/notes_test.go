@@ -39,6 +39,7 @@ fields:
 // notesBinding shares internal comments too. It has no mapping for the priority "high".
 const notesBinding = `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: tracker}
 pact: tickets@1
 system: {name: tracker, connector: memory}

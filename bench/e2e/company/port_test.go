@@ -34,6 +34,7 @@ fields:
 
 const portBinding = `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: tracker}
 pact: tickets@1
 system: {name: tracker, connector: memory}

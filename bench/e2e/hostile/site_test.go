@@ -34,6 +34,7 @@ import (
 
 const bindingText = `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: desk}
 pact: tickets@1
 system: {name: desk, connector: memory}

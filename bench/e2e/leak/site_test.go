@@ -62,6 +62,7 @@ fields:
 
 const bindingHead = `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: %[1]s}
 pact: %[2]s
 system: {name: %[1]s, connector: memory}

@@ -89,6 +89,7 @@ func bindings(more string) string {
 	one := func(record, scope, fields string) string {
 		return fmt.Sprintf(`apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: %[1]ss}
 pact: shop@1
 record: %[1]s

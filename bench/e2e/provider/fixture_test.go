@@ -51,6 +51,7 @@ fields:
 `
 	providerBinding = `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: %[1]s}
 pact: %[1]s@1
 system: {name: %[1]s, connection: jira, connector: jira, scope: {project: OPS%[2]s}}
@@ -62,6 +63,7 @@ fields:
 `
 	customerBinding = `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: tracker}
 pact: %[1]s@1
 system: {name: tracker, connector: memory}

@@ -45,7 +45,7 @@ related:
 `
 
 func document(record, rest string) string {
-	return "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: " + record + "}\npact: tickets\nrecord: " + record +
+	return "apiVersion: entente/v1\nkind: Binding\non_existing: copy\nmetadata: {name: " + record + "}\npact: tickets\nrecord: " + record +
 		"\nsystem: {name: " + record + ", connection: shop}\n" + rest + "\n"
 }
 

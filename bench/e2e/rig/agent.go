@@ -155,6 +155,9 @@ func (a *Agent) loadBinding(spec connectors.Spec, settings any) (*binding.Bindin
 	if a.EditBinding != nil {
 		text = []byte(a.EditBinding.Replace(string(text)))
 	}
+	if !strings.Contains(string(text), "on_existing:") { // the records that a test starts with are no copies of each other
+		text = append(text, "\non_existing: copy\n"...)
+	}
 	b, findings := binding.Load(a.Connector+".yaml", text, a.rig.pact)
 	if len(findings) > 0 {
 		return nil, fmt.Errorf("ready binding: %v", findings)

@@ -217,8 +217,10 @@ func (s *site) bindingFile(pact string) string {
 	return ""
 }
 
-// bind returns flags, preceded by those that bind the simulator's default project unless flags has --from.
+// bind returns flags, preceded by those that bind the simulator's default project unless flags has --from. The
+// records that a test starts with are no copies of each other.
 func (s *site) bind(flags []string) []string {
+	flags = append([]string{"--existing", "copy"}, flags...)
 	if slices.Contains(flags, "--from") {
 		return flags
 	}

@@ -49,6 +49,7 @@ fields:
 // bindingFile must be completed with the name of the system's title field.
 const bindingFile = `apiVersion: entente/v1
 kind: Binding
+on_existing: copy
 metadata: {name: tracker}
 pact: tickets@1
 system: {name: tracker}
