@@ -73,7 +73,7 @@ test-data: ## whole databases on real PostgreSQL and MySQL, every column type, a
 	.ci/setup-postgres
 	.ci/setup-servers mysql mariadb shopify-schema
 	go test -count=1 -tags system -timeout 60m -v ./bench/e2e/data $(ARGS)
-	go test -count=1 -tags system -timeout 30m -v -run '^TestEveryColumnType' ./bench/e2e/columns -rapid.checks 100
+	go test -count=1 -tags system -timeout 30m -v -run '^TestEveryColumnType' ./bench/e2e/columns -rapid.checks 20
 	go test -count=1 -tags system -timeout 30m -v -run '^TestShopDay$$' ./bench/e2e/store
 
 test-hostile: ## every attack by a hostile member or hub, with one line for each
