@@ -3,6 +3,7 @@ package core_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,9 +11,12 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // createAndList creates n records and lists them.
@@ -162,5 +166,29 @@ func (w *world) checkAlertCounts() {
 			}
 			return err
 		})
+	}
+}
+
+// Each shared record that waits for a first listing asks this, so it must not scan the items of the others. Those
+// are sorted between the items of short and long keys.
+func TestUnreadUnlinkedScansNoSharedRecords(t *testing.T) {
+	for _, key := range []connectors.Key{"", "7", connectors.Key(strings.Repeat("7", len(crdt.RecordID{}))), "123e4567-e89b-12d3-a456-426614174000"} {
+		acme := newWorld(t, 1, memory.All()).sites[0]
+		acme.w.must(acme.store.Update(func(tx store.Tx) error {
+			counted := &scanCountingTx{Tx: tx}
+			step := txn.New(counted, acme.cfg, acme.clock())
+			for i := range byte(200) {
+				acme.w.must(queue.EnqueueNow(step, "desk", queue.RecordItem(crdt.RecordID{i, 1})))
+			}
+			if key != "" {
+				acme.w.must(queue.EnqueueNow(step, "desk", queue.KeyItem(key)))
+			}
+			counted.rows = 0
+			found, err := queue.HasUnreadUnlinked(step, "desk")
+			if found != (key != "") || counted.rows > 2 {
+				t.Errorf("key %q: got %t from %d rows", key, found, counted.rows)
+			}
+			return err
+		}))
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
@@ -284,4 +285,36 @@ func TestLostStoreKeepsRowsLinked(t *testing.T) {
 	globex.put("order id=4")
 	w.settle()
 	wantSynced(acme, globex, "order id=2 name=ines", "order id=4", "line id=1 name=tea order=2", "line id=2 name=cup order=2", "line id=3 name=pot order=2")
+}
+
+func TestTableWaitsForALoadWhileItMakesProgress(t *testing.T) {
+	w, acme, globex := newDatabases(t, 1, "order")
+	exchange := func(s *site) {
+		for s.feed() || s.publish() {
+		}
+	}
+	exchange(acme.site) // announces its load, and never finishes it
+	exchange(globex.site)
+	mayReadAfter := func(minutes int64, feedEntries crdt.Offset) (may bool) {
+		w.now += minutes * 60_000
+		w.hub.head += feedEntries
+		exchange(globex.site)
+		globex.step(event.Woken{NowMillis: globex.clock()})
+		globex.view(func(tx store.Tx) (err error) {
+			may, err = existing.MayRead(txn.New(tx, globex.cfg, globex.clock()), "order")
+			return err
+		})
+		return may
+	}
+	for round := range 3 {
+		if mayReadAfter(9, 1000) {
+			w.fatalf("the table stopped waiting after %d minutes of a running load", 9*(round+1))
+		}
+	}
+	if mayReadAfter(9, 10) {
+		w.fatalf("the table stopped waiting 9 minutes after the last progress")
+	}
+	if !mayReadAfter(2, 10) {
+		w.fatalf("the table still waits for a load that has stalled")
+	}
 }
