@@ -29,8 +29,6 @@ func (t *table) Check(ctx context.Context) error {
 	return t.Fail("check", sqlkit.JoinProblems(classify, problems))
 }
 
-func (t *table) role() string { return quoteIdent(t.conn.config.User) }
-
 // checkScope verifies that the table can be read as the scope describes.
 func (t *table) checkScope(ctx context.Context, l *layout) error {
 	if err := l.CheckScope(t.scope.Counters, t.scope.NoRefs); err != nil {
@@ -39,8 +37,8 @@ func (t *table) checkScope(ctx context.Context, l *layout) error {
 	_, err := t.conn.query(ctx, "SELECT xmin, * FROM "+l.from+" WHERE "+t.filter+" LIMIT 0")
 	switch {
 	case serverError(err).Code == codeInsufficientPrivilege:
-		return sqlkit.Problem(connectors.ClassDenied, "", "the role cannot read the table; run: GRANT USAGE ON SCHEMA %s TO %[3]s; GRANT SELECT ON %[2]s TO %[3]s",
-			quoteIdent(t.schema), t.quoted, t.role())
+		return sqlkit.Problem(connectors.ClassDenied, "", "the role cannot read the table; run: %s; %s",
+			t.conn.setup().grant(useSchema, quoteIdent(t.schema)), t.conn.setup().grant(onTable("SELECT"), t.quoted))
 	case isSchemaError(err) || isDataError(err):
 		return sqlkit.Problem(connectors.ClassInvalid, "scope.filter", "%s", classify(err).Message)
 	}
@@ -48,8 +46,7 @@ func (t *table) checkScope(ctx context.Context, l *layout) error {
 }
 
 const replicationSQL = `
-SELECT current_setting('wal_level') = 'logical', pg_is_in_recovery(), rolreplication OR rolsuper
-	OR EXISTS (SELECT FROM pg_roles WHERE rolname = 'rds_replication' AND pg_has_role(oid, 'MEMBER'))
+SELECT current_setting('wal_level') = 'logical', pg_is_in_recovery(), ` + replicationColumns + `
 FROM pg_roles WHERE rolname = current_user`
 
 // checkReplication verifies that the role can create and read a slot.
@@ -59,11 +56,11 @@ func (t *table) checkReplication(ctx context.Context) error {
 	case err != nil:
 		return err
 	case !rows[0].bool(0):
-		return sqlkit.Misconfigured("wal_level is not logical; run ALTER SYSTEM SET wal_level = logical and restart the server, or set options.mode to poll")
+		return sqlkit.Misconfigured(adviceWALLevel)
 	case rows[0].bool(1):
 		return sqlkit.Misconfigured("the server is a standby; connect to the primary")
 	case !rows[0].bool(2):
-		return sqlkit.Misconfigured("the role cannot use replication; run ALTER ROLE %s REPLICATION, or set options.mode to poll", t.role())
+		return sqlkit.Misconfigured("the role cannot use replication; run %s, or set options.mode to poll", t.conn.setup().allowReplication(rows[0].bool(3)))
 	}
 	return nil
 }
@@ -75,7 +72,7 @@ func (t *table) checkWALLimit(ctx context.Context) error {
 	}
 	if rows[0].bool(0) {
 		return sqlkit.Misconfigured("max_slot_wal_keep_size is unlimited, so the slot can fill the server's disk while the agent is down; "+
-			"run: ALTER SYSTEM SET max_slot_wal_keep_size = '%dMB'; SELECT pg_reload_conf()", t.conn.options.MaxWALMB)
+			"run: %s", strings.Join(t.conn.setup().limitWAL(), "; "))
 	}
 	return nil
 }
@@ -115,25 +112,24 @@ func (t *table) checkPublished(ctx context.Context, l *layout, key []*sqlkit.Col
 	if err := t.checkIdentity(ctx, l, key); err != nil {
 		return "", err
 	}
-	name := quoteIdent(t.conn.options.Publication)
+	s := t.conn.setup()
 	rows, err := t.conn.query(ctx, publicationSQL, t.conn.options.Publication, l.oidText(), t.schema)
 	switch {
 	case err != nil:
 		return "", err
 	case len(rows) == 0:
-		return "", sqlkit.Misconfigured("the publication does not exist; run as the table's owner: "+
-			"CREATE PUBLICATION %s FOR TABLE %s WITH (publish_via_partition_root = true)", name, t.quoted)
+		return "", sqlkit.Misconfigured("the publication does not exist; run as the table's owner: %s", s.createPublication(t.quoted))
 	case rows[0].bool(2):
-		return "", sqlkit.Misconfigured("the table is partitioned; run: ALTER PUBLICATION %s SET (publish_via_partition_root = true)", name)
+		return "", sqlkit.Misconfigured("the table is partitioned; run: %s", s.publishViaRoot())
 	case !rows[0].bool(0):
-		return "", sqlkit.Misconfigured("the table is not published; run: ALTER PUBLICATION %s ADD TABLE %s", name, t.quoted)
+		return "", sqlkit.Misconfigured("the table is not published; run: %s", s.publish(t.quoted))
 	case !rows[0].bool(1):
-		return "", sqlkit.Misconfigured("publication %s must publish insert, update, delete and truncate, without a row filter; use scope.filter instead", name)
+		return "", sqlkit.Misconfigured("publication %s must publish insert, update, delete and truncate, without a row filter; use scope.filter instead", s.publication)
 	}
 	published := parseTextArray(rows[0][3])
 	for _, c := range key {
 		if !slices.Contains(published, c.Name) {
-			return "", sqlkit.Misconfigured("key column %s is generated, or is missing from the table's column list in publication %s", c.Name, name)
+			return "", sqlkit.Misconfigured("key column %s is generated, or is missing from the table's column list in publication %s", c.Name, s.publication)
 		}
 	}
 	return rows[0].text(4), nil
@@ -160,7 +156,7 @@ func (t *table) checkIdentity(ctx context.Context, l *layout, key []*sqlkit.Colu
 		return err
 	}
 	for _, r := range rows {
-		fixes = append(fixes, "ALTER TABLE "+r.text(0)+" REPLICA IDENTITY FULL")
+		fixes = append(fixes, fullIdentity(r.text(0)))
 	}
 	return sqlkit.Misconfigured("the WAL does not have (%s) for a deleted row; run: %s", strings.Join(names, ", "), strings.Join(fixes, "; "))
 }

@@ -25,9 +25,10 @@ func TestCheckNamesTheFix(t *testing.T) {
 		must(f.T, check())
 		for _, c := range []struct{ damage, fix string }{
 			{"ALTER ROLE $ROLE NOREPLICATION", `ALTER ROLE "$ROLE" REPLICATION`},
-			{"DROP PUBLICATION entente", `CREATE PUBLICATION "entente" FOR TABLE "public"."items"`},
-			{"ALTER PUBLICATION entente DROP TABLE items", `ALTER PUBLICATION "entente" ADD TABLE "public"."items"`},
+			{"DROP PUBLICATION entente", `CREATE PUBLICATION "entente" FOR TABLE ONLY "public"."items"`},
+			{"ALTER PUBLICATION entente DROP TABLE items", `ALTER PUBLICATION "entente" ADD TABLE ONLY "public"."items"`},
 			{"DROP SCHEMA entente", `CREATE SCHEMA "entente" AUTHORIZATION "$ROLE"`},
+			{"ALTER SCHEMA entente OWNER TO postgres", `GRANT USAGE, CREATE ON SCHEMA "entente" TO "$ROLE"`},
 			{"REVOKE SELECT ON items FROM $ROLE", `GRANT SELECT ON "public"."items" TO "$ROLE"`},
 			{"REVOKE INSERT, UPDATE, DELETE ON items FROM $ROLE", `GRANT INSERT, UPDATE, DELETE ON "public"."items" TO "$ROLE"`},
 			{"REVOKE UPDATE ON items FROM $ROLE; GRANT UPDATE (name) ON items TO $ROLE", `GRANT UPDATE ON "public"."items" TO "$ROLE"`},

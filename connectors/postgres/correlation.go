@@ -26,15 +26,16 @@ func (e executor) CreateCorrelations(ctx context.Context) error {
 	switch serverError(err).Code {
 	case codeDuplicateTable: // another object was faster
 		return nil
-	case codeInsufficientPrivilege, codeInvalidSchemaName:
-		return t.errNoSchema()
+	case codeInsufficientPrivilege:
+		return t.errNoSchema(true)
+	case codeInvalidSchemaName:
+		return t.errNoSchema(false)
 	}
 	return err
 }
 
-func (t *table) errNoSchema() error {
-	return sqlkit.Misconfigured("the role cannot create or use table %s; run: CREATE SCHEMA %s AUTHORIZATION %s",
-		t.correlations, quoteIdent(t.conn.options.Schema), quoteIdent(t.conn.config.User))
+func (t *table) errNoSchema(schemaExists bool) error {
+	return sqlkit.Misconfigured("the role cannot create or use table %s; run: %s", t.correlations, t.conn.setup().provideSchema(schemaExists))
 }
 
 // lockSQL returns the statement that takes the advisory lock which every write transaction of this

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -54,15 +53,15 @@ func (t *table) checkGrants(ctx context.Context, l *layout, fields []string, del
 	}
 	var problems []error
 	if missing := parseTextArray(rows[0][0]); len(missing) > 0 {
-		problems = append(problems, sqlkit.Problem(connectors.ClassDenied, "", "the role cannot write to the table; run: GRANT %s ON %s TO %s",
-			strings.Join(missing, ", "), t.quoted, t.role()))
+		problems = append(problems, sqlkit.Problem(connectors.ClassDenied, "", "the role cannot write to the table; run: %s",
+			t.conn.setup().grant(onTable(missing...), t.quoted)))
 	}
 	if sequences := parseTextArray(rows[0][1]); len(sequences) > 0 && len(fields) > 0 {
-		problems = append(problems, sqlkit.Problem(connectors.ClassDenied, "", "the role cannot fill in a column's default; run: GRANT USAGE ON SEQUENCE %s TO %s",
-			strings.Join(sequences, ", "), t.role()))
+		problems = append(problems, sqlkit.Problem(connectors.ClassDenied, "", "the role cannot fill in a column's default; run: %s",
+			t.conn.setup().grant(useSequence, sequences...)))
 	}
 	if t.field == "" && !rows[0].bool(2) {
-		problems = append(problems, t.errNoSchema())
+		problems = append(problems, t.errNoSchema(rows[0][2] != nil))
 	}
 	return sqlkit.JoinProblems(classify, problems)
 }

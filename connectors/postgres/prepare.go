@@ -4,15 +4,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 )
 
 // serverAccessSQL describes the role, the connector's schema, the publication and the server.
 const serverAccessSQL = `
-SELECT rolreplication OR rolsuper OR EXISTS (SELECT FROM pg_roles WHERE rolname = 'rds_replication' AND pg_has_role(oid, 'MEMBER')),
-	EXISTS (SELECT FROM pg_roles WHERE rolname = 'rds_replication'), has_parameter_privilege('session_replication_role', 'SET'),
+SELECT ` + replicationColumns + `, has_parameter_privilege('session_replication_role', 'SET'),
 	(SELECT has_schema_privilege(oid, 'USAGE') AND (has_schema_privilege(oid, 'CREATE')
 		OR EXISTS (SELECT FROM pg_class WHERE relnamespace = n.oid AND relname = 'correlations')) FROM pg_namespace n WHERE nspname = $1),
 	p.oid IS NOT NULL, pubviaroot, puballtables, current_setting('wal_level') = 'logical', current_setting('max_slot_wal_keep_size') = '-1'
@@ -55,43 +53,34 @@ func (c *connection) Access(ctx context.Context, uses []sqlschema.Use) (out sqls
 	if err != nil {
 		return out, c.failSetup(op, err)
 	}
-	server, role := rows[0], quoteIdent(c.config.User)
-	add := func(format string, args ...any) {
-		out.Statements = append(out.Statements, fmt.Sprintf(format, args...))
-	}
-	out.Statements = grantStatements(uses, tables, role)
+	server, s := rows[0], c.setup()
+	add := func(statements ...string) { out.Statements = append(out.Statements, statements...) }
+	add(s.grantStatements(uses, tables)...)
 	writes := slices.ContainsFunc(uses, func(u sqlschema.Use) bool { return u.Writes || u.Deletes })
-	if writes && server[3] == nil {
-		add("CREATE SCHEMA %s AUTHORIZATION %s", quoteIdent(c.options.Schema), role)
-	} else if writes && !server.bool(3) {
-		add("GRANT USAGE, CREATE ON SCHEMA %s TO %s", quoteIdent(c.options.Schema), role)
+	if writes && !server.bool(3) {
+		add(s.provideSchema(server[3] != nil))
 	}
 	if c.options.Mode == ModeLogical {
-		out.Statements = append(out.Statements, publicationStatements(uses, tables, server, quoteIdent(c.options.Publication))...)
-		switch {
-		case server.bool(0):
-		case server.bool(1):
-			add("GRANT rds_replication TO %s", role)
-		default:
-			add("ALTER ROLE %s REPLICATION", role)
+		add(s.publicationStatements(uses, tables, server)...)
+		if !server.bool(0) {
+			add(s.allowReplication(server.bool(1)))
 		}
 		if !server.bool(7) {
-			out.Remarks = append(out.Remarks, "wal_level is not logical; run ALTER SYSTEM SET wal_level = logical and restart the server, or set options.mode to poll")
+			out.Remarks = append(out.Remarks, adviceWALLevel)
 		}
 		if server.bool(8) {
-			add("ALTER SYSTEM SET max_slot_wal_keep_size = '%dMB'", c.options.MaxWALMB)
-			add("SELECT pg_reload_conf()")
+			add(s.limitWAL()...)
 		}
 	}
 	if !server.bool(2) && slices.ContainsFunc(uses, func(u sqlschema.Use) bool { return u.SkipsTriggers }) {
-		add("GRANT SET ON PARAMETER session_replication_role TO %s", role)
+		add(s.allowSkippingTriggers())
 	}
 	return out, nil
 }
 
 // grantStatements returns the missing grants, with one statement for all objects that lack the same. rows are
 // those of tableAccessSQL.
-func grantStatements(uses []sqlschema.Use, rows []row, role string) (statements []string) {
+func (s setup) grantStatements(uses []sqlschema.Use, rows []row) (statements []string) {
 	var kinds []string
 	objects := map[string][]string{}
 	need := func(kind string, names ...string) {
@@ -107,32 +96,32 @@ func grantStatements(uses []sqlschema.Use, rows []row, role string) (statements 
 	for i, u := range uses {
 		namespace, name := sqlschema.SplitName(u.Table.Name)
 		if !rows[i].bool(0) {
-			need("USAGE ON SCHEMA", quoteIdent(namespace))
+			need(useSchema, quoteIdent(namespace))
 		}
 		held := parseTextArray(rows[i][1])
 		if missing := slices.DeleteFunc(u.Privileges(), func(p string) bool { return slices.Contains(held, p) }); len(missing) > 0 {
-			need(strings.Join(missing, ", ")+" ON", quoteIdent(namespace, name))
+			need(onTable(missing...), quoteIdent(namespace, name))
 		}
 		if !u.Writes {
 			continue
 		}
 		// An identity column does not need the privilege, but the check of its sequence does.
-		need("USAGE ON SEQUENCE", parseTextArray(rows[i][2])...)
+		need(useSequence, parseTextArray(rows[i][2])...)
 		for _, column := range u.Table.Columns {
 			if u.New && column.Sequence != nil {
-				need("USAGE ON SEQUENCE", column.Sequence.Name)
+				need(useSequence, column.Sequence.Name)
 			}
 		}
 	}
 	for _, kind := range kinds {
-		statements = append(statements, "GRANT "+kind+" "+sqlschema.List(objects[kind])+" TO "+role)
+		statements = append(statements, s.grant(kind, objects[kind]...))
 	}
 	return statements
 }
 
 // publicationStatements publishes the tables. Their replica identity comes first, because a published table
 // without one refuses updates.
-func publicationStatements(uses []sqlschema.Use, rows []row, server row, publication string) (statements []string) {
+func (s setup) publicationStatements(uses []sqlschema.Use, rows []row, server row) (statements []string) {
 	var missing []string
 	partitioned := false
 	for i, u := range uses {
@@ -146,21 +135,21 @@ func publicationStatements(uses []sqlschema.Use, rows []row, server row, publica
 		}
 		if slices.ContainsFunc(needed, func(name string) bool { return !slices.Contains(identity, name) }) {
 			for _, name := range append([]string{table}, parseTextArray(rows[i][6])...) {
-				statements = append(statements, "ALTER TABLE "+name+" REPLICA IDENTITY FULL")
+				statements = append(statements, fullIdentity(name))
 			}
 		}
-		if partitioned = partitioned || rows[i].bool(4); !rows[i].bool(3) && !server.bool(6) && !slices.Contains(missing, "ONLY "+table) {
-			missing = append(missing, "ONLY "+table) // its inheritance children may have no key
+		if partitioned = partitioned || rows[i].bool(4); !rows[i].bool(3) && !server.bool(6) && !slices.Contains(missing, table) {
+			missing = append(missing, table)
 		}
 	}
 	if !server.bool(4) {
-		return append(statements, "CREATE PUBLICATION "+publication+" FOR TABLE "+sqlschema.List(missing)+" WITH (publish_via_partition_root = true)")
+		return append(statements, s.createPublication(missing...))
 	}
 	if partitioned && !server.bool(5) {
-		statements = append(statements, "ALTER PUBLICATION "+publication+" SET (publish_via_partition_root = true)")
+		statements = append(statements, s.publishViaRoot())
 	}
 	if len(missing) > 0 {
-		statements = append(statements, "ALTER PUBLICATION "+publication+" ADD TABLE "+sqlschema.List(missing))
+		statements = append(statements, s.publish(missing...))
 	}
 	return statements
 }

@@ -92,7 +92,7 @@ func (t *table) loadTriggers(ctx context.Context, s session, l *layout) error {
 		return err
 	}
 	if !rows[0].bool(6) {
-		grants = append(grants, "GRANT SET ON PARAMETER session_replication_role TO "+t.role())
+		grants = append(grants, t.conn.setup().allowSkippingTriggers())
 	}
 	remedy := "to turn them off for the agent, run: " + strings.Join(grants, "; ")
 	if l.Triggers.Setup = grants; obstacle != "" {
@@ -127,7 +127,7 @@ func (t *table) loadRelations(ctx context.Context, s session, l *layout) (grants
 			obstacle = "constraint " + rel.name
 		default:
 			l.relations = append(l.relations, rel)
-			grant := fmt.Sprintf("GRANT SELECT (%s) ON %s TO %s", qualified("", rel.otherColumns), rel.other, t.role())
+			grant := t.conn.setup().grant(onTable("SELECT ("+qualified("", rel.otherColumns)+")"), rel.other)
 			if !r.bool(12) && !slices.Contains(grants, grant) {
 				grants = append(grants, grant)
 			}
