@@ -133,6 +133,23 @@ func without(all, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return slices.Contains(others, s) })
 }
 
+// lostFields returns the bound fields whose column the table lacks.
+func (d *TableDrift) lostFields() []crdt.Field {
+	return slices.DeleteFunc(slices.Clone(d.Binding.Fields()), func(f crdt.Field) bool {
+		return d.Column(f) != nil || !slices.Contains(d.Missing, d.Columns[f])
+	})
+}
+
+// renameRemedy says how to bind fields to the added columns. Only a person can tell a renamed column from one that
+// was dropped while another was added.
+func (d *TableDrift) renameRemedy(fields []crdt.Field) string {
+	change := "put the new names into the rules"
+	if len(fields) == 1 && len(d.Added) == 1 {
+		change = fmt.Sprintf("change the column of field %s to %s", fields[0], d.Added[0])
+	}
+	return fmt.Sprintf("if so, %s in %s, and run only: entente agent reload", change, d.Binding.File())
+}
+
 // Warnings describes the drift and the commands that end it, by the name of the system. The first system has those
 // about whole tables.
 func (d *Drift) Warnings() map[string][]string {
@@ -151,6 +168,9 @@ func (d *Drift) Warnings() map[string][]string {
 	}
 	for _, t := range d.Bound {
 		table := "table " + t.Table.Name
+		if gone := t.lostFields(); len(gone) > 0 && len(t.Added) > 0 { // first, because the other remedies are wrong for it
+			warn(t, t.names(gone), table+" may have a renamed column, without which new rows wait or are incomplete", t.renameRemedy(gone))
+		}
 		warn(t, t.Added, table+" has a new column, which is not synced", share)
 		warn(t, t.Relabeled, table+" has a new enum value, which other sites may reject, in a column", share)
 		warn(t, t.Missing, table+" lacks a column or an enum value of the pact", prepare)
