@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"math/rand/v2"
 	"net"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -98,6 +100,31 @@ func TestJSONNumbersAreNotRounded(t *testing.T) {
 			f.Must(r.Err)
 			if got := r.Record.Fields["doc"]; !got.Equal(doc) && !literal.SameJSON(got, doc) {
 				f.Errorf("%s is stored as %s", number, got)
+			}
+		}
+	})
+}
+
+// MySQL misreads many of these if it gets their shortest text.
+func TestJSONDoublesKeepTheirLastDigit(t *testing.T) {
+	numbers := []string{"0.09259689562010587", "0.9694644853839091", "-115.62642184324625", "1.7976931348623157e308", "5e-324", "1e23"}
+	random := rand.New(rand.NewPCG(1, 2))
+	for i := range 3000 {
+		scale := []float64{1, 180, math.Pow10(random.IntN(600) - 300)}[i%3]
+		numbers = append(numbers, strconv.FormatFloat(random.NormFloat64()*scale, 'g', -1, 64))
+	}
+	onEachServer(t, pollMode, "CREATE TABLE items (id int AUTO_INCREMENT PRIMARY KEY, doc json)", func(f *fixture) {
+		r := f.Do(sqltest.Create(fields{"doc": literal.New(literal.JSON, "["+strings.Join(numbers, ", ")+"]")}))
+		f.Must(r.Err)
+		_, text := literal.Split(r.Record.Fields["doc"])
+		stored := strings.Split(strings.Trim(text, "[]"), ", ")
+		if len(stored) != len(numbers) {
+			f.Fatalf("%d numbers are stored, want %d", len(stored), len(numbers))
+		}
+		for i, number := range numbers {
+			want, _ := strconv.ParseFloat(number, 64)
+			if got, _ := strconv.ParseFloat(stored[i], 64); got != want {
+				f.Errorf("%s is stored as %s", number, stored[i])
 			}
 		}
 	})

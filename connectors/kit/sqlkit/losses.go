@@ -62,7 +62,7 @@ func oneWayLosses(from, to *shape, key bool) (losses []string) {
 	}
 	losses = append(losses, valueLosses(from, to)...)
 	if to.Dialect == MySQL && to.family == familyJSON && (from.family == familyJSON || from.array && from.family == familyDecimal) {
-		losses = append(losses, "a document with a number that fits neither a 64-bit integer nor a double is held, and the last digits of a double may change; MariaDB keeps both")
+		losses = append(losses, "a document with a number that fits neither a 64-bit integer nor a double is held, except by MariaDB")
 	}
 	return losses
 }
@@ -98,10 +98,7 @@ func valueLosses(from, to *shape) []string {
 	case to.family == familyText:
 		return textLosses(from, to)
 	case to.family == familyEnum || to.family == familySet:
-		if from.family == to.family && !slices.ContainsFunc(from.Labels, func(label string) bool { return !slices.Contains(to.Labels, label) }) {
-			return nil
-		}
-		return []string{"a value that the " + to.base + " does not list is held"}
+		return labelLosses(from, to)
 	case from.isNumber() && to.isNumber():
 		return append(numberLosses(from, to), untypedLosses(from, to)...)
 	case from.family == familyTime && to.base == "interval":
@@ -120,6 +117,24 @@ func (s *shape) displayName() string {
 		return s.base
 	}
 	return s.Name
+}
+
+// labelLosses is valueLosses for an enum or a set. MySQL stores a set as one bit for each label.
+func labelLosses(from, to *shape) (losses []string) {
+	shared := func(a, b *shape) []string {
+		return slices.DeleteFunc(slices.Clone(a.Labels), func(label string) bool { return !slices.Contains(b.Labels, label) })
+	}
+	if from.family != to.family || len(shared(from, to)) < len(from.Labels) {
+		losses = append(losses, "a value that the "+to.base+" does not list is held")
+	}
+	switch {
+	case to.family != familySet:
+	case from.family != familySet:
+		losses = append(losses, "the elements of a set get the order of the column's definition, and repeated ones are lost")
+	case !slices.Equal(shared(from, to), shared(to, from)):
+		losses = append(losses, "the elements of a set get the order of the column's definition")
+	}
+	return losses
 }
 
 func untypedLosses(from, to *shape) []string {
@@ -258,6 +273,8 @@ func numberLosses(from, to *shape) (losses []string) {
 func sameFamilyLosses(from, to *shape) (losses []string) {
 	hasDate := from.family == familyDate || from.family == familyTimestamp
 	switch {
+	case from.Dialect == SQLite && to.Dialect != SQLite && to.family == familyDate:
+		losses = append(losses, "SQLite allows a time of day in the column, which is lost")
 	case hasDate && to.Dialect == MySQL && to.zoned && (from.Dialect != MySQL || !from.zoned):
 		losses = append(losses, "a time outside the years 1970 to 2037 is held")
 	case hasDate && from.Dialect == Postgres && to.Dialect == MySQL:

@@ -76,12 +76,18 @@ func TestLosses(t *testing.T) {
 		{
 			"postgres json", "mysql json", false,
 			"to here: the database may change the white space, the order of keys and the form of numbers in a document; " +
-				"to here: a document with a number that fits neither a 64-bit integer nor a double is held, and the last digits of a double may change; MariaDB keeps both",
+				"to here: a document with a number that fits neither a 64-bit integer nor a double is held, except by MariaDB",
 		},
 		{
 			"postgres timestamp with time zone", "mysql datetime", false,
 			"to here: infinity and dates outside the years 1 to 9999 are held; to here: seconds are rounded to 0 decimal places; " +
 				"to the source: zero dates, such as 0000-00-00, are held; in both directions: the column without a zone is read as +08:00",
+		},
+		{"sqlite DATE", "sqlite DATE", false, ""},
+		{
+			"sqlite DATE", "postgres date", false,
+			"to here: SQLite allows a time of day in the column, which is lost; " +
+				"to here: SQLite allows a value of any type in the column; one that is not a valid date is held",
 		},
 		{"postgres text", "postgres uuid", false, "to here: a value that is not a valid uuid is held"},
 	} {
@@ -89,6 +95,26 @@ func TestLosses(t *testing.T) {
 		target.Zone = "+08:00"
 		if got := strings.Join(sqlkit.Losses(typeOf(c.source), target, c.key), "; "); got != c.want {
 			t.Errorf("%s to %s:\n got %s\nwant %s", c.source, c.target, got, c.want)
+		}
+	}
+}
+
+func TestLossesNameTheOrderOfASet(t *testing.T) {
+	const unlisted, order = "a value that the set does not list is held", "the elements of a set get the order of the column's definition"
+	set := func(labels ...string) sqlkit.ColumnType {
+		return sqlkit.ColumnType{Dialect: sqlkit.MySQL, Name: "set", Labels: labels}
+	}
+	for _, c := range []struct {
+		source, target sqlkit.ColumnType
+		want           string
+	}{
+		{set("b", "a"), set("b", "a"), ""},
+		{set("b", "a"), set("b", "c", "a"), "to the source: " + unlisted},
+		{set("b", "a"), set("a", "b"), "to here: " + order + "; to the source: " + order},
+		{set("b", "a"), typeOf("postgres text"), "to the source: " + unlisted + "; to the source: " + order + ", and repeated ones are lost"},
+	} {
+		if got := strings.Join(sqlkit.Losses(c.source, c.target, false), "; "); got != c.want {
+			t.Errorf("%v to %v:\n got %s\nwant %s", c.source, c.target, got, c.want)
 		}
 	}
 }
