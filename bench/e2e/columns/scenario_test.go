@@ -223,3 +223,14 @@ func TestFileBindsExactFields(t *testing.T) {
 	p.await(t, a, "SELECT id, name, amount::text, at::text, tags::text FROM t ORDER BY id",
 		"1||1.50|2026-03-01 02:00:00.123456+00|{b,a,b};2||NaN|2026-03-01 02:00:00.000001+00|{}")
 }
+
+// The server drops the time of day, and orders the set. Setup names both losses.
+func TestNormalizedDateAndSetAreNotSentBack(t *testing.T) {
+	a := newDatabase(t, "sqlite", "CREATE TABLE t (id int PRIMARY KEY, note TEXT, day DATE, tags TEXT)")
+	b := newDatabase(t, "mysql", "CREATE TABLE t (id int PRIMARY KEY, note text, day date, tags set('a', 'b'))")
+	p := connect(t, a, b, a.generatedFields(t))
+	a.exec(t, "INSERT INTO t VALUES (1, 'a', '2026-03-01 10:30:00', 'b,a')")
+	p.await(t, b, "SELECT day, tags FROM t", "2026-03-01|a,b")
+	b.exec(t, "UPDATE t SET note = 'b'")
+	p.await(t, a, "SELECT note, day || '', tags FROM t", "b|2026-03-01 10:30:00|b,a")
+}
