@@ -88,6 +88,7 @@ func (p *Pair) configure(ctx context.Context, example string) error {
 		"http://127.0.0.1:3100", p.Redmine.URL, "http://127.0.0.1:3200", p.RT.URL,
 		"project: sync", "project: "+p.Redmine.Project, "queue: sync", "queue: "+p.RT.Queue,
 		"    poll: 1s\n", "    poll: 1s\n    ambiguous_wait: 5s\n", // the crash tests make writes ambiguous
+		"kind: Binding\n", "kind: Binding\non_existing: copy\n", // the tickets that a test starts with are no copies of each other
 		"127.0.0.1:7443", ports[0], "127.0.0.1:7490", ports[1],
 		"127.0.0.1:7491", ports[2], "127.0.0.1:7492", ports[3])
 	err = filepath.WalkDir(example, func(path string, d fs.DirEntry, err error) error {
