@@ -62,6 +62,8 @@ type history struct {
 	deleted map[*site]map[string]bool    // by label
 	seen    map[*site]map[sighting]int64 // the serial at which a site's users last had a value in a locked row
 	counts  map[string]int               // transactions by kind
+
+	deletedStock map[*site]map[string]string // by SKU: the stock of a product when a site's user deleted it
 }
 
 func newHistory(w *world) *history {
@@ -70,6 +72,8 @@ func newHistory(w *world) *history {
 		writes:  map[*site]map[cell]writes{w.old: {}, w.new: {}},
 		seen:    map[*site]map[sighting]int64{w.old: {}, w.new: {}},
 		deleted: map[*site]map[string]bool{w.old: {}, w.new: {}},
+
+		deletedStock: map[*site]map[string]string{w.old: {}, w.new: {}},
 	}
 }
 
@@ -213,6 +217,10 @@ func (h *history) reasonToHold(s *site, d dump, label string, held hold) string 
 		case strings.Contains(held.Message, "lost a conflict") && c.label == label && isEdit(last) && isEdit(theirs):
 			return "lost conflict"
 		}
+	}
+	// A change of stock is a write of its own, so the mark of its transaction may have arrived without it.
+	if stock, ok := h.deletedStock[s.other][label]; ok && held.Code == "record.deleted_elsewhere" && stock != strconv.Itoa(h.stock[label]) {
+		return "unseen stock change"
 	}
 	if held.Code == "record.deleted_elsewhere" && strings.Contains(held.Message, "later edit") && s.other.lastUpdateIsInDoubt(held.Record) {
 		return "update in doubt"

@@ -208,7 +208,7 @@ func (x *transaction) remove(table, label string) {
 	if label == houseCustomer || label == houseProduct {
 		x.err = errGone
 	}
-	id, _ := x.lock(table, label)
+	id, values := x.lock(table, label)
 	for _, t := range tables {
 		for _, c := range t.columns {
 			if c.target != table {
@@ -224,7 +224,12 @@ func (x *transaction) remove(table, label string) {
 		}
 	}
 	x.query("DELETE FROM %s WHERE id = %s", table, id)
-	x.onCommit = append(x.onCommit, func() { x.deleted[x.site][label] = true })
+	x.onCommit = append(x.onCommit, func() {
+		x.deleted[x.site][label] = true
+		if stock, ok := values["stock"]; ok {
+			x.deletedStock[x.site][label] = stock
+		}
+	})
 }
 
 // sell inserts an order with its lines, and often its customer and a product too.
