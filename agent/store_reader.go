@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/hubsync"
@@ -226,6 +227,16 @@ func (r shadowReader) Compare(keys []connectors.Key, results []connectors.ReadRe
 		return err
 	})
 	return s, err
+}
+
+// IsCheckingRestore implements poller.Shadows.
+func (r shadowReader) IsCheckingRestore() (checking bool, err error) {
+	err = r.engine.View(func(tx store.Tx) error {
+		since, err := brakes.RestoreCheckStart(tx, r.system)
+		checking = since != 0
+		return err
+	})
+	return checking, err
 }
 
 // attachmentReader looks up attachments under the active bindings.

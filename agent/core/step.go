@@ -130,6 +130,10 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		return handleHinted(t, e)
 	case event.Vanished:
 		return handleVanished(t, e)
+	case event.Restored:
+		return brakes.StartRestoreCheck(t, e.System)
+	case event.RestoreChecked:
+		return handleRestoreChecked(t, e)
 	case event.Sampled:
 		return brakes.HandleSampled(t, e)
 	case event.SyncRequested:

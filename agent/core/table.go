@@ -16,17 +16,17 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// handleVanished treats absent records as listed deletions. A system that was restored lacks the records that are newer
-// than its backup, so there the brake holds them.
+// handleVanished treats absent records as listed deletions. After a failover they may have been lost instead, so a
+// brake holds them, unless the check of a restored table does.
 func handleVanished(t *txn.Txn, e event.Vanished) error {
 	if t.PactOf(e.System) == nil {
 		return nil
 	}
-	restored, err := brakes.IsEngaged(t, e.System, model.BrakeRestored)
+	checking, err := brakes.IsCheckingRestore(t, e.System)
 	if err != nil {
 		return err
 	}
-	if restored || e.Restored {
+	if e.Restored && !checking {
 		if err := brakes.EngageOutgoing(t, e.System, model.BrakeDeleteOut); err != nil {
 			return err
 		}
@@ -37,6 +37,25 @@ func handleVanished(t *txn.Txn, e event.Vanished) error {
 		}
 	}
 	return nil
+}
+
+// handleRestoreChecked ends the check of a restored table once every listed or absent row has been read.
+func handleRestoreChecked(t *txn.Txn, e event.RestoreChecked) error {
+	since, err := brakes.RestoreCheckStart(t.Tx, e.System)
+	if err != nil || since == 0 {
+		return err
+	}
+	if since > t.Now { // the clock was set back
+		return brakes.StartRestoreCheck(t, e.System)
+	}
+	st, err := queue.LoadSystemState(t.Tx, e.System)
+	if err != nil || e.BeganMillis < since || st.ListedMillis < since {
+		return err
+	}
+	if unread, err := queue.HasUnreadLinked(t, e.System); err != nil || unread {
+		return err
+	}
+	return brakes.EndRestoreCheck(t, e.System)
 }
 
 // CompareSample compares the results of reading the keys of shadow.Sample with their shadows.
@@ -56,6 +75,9 @@ func CompareSample(tx store.Tx, config *model.Config, system string, keys []conn
 			continue
 		}
 		rec, found := &results[i].Record, results[i].Err == nil
+		if found {
+			s.Found++
+		}
 		changed := found && hasEdit(b, sh, rec)
 		if found && sh.KeySpace != "" && sh.KeySpace != rec.KeySpace {
 			c := s.Moved[rec.KeySpace]

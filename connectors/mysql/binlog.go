@@ -261,6 +261,9 @@ func (t *binlogTable) readLog(ctx context.Context, l *sqltable.Layout, from posi
 	}
 	switch gap := slices.IndexFunc(logged, func(c loggedChange) bool { return c.Change.gap != "" }); {
 	case gap == 0:
+		if slices.ContainsFunc(logged, func(c loggedChange) bool { return c.Change.dropped }) {
+			t.NoteDropped()
+		}
 		return nil, next, false, sqlkit.ErrExpired(logged[0].Change.gap)
 	case gap > 0:
 		return logged[:gap], logged[gap-1].Position, true, nil

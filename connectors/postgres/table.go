@@ -40,7 +40,9 @@ func newTable(c *connection, name string, scope Scope) *table {
 	if scope.Filter != "" {
 		t.filter = "(" + scope.Filter + "\n)" // the line break ends a trailing comment
 	}
-	t.Table = sqlkit.NewTable(sqlkit.TableConfig{Env: c.env, Name: scope.Table, Owner: t.owner, Counters: scope.Counters, ComparesRevisions: true}, executor{t})
+	t.Table = sqlkit.NewTable(sqlkit.TableConfig{
+		Env: c.env, Name: scope.Table, Owner: t.owner, StateKey: t.stateKey, Counters: scope.Counters, ComparesRevisions: true,
+	}, executor{t})
 	for _, field := range slices.Sorted(maps.Keys(scope.Children)) {
 		child := newTable(c, name+"/"+field, Scope{
 			Table: qualify(scope.Children[field].Table), StableKeys: scope.StableKeys, Triggers: scope.Triggers,

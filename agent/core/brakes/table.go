@@ -2,11 +2,13 @@ package brakes
 
 import (
 	"math"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // The defaults for a system with connectors.Capabilities.Table. Applications change many rows an hour, so the
@@ -19,6 +21,9 @@ const (
 	accidentPercent    = 80
 	minRowsForDeletion = 20
 	minRowsForChange   = 1000
+
+	// settledAge is the age from which rows are taken for those of a lookup table.
+	settledAge = 24 * time.Hour
 )
 
 // tableLimit returns the default hourly limit for a table that has the given number of synced rows, after
@@ -46,17 +51,59 @@ func accidents(s model.Sample, rows int) (kinds []model.BrakeKind) {
 	return kinds
 }
 
+// isEmptiedByAccident reports whether a table that is too small for accidents has lost all rows, and is no queue or
+// cart. Those have lost as many rows before, or lose only a few, which were young and were not truncated. earlier is
+// the number of rows that were deleted before, and age is that of the youngest missing row.
+func isEmptiedByAccident(s model.Sample, earlier int, age time.Duration) bool {
+	if s.Size >= minRowsForDeletion || s.Found > 0 || s.Missing <= earlier {
+		return false
+	}
+	return s.Truncated || s.Missing >= model.FewRows || s.Missing > 1 && age >= settledAge
+}
+
+// youngestAge returns how long ago the newest synced row of a small table was first shared.
+func youngestAge(t *txn.Txn, system string) (time.Duration, error) {
+	keys, err := shadow.Sample(t.Tx, system, minRowsForDeletion)
+	if err != nil {
+		return 0, err
+	}
+	p, newest := t.PactOf(system), int64(0)
+	for _, key := range keys {
+		id, _, err := t.RecordByKey(system, key)
+		if err != nil {
+			return 0, err
+		}
+		life, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldLifecycle})
+		if err != nil {
+			return 0, err
+		}
+		newest = max(newest, life.Op.Stamp.Millis())
+	}
+	return time.Duration(t.Now-newest) * time.Millisecond, nil
+}
+
 // HandleSampled engages a brake if nearly all rows of a table were deleted or changed, so that none of those
 // changes is sent. A limit in the binding replaces this rule.
 func HandleSampled(t *txn.Txn, e event.Sampled) error {
 	if t.PactOf(e.System) == nil {
 		return nil
 	}
+	if checking, err := IsCheckingRestore(t, e.System); err != nil || checking { // one decision is enough
+		return err
+	}
 	linked, inactive, err := shadow.Count(t.Tx, e.System)
 	if err != nil {
 		return err
 	}
-	for _, kind := range accidents(e.Sample, linked-inactive) {
+	age, err := youngestAge(t, e.System)
+	if err != nil {
+		return err
+	}
+	kinds := accidents(e.Sample, linked-inactive)
+	if isEmptiedByAccident(e.Sample, inactive, age) {
+		kinds = append(kinds, model.BrakeDeleteOut)
+	}
+	for _, kind := range kinds {
 		if t.Config.Systems[e.System].Brakes[kind] != 0 {
 			continue
 		}

@@ -96,6 +96,28 @@ type Vanished struct {
 // Now implements Event.
 func (e Vanished) Now() int64 { return e.NowMillis }
 
+// Restored reports that a table may have gone back in time, as when a dump is restored. It precedes all rows that
+// were read from the restored table. A listing of all rows and RestoreChecked follow.
+type Restored struct {
+	NowMillis int64
+	System    string
+}
+
+// Now implements Event.
+func (e Restored) Now() int64 { return e.NowMillis }
+
+// RestoreChecked reports that all rows of a restored table were listed, and that a search for absent rows has ended.
+// It is repeated while the core is still comparing them.
+type RestoreChecked struct {
+	NowMillis int64
+	System    string
+	// BeganMillis is when that search began.
+	BeganMillis int64
+}
+
+// Now implements Event.
+func (e RestoreChecked) Now() int64 { return e.NowMillis }
+
 // Sampled reports a sample of a table. It precedes the Listed or Vanished events of a bulk of changes.
 type Sampled struct {
 	NowMillis int64

@@ -106,6 +106,9 @@ func holdDelete(t *txn.Txn, rc *record.Context, life *crdt.Register) (bool, erro
 	if held, err := deferDeleteIfMoving(t, rc); err != nil || held {
 		return held, err
 	}
+	if rc.Released && rc.Sys.Capabilities.Table { // an operator has approved it
+		return false, nil
+	}
 	h := rc.OutgoingHold("", "more records were deleted here within an hour than the brake allows")
 	h.Version = life.Op.ID()
 	return brakes.Apply(t, model.BrakeDeleteOut, h)

@@ -9,10 +9,12 @@ import (
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -30,7 +32,8 @@ const (
 // DetectRestore holds a record that is in an older state than at the last read, as after its system
 // was restored from a backup. The old values are not edits, and a write would be based on state that
 // no longer exists. The hold closes by itself if the record matches its shadow again, as it does
-// after a stale read from a replica. Paused records are not checked.
+// after a stale read from a replica. In a table that was just restored, any difference counts as an
+// older state. Paused records are not checked.
 func DetectRestore(t *txn.Txn, rc *record.Context) (RestoreResult, error) {
 	if rc.Shadow.State().IsPaused() {
 		return RestoreNone, nil
@@ -52,16 +55,20 @@ func DetectRestore(t *txn.Txn, rc *record.Context) (RestoreResult, error) {
 		return RestoreNone, err
 	}
 	held := h.Code == model.BrakeRestored.Code() || h.Code == holds.CodeReplaced
-	if !held && !record.IsOlderThanShadow(rc) {
+	checking, err := brakes.IsCheckingRestore(t, rc.System)
+	if err != nil {
+		return RestoreNone, err
+	}
+	if !held && !checking && !record.IsOlderThanShadow(rc) {
 		if released, err := hasRestorePass(t, rc); err != nil || !released {
 			return RestoreNone, err
 		}
 	}
-	differ, err := children.CollectionsDiffer(t, rc)
+	differ, err := differsFromSynced(t, rc)
 	if err != nil {
 		return RestoreNone, err
 	}
-	if !differ && !rc.Rec.Deleted && !record.DiffersFromShadow(rc) {
+	if !differ {
 		return RestoreNone, clearRestoreState(t, rc, held)
 	}
 	skipped, err := holds.IsSkipped(t.Tx, &h)
@@ -71,10 +78,76 @@ func DetectRestore(t *txn.Txn, rc *record.Context) (RestoreResult, error) {
 	if !held || !skipped {
 		return applyRestoreBrake(t, rc, held)
 	}
+	if rc.Sys.Capabilities.Table && rc.Rec.Deleted {
+		return RestorePending, recreateRow(t, rc)
+	}
 	if more, err := discardRestoredState(t, rc); err != nil || more {
 		return RestorePending, err
 	}
 	return RestoreNone, nil
+}
+
+// differsFromSynced reports whether a record that may have been restored has anything to send.
+func differsFromSynced(t *txn.Txn, rc *record.Context) (bool, error) {
+	if rc.Sys.Capabilities.Table {
+		return rowDiffers(t, rc)
+	}
+	differ, err := children.CollectionsDiffer(t, rc)
+	return differ || rc.Rec.Deleted || record.DiffersFromShadow(rc), err
+}
+
+// rowDiffers is differsFromSynced for a table, in which a restore also brings deleted rows back. All its rows are
+// checked, including those that the agent is writing or deleting.
+func rowDiffers(t *txn.Txn, rc *record.Context) (bool, error) {
+	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
+	if err != nil {
+		return false, err
+	}
+	deleted := !life.IsZero() && IsDeleted(&life)
+	if rc.Shadow.State().IsDetached() {
+		return deleted && !rc.Rec.Deleted, nil
+	}
+	if rc.Rec.Deleted {
+		return !deleted, nil
+	}
+	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
+	if err != nil {
+		return false, err
+	}
+	for f, old := range rc.Shadow.Fields.All() {
+		if in != nil {
+			if _, written := in.Fields.Lookup(f); written {
+				continue
+			}
+		}
+		if locals := rc.Sys.Binding.Locals(f); old.Observed != "" && model.HasAll(rc.Rec.Fields, locals) && !old.Observed.Matches(rc.Rec.Fields, locals) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// recreateRow ends the link of a row that a restore has lost, so that it is created again.
+func recreateRow(t *txn.Txn, rc *record.Context) error {
+	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
+	if err != nil {
+		return err
+	}
+	if in != nil {
+		if in.AwaitsDriver() {
+			return queue.EnqueueSoon(t, rc.System, queue.KeyItem(rc.Rec.Key))
+		}
+		if err := intents.Delete(t, rc.System, in); err != nil {
+			return err
+		}
+	}
+	if err := queue.DropTombstone(t, rc.System, rc.Rec.Key); err != nil {
+		return err
+	}
+	if err := links.Revoke(t, rc.System, rc.Shadow); err != nil {
+		return err
+	}
+	return queue.EnqueueNow(t, rc.System, queue.RecordItem(rc.Shadow.ID))
 }
 
 // applyRestoreBrake holds a restored record, or accepts its state if an operator released it. held
@@ -141,6 +214,11 @@ func discardRestoredState(t *txn.Txn, rc *record.Context) (more bool, err error)
 	if more, err := children.RelinkEntries(t, rc, true); err != nil || more {
 		return more, err
 	}
+	if rc.Sys.Capabilities.Table && rc.Shadow.State().IsDetached() { // the pact's delete then applies again
+		if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnLocalUndelete); err != nil {
+			return false, err
+		}
+	}
 	for _, f := range rc.Sys.Binding.Fields() {
 		if observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f)); complete {
 			if err := fields.KindOf(rc.Pact, f).DiscardLocal(t, rc, f, observed); err != nil {
@@ -164,7 +242,11 @@ func HoldReusedKey(t *txn.Txn, rc *record.Context) (bool, error) {
 	if rc.Rec.Deleted {
 		return held, nil // the deleted record may be the other one
 	}
-	changed := rc.Shadow.KeySpace != "" && rc.Rec.KeySpace != "" && rc.Shadow.KeySpace != rc.Rec.KeySpace
+	checking, err := brakes.IsCheckingRestore(t, rc.System) // DetectRestore then holds a changed record
+	if err != nil {
+		return false, err
+	}
+	changed := !checking && rc.Shadow.KeySpace != "" && rc.Rec.KeySpace != "" && rc.Shadow.KeySpace != rc.Rec.KeySpace
 	if changed && lostItems(rc) {
 		return true, holds.Open(t, rc.OutgoingHold(holds.CodeKeyReused, "a table was truncated or rebuilt, and this record has fewer items now; "+
 			"load them again, or run entente holds retry to remove them everywhere, or entente record unlink if it is another record"))

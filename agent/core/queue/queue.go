@@ -331,6 +331,25 @@ func HasUnreadUnlinked(t *txn.Txn, system string) (found bool, err error) {
 	return found, err
 }
 
+// HasUnreadLinked reports whether a linked record awaits a read for a local change. A record that is only retried, or
+// is queued for a change of another site, does not count.
+func HasUnreadLinked(t *txn.Txn, system string) (found bool, err error) {
+	err = forEachKeyItem(t, system, func(key connectors.Key) error {
+		if _, linked, err := t.RecordByKey(system, key); err != nil || !linked {
+			return err
+		}
+		state, _, err := Load(t, system, KeyItem(key))
+		if err != nil {
+			return err
+		}
+		if found = state.Cause == CauseListing || state.Attempts == 0 && state.Cause != CauseFeed; found {
+			return store.ErrStop
+		}
+		return nil
+	})
+	return found, err
+}
+
 // forEachKeyItem calls f for the queued local records of a system, until f returns store.ErrStop. Items are sorted by
 // length, so those of shared records lie between short and long keys. It skips them, because each of them may call
 // this while it waits for a first listing.

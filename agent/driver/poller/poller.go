@@ -97,6 +97,9 @@ type Loop struct {
 	recent     recentKeys // for WatchScope
 	keySpaces  keySpaces
 	restored   atomic.Bool // a cursor expired with Error.Restored, and WatchDeletes has not looked since
+	expired    atomic.Bool // a cursor expired, and WatchDeletes has not looked since
+	relist     atomic.Bool // the table was restored, and Run has not begun to list all rows again
+	relisting  atomic.Bool // Run has begun that listing, and has not reached its end
 	config     Config
 	listedUnix atomic.Int64 // when the listing last reached the end
 	// listFailure is why the last listing failed; nil if it succeeded.
@@ -163,6 +166,9 @@ type progress struct {
 // Run polls until ctx ends, and then returns nil. It returns an error only if a
 // step fails. A failing system is retried.
 func (l *Loop) Run(ctx context.Context) error {
+	if err := l.resumeRestoreCheck(); err != nil {
+		return err
+	}
 	p := progress{changedAt: l.config.Now()}
 	for ctx.Err() == nil {
 		err := l.list(ctx, &p)
@@ -185,6 +191,7 @@ func (l *Loop) Run(ctx context.Context) error {
 			l.config.Failures.Record(err)
 			l.config.Log.Warn("the cursor expired; listing all records again", "system", l.config.System, "error", err)
 			p.rescan = true
+			l.expired.Store(true)
 		default:
 			p.rescan = p.rescan || failure.Class == connectors.ClassCursorExpired
 			l.bulkThrottled.Store(p.fullListing && failure.Class == connectors.ClassThrottled)
@@ -222,6 +229,11 @@ func (l *Loop) list(ctx context.Context, p *progress) error {
 	if err != nil {
 		return err
 	}
+	if l.relist.Load() {
+		l.relisting.Store(true)
+		l.relist.Store(false)
+		p.rescan = true
+	}
 	if p.rescan {
 		cursor = nil
 	}
@@ -247,11 +259,18 @@ func (l *Loop) list(ctx context.Context, p *progress) error {
 			cursor = nil
 		}
 	}
+	if err := l.detectRestore(ctx); err != nil {
+		return err
+	}
 	if err := l.screenPage(ctx, p, &page); err != nil {
 		return err
 	}
 	if err := l.commit(base, cursor, &page, began); err != nil {
 		return err
+	}
+	l.markSynced(ctx, len(page.Items) > 0)
+	if !page.More {
+		l.relisting.Store(false)
 	}
 	if page.UnlistedDeletes || p.rescan || !p.started {
 		p.started = true

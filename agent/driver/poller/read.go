@@ -2,6 +2,7 @@ package poller
 
 import (
 	"context"
+	"errors"
 	"net/http/httptrace"
 	"slices"
 	"sync/atomic"
@@ -60,8 +61,14 @@ func (l *Loop) readBatch(ctx context.Context, batch []effect.Read) error {
 	if budget := maxIsolatingReads; outage == nil {
 		isolateFailures(keys, results, &budget, read)
 	}
+	unchecked := l.detectRestore(ctx)
 	if ctx.Err() != nil {
 		return nil
+	}
+	if _, failed := errors.AsType[*connectors.Error](unchecked); failed {
+		results = slices.Repeat([]connectors.ReadResult{{Err: unchecked}}, len(keys))
+	} else if unchecked != nil {
+		return unchecked
 	}
 	l.config.Gate.Report(results[0].Err)
 	errs := make([]*error, len(results))

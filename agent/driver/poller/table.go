@@ -36,6 +36,8 @@ type Shadows interface {
 	SampleKeys() ([]connectors.Key, error)
 	// Compare is core.CompareSample.
 	Compare(keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error)
+	// IsCheckingRestore reports whether the core waits for event.RestoreChecked.
+	IsCheckingRestore() (bool, error)
 }
 
 // sample reads a random sample of the table. Only the connector's errors are *connectors.Error.
@@ -55,6 +57,16 @@ func (l *Loop) sample(ctx context.Context) (model.Sample, error) {
 		}
 	}
 	return l.config.Shadows.Compare(keys, results)
+}
+
+// mayBeAccident reports whether so many rows were deleted that the table must be sampled. In a small table, that
+// takes all rows.
+func (l *Loop) mayBeAccident(deleted int) (bool, error) {
+	if deleted == 0 || deleted >= minBulkDeletes {
+		return deleted > 0, nil
+	}
+	keys, err := l.config.Shadows.SampleKeys()
+	return deleted >= len(keys), err
 }
 
 func (l *Loop) reportSample(s model.Sample) error {
@@ -79,10 +91,14 @@ func (l *Loop) screenPage(ctx context.Context, p *progress, page *connectors.Pag
 			deleted++
 		}
 	}
-	seen := bulk{deletes: p.sampled.deletes || deleted >= minBulkDeletes, changes: p.sampled.changes || len(page.Items)-deleted >= minBulkChanges}
+	many, err := l.mayBeAccident(deleted)
+	if err != nil {
+		return err
+	}
+	seen := bulk{deletes: p.sampled.deletes || many, changes: p.sampled.changes || len(page.Items)-deleted >= minBulkChanges}
 	if seen != p.sampled {
 		s, err := l.sample(ctx)
-		if err == nil && 2*s.Missing > s.Size && retry.Sleep(ctx, reloadWait) {
+		if err == nil && s.Size >= model.FewRows && 2*s.Missing > s.Size && retry.Sleep(ctx, reloadWait) {
 			s, err = l.sample(ctx)
 		}
 		if err != nil {
@@ -149,16 +165,20 @@ func (l *Loop) WatchDeletes(ctx context.Context) error {
 			retry.Sleep(ctx, l.config.Poll)
 			continue
 		}
-		began, restored := l.config.Now(), l.restored.Swap(false)
+		began, restored, expired := l.config.Now(), l.restored.Swap(false), l.expired.Swap(false)
 		absent, err := l.findAbsent(ctx, checker)
 		pause := checkPauseFactor * l.config.Now().Sub(began)
 		if err == nil && len(absent) > 0 {
-			err = l.reportAbsent(ctx, checker, absent, restored)
+			err = l.reportAbsent(ctx, checker, absent, restored, expired)
+		}
+		if err == nil {
+			err = l.endRestoreCheck(ctx, began.UnixMilli())
 		}
 		if _, failed := errors.AsType[*connectors.Error](err); failed {
 			l.config.Log.Debug("looking for deleted rows failed; trying again", "system", l.config.System, "error", err)
 			pause = l.config.Poll
 			l.restored.CompareAndSwap(false, restored)
+			l.expired.CompareAndSwap(false, expired)
 			signal(l.checkNow)
 		} else if err != nil && ctx.Err() == nil {
 			return err
@@ -201,7 +221,7 @@ func (l *Loop) absent(ctx context.Context, checker connectors.AbsenceChecker, ke
 }
 
 // reportAbsent waits until no more of the keys come back, and passes the core the rest.
-func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key, restored bool) (err error) {
+func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key, restored, expired bool) (err error) {
 	for before := 0; len(keys) != before; {
 		if before = len(keys); !retry.Sleep(ctx, reloadWait) {
 			return nil
@@ -210,11 +230,17 @@ func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceCheck
 			return err
 		}
 	}
-	if len(keys) >= minBulkDeletes {
+	if err := l.detectRestore(ctx); err != nil {
+		return err
+	}
+	if many, err := l.mayBeAccident(len(keys)); err != nil {
+		return err
+	} else if many {
 		s, err := l.sample(ctx)
 		if err != nil {
 			return err
 		}
+		s.Truncated = expired || l.expired.Load()
 		if err := l.reportSample(s); err != nil {
 			return err
 		}
@@ -227,5 +253,6 @@ func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceCheck
 			return err
 		}
 	}
+	l.markSynced(ctx, len(keys) > 0)
 	return nil
 }

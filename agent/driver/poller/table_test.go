@@ -34,6 +34,8 @@ func (reloadedTable) WithoutTombstone(keys []connectors.Key) ([]connectors.Key, 
 	return keys, nil
 }
 
+func (reloadedTable) IsCheckingRestore() (bool, error) { return false, nil }
+
 func (reloadedTable) SampleKeys() ([]connectors.Key, error) { return nil, nil }
 
 func (reloadedTable) Compare([]connectors.Key, []connectors.ReadResult) (model.Sample, error) {

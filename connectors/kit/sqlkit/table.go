@@ -19,6 +19,8 @@ type TableConfig struct {
 	Name string
 	// Owner identifies the object's entries in the correlations table.
 	Owner string
+	// StateKey is the prefix of the object's keys in Env.State.
+	StateKey string
 	// Counters lists the columns that take deltas.
 	Counters []string
 	// ComparesRevisions means that the executor honors Statement.Revision, so that a row without children
@@ -38,6 +40,7 @@ type Table[L Loaded] struct {
 	config  TableConfig
 	exec    Executor[L]
 	writing chan struct{} // admits one write transaction at a time
+	marks   marks
 }
 
 // NewTable returns a table. It does no I/O.

@@ -3,7 +3,6 @@ package sqlkit
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
@@ -168,7 +167,12 @@ func (b *writer[L]) run(ctx context.Context, ws []connectors.Write, results []co
 		return l, nil, err
 	}
 	clear(results)
-	id := rand.Text()
+	var id string
+	if b.mode == Commit {
+		if id, err = b.newTransactionID(ctx); err != nil {
+			return l, nil, err
+		}
+	}
 	err = b.transact(ctx, l, b.mode, id, func(ctx context.Context, tx transaction) error {
 		sent = tx.statements(ws, results)
 		for _, st := range sent {
@@ -183,10 +187,14 @@ func (b *writer[L]) run(ctx context.Context, ws []connectors.Write, results []co
 	if err != nil && b.exec.Classify(err).Err.Class == connectors.ClassAmbiguous {
 		err = b.resolveCommit(ctx, l, id, err)
 	}
-	if log := connectors.CallLogOf(ctx); log != nil && err == nil && b.mode == Commit {
+	if err != nil || b.mode != Commit {
+		return l, sent, err
+	}
+	b.noteCommit(id)
+	if log := connectors.CallLogOf(ctx); log != nil {
 		log.Add(fmt.Sprintf("%d writes to %s", len(ws), b.config.Name), "COMMIT")
 	}
-	return l, sent, err
+	return l, sent, nil
 }
 
 // resolveCommit determines the outcome of a transaction whose COMMIT got no response. It returns nil if

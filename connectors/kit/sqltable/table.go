@@ -53,7 +53,7 @@ func (db *DB) Table(cfg connectors.ObjectConfig) (*Table, error) {
 		db: db, scope: scope, owner: fmt.Sprintf("%.20s_%s", cfg.Name, sqlkit.Digest(scope.Table, cfg.Name)),
 		stateKey: "table_" + sqlkit.Digest(cfg.Name),
 	}
-	t.Table = sqlkit.NewTable(sqlkit.TableConfig{Env: db.Env, Name: scope.Table, Owner: t.owner, Counters: scope.Counters}, executor{t})
+	t.Table = sqlkit.NewTable(sqlkit.TableConfig{Env: db.Env, Name: scope.Table, Owner: t.owner, StateKey: t.stateKey, Counters: scope.Counters}, executor{t})
 	return t, nil
 }
 

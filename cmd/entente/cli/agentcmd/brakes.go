@@ -1,6 +1,7 @@
 package agentcmd
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -12,6 +13,25 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
+
+const restoredBrake = "restored"
+
+// writeRestored prints one message for all restored systems, because a database has one system for each table.
+func writeRestored(w io.Writer, agent *client, systems []*adminv1.SystemStatus, line func(string, ...any)) {
+	var names []string
+	for _, system := range systems {
+		if slices.Contains(system.ActiveBrakes, restoredBrake) {
+			names = append(names, system.System)
+		}
+	}
+	if names == nil {
+		return
+	}
+	line("records went back to an older state, as after a restore from a backup, in: %s; the brake restored holds them", strings.Join(names, ", "))
+	line("to bring them up to date from the partners: %s", agent.command("brakes discard", "--all", restoredBrake))
+	line("to share their present state, so that the partners lose the newer changes too: %s", agent.command("brakes release", "--all", restoredBrake))
+	render.Next(w, agent.command("brakes show", names[0], restoredBrake))
+}
 
 func newBrakes() *cobra.Command {
 	c := newBrakesList("brakes", "Review mass changes that were stopped for approval")
@@ -101,20 +121,33 @@ func writeBrake(w io.Writer, agent *client, resp *adminv1.GetBrakeResponse) erro
 
 func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short, long string) *cobra.Command {
 	var agents selector
-	var dryRun bool
+	var dryRun, all bool
 	req := &adminv1.ResolveBrakeRequest{Action: action}
 	c := &cobra.Command{
-		Use: enumName(action) + " SYSTEM KIND", Short: short, Long: long, Args: cobra.ExactArgs(2),
+		Use: enumName(action) + " SYSTEM KIND", Short: short, Long: long,
+		Args: func(c *cobra.Command, args []string) error {
+			if all {
+				return cobra.ExactArgs(1)(c, args)
+			}
+			return cobra.ExactArgs(2)(c, args)
+		},
 		RunE: func(c *cobra.Command, args []string) error {
-			req.System, req.Kind = args[0], args[1]
 			agent, err := agents.client()
 			if err != nil {
 				return err
 			}
+			if req.Kind = args[len(args)-1]; !all {
+				req.System = args[0]
+			}
 			if dryRun {
 				return previewBrake(c, agent, req)
 			}
-			resp, err := agent.ResolveBrake(c.Context(), req)
+			var resp *adminv1.ResolveBrakeResponse
+			if all {
+				resp, err = agent.resolveAllBrakes(c.Context(), req)
+			} else {
+				resp, err = agent.ResolveBrake(c.Context(), req)
+			}
 			if err != nil {
 				return err
 			}
@@ -129,7 +162,30 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 	addReasonFlag(c, &req.Reason)
 	c.Flags().StringVar(&req.Hash, "confirm", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
+	c.Flags().BoolVar(&all, "all", false, "in place of SYSTEM: every system in which the brake is engaged, such as all tables of a restored database")
+	c.MarkFlagsMutuallyExclusive("all", "confirm")
+	c.MarkFlagsMutuallyExclusive("all", "dry-run")
 	return c
+}
+
+// resolveAllBrakes is ResolveBrake for each system that has a brake of req.Kind.
+func (c *client) resolveAllBrakes(ctx context.Context, req *adminv1.ResolveBrakeRequest) (*adminv1.ResolveBrakeResponse, error) {
+	brakes, err := c.Brakes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	total := &adminv1.ResolveBrakeResponse{}
+	for _, b := range brakes {
+		if b.Kind != req.Kind {
+			continue
+		}
+		resp, err := c.ResolveBrake(ctx, &adminv1.ResolveBrakeRequest{System: b.System, Kind: b.Kind, Action: req.Action, Reason: req.Reason})
+		if err != nil {
+			return nil, err
+		}
+		total.Resolved += resp.Resolved
+	}
+	return total, nil
 }
 
 // partnerBrakeHint returns a newline and a hint for the release of an outgoing brake, or "" for another

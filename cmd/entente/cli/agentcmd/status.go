@@ -198,6 +198,9 @@ func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 			line("system %s: %s not transferred yet", system.System, render.Count(int(n), "attachment"))
 		}
 		for _, kind := range system.ActiveBrakes {
+			if kind == restoredBrake {
+				continue // see writeRestored
+			}
 			line("system %s: the brake %s is engaged, and holds all changes of that kind", system.System, kind)
 			render.Next(w, agent.command("brakes show", system.System, kind))
 		}
@@ -206,6 +209,7 @@ func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 			render.Next(w, agent.command("agent resume", system.System))
 		}
 	}
+	writeRestored(w, agent, s.Systems, line)
 	if s.Holds > 0 {
 		line("%s, with %s waiting for an operator", render.Count(int(s.HoldCauses), "cause"), render.Count(int(s.Holds), "hold"))
 		render.Next(w, agent.command("holds"))
