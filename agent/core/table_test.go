@@ -1,7 +1,9 @@
 package core_test
 
 import (
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -59,6 +61,114 @@ func TestVanishedRowsOfATable(t *testing.T) {
 				t.Errorf("%d deletes were synced, want %d and no brake", n, c.deleted)
 			}
 			acme.wantHoldCodes()
+		})
+	}
+}
+
+// newTable is newManyTickets for n rows of a table at acme, which applies deletes.
+func newTable(t *testing.T, n int) (w *world, acme, globex *site, keys []connectors.Key) {
+	t.Helper()
+	w, acme, globex, keys = newManyTickets(t, n-1, func(c *connectors.Capabilities) {
+		c.Table, c.History, c.Archives, c.DeleteEvidence = true, false, false, false
+	})
+	for _, s := range w.sites {
+		s.configure(func(sys *model.System) { sys.OnDelete.Delete = true })
+	}
+	return w, acme, globex, keys
+}
+
+func (s *site) vanish(keys ...connectors.Key) {
+	s.step(event.Vanished{NowMillis: s.clock(), System: "desk", Keys: keys})
+	s.w.runUntilIdle()
+}
+
+func TestSmallTableThatLosesRows(t *testing.T) {
+	for name, c := range map[string]struct {
+		rows, earlier, deleted int
+		days                   int64
+		held                   bool
+	}{
+		"a lookup table":           {rows: 6, deleted: 6, held: true},
+		"with an earlier delete":   {rows: 7, earlier: 1, deleted: 6, held: true},
+		"three old rows":           {rows: 3, deleted: 3, days: 2, held: true},
+		"one row of three":         {rows: 3, deleted: 1, days: 2},
+		"all rows but one":         {rows: 7, deleted: 6, days: 2},
+		"a cart":                   {rows: 3, deleted: 3},
+		"the last rows of a queue": {rows: 14, earlier: 8, deleted: 6, days: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, acme, _, keys := newTable(t, c.rows)
+			w.now += c.days * 24 * 3_600_000
+			for _, part := range [][]connectors.Key{keys[:c.earlier], keys[c.earlier : c.earlier+c.deleted]} {
+				for _, key := range part {
+					w.must(acme.sys.Delete(key))
+				}
+				acme.sample()
+				acme.vanish(part...)
+			}
+			want := c.earlier + c.deleted
+			if c.held {
+				want = c.earlier
+			}
+			if n := acme.countDeleted(keys); n != want {
+				t.Errorf("%d deletes were synced, want %d", n, want)
+			}
+		})
+	}
+}
+
+// titles returns the sorted titles of the site's records.
+func (s *site) titles() (all []string) {
+	for _, key := range s.sys.Keys() {
+		if rec, err := s.conn.ReadOne(s.w.t.Context(), key); err == nil && !rec.Deleted {
+			all = append(all, rec.Fields["title"].AsText())
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+func TestRestoredTable(t *testing.T) {
+	for name, discard := range map[string]bool{"brought up to date": true, "shared": false} {
+		t.Run(name, func(t *testing.T) {
+			w, acme, globex, keys := newTable(t, 4)
+			wantTitles := func(want []string, sites ...*site) {
+				t.Helper()
+				for _, s := range sites {
+					if got := s.titles(); !slices.Equal(got, want) {
+						t.Fatalf("%s has %q, want %q", s.cfg.Site, got, want)
+					}
+				}
+			}
+			dump, dumped := acme.sys.Snapshot(), acme.titles()
+			acme.edit(keys[1], "title", "edited")
+			added := acme.sys.Create("jane", fields("title", "added", "status", "new"), time.Time{})
+			w.must(acme.sys.Delete(keys[2]))
+			acme.vanish(keys[2])
+			latest := globex.titles()
+
+			acme.sys.Restore(dump)
+			acme.step(event.Restored{NowMillis: acme.clock(), System: "desk"})
+			acme.restart()
+			for _, key := range keys {
+				acme.observe(key)
+			}
+			acme.vanish(added)
+			acme.step(event.RestoreChecked{NowMillis: acme.clock(), System: "desk", BeganMillis: acme.clock()})
+			wantTitles(latest, globex)
+			if b := acme.brakeStatus(model.BrakeRestored); b.Waiting != 3 {
+				t.Fatalf("the brake holds %d rows, want 3", b.Waiting)
+			}
+
+			acme.edit(keys[3], "status", "open") // the other rows sync again
+			w.runUntilIdle()
+			if n := acme.resolveBrake(model.BrakeRestored, discard); n != 3 {
+				t.Errorf("%d rows were held, want 3", n)
+			}
+			w.runUntilIdle()
+			wantTitles(map[bool][]string{true: latest, false: dumped}[discard], acme, globex)
+			acme.wantHoldCodes()
+			globex.wantHoldCodes()
 		})
 	}
 }

@@ -4,6 +4,7 @@
 // A sync package calls [Apply] before each such change. Above the limit the brake engages, and
 // every further change of that kind is held. When an operator releases a held change, it gets a
 // [Pass]. A table has higher limits, and its brakes also engage ahead of an accident; see [HandleSampled].
+// After a table was restored, every row that differs is held; see [StartRestoreCheck].
 //
 // The package owns the tables Brakes and BrakePasses.
 package brakes

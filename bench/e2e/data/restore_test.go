@@ -1,0 +1,208 @@
+//go:build system
+
+package data_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+const smallShop = `
+CREATE TABLE authors (id integer PRIMARY KEY, name varchar(40));
+CREATE TABLE posts (id integer PRIMARY KEY, author_id integer NOT NULL, title varchar(40), FOREIGN KEY (author_id) REFERENCES authors (id));
+CREATE TABLE countries (id integer PRIMARY KEY, name varchar(40));
+CREATE TABLE roles (id integer PRIMARY KEY, name varchar(40));
+CREATE TABLE cart (id integer PRIMARY KEY, name varchar(40));
+INSERT INTO authors VALUES (1, 'Ann'), (2, 'Bob'), (3, 'Cy'), (4, 'Di'), (5, 'Ed'), (6, 'Flo');
+INSERT INTO posts VALUES (1, 1, 'a'), (2, 2, 'b'), (3, 3, 'c'), (4, 4, 'd'), (5, 5, 'e');
+INSERT INTO countries VALUES (1, 'de'), (2, 'fr'), (3, 'it'), (4, 'es'), (5, 'pl'), (6, 'nl');
+INSERT INTO roles VALUES (1, 'admin'), (2, 'user'), (3, 'guest');
+INSERT INTO cart VALUES (1, 'x'), (2, 'y'), (3, 'z');`
+
+// forEachSmallShop runs f for each kind of database at the site a, once b has a copy of smallShop.
+func forEachSmallShop(t *testing.T, f func(t *testing.T, tables []*table, a, b *site)) {
+	t.Helper()
+	id := column{name: "id", isKey: true}
+	tables := []*table{{name: "posts", columns: []column{id, {name: "author_id"}, {name: "title"}}}}
+	for _, name := range []string{"authors", "countries", "roles", "cart"} {
+		tables = append(tables, &table{name: name, columns: []column{id, {name: "name"}}})
+	}
+	for _, kind := range []string{postgres, mysql, sqlite} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			a, b := newSite(t, "acme", kind), newSite(t, "globex", sqlite)
+			a.administer(smallShop)
+			connect(t, a, b, kind)
+			awaitEqual(t, "first load", tables, a, b)
+			f(t, tables, a, b)
+		})
+	}
+}
+
+func (s *site) run(program string, args ...string) {
+	s.t.Helper()
+	if out, err := exec.CommandContext(s.t.Context(), program, args...).CombinedOutput(); err != nil {
+		s.t.Fatalf("site %s: %s: %v: %s", s.name, program, err, out)
+	}
+}
+
+// tool returns the path of a program that comes with the database's client.
+func (s *site) tool(name string) string { return filepath.Join(filepath.Dir(s.client[0]), name) }
+
+func (s *site) sqliteFile() string { return strings.TrimPrefix(s.flags[1], "file://") }
+
+// dump saves the database with its own tool, and returns the file.
+func (s *site) dump() string {
+	s.t.Helper()
+	path := filepath.Join(s.t.TempDir(), "dump")
+	switch s.kind {
+	case postgres:
+		s.run(s.tool("pg_dump"), "-Fc", "-f", path, s.client[len(s.client)-1])
+	case mysql:
+		s.run(s.tool("mysqldump"), append(slices.Clone(s.client[1:]), "--single-transaction", "--result-file", path)...)
+	case sqlite:
+		s.run("sqlite3", s.sqliteFile(), ".timeout 30000", ".backup "+path)
+	}
+	return path
+}
+
+// restore loads a dump over the database while the agent runs.
+func (s *site) restore(path string) {
+	s.t.Helper()
+	switch s.kind {
+	case postgres:
+		s.run(s.tool("pg_restore"), "--clean", "--if-exists", "-d", s.client[len(s.client)-1], path)
+	case mysql:
+		script, err := os.ReadFile(path)
+		must(s.t, err)
+		s.administer(string(script))
+	case sqlite:
+		s.run("sqlite3", s.sqliteFile(), ".timeout 30000", ".restore "+path)
+	}
+}
+
+// replace stops the agent, and replaces the database with a new one from a dump.
+func (s *site) replace(path string) {
+	s.t.Helper()
+	must(s.t, s.agent.Stop(time.Minute))
+	switch s.kind {
+	case postgres:
+		other := strings.Replace(s.client[len(s.client)-1], "/shop", "/postgres", 1)
+		s.run(s.client[0], other, "-v", "ON_ERROR_STOP=1", "-c", "DROP DATABASE shop", "-c", "CREATE DATABASE shop")
+		s.restore(path)
+	case mysql:
+		s.administer("DROP DATABASE shop; CREATE DATABASE shop")
+		s.restore(path)
+	case sqlite:
+		s.exec("PRAGMA wal_checkpoint(TRUNCATE)")
+		s.run("cp", path, s.sqliteFile())
+	}
+	s.agent.Start()
+}
+
+var brakeLine = regexp.MustCompile(`(?m)^\S+ +(\S+) +\S+ +(\w+) +(\d+) `)
+
+// await waits until get returns want.
+func (s *site) await(what, want string, get func() string) {
+	s.t.Helper()
+	for began := time.Now(); get() != want; time.Sleep(500 * time.Millisecond) {
+		if time.Since(began) > patience {
+			s.t.Fatalf("site %s: %s: got %q, want %q\n%s", s.name, what, get(), want, s.report("holds")+s.report("status"))
+		}
+	}
+}
+
+// awaitBrakes waits for a sorted list of "SYSTEM KIND WAITING".
+func (s *site) awaitBrakes(want ...string) {
+	s.t.Helper()
+	s.await("brakes", strings.Join(want, ", "), func() string {
+		var got []string
+		for _, m := range brakeLine.FindAllStringSubmatch(s.report("brakes"), -1) {
+			got = append(got, strings.Join(m[1:], " "))
+		}
+		slices.Sort(got)
+		return strings.Join(got, ", ")
+	})
+}
+
+func (s *site) wantContents(stage string, tables []*table, want any) {
+	s.t.Helper()
+	if got := s.contents(tables, false); !reflect.DeepEqual(got, want) {
+		s.t.Fatalf("%s: site %s has %v, want %v", stage, s.name, got, want)
+	}
+}
+
+func TestRestoreFromDump(t *testing.T) {
+	t.Parallel()
+	forEachSmallShop(t, func(t *testing.T, tables []*table, a, b *site) {
+		path := a.dump()
+		a.exec(`INSERT INTO authors VALUES (7, 'Gil'); INSERT INTO posts VALUES (7, 7, 'new'); UPDATE authors SET name = 'Anna' WHERE id = 1;
+			DELETE FROM posts WHERE id = 5; DELETE FROM authors WHERE id = 5`)
+		b.exec(`INSERT INTO posts VALUES (8, 2, 'by globex'); UPDATE posts SET title = 'edited' WHERE id = 2; DELETE FROM posts WHERE id = 4`)
+		awaitEqual(t, "after the dump", tables, a, b)
+		latest := b.contents(tables, false)
+		a.restore(path)
+		a.awaitBrakes("authors restored 3", "posts restored 5")
+		if status := a.report("status"); strings.Count(status, "entente brakes discard --all restored") != 1 {
+			t.Errorf("the status does not name the command once:\n%s", status)
+		}
+		b.wantContents("before the decision", tables, latest)
+		a.entente("brakes", "discard", "--all", "restored")
+		awaitEqual(t, "brought up to date", tables, a, b)
+		b.wantContents("brought up to date", tables, latest)
+
+		// Only this site's users change the rows, so the agent has written none since the dump.
+		path, dumped := a.dump(), latest
+		a.exec(`INSERT INTO authors VALUES (9, 'Hal'); UPDATE roles SET name = 'root' WHERE id = 1; DELETE FROM cart WHERE id = 1`)
+		awaitEqual(t, "after the second dump", tables, a, b)
+		latest = b.contents(tables, false)
+		a.replace(path)
+		a.awaitBrakes("authors restored 1", "cart restored 1", "roles restored 1")
+		b.wantContents("before the second decision", tables, latest)
+		a.entente("brakes", "release", "--all", "restored")
+		awaitEqual(t, "the old state is shared", tables, a, b)
+		b.wantContents("the old state is shared", tables, dumped)
+
+		a.replace(a.dump())
+		b.exec(`INSERT INTO roles VALUES (4, 'editor')`)
+		awaitEqual(t, "a dump of the synced state", tables, a, b)
+
+		must(t, a.agent.Stop(time.Minute))
+		a.exec(`UPDATE authors SET name = 'Ann' WHERE id = 1; DELETE FROM posts WHERE id = 3`)
+		a.administer(map[string]string{
+			postgres: `VACUUM FULL; CLUSTER authors USING authors_pkey; ALTER TABLE posts ALTER id TYPE bigint;
+				SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots`,
+			mysql: `OPTIMIZE TABLE authors, posts; FLUSH BINARY LOGS; PURGE BINARY LOGS BEFORE now() + INTERVAL 1 DAY`,
+			sqlite: `CREATE TABLE next (id integer PRIMARY KEY, author_id integer NOT NULL REFERENCES authors (id), title varchar(40));
+				INSERT INTO next SELECT * FROM posts; DROP TABLE posts; ALTER TABLE next RENAME TO posts; VACUUM`,
+		}[a.kind])
+		a.agent.Start()
+		awaitEqual(t, "routine work", tables, a, b)
+		a.awaitBrakes()
+	})
+}
+
+func TestSmallTableIsEmptied(t *testing.T) {
+	t.Parallel()
+	forEachSmallShop(t, func(t *testing.T, tables []*table, a, b *site) {
+		a.exec(`DELETE FROM roles WHERE id = 3; DELETE FROM cart`)
+		awaitEqual(t, "ordinary deletes", tables, a, b)
+		before, want := b.contents(tables, false), []string{"countries delete_out 6"}
+		a.exec(`DELETE FROM countries`)
+		if a.kind != sqlite { // which has no TRUNCATE
+			a.exec(`TRUNCATE roles`)
+			want = append(want, "roles delete_out 2")
+		}
+		a.awaitBrakes(want...)
+		b.wantContents("before the decision", tables, before)
+		a.entente("brakes", "release", "--all", "delete_out")
+		awaitEqual(t, "release", tables, a, b)
+	})
+}
