@@ -107,7 +107,7 @@ func (s *site) replace(path string) {
 	s.agent.Start()
 }
 
-var brakeLine = regexp.MustCompile(`(?m)^\S+ +(\S+) +\S+ +(\w+) +(\d+) `)
+var brakeLine = regexp.MustCompile(`(?m)^\S+ +\w+-shop-(\S+) +\S+ +(\w+) +(\d+) `)
 
 // await waits until get returns want.
 func (s *site) await(what, want string, get func() string) {
@@ -119,7 +119,7 @@ func (s *site) await(what, want string, get func() string) {
 	}
 }
 
-// awaitBrakes waits for a sorted list of "SYSTEM KIND WAITING".
+// awaitBrakes waits for a sorted list of "RECORD KIND WAITING".
 func (s *site) awaitBrakes(want ...string) {
 	s.t.Helper()
 	s.await("brakes", strings.Join(want, ", "), func() string {
@@ -149,7 +149,7 @@ func TestRestoreFromDump(t *testing.T) {
 		awaitEqual(t, "after the dump", tables, a, b)
 		latest := b.contents(tables, false)
 		a.restore(path)
-		a.awaitBrakes("authors restored 3", "posts restored 5")
+		a.awaitBrakes("author restored 3", "post restored 5")
 		if status := a.report("status"); strings.Count(status, "entente brakes discard --all restored") != 1 {
 			t.Errorf("the status does not name the command once:\n%s", status)
 		}
@@ -164,7 +164,7 @@ func TestRestoreFromDump(t *testing.T) {
 		awaitEqual(t, "after the second dump", tables, a, b)
 		latest = b.contents(tables, false)
 		a.replace(path)
-		a.awaitBrakes("authors restored 1", "cart restored 1", "roles restored 1")
+		a.awaitBrakes("author restored 1", "cart restored 1", "role restored 1")
 		b.wantContents("before the second decision", tables, latest)
 		a.entente("brakes", "release", "--all", "restored")
 		awaitEqual(t, "the old state is shared", tables, a, b)
@@ -194,11 +194,11 @@ func TestSmallTableIsEmptied(t *testing.T) {
 	forEachSmallShop(t, func(t *testing.T, tables []*table, a, b *site) {
 		a.exec(`DELETE FROM roles WHERE id = 3; DELETE FROM cart`)
 		awaitEqual(t, "ordinary deletes", tables, a, b)
-		before, want := b.contents(tables, false), []string{"countries delete_out 6"}
+		before, want := b.contents(tables, false), []string{"country delete_out 6"}
 		a.exec(`DELETE FROM countries`)
 		if a.kind != sqlite { // which has no TRUNCATE
 			a.exec(`TRUNCATE roles`)
-			want = append(want, "roles delete_out 2")
+			want = append(want, "role delete_out 2")
 		}
 		a.awaitBrakes(want...)
 		b.wantContents("before the decision", tables, before)
