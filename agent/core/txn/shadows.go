@@ -126,5 +126,10 @@ func (t *Txn) IsKnownRevision(system string, item connectors.Item) (bool, error)
 		return false, err
 	}
 	sh, err := t.LoadShadow(system, id)
-	return sh != nil && sh.Revision == item.Revision, err
+	if err != nil || sh == nil {
+		return false, err
+	}
+	// A row's revision may be a digest, which it has again when it comes back after a delete.
+	back := sh.State().IsDetached() && t.Config.Systems[system].Capabilities.Table
+	return sh.Revision == item.Revision && !back, nil
 }

@@ -3,12 +3,14 @@
 package data_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -135,7 +137,7 @@ func (s *site) awaitBrakes(want ...string) {
 func (s *site) wantContents(stage string, tables []*table, want any) {
 	s.t.Helper()
 	if got := s.contents(tables, false); !reflect.DeepEqual(got, want) {
-		s.t.Fatalf("%s: site %s has %v, want %v", stage, s.name, got, want)
+		s.t.Fatalf("%s: site %s has %.2000s, want %.2000s", stage, s.name, fmt.Sprint(got), fmt.Sprint(want))
 	}
 }
 
@@ -187,6 +189,38 @@ func TestRestoreFromDump(t *testing.T) {
 		awaitEqual(t, "routine work", tables, a, b)
 		a.awaitBrakes()
 	})
+}
+
+// The schema of TestDatabaseCopy has cycles, cascades, unique values, triggers and sequences.
+func TestRestoreOfAWholeSchema(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			script, err := os.ReadFile("testdata/" + kind + ".sql")
+			must(t, err)
+			a, b := newSite(t, "acme", kind), newSite(t, "globex", kind)
+			a.administer(strings.ReplaceAll(string(script), "SCALE", "40"))
+			tables := a.tables()
+			connect(t, a, b, kind)
+			awaitEqual(t, "first load", tables, a, b)
+			path := a.dump()
+			doRoutineWork(t, tables, a, b)
+			latest := b.contents(tables, false)
+			a.restore(path)
+			a.await("brakes that no longer change", "true", func() string {
+				before := a.report("brakes")
+				time.Sleep(15 * time.Second) // missing rows are held after five seconds
+				return strconv.FormatBool(strings.Contains(before, "restored") && a.report("brakes") == before)
+			})
+			b.wantContents("before the decision", tables, latest)
+			a.entente("brakes", "discard", "--all", "restored")
+			awaitEqual(t, "brought up to date", tables, a, b)
+			b.wantContents("brought up to date", tables, latest)
+			a.administer(a.entente("binding", "prepare", "--from", kind, "--pact", "shop"))
+			writeOnBothSides(t, tables, a, b)
+		})
+	}
 }
 
 func TestSmallTableIsEmptied(t *testing.T) {
