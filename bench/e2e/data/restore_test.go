@@ -207,7 +207,11 @@ func TestRestoreOfAWholeSchema(t *testing.T) {
 			path := a.dump()
 			doRoutineWork(t, tables, a, b)
 			latest := b.contents(tables, false)
-			a.restore(path)
+			if kind == postgres { // pg_restore --clean reports errors for partitions
+				a.replace(path)
+			} else {
+				a.restore(path)
+			}
 			a.await("brakes that no longer change", "true", func() string {
 				before := a.report("brakes")
 				time.Sleep(15 * time.Second) // missing rows are held after five seconds
