@@ -311,6 +311,11 @@ func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, befo
 	if err != nil {
 		return err
 	}
+	if sh != nil && sh.State().IsDetached() && e.Fault.Class == connectors.ClassNotFound { // a restore had brought it back
+		if err := holds.CloseWithCode(t, e.System, id, model.BrakeRestored.Code()); err != nil {
+			return err
+		}
+	}
 	if sh == nil || sh.State() != shadow.Synced { // not synced, but it may come back, so retry for a while
 		if before.Attempts >= queue.MaxUnlinkedReads {
 			return links.ForgetUnlinked(t, e.System, e.Key)
