@@ -88,7 +88,7 @@ func CompareSample(tx store.Tx, config *model.Config, system string, keys []conn
 			}
 			s.Moved[rec.KeySpace] = c
 		}
-		switch busy, err := isBusy(tx, system, sh); {
+		switch busy, err := isBusy(tx, system, sh, found); {
 		case err != nil:
 			return s, err
 		case busy:
@@ -111,8 +111,8 @@ func hasEdit(b model.Binding, sh *shadow.Record, rec *connectors.Record) bool {
 }
 
 // isBusy reports whether a record is being written, awaits a read or has a held edit. Its difference from the shadow
-// is then no news.
-func isBusy(tx store.Tx, system string, sh *shadow.Record) (bool, error) {
+// is then no news, unless it is missing and its hold would not keep the delete from being sent.
+func isBusy(tx store.Tx, system string, sh *shadow.Record, found bool) (bool, error) {
 	writing, err := intents.WriteOpen(tx, system, sh.ID)
 	if err != nil {
 		return false, err
@@ -122,5 +122,8 @@ func isBusy(tx store.Tx, system string, sh *shadow.Record) (bool, error) {
 		return false, err
 	}
 	held, err := holds.OfRecord(tx, system, sh.ID)
+	if !found && slices.ContainsFunc(held, func(h holds.Hold) bool { return h.Code == holds.CodeNotFound || h.Code == holds.CodeKeyReused }) {
+		return writing, err
+	}
 	return writing || queued || slices.ContainsFunc(held, func(h holds.Hold) bool { return h.Outgoing }), err
 }

@@ -264,7 +264,7 @@ func (t *binlogTable) readLog(ctx context.Context, l *sqltable.Layout, from posi
 		if slices.ContainsFunc(logged, func(c loggedChange) bool { return c.Change.dropped }) {
 			t.NoteDropped()
 		}
-		return nil, next, false, sqlkit.ErrExpired(logged[0].Change.gap)
+		return nil, next, false, sqlkit.ErrRewritten(logged[0].Change.gap)
 	case gap > 0:
 		return logged[:gap], logged[gap-1].Position, true, nil
 	}

@@ -171,7 +171,7 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logica
 		return page, next, err
 	}
 	if gap == 0 {
-		return page, next, sqlkit.ErrExpired(logged[0].Change.gap)
+		return page, next, sqlkit.ErrRewritten(logged[0].Change.gap)
 	}
 	page.Items, err = t.items(ctx, q, t.echoes.remove(logged))
 	page.More = more

@@ -51,14 +51,14 @@ func accidents(s model.Sample, rows int) (kinds []model.BrakeKind) {
 	return kinds
 }
 
-// isEmptiedByAccident reports whether a table that is too small for accidents has lost all rows, and is no queue or
-// cart. Those have lost as many rows before, or lose only a few, which were young and were not truncated. earlier is
+// isEmptiedByAccident reports whether a table that is too small for accidents was truncated, or has lost all rows and
+// is no queue or cart. Those have lost as many rows before, or lose only a few young ones. earlier is
 // the number of rows that were deleted before, and age is that of the youngest missing row.
 func isEmptiedByAccident(s model.Sample, earlier int, age time.Duration) bool {
-	if s.Size >= minRowsForDeletion || s.Found > 0 || s.Missing <= earlier {
+	if s.Size >= minRowsForDeletion || s.Found > 0 || s.Missing == 0 {
 		return false
 	}
-	return s.Truncated || s.Missing >= model.FewRows || s.Missing > 1 && age >= settledAge
+	return s.Truncated || s.Missing > earlier && (s.Missing >= model.FewRows || s.Missing > 1 && age >= settledAge)
 }
 
 // youngestAge returns how long ago the newest synced row of a small table was first shared.

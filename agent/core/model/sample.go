@@ -16,7 +16,7 @@ type Sample struct {
 	Missing, Changed int
 	// Found counts all records that still exist.
 	Found int
-	// Truncated means that the missing records were found after the change stream broke off, as it does at TRUNCATE.
+	// Truncated means that the missing records were found after TRUNCATE, or another rewrite of the table.
 	Truncated bool
 	// Moved counts the records that are in another connectors.Record.KeySpace than their shadows, by the new one.
 	Moved map[string]MovedCount

@@ -97,7 +97,7 @@ type Loop struct {
 	recent     recentKeys // for WatchScope
 	keySpaces  keySpaces
 	restored   atomic.Bool // a cursor expired with Error.Restored, and WatchDeletes has not looked since
-	expired    atomic.Bool // a cursor expired, and WatchDeletes has not looked since
+	rewritten  atomic.Bool // a cursor expired with a rewrittenError, and WatchDeletes has not looked since
 	relist     atomic.Bool // the table was restored, and Run has not begun to list all rows again
 	relisting  atomic.Bool // Run has begun that listing, and has not reached its end
 	config     Config
@@ -176,6 +176,9 @@ func (l *Loop) Run(ctx context.Context) error {
 		if failed && failure.Restored {
 			l.restored.Store(true)
 		}
+		if _, ok := errors.AsType[rewrittenError](err); ok {
+			l.rewritten.Store(true)
+		}
 		switch {
 		case ctx.Err() != nil:
 		case err == nil:
@@ -191,7 +194,6 @@ func (l *Loop) Run(ctx context.Context) error {
 			l.config.Failures.Record(err)
 			l.config.Log.Warn("the cursor expired; listing all records again", "system", l.config.System, "error", err)
 			p.rescan = true
-			l.expired.Store(true)
 		default:
 			p.rescan = p.rescan || failure.Class == connectors.ClassCursorExpired
 			l.bulkThrottled.Store(p.fullListing && failure.Class == connectors.ClassThrottled)

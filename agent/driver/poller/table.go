@@ -25,6 +25,12 @@ const (
 	minBulkDeletes, minBulkChanges = 10, 100
 )
 
+// A rewrittenError is the cause of an expired cursor if a statement such as TRUNCATE may have replaced the rows.
+type rewrittenError interface {
+	error
+	TableRewritten()
+}
+
 // Shadows reads the linked records of a table.
 type Shadows interface {
 	// ActiveKeys returns up to limit keys of synced records that follow after, in the store's order. "" precedes
@@ -165,11 +171,11 @@ func (l *Loop) WatchDeletes(ctx context.Context) error {
 			retry.Sleep(ctx, l.config.Poll)
 			continue
 		}
-		began, restored, expired := l.config.Now(), l.restored.Swap(false), l.expired.Swap(false)
+		began, restored, rewritten := l.config.Now(), l.restored.Swap(false), l.rewritten.Swap(false)
 		absent, err := l.findAbsent(ctx, checker)
 		pause := checkPauseFactor * l.config.Now().Sub(began)
 		if err == nil && len(absent) > 0 {
-			err = l.reportAbsent(ctx, checker, absent, restored, expired)
+			err = l.reportAbsent(ctx, checker, absent, restored, rewritten)
 		}
 		if err == nil {
 			err = l.endRestoreCheck(ctx, began.UnixMilli())
@@ -178,7 +184,7 @@ func (l *Loop) WatchDeletes(ctx context.Context) error {
 			l.config.Log.Debug("looking for deleted rows failed; trying again", "system", l.config.System, "error", err)
 			pause = l.config.Poll
 			l.restored.CompareAndSwap(false, restored)
-			l.expired.CompareAndSwap(false, expired)
+			l.rewritten.CompareAndSwap(false, rewritten)
 			signal(l.checkNow)
 		} else if err != nil && ctx.Err() == nil {
 			return err
@@ -221,7 +227,7 @@ func (l *Loop) absent(ctx context.Context, checker connectors.AbsenceChecker, ke
 }
 
 // reportAbsent waits until no more of the keys come back, and passes the core the rest.
-func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key, restored, expired bool) (err error) {
+func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key, restored, rewritten bool) (err error) {
 	for before := 0; len(keys) != before; {
 		if before = len(keys); !retry.Sleep(ctx, reloadWait) {
 			return nil
@@ -240,7 +246,7 @@ func (l *Loop) reportAbsent(ctx context.Context, checker connectors.AbsenceCheck
 		if err != nil {
 			return err
 		}
-		s.Truncated = expired || l.expired.Load()
+		s.Truncated = rewritten || l.rewritten.Load()
 		if err := l.reportSample(s); err != nil {
 			return err
 		}

@@ -213,19 +213,18 @@ func testPair(server *mysqltest.Server, acme, globex *site) {
 	acme.start()
 	both("Ann 200 A*1, Ann 1999 A*2, Ann 1999 B*3, Bob 10 C*1")
 
-	// A delete in a purged log is held, and an edit is found.
+	// A delete and an edit in a purged log are found.
 	acme.stop()
 	acme.exec("DELETE FROM order_lines WHERE order_id = 12; DELETE FROM orders WHERE id = 12; UPDATE order_lines SET quantity = 4 WHERE sku = 'C'")
 	must(acme.T, server.PurgeBinlog(acme.Context()))
 	acme.start()
-	acme.await((*site).holds, "12 record.not_found")
-	const kept = "Ann 200 A*1, Ann 1999 A*2, Ann 1999 B*3, Bob 10 C*4"
+	const kept = "Ann 1999 A*2, Ann 1999 B*3, Bob 10 C*4"
 	globex.await((*site).lines, kept)
 
 	// Neither a truncated child table nor a truncated parent removes anything.
 	acme.exec("TRUNCATE order_lines")
-	acme.await((*site).holds, "10 record.key_reused, 12 record.not_found, 13 record.key_reused")
+	acme.await((*site).holds, "10 record.key_reused, 13 record.key_reused")
 	acme.exec("SET foreign_key_checks = 0; TRUNCATE orders; SET foreign_key_checks = 1; UPDATE customers SET name = 'Bobby' WHERE name = 'Bob'")
-	acme.await((*site).holds, "10 record.not_found, 12 record.not_found, 13 record.not_found")
+	acme.await((*site).holds, "10 brake.delete_out, 13 brake.delete_out")
 	globex.await((*site).lines, strings.Replace(kept, "Bob", "Bobby", 1))
 }

@@ -59,9 +59,23 @@ func ErrRestored(reason string) error {
 	return e
 }
 
+// ErrRewritten is ErrExpired for a table whose rows a statement such as TRUNCATE may have replaced.
+func ErrRewritten(reason string) error {
+	e := Problem(connectors.ClassCursorExpired, "", "%s", reason)
+	e.Err = rewrittenError{}
+	return e
+}
+
+// rewrittenError is a cause that the agent recognizes by its method TableRewritten.
+type rewrittenError struct{}
+
+func (rewrittenError) Error() string { return "the table was rewritten" }
+
+func (rewrittenError) TableRewritten() {}
+
 // ErrTableChanged returns the error for a cursor with an outdated [Layout.ListingID].
 func ErrTableChanged() error {
-	return ErrExpired("the table was truncated, rewritten or replaced, or its columns, partitions or filter changed")
+	return ErrRewritten("the table was truncated, rewritten or replaced, or its columns, partitions or filter changed")
 }
 
 // ErrKeyChanged returns the error for a table whose key columns are not those by which the agent
