@@ -69,7 +69,7 @@ func ErrRewritten(reason string) error {
 // rewrittenError is a cause that the agent recognizes by its method TableRewritten.
 type rewrittenError struct{}
 
-func (rewrittenError) Error() string { return "the table was rewritten" }
+func (rewrittenError) Error() string { return "any row may have changed" }
 
 func (rewrittenError) TableRewritten() {}
 
