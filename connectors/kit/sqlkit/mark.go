@@ -15,8 +15,6 @@ import (
 // seen changes of users. Env.State has the highest one. A dump or a backup that lacks synced changes therefore has
 // a lower mark, whereas a table rewrite, a restart or a lost log leaves the entry alone.
 const (
-	// markSaveInterval limits the writes to Env.State. The next poll stores a mark that was left out.
-	markSaveInterval = time.Second
 	// A restore may still be loading the correlations table, and would fail on an entry that it did not write.
 	markPauseAfterRestore = 5 * time.Second
 	// markPauseAfterFailure keeps an account that may only read from filling the server's log.
@@ -28,7 +26,6 @@ type marks struct {
 	mu             sync.Mutex
 	loaded         bool
 	highest, saved int64
-	savedAt        time.Time
 	due            bool // the agent has seen changes since highest was written
 	pausedUntil    time.Time
 	dropped        bool // see NoteDropped
@@ -68,7 +65,7 @@ func (t *Table[L]) saveMark() error {
 	if err := t.config.Env.State.Set(t.markKey(), strconv.AppendInt(nil, m.highest, 10)); err != nil {
 		return Misconfigured("cannot store the table's state in the agent's directory: %v", err)
 	}
-	m.saved, m.savedAt = m.highest, t.config.Env.Now()
+	m.saved = m.highest
 	return nil
 }
 
@@ -106,9 +103,8 @@ func (t *Table[L]) noteCommit(id string) {
 	m := &t.marks
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.highest = max(m.highest, parseMark(id)); t.config.Env.Now().Sub(m.savedAt) >= markSaveInterval {
-		_ = t.saveMark() // IsRestored tries again and reports the error
-	}
+	m.highest = max(m.highest, parseMark(id))
+	_ = t.saveMark() // IsRestored tries again and reports the error
 }
 
 // NoteDropped makes IsRestored report true, because the database's log shows that the table was dropped. A dump may
