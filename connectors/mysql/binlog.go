@@ -27,6 +27,7 @@ type binlogTable struct {
 	*sqltable.Table
 	conn   *connection
 	signal chan struct{} // wakes Watch
+	drops  dropSearch
 
 	mu           sync.Mutex // held during Changes
 	subscription *subscription
@@ -124,6 +125,7 @@ func (t *binlogTable) Changes(ctx context.Context, q connectors.Query) (connecto
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.drops.advance(at.position, nil)
 	page, err := t.changes(ctx, q, &at)
 	if connectors.ClassOf(err) == connectors.ClassCursorExpired {
 		err = cmp.Or(t.checkServer(ctx, at.position), err)
@@ -131,6 +133,7 @@ func (t *binlogTable) Changes(ctx context.Context, q connectors.Query) (connecto
 	if err != nil {
 		return connectors.Page{}, t.Fail("list changes of", err)
 	}
+	t.drops.advance(at.position, nil)
 	page.Next = cursor.Encode(sqlkit.CursorVersion, at)
 	return page, t.Fail("list changes of", t.SaveKey(ctx))
 }
@@ -175,6 +178,9 @@ func (t *binlogTable) restart(ctx context.Context, sel connectors.Selection, at 
 	if err != nil {
 		return err
 	}
+	if err := t.searchDrop(ctx, l); err != nil {
+		return err
+	}
 	if err := t.subscribe(ctx, l, end); err != nil {
 		return err
 	}
@@ -215,6 +221,7 @@ func (t *binlogTable) follow(ctx context.Context, q connectors.Query, at *binlog
 	if l.ListingID(q.Select) != at.Table {
 		return page, sqlkit.ErrTableChanged()
 	}
+	t.drops.advance(at.position, l)
 	logged, next, more, err := t.readLog(ctx, l, at.position, sqlkit.PageLimit(q))
 	if err != nil {
 		return page, err
@@ -261,9 +268,6 @@ func (t *binlogTable) readLog(ctx context.Context, l *sqltable.Layout, from posi
 	}
 	switch gap := slices.IndexFunc(logged, func(c loggedChange) bool { return c.Change.gap != "" }); {
 	case gap == 0:
-		if slices.ContainsFunc(logged, func(c loggedChange) bool { return c.Change.dropped }) {
-			t.NoteDropped()
-		}
 		return nil, next, false, sqlkit.ErrRewritten(logged[0].Change.gap)
 	case gap > 0:
 		return logged[:gap], logged[gap-1].Position, true, nil

@@ -321,3 +321,49 @@ func TestTLS(t *testing.T) {
 		f.AwaitRow("1")
 	})
 }
+
+// A dump replaces a table before it reaches the correlations table, so only the log reveals it.
+func TestDroppedTableCountsAsRestored(t *testing.T) {
+	const (
+		create  = "CREATE TABLE items (id int PRIMARY KEY, name text); INSERT INTO items VALUES (1, 'old')"
+		replace = "DROP TABLE items; " + create
+	)
+	read := func(f *fixture) { f.Get("1") }
+	for _, c := range []struct {
+		name, statements string
+		look             func(*fixture)
+		want             bool
+	}{
+		{"a read overtakes the cursor", replace, read, true},
+		{"a search for deleted rows overtakes the cursor", replace, func(f *fixture) {
+			_, err := f.Object.(connectors.AbsenceChecker).Absent(f.Context(), []connectors.Key{"2"})
+			f.Must(err)
+		}, true},
+		{"a new listing skips the statement", "OPTIMIZE TABLE items; " + replace, func(f *fixture) { f.AwaitRow("1") }, true},
+		{"a rewrite", "ALTER TABLE items FORCE", read, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			onEachServer(t, binlogMode, create+", (2, 'new')", func(f *fixture) {
+				table := f.Object.(interface {
+					IsRestored(context.Context) (bool, error)
+					AcceptRestore() error
+				})
+				want := func(want bool) {
+					got, err := table.IsRestored(f.Context())
+					if f.Must(err); got != want {
+						f.Errorf("restored: %t, want %t", got, want)
+					}
+				}
+				f.AwaitRow("2")
+				want(false)
+				f.Exec(c.statements)
+				c.look(f)
+				want(c.want)
+				f.Must(table.AcceptRestore())
+				f.Exec("UPDATE items SET name = 'edited'")
+				f.AwaitRow("1")
+				want(false)
+			})
+		})
+	}
+}

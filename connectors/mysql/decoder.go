@@ -30,8 +30,6 @@ type change struct {
 	at          time.Time
 	// gap is set in place of the other fields if the log does not identify the changed rows. It holds the reason.
 	gap string
-	// dropped is set with gap if the statement is DROP TABLE, with which a dump replaces a table.
-	dropped bool
 	// cascade is set in place of the other fields if the change may have started the action of a foreign key.
 	cascade effects
 }
@@ -110,9 +108,7 @@ func (d *decoder) decode(e *replication.BinlogEvent) (changes []change) {
 	case *replication.QueryEvent:
 		for _, t := range d.tables {
 			if isNamedIn(event, t.Database, t.mention) {
-				gap := statementGap(t.Table)
-				gap[0].dropped = dropTable.Match(event.Query)
-				return gap
+				return statementGap(t.Table)
 			}
 		}
 		for name, a := range d.cascades.ancestors {
@@ -132,9 +128,6 @@ func (d *decoder) decode(e *replication.BinlogEvent) (changes []change) {
 	}
 	return changes
 }
-
-// dropTable matches DROP TABLE, whose text in the log the server generates.
-var dropTable = regexp.MustCompile(`^DROP TABLE `)
 
 func statementGap(table string) []change {
 	return []change{{gap: "table " + table + " was truncated or altered, or was changed by a statement that was not logged as rows"}}

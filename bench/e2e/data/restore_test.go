@@ -4,10 +4,10 @@ package data_test
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -134,10 +134,20 @@ func (s *site) awaitBrakes(want ...string) {
 	})
 }
 
-func (s *site) wantContents(stage string, tables []*table, want any) {
+func (s *site) wantContents(stage string, tables []*table, want contents) {
 	s.t.Helper()
-	if got := s.contents(tables, false); !reflect.DeepEqual(got, want) {
-		s.t.Fatalf("%s: site %s has %.2000s, want %.2000s", stage, s.name, fmt.Sprint(got), fmt.Sprint(want))
+	var differences []string
+	for table, got := range s.contents(tables, false) {
+		keys := maps.Clone(got)
+		maps.Copy(keys, want[table])
+		for key := range keys {
+			if !slices.Equal(got[key], want[table][key]) {
+				differences = append(differences, fmt.Sprintf("row %s of %s is %.80s, want %.80s", key, table, got[key], want[table][key]))
+			}
+		}
+	}
+	if len(differences) > 0 {
+		s.t.Fatalf("%s: site %s has %d wrong rows:\n%.4000s", stage, s.name, len(differences), strings.Join(differences, "\n"))
 	}
 }
 
