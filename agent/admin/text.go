@@ -81,7 +81,8 @@ func DescribeBrake(kind string) BrakeText { return brakeTexts[model.BrakeKind(ki
 
 var brakeTexts = map[model.BrakeKind]BrakeText{
 	model.BrakeDeleteOut: {
-		"local deletions", "the records are deleted in the pact, for every member", "the records stay in the pact; here they stay deleted and unlinked",
+		"local deletions", "the records are deleted in the pact, for every member",
+		"the records stay in the pact; a table that receives rows gets them back, and in other systems they stay deleted and unlinked",
 	},
 	model.BrakeCreateOut: {
 		"new local records", "the records are shared, and created at every member", "the records are not shared; retrying a hold shares one later",

@@ -128,6 +128,23 @@ func (s *site) titles() (all []string) {
 	return all
 }
 
+func TestDiscardedDeletesOfATableAreUndone(t *testing.T) {
+	w, acme, globex, keys := newTable(t, 6)
+	want := acme.titles()
+	for _, key := range keys {
+		w.must(acme.sys.Delete(key))
+	}
+	acme.sample()
+	acme.vanish(keys...)
+	acme.discardBrake(model.BrakeDeleteOut)
+	w.runUntilIdle()
+	for _, s := range []*site{acme, globex} {
+		if got := s.titles(); !slices.Equal(got, want) {
+			t.Errorf("the rows are %q, want %q", got, want)
+		}
+	}
+}
+
 func TestRestoredTable(t *testing.T) {
 	for name, discard := range map[string]bool{"brought up to date": true, "shared": false} {
 		t.Run(name, func(t *testing.T) {

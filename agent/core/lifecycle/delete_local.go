@@ -214,21 +214,25 @@ func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
 }
 
 // SkipLocalDelete keeps the held deletion h from being sent, at an operator's request. The record
-// stays live in the pact and is no longer synced here.
+// stays live in the pact. A table that receives rows gets it back; in any other system it is no longer synced.
 func SkipLocalDelete(t *txn.Txn, h *holds.Hold) error {
 	sh, err := t.LoadShadow(h.System, h.Record)
 	if err != nil {
 		return err
 	}
-	if sh != nil {
-		if err := record.Transition(t, h.System, sh, shadow.OnDeleteSkipped); err != nil {
-			return err
-		}
-		if err := links.ReportAbsent(t, h.System, sh.ID); err != nil {
-			return err
-		}
+	if err := holds.Close(t, h.System, h.Record, h.Field); err != nil {
+		return err
 	}
-	return holds.Close(t, h.System, h.Record, h.Field)
+	if sh == nil {
+		return nil
+	}
+	if sys := t.Config.Systems[h.System]; sys.Capabilities.Table && !sys.LinkOnly && slices.ContainsFunc(sys.Binding.Fields(), sys.Binding.Receives) {
+		return recreateRow(t, h.System, sh)
+	}
+	if err := record.Transition(t, h.System, sh, shadow.OnDeleteSkipped); err != nil {
+		return err
+	}
+	return links.ReportAbsent(t, h.System, sh.ID)
 }
 
 // CaptureUndelete marks a record as live again if this agent sent its delete and the local record is

@@ -79,7 +79,7 @@ func DetectRestore(t *txn.Txn, rc *record.Context) (RestoreResult, error) {
 		return applyRestoreBrake(t, rc, held)
 	}
 	if rc.Sys.Capabilities.Table && rc.Rec.Deleted {
-		return RestorePending, recreateRow(t, rc)
+		return RestorePending, recreateRow(t, rc.System, rc.Shadow)
 	}
 	if more, err := discardRestoredState(t, rc); err != nil || more {
 		return RestorePending, err
@@ -127,27 +127,27 @@ func rowDiffers(t *txn.Txn, rc *record.Context) (bool, error) {
 	return false, nil
 }
 
-// recreateRow ends the link of a row that a restore has lost, so that it is created again.
-func recreateRow(t *txn.Txn, rc *record.Context) error {
-	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
+// recreateRow ends the link of a row that a restore or an accident has removed, so that it is created again.
+func recreateRow(t *txn.Txn, system string, sh *shadow.Record) error {
+	in, err := intents.Load(t, system, sh.ID)
 	if err != nil {
 		return err
 	}
 	if in != nil {
 		if in.AwaitsDriver() {
-			return queue.EnqueueSoon(t, rc.System, queue.KeyItem(rc.Rec.Key))
+			return queue.EnqueueSoon(t, system, queue.KeyItem(sh.Key))
 		}
-		if err := intents.Delete(t, rc.System, in); err != nil {
+		if err := intents.Delete(t, system, in); err != nil {
 			return err
 		}
 	}
-	if err := queue.DropTombstone(t, rc.System, rc.Rec.Key); err != nil {
+	if err := queue.DropTombstone(t, system, sh.Key); err != nil {
 		return err
 	}
-	if err := links.Revoke(t, rc.System, rc.Shadow); err != nil {
+	if err := links.Revoke(t, system, sh); err != nil {
 		return err
 	}
-	return queue.EnqueueNow(t, rc.System, queue.RecordItem(rc.Shadow.ID))
+	return queue.EnqueueNow(t, system, queue.RecordItem(sh.ID))
 }
 
 // applyRestoreBrake holds a restored record, or accepts its state if an operator released it. held

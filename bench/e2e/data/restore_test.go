@@ -237,6 +237,21 @@ func TestRestoreOfAWholeSchema(t *testing.T) {
 	}
 }
 
+func TestEmptiedTablesAreFilledFromThePartner(t *testing.T) {
+	t.Parallel()
+	forEachSmallShop(t, func(t *testing.T, tables []*table, a, b *site) {
+		before := b.contents(tables, false)
+		a.exec(`DELETE FROM posts; DELETE FROM authors`)
+		a.awaitBrakes("author delete_out 6", "post delete_out 5")
+		a.entente("brakes", "discard", "--all", "delete_out")
+		awaitEqual(t, "discard", tables, a, b)
+		b.wantContents("discard", tables, before)
+		a.exec(`UPDATE authors SET name = 'Al' WHERE id = 1`)
+		b.exec(`DELETE FROM posts WHERE id = 2`)
+		awaitEqual(t, "later changes", tables, a, b)
+	})
+}
+
 func TestSmallTableIsEmptied(t *testing.T) {
 	t.Parallel()
 	forEachSmallShop(t, func(t *testing.T, tables []*table, a, b *site) {

@@ -154,6 +154,8 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 			summary := pastTense + " " + render.Count(int(resp.Resolved), "change")
 			if action == adminv1.ResolveBrakeRequest_ACTION_RELEASE {
 				summary += partnerBrakeHint(req.Kind)
+			} else if req.Kind == restoredBrake {
+				summary += "\nif this is a database, its sequences went back too; run entente binding prepare and its SQL before you insert rows"
 			}
 			return render.Done(c, summary, agent.command("brakes ls"), resp)
 		},
