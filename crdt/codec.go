@@ -158,11 +158,14 @@ func appendString(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
+func appendAuthor(b []byte, a Author) []byte {
+	b = appendString(b, string(a.Site))
+	b = appendString(b, string(a.Agent))
+	return binary.AppendUvarint(b, a.Incarnation)
+}
+
 func appendID(b []byte, id OpID) []byte {
-	b = appendString(b, string(id.Author.Site))
-	b = appendString(b, string(id.Author.Agent))
-	b = binary.AppendUvarint(b, id.Author.Incarnation)
-	return binary.AppendUvarint(b, uint64(id.Seq))
+	return binary.AppendUvarint(appendAuthor(b, id.Author), uint64(id.Seq))
 }
 
 // decoder reads a canonical encoding. After a failure, the results of its methods are meaningless.
@@ -192,6 +195,17 @@ func (d *decoder) skip(part []byte) bool {
 	}
 	d.at += len(part)
 	return true
+}
+
+func (d *decoder) byte() byte {
+	if b := d.read(1); b != nil {
+		return b[0]
+	}
+	return 0
+}
+
+func (d *decoder) readAuthor() Author {
+	return Author{Site(d.name(NameBytesMax)), AgentName(d.name(NameBytesMax)), d.uvarint(1<<64 - 1)}
 }
 
 func (d *decoder) fixed64() uint64 {

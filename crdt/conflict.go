@@ -101,7 +101,7 @@ func (f Field) ConflictOf() (field Field, ok bool) {
 func (c *Conflict) Op() Op {
 	o := c.Loser
 	o.Key.Field = ConflictField(c.Loser.Key.Field, c.Loser.Digest())
-	o.Seq = 0
+	o.Seq, o.Proof = 0, nil
 	if c.State == ConflictResolved {
 		o.Stamp, _ = o.Stamp.Next()
 	}

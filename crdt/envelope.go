@@ -8,7 +8,7 @@ import (
 )
 
 // EnvelopeFormat is the version byte of the envelope that wraps every value. It is followed by the
-// length of the key ID (one byte), a [Proof] if the top bit of that byte is set, the key ID and the
+// length of the key ID (one byte), a [EnvelopeProof] if the top bit of that byte is set, the key ID and the
 // body. If the key ID is empty, the body is an unencrypted canonical value. Package seal creates
 // encrypted envelopes, and package sign adds proofs.
 const EnvelopeFormat = 1
@@ -56,7 +56,7 @@ func SplitEnvelope(envelope []byte) (keyID, body []byte, err error) {
 }
 
 // splitHeader returns an envelope's proof, which is nil if it has none, and the bytes after it.
-func splitHeader(envelope []byte) (proof Proof, rest []byte, err error) {
+func splitHeader(envelope []byte) (proof EnvelopeProof, rest []byte, err error) {
 	switch {
 	case len(envelope) == 0:
 		return nil, nil, fmt.Errorf("%w: empty", ErrEnvelope)
@@ -73,5 +73,5 @@ func splitHeader(envelope []byte) (proof Proof, rest []byte, err error) {
 		return nil, nil, fmt.Errorf("%w: proof", ErrEnvelope)
 	}
 	n := proofBytes(rest[0])
-	return Proof(rest[:n:n]), rest[n:], nil
+	return EnvelopeProof(rest[:n:n]), rest[n:], nil
 }

@@ -69,7 +69,8 @@ type Op struct {
 	PactVersion uint32 // version of the pact under which the op was emitted
 	Binding     uint32 // revision of the author's binding
 	Evidence    Evidence
-	Value       []byte // an envelope; see Plain and packages seal and sign
+	Value       []byte // an envelope; see Plain and package seal
+	Proof       *Proof // shared with the other ops of its change; nil until the op is signed
 }
 
 // ID returns the op's ID.

@@ -1,69 +1,61 @@
 package crdt
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"math/bits"
+	"slices"
 )
 
-// Proof shows who wrote an op. It is part of the op's envelope, so it goes wherever the op goes.
-// Package sign creates and verifies proofs.
-//
-// Its first byte is the number of the op's leaf in a Merkle tree, in which the root is 1 and the
-// children of n are 2n and 2n+1. It is followed by one 32-byte hash for each level from the leaf
-// upward, and by a 64-byte signature.
-type Proof []byte
-
-// Sizes of proofs.
+// Limits of a signed change.
 const (
-	// ProofDepthMax limits the number of hashes in a proof, because the leaf's number is one byte.
-	ProofDepthMax = 7
-	// ProofBytesMax is the size of the largest proof.
-	ProofBytesMax = 1 + ProofDepthMax*sha256.Size + signatureBytes
+	// ChangeOpsMax limits the ops that share a proof. An op that is stored without the others needs
+	// the digests of all of them.
+	ChangeOpsMax = 32
+	// TreeChangesMax limits the changes that share a signature. Doubling it adds 32 bytes to every
+	// stored change and halves the time for signatures.
+	TreeChangesMax = 32
 
 	signatureBytes = 64
 )
 
-// signedFlag is set in the second byte of an envelope that has a proof.
-const signedFlag = 0x80
-
-// proofBytes returns the size of the proof of a leaf, whose number is at least 1.
-func proofBytes(leaf byte) int { return 1 + (bits.Len8(leaf)-1)*sha256.Size + signatureBytes }
-
-// Parts splits a result of ProofOf, which they alias.
-func (p Proof) Parts() (leaf byte, path, signature []byte) {
-	return p[0], p[1 : len(p)-signatureBytes], p[len(p)-signatureBytes:]
+// Proof shows who wrote the ops of a change. They all point to the same Proof, which must not be
+// modified. Package sign creates and verifies proofs.
+//
+// The author signs the root of a Merkle tree whose leaves are changes. A leaf covers the digests of its
+// ops, and not their values, so an op can still be verified after the others were overwritten.
+type Proof struct {
+	// Ops holds the digests of 1 to ChangeOpsMax ops, whose sequence numbers are consecutive from First.
+	Ops   []Digest
+	First Seq
+	// Leaf is the change's node in the tree. The root is 1, and the children of n are 2n and 2n+1.
+	Leaf byte
+	// Branch has a 32-byte hash for each level from the leaf upward, followed by the 64-byte signature.
+	Branch []byte
 }
 
-// ProofOf returns the proof of an envelope, which it aliases. It returns nil if the envelope has
-// none or its header is malformed.
-func ProofOf(envelope []byte) Proof {
-	proof, _, _ := splitHeader(envelope)
-	return proof
+// branchBytes returns the size of Proof.Branch for a leaf, whose number is at least 1.
+func branchBytes(leaf byte) int { return (bits.Len8(leaf)-1)*sha256.Size + signatureBytes }
+
+// Covers reports whether p is well formed and has a place for the op with the given sequence number.
+// p may be nil.
+func (p *Proof) Covers(seq Seq) bool {
+	return p != nil && len(p.Ops) <= ChangeOpsMax && seq >= p.First && seq-p.First < Seq(len(p.Ops)) &&
+		p.Leaf > 0 && p.Leaf < 2*TreeChangesMax && len(p.Branch) == branchBytes(p.Leaf)
 }
 
-// WithProof returns a copy of envelope in which proof replaces any previous one. It returns
-// ErrMalformed or ErrNewer if the header of envelope cannot be decoded.
-func WithProof(envelope []byte, proof Proof) ([]byte, error) {
-	return AppendWithProof(make([]byte, 0, len(envelope)+len(proof)), envelope, proof)
-}
-
-// AppendWithProof is like WithProof, but appends the copy to b.
-func AppendWithProof(b, envelope []byte, proof Proof) ([]byte, error) {
-	_, rest, err := splitHeader(envelope)
-	if err != nil {
-		return nil, err
+// Equal reports whether two proofs, which may be nil, have the same content.
+func (p *Proof) Equal(q *Proof) bool {
+	if p == q || p == nil || q == nil {
+		return p == q
 	}
-	return append(append(append(b, envelope[0], envelope[1]|signedFlag), proof...), rest...), nil
+	return p.First == q.First && p.Leaf == q.Leaf && bytes.Equal(p.Branch, q.Branch) && slices.Equal(p.Ops, q.Ops)
 }
 
-// AppendWithoutProof appends envelope to b as it was before it was signed.
-func AppendWithoutProof(b, envelope []byte) []byte {
-	proof, rest, _ := splitHeader(envelope)
-	if proof == nil {
-		return append(b, envelope...)
+// BytesPerOp returns the share of one op in the size of p's branch. It is 0 for a nil proof.
+func (p *Proof) BytesPerOp() int {
+	if p == nil || len(p.Ops) == 0 {
+		return 0
 	}
-	return append(append(b, envelope[0], envelope[1]&^signedFlag), rest...)
+	return len(p.Branch) / len(p.Ops)
 }
-
-// WithoutProof returns a copy of envelope as it was before it was signed.
-func WithoutProof(envelope []byte) []byte { return AppendWithoutProof(nil, envelope) }

@@ -16,7 +16,7 @@ const ProofBlockBytes = sha256.Size
 // The zero ProofSharing starts a sequence. It aliases the last complete envelope that had a proof,
 // which must not change while the sequence continues.
 type ProofSharing struct {
-	previous Proof
+	previous EnvelopeProof
 }
 
 // Shorten returns the parts of the next envelope before and after the omitted blocks, and the

@@ -1,7 +1,7 @@
 // Package sign proves who wrote an op.
 //
 // An author signs several ops at once: it builds a Merkle tree of their digests, shaped as in RFC
-// 6962, section 2.1, and signs the root with Ed25519. Each op gets a [crdt.Proof] with the signature
+// 6962, section 2.1, and signs the root with Ed25519. Each op gets a [crdt.EnvelopeProof] with the signature
 // and its own path to the root, so it verifies without the others, which may have left the feed.
 //
 // An op's digest does not cover its proof, so an equal digest never replaces verification. Without
@@ -83,7 +83,7 @@ func Verify(key ed25519.PublicKey, pactID [32]byte, op *crdt.Op, cache *Cache) e
 
 // VerifyDigest is like Verify for an op that the caller has hashed already. proof must be a result
 // of crdt.ProofOf.
-func VerifyDigest(key ed25519.PublicKey, pactID [32]byte, digest crdt.Digest, proof crdt.Proof, cache *Cache) error {
+func VerifyDigest(key ed25519.PublicKey, pactID [32]byte, digest crdt.Digest, proof crdt.EnvelopeProof, cache *Cache) error {
 	if proof == nil {
 		return ErrUnsigned
 	}

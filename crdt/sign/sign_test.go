@@ -163,7 +163,7 @@ func TestHostileChangeAfterValidNeighbor(t *testing.T) {
 func TestHostileProofs(t *testing.T) {
 	cache := new(Cache)
 	ops := signedOps(t, 2, cache)
-	withProof := func(proof crdt.Proof) *crdt.Op {
+	withProof := func(proof crdt.EnvelopeProof) *crdt.Op {
 		op := ops[0]
 		op.Value, _ = crdt.WithProof(op.Value, proof)
 		return &op

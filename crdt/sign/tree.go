@@ -21,7 +21,7 @@ type signed struct {
 // node are known too.
 type tree struct {
 	signed
-	nodes []node // indexed by the numbers that crdt.Proof defines
+	nodes []node // indexed by the numbers that crdt.EnvelopeProof defines
 }
 
 type node struct {
@@ -62,7 +62,7 @@ func (t *tree) hashChildren(n byte) hash {
 }
 
 // appendProof appends the proof of a known leaf to b.
-func (t *tree) appendProof(b []byte, leaf byte) crdt.Proof {
+func (t *tree) appendProof(b []byte, leaf byte) crdt.EnvelopeProof {
 	b = append(b, leaf)
 	for n := leaf; n > 1; n /= 2 {
 		b = append(b, t.nodes[n^1].hash[:]...)

@@ -8,10 +8,11 @@ import "github.com/entente-sync/entente/crdt"
 // of the op, and its index entries.
 const versionOverhead = 160
 
-// Size returns the bytes that a stored version of op counts for.
+// Size returns the bytes that a stored version of op counts for. The ops of a change share the
+// size of its proof.
 func Size(op *crdt.Op) int64 {
 	key, author, pred := &op.Key, &op.Author, &op.Base.Pred.Author
-	return int64(versionOverhead + len(key.Pact) + len(key.Type) + len(key.Field) + len(op.Value) +
+	return int64(versionOverhead + len(key.Pact) + len(key.Type) + len(key.Field) + len(op.Value) + op.Proof.BytesPerOp() +
 		len(author.Site) + len(author.Agent) + len(pred.Site) + len(pred.Agent))
 }
 

@@ -115,7 +115,7 @@ func (u *inUse) add(p packed) {
 }
 
 // sizeWith returns an upper bound for the size of s after a register with the given proof is packed.
-func (s *shared) sizeWith(used *inUse, proof crdt.Proof) int {
+func (s *shared) sizeWith(used *inUse, proof crdt.EnvelopeProof) int {
 	return max(len(s.hashes), used.hashes.len()*hashBytes+len(proof)) + max(len(s.sources), used.sources.len()+sourceRefs)*sourceBytes
 }
 
@@ -254,7 +254,7 @@ func (s *shared) unpackSigned(p packed, key *crdt.Key, r *crdt.Register) (err er
 		return err
 	}
 	if _, refs, rest, _ := p.split(); len(refs) > sourceRefs {
-		proof := append(make(crdt.Proof, 0, crdt.ProofBytesMax), rest[0])
+		proof := append(make(crdt.EnvelopeProof, 0, crdt.ProofBytesMax), rest[0])
 		for _, at := range refs[sourceRefs:] {
 			proof = append(proof, s.hashes[int(at)*hashBytes:][:hashBytes]...)
 		}

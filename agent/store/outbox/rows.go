@@ -49,7 +49,7 @@ func decodeState(d *table.Decoder, m *agentv1.OutboxState) State {
 
 // encodePage writes an agentv1.OutboxPage.
 func encodePage(e *table.Encoder, p page) {
-	var previous crdt.Proof
+	var previous crdt.EnvelopeProof
 	for i := range p {
 		s := &p[i]
 		if s.Position == 0 {
@@ -79,7 +79,7 @@ func encodePage(e *table.Encoder, p page) {
 const proofStart = 2
 
 // encodeValue writes the fields for v, whose proof it returns. previous is the proof of the entry before.
-func encodeValue(e *table.Encoder, v []byte, previous crdt.Proof) crdt.Proof {
+func encodeValue(e *table.Encoder, v []byte, previous crdt.EnvelopeProof) crdt.EnvelopeProof {
 	proof, shared := crdt.ProofOf(v), 0
 	for n := sha256.Size; n < min(len(proof), len(previous)) && [sha256.Size]byte(proof[len(proof)-n:]) == [sha256.Size]byte(previous[len(previous)-n:]); n += sha256.Size {
 		shared = n
@@ -93,7 +93,7 @@ func encodeValue(e *table.Encoder, v []byte, previous crdt.Proof) crdt.Proof {
 
 func decodePage(d *table.Decoder, b []byte) page {
 	p := new([pageSize]slot)
-	var previous crdt.Proof
+	var previous crdt.EnvelopeProof
 	for f := range d.Fields(b) {
 		if f.Number == 1 {
 			s := decodeSlot(d, f.Bytes, previous)
@@ -103,7 +103,7 @@ func decodePage(d *table.Decoder, b []byte) page {
 	return p
 }
 
-func decodeSlot(d *table.Decoder, b []byte, previous crdt.Proof) (s slot) {
+func decodeSlot(d *table.Decoder, b []byte, previous crdt.EnvelopeProof) (s slot) {
 	var f [13]table.Field
 	for next := range d.Fields(b) {
 		if int(next.Number) < len(f) {
