@@ -19,11 +19,12 @@ import (
 	"time"
 
 	"filippo.io/age"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/codec"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/proto/wire"
+	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
 // Format is the format version of a backup. The snapshot inside has its own.
@@ -51,7 +52,10 @@ type Header struct {
 // recipients, the snapshot is encrypted to them.
 func Write(w io.Writer, h Header, recipients []age.Recipient, body func(io.Writer) error) error {
 	h.Encrypted = len(recipients) > 0
-	head := h.encode()
+	head, err := h.encode()
+	if err != nil {
+		return fmt.Errorf("backup: %w", err)
+	}
 	if _, err := w.Write(head); err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
@@ -81,14 +85,17 @@ func writeBody(w io.Writer, head []byte, body func(io.Writer) error) error {
 	return body(w)
 }
 
-func (h *Header) encode() []byte {
-	b := append([]byte(magic), Format, 0, 0, 0, 0)
-	b = wire.AppendBackupHeader(b, &wire.BackupHeader{
-		Hub: h.Hub, Epoch: h.Epoch, Index: h.Index, Term: h.Term, Node: h.Node, Software: h.Software,
-		CreatedMillis: h.Created.UnixMilli(), Voters: h.Voters, Encrypted: h.Encrypted,
+func (h *Header) encode() ([]byte, error) {
+	body, err := proto.Marshal(&storagev1.BackupHeader{
+		Hub: h.Hub[:], Epoch: uint64(h.Epoch), Index: h.Index, Term: h.Term, Node: h.Node, Software: h.Software,
+		CreatedMs: h.Created.UnixMilli(), Voters: h.Voters, Encrypted: h.Encrypted,
 	})
-	binary.BigEndian.PutUint32(b[len(magic)+1:], uint32(len(b)-len(magic)-5))
-	return binary.BigEndian.AppendUint32(b, codec.Checksum(b))
+	if err != nil {
+		return nil, err
+	}
+	b := binary.BigEndian.AppendUint32(append([]byte(magic), Format), uint32(len(body)))
+	b = append(b, body...)
+	return binary.BigEndian.AppendUint32(b, codec.Checksum(b)), nil
 }
 
 // readHeader returns the header and its raw bytes.
@@ -118,13 +125,16 @@ func readHeader(r io.Reader) (h Header, head []byte, err error) {
 	if codec.Checksum(head, body) != binary.BigEndian.Uint32(rest[size:]) {
 		return h, nil, newError(CodeDamaged, errors.New("the header does not match its checksum"))
 	}
-	m, err := wire.ReadBackupHeader(body)
-	if err != nil {
+	var m storagev1.BackupHeader
+	if err := proto.Unmarshal(body, &m); err != nil {
 		return h, nil, newError(CodeDamaged, err)
 	}
+	if len(m.Hub) != len(h.Hub) {
+		return h, nil, newError(CodeDamaged, fmt.Errorf("the hub id has %d bytes", len(m.Hub)))
+	}
 	return Header{
-		Hub: m.Hub, Epoch: m.Epoch, Index: m.Index, Term: m.Term, Node: m.Node, Software: m.Software,
-		Created: time.UnixMilli(m.CreatedMillis).UTC(), Voters: m.Voters, Encrypted: m.Encrypted,
+		Hub: command.HubID(m.Hub), Epoch: crdt.Epoch(m.Epoch), Index: m.Index, Term: m.Term, Node: m.Node, Software: m.Software,
+		Created: time.UnixMilli(m.CreatedMs).UTC(), Voters: m.Voters, Encrypted: m.Encrypted,
 	}, append(head, rest...), nil
 }
 

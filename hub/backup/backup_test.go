@@ -83,7 +83,11 @@ func TestBodyBelongsToItsHeader(t *testing.T) {
 	}
 	other := headerOf(m)
 	other.Encrypted, other.Node = true, "n9"
-	forged := append(other.encode(), b[len(head):]...)
+	otherHead, err := other.encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	forged := append(otherHead, b[len(head):]...)
 	if _, _, err := Inspect(bytes.NewReader(forged), []age.Identity{id}); !hasCode(err, CodeDamaged) {
 		t.Errorf("a header of another node: %v", err)
 	}

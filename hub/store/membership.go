@@ -1,49 +1,69 @@
 package store
 
 import (
+	"fmt"
+	"math"
+
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
-	"github.com/entente-sync/entente/proto/wire"
+	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
 func appendMembership(b []byte, r *state.Membership) []byte {
-	out := &wire.Membership{}
+	m := &storagev1.Membership{}
 	for _, n := range r.Nodes {
-		out.Nodes = append(out.Nodes, wire.MembershipNode{
-			Name: n.Name, NodeAddress: n.NodeAddress, AgentAddress: n.AgentAddress, Software: n.Software, FeatureVersion: uint8(n.FeatureVersion),
-			ExpiresMillis: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMillis: n.UpdatedMillis,
+		m.Nodes = append(m.Nodes, &storagev1.MembershipNode{
+			Name: n.Name, NodeAddress: n.NodeAddress, AgentAddress: n.AgentAddress, Software: n.Software, FeatureVersion: uint32(n.FeatureVersion),
+			ExpiresMs: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMs: n.UpdatedMillis,
 		})
 	}
 	for _, t := range r.Tokens {
-		out.Tokens = append(out.Tokens, wire.MembershipToken{
-			ID: t.ID, Node: t.Node, Replaces: t.Replaces, SecretHash: t.SecretHash, ExpiresMillis: t.ExpiresMillis, KeyHash: t.KeyHash,
+		m.Tokens = append(m.Tokens, &storagev1.MembershipToken{
+			Id: t.ID[:], Node: t.Node, Replaces: t.Replaces, SecretHash: t.SecretHash[:], ExpiresMs: t.ExpiresMillis, KeyHash: omitZero(t.KeyHash[:]),
 		})
 	}
 	for _, a := range r.Agents {
-		out.Agents = append(out.Agents, wire.MembershipAgent(a))
+		m.Agents = append(m.Agents, &storagev1.MembershipAgent{
+			Site: string(a.Site), Name: string(a.Name), EnrolledMs: a.EnrolledMillis, KeyHash: a.KeyHash[:], Fingerprint: a.Fingerprint[:],
+			RevokedMs: a.RevokedMillis, RevokeReason: a.RevokeReason,
+			TokenHash: a.TokenHash[:], TokenExpiresMs: a.TokenExpiresMillis, TokenUsed: a.TokenUsed,
+		})
 	}
-	return wire.AppendMembership(b, out)
+	return marshal(b, m)
 }
 
 func readMembership(b []byte) (*state.Membership, error) {
-	in, err := wire.ReadMembership(b)
-	if err != nil {
-		return nil, classify(err)
+	var m storagev1.Membership
+	if err := unmarshal(b, &m); err != nil {
+		return nil, err
 	}
 	out := &state.Membership{}
-	for _, n := range in.Nodes {
+	for _, n := range m.Nodes {
+		if n.FeatureVersion > math.MaxUint8 {
+			return nil, fmt.Errorf("%w: node %.64q has feature version %d", ErrDamaged, n.Name, n.FeatureVersion)
+		}
 		out.Nodes = append(out.Nodes, state.NodeState{
 			Name: n.Name, NodeAddress: n.NodeAddress, AgentAddress: n.AgentAddress, Software: n.Software, FeatureVersion: command.FeatureVersion(n.FeatureVersion),
-			ExpiresMillis: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMillis: n.UpdatedMillis,
+			ExpiresMillis: n.ExpiresMs, Replaces: n.Replaces, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMillis: n.UpdatedMs,
 		})
 	}
-	for _, t := range in.Tokens {
-		out.Tokens = append(out.Tokens, state.TokenState{
-			ID: t.ID, Node: t.Node, Replaces: t.Replaces, SecretHash: t.SecretHash, ExpiresMillis: t.ExpiresMillis, KeyHash: t.KeyHash,
-		})
+	for _, t := range m.Tokens {
+		token := state.TokenState{Node: t.Node, Replaces: t.Replaces, ExpiresMillis: t.ExpiresMs}
+		if !copyExact(token.ID[:], t.Id) || !copyExact(token.SecretHash[:], t.SecretHash) || !copyOptional(token.KeyHash[:], t.KeyHash) {
+			return nil, fmt.Errorf("%w: the id or a hash of a join token has the wrong length", ErrDamaged)
+		}
+		out.Tokens = append(out.Tokens, token)
 	}
-	for _, a := range in.Agents {
-		out.Agents = append(out.Agents, state.AgentState(a))
+	for _, a := range m.Agents {
+		agent := state.AgentState{
+			Site: crdt.Site(a.Site), Name: crdt.AgentName(a.Name), EnrolledMillis: a.EnrolledMs,
+			RevokedMillis: a.RevokedMs, RevokeReason: a.RevokeReason, TokenExpiresMillis: a.TokenExpiresMs, TokenUsed: a.TokenUsed,
+		}
+		if !copyExact(agent.KeyHash[:], a.KeyHash) || !copyExact(agent.TokenHash[:], a.TokenHash) || !copyExact(agent.Fingerprint[:], a.Fingerprint) {
+			return nil, fmt.Errorf("%w: a hash of an agent has the wrong length", ErrDamaged)
+		}
+		out.Agents = append(out.Agents, agent)
 	}
 	return out, nil
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
-	"github.com/entente-sync/entente/proto/wire"
 )
 
 // checkpoint writes and verifies a checkpoint, as a replica does.
@@ -100,7 +99,7 @@ func TestPinnedCheckpointKeepsItsPages(t *testing.T) {
 }
 
 // The hand-written page encoder produces a valid RegisterPage message, byte for byte as package
-// wire would.
+// protobuf would.
 func TestPagesMatchProtobufSchema(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 70)
@@ -118,12 +117,12 @@ func TestPagesMatchProtobufSchema(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, m := range page.Registers {
-			r := must(wire.ReadRegister(must(proto.Marshal(m))))
-			message := wire.AppendRegister(nil, &r)
+			r := must(readRegister(must(proto.Marshal(m)), newInterner()))
+			message := appendRegister(nil, r)
 			again = append(protowire.AppendTag(again, 1, protowire.BytesType), protowire.AppendBytes(nil, message)...)
 			if w, ok := want[r.Offset]; ok {
 				found++
-				if !reflect.DeepEqual(state.StoredRegister(r), *w) {
+				if !reflect.DeepEqual(r, w) {
 					t.Fatalf("offset %d: %+v, want %+v", r.Offset, r, *w)
 				}
 			}

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -11,11 +10,9 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/codec"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/wire"
 )
 
 // Kinds are the first byte of a row's key and of a snapshot record.
@@ -80,94 +77,6 @@ func openRow(key, row []byte) ([]byte, error) {
 		return nil, err
 	}
 	return row[rowHeaderBytes:], nil
-}
-
-func appendPact(b []byte, row *state.PactRow) []byte {
-	return wire.AppendPact(b, (*wire.StoredPact)(row))
-}
-
-func readPact(b []byte) (state.PactRow, error) {
-	row, err := wire.ReadPact(b)
-	return state.PactRow(row), classify(err)
-}
-
-func appendAuthor(b []byte, row *state.AuthorRow) []byte {
-	a := &wire.StoredAuthor{Pact: row.Pact, State: wire.AuthorState(row.State)}
-	for _, r := range row.Refused {
-		a.Refused = append(a.Refused, wire.RefusedRange{From: r.From, To: r.To, Reason: wire.Reason(r.Reason)})
-	}
-	return wire.AppendAuthor(b, a)
-}
-
-func readAuthor(b []byte) (state.AuthorRow, error) {
-	a, err := wire.ReadAuthor(b)
-	row := state.AuthorRow{Pact: a.Pact, State: state.AuthorState(a.State)}
-	for _, r := range a.Refused {
-		row.Refused = append(row.Refused, state.RefusedRange{From: r.From, To: r.To, Reason: state.Reason(r.Reason)})
-	}
-	return row, classify(err)
-}
-
-func appendRegister(b []byte, s *state.StoredRegister) []byte {
-	return wire.AppendRegister(b, (*wire.StoredRegister)(s))
-}
-
-func readRegister(b []byte, names *interner) (*state.StoredRegister, error) {
-	stored, err := wire.ReadRegister(b)
-	if err != nil {
-		return nil, classify(err)
-	}
-	op := &stored.Register.Op
-	op.Value = bytes.Clone(op.Value) // do not retain the whole encoded op
-	names.intern(op)
-	return (*state.StoredRegister)(&stored), nil
-}
-
-// appendMeta encodes the meta record of a snapshot. A checkpoint's meta row also has the sums of
-// pages and history.
-func appendMeta(b []byte, m *state.Meta) []byte { return appendMetaRow(b, m, rowSum{}, rowSum{}) }
-
-func appendMetaRow(b []byte, m *state.Meta, pages, history rowSum) []byte {
-	return wire.AppendMeta(b, &wire.StateMeta{
-		Index: m.Index, Hub: m.Hub, Epoch: m.Epoch, Pacts: digestsToWire(m.Pacts),
-		AuditIndex: m.AuditIndex, AuditPacts: digestsToWire(m.AuditPacts), MembershipDigest: m.MembershipDigest,
-		Pages: pages.count, PagesSum: pages.sum, History: history.count, HistorySum: history.sum, ClockMillis: m.ClockMillis,
-		Erasures: m.Erasures,
-	})
-}
-
-func readMeta(b []byte) (state.Meta, error) {
-	m, _, _, err := readMetaRow(b)
-	return m, err
-}
-
-func readMetaRow(b []byte) (meta state.Meta, pages, history rowSum, err error) {
-	m, err := wire.ReadMeta(b)
-	return state.Meta{
-		Index: m.Index, Hub: m.Hub, Epoch: m.Epoch, Pacts: digestsFromWire(m.Pacts),
-		AuditIndex: m.AuditIndex, AuditPacts: digestsFromWire(m.AuditPacts), MembershipDigest: m.MembershipDigest,
-		ClockMillis: m.ClockMillis, Erasures: m.Erasures,
-	}, rowSum{m.Pages, m.PagesSum}, rowSum{m.History, m.HistorySum}, classify(err)
-}
-
-func digestsToWire(in []command.PactDigest) (out []wire.PactDigest) {
-	for _, d := range in {
-		out = append(out, wire.PactDigest{
-			Pact: d.Pact, Version: d.Version, Head: d.Head, Registers: d.Registers, Ledger: d.Ledger,
-			Authors: d.Authors.Count, AuthorsSeen: d.Authors.Seen, AuthorsRefused: d.Authors.Refused,
-		})
-	}
-	return out
-}
-
-func digestsFromWire(in []wire.PactDigest) (out []command.PactDigest) {
-	for _, d := range in {
-		out = append(out, command.PactDigest{
-			Pact: d.Pact, Version: d.Version, Head: d.Head, Registers: d.Registers, Ledger: d.Ledger,
-			Authors: command.AuthorSum{Count: d.Authors, Seen: d.AuthorsSeen, Refused: d.AuthorsRefused},
-		})
-	}
-	return out
 }
 
 // classify wraps a decoding error in ErrNewer or ErrDamaged.

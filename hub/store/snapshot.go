@@ -13,7 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/hub/codec"
 	"github.com/entente-sync/entente/hub/state"
-	"github.com/entente-sync/entente/proto/wire"
+	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
 // SnapshotFormat is the format version of snapshots. It is independent of Format.
@@ -205,8 +205,8 @@ func (o *recordWriter) wait() error {
 
 // writeTrailer ends the snapshot. The caller must call wait first.
 func (o *recordWriter) writeTrailer() error {
-	end := wire.SnapshotTrailer{Records: o.count, SHA256: [sha256.Size]byte(o.sum.Sum(nil))}
-	_, err := o.w.Write(appendRecord(nil, kindTrailer, func(b []byte) []byte { return wire.AppendTrailer(b, &end) }))
+	end := &storagev1.SnapshotTrailer{Records: o.count, Sha256: o.sum.Sum(nil)}
+	_, err := o.w.Write(appendRecord(nil, kindTrailer, func(b []byte) []byte { return marshal(b, end) }))
 	return err
 }
 
@@ -320,11 +320,11 @@ func (in *recordReader) readRecord() (kind byte, value []byte, err error) {
 
 // checkTrailer checks the trailer, and that nothing follows it.
 func (in *recordReader) checkTrailer(value []byte) error {
-	end, err := wire.ReadTrailer(value)
-	if err != nil {
-		return classify(err)
+	var end storagev1.SnapshotTrailer
+	if err := unmarshal(value, &end); err != nil {
+		return err
 	}
-	if end.Records != in.count || !bytes.Equal(end.SHA256[:], in.sum.Sum(nil)) {
+	if end.Records != in.count || !bytes.Equal(end.Sha256, in.sum.Sum(nil)) {
 		return fmt.Errorf("%w: the trailer does not match %d records", ErrDamaged, in.count)
 	}
 	if _, err := in.r.ReadByte(); !errors.Is(err, io.EOF) {

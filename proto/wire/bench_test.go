@@ -30,13 +30,3 @@ func BenchmarkBatch(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(ops), "ns/op-of-batch")
 }
-
-func BenchmarkAppendRegister(b *testing.B) {
-	op := crdttest.Op(1<<20, "acme", 3, "a title of usual length")
-	s := StoredRegister{Register: crdt.NewRegister(op, crdt.Position{Epoch: 5, Offset: 8}), Offset: 11}
-	buf := make([]byte, 0, 1024)
-	b.ReportAllocs()
-	for b.Loop() {
-		buf = AppendRegister(buf[:0], &s)
-	}
-}

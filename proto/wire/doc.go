@@ -1,10 +1,9 @@
 // Package wire converts between the generated protobuf messages and Entente's own types, so that no
-// other package depends on the generated sync and storage code.
+// other package depends on the generated sync code.
 //
 // A hub implements [Server] and serves it with [RegisterServer] and [ServerOptions]. An agent dials
 // with [DialOptions] and calls a [Client]. Their errors are an [*Error] with a [Reason], a context
-// error, or io.EOF at the end of a stream. The Append and Read functions encode the messages that a
-// hub stores.
+// error, or io.EOF at the end of a stream.
 //
 // Both sides enforce the limits of sync.proto here: sizes, counts, enum values and names. Whether a
 // site may write an op is decided by the hub's state machine and by each receiving agent, because

@@ -182,3 +182,10 @@ func endLongMessage(b []byte, at int) []byte {
 func appendTag(b []byte, n protowire.Number, kind protowire.Type) []byte {
 	return binary.AppendUvarint(b, uint64(n)<<3|uint64(kind))
 }
+
+func appendVarint(b []byte, n protowire.Number, v uint64) []byte {
+	if v == 0 {
+		return b
+	}
+	return binary.AppendUvarint(appendTag(b, n, protowire.VarintType), v)
+}

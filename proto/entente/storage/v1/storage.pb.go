@@ -5,8 +5,8 @@
 // source: entente/storage/v1/storage.proto
 
 // Package entente.storage.v1 defines the messages that a hub stores in checkpoints,
-// snapshots and backups. Package wire encodes and decodes them. Packages hub/store and
-// hub/backup add the framing, checksums and format versions.
+// snapshots and backups. Packages hub/store and hub/backup encode them, and add
+// the framing, checksums and format versions.
 //
 // Raft log entries (hub/command) and the agent's store are defined elsewhere.
 //
