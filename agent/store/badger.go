@@ -16,7 +16,6 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
-	"github.com/dgraph-io/ristretto/v2/z"
 
 	"github.com/entente-sync/entente/agent/store/rowlog"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -64,11 +63,10 @@ var logFileBytes int64 = 32 << 20
 // Badger is a Store in a directory. Every Update is synced before it returns. The rows are in a
 // [rowlog.Log], and a Badger database is their ordered index.
 type Badger struct {
-	dir      string // of the database and the log
-	space    badgerdir.SpaceFunc
-	db       *badger.DB
-	log      *rowlog.Log
-	builders *z.AllocatorPool
+	dir   string // of the database and the log
+	space badgerdir.SpaceFunc
+	db    *badger.DB
+	log   *rowlog.Log
 
 	stopCollector func()
 	written       atomic.Int64 // bytes that updates have written since the collector last checked
@@ -153,7 +151,7 @@ func (s *Badger) open() error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("agent store: %w", err), db.Close())
 	}
-	s.db, s.log, s.builders = db, log, builderPool(db)
+	s.db, s.log = db, log
 	s.index, s.checkpointed, s.backlog = &index{liveBytes: map[uint32]int64{}, version: s.index.version + 1}, rowlog.Position{}, backlog{}
 	s.syncer = dirSyncer{dir: s.dir, release: func() {}}
 	s.guard = badgerdir.Guard{Dir: s.dir, Space: s.space}

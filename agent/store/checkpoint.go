@@ -99,7 +99,6 @@ func (s *Badger) commitPointers(end rowlog.Position) (done bool, err error) {
 		return false, s.failed
 	}
 	s.index.changes = rest
-	releaseBuilders(s.builders)
 	if err := s.syncer.sync(s.db); err != nil {
 		s.failed = fmt.Errorf("agent store: sync directory: %w", err)
 	}
