@@ -123,7 +123,7 @@ func TestHostileOpsInTheFeed(t *testing.T) {
 	})
 	forged := value.Text("forged")
 	unsigned, raised := s.op(globex, "globex", title, forged), old
-	unsigned.Value, raised.Stamp = crdt.WithoutProof(unsigned.Value), unsigned.Stamp+100
+	unsigned.Proof, raised.Stamp = nil, unsigned.Stamp+100
 	loser := crdt.NewRegister(s.op(initech, "globex", title, forged), crdt.Position{})
 	conflict := crdt.NewConflict(&loser, &loser)
 	hostile := []crdt.Op{

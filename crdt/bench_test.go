@@ -90,22 +90,22 @@ func BenchmarkOpDigest(b *testing.B) {
 	}
 }
 
-func BenchmarkOpEncode(b *testing.B) {
-	op := crdttest.Vectors()[1].Op
-	buf := op.AppendCanonical(nil)
+func BenchmarkChangeEncode(b *testing.B) {
+	ops := changesOf(1, 8)
+	buf := crdt.AppendChanges(nil, ops)
 	b.ReportAllocs()
 	for b.Loop() {
-		buf = op.AppendCanonical(buf[:0])
+		buf = crdt.AppendChanges(buf[:0], ops)
 	}
 	b.SetBytes(int64(len(buf)))
 }
 
-func BenchmarkOpDecode(b *testing.B) {
-	op := crdttest.Vectors()[1].Op
-	buf := op.AppendCanonical(nil)
+func BenchmarkChangeDecode(b *testing.B) {
+	ops := changesOf(1, 8)
+	buf := crdt.AppendChanges(nil, ops)
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := crdt.DecodeOp(buf); err != nil {
+		if _, err := crdt.DecodeChanges(ops[:0], buf); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -17,8 +17,13 @@ import (
 // ChangeFormat is the version byte of an encoded change.
 const ChangeFormat = 1
 
-// ErrTooMany means that an encoding has more ops than the caller of [DecodeChangesUpTo] allows.
-var ErrTooMany = errors.New("too many ops")
+// Errors of decoding changes, besides ErrMalformed and ErrNewer.
+var (
+	// ErrTooMany means that there are more ops than the caller of [DecodeChangesUpTo] allows.
+	ErrTooMany = errors.New("too many ops")
+	// ErrOversize means that a value exceeds [Field.ValueBytesMax]. It wraps ErrMalformed.
+	ErrOversize = fmt.Errorf("%w: oversized value", ErrMalformed)
+)
 
 // Flags of an encoded op. Each announces a part that is omitted if it has the usual value.
 const (
@@ -71,6 +76,9 @@ func AppendChanges(b []byte, ops []Op) []byte {
 	}
 	return b
 }
+
+// EncodeOp returns the result of AppendChanges for one op.
+func EncodeOp(o *Op) []byte { return AppendChanges(nil, []Op{*o}) }
 
 // appendChange appends one change. previous is an op of the change before it, or nil.
 func appendChange(b []byte, ops []Op, previous *Op) []byte {
@@ -184,8 +192,25 @@ func DecodeChangesUpTo(ops []Op, b []byte, limit int) ([]Op, error) {
 		if header.Proof = d.proof(change, header.Proof); d.failed {
 			return nil, fmt.Errorf("change at byte %d: %w", start, ErrMalformed)
 		}
+		for i := range change {
+			if n, limit := len(change[i].Value), change[i].Key.Field.ValueBytesMax(); n > limit {
+				return nil, fmt.Errorf("change at byte %d: %w of %d bytes, limit %d", start, ErrOversize, n, limit)
+			}
+		}
 	}
 	return ops, nil
+}
+
+// DecodeOp is like DecodeChanges for the encoding of exactly one op.
+func DecodeOp(b []byte) (Op, error) {
+	ops, err := DecodeChangesUpTo(nil, b, 1)
+	if errors.Is(err, ErrTooMany) || len(b) == 0 {
+		return Op{}, fmt.Errorf("%w: want exactly one op", ErrMalformed)
+	}
+	if err != nil {
+		return Op{}, err
+	}
+	return ops[0], nil
 }
 
 // changeOpBytesMin is the size of an op's flags and of the lengths of its field and value.
@@ -196,7 +221,7 @@ func (d *decoder) changeHeader(h *Op, isFirst bool) {
 	if hasSource := d.uvarint(1) == 1; hasSource {
 		h.Key.Pact = Pact(d.name(NameBytesMax + 1))
 		h.Key.Type = Type(d.name(TypeBytesMax))
-		h.Author = d.readAuthor()
+		h.Author = d.author()
 		h.PactVersion = uint32(d.uvarint(math.MaxUint32))
 		h.Binding = uint32(d.uvarint(math.MaxUint32))
 	} else if isFirst {
@@ -224,12 +249,12 @@ func (d *decoder) changeOps(ops []Op, header *Op) {
 			o.Evidence = Evidence{EvidenceClass(d.byte()), uint32(d.uvarint(math.MaxUint32))}
 		}
 		if flags&hasPred != 0 {
-			o.Base.Pred = OpID{d.readAuthor(), Seq(d.uvarint(math.MaxUint64))}
+			o.Base.Pred = OpID{d.author(), Seq(d.uvarint(math.MaxUint64))}
 		}
 		if flags&hasOrigin != 0 {
 			o.Base.Origin = Position{Epoch(d.fixed64()), Offset(d.uvarint(math.MaxUint64))}
 		}
-		o.Value = d.name(o.Key.Field.ValueBytesMax())
+		o.Value = d.name(len(d.b))
 		if i > 0 && o.Seq <= before.Seq {
 			d.failed = true
 		}

@@ -98,6 +98,9 @@ func FuzzDecodeChanges(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		ops, err := crdt.DecodeChanges(nil, b)
 		if err != nil {
+			if !errors.Is(err, crdt.ErrMalformed) && !errors.Is(err, crdt.ErrNewer) {
+				t.Fatalf("unexpected kind of error: %v", err)
+			}
 			return
 		}
 		again, err := crdt.DecodeChanges(nil, crdt.AppendChanges(nil, ops))

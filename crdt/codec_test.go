@@ -9,7 +9,6 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
-	"reflect"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -24,6 +23,7 @@ type vector struct {
 	Name   string `json:"name"`
 	Bytes  string `json:"bytes"`
 	Digest string `json:"digest"`
+	Change string `json:"change"`
 }
 
 // The encodings and digests of format 1 must never change, because they are stored in every log.
@@ -32,7 +32,7 @@ func TestVectorsOfFormat1(t *testing.T) {
 	var got []vector
 	for _, v := range crdttest.Vectors() {
 		b := v.Op.AppendCanonical(nil)
-		got = append(got, vector{v.Name, hex.EncodeToString(b), v.Op.Digest().String()})
+		got = append(got, vector{v.Name, hex.EncodeToString(b), v.Op.Digest().String(), hex.EncodeToString(crdt.EncodeOp(&v.Op))})
 	}
 	if *update {
 		out, err := json.MarshalIndent(got, "", "  ")
@@ -58,7 +58,7 @@ func TestVectorsOfFormat1(t *testing.T) {
 		if got[i] != want[i] {
 			t.Errorf("%s:\n got %+v\nwant %+v", want[i].Name, got[i], want[i])
 		}
-		b, err := hex.DecodeString(want[i].Bytes)
+		b, err := hex.DecodeString(want[i].Change)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -70,8 +70,8 @@ func TestVectorsOfFormat1(t *testing.T) {
 }
 
 func TestDecodeOpRejectsNewerFormat(t *testing.T) {
-	b := crdttest.Vectors()[0].Op.AppendCanonical(nil)
-	for format := crdt.OpFormat + 1; format <= 255; format++ {
+	b := crdt.EncodeOp(&crdttest.Vectors()[0].Op)
+	for format := crdt.ChangeFormat + 1; format <= 255; format++ {
 		b[0] = byte(format)
 		if _, err := crdt.DecodeOp(b); !errors.Is(err, crdt.ErrNewer) || errors.Is(err, crdt.ErrMalformed) {
 			t.Fatalf("format %d: %v", format, err)
@@ -86,7 +86,7 @@ func TestDecodeOpRejectsNewerFormat(t *testing.T) {
 func TestOpRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		op := crdttest.WideOps().Draw(t, "op")
-		b := op.AppendCanonical(nil)
+		b := crdt.EncodeOp(&op)
 		back, err := crdt.DecodeOp(b)
 		if err != nil {
 			t.Fatal(err)
@@ -94,30 +94,9 @@ func TestOpRoundTrip(t *testing.T) {
 		if err := back.Validate(); err != nil {
 			t.Fatal(err)
 		}
-		if !bytes.Equal(back.AppendCanonical(nil), b) || back.Digest() != op.Digest() ||
+		if !bytes.Equal(crdt.EncodeOp(&back), b) || back.Digest() != op.Digest() ||
 			back.Key != op.Key || back.ID() != op.ID() || back.Base != op.Base || back.Evidence != op.Evidence {
 			t.Fatalf("%+v decoded as %+v", op, back)
-		}
-	})
-}
-
-// Decoding with an Interner gives the same results as decoding each op alone, even if some ops are
-// truncated.
-func TestInternerDoesNotChangeResults(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		var names crdt.Interner
-		for range rapid.IntRange(1, 20).Draw(t, "ops") {
-			op := rapid.OneOf(crdttest.Ops(), crdttest.WideOps()).Draw(t, "op")
-			b := op.AppendCanonical(nil)
-			if rapid.IntRange(0, 4).Draw(t, "cut") == 0 {
-				b = b[:rapid.IntRange(0, len(b)).Draw(t, "at")]
-			}
-			var got crdt.Op
-			err := names.DecodeOp(&got, b)
-			want, wantErr := crdt.DecodeOp(b)
-			if (err == nil) != (wantErr == nil) || !reflect.DeepEqual(got, want) {
-				t.Fatalf("with an Interner %+v, %v; alone %+v, %v", got, err, want, wantErr)
-			}
 		}
 	})
 }
@@ -136,7 +115,7 @@ func TestOpBytesAreInjective(t *testing.T) {
 
 func TestDecodeOpRejectsTruncatedAndPaddedInput(t *testing.T) {
 	for _, v := range crdttest.Vectors() {
-		b := v.Op.AppendCanonical(nil)
+		b := crdt.EncodeOp(&v.Op)
 		for n := range b {
 			if _, err := crdt.DecodeOp(b[:n]); !errors.Is(err, crdt.ErrMalformed) {
 				t.Fatalf("%s: first %d of %d bytes: %v", v.Name, n, len(b), err)
@@ -152,7 +131,7 @@ func TestDecodeOpEnforcesValueLimit(t *testing.T) {
 	op := crdttest.Op(1, "acme", 1, "")
 	for size, fits := range map[int]bool{crdt.ValueBytesMax: true, crdt.ValueBytesMax + 1: false} {
 		op.Value = make([]byte, size)
-		_, err := crdt.DecodeOp(op.AppendCanonical(nil))
+		_, err := crdt.DecodeOp(crdt.EncodeOp(&op))
 		if (err == nil) != fits || (op.Validate() == nil) != fits {
 			t.Errorf("%d bytes: decode %v, validate %v", size, err, op.Validate())
 		}
@@ -189,37 +168,14 @@ func TestValidateRejectsInvalidOps(t *testing.T) {
 	}
 }
 
-func FuzzDecodeOp(f *testing.F) {
-	for _, v := range crdttest.Vectors() {
-		f.Add(v.Op.AppendCanonical(nil))
-	}
-	f.Fuzz(func(t *testing.T, b []byte) {
-		op, err := crdt.DecodeOp(b)
-		if err != nil {
-			if !errors.Is(err, crdt.ErrMalformed) && !errors.Is(err, crdt.ErrNewer) {
-				t.Fatalf("unexpected kind of error: %v", err)
-			}
-			return
-		}
-		if !bytes.Equal(op.AppendCanonical(nil), b) {
-			t.Fatalf("%x has two encodings", b)
-		}
-		_ = op.Validate()
-	})
-}
-
 func TestDigestOmitsOnlyTheProof(t *testing.T) {
-	op := crdttest.Vectors()[0].Op
+	op := changesOf(1, 1)[0]
 	for size := range 600 {
-		unsigned := append([]byte{crdt.EnvelopeFormat, 0}, make([]byte, size)...)
-		signed, _ := crdt.WithProof(unsigned, bytes.Repeat([]byte{1}, 65))
-		truncated := signed[:size%67]
-		for _, tc := range [][2][]byte{{unsigned, unsigned}, {signed, unsigned}, {truncated, truncated}} {
-			op.Value = tc[1]
-			want := crdt.Digest(sha256.Sum256(op.AppendCanonical(nil)))
-			if op.Value = tc[0]; op.Digest() != want || op.DigestFrom(op.AppendCanonical(nil)) != want {
-				t.Fatalf("wrong digest with the value %x", op.Value)
-			}
+		op.Value = make([]byte, size)
+		unsigned := op
+		unsigned.Proof = nil
+		if op.Digest() != sha256.Sum256(unsigned.AppendCanonical(nil)) {
+			t.Fatalf("wrong digest with a value of %d bytes", size)
 		}
 	}
 }

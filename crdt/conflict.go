@@ -58,7 +58,7 @@ const (
 	conflictHexDigits = 32
 
 	// conflictOverheadMax is a generous bound on the bytes that a conflict record adds to its
-	// loser's value: the rest of the loser, two OpRefs and the map keys.
+	// loser's value: the rest of the loser with its proof, two OpRefs and the map keys.
 	conflictOverheadMax = 4 << 10
 )
 
@@ -107,7 +107,7 @@ func (c *Conflict) Op() Op {
 	}
 	m := map[string]value.Value{
 		"state":  value.Text(c.State.String()),
-		"loser":  value.Bytes(c.Loser.AppendCanonical(nil)),
+		"loser":  value.Bytes(EncodeOp(&c.Loser)),
 		"winner": c.Winner.value(),
 	}
 	if c.State == ConflictResolved {

@@ -7,9 +7,8 @@ import (
 	"math/bits"
 )
 
-// Digest is the SHA-256 of an op's canonical encoding without its proof, so signing does not change
-// it. It identifies the op's content, is the leaf of the tree that the author signs, and is the
-// final tie-breaker of the join.
+// Digest is the SHA-256 of an op's canonical encoding. Signing does not change it. It identifies
+// the op's content, is what the author's signature covers, and is the final tie-breaker of the join.
 type Digest [sha256.Size]byte
 
 // String returns 64 hexadecimal digits.
@@ -19,37 +18,15 @@ func (d Digest) String() string { return hex.EncodeToString(d[:]) }
 const digestBufferBytes = 512
 
 // Digest returns the digest of o.
-func (o *Op) Digest() Digest {
+func (o *Op) Digest() (d Digest) {
 	var buf [digestBufferBytes]byte
-	return digestOf(o.AppendHeader(buf[:0]), o.Value)
-}
-
-// DigestFrom is a faster Digest for an op whose canonical encoding is at hand.
-func (o *Op) DigestFrom(canonical []byte) Digest {
-	return DigestOf(HeaderOf(canonical, o.Value), o.Value)
-}
-
-// DigestOf returns the digest of the op with the given encoded header and value.
-func DigestOf(header, value []byte) Digest {
-	var buf [digestBufferBytes]byte
-	return digestOf(append(buf[:0], header...), value)
-}
-
-// digestOf hashes an op's header b and its envelope. It uses the spare capacity of b.
-func digestOf(b, envelope []byte) (d Digest) {
-	proof, rest, _ := splitHeader(envelope)
-	b = binary.AppendUvarint(b, uint64(len(envelope)-len(proof)))
-	if proof == nil {
-		rest = envelope
-	} else {
-		b = append(b, envelope[0], envelope[1]&^signedFlag)
-	}
-	if len(rest) <= cap(b)-len(b) {
-		return sha256.Sum256(append(b, rest...))
+	b := o.appendHeader(buf[:0])
+	if len(o.Value) <= cap(b)-len(b) {
+		return sha256.Sum256(append(b, o.Value...))
 	}
 	h := sha256.New()
 	h.Write(b)
-	h.Write(rest)
+	h.Write(o.Value)
 	h.Sum(d[:0])
 	return d
 }

@@ -8,9 +8,8 @@ import (
 )
 
 // EnvelopeFormat is the version byte of the envelope that wraps every value. It is followed by the
-// length of the key ID (one byte), a [EnvelopeProof] if the top bit of that byte is set, the key ID and the
-// body. If the key ID is empty, the body is an unencrypted canonical value. Package seal creates
-// encrypted envelopes, and package sign adds proofs.
+// length of the key ID (one byte), the key ID and the body. If the key ID is empty, the body is an
+// unencrypted canonical value. Package seal creates encrypted envelopes.
 const EnvelopeFormat = 1
 
 // KeyIDBytesMax limits the length of an envelope's key ID.
@@ -42,21 +41,8 @@ func OpenPlain(envelope []byte) (value.Value, error) {
 	return v, nil
 }
 
-// SplitEnvelope returns the key ID and the body, which alias envelope. It skips the proof.
+// SplitEnvelope returns the key ID and the body, which alias envelope.
 func SplitEnvelope(envelope []byte) (keyID, body []byte, err error) {
-	_, rest, err := splitHeader(envelope)
-	if err != nil {
-		return nil, nil, err
-	}
-	n := int(envelope[1] &^ signedFlag)
-	if n > KeyIDBytesMax || len(rest) < n {
-		return nil, nil, fmt.Errorf("%w: key id of %d bytes", ErrEnvelope, n)
-	}
-	return rest[:n:n], rest[n:], nil
-}
-
-// splitHeader returns an envelope's proof, which is nil if it has none, and the bytes after it.
-func splitHeader(envelope []byte) (proof EnvelopeProof, rest []byte, err error) {
 	switch {
 	case len(envelope) == 0:
 		return nil, nil, fmt.Errorf("%w: empty", ErrEnvelope)
@@ -65,13 +51,9 @@ func splitHeader(envelope []byte) (proof EnvelopeProof, rest []byte, err error) 
 	case envelope[0] == 0 || len(envelope) < 2:
 		return nil, nil, fmt.Errorf("%w: header", ErrEnvelope)
 	}
-	rest = envelope[2:]
-	if envelope[1]&signedFlag == 0 {
-		return nil, rest, nil
+	n, rest := int(envelope[1]), envelope[2:]
+	if n > KeyIDBytesMax || len(rest) < n {
+		return nil, nil, fmt.Errorf("%w: key id of %d bytes", ErrEnvelope, n)
 	}
-	if len(rest) == 0 || rest[0] == 0 || len(rest) < proofBytes(rest[0]) {
-		return nil, nil, fmt.Errorf("%w: proof", ErrEnvelope)
-	}
-	n := proofBytes(rest[0])
-	return EnvelopeProof(rest[:n:n]), rest[n:], nil
+	return rest[:n:n], rest[n:], nil
 }

@@ -2,7 +2,7 @@ package crdt
 
 import "fmt"
 
-// ValueBytesMax limits the value of an op that an agent emits, including its envelope and proof.
+// ValueBytesMax limits the value of an op that an agent emits, including its envelope.
 const ValueBytesMax = 64 << 10
 
 // ConflictBytesMax limits the value of a conflict record, which holds a whole op.

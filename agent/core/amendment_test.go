@@ -45,7 +45,7 @@ func (s *site) editAtOnce(keys []connectors.Key, field, text string) {
 func (w *world) countBatches(site crdt.Site) (n int) {
 	const nullBytesMax = 100 // of a sealed null
 	for key, r := range w.hub.registers {
-		if key.Field == crdt.AmendmentsField(site, "desk") && len(crdt.WithoutProof(r.Op.Value)) > nullBytesMax {
+		if key.Field == crdt.AmendmentsField(site, "desk") && len(r.Op.Value) > nullBytesMax {
 			n++
 		}
 	}

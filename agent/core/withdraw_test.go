@@ -87,7 +87,7 @@ func TestWithdrawnContentLeavesTheRegisters(t *testing.T) {
 			ids, err := inbox.Children(tx, "ops", id)
 			for _, child := range ids {
 				for _, f := range []crdt.Field{"comments", "uploads"} {
-					r, err := inbox.Unsigned(tx, crdt.Key{Pact: "ops", Type: tickets().EntriesType(f), Record: child, Field: pact.FieldEntry})
+					r, err := inbox.Register(tx, crdt.Key{Pact: "ops", Type: tickets().EntriesType(f), Record: child, Field: pact.FieldEntry})
 					globex.w.must(err)
 					if v, err := globex.cfg.Keyring.Open(&r.Op); err == nil && strings.Contains(v.String(), "secret") {
 						n++

@@ -20,7 +20,7 @@ var (
 	ErrForeignEntry = errors.New("the op changes an entry of another site")
 )
 
-// Sign adds a proof of authorship to the value of each op, which must be complete. cache may be nil.
+// Sign sets the proof of authorship of each op, which must be complete. cache may be nil.
 // Sign fails if the keyring does not have the pact. A nil keyring signs nothing.
 func (k *Keyring) Sign(name crdt.Pact, ops []crdt.Op, cache *sign.Cache) error {
 	if k == nil {
@@ -68,7 +68,7 @@ func (k *Keyring) VerifyRegister(name crdt.Pact, r *crdt.Register, cache *sign.C
 	if author == nil {
 		return fmt.Errorf("%w: version %d of the pact lists no key for that agent", ErrUnverified, op.PactVersion)
 	}
-	if err := sign.VerifyDigest(author.Key, p.ID, digest, crdt.ProofOf(op.Value), cache); err != nil {
+	if err := sign.VerifyDigest(author.Key, p.ID, op, digest, cache); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnverified, err)
 	}
 	if p.Terms.IsForeignEntryOp(op) {

@@ -39,7 +39,7 @@ func CheckJoinLaws(join JoinFunc, a, b, c *crdt.Register) error {
 // SameRegister reports whether a and b have identical ops and origins.
 func SameRegister(a, b *crdt.Register) bool {
 	return a.Digest == b.Digest && a.Origin == b.Origin &&
-		bytes.Equal(a.Op.AppendCanonical(nil), b.Op.AppendCanonical(nil))
+		bytes.Equal(crdt.EncodeOp(&a.Op), crdt.EncodeOp(&b.Op))
 }
 
 // NaiveJoin is a reference implementation of the join. It sorts the versions by a string encoding
@@ -72,9 +72,7 @@ func sortable(o *crdt.Op) string {
 	b = append(b, 0)
 	b = binary.BigEndian.AppendUint64(b, o.Author.Incarnation)
 	b = binary.BigEndian.AppendUint64(b, uint64(o.Seq))
-	unsigned := *o
-	unsigned.Value = crdt.WithoutProof(o.Value)
-	digest := sha256.Sum256(unsigned.AppendCanonical(nil))
+	digest := sha256.Sum256(o.AppendCanonical(nil))
 	return string(append(b, digest[:]...))
 }
 

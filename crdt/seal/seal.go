@@ -58,7 +58,7 @@ func KeyID(envelope []byte) ([]byte, error) {
 }
 
 // ValueBytesMax limits the canonical encoding of a value. The rest of crdt.ValueBytesMax is for the
-// envelope's header, the nonce, the tag and the proof of authorship.
+// envelope's header, the nonce and the tag.
 const ValueBytesMax = crdt.ValueBytesMax - 512
 
 // Cipher seals and opens values with one key. It is safe for concurrent use.

@@ -1,8 +1,9 @@
 // Package sign proves who wrote an op.
 //
-// An author signs several ops at once: it builds a Merkle tree of their digests, shaped as in RFC
-// 6962, section 2.1, and signs the root with Ed25519. Each op gets a [crdt.EnvelopeProof] with the signature
-// and its own path to the root, so it verifies without the others, which may have left the feed.
+// An author signs several changes at once: it builds a Merkle tree of them, shaped as in RFC 6962,
+// section 2.1, and signs the root with Ed25519. The ops of each change share a [crdt.Proof] with the
+// signature, the path to the root and their digests. An op therefore verifies without the others, which
+// may have left the feed.
 //
 // An op's digest does not cover its proof, so an equal digest never replaces verification. Without
 // the private key, nobody can derive a second valid proof from a given one: the encoding has no
@@ -26,77 +27,65 @@ var (
 	ErrForged   = errors.New("the op's signature is invalid")
 )
 
-// TreeOpsMax is the number of ops that Sign covers with one signature. It is the most that a proof
-// allows. Halving it saves 32 bytes of every stored op and doubles the time for signatures; see
-// BenchmarkTreeSize.
-const TreeOpsMax = 1 << crdt.ProofDepthMax
-
-// Sign replaces the value of each op with a copy that has a proof. pactID is the hash of the pact's
-// first version; a proof is not valid in any other pact. The trees are added to cache, which may be
-// nil. The new values of one tree share an allocation.
+// Sign divides ops into changes and sets the proof of each op. A change is a run of ops with the same
+// header and consecutive sequence numbers. pactID is the hash of the pact's first version; a proof is
+// not valid in any other pact. The trees are added to cache, which may be nil.
 //
-// It returns an error, and changes no op, if key has the wrong size, or if a value is not an
-// envelope or would exceed crdt.ValueBytesMax.
+// It returns an error, and changes no op, if key has the wrong size.
 func Sign(key ed25519.PrivateKey, pactID [32]byte, ops []crdt.Op, cache *Cache) error {
-	return signTrees(key, pactID, ops, TreeOpsMax, cache)
-}
-
-func signTrees(key ed25519.PrivateKey, pactID [32]byte, ops []crdt.Op, treeOps int, cache *Cache) error {
 	if len(key) != ed25519.PrivateKeySize {
 		return fmt.Errorf("sign: key of %d bytes", len(key))
 	}
-	values := make([][]byte, 0, len(ops))
-	for chunk := range slices.Chunk(ops, treeOps) {
-		var leaves [TreeOpsMax]byte
-		var proof [crdt.ProofBytesMax]byte
-		t := newTree(&signed{key: [32]byte(key[ed25519.SeedSize:]), pactID: pactID}, bits.Len(uint(len(chunk)-1)))
-		t.build(1, chunk, leaves[:])
+	for proofs := range slices.Chunk(attachProofs(ops), crdt.TreeChangesMax) {
+		t := newTree(&signed{key: [32]byte(key[ed25519.SeedSize:]), pactID: pactID}, bits.Len(uint(len(proofs)-1)))
+		t.build(1, proofs)
 		t.signature = [ed25519.SignatureSize]byte(ed25519.Sign(key, t.message()))
-		size := len(chunk) * len(t.appendProof(proof[:0], leaves[0])) // the first proof is the longest
-		for i := range chunk {
-			size += len(chunk[i].Value)
-		}
-		free := make([]byte, 0, size)
-		for i := range chunk {
-			v, err := crdt.AppendWithProof(free, chunk[i].Value, t.appendProof(proof[:0], leaves[i]))
-			if err != nil {
-				return fmt.Errorf("sign op %s: %w", chunk[i].ID(), err)
-			}
-			if len(v) > crdt.ValueBytesMax {
-				return fmt.Errorf("sign op %s: value of %d bytes, limit %d", chunk[i].ID(), len(v), crdt.ValueBytesMax)
-			}
-			values, free = append(values, slices.Clip(v)), v[len(v):]
+		for _, p := range proofs {
+			p.Branch = t.branch(p.Leaf)
 		}
 		cache.add(t)
 	}
-	for i := range ops {
-		ops[i].Value = values[i]
-	}
 	return nil
+}
+
+// attachProofs gives the ops of each change a new proof that has only their digests.
+func attachProofs(ops []crdt.Op) (proofs []*crdt.Proof) {
+	for len(ops) > 0 {
+		n := 1
+		for n < min(len(ops), crdt.ChangeOpsMax) && ops[n].Seq == ops[n-1].Seq+1 && crdt.SameHeader(&ops[0], &ops[n]) {
+			n++
+		}
+		p := &crdt.Proof{First: ops[0].Seq, Ops: make([]crdt.Digest, n)}
+		for i := range n {
+			p.Ops[i], ops[i].Proof = ops[i].Digest(), p
+		}
+		proofs, ops = append(proofs, p), ops[n:]
+	}
+	return proofs
 }
 
 // Verify checks that the owner of key signed op for the pact with the given ID. It returns
 // ErrUnsigned or ErrForged otherwise. cache may be nil.
 func Verify(key ed25519.PublicKey, pactID [32]byte, op *crdt.Op, cache *Cache) error {
-	return VerifyDigest(key, pactID, op.Digest(), crdt.ProofOf(op.Value), cache)
+	return VerifyDigest(key, pactID, op, op.Digest(), cache)
 }
 
-// VerifyDigest is like Verify for an op that the caller has hashed already. proof must be a result
-// of crdt.ProofOf.
-func VerifyDigest(key ed25519.PublicKey, pactID [32]byte, digest crdt.Digest, proof crdt.EnvelopeProof, cache *Cache) error {
-	if proof == nil {
+// VerifyDigest is like Verify for an op that the caller has hashed already.
+func VerifyDigest(key ed25519.PublicKey, pactID [32]byte, op *crdt.Op, digest crdt.Digest, cache *Cache) error {
+	p := op.Proof
+	if p == nil {
 		return ErrUnsigned
 	}
-	if len(key) != ed25519.PublicKeySize {
+	if len(key) != ed25519.PublicKeySize || !p.Covers(op.Seq) || p.Ops[op.Seq-p.First] != digest {
 		return ErrForged
 	}
-	leaf, path, signature := proof.Parts()
+	path, signature := p.Branch[:len(p.Branch)-ed25519.SignatureSize], p.Branch[len(p.Branch)-ed25519.SignatureSize:]
 	s := signed{key: [32]byte(key), pactID: pactID, signature: [ed25519.SignatureSize]byte(signature)}
-	if cache.proves(&s, leaf, (*hash)(&digest), path) {
+	if cache.proves(&s, p) {
 		return nil
 	}
 	t := newTree(&s, len(path)/sha256.Size)
-	if !t.addBranch(leaf, (*hash)(&digest), path) || !ed25519.Verify(key, t.message(), signature) {
+	if !t.addBranch(p) || !ed25519.Verify(key, t.message(), signature) {
 		return ErrForged
 	}
 	cache.add(t)

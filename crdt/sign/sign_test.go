@@ -22,11 +22,12 @@ var (
 	pactID  = [32]byte{7}
 )
 
+// unsignedOps returns ops of which each two are one change.
 func unsignedOps(n int) []crdt.Op {
 	ops := make([]crdt.Op, n)
 	for i := range ops {
 		ops[i] = crdt.Op{
-			Key:   crdt.Key{Pact: "tickets", Type: "ticket", Record: crdt.RecordID{1}, Field: "title"},
+			Key:   crdt.Key{Pact: "tickets", Type: "ticket", Record: crdt.RecordID{1, byte(i / 2)}, Field: "title"},
 			Stamp: 1 << 40, Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, Seq: crdt.Seq(i + 1), PactVersion: 1,
 			Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Text(fmt.Sprint("Printer on fire ", i))),
 		}
@@ -44,34 +45,62 @@ func signedOps(t testing.TB, n int, cache *Cache) []crdt.Op {
 }
 
 func TestEachOpVerifiesAlone(t *testing.T) {
-	for _, n := range []int{0, 1, 2, 3, 5, 7, 11, TreeOpsMax, TreeOpsMax + 1, 2*TreeOpsMax + 3} {
+	for _, n := range []int{0, 1, 2, 3, 5, 7, 11, 2 * crdt.TreeChangesMax, 2*crdt.TreeChangesMax + 1, 4*crdt.TreeChangesMax + 3} {
 		ops, before := signedOps(t, n, nil), unsignedOps(n)
 		for i := range ops {
-			if err := Verify(public, pactID, &ops[i], nil); err != nil {
+			alone, err := crdt.DecodeOp(crdt.EncodeOp(&ops[i]))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := Verify(public, pactID, &alone, nil); err != nil {
 				t.Errorf("op %d of %d: %v", i, n, err)
 			}
-			if !bytes.Equal(crdt.WithoutProof(ops[i].Value), before[i].Value) {
+			if !bytes.Equal(ops[i].Value, before[i].Value) {
 				t.Errorf("op %d of %d: signing changed the value", i, n)
 			}
-			if want := before[i].Digest(); ops[i].Digest() != want || ops[i].DigestFrom(ops[i].AppendCanonical(nil)) != want {
+			if want := before[i].Digest(); ops[i].Digest() != want {
 				t.Errorf("op %d of %d: signing changed the digest", i, n)
 			}
 		}
 	}
 }
 
-// The signed message is rebuilt here from docs/develop/formats.md.
+func TestChangeIsARunOfOneRecord(t *testing.T) {
+	ops := unsignedOps(crdt.ChangeOpsMax + 6)
+	for i := range ops {
+		ops[i].Key.Record = crdt.RecordID{1}
+	}
+	rest := ops[crdt.ChangeOpsMax:]
+	rest[2].Key.Record, rest[4].Binding, rest[5].Binding, rest[5].Seq = crdt.RecordID{2}, 9, 9, 1000
+	if err := Sign(private, pactID, ops, nil); err != nil {
+		t.Fatal(err)
+	}
+	var sizes []int
+	for i := 0; i < len(ops); i += len(ops[i].Proof.Ops) {
+		sizes = append(sizes, len(ops[i].Proof.Ops))
+	}
+	if want := []int{crdt.ChangeOpsMax, 2, 1, 1, 1, 1}; !slices.Equal(sizes, want) {
+		t.Errorf("changes of %v ops, want %v", sizes, want)
+	}
+}
+
+// The signed message and the change are rebuilt here from docs/develop/formats.md.
 func TestFormat(t *testing.T) {
 	sum := func(parts ...[]byte) []byte { h := sha256.Sum256(slices.Concat(parts...)); return h[:] }
-	var leaves [][]byte
-	for _, op := range unsignedOps(3) {
-		leaves = append(leaves, sum(op.AppendCanonical(nil)))
+	var digests [][]byte
+	for _, op := range unsignedOps(5) {
+		digests = append(digests, sum(op.AppendCanonical(nil)))
 	}
+	leaves := [][]byte{sum([]byte{0xff}, digests[0], digests[1]), sum([]byte{0xff}, digests[2], digests[3]), sum([]byte{0xff}, digests[4])}
 	root := sum([]byte{0}, sum([]byte{0}, leaves[0], leaves[1]), leaves[2])
-	signature := ed25519.Sign(private, slices.Concat([]byte("entente ops 1\x00"), pactID[:], root))
-	want := slices.Concat([]byte{1, 0x80, 5}, leaves[0], leaves[2], signature, unsignedOps(3)[1].Value[2:])
-	if got := signedOps(t, 3, nil)[1].Value; !bytes.Equal(got, want) {
-		t.Errorf("envelope\n%x, want\n%x", got, want)
+	signature := ed25519.Sign(private, slices.Concat([]byte("entente changes 1\x00"), pactID[:], root))
+	op := signedOps(t, 5, nil)[3]
+	want := slices.Concat(
+		[]byte("\x01\x01\x07tickets\x06ticket\x04acme\x04main\x01\x01\x00"), op.Key.Record[:], []byte{1},
+		[]byte("\x07\x05title\x04"), []byte{0, 0, 1, 0, 0, 0, 0, 0}, []byte{4, 0, byte(len(op.Value))}, op.Value,
+		[]byte{5, 0}, leaves[0], leaves[2], signature, []byte{2, 1}, digests[2])
+	if got := crdt.EncodeOp(&op); !bytes.Equal(got, want) {
+		t.Errorf("change\n%x, want\n%x", got, want)
 	}
 }
 
@@ -83,7 +112,7 @@ func TestSignedEnvelopesOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	ops[1].Value = cipher.Seal(&ops[1], secret)
-	ops[2].Value = crdt.Plain(value.Text(strings.Repeat("x", crdt.ValueBytesMax-crdt.ProofBytesMax-6)))
+	ops[2].Value = crdt.Plain(value.Text(strings.Repeat("x", crdt.ValueBytesMax-6)))
 	for range 2 { // the second proof replaces the first
 		if err := Sign(private, pactID, ops, nil); err != nil {
 			t.Fatal(err)
@@ -106,16 +135,7 @@ func TestSignedEnvelopesOpen(t *testing.T) {
 	}
 }
 
-func TestSignRefusesBadInput(t *testing.T) {
-	for name, bad := range map[string][]byte{
-		"empty": nil, "truncated proof": {1, 0x80, 1}, "too large": crdt.Plain(value.Text(strings.Repeat("x", crdt.ValueBytesMax-10))),
-	} {
-		ops := unsignedOps(2)
-		ops[1].Value = bad
-		if err := Sign(private, pactID, ops, nil); err == nil || crdt.ProofOf(ops[0].Value) != nil {
-			t.Errorf("%s: error %v, proof of the other op %x", name, err, crdt.ProofOf(ops[0].Value))
-		}
-	}
+func TestSignRefusesBadKey(t *testing.T) {
 	if err := Sign(nil, pactID, unsignedOps(1), nil); err == nil {
 		t.Error("signed without a key")
 	}
@@ -124,7 +144,7 @@ func TestSignRefusesBadInput(t *testing.T) {
 // The cache has the genuine signature, which must not vouch for anything else.
 func TestHostileChangeOfAnyBit(t *testing.T) {
 	cache := new(Cache)
-	genuine := signedOps(t, 5, cache)[2].AppendCanonical(nil)
+	genuine := crdt.EncodeOp(&signedOps(t, 9, cache)[3])
 	for bit := range 8 * len(genuine) {
 		changed := bytes.Clone(genuine)
 		changed[bit/8] ^= 1 << (bit % 8)
@@ -139,7 +159,7 @@ func TestHostileChangeAfterValidNeighbor(t *testing.T) {
 	ops := signedOps(t, 11, nil)
 	for _, pair := range [][2]int{{2, 2}, {3, 2}, {0, 2}, {7, 2}, {10, 2}, {2, 9}, {8, 10}} {
 		cache := new(Cache)
-		genuine := ops[pair[1]].AppendCanonical(nil)
+		genuine := crdt.EncodeOp(&ops[pair[1]])
 		if err := Verify(public, pactID, &ops[pair[0]], cache); err != nil {
 			t.Fatal(err)
 		}
@@ -162,14 +182,15 @@ func TestHostileChangeAfterValidNeighbor(t *testing.T) {
 
 func TestHostileProofs(t *testing.T) {
 	cache := new(Cache)
-	ops := signedOps(t, 2, cache)
-	withProof := func(proof crdt.EnvelopeProof) *crdt.Op {
-		op := ops[0]
-		op.Value, _ = crdt.WithProof(op.Value, proof)
+	ops := signedOps(t, 4, cache)
+	with := func(change func(*crdt.Proof)) *crdt.Op {
+		op, proof := ops[0], *ops[0].Proof
+		change(&proof)
+		op.Proof = &proof
 		return &op
 	}
 	// Adding the group order to S gives a signature that satisfies the verification equation.
-	malleated := bytes.Clone(crdt.ProofOf(ops[0].Value))
+	malleated := bytes.Clone(ops[0].Proof.Branch)
 	s := malleated[len(malleated)-32:]
 	order, _ := new(big.Int).SetString("7237005577332262213973186563042994240857116359379907606001950938285454250989", 10)
 	slices.Reverse(s)
@@ -178,12 +199,15 @@ func TestHostileProofs(t *testing.T) {
 	other := ed25519.NewKeyFromSeed(make([]byte, 32)).Public().(ed25519.PublicKey)
 	for name, tc := range map[string]struct{ got, want error }{
 		"unsigned":         {Verify(public, pactID, &unsignedOps(1)[0], cache), ErrUnsigned},
-		"leaf 0":           {Verify(public, pactID, withProof(make([]byte, 65)), cache), ErrUnsigned},
+		"leaf 0":           {Verify(public, pactID, with(func(p *crdt.Proof) { p.Leaf = 0 }), cache), ErrForged},
 		"other key":        {Verify(other, pactID, &ops[0], cache), ErrForged},
 		"no key":           {Verify(nil, pactID, &ops[0], cache), ErrForged},
 		"other pact":       {Verify(public, [32]byte{8}, &ops[0], cache), ErrForged},
-		"sibling's proof":  {Verify(public, pactID, withProof(crdt.ProofOf(ops[1].Value)), cache), ErrForged},
-		"second signature": {Verify(public, pactID, withProof(malleated), cache), ErrForged},
+		"sibling's proof":  {Verify(public, pactID, with(func(p *crdt.Proof) { p.Leaf, p.Branch = ops[2].Proof.Leaf, ops[2].Proof.Branch }), cache), ErrForged},
+		"fewer ops":        {Verify(public, pactID, with(func(p *crdt.Proof) { p.Ops = p.Ops[:1] }), cache), ErrForged},
+		"other position":   {Verify(public, pactID, with(func(p *crdt.Proof) { p.First-- }), cache), ErrForged},
+		"no signature":     {Verify(public, pactID, with(func(p *crdt.Proof) { p.Branch = nil }), cache), ErrForged},
+		"second signature": {Verify(public, pactID, with(func(p *crdt.Proof) { p.Branch = malleated }), cache), ErrForged},
 	} {
 		if !errors.Is(tc.got, tc.want) {
 			t.Errorf("%s: got %v, want %v", name, tc.got, tc.want)
@@ -215,7 +239,7 @@ func TestHostileOpIsRejectedTwice(t *testing.T) {
 func TestCacheIsBounded(t *testing.T) {
 	c := new(Cache)
 	signer := func(i int) *signed { return &signed{signature: [64]byte{byte(i), byte(i >> 8)}} }
-	has := func(i int) bool { return c.proves(signer(i), 1, new(hash), nil) }
+	has := func(i int) bool { return c.proves(signer(i), &crdt.Proof{Leaf: 1}) }
 	generation := cacheGeneration/newTree(signer(0), 6).size() + 1
 	for i := range 2*generation + 1 {
 		c.add(newTree(signer(i), 6))
@@ -225,13 +249,13 @@ func TestCacheIsBounded(t *testing.T) {
 	}
 }
 
-// BenchmarkTreeSize reports the cost of signing and verifying one op, and the size of its proof.
-func BenchmarkTreeSize(b *testing.B) {
-	for _, size := range []int{1, 4, 8, 16, 32, 128} {
+// BenchmarkSign reports the cost of signing and verifying one op.
+func BenchmarkSign(b *testing.B) {
+	for _, size := range []int{1, 8, 2 * crdt.TreeChangesMax} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
 			ops := unsignedOps(size)
 			for b.Loop() {
-				if err := signTrees(private, pactID, ops, size, nil); err != nil {
+				if err := Sign(private, pactID, ops, nil); err != nil {
 					b.Fatal(err)
 				}
 				cache := new(Cache)
@@ -242,7 +266,6 @@ func BenchmarkTreeSize(b *testing.B) {
 				}
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*size), "ns/op")
-			b.ReportMetric(float64(len(crdt.ProofOf(ops[0].Value))), "proof-bytes")
 		})
 	}
 }

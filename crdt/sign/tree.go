@@ -21,7 +21,7 @@ type signed struct {
 // node are known too.
 type tree struct {
 	signed
-	nodes []node // indexed by the numbers that crdt.EnvelopeProof defines
+	nodes []node // indexed by the numbers that crdt.Proof defines
 }
 
 type node struct {
@@ -37,46 +37,62 @@ func (t *tree) size() int { return 300 + len(t.nodes)*(sha256.Size+1) }
 
 // message returns the bytes that are signed.
 func (t *tree) message() []byte {
-	return slices.Concat([]byte("entente ops 1\x00"), t.pactID[:], t.nodes[1].hash[:])
+	return slices.Concat([]byte("entente changes 1\x00"), t.pactID[:], t.nodes[1].hash[:])
 }
 
-// build computes node n, whose leaves are ops, and sets leaves to the node number of each op.
-func (t *tree) build(n byte, ops []crdt.Op, leaves []byte) {
-	if len(ops) == 1 {
-		t.nodes[n], leaves[0] = node{ops[0].Digest(), true}, n
+// build computes node n, whose leaves are the changes with the given proofs, and sets their Leaf.
+func (t *tree) build(n byte, proofs []*crdt.Proof) {
+	if len(proofs) == 1 {
+		t.nodes[n], proofs[0].Leaf = node{hashChange(proofs[0]), true}, n
 		return
 	}
-	k := 1 << (bits.Len(uint(len(ops)-1)) - 1) // the largest power of two below len(ops)
-	t.build(2*n, ops[:k], leaves[:k])
-	t.build(2*n+1, ops[k:], leaves[k:])
+	k := 1 << (bits.Len(uint(len(proofs)-1)) - 1) // the largest power of two below len(proofs)
+	t.build(2*n, proofs[:k])
+	t.build(2*n+1, proofs[k:])
 	t.nodes[n] = node{t.hashChildren(n), true}
 }
 
-// hashChildren computes the hash of an inner node. Its input starts with 0 and that of a leaf with
-// crdt.OpFormat, so neither can pass for the other.
+// The first byte of each hashed input tells its kind, so that none can pass for another. That of an op
+// is crdt.OpFormat.
+const (
+	innerPrefix = 0x00
+	leafPrefix  = 0xff
+)
+
+// hashChange computes the hash of a leaf.
+func hashChange(p *crdt.Proof) hash {
+	b := append(make([]byte, 0, 1+crdt.ChangeOpsMax*sha256.Size), leafPrefix)
+	for i := range p.Ops {
+		b = append(b, p.Ops[i][:]...)
+	}
+	return sha256.Sum256(b)
+}
+
+// hashChildren computes the hash of an inner node.
 func (t *tree) hashChildren(n byte) hash {
-	var b [1 + 2*sha256.Size]byte
+	b := [1 + 2*sha256.Size]byte{innerPrefix}
 	*(*hash)(b[1:]) = t.nodes[2*n].hash
 	*(*hash)(b[1+sha256.Size:]) = t.nodes[2*n+1].hash
 	return sha256.Sum256(b[:])
 }
 
-// appendProof appends the proof of a known leaf to b.
-func (t *tree) appendProof(b []byte, leaf byte) crdt.EnvelopeProof {
-	b = append(b, leaf)
+// branch returns the path and the signature for a known leaf.
+func (t *tree) branch(leaf byte) []byte {
+	b := make([]byte, 0, (bits.Len8(leaf)-1)*sha256.Size+len(t.signature))
 	for n := leaf; n > 1; n /= 2 {
 		b = append(b, t.nodes[n^1].hash[:]...)
 	}
 	return append(b, t.signature[:]...)
 }
 
-// addBranch reports whether the digest at leaf and all of its path agree with the known nodes. If
-// so, they become known. It hashes only up to the first known node.
-func (t *tree) addBranch(leaf byte, digest *hash, path []byte) bool {
+// addBranch reports whether the change with a well-formed proof and all of its path agree with the
+// known nodes. If so, they become known. It hashes only up to the first known node.
+func (t *tree) addBranch(p *crdt.Proof) bool {
+	leaf, path := p.Leaf, p.Branch
 	if int(leaf) >= len(t.nodes) {
 		return false
 	}
-	n, h := leaf, *digest
+	n, h := leaf, hashChange(p)
 	for ; n > 1 && !t.nodes[n].known; n, path = n/2, path[sha256.Size:] {
 		t.nodes[n].hash, t.nodes[n^1].hash = h, hash(path)
 		h = t.hashChildren(n / 2)

@@ -32,7 +32,7 @@ func TestHostileReseedOfForgedOps(t *testing.T) {
 	id := tickets.Versions[0].Hash
 	genuine, forged := signed("globex", id, 1), signed("acme", id, 1)
 	unsigned, lease, malformed := genuine, genuine, lost(genuine)
-	unsigned.Value, lease.Key.Record = crdt.WithoutProof(genuine.Value), crdt.LeaseRecord()
+	unsigned.Proof, lease.Key.Record = nil, crdt.LeaseRecord()
 	malformed.Stamp += 2
 	const refused = wire.ReasonAuthorForged
 	for name, tc := range map[string]struct {

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"iter"
-	"slices"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/codec"
@@ -96,14 +95,7 @@ func (c *Fork) appendBody(b []byte) []byte {
 
 func (c *Publish) appendBody(b []byte) []byte {
 	b = c.appendHead(b)
-	if c.encoded != nil {
-		return append(b, c.encoded...)
-	}
-	var sharing crdt.ProofSharing
-	for i := range c.Ops {
-		b, _ = appendShortOp(b, &c.Ops[i], &sharing)
-	}
-	return b
+	return crdt.AppendChanges(b, c.Ops)
 }
 
 // appendHead appends the fields that precede the ops.
@@ -115,51 +107,17 @@ func (c *Publish) appendHead(b []byte) []byte {
 	return appendOpID(b, c.After)
 }
 
-// opHeader is the size of the prefix of each op: the number of blocks that its proof omits (see
-// crdt.ProofSharing), and its length in three bytes.
-const opHeader = 4
-
-// appendOp appends an op with its complete proof.
+// appendOp appends an op and its length.
 func appendOp(b []byte, o *crdt.Op) []byte {
-	b, _ = appendShortOp(b, o, new(crdt.ProofSharing))
-	return b
+	change := crdt.EncodeOp(o)
+	return append(binary.BigEndian.AppendUint32(b, uint32(len(change))), change...)
 }
 
-// appendShortOp appends the next op of a sequence, and returns the number of bytes omitted.
-func appendShortOp(b []byte, o *crdt.Op, sharing *crdt.ProofSharing) (_ []byte, omitted int) {
-	at := len(b)
-	before, after, blocks := sharing.Shorten(o.Value)
-	b = o.AppendHeader(append(b, make([]byte, opHeader)...))
-	b = append(append(codec.AppendUvarint(b, uint64(len(before)+len(after))), before...), after...)
-	binary.BigEndian.PutUint32(b[at:], uint32(blocks)<<24|uint32(len(b)-at-opHeader))
-	return b, int(blocks) * crdt.ProofBlockBytes
-}
-
-// cutOp splits the first op that appendShortOp wrote from the front of b.
-func cutOp(b []byte) (op []byte, blocks byte, rest []byte, ok bool) {
-	if len(b) < opHeader {
-		return nil, 0, nil, false
-	}
-	end := opHeader + int(binary.BigEndian.Uint32(b)&(1<<24-1))
-	if end > len(b) {
-		return nil, 0, nil, false
-	}
-	return b[opHeader:end:end], b[0], b[end:], true
-}
-
-// All yields each op with its canonical encoding, in order. Unless c was decoded, the bytes are
-// valid only until the next iteration.
+// All yields each op with its encoding, in order.
 func (c *Publish) All() iter.Seq2[*crdt.Op, []byte] {
 	return func(yield func(*crdt.Op, []byte) bool) {
-		var scratch []byte
 		for i := range c.Ops {
-			op := &c.Ops[i]
-			if c.canonical != nil {
-				scratch = c.canonical[i]
-			} else {
-				scratch = op.AppendCanonical(scratch[:0])
-			}
-			if !yield(op, scratch) {
+			if !yield(&c.Ops[i], crdt.EncodeOp(&c.Ops[i])) {
 				return
 			}
 		}
@@ -175,42 +133,11 @@ func (d *Decoder) readPublish(r *codec.Reader) (*Publish, error) {
 		Epoch: crdt.Epoch(r.Fixed64()),
 		After: readOpID(r),
 	}
-	c.encoded = r.Take(r.Len())
-	first := len(d.ops)
-	var sharing crdt.ProofSharing
-	for rest := c.encoded; len(rest) > 0; {
-		b, blocks, after, ok := cutOp(rest)
-		if !ok {
-			return nil, fmt.Errorf("%w: publish command: an op is truncated", ErrMalformed)
-		}
-		if err := d.addOp(b, blocks, &sharing); err != nil {
-			return nil, fmt.Errorf("%w: publish command: %w", ErrMalformed, err)
-		}
-		rest = after
+	var err error
+	if c.Ops, err = crdt.DecodeChanges(nil, r.Take(r.Len())); err != nil {
+		return nil, fmt.Errorf("%w: publish command: %w", ErrMalformed, err)
 	}
-	c.Ops, c.canonical = slices.Clip(d.ops[first:]), slices.Clip(d.canonical[first:])
 	return c, nil
-}
-
-// addOp decodes an op whose proof omits the given number of blocks, and appends it to d.ops and
-// d.canonical.
-func (d *Decoder) addOp(short []byte, blocks byte, sharing *crdt.ProofSharing) error {
-	d.ops = append(d.ops, crdt.Op{})
-	op := &d.ops[len(d.ops)-1]
-	if err := d.names.DecodeOp(op, short); err != nil {
-		return err
-	}
-	omitted := int(blocks) * crdt.ProofBlockBytes
-	start, size := len(d.restored), len(op.Value)+omitted
-	b := codec.AppendUvarint(append(d.restored, crdt.HeaderOf(short, op.Value)...), uint64(size))
-	b, ok := sharing.AppendRestored(b, op.Value, blocks)
-	if !ok || size > op.Key.Field.ValueBytesMax() {
-		return fmt.Errorf("an op cannot share %d blocks with the previous proof", blocks)
-	}
-	canonical := slices.Clip(b[start:])
-	op.Value = canonical[len(canonical)-size:]
-	d.restored, d.canonical, d.omitted = b, append(d.canonical, canonical), d.omitted+omitted
-	return nil
 }
 
 // readOp reads an op written by appendOp. If r fails, it returns a zero op and no error, so the
@@ -227,40 +154,24 @@ func readOp(r *codec.Reader) (crdt.Op, error) {
 	return crdt.DecodeOp(b)
 }
 
-// Split divides c into consecutive commands of at most maxBytes, each with at least one op. It
-// encodes the ops once, and the commands reuse that encoding. Proofs count with their complete size,
-// so that maxBytes also limits the work of applying a command.
+// Split divides c into consecutive commands of at most maxBytes, each with at least one op.
 func (c *Publish) Split(maxBytes int) []*Publish {
 	overhead := len(c.appendHead(nil)) + 256 // allows for a longer After
 	var out []*Publish
-	part := *c
-	size := 0
+	part, first, size := *c, 0, overhead
 	for i := range c.Ops {
-		op := &c.Ops[i]
-		size += len(op.Value) - len(crdt.ProofOf(op.Value)) + len(op.Key.Field) + typicalOpOverhead
-	}
-	part.encoded, part.canonical = make([]byte, 0, size), nil // the buffer is shared by all parts
-	var sharing crdt.ProofSharing
-	first, omitted := 0, 0
-	for i := range c.Ops {
-		b, n := appendShortOp(part.encoded, &c.Ops[i], &sharing)
-		if at := len(part.encoded); i > first && overhead+len(b)+omitted+n > maxBytes {
+		n := len(crdt.EncodeOp(&c.Ops[i]))
+		if i > first && size+n > maxBytes {
 			done := part
-			done.Ops, done.encoded = c.Ops[first:i], b[:at:at]
+			done.Ops = c.Ops[first:i]
 			out = append(out, &done)
-			part.After = c.Ops[i-1].ID()
-			first, omitted, sharing = i, 0, crdt.ProofSharing{}
-			b, n = appendShortOp(b[at:at], &c.Ops[i], &sharing)
+			part.After, first, size = c.Ops[i-1].ID(), i, overhead
 		}
-		part.encoded, omitted = b, omitted+n
+		size += n
 	}
 	part.Ops = c.Ops[first:]
 	return append(out, &part)
 }
-
-// typicalOpOverhead estimates the size of an encoded op with a shortened proof, without its field
-// name and the rest of its value.
-const typicalOpOverhead = 200
 
 func (*Audit) appendBody(b []byte) []byte { return b }
 

@@ -121,7 +121,7 @@ func withoutCache(e command.Entry) command.Entry {
 			continue
 		}
 		for op, canonical := range p.All() {
-			if !bytes.Equal(op.AppendCanonical(nil), canonical) {
+			if !bytes.Equal(crdt.EncodeOp(op), canonical) {
 				panic(fmt.Sprintf("op %s has other bytes in the entry", op.ID()))
 			}
 		}

@@ -42,7 +42,7 @@ func (feed *fakeFeed) Feed(_ crdt.Pact, after crdt.Position, maxEntries, _ int) 
 	s.Cursor.Epoch = 1
 	for s.Cursor.Offset < feed.head && len(s.Versions) < maxEntries {
 		s.Cursor.Offset++
-		s.Versions = append(s.Versions, state.EncodedRegister{Op: new(crdt.Op).AppendCanonical(nil), Offset: s.Cursor.Offset})
+		s.Versions = append(s.Versions, state.EncodedRegister{Op: crdt.EncodeOp(new(crdt.Op)), Offset: s.Cursor.Offset})
 	}
 	return s, nil
 }
@@ -64,13 +64,14 @@ func TestCoalescing(t *testing.T) {
 		ended := make(chan error, 1)
 		serve := func() error {
 			return f.Serve(ctx, "p", "acme", crdt.Position{}, allow, func(s wire.FeedBatch) error {
-				if first, end := s.Packed.Offsets(); s.Packed.Len() > 0 {
-					if first != last+1 || end-last != crdt.Offset(s.Packed.Len()) {
-						t.Errorf("%d offsets %d to %d after %d", s.Packed.Len(), first, end, last)
+				if len(s.Entries) > 0 {
+					first, end := s.Entries[0].Offset, s.Entries[len(s.Entries)-1].Offset
+					if first != last+1 || end-last != crdt.Offset(len(s.Entries)) {
+						t.Errorf("%d offsets %d to %d after %d", len(s.Entries), first, end, last)
 					}
 					last = end
 				}
-				sizes = append(sizes, s.Packed.Len())
+				sizes = append(sizes, len(s.Entries))
 				time.Sleep(100 * time.Millisecond)
 				return nil
 			})
@@ -102,7 +103,7 @@ func TestHeartbeat(t *testing.T) {
 		defer cancel()
 		heartbeats := 0
 		err := f.Serve(ctx, "p", "acme", crdt.Position{Epoch: 1, Offset: 3}, allow, func(s wire.FeedBatch) error {
-			if s.Packed.Len() != 0 || s.Head != 3 || s.Cursor.Offset != 3 {
+			if len(s.Entries) != 0 || s.Head != 3 || s.Cursor.Offset != 3 {
 				t.Errorf("heartbeat %+v", s)
 			}
 			heartbeats++
@@ -137,8 +138,7 @@ func TestCursorAhead(t *testing.T) {
 		ended := make(chan error, 1)
 		go func() {
 			ended <- f.Serve(t.Context(), "p", "acme", cursor, allow, func(s wire.FeedBatch) error {
-				first, _ := s.Packed.Offsets()
-				got <- first
+				got <- s.Entries[0].Offset
 				return stop
 			})
 		}()
@@ -165,7 +165,7 @@ func TestAuthorizationIsCheckedForEachBatch(t *testing.T) {
 		go func() {
 			ended <- f.Serve(t.Context(), "p", "acme", crdt.Position{}, func() error { mu.Lock(); defer mu.Unlock(); return authErr },
 				func(s wire.FeedBatch) error {
-					if s.Packed.Len() > 0 {
+					if len(s.Entries) > 0 {
 						t.Error("an entry was sent")
 					}
 					return nil

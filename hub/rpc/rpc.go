@@ -138,7 +138,6 @@ func (s *Server) Publish(ctx context.Context, stream wire.PublishStream) error {
 	}
 	defer release()
 	return serveBatches(ctx, s, agent, stream, func(ctx context.Context, agent identity.Agent, b wire.Batch) *admission.Pending {
-		defer b.Release()
 		return s.cfg.Admission.Admit(ctx, agent, b)
 	})
 }

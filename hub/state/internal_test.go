@@ -10,7 +10,7 @@ import (
 // A feed batch respects the byte limit, but always contains at least one version.
 func TestFeedBatchByteLimit(t *testing.T) {
 	tab := table.New()
-	op := (&crdt.Op{Value: make([]byte, 100)}).AppendCanonical(nil)
+	op := crdt.EncodeOp(&crdt.Op{Value: make([]byte, 100)})
 	for i := range byte(5) {
 		loc := tab.Ensure(&crdt.Key{Type: "ticket", Record: crdt.RecordID{i}, Field: "title"}, table.Location{})
 		tab.Append(loc, table.Version{Register: &crdt.Register{}, Offset: tab.Head() + 1}, op)

@@ -158,7 +158,7 @@ func (l *Loader) addRegister(s *StoredRegister) error {
 		return fmt.Errorf("%w: duplicate offset %d", ErrDamaged, s.Offset)
 	}
 	return p.load(&s.Register, s.Offset, func(loc table.Location, v table.Version) table.RowID {
-		row, _, _ := p.table.Append(loc, v, op.AppendCanonical(nil))
+		row, _, _ := p.table.Append(loc, v, crdt.EncodeOp(op))
 		return row
 	})
 }

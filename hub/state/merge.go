@@ -15,7 +15,7 @@ type version struct {
 }
 
 func newVersion(op crdt.Op) *version {
-	canonical := op.AppendCanonical(nil)
+	canonical := crdt.EncodeOp(&op)
 	return &version{crdt.Register{Op: op, Digest: op.DigestFrom(canonical)}, canonical}
 }
 

@@ -48,7 +48,7 @@ func omitZero(b []byte) []byte {
 
 func appendRegister(b []byte, s *state.StoredRegister) []byte {
 	return marshal(b, &storagev1.StoredRegister{
-		Op: s.Register.Op.AppendCanonical(nil), Offset: uint64(s.Offset),
+		Op: crdt.EncodeOp(&s.Register.Op), Offset: uint64(s.Offset),
 		OriginEpoch: uint64(s.Register.Origin.Epoch), OriginOffset: uint64(s.Register.Origin.Offset),
 	})
 }

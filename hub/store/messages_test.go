@@ -106,7 +106,7 @@ func TestDamagedRows(t *testing.T) {
 	author, _, meta := storedExamples()
 	author.Refused[1].To = 10 // greater than Seen
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
-	newer := op.AppendCanonical(nil)
+	newer := crdt.EncodeOp(&op)
 	newer[0] = crdt.OpFormat + 1
 	in := &recordReader{sum: sha256.New()}
 	trailer := marshal(nil, &storagev1.SnapshotTrailer{Sha256: in.sum.Sum(nil)})

@@ -15,7 +15,6 @@ func BenchmarkBatch(b *testing.B) {
 		op.Key.Pact = testPact
 		batch.Ops = append(batch.Ops, op)
 	}
-	var names crdt.Interner
 	b.ReportAllocs()
 	ops := 0
 	for b.Loop() {
@@ -23,7 +22,7 @@ func BenchmarkBatch(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		if _, err := decodeBatch(m, &names); err != nil {
+		if _, err := decodeBatch(m); err != nil {
 			b.Fatal(err)
 		}
 		ops += len(batch.Ops)

@@ -72,7 +72,7 @@ func (p *PublishClient) Send(b Batch) error {
 	if err != nil {
 		return err
 	}
-	return fromStatus(p.stream.SendMsg(m))
+	return fromStatus(p.stream.Send(m))
 }
 
 // Recv returns the next result, or io.EOF after CloseSend and the last result.
@@ -161,7 +161,6 @@ type FeedClient struct {
 	stream syncv1.SyncService_SubscribeClient
 	pact   crdt.Pact
 	used   uint32 // batches received since the last grant of credits
-	names  crdt.Interner
 }
 
 // Recv waits for the next batch. A batch without entries is a heartbeat. Recv also grants the hub
@@ -170,13 +169,15 @@ type FeedClient struct {
 func (f *FeedClient) Recv() (FeedBatch, error) {
 	if f.used >= FeedWindow/2 {
 		err := f.stream.Send(&syncv1.SubscribeRequest{Credits: f.used})
-		if err != nil && !errors.Is(err, io.EOF) { // on io.EOF, RecvMsg returns the cause
+		if err != nil && !errors.Is(err, io.EOF) { // on io.EOF, Recv returns the cause
 			return FeedBatch{}, fromStatus(err)
 		}
 		f.used = 0
 	}
-	return receiveFrame(f.stream.RecvMsg, func(m frame) (FeedBatch, error) {
-		f.used++
-		return decodeFeedBatch(f.pact, m, &f.names)
-	})
+	m, err := f.stream.Recv()
+	if err != nil {
+		return FeedBatch{}, fromStatus(err)
+	}
+	f.used++
+	return decodeFeedBatch(f.pact, m)
 }

@@ -28,17 +28,8 @@ func roundTrip[M proto.Message](t interface{ Fatal(...any) }, m, empty M) M {
 	return empty
 }
 
-// toFrame marshals m.
-func toFrame(t interface{ Fatal(...any) }, m proto.Message) frame {
-	b, err := proto.Marshal(m)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return b
-}
-
 func sameOp(a, b crdt.Op) bool {
-	return slices.Equal(a.AppendCanonical(nil), b.AppendCanonical(nil))
+	return slices.Equal(crdt.EncodeOp(&a), crdt.EncodeOp(&b))
 }
 
 func TestBatchRoundTrip(t *testing.T) {
@@ -48,7 +39,7 @@ func TestBatchRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := decodeBatch(m, new(crdt.Interner))
+		got, err := decodeBatch(m)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -62,15 +53,11 @@ func TestBatchRoundTrip(t *testing.T) {
 func TestFeedBatchRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := feedBatches().Draw(t, "batch")
-		sent := want
-		if rapid.Bool().Draw(t, "packed") {
-			sent = pack(want)
-		}
-		m, err := encodeFeedBatch(sent)
+		m, err := encodeFeedBatch(want)
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := decodeFeedBatch(testPact, toFrame(t, m), new(crdt.Interner))
+		got, err := decodeFeedBatch(testPact, m)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,8 +105,7 @@ func TestOpBytesIsAnUpperBound(t *testing.T) {
 	biggest.PactVersion, biggest.Binding, biggest.Evidence.UncertaintyMillis = 1<<32-1, 1<<32-1, 1<<32-1
 	biggest.Value = make([]byte, crdt.ValueBytesMax)
 	check := func(t interface{ Fatalf(string, ...any) }, op crdt.Op) {
-		const tagAndLength = 1 + 3
-		if size := proto.Size(encodeOp(&op)) + tagAndLength; size > OpBytes(&op) {
+		if size := len(crdt.EncodeOp(&op)); size > OpBytes(&op) {
 			t.Fatalf("%d bytes in a message, OpBytes %d", size, OpBytes(&op))
 		}
 	}
@@ -127,57 +113,57 @@ func TestOpBytesIsAnUpperBound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { check(t, ops().Draw(t, "op")) })
 }
 
-// validBatch returns a request that decodes without error.
-func validBatch() *syncv1.PublishRequest {
+// validOp returns an op that decodes without error.
+func validOp() crdt.Op {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
 	op.Key.Pact = testPact
-	return &syncv1.PublishRequest{Batch: 1, Pact: string(testPact), Epoch: 9, Ops: []*syncv1.Op{encodeOp(&op)}}
+	return op
+}
+
+// requestOf returns a request with n copies of op.
+func requestOf(op crdt.Op, n int) *syncv1.PublishRequest {
+	return &syncv1.PublishRequest{Batch: 1, Pact: string(testPact), Epoch: 9, Changes: slices.Repeat(crdt.EncodeOp(&op), n)}
 }
 
 func TestMalformedBatches(t *testing.T) {
 	long := strings.Repeat("a", 300)
-	cases := map[string]struct {
-		modify func(m *syncv1.PublishRequest)
+	request := func(modify func(*syncv1.PublishRequest)) *syncv1.PublishRequest {
+		m := requestOf(validOp(), 1)
+		modify(m)
+		return m
+	}
+	op := func(n int, modify func(*crdt.Op)) *syncv1.PublishRequest {
+		o := validOp()
+		modify(&o)
+		return requestOf(o, n)
+	}
+	largest := func(o *crdt.Op) { o.Value = make([]byte, crdt.ValueBytesMax) }
+	for name, c := range map[string]struct {
+		m      *syncv1.PublishRequest
 		reason Reason
 	}{
-		"valid":           {func(*syncv1.PublishRequest) {}, ""},
-		"no ops":          {func(m *syncv1.PublishRequest) { m.Ops = nil }, ReasonMalformed},
-		"pact":            {func(m *syncv1.PublishRequest) { m.Pact = "Not A Name" }, ReasonMalformed},
-		"after":           {func(m *syncv1.PublishRequest) { m.After = &syncv1.OpID{Author: &syncv1.Author{Site: long}} }, ReasonOpMalformed},
-		"nil op":          {func(m *syncv1.PublishRequest) { m.Ops[0] = nil }, ReasonOpMalformed},
-		"short record":    {func(m *syncv1.PublishRequest) { m.Ops[0].Record = m.Ops[0].Record[:15] }, ReasonOpMalformed},
-		"long record":     {func(m *syncv1.PublishRequest) { m.Ops[0].Record = make([]byte, 17) }, ReasonOpMalformed},
-		"no type":         {func(m *syncv1.PublishRequest) { m.Ops[0].Type = "" }, ReasonOpMalformed},
-		"long type":       {func(m *syncv1.PublishRequest) { m.Ops[0].Type = long[:64] }, ReasonOpMalformed},
-		"no field":        {func(m *syncv1.PublishRequest) { m.Ops[0].Field = "" }, ReasonOpMalformed},
-		"long field":      {func(m *syncv1.PublishRequest) { m.Ops[0].Field = long[:256] }, ReasonOpMalformed},
-		"long agent":      {func(m *syncv1.PublishRequest) { m.Ops[0].Author.Agent = long[:64] }, ReasonOpMalformed},
-		"evidence":        {func(m *syncv1.PublishRequest) { m.Ops[0].Evidence = 5 }, ReasonOpMalformed},
-		"evidence below":  {func(m *syncv1.PublishRequest) { m.Ops[0].Evidence = -1 }, ReasonOpMalformed},
-		"value limit":     {func(m *syncv1.PublishRequest) { m.Ops[0].Value = make([]byte, crdt.ValueBytesMax) }, ""},
-		"value limit + 1": {func(m *syncv1.PublishRequest) { m.Ops[0].Value = make([]byte, crdt.ValueBytesMax+1) }, ReasonOpOversize},
-		"ops limit":       {func(m *syncv1.PublishRequest) { repeat(m, MaxBatchOps) }, ""},
-		"ops limit + 1":   {func(m *syncv1.PublishRequest) { repeat(m, MaxBatchOps+1) }, ReasonBatchOversize},
-		"bytes": {func(m *syncv1.PublishRequest) {
-			m.Ops[0].Value = make([]byte, crdt.ValueBytesMax)
-			repeat(m, MaxBatchBytes/crdt.ValueBytesMax)
-		}, ReasonBatchOversize},
-	}
-	for name, c := range cases {
-		t.Run(name, func(t *testing.T) {
-			m := validBatch()
-			c.modify(m)
-			_, err := decodeBatch(toFrame(t, m), new(crdt.Interner))
-			if ReasonOf(err) != c.reason || (err == nil) != (c.reason == "") {
-				t.Fatalf("got %v, want reason %q", err, c.reason)
-			}
-		})
-	}
-}
-
-func repeat(m *syncv1.PublishRequest, n int) {
-	for len(m.Ops) < n {
-		m.Ops = append(m.Ops, m.Ops[0])
+		"valid":           {requestOf(validOp(), 1), ""},
+		"no ops":          {requestOf(validOp(), 0), ReasonMalformed},
+		"pact":            {request(func(m *syncv1.PublishRequest) { m.Pact = "Not A Name" }), ReasonMalformed},
+		"after":           {request(func(m *syncv1.PublishRequest) { m.After = &syncv1.OpID{Author: &syncv1.Author{Site: long}} }), ReasonOpMalformed},
+		"truncated":       {request(func(m *syncv1.PublishRequest) { m.Changes = m.Changes[:len(m.Changes)-1] }), ReasonOpMalformed},
+		"newer":           {request(func(m *syncv1.PublishRequest) { m.Changes[0]++ }), ReasonVersionNewer},
+		"other pact":      {op(1, func(o *crdt.Op) { o.Key.Pact = "other" }), ReasonOpMalformed},
+		"no type":         {op(1, func(o *crdt.Op) { o.Key.Type = "" }), ReasonOpMalformed},
+		"long type":       {op(1, func(o *crdt.Op) { o.Key.Type = crdt.Type(long[:64]) }), ReasonOpMalformed},
+		"no field":        {op(1, func(o *crdt.Op) { o.Key.Field = "" }), ReasonOpMalformed},
+		"long field":      {op(1, func(o *crdt.Op) { o.Key.Field = crdt.Field(long[:256]) }), ReasonOpMalformed},
+		"long agent":      {op(1, func(o *crdt.Op) { o.Author.Agent = crdt.AgentName(long[:64]) }), ReasonOpMalformed},
+		"evidence":        {op(1, func(o *crdt.Op) { o.Evidence.Class = 99 }), ReasonOpMalformed},
+		"value limit":     {op(1, largest), ""},
+		"value limit + 1": {op(1, func(o *crdt.Op) { o.Value = make([]byte, crdt.ValueBytesMax+1) }), ReasonOpOversize},
+		"ops limit":       {requestOf(validOp(), MaxBatchOps), ""},
+		"ops limit + 1":   {requestOf(validOp(), MaxBatchOps+1), ReasonBatchOversize},
+		"bytes":           {op(MaxBatchBytes/crdt.ValueBytesMax, largest), ReasonBatchOversize},
+	} {
+		if _, err := decodeBatch(c.m); ReasonOf(err) != c.reason || (err == nil) != (c.reason == "") {
+			t.Errorf("%s: got %v, want reason %q", name, err, c.reason)
+		}
 	}
 }
 
@@ -227,8 +213,14 @@ func TestMalformedFeedBatches(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := decodeFeedBatch(testPact, toFrame(t, m), new(crdt.Interner)); ReasonOf(err) != ReasonMalformed {
+		if _, err := decodeFeedBatch(testPact, m); ReasonOf(err) != ReasonMalformed {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+	for _, runs := range [][]*syncv1.EntryRun{nil, {{Offset: 1, Following: 1}}, {{Offset: 1, Following: 1<<32 - 1}}, {{Offset: 1}, {Offset: 2}}} {
+		m := &syncv1.SubscribeResponse{Changes: crdt.EncodeOp(&op), Runs: runs, Cursor: &syncv1.Position{Epoch: 1, Offset: 5}}
+		if _, err := decodeFeedBatch(testPact, m); ReasonOf(err) != ReasonMalformed {
+			t.Errorf("one op with the runs %v: %v", runs, err)
 		}
 	}
 }
@@ -267,10 +259,10 @@ func TestRetryAfterIsRoundedUp(t *testing.T) {
 }
 
 func FuzzDecodeBatch(f *testing.F) {
-	f.Add([]byte(toFrame(f, validBatch())))
+	f.Add(requestOf(validOp(), 2).GetChanges())
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		batch, err := decodeBatch(b, new(crdt.Interner))
+		batch, err := decodeBatch(&syncv1.PublishRequest{Pact: string(testPact), Changes: b})
 		if err != nil {
 			if e := new(Error); !errors.As(err, &e) || !e.Reason.Known() {
 				t.Fatalf("an error without a known reason: %v", err)
@@ -281,7 +273,7 @@ func FuzzDecodeBatch(f *testing.F) {
 		if err != nil {
 			t.Fatalf("decoded, but not encoded again: %v", err)
 		}
-		twice, err := decodeBatch(again, new(crdt.Interner))
+		twice, err := decodeBatch(again)
 		if err != nil || !slices.EqualFunc(twice.Ops, batch.Ops, sameOp) || twice.After != batch.After {
 			t.Fatalf("round trip: %v", err)
 		}
@@ -304,7 +296,11 @@ func FuzzDecodeFeedBatch(f *testing.F) {
 	}
 	f.Add(b)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, err := decodeFeedBatch(testPact, b, new(crdt.Interner))
+		var m syncv1.SubscribeResponse
+		if proto.Unmarshal(b, &m) != nil {
+			return
+		}
+		s, err := decodeFeedBatch(testPact, &m)
 		if err != nil {
 			if !ReasonOf(err).Known() {
 				t.Fatalf("an error without a known reason: %v", err)

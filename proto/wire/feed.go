@@ -1,8 +1,6 @@
 package wire
 
 import (
-	"slices"
-
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 	"github.com/entente-sync/entente/proto/pact"
@@ -17,31 +15,35 @@ func encodeFeedBatch(b FeedBatch) (*syncv1.SubscribeResponse, error) {
 	for _, f := range b.Full {
 		m.Full = append(m.Full, &syncv1.FullMember{Site: string(f.Site), Code: f.Code})
 	}
-	p := b.Packed
-	if p == nil {
-		p = new(PackedEntries)
-		for i := range b.Entries {
-			e := &b.Entries[i]
-			p.Add(e.Offset, e.Register.Origin, e.Register.Op.AppendCanonical(nil))
+	if n := len(b.Entries); n > MaxFeedEntries {
+		return nil, Errorf(ReasonOversize, "%d entries, limit %d", n, MaxFeedEntries)
+	}
+	ops, size := make([]crdt.Op, len(b.Entries)), 0
+	for i := range b.Entries {
+		e := &b.Entries[i]
+		ops[i], size = e.Register.Op, size+len(e.Register.Op.Value)
+		if i > 0 && e.follows(&b.Entries[i-1]) {
+			m.Runs[len(m.Runs)-1].Following++
+		} else {
+			m.Runs = append(m.Runs, &syncv1.EntryRun{Offset: uint64(e.Offset), Origin: encodePosition(e.Register.Origin)})
 		}
 	}
-	return m, p.attachTo(m)
+	if size > MaxFeedBytes && len(ops) > 1 {
+		return nil, Errorf(ReasonOversize, "feed batch has %d bytes, limit %d", size, MaxFeedBytes)
+	}
+	m.Changes = crdt.AppendChanges(make([]byte, 0, size+len(ops)*opOverheadBytes), ops)
+	return m, nil
 }
 
-// entriesField is the field number of SubscribeResponse.entries.
-const entriesField = 1
+// follows reports whether e continues a run that ends with previous.
+func (e *Entry) follows(previous *Entry) bool {
+	origin := previous.Register.Origin
+	origin.Offset++
+	return e.Offset == previous.Offset+1 && e.Register.Origin == origin
+}
 
-// decodeFeedBatch decodes a SubscribeResponse without retaining its bytes. It computes the digest
-// of each op itself.
-func decodeFeedBatch(pact crdt.Pact, message frame, names *crdt.Interner) (FeedBatch, error) {
-	var m syncv1.SubscribeResponse
-	entries, err := splitRepeated(message, entriesField, &m, MaxFeedEntries)
-	if err != nil {
-		return FeedBatch{}, err
-	}
-	if n := len(entries); n > MaxFeedEntries {
-		return FeedBatch{}, Errorf(ReasonMalformed, "%d entries, limit %d", n, MaxFeedEntries)
-	}
+// decodeFeedBatch computes the digest of each op itself.
+func decodeFeedBatch(pact crdt.Pact, m *syncv1.SubscribeResponse) (_ FeedBatch, err error) {
 	if n := len(m.GetLineage()); n > MaxLineage {
 		return FeedBatch{}, Errorf(ReasonMalformed, "%d forks, limit %d", n, MaxLineage)
 	}
@@ -52,24 +54,29 @@ func decodeFeedBatch(pact crdt.Pact, message frame, names *crdt.Interner) (FeedB
 	if out.Full, err = decodeFull(m.GetFull()); err != nil {
 		return FeedBatch{}, err
 	}
-	values, err := newValueReader(entries, m.GetSharedProofBlocks())
+	ops, err := decodeOps(pact, m.GetChanges(), MaxFeedEntries)
 	if err != nil {
 		return FeedBatch{}, err
 	}
-	out.memory = entryPool.Get().(*[]Entry)
-	*out.memory = slices.Grow((*out.memory)[:0], len(entries))[:len(entries)]
-	out.Entries = *out.memory
-	s := scanner{pact: pact, names: names}
+	out.Entries = make([]Entry, 0, len(ops))
 	last := crdt.Offset(0)
-	for i := range entries {
-		e := &out.Entries[i]
-		if err := s.entry(entries[i], e, &values); err != nil {
-			return FeedBatch{}, Errorf(ReasonOf(err), "entry %d at offset %d: %w", i, e.Offset, err)
+	for _, run := range m.GetRuns() {
+		if uint64(run.GetFollowing()) >= uint64(len(ops)) {
+			return FeedBatch{}, Errorf(ReasonMalformed, "feed batch has more offsets than ops")
 		}
-		if e.Offset <= last {
-			return FeedBatch{}, Errorf(ReasonMalformed, "entry %d: offset %d after %d", i, e.Offset, last)
+		offset, origin := crdt.Offset(run.GetOffset()), decodePosition(run.GetOrigin())
+		for range 1 + run.GetFollowing() {
+			if offset <= last {
+				return FeedBatch{}, Errorf(ReasonMalformed, "entry %d: offset %d after %d", len(out.Entries), offset, last)
+			}
+			out.Entries = append(out.Entries, Entry{Offset: offset, Register: crdt.DecodedRegister(&ops[0], origin)})
+			ops, last = ops[1:], offset
+			offset++
+			origin.Offset++
 		}
-		last = e.Offset
+	}
+	if len(ops) > 0 {
+		return FeedBatch{}, Errorf(ReasonMalformed, "feed batch has more ops than offsets")
 	}
 	if last > out.Cursor.Offset {
 		return FeedBatch{}, Errorf(ReasonMalformed, "entry at offset %d beyond the cursor %d", last, out.Cursor.Offset)

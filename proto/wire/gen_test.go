@@ -46,9 +46,10 @@ func feedBatches() *rapid.Generator[FeedBatch] {
 		offset := crdt.Offset(0)
 		for range rapid.IntRange(0, 6).Draw(t, "n") {
 			offset += crdt.Offset(rapid.Uint64Range(1, 1<<50).Draw(t, "step"))
+			origin := rapid.OneOf(crdttest.Positions(), rapid.Just(crdt.Position{Epoch: 1, Offset: offset})).Draw(t, "origin")
 			batch.Entries = append(batch.Entries, Entry{
 				Offset:   offset,
-				Register: crdt.NewRegister(ops().Draw(t, "op"), crdttest.Positions().Draw(t, "origin")),
+				Register: crdt.NewRegister(ops().Draw(t, "op"), origin),
 			})
 		}
 		batch.Cursor = crdt.Position{

@@ -124,7 +124,7 @@ func encodeVersions(in []Version) []*syncv1.Version {
 		v := &in[i]
 		out[i] = &syncv1.Version{
 			Entry: &syncv1.Entry{
-				Offset: uint64(v.Offset), Origin: encodePosition(v.Register.Origin), Op: v.Register.Op.AppendCanonical(nil),
+				Offset: uint64(v.Offset), Origin: encodePosition(v.Register.Origin), Changes: crdt.EncodeOp(&v.Register.Op),
 			},
 			AtMs: v.Millis, Replaced: uint64(v.Replaced),
 		}
@@ -139,13 +139,16 @@ func decodeVersions(key crdt.Key, in []*syncv1.Version) ([]Version, error) {
 		return nil, Errorf(ReasonMalformed, "%d versions, limit %d", n, MaxFeedEntries)
 	}
 	out := make([]Version, len(in))
-	s := scanner{pact: key.Pact}
 	for i, m := range in {
 		e := m.GetEntry()
-		var op crdt.Op
-		if err := s.canonical(e.GetOp(), &op); err != nil {
+		ops, err := decodeOps(key.Pact, e.GetChanges(), 1)
+		if err != nil {
 			return nil, Errorf(ReasonOf(err), "version %d at offset %d: %w", i, e.GetOffset(), err)
 		}
+		if len(ops) == 0 {
+			return nil, Errorf(ReasonOpMalformed, "version %d at offset %d has no op", i, e.GetOffset())
+		}
+		op := ops[0]
 		want := key
 		if want.Field == "" {
 			want.Field = op.Key.Field

@@ -1,65 +1,52 @@
 package wire
 
 import (
+	"errors"
+
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-func encodeOp(o *crdt.Op) *syncv1.Op {
-	return &syncv1.Op{
-		Type:          string(o.Key.Type),
-		Record:        o.Key.Record[:],
-		Field:         string(o.Key.Field),
-		Stamp:         uint64(o.Stamp),
-		Author:        encodeAuthor(o.Author),
-		Seq:           uint64(o.Seq),
-		Base:          encodeBase(o.Base),
-		PactVersion:   o.PactVersion,
-		Binding:       o.Binding,
-		Evidence:      syncv1.EvidenceClass(o.Evidence.Class),
-		UncertaintyMs: o.Evidence.UncertaintyMillis,
-		Value:         o.Value,
+// encodeOps returns the encoding of ops, which must belong to pact.
+func encodeOps(pact crdt.Pact, ops []crdt.Op) ([]byte, error) {
+	size := 0
+	for i := range ops {
+		if ops[i].Key.Pact != pact {
+			return nil, Errorf(ReasonOpMalformed, "op %d of a batch of pact %s belongs to pact %s", i, pact, ops[i].Key.Pact)
+		}
+		size += OpBytes(&ops[i])
 	}
+	return crdt.AppendChanges(make([]byte, 0, size), ops), nil
 }
 
-// decodeOp decodes an op of pact. Its Value aliases m.
-func decodeOp(pact crdt.Pact, m *syncv1.Op) (crdt.Op, error) {
-	if m == nil {
-		return crdt.Op{}, Errorf(ReasonOpMalformed, "missing op")
-	}
-	var o crdt.Op
+// decodeOps decodes at most limit ops of pact. Their values alias changes.
+func decodeOps(pact crdt.Pact, changes []byte, limit int) ([]crdt.Op, error) {
+	ops, err := crdt.DecodeChangesUpTo(make([]crdt.Op, 0, min(limit, len(changes)/typicalOpBytes+1)), changes, limit)
 	switch {
-	case len(m.GetType()) == 0 || len(m.GetType()) > crdt.TypeBytesMax:
-		return o, Errorf(ReasonOpMalformed, "record type of %d bytes, want 1 to %d", len(m.GetType()), crdt.TypeBytesMax)
-	case len(m.GetRecord()) != len(o.Key.Record):
-		return o, Errorf(ReasonOpMalformed, "record id of %d bytes, want %d", len(m.GetRecord()), len(o.Key.Record))
-	case len(m.GetField()) == 0 || len(m.GetField()) > crdt.FieldBytesMax:
-		return o, Errorf(ReasonOpMalformed, "field of %d bytes, want 1 to %d", len(m.GetField()), crdt.FieldBytesMax)
-	case len(m.GetValue()) > crdt.Field(m.GetField()).ValueBytesMax():
-		return o, Errorf(ReasonOpOversize, "value of %d bytes, limit %d", len(m.GetValue()), crdt.Field(m.GetField()).ValueBytesMax())
-	case m.GetEvidence() < 0 || m.GetEvidence() > syncv1.EvidenceClass_EVIDENCE_CLASS_POLL:
-		return o, Errorf(ReasonOpMalformed, "unknown evidence class %d", m.GetEvidence())
+	case errors.Is(err, crdt.ErrTooMany):
+		return nil, Errorf(ReasonBatchOversize, "too many ops, limit %d", limit)
+	case errors.Is(err, crdt.ErrOversize):
+		return nil, Errorf(ReasonOpOversize, "%w", err)
+	case errors.Is(err, crdt.ErrNewer):
+		return nil, Errorf(ReasonVersionNewer, "%w", err)
+	case err != nil:
+		return nil, Errorf(ReasonOpMalformed, "%w", err)
 	}
-	o = crdt.Op{
-		Key:         crdt.Key{Pact: pact, Type: crdt.Type(m.GetType()), Field: crdt.Field(m.GetField())},
-		Stamp:       crdt.Stamp(m.GetStamp()),
-		Seq:         crdt.Seq(m.GetSeq()),
-		PactVersion: m.GetPactVersion(),
-		Binding:     m.GetBinding(),
-		Evidence:    crdt.Evidence{Class: crdt.EvidenceClass(m.GetEvidence()), UncertaintyMillis: m.GetUncertaintyMs()},
-		Value:       m.GetValue(),
+	for i := range ops {
+		switch o := &ops[i]; {
+		case o.Key.Pact != pact:
+			return nil, Errorf(ReasonOpMalformed, "op %d belongs to pact %q instead of %s", i, o.Key.Pact, pact)
+		case o.Key.Type == "", o.Key.Field == "":
+			return nil, Errorf(ReasonOpMalformed, "op %d has no type or field", i)
+		case o.Evidence.Class > crdt.EvidencePoll:
+			return nil, Errorf(ReasonOpMalformed, "op %d: unknown evidence class %d", i, o.Evidence.Class)
+		}
 	}
-	copy(o.Key.Record[:], m.GetRecord())
-	var err error
-	if o.Author, err = decodeAuthor(m.GetAuthor()); err != nil {
-		return crdt.Op{}, err
-	}
-	if o.Base.Pred, err = decodeID(m.GetBase().GetPred()); err != nil {
-		return crdt.Op{}, err
-	}
-	o.Base.Origin = decodePosition(m.GetBase().GetOrigin())
-	return o, nil
+	return ops, nil
 }
+
+// typicalOpBytes is a low estimate of the size of an encrypted op in a change.
+const typicalOpBytes = 110
 
 func encodeAuthor(a crdt.Author) *syncv1.Author {
 	if a.IsZero() {
@@ -91,13 +78,6 @@ func decodeID(m *syncv1.OpID) (crdt.OpID, error) {
 		return crdt.OpID{}, err
 	}
 	return crdt.OpID{Author: author, Seq: crdt.Seq(m.GetSeq())}, nil
-}
-
-func encodeBase(b crdt.Base) *syncv1.Base {
-	if b == (crdt.Base{}) {
-		return nil
-	}
-	return &syncv1.Base{Pred: encodeID(b.Pred), Origin: encodePosition(b.Origin)}
 }
 
 func encodePosition(p crdt.Position) *syncv1.Position {

@@ -1,112 +1,56 @@
 package wire
 
 import (
-	"slices"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/crdt"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// Field numbers of PublishRequest.
-const (
-	opsField          = 5
-	sharedBlocksField = 6
-)
-
-// encodeBatch encodes a PublishRequest into a pooled buffer.
-func encodeBatch(b Batch) (frame, error) {
-	size, err := checkBatch(b.Ops)
+func encodeBatch(b Batch) (*syncv1.PublishRequest, error) {
+	if err := checkBatch(b.Ops); err != nil {
+		return nil, err
+	}
+	changes, err := encodeOps(b.Pact, b.Ops)
 	if err != nil {
 		return nil, err
 	}
-	m := &syncv1.PublishRequest{Batch: b.ID, Pact: string(b.Pact), Epoch: uint64(b.Epoch), After: encodeID(b.After)}
-	out, err := proto.MarshalOptions{}.MarshalAppend((*buffers.Get(size + batchHeadBytes))[:0], m)
-	if err != nil {
-		return nil, Errorf(ReasonMalformed, "encode batch: %w", err)
-	}
-	var sharing crdt.ProofSharing
-	var blocks [MaxBatchOps]byte
-	for i := range b.Ops {
-		if b.Ops[i].Key.Pact != b.Pact {
-			return nil, Errorf(ReasonOpMalformed, "op %d of a batch of pact %s belongs to pact %s", i, b.Pact, b.Ops[i].Key.Pact)
-		}
-		out, blocks[i] = appendOp(out, opsField, &b.Ops[i], &sharing)
-	}
-	return appendBytes(out, sharedBlocksField, unlessAllZero(blocks[:len(b.Ops)])), nil
+	return &syncv1.PublishRequest{Batch: b.ID, Pact: string(b.Pact), Epoch: uint64(b.Epoch), After: encodeID(b.After), Changes: changes}, nil
 }
 
-// batchHeadBytes estimates the size of a PublishRequest without its ops.
-const batchHeadBytes = 256
-
-// decodeBatch decodes a PublishRequest without retaining its bytes.
-func decodeBatch(message frame, names *crdt.Interner) (Batch, error) {
-	var m syncv1.PublishRequest
-	ops, err := splitRepeated(message, opsField, &m, MaxBatchOps)
-	if err != nil {
+func decodeBatch(m *syncv1.PublishRequest) (b Batch, err error) {
+	b = Batch{ID: m.GetBatch(), Epoch: crdt.Epoch(m.GetEpoch())}
+	if b.Pact, err = decodePact(m.GetPact()); err != nil {
 		return Batch{}, err
 	}
-	if err := checkBatchCount(len(ops)); err != nil {
+	if b.After, err = decodeID(m.GetAfter()); err != nil {
 		return Batch{}, err
 	}
-	pact, err := decodePact(m.GetPact())
-	if err != nil {
-		return Batch{}, err
+	if b.Ops, err = decodeOps(b.Pact, m.GetChanges(), MaxBatchOps); err != nil {
+		return Batch{}, Errorf(ReasonOf(err), "batch %d: %w", b.ID, err)
 	}
-	after, err := decodeID(m.GetAfter())
-	if err != nil {
-		return Batch{}, err
-	}
-	values, err := newValueReader(ops, m.GetSharedProofBlocks())
-	if err != nil {
-		return Batch{}, err
-	}
-	memory := batchPool.Get().(*batchMemory)
-	memory.ops = slices.Grow(memory.ops[:0], len(ops))[:len(ops)]
-	memory.values = slices.Grow(memory.values, values.left)
-	values.free = memory.values
-	b := Batch{ID: m.GetBatch(), Pact: pact, Epoch: crdt.Epoch(m.GetEpoch()), After: after, Ops: memory.ops, memory: memory}
-	s := scanner{pact: pact, names: names}
-	for i, op := range ops {
-		err := s.op(op, &b.Ops[i])
-		if err == nil {
-			err = values.restore(&b.Ops[i])
-		}
-		if err != nil {
-			return Batch{}, Errorf(ReasonOf(err), "op %d of batch %d: %w", i, b.ID, err)
-		}
-	}
-	_, err = checkBatch(b.Ops)
-	return b, err
+	return b, checkBatch(b.Ops)
 }
 
-func checkBatchCount(n int) error {
-	if n == 0 {
+// checkBatch checks the limits of a batch.
+func checkBatch(ops []crdt.Op) error {
+	if len(ops) == 0 {
 		return Errorf(ReasonMalformed, "batch has no ops")
 	}
-	if n > MaxBatchOps {
-		return Errorf(ReasonBatchOversize, "%d ops, limit %d", n, MaxBatchOps)
+	if len(ops) > MaxBatchOps {
+		return Errorf(ReasonBatchOversize, "%d ops, limit %d", len(ops), MaxBatchOps)
 	}
-	return nil
-}
-
-// checkBatch checks the limits of a batch and returns the sum of OpBytes.
-func checkBatch(ops []crdt.Op) (size int, err error) {
-	if err := checkBatchCount(len(ops)); err != nil {
-		return 0, err
-	}
+	size := 0
 	for i := range ops {
 		if n, limit := len(ops[i].Value), ops[i].Key.Field.ValueBytesMax(); n > limit {
-			return 0, Errorf(ReasonOpOversize, "op %d: value of %d bytes, limit %d", i, n, limit)
+			return Errorf(ReasonOpOversize, "op %d: value of %d bytes, limit %d", i, n, limit)
 		}
 		size += OpBytes(&ops[i])
 	}
 	if size > MaxBatchBytes {
-		return 0, Errorf(ReasonBatchOversize, "%d bytes, limit %d", size, MaxBatchBytes)
+		return Errorf(ReasonBatchOversize, "%d bytes, limit %d", size, MaxBatchBytes)
 	}
-	return size, nil
+	return nil
 }
 
 func encodeResult(r BatchResult) (*syncv1.PublishResponse, error) {

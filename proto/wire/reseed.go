@@ -13,16 +13,14 @@ func encodeReseed(b ReseedBatch) (*syncv1.ReseedRequest, error) {
 		Batch: b.ID, Pact: string(b.Pact), Epoch: uint64(b.Epoch),
 		Registers: make([]*syncv1.ReseedRegister, len(b.Registers)), Lineage: encodeLineage(b.Lineage), End: encodeReseedEnd(b.End),
 	}
+	ops := make([]crdt.Op, len(b.Registers))
 	for i := range b.Registers {
 		r := &b.Registers[i]
-		if r.Op.Key.Pact != b.Pact {
-			return nil, Errorf(ReasonOpMalformed, "register %d of a reseed of pact %s belongs to pact %s", i, b.Pact, r.Op.Key.Pact)
-		}
-		m.Registers[i] = &syncv1.ReseedRegister{
-			Op: encodeOp(&r.Op), Origin: encodePosition(r.Origin), ReadAt: encodePosition(r.ReadAt),
-		}
+		ops[i], m.Registers[i] = r.Op, &syncv1.ReseedRegister{Origin: encodePosition(r.Origin), ReadAt: encodePosition(r.ReadAt)}
 	}
-	return m, nil
+	var err error
+	m.Changes, err = encodeOps(b.Pact, ops)
+	return m, err
 }
 
 func decodeReseed(m *syncv1.ReseedRequest) (ReseedBatch, error) {
@@ -40,13 +38,16 @@ func decodeReseed(m *syncv1.ReseedRequest) (ReseedBatch, error) {
 		ID: m.GetBatch(), Pact: pact, Epoch: crdt.Epoch(m.GetEpoch()),
 		Registers: make([]ReseedRegister, len(m.GetRegisters())), Lineage: decodeLineage(m.GetLineage()),
 	}
+	ops, err := decodeOps(pact, m.GetChanges(), MaxBatchOps)
+	if err != nil {
+		return ReseedBatch{}, Errorf(ReasonOf(err), "reseed batch %d: %w", b.ID, err)
+	}
+	if len(ops) != len(b.Registers) {
+		return ReseedBatch{}, Errorf(ReasonMalformed, "reseed batch %d has %d ops and %d origins", b.ID, len(ops), len(b.Registers))
+	}
 	for i, r := range m.GetRegisters() {
-		op, err := decodeOp(pact, r.GetOp())
-		if err != nil {
-			return ReseedBatch{}, Errorf(ReasonOf(err), "register %d of reseed batch %d: %w", i, b.ID, err)
-		}
 		b.Registers[i] = ReseedRegister{
-			Op: op, Origin: decodePosition(r.GetOrigin()), ReadAt: decodePosition(r.GetReadAt()),
+			Op: ops[i], Origin: decodePosition(r.GetOrigin()), ReadAt: decodePosition(r.GetReadAt()),
 		}
 	}
 	if b.End, err = decodeReseedEnd(m.GetEnd()); err != nil {

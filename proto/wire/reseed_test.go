@@ -92,34 +92,40 @@ func validReseed() *syncv1.ReseedRequest {
 func TestMalformedReseeds(t *testing.T) {
 	long := strings.Repeat("a", 300)
 	register := func(m *syncv1.ReseedRequest) *syncv1.ReseedRegister { return m.Registers[0] }
-	more := func(m *syncv1.ReseedRequest, n int) { m.Registers = slices.Repeat(m.Registers[:1], n) }
+	more := func(m *syncv1.ReseedRequest, n int) {
+		m.Registers, m.Changes = slices.Repeat(m.Registers, n), slices.Repeat(m.Changes, n)
+	}
+	setOp := func(m *syncv1.ReseedRequest, site, field string, valueBytes int) {
+		op := validOp()
+		op.Author.Site, op.Key.Field, op.Value = crdt.Site(site), crdt.Field(field), make([]byte, valueBytes)
+		m.Changes = crdt.EncodeOp(&op)
+	}
 	cases := map[string]struct {
 		modify func(m *syncv1.ReseedRequest)
 		reason Reason
 	}{
 		"valid":       {func(*syncv1.ReseedRequest) {}, ""},
-		"end alone":   {func(m *syncv1.ReseedRequest) { m.Registers = nil }, ""},
+		"end alone":   {func(m *syncv1.ReseedRequest) { more(m, 0) }, ""},
 		"no end":      {func(m *syncv1.ReseedRequest) { m.End = nil }, ""},
-		"nothing":     {func(m *syncv1.ReseedRequest) { m.End, m.Registers = nil, nil }, ReasonMalformed},
+		"nothing":     {func(m *syncv1.ReseedRequest) { m.End, m.Registers, m.Changes = nil, nil, nil }, ReasonMalformed},
 		"pact":        {func(m *syncv1.ReseedRequest) { m.Pact = "Not A Name" }, ReasonMalformed},
 		"no register": {func(m *syncv1.ReseedRequest) { m.Registers[0] = nil }, ReasonOpMalformed},
-		"no op":       {func(m *syncv1.ReseedRequest) { register(m).Op = nil }, ReasonOpMalformed},
+		"no op":       {func(m *syncv1.ReseedRequest) { m.Changes = nil }, ReasonMalformed},
 		"no origin":   {func(m *syncv1.ReseedRequest) { register(m).Origin = nil }, ReasonOpMalformed},
 		"no epoch":    {func(m *syncv1.ReseedRequest) { register(m).Origin.Epoch = 0 }, ReasonOpMalformed},
 		"no offset":   {func(m *syncv1.ReseedRequest) { register(m).Origin.Offset = 0 }, ReasonOpMalformed},
-		"long site":   {func(m *syncv1.ReseedRequest) { register(m).Op.Author.Site = long }, ReasonOpMalformed},
+		"long site":   {func(m *syncv1.ReseedRequest) { setOp(m, long, "title", 1) }, ReasonOpMalformed},
 		"long after":  {func(m *syncv1.ReseedRequest) { m.End.After.Author.Agent = long }, ReasonOpMalformed},
 		"value limit + 1": {
-			func(m *syncv1.ReseedRequest) { register(m).Op.Value = make([]byte, crdt.ValueBytesMax+1) }, ReasonOpOversize,
+			func(m *syncv1.ReseedRequest) { setOp(m, "acme", "title", crdt.ValueBytesMax+1) }, ReasonOpOversize,
 		},
 		"conflict record limit": {func(m *syncv1.ReseedRequest) {
-			register(m).Op.Field = "~lost/title/0123456789abcdef0123456789abcdef"
-			register(m).Op.Value = make([]byte, crdt.ConflictBytesMax)
+			setOp(m, "acme", "~lost/title/0123456789abcdef0123456789abcdef", crdt.ConflictBytesMax)
 		}, ""},
 		"registers limit":     {func(m *syncv1.ReseedRequest) { more(m, MaxBatchOps) }, ""},
 		"registers limit + 1": {func(m *syncv1.ReseedRequest) { more(m, MaxBatchOps+1) }, ReasonBatchOversize},
 		"bytes": {func(m *syncv1.ReseedRequest) {
-			register(m).Op.Value = make([]byte, crdt.ValueBytesMax)
+			setOp(m, "acme", "title", crdt.ValueBytesMax)
 			more(m, MaxBatchBytes/crdt.ValueBytesMax)
 		}, ReasonBatchOversize},
 		"cursors limit":     {func(m *syncv1.ReseedRequest) { m.End.Cursors = slices.Repeat(m.End.Cursors, MaxReseedCursors) }, ""},
@@ -149,10 +155,10 @@ func TestMalformedReseeds(t *testing.T) {
 func TestOpBytesBoundsReseedRegisters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		op := ops().Draw(t, "op")
-		m := &syncv1.ReseedRegister{Op: encodeOp(&op), Origin: &syncv1.Position{Epoch: 1, Offset: 1<<64 - 1}}
+		m := &syncv1.ReseedRegister{Origin: &syncv1.Position{Epoch: 1, Offset: 1<<64 - 1}}
 		m.ReadAt = m.GetOrigin()
 		const tagAndLength = 1 + 3
-		if size := proto.Size(m) + tagAndLength; size > OpBytes(&op) {
+		if size := len(crdt.EncodeOp(&op)) + proto.Size(m) + tagAndLength; size > OpBytes(&op) {
 			t.Fatalf("%d bytes in a message, OpBytes %d", size, OpBytes(&op))
 		}
 	})

@@ -106,14 +106,17 @@ func (s slots) release() {
 type publishStream struct {
 	stream syncv1.SyncService_PublishServer
 	slots  slots
-	names  crdt.Interner // used only by Recv
 }
 
 func (s *publishStream) Recv() (Batch, error) {
 	if err := s.slots.acquire(s.stream.Context()); err != nil {
 		return Batch{}, err
 	}
-	return receiveFrame(s.stream.RecvMsg, func(m frame) (Batch, error) { return decodeBatch(m, &s.names) })
+	m, err := s.stream.Recv()
+	if err != nil {
+		return Batch{}, fromStatus(err)
+	}
+	return decodeBatch(m)
 }
 
 func (s *publishStream) Send(r BatchResult) error {

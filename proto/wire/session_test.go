@@ -215,24 +215,24 @@ func TestPublishRefusesOversize(t *testing.T) {
 		_, err := s.Recv()
 		return err
 	}})
-	op := func(valueBytes int) *syncv1.Op {
-		return &syncv1.Op{Type: "ticket", Record: make([]byte, 16), Field: "title", Seq: 1, Value: make([]byte, valueBytes)}
+	op := func(valueBytes int) []byte {
+		return crdt.EncodeOp(&crdt.Op{Key: crdt.Key{Pact: "helpdesk", Type: "ticket", Field: "title"}, Seq: 1, Value: make([]byte, valueBytes)})
 	}
 	for _, c := range []struct {
-		ops    []*syncv1.Op
+		ops    []byte
 		reason wire.Reason
 		want   string
 	}{
 		{nil, wire.ReasonMalformed, "batch has no ops"},
-		{[]*syncv1.Op{op(crdt.ValueBytesMax + 1)}, wire.ReasonOpOversize, "value of 65537 bytes, limit 65536"},
-		{slices.Repeat([]*syncv1.Op{op(1)}, wire.MaxBatchOps+1), wire.ReasonBatchOversize, "1025 ops, limit 1024"},
-		{slices.Repeat([]*syncv1.Op{op(crdt.ValueBytesMax)}, 16), wire.ReasonBatchOversize, "bytes, limit 1048576"},
+		{op(crdt.ValueBytesMax + 1), wire.ReasonOpOversize, "value of 65537 bytes, limit 65536"},
+		{slices.Repeat(op(1), wire.MaxBatchOps+1), wire.ReasonBatchOversize, "too many ops, limit 1024"},
+		{slices.Repeat(op(crdt.ValueBytesMax), 16), wire.ReasonBatchOversize, "bytes, limit 1048576"},
 	} {
 		raw, err := syncv1.NewSyncServiceClient(conn).Publish(testContext(t)) // the generated client does not validate
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := raw.Send(&syncv1.PublishRequest{Pact: "helpdesk", Ops: c.ops}); err != nil {
+		if err := raw.Send(&syncv1.PublishRequest{Pact: "helpdesk", Changes: c.ops}); err != nil {
 			t.Fatal(err)
 		}
 		_, err = raw.Recv()

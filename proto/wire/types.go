@@ -17,7 +17,7 @@ const (
 	MaxInFlight     = 8       // batches awaiting their result
 	MaxMessageBytes = 4 << 20
 	MaxFeedEntries  = 1024
-	MaxFeedBytes    = 1 << 20 // total size of the ops; a single entry may exceed it
+	MaxFeedBytes    = 1 << 20 // total size of the values; a single entry may exceed it
 	MaxCredits      = 64      // unused credits of a subscriber; each allows one feed batch
 	MaxPacts        = 256     // per handshake
 	MaxLineage      = 1024    // forks per pact; each restore adds one
@@ -35,7 +35,7 @@ const (
 )
 
 // OpBytes returns the size of op for limits and quotas: the length of its names and value, plus 192
-// bytes. This is an upper bound on the size of its Op message.
+// bytes. It does not count the proof, which adds at most 1.3 KiB.
 func OpBytes(op *crdt.Op) int {
 	author, pred := op.Author, op.Base.Pred.Author
 	return opOverheadBytes + len(op.Key.Type) + len(op.Key.Field) + len(op.Value) +
@@ -90,8 +90,6 @@ type Batch struct {
 	Epoch crdt.Epoch
 	After crdt.OpID // the op before Ops[0] in the outbox; zero for the agent's first op
 	Ops   []crdt.Op // 1 to MaxBatchOps, all of Pact
-
-	memory *batchMemory // of a received batch; see Release
 }
 
 // Outcome is the result of one op.
@@ -161,13 +159,10 @@ type Entry struct {
 
 // FeedBatch is one part of a feed. A batch without entries is a heartbeat.
 type FeedBatch struct {
-	Entries     []Entry        // ascending by offset
-	Packed      *PackedEntries // alternative to Entries for sending; nil when received
-	Cursor      crdt.Position  // where to resume
+	Entries     []Entry       // ascending by offset
+	Cursor      crdt.Position // where to resume
 	Head        crdt.Offset
 	PactVersion uint32
 	Lineage     crdt.Lineage // set in the first batch and whenever it has changed
 	Full        []quota.Full // the members that have reached a storage limit
-
-	memory *[]Entry // of a received batch; see Release
 }

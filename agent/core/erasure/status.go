@@ -37,7 +37,7 @@ func (e *erasure) report() Report {
 
 // ReportOf returns the report of an agent about key's record, or zero if the feed has no valid one.
 func ReportOf(tx store.Tx, cfg *model.Config, key crdt.Key, site crdt.Site, agent crdt.AgentName) (Report, error) {
-	r, err := inbox.Unsigned(tx, key.Sibling(crdt.ErasureReportField(site, agent)))
+	r, err := inbox.Register(tx, key.Sibling(crdt.ErasureReportField(site, agent)))
 	if err != nil {
 		return Report{}, err
 	}

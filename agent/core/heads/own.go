@@ -78,7 +78,7 @@ func lostKey(name crdt.Pact, k table.Key) crdt.Key {
 
 // isMissing reports whether the inbox has neither the op on key nor a greater version.
 func (l lostOp) isMissing(tx store.Tx, key crdt.Key) (bool, error) {
-	r, err := inbox.Unsigned(tx, key)
+	r, err := inbox.Register(tx, key)
 	return txn.IsOlderThan(&r, l.stamp, l.id.Author), err
 }
 

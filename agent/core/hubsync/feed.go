@@ -354,7 +354,7 @@ func isUndelete(old, r *crdt.Register) bool {
 // receiveChild indexes a child record. Once it is complete, receiveChild enqueues its parent in
 // each system whose copy is missing or outdated.
 func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
-	content, err := inbox.Unsigned(t.Tx, r.Op.Key.Sibling(pact.FieldEntry))
+	content, err := inbox.Register(t.Tx, r.Op.Key.Sibling(pact.FieldEntry))
 	if err != nil {
 		return err
 	}
@@ -374,7 +374,7 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 	if erased, err := erasure.Resume(t, crdt.Key{Pact: p.Name, Type: p.Record, Record: parent}); err != nil || erased {
 		return err
 	}
-	life, err := inbox.Unsigned(t.Tx, key.Sibling(crdt.FieldLifecycle))
+	life, err := inbox.Register(t.Tx, key.Sibling(crdt.FieldLifecycle))
 	if err != nil || life.IsZero() {
 		return err
 	}

@@ -104,7 +104,7 @@ func trimOutbox(t *txn.Txn, f *inbox.Feed, name crdt.Pact) error {
 			return true, conflicts.WakeAwaitingRecord(t, e)
 		}
 		var r crdt.Register
-		if err := stored.Unsigned(&e.Op.Key, &r); err != nil {
+		if err := stored.Register(&e.Op.Key, &r); err != nil {
 			return false, err
 		}
 		if received := r.Op.ID() == id || r.Op.Author == id.Author && r.Op.Base.Pred == id; !received && !complete {

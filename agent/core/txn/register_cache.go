@@ -73,23 +73,22 @@ func ReceivedRecord(t *Txn, key *crdt.Key) (r inbox.Record, err error) {
 	return c.received, err
 }
 
-// ReceivedRegister returns the result of [inbox.Unsigned].
+// ReceivedRegister returns the result of [inbox.Register].
 func ReceivedRegister(t *Txn, key crdt.Key) (r crdt.Register, err error) {
 	received, err := ReceivedRecord(t, &key)
 	if err == nil {
-		err = received.Unsigned(&key, &r)
+		err = received.Register(&key, &r)
 	}
 	return r, err
 }
 
-// DesiredRegister is like [Desired], but much faster. Its result has no digest and may lack the proof;
-// see [inbox.Unsigned].
+// DesiredRegister is like [Desired], but much faster. If the result is in the outbox, it has no digest.
 func (t *Txn) DesiredRegister(key crdt.Key) (r crdt.Register, err error) {
 	_, pending, err := findDesired(t, &key)
 	switch {
 	case err != nil:
 	case pending == nil:
-		err = t.registers.last.received.Unsigned(&key, &r)
+		err = t.registers.last.received.Register(&key, &r)
 	case pending.Value == nil:
 		var e outbox.Entry
 		e, _, err = outbox.Find(t.Tx, key.Pact, pending.ID())

@@ -51,7 +51,7 @@ func valueKeysOf(tx store.Tx, record crdt.Key) ([]crdt.Op, error) {
 	}
 	ops := make([]crdt.Op, len(names))
 	for i, name := range names {
-		r, err := inbox.Unsigned(tx, record.Sibling(name))
+		r, err := inbox.Register(tx, record.Sibling(name))
 		if err != nil {
 			return nil, err
 		}

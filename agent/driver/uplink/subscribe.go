@@ -52,11 +52,7 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 		return &batch, nil
 	}
 	return readAhead(func() { cancel(nil) }, recv, func(batches []*wire.FeedBatch) error {
-		err := l.deliverFeedBatch(pact, batches...)
-		for _, batch := range batches {
-			batch.Release()
-		}
-		return err
+		return l.deliverFeedBatch(pact, batches...)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // NumBuckets is the number of parts into which the records of a pact are divided.
@@ -65,45 +66,25 @@ func updateBucket(tx store.Tx, old, r *crdt.Register) error {
 	return row.Save()
 }
 
-var buckets = table.ConvertWire(table.Buckets, encodeBuckets, decodeBuckets).Buffered()
+var buckets = table.Convert(table.Buckets, encodeBuckets, decodeBuckets).Buffered()
 
-// encodeBuckets writes an agentv1.Buckets.
-func encodeBuckets(e *table.Encoder, all *[NumBuckets]Bucket) {
-	for i := range all {
-		start, ops := e.Begin(1), all[i].Ops.Bytes()
-		e.Bytes(1, ops[:])
-		e.Uint(2, all[i].Stamps.High)
-		e.Uint(3, all[i].Stamps.Low)
-		e.End(start)
-	}
+func encodeBuckets(all *[NumBuckets]Bucket) *agentv1.Buckets {
+	return &agentv1.Buckets{Buckets: table.Map(all[:], func(b Bucket) *agentv1.Bucket {
+		ops := b.Ops.Bytes()
+		return &agentv1.Bucket{Ops: ops[:], StampsHigh: b.Stamps.High, StampsLow: b.Stamps.Low}
+	})}
 }
 
-func decodeBuckets(d *table.Decoder, b []byte) *[NumBuckets]Bucket {
-	all, n := new([NumBuckets]Bucket), 0
-	for f := range d.Fields(b) {
-		if n < NumBuckets {
-			all[n] = decodeBucket(d, f.Bytes)
-		}
-		n++
-	}
-	if n != NumBuckets {
+func decodeBuckets(d *table.Decoder, m *agentv1.Buckets) *[NumBuckets]Bucket {
+	all := new([NumBuckets]Bucket)
+	if len(m.Buckets) != NumBuckets {
 		d.Fail("wrong number of buckets")
+		return all
+	}
+	for i, b := range m.Buckets {
+		var ops [crdt.MultisetBytes]byte
+		d.Fixed(ops[:], b.Ops)
+		all[i] = Bucket{Ops: crdt.MultisetFrom(ops), Stamps: StampSum{High: b.StampsHigh, Low: b.StampsLow}}
 	}
 	return all
-}
-
-func decodeBucket(d *table.Decoder, b []byte) (out Bucket) {
-	for f := range d.Fields(b) {
-		switch f.Number {
-		case 1:
-			var ops [crdt.MultisetBytes]byte
-			d.Fixed(ops[:], f.Bytes)
-			out.Ops = crdt.MultisetFrom(ops)
-		case 2:
-			out.Stamps.High = f.Uint
-		case 3:
-			out.Stamps.Low = f.Uint
-		}
-	}
-	return out
 }

@@ -27,25 +27,22 @@ func (r Record) erase(record crdt.Key, usage *Usage) error {
 	index, _ := BucketOf(record)
 	bucket, row := &all[index], &r.cell.Row
 	bucket.Stamps.High += tombstoneWeight
-	err = row.walk(r.tx, record.Sibling(""), func(key crdt.Key, p packed, in *recordRow) error {
-		if key.Field.SurvivesErasure() {
+	err = row.walk(r.tx, record.Sibling(""), func(old *crdt.Register) error {
+		if old.Op.Key.Field.SurvivesErasure() {
 			return nil
-		}
-		var old crdt.Register
-		if err := in.unpackSigned(p, &key, &old); err != nil {
-			return err
 		}
 		usage.Of(old.Op.Author.Site).Bytes -= quota.Size(&old.Op)
 		bucket.Ops.Remove(old.Digest)
 		var borrow uint64
 		bucket.Stamps.Low, borrow = bits.Sub64(bucket.Stamps.Low, uint64(old.Op.Stamp), 0)
 		bucket.Stamps.High -= borrow
-		return deleteRowsOf(r.tx, &old.Op, in != row)
+		_, inline := row.index(old.Op.Key.Field)
+		return deleteRowsOf(r.tx, &old.Op, !inline)
 	})
 	if err != nil {
 		return err
 	}
-	row.registers = slices.DeleteFunc(row.registers, func(p packed) bool { return !crdt.Field(p.field()).SurvivesErasure() })
+	row.registers = slices.DeleteFunc(row.registers, func(old crdt.Register) bool { return !old.Op.Key.Field.SurvivesErasure() })
 	row.erased = true
 	if err := DeleteKeyWait(r.tx, record.Sibling(crdt.FieldLifecycle), DisclosureKeyID); err != nil {
 		return err

@@ -111,7 +111,7 @@ func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 }
 
 // Put merges next into the stored register with crdt.Join and reports whether the version changed. It
-// sets old, which must be zero, to the previous version without its proof. It also updates usage, which
+// sets old, which must be zero, to the previous version. It also updates usage, which
 // the caller must store. A tombstone, which the caller must have validated, erases the record.
 func (r Record) Put(next, old *crdt.Register, usage *Usage) (changed bool, err error) {
 	key := &next.Op.Key
@@ -123,24 +123,18 @@ func (r Record) Put(next, old *crdt.Register, usage *Usage) (changed bool, err e
 			return false, err
 		}
 	}
-	row, p, err := r.cell.Row.find(r.tx, key)
-	if err != nil {
+	if err := r.Register(key, old); err != nil {
 		return false, err
 	}
-	if p != nil {
-		if err := row.unpack(p, key, old); err != nil {
-			return false, err
-		}
-		old.Digest = old.Op.Digest()
-		if crdt.Join(old, next) == old || next.Compare(old) == 0 && next.Origin == old.Origin {
-			return false, nil
-		}
+	existed := !old.IsZero()
+	if existed && (crdt.Join(old, next) == old || next.Compare(old) == 0 && next.Origin == old.Origin) {
+		return false, nil
 	}
-	if changed = p == nil || next.Compare(old) != 0; p != nil {
-		usage.Of(old.Op.Author.Site).Bytes -= quota.Size(&old.Op) + int64(p.proofBytes())
+	if changed = !existed || next.Compare(old) != 0; existed {
+		usage.Of(old.Op.Author.Site).Bytes -= quota.Size(&old.Op)
 	}
 	usage.Of(next.Op.Author.Site).Bytes += quota.Size(&next.Op)
-	if err := r.cell.Row.put(r.tx, next, p != nil); err != nil {
+	if err := r.cell.Row.put(r.tx, next, existed); err != nil {
 		return false, err
 	}
 	if err := r.cell.Save(); err != nil || !changed {

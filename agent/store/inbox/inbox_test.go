@@ -117,18 +117,11 @@ func TestChildren(t *testing.T) {
 func TestRowsRoundTrip(t *testing.T) {
 	tabletest.Check(t, feeds, feed())
 	r := register(5, 7)
-	r.Op.Value = sign(t, r.Op)[0].Value
-	var row recordRow
-	row.registers = []packed{row.pack(new(inUse), &r)}
-	row.ownsHashes = false
+	r.Op = sign(t, r.Op)[0]
+	row := recordRow{registers: []crdt.Register{r}}
 	tabletest.Check(t, spilled, row)
 	row.spilled = true
 	tabletest.Check(t, records, row)
-	by, proof := r.Op.Author, crdt.ProofOf(r.Op.Value)
-	tabletest.CheckSchema(t, records, row, table.Records, &agentv1.RecordRegisters{
-		Registers: [][]byte{row.registers[0]}, Spilled: true, Hashes: slices.Concat(proof[1+hashBytes:], proof[1:1+hashBytes]),
-		Sources: []*agentv1.RecordRegisters_Source{{Site: string(by.Site), Agent: string(by.Agent), Incarnation: by.Incarnation, Epoch: 1}, {}},
-	})
 }
 
 // A bucket depends only on the newest versions, not on their order or on the versions they replaced.

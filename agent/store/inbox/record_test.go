@@ -27,22 +27,22 @@ func sign(t rapid.TB, ops ...crdt.Op) []crdt.Op {
 	return ops
 }
 
-// The ops of a new record share most of their proofs, and replaced ops leave nothing behind.
+// The ops of a new record share their proof, and replaced ops leave nothing behind.
 func TestRowIsCompact(t *testing.T) {
 	const fields = 8
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		for round := range 20 {
-			ops := make([]crdt.Op, signing.TreeOpsMax)
+			ops := make([]crdt.Op, crdt.ChangeOpsMax)
 			for i := range ops {
 				ops[i] = register(crdt.Stamp(round+1), 0).Op
-				ops[i].Key.Field, ops[i].Author.Incarnation = crdt.Field(fmt.Sprint("f", i)), uint64(round+1)
+				ops[i].Key.Field, ops[i].Author.Incarnation, ops[i].Seq = crdt.Field(fmt.Sprint("f", i)), uint64(round+1), crdt.Seq(i+1)
 			}
 			whole := 0
 			for _, op := range sign(t, ops...)[:fields] {
 				if _, err := Put(tx, new(crdt.NewRegister(op, crdt.Position{}))); err != nil {
 					return err
 				}
-				whole += len(op.AppendCanonical(nil))
+				whole += len(crdt.EncodeOp(&op))
 			}
 			if row, _, err := tx.Get(rowOf(&ops[0].Key).Key()); err != nil || len(row) > whole/2 {
 				t.Fatalf("round %d: ops of %d bytes take %d (%v)", round, whole, len(row), err)
@@ -90,10 +90,6 @@ func TestRegistersMatchModel(t *testing.T) {
 			for _, want := range model {
 				if got, err := Register(tx, want.Op.Key); err != nil || !reflect.DeepEqual(got, want) {
 					t.Fatalf("Register = %+v, %v, want %+v", got, err, want)
-				}
-				want.Digest, want.Op.Value = crdt.Digest{}, crdt.WithoutProof(want.Op.Value)
-				if got, err := Unsigned(tx, want.Op.Key); err != nil || !reflect.DeepEqual(got, want) {
-					t.Fatalf("Unsigned = %+v, %v, want %+v", got, err, want)
 				}
 				if row, _, err := tx.Get(rowOf(&want.Op.Key).Key()); err != nil || len(row) > RecordBytesMax*11/10 {
 					t.Fatalf("a row of %d bytes (%v)", len(row), err)

@@ -1,18 +1,81 @@
 package inbox
 
 import (
+	"cmp"
 	"reflect"
+	"slices"
+	"sort"
 
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-var feeds = table.Convert(table.Feeds, encodeFeed, decodeFeed).Buffered()
+var (
+	feeds   = table.Convert(table.Feeds, encodeFeed, decodeFeed).Buffered()
+	records = table.Convert(table.Records, encodeRecord, decodeRecord).Retained(4 << 20)
+	spilled = table.Convert(table.Registers, encodeRecord, decodeSpilled)
+)
 
 // keyParts returns the key parts of a register. The first three identify its record.
 func keyParts(key crdt.Key) []string {
 	return []string{string(key.Pact), string(key.Type), table.ID(key.Record), string(key.Field)}
+}
+
+func encodeRecord(r recordRow) *agentv1.RecordRegisters {
+	inOrder := make([]*crdt.Register, len(r.registers)) // the ops of each change become adjacent
+	for i := range inOrder {
+		inOrder[i] = &r.registers[i]
+	}
+	slices.SortStableFunc(inOrder, func(a, b *crdt.Register) int {
+		if a.Op.Author != b.Op.Author {
+			return a.Op.Author.Compare(b.Op.Author)
+		}
+		return cmp.Compare(a.Op.Seq, b.Op.Seq)
+	})
+	m := &agentv1.RecordRegisters{Spilled: r.spilled, Erased: r.erased}
+	ops := make([]crdt.Op, len(inOrder))
+	var expected crdt.Position
+	for i, next := range inOrder {
+		if ops[i] = next.Op; i > 0 && next.Origin == expected {
+			m.Origins[len(m.Origins)-1].Following++
+		} else {
+			m.Origins = append(m.Origins, &agentv1.RecordRegisters_Origins{Epoch: uint64(next.Origin.Epoch), Offset: uint64(next.Origin.Offset)})
+		}
+		expected = crdt.Position{Epoch: next.Origin.Epoch, Offset: next.Origin.Offset + 1}
+	}
+	m.Changes = crdt.AppendChanges(make([]byte, 0, r.size()), ops)
+	return m
+}
+
+func decodeRecord(d *table.Decoder, m *agentv1.RecordRegisters) recordRow {
+	ops := d.Changes(m.Changes)
+	r := recordRow{registers: make([]crdt.Register, 0, len(ops)+1), spilled: m.Spilled, erased: m.Erased}
+	for _, run := range m.Origins {
+		if int(run.Following) >= len(ops) {
+			d.Fail("more origins than registers")
+			return r
+		}
+		for i := range 1 + uint64(run.Following) {
+			origin := crdt.Position{Epoch: crdt.Epoch(run.Epoch), Offset: crdt.Offset(run.Offset + i)}
+			r.registers, ops = append(r.registers, crdt.DecodedRegister(&ops[0], origin)), ops[1:]
+		}
+	}
+	if len(ops) > 0 {
+		d.Fail("fewer origins than registers")
+	}
+	sort.Slice(r.registers, func(i, j int) bool {
+		return compareFields(r.registers[i].Op.Key.Field, r.registers[j].Op.Key.Field) < 0
+	})
+	return r
+}
+
+func decodeSpilled(d *table.Decoder, m *agentv1.RecordRegisters) recordRow {
+	r := decodeRecord(d, m)
+	if len(r.registers) != 1 {
+		d.Fail("the row of a spilled register has none or several")
+	}
+	return r
 }
 
 func encodeFeed(f Feed) *agentv1.Feed {

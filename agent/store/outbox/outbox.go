@@ -110,7 +110,7 @@ func (o *Outbox) Append(op *crdt.Op, nowMillis int64, finish func(*crdt.Op) erro
 		return nil, err
 	}
 	at.Op = *op
-	if at.Op.Seq = seq; finish != nil {
+	if at.Op.Seq, at.Op.Proof = seq, nil; finish != nil {
 		if err := finish(&at.Op); err != nil {
 			return nil, err
 		}
@@ -120,7 +120,7 @@ func (o *Outbox) Append(op *crdt.Op, nowMillis int64, finish func(*crdt.Op) erro
 	}
 	at.Position, at.SinceMillis, at.After = s.Next, nowMillis, s.Last
 	s.Next, s.Len, s.Author, s.Seq, s.Last = s.Next+1, s.Len+1, op.Author, seq, at.Op.ID()
-	if err := at.setValue(o.tx, at.Op.Value); err != nil {
+	if err := at.setOp(o.tx, at.Op); err != nil {
 		return nil, err
 	}
 	if err := o.addToIndex(at); err != nil {
@@ -133,17 +133,17 @@ func (o *Outbox) Append(op *crdt.Op, nowMillis int64, finish func(*crdt.Op) erro
 }
 
 // SignNew passes the ops that were appended since its previous call to sign, if there are any, and
-// stores the values that sign sets.
+// stores the proofs that sign sets.
 func (o *Outbox) SignNew(sign func([]crdt.Op) error) error {
-	const opsMax = 8 * pageSize // a multiple of the size of a tree, and small enough for the CPU's cache
+	const opsMax = 8 * pageSize // about one tree of new records, and small enough for the CPU's cache
 	s := o.state
 	var ops []crdt.Op
 	for from := max(s.FirstUnsigned, 1); from < s.Next; from = s.FirstUnsigned {
 		end := min(from+opsMax, s.Next)
 		ops = slices.Grow(ops[:0], int(end-from))
-		err := o.walk(from, end, func(at *slot) (err error) {
-			ops = append(ops, at.Op)
-			ops[len(ops)-1].Value, err = at.value(o.tx)
+		err := o.walk(from, end, func(at *slot) error {
+			op, err := at.wholeOp(o.tx)
+			ops = append(ops, op)
 			return err
 		})
 		if err != nil {
@@ -154,7 +154,7 @@ func (o *Outbox) SignNew(sign func([]crdt.Op) error) error {
 		}
 		signed := ops
 		err = o.walk(from, end, func(at *slot) error {
-			err := at.setValue(o.tx, signed[0].Value)
+			err := at.setOp(o.tx, signed[0])
 			signed = signed[1:]
 			return cmp.Or(err, o.page.entries.Save())
 		})
@@ -194,7 +194,7 @@ func (o *Outbox) findSlot(id crdt.OpID) (*slot, error) {
 }
 
 // Peek returns the entry of the op with the given ID, or nil. It must not be modified, and is valid until
-// it is removed or the transaction ends. Its op lacks its value if that is large; see [Find].
+// it is removed or the transaction ends. Its op lacks its value and proof if the value is large; see [Find].
 func (o *Outbox) Peek(id crdt.OpID) (*Entry, error) {
 	at, err := o.findSlot(id)
 	if at == nil {

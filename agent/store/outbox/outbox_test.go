@@ -17,7 +17,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 func op(field crdt.Field, incarnation uint64) crdt.Op {
@@ -190,38 +189,26 @@ func TestOlderAuthorIsRefused(t *testing.T) {
 func TestRowsRoundTrip(t *testing.T) {
 	e := sample()
 	p := &[pageSize]slot{3: {Entry: e, spilled: true, indexed: true}}
-	tabletest.CheckSchema(t, pages, p, table.OutboxPages, &agentv1.OutboxPage{Entries: []*agentv1.OutboxEntry{{
-		Position: 3, Op: e.Op.AppendCanonical(nil), SinceMillis: 4, After: table.EncodeOpID(e.After),
-		Rebase: table.EncodeBase(*e.Rebase), Awaited: true, Spilled: true, Indexed: true, Applied: true,
-	}}})
+	tabletest.Check(t, pages, p)
 	p[4].Entry, p[5].Entry = Entry{Position: 4, Op: e.Op}, Entry{Position: 5, Op: e.Op, After: previousID(&e.Op)}
 	tabletest.Check(t, pages, p)
 	tabletest.Check(t, ackRows, acks{1: 300})
-	tabletest.CheckSchema(t, ackRows, acks{31: 7}, table.OutboxAcks, &agentv1.OutboxAcks{Offsets: append(make([]uint64, 31), 7)})
 	tabletest.Check(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1, first: 2, firstUnacked: 3, indexed: 1, appliedFrom: 3})
 
 	ops := []crdt.Op{op("a", 1), op("b", 1), op("c", 1)}
+	ops[0].Seq, ops[1].Seq, ops[2].Seq = 1, 2, 3
 	if err := sign.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops[:2], nil); err != nil {
 		t.Fatal(err)
 	}
-	a, b, plain := ops[0].Value, ops[1].Value, ops[2].Value
-	end := proofStart + len(crdt.ProofOf(a))
-	want := []*agentv1.OutboxEntry{
-		{Position: 1, ValueStart: a[:end], ValueRest: a[end:]},
-		{Position: 2, ValueStart: b[:end-ed25519.SignatureSize], ValueShared: ed25519.SignatureSize, ValueRest: b[end:]},
-		{Position: 31, ValueStart: plain[:proofStart], ValueRest: plain[proofStart:]},
-	}
 	p = new([pageSize]slot)
-	for i, m := range want {
-		m.Op, p[m.Position].Entry = e.Op.AppendCanonical(nil), Entry{Position: m.Position, Op: e.Op, After: previousID(&e.Op)}
-		p[m.Position].Op.Value = ops[i].Value
+	for i, position := range []uint64{1, 2, 31} {
+		p[position].Entry = Entry{Position: position, Op: ops[i], After: previousID(&ops[i])}
 	}
 	tabletest.Check(t, pages, p)
-	tabletest.CheckSchema(t, pages, p, table.OutboxPages, &agentv1.OutboxPage{Entries: want})
+	tabletest.Check(t, opRows, ops[0])
 	row := &tagRow{tags: []byte("abcd")}
 	row.addToFilter(row.tags)
 	tabletest.Check(t, tags, row)
-	tabletest.CheckSchema(t, tags, row, table.OutboxTags, &agentv1.OutboxTags{Tags: []byte("abcd")})
 }
 
 // While a long outbox drains and grows, its entries alternate between tagged and indexed.

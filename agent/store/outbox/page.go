@@ -7,7 +7,6 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // Entries are appended, sent, acknowledged and removed in order, so consecutive ones share a row. Their
@@ -29,7 +28,7 @@ type acks [pageSize]uint64
 // slot is an entry, unless its position is 0.
 type slot struct {
 	Entry
-	spilled bool // the value is in spilledRow instead of Op
+	spilled bool // Op lacks its value and proof, and spilledRow has the whole op
 	indexed bool // see index.go
 }
 
@@ -40,41 +39,37 @@ type openPage struct {
 	acks    *table.Cell[acks]
 }
 
-func (s *slot) spilledRow() table.Row[*agentv1.OutboxValue] {
-	return table.OutboxValues.At(string(s.Op.Key.Pact), table.Number(s.Position))
+func (s *slot) spilledRow() table.Row[crdt.Op] {
+	return opRows.At(string(s.Op.Key.Pact), table.Number(s.Position))
 }
 
-// load sets e to the entry with its value.
+// load sets e to the entry with its whole op.
 func (s *slot) load(tx store.Tx, e *Entry) (err error) {
 	*e = s.Entry
-	e.Op.Value, err = s.value(tx)
+	e.Op, err = s.wholeOp(tx)
 	return err
 }
 
-// value returns the value of the entry's op.
-func (s *slot) value(tx store.Tx) ([]byte, error) {
-	value := s.Op.Value
-	if s.spilled {
-		m, err := s.spilledRow().Load(tx)
-		if err != nil {
-			return nil, err
+// wholeOp returns the entry's op with its value and proof.
+func (s *slot) wholeOp(tx store.Tx) (op crdt.Op, err error) {
+	if op = s.Op; s.spilled {
+		if op, err = s.spilledRow().Load(tx); err != nil {
+			return op, err
 		}
-		value = m.Value
 	}
-	if len(value) == 0 {
-		return nil, fmt.Errorf("%w: the value of outbox entry %d is missing", table.ErrCorrupt, s.Position)
+	if len(op.Value) == 0 {
+		return op, fmt.Errorf("%w: the value of outbox entry %d is missing", table.ErrCorrupt, s.Position)
 	}
-	return value, nil
+	return op, nil
 }
 
-// setValue sets the value of the entry. The caller saves its page.
-func (s *slot) setValue(tx store.Tx, value []byte) error {
-	if s.spilled = s.spilled || len(value) > inlineBytesMax; s.spilled {
-		s.Op.Value = nil
-		return s.spilledRow().Put(tx, &agentv1.OutboxValue{Value: value})
+// setOp sets the op of the entry. The caller saves its page.
+func (s *slot) setOp(tx store.Tx, op crdt.Op) error {
+	if s.Op, s.spilled = op, len(op.Value) > inlineBytesMax; !s.spilled {
+		return nil
 	}
-	s.Op.Value = value
-	return nil
+	s.Op.Value, s.Op.Proof = nil, nil
+	return s.spilledRow().Put(tx, op)
 }
 
 // turnTo sets o.page to the page of a position.

@@ -77,7 +77,7 @@ func UnackedRun(tx store.Tx, pact crdt.Pact, from uint64, limit, bytesMax int) (
 	if err != nil {
 		return r, err
 	}
-	err = o.walk(max(from, o.state.firstUnacked), o.state.Next, func(at *slot) (err error) {
+	err = o.walk(max(from, o.state.firstUnacked), o.state.Next, func(at *slot) error {
 		n := len(r.Ops)
 		switch {
 		case n == 0 && at.Acked:
@@ -87,9 +87,8 @@ func UnackedRun(tx store.Tx, pact crdt.Pact, from uint64, limit, bytesMax int) (
 		case n == limit || bytesMax <= 0 || at.Acked || at.Position != r.Position+uint64(n) || at.After != r.Ops[n-1].ID():
 			return store.ErrStop
 		}
-		r.Ops = append(r.Ops, at.Op)
-		r.Ops[n].Value, err = at.value(tx)
-		bytesMax -= len(r.Ops[n].Value)
+		op, err := at.wholeOp(tx)
+		r.Ops, bytesMax = append(r.Ops, op), bytesMax-len(op.Value)
 		return err
 	})
 	return r, err

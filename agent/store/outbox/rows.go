@@ -1,20 +1,23 @@
 package outbox
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
+	"cmp"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+	"github.com/entente-sync/entente/proto/quota"
 )
 
 var (
 	states  = table.Convert(table.OutboxStates, encodeState, decodeState).Buffered()
-	pages   = table.ConvertWire(table.OutboxPages, encodePage, decodePage).Retained(3 << 20)
-	ackRows = table.ConvertWire(table.OutboxAcks, encodeAcks, decodeAcks).Retained(256 << 10)
-	tags    = table.ConvertWire(table.OutboxTags, encodeTags, decodeTags).Retained(128 << 10)
+	pages   = table.Convert(table.OutboxPages, encodePage, decodePage).Retained(3 << 20)
+	ackRows = table.Convert(table.OutboxAcks, encodeAcks, decodeAcks).Retained(256 << 10)
+	tags    = table.Convert(table.OutboxTags, encodeTags, decodeTags).Retained(128 << 10)
+	opRows  = table.Convert(table.OutboxOps,
+		func(op crdt.Op) *agentv1.OutboxOp { return &agentv1.OutboxOp{Change: crdt.EncodeOp(&op)} },
+		func(d *table.Decoder, m *agentv1.OutboxOp) crdt.Op { return d.Op(m.Change) })
 	authors = table.OutboxAuthors.Buffered()
 	records = table.OutboxRecords.Buffered()
 )
@@ -47,110 +50,67 @@ func decodeState(d *table.Decoder, m *agentv1.OutboxState) State {
 	}
 }
 
-// encodePage writes an agentv1.OutboxPage.
-func encodePage(e *table.Encoder, p page) {
-	var previous crdt.EnvelopeProof
+func encodePage(p page) *agentv1.OutboxPage {
+	m := &agentv1.OutboxPage{Entries: make([]*agentv1.OutboxEntry, 0, pageSize)}
+	entries, ops, size := make([]agentv1.OutboxEntry, pageSize), make([]crdt.Op, 0, pageSize), 0
 	for i := range p {
-		s := &p[i]
+		s, e := &p[i], &entries[i]
 		if s.Position == 0 {
 			continue
 		}
-		entry, op := e.Begin(1), s.Op
-		op.Value = nil
-		e.Uint(1, s.Position)
-		e.Op(2, &op)
-		e.Uint(3, uint64(s.SinceMillis))
+		e.Position, e.SinceMillis = s.Position, s.SinceMillis
+		e.Awaited, e.Spilled, e.Indexed, e.Applied = s.Awaited, s.spilled, s.indexed, s.Applied
 		if s.After != previousID(&s.Op) {
-			e.Message(4, table.EncodeOpID(s.After))
+			e.After = cmp.Or(table.EncodeOpID(s.After), new(agentv1.OpID))
 		}
-		previous = encodeValue(e, s.Op.Value, previous)
 		if s.Rebase != nil {
-			e.Message(7, table.EncodeBase(*s.Rebase))
+			e.Rebase = table.EncodeBase(*s.Rebase)
 		}
-		e.Bool(8, s.Awaited)
-		e.Bool(9, s.spilled)
-		e.Bool(10, s.indexed)
-		e.Bool(11, s.Applied)
-		e.End(entry)
+		m.Entries, ops, size = append(m.Entries, e), append(ops, s.Op), size+int(quota.Size(&s.Op))
 	}
+	m.Changes = crdt.AppendChanges(make([]byte, 0, size), ops)
+	return m
 }
 
-// proofStart is the offset of the proof in an envelope.
-const proofStart = 2
-
-// encodeValue writes the fields for v, whose proof it returns. previous is the proof of the entry before.
-func encodeValue(e *table.Encoder, v []byte, previous crdt.EnvelopeProof) crdt.EnvelopeProof {
-	proof, shared := crdt.ProofOf(v), 0
-	for n := sha256.Size; n < min(len(proof), len(previous)) && [sha256.Size]byte(proof[len(proof)-n:]) == [sha256.Size]byte(previous[len(previous)-n:]); n += sha256.Size {
-		shared = n
+func decodePage(d *table.Decoder, m *agentv1.OutboxPage) page {
+	p, ops := new([pageSize]slot), d.Changes(m.Changes)
+	if len(ops) != len(m.Entries) {
+		d.Fail("the numbers of entries and ops differ")
+		return p
 	}
-	end := min(proofStart+len(proof), len(v))
-	e.Bytes(5, v[:end-shared])
-	e.Uint(6, uint64(shared))
-	e.Bytes(12, v[end:])
-	return proof
-}
-
-func decodePage(d *table.Decoder, b []byte) page {
-	p := new([pageSize]slot)
-	var previous crdt.EnvelopeProof
-	for f := range d.Fields(b) {
-		if f.Number == 1 {
-			s := decodeSlot(d, f.Bytes, previous)
-			p[s.Position%pageSize], previous = s, crdt.ProofOf(s.Op.Value)
+	for i, e := range m.Entries {
+		if e.Position == 0 || ops[i].Seq == 0 {
+			d.Fail("invalid entry")
+		}
+		s := &p[e.Position%pageSize]
+		s.Position, s.Op, s.SinceMillis, s.After = e.Position, ops[i], e.SinceMillis, previousID(&ops[i])
+		s.Awaited, s.spilled, s.indexed, s.Applied = e.Awaited, e.Spilled, e.Indexed, e.Applied
+		if len(s.Op.Value) == 0 {
+			s.Op.Value = nil // as in setOp
+		}
+		if e.After != nil {
+			s.After = d.OpID(e.After)
+		}
+		if e.Rebase != nil {
+			s.Rebase = new(d.Base(e.Rebase))
 		}
 	}
 	return p
 }
 
-func decodeSlot(d *table.Decoder, b []byte, previous crdt.EnvelopeProof) (s slot) {
-	var f [13]table.Field
-	for next := range d.Fields(b) {
-		if int(next.Number) < len(f) {
-			f[next.Number] = next
-		}
-	}
-	s.Position, s.Op, s.SinceMillis = f[1].Uint, d.Op(f[2].Bytes), int64(f[3].Uint)
-	if s.Position == 0 || s.Op.Seq == 0 || f[6].Uint > uint64(len(previous)) {
-		d.Fail("invalid entry")
-		return s
-	}
-	if s.After = previousID(&s.Op); f[4].Number != 0 {
-		s.After = d.OpID(table.Unmarshal(d, f[4].Bytes, new(agentv1.OpID)))
-	}
-	s.Op.Value = slices.Concat(f[5].Bytes, previous[len(previous)-int(f[6].Uint):], f[12].Bytes)
-	if f[7].Number != 0 {
-		s.Rebase = new(d.Base(table.Unmarshal(d, f[7].Bytes, new(agentv1.Base))))
-	}
-	s.Awaited, s.spilled, s.indexed, s.Applied = f[8].Uint != 0, f[9].Uint != 0, f[10].Uint != 0, f[11].Uint != 0
-	return s
-}
+func encodeAcks(all acks) *agentv1.OutboxAcks { return &agentv1.OutboxAcks{Offsets: all[:]} }
 
-// encodeAcks writes an agentv1.OutboxAcks.
-func encodeAcks(e *table.Encoder, all acks) {
-	packed := make([]byte, 0, pageSize*binary.MaxVarintLen64)
-	for _, ack := range all {
-		packed = binary.AppendUvarint(packed, ack)
-	}
-	e.Bytes(1, packed)
-}
-
-func decodeAcks(d *table.Decoder, b []byte) (all acks) {
-	offsets := table.Unmarshal(d, b, new(agentv1.OutboxAcks)).Offsets
-	if copy(all[:], offsets); len(offsets) != pageSize {
+func decodeAcks(d *table.Decoder, m *agentv1.OutboxAcks) (all acks) {
+	if copy(all[:], m.Offsets); len(m.Offsets) != pageSize {
 		d.Fail("wrong number of acknowledgments")
 	}
 	return all
 }
 
-// encodeTags writes an agentv1.OutboxTags.
-func encodeTags(e *table.Encoder, r *tagRow) { e.Bytes(1, r.tags) }
+func encodeTags(r *tagRow) *agentv1.OutboxTags { return &agentv1.OutboxTags{Tags: r.tags} }
 
-func decodeTags(d *table.Decoder, b []byte) *tagRow {
-	r := new(tagRow)
-	for f := range d.Fields(b) {
-		r.tags = slices.Clip(f.Bytes) // appending must not modify b
-	}
+func decodeTags(d *table.Decoder, m *agentv1.OutboxTags) *tagRow {
+	r := &tagRow{tags: m.Tags}
 	if len(r.tags)%tagBytes != 0 {
 		d.Fail("invalid tags")
 		return r

@@ -71,8 +71,7 @@ func EncodeValues(values map[string]value.Value) []*agentv1.LocalValue {
 // Decoder converts the fields of a row to domain types. It keeps the first error, and the read of
 // the row then fails with that error. A nil message converts to the zero value.
 type Decoder struct {
-	err   error
-	names crdt.Interner
+	err error
 }
 
 // Fail marks the row as corrupt.
@@ -104,11 +103,11 @@ func (*Decoder) OpID(m *agentv1.OpID) crdt.OpID {
 
 // Author returns the author with the given parts. It does not keep site or agent.
 func (d *Decoder) Author(site, agent []byte, incarnation uint64) crdt.Author {
-	return d.names.Author(site, agent, incarnation)
+	return crdt.Author{Site: crdt.Site(site), Agent: crdt.AgentName(agent), Incarnation: incarnation}
 }
 
 // Name returns the name of a field or register. It does not keep b.
-func (d *Decoder) Name(b []byte) crdt.Field { return d.names.Field(b) }
+func (d *Decoder) Name(b []byte) crdt.Field { return crdt.Field(b) }
 
 // Position reverses EncodePosition.
 func (*Decoder) Position(m *agentv1.Position) crdt.Position {
@@ -120,16 +119,26 @@ func (d *Decoder) Base(m *agentv1.Base) crdt.Base {
 	return crdt.Base{Pred: d.OpID(m.GetPred()), Origin: d.Position(m.GetOrigin())}
 }
 
-// Op decodes the canonical bytes of an op. An op in a newer format gives [store.ErrNewer]. The op's
-// value aliases b.
-func (d *Decoder) Op(b []byte) (op crdt.Op) {
-	err := d.names.DecodeOp(&op, b)
+// Changes decodes the result of [crdt.AppendChanges]. A newer format gives [store.ErrNewer]. The ops'
+// values alias b.
+func (d *Decoder) Changes(b []byte) []crdt.Op {
+	ops, err := crdt.DecodeChanges(nil, b)
 	if errors.Is(err, crdt.ErrNewer) {
 		d.err = fmt.Errorf("%w: %w", store.ErrNewer, err)
 	} else if err != nil {
-		d.Fail("invalid op")
+		d.Fail("invalid change")
 	}
-	return op
+	return ops
+}
+
+// Op is like Changes for exactly one op.
+func (d *Decoder) Op(b []byte) crdt.Op {
+	ops := d.Changes(b)
+	if len(ops) != 1 {
+		d.Fail("want exactly one op")
+		return crdt.Op{}
+	}
+	return ops[0]
 }
 
 // Value reverses EncodeValue.

@@ -30,7 +30,7 @@ var (
 	OutboxPages   = define[agentv1.OutboxPage]('o', "outbox pages", pact, number("page"))
 	OutboxAcks    = define[agentv1.OutboxAcks]('1', "outbox acks", pact, number("page"))
 	OutboxTags    = define[agentv1.OutboxTags]('2', "outbox tags", pact, number("row"))
-	OutboxValues  = define[agentv1.OutboxValue]('_', "outbox values", pact, number("position"))
+	OutboxOps     = define[agentv1.OutboxOp]('_', "outbox ops", pact, number("position"))
 	OutboxAuthors = define[agentv1.OutboxAuthor]('n', "outbox authors", pact, text("site"), text("agent"), number("incarnation"))
 	OutboxRecords = define[agentv1.OutboxRecord]('p', "outbox records", pact, text("type"), record)
 

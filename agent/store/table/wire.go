@@ -9,8 +9,6 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
-
-	"github.com/entente-sync/entente/crdt"
 )
 
 var (
@@ -89,13 +87,6 @@ func (e *Encoder) Text(field protowire.Number, v string) {
 	if v != "" {
 		e.b = append(appendHeader(e.b, field, protowire.BytesType, uint64(len(v))), v...)
 	}
-}
-
-// Op writes the canonical encoding of op as a bytes field.
-func (e *Encoder) Op(field protowire.Number, op *crdt.Op) {
-	start := e.Begin(field)
-	e.b = op.AppendCanonical(e.b)
-	e.End(start)
 }
 
 // Message writes a message field. A nil message is written as an empty one.

@@ -312,19 +312,18 @@ func (p *proxy) setEdit(edit func(proto.Message)) { p.edit.Store(&edit) }
 func (p *proxy) editFeed(edit func(*crdt.Op) (keep bool)) {
 	p.setEdit(func(m proto.Message) {
 		if batch, ok := m.(*syncv1.SubscribeResponse); ok {
-			var sharing crdt.ProofSharing
-			for i, blocks := range batch.SharedProofBlocks {
-				op := must(crdt.DecodeOp(batch.Entries[i].Op))
-				op.Value, _ = sharing.AppendRestored(nil, op.Value, blocks)
-				batch.Entries[i].Op = op.AppendCanonical(nil)
+			ops, runs := must(crdt.DecodeChanges(nil, batch.Changes)), batch.Runs
+			batch.Changes, batch.Runs = nil, nil
+			for _, run := range runs {
+				for i := range 1 + uint64(run.Following) {
+					if edit(&ops[0]) { // each op is encoded alone, so that the others of its change stay valid
+						origin := &syncv1.Position{Epoch: run.Origin.GetEpoch(), Offset: run.Origin.GetOffset() + i}
+						batch.Changes = crdt.AppendChanges(batch.Changes, ops[:1])
+						batch.Runs = append(batch.Runs, &syncv1.EntryRun{Offset: run.Offset + i, Origin: origin})
+					}
+					ops = ops[1:]
+				}
 			}
-			batch.SharedProofBlocks = nil
-			batch.Entries = slices.DeleteFunc(batch.Entries, func(e *syncv1.Entry) bool {
-				op := must(crdt.DecodeOp(e.Op))
-				keep := edit(&op)
-				e.Op = op.AppendCanonical(nil)
-				return !keep
-			})
 		}
 	})
 }

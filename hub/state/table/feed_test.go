@@ -10,7 +10,7 @@ import (
 // smallEntry returns an entry of about 40 bytes.
 func smallEntry(offset crdt.Offset) *Entry {
 	op := crdt.Op{Key: crdt.Key{Field: "f"}, Value: []byte("some value")}
-	return &Entry{Op: op.AppendCanonical(nil), Offset: offset, Origin: crdt.Position{Epoch: 1, Offset: offset}}
+	return &Entry{Op: crdt.EncodeOp(&op), Offset: offset, Origin: crdt.Position{Epoch: 1, Offset: offset}}
 }
 
 // Dead (overwritten) entries never take more space than live ones, and reclaiming them does not
@@ -82,7 +82,7 @@ func BenchmarkOverwrite(b *testing.B) {
 		offset crdt.Offset
 	}
 	op := crdt.Op{Key: crdt.Key{Field: "title"}, Value: make([]byte, 100)}
-	e := Entry{Op: op.AppendCanonical(nil), Origin: crdt.Position{Epoch: 1}}
+	e := Entry{Op: crdt.EncodeOp(&op), Origin: crdt.Position{Epoch: 1}}
 	var f feed
 	current := make([]location, 20_000)
 	b.ReportAllocs()

@@ -13,7 +13,7 @@ func TestPageBuilderSplitsDistantOffsets(t *testing.T) {
 	pages := 0
 	for i, offset := range []crdt.Offset{1, 2, 1 << 33, 1<<33 + 1} {
 		op := crdttest.Op(1<<20, "acme", crdt.Seq(i+1), "x")
-		e, _, err := ParseEntry(appendEntry(nil, &Entry{Op: op.AppendCanonical(nil), Offset: offset}))
+		e, _, err := ParseEntry(appendEntry(nil, &Entry{Op: crdt.EncodeOp(&op), Offset: offset}))
 		if err != nil {
 			t.Fatal("cannot parse the encoded entry")
 		}

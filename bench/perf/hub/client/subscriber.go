@@ -94,7 +94,6 @@ func (s *Subscriber) follow(feed *wire.FeedClient) error {
 		}
 		s.entries.Add(int64(len(batch.Entries)))
 		s.cursor.Store(uint64(batch.Cursor.Offset))
-		batch.Release()
 	}
 }
 

@@ -499,13 +499,11 @@ func (x *Reseed) GetRefused() uint64 {
 // RecordRegisters holds the newest received versions of the registers of one record, as far as they
 // fit, or one register that did not.
 type RecordRegisters struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// Packed as in docs/develop/formats.md, and sorted by the length of the name, then by the name.
-	Registers     [][]byte                  `protobuf:"bytes,1,rep,name=registers" json:"registers,omitempty"`
-	Spilled       bool                      `protobuf:"varint,2,opt,name=spilled" json:"spilled,omitempty"` // further registers have rows of their own
-	Sources       []*RecordRegisters_Source `protobuf:"bytes,3,rep,name=sources" json:"sources,omitempty"`
-	Hashes        []byte                    `protobuf:"bytes,4,opt,name=hashes" json:"hashes,omitempty"`  // 32 bytes each; the pieces of the registers' proofs
-	Erased        bool                      `protobuf:"varint,5,opt,name=erased" json:"erased,omitempty"` // the record has a tombstone
+	state         protoimpl.MessageState     `protogen:"open.v1"`
+	Changes       []byte                     `protobuf:"bytes,1,opt,name=changes" json:"changes,omitempty"`  // the registers' ops, in the encoding of package crdt
+	Spilled       bool                       `protobuf:"varint,2,opt,name=spilled" json:"spilled,omitempty"` // further registers have rows of their own
+	Origins       []*RecordRegisters_Origins `protobuf:"bytes,3,rep,name=origins" json:"origins,omitempty"`  // one position for each op
+	Erased        bool                       `protobuf:"varint,4,opt,name=erased" json:"erased,omitempty"`   // the record has a tombstone
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -540,9 +538,9 @@ func (*RecordRegisters) Descriptor() ([]byte, []int) {
 	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *RecordRegisters) GetRegisters() [][]byte {
+func (x *RecordRegisters) GetChanges() []byte {
 	if x != nil {
-		return x.Registers
+		return x.Changes
 	}
 	return nil
 }
@@ -554,16 +552,9 @@ func (x *RecordRegisters) GetSpilled() bool {
 	return false
 }
 
-func (x *RecordRegisters) GetSources() []*RecordRegisters_Source {
+func (x *RecordRegisters) GetOrigins() []*RecordRegisters_Origins {
 	if x != nil {
-		return x.Sources
-	}
-	return nil
-}
-
-func (x *RecordRegisters) GetHashes() []byte {
-	if x != nil {
-		return x.Hashes
+		return x.Origins
 	}
 	return nil
 }
@@ -982,6 +973,7 @@ func (x *OutboxState) GetAppliedFrom() uint64 {
 type OutboxPage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Entries       []*OutboxEntry         `protobuf:"bytes,1,rep,name=entries" json:"entries,omitempty"` // sorted by position
+	Changes       []byte                 `protobuf:"bytes,2,opt,name=changes" json:"changes,omitempty"` // one op for each entry, in the encoding of package crdt
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1019,6 +1011,13 @@ func (*OutboxPage) Descriptor() ([]byte, []int) {
 func (x *OutboxPage) GetEntries() []*OutboxEntry {
 	if x != nil {
 		return x.Entries
+	}
+	return nil
+}
+
+func (x *OutboxPage) GetChanges() []byte {
+	if x != nil {
+		return x.Changes
 	}
 	return nil
 }
@@ -1115,28 +1114,28 @@ func (x *OutboxTags) GetTags() []byte {
 	return nil
 }
 
-// OutboxValue is the value of an op that is too large for its OutboxEntry.
-type OutboxValue struct {
+// OutboxOp is an op whose value is too large for its OutboxPage.
+type OutboxOp struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Value         []byte                 `protobuf:"bytes,1,opt,name=value" json:"value,omitempty"`
+	Change        []byte                 `protobuf:"bytes,1,opt,name=change" json:"change,omitempty"` // in the encoding of package crdt
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OutboxValue) Reset() {
-	*x = OutboxValue{}
+func (x *OutboxOp) Reset() {
+	*x = OutboxOp{}
 	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OutboxValue) String() string {
+func (x *OutboxOp) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OutboxValue) ProtoMessage() {}
+func (*OutboxOp) ProtoMessage() {}
 
-func (x *OutboxValue) ProtoReflect() protoreflect.Message {
+func (x *OutboxOp) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1148,34 +1147,29 @@ func (x *OutboxValue) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OutboxValue.ProtoReflect.Descriptor instead.
-func (*OutboxValue) Descriptor() ([]byte, []int) {
+// Deprecated: Use OutboxOp.ProtoReflect.Descriptor instead.
+func (*OutboxOp) Descriptor() ([]byte, []int) {
 	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *OutboxValue) GetValue() []byte {
+func (x *OutboxOp) GetChange() []byte {
 	if x != nil {
-		return x.Value
+		return x.Change
 	}
 	return nil
 }
 
 // OutboxEntry is an emitted op that the hub's feed does not cover yet.
 type OutboxEntry struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Position    uint64                 `protobuf:"varint,1,opt,name=position" json:"position,omitempty"`
-	Op          []byte                 `protobuf:"bytes,2,opt,name=op" json:"op,omitempty"`                                       // canonical encoding of package crdt, with an empty value
-	SinceMillis int64                  `protobuf:"varint,3,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // when the op entered the outbox
-	After       *OpID                  `protobuf:"bytes,4,opt,name=after" json:"after,omitempty"`                                 // the preceding op; if absent, the previous one of the same author
-	// The op's value has three parts, because the proofs of consecutive ops mostly end with the same bytes.
-	ValueStart    []byte `protobuf:"bytes,5,opt,name=value_start,json=valueStart" json:"value_start,omitempty"`     // up to the shared end of its proof
-	ValueShared   uint32 `protobuf:"varint,6,opt,name=value_shared,json=valueShared" json:"value_shared,omitempty"` // how many bytes follow that also end the previous entry's proof
-	ValueRest     []byte `protobuf:"bytes,12,opt,name=value_rest,json=valueRest" json:"value_rest,omitempty"`
-	Rebase        *Base  `protobuf:"bytes,7,opt,name=rebase" json:"rebase,omitempty"`     // if present, replaces the op's base when the op is reissued
-	Awaited       bool   `protobuf:"varint,8,opt,name=awaited" json:"awaited,omitempty"`  // a write is waiting for the hub's result
-	Spilled       bool   `protobuf:"varint,9,opt,name=spilled" json:"spilled,omitempty"`  // the value is in an OutboxValue
-	Indexed       bool   `protobuf:"varint,10,opt,name=indexed" json:"indexed,omitempty"` // the entry is in an OutboxRecord instead of an OutboxTags
-	Applied       bool   `protobuf:"varint,11,opt,name=applied" json:"applied,omitempty"` // the systems need no read when the feed returns the op
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Position      uint64                 `protobuf:"varint,1,opt,name=position" json:"position,omitempty"`
+	SinceMillis   int64                  `protobuf:"varint,2,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // when the op entered the outbox
+	After         *OpID                  `protobuf:"bytes,3,opt,name=after" json:"after,omitempty"`                                 // the preceding op; if absent, the previous one of the same author
+	Rebase        *Base                  `protobuf:"bytes,4,opt,name=rebase" json:"rebase,omitempty"`                               // if present, replaces the op's base when the op is reissued
+	Awaited       bool                   `protobuf:"varint,5,opt,name=awaited" json:"awaited,omitempty"`                            // a write is waiting for the hub's result
+	Spilled       bool                   `protobuf:"varint,6,opt,name=spilled" json:"spilled,omitempty"`                            // the op is in an OutboxOp, and the page has it without value and proof
+	Indexed       bool                   `protobuf:"varint,7,opt,name=indexed" json:"indexed,omitempty"`                            // the entry is in an OutboxRecord instead of an OutboxTags
+	Applied       bool                   `protobuf:"varint,8,opt,name=applied" json:"applied,omitempty"`                            // the systems need no read when the feed returns the op
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1217,13 +1211,6 @@ func (x *OutboxEntry) GetPosition() uint64 {
 	return 0
 }
 
-func (x *OutboxEntry) GetOp() []byte {
-	if x != nil {
-		return x.Op
-	}
-	return nil
-}
-
 func (x *OutboxEntry) GetSinceMillis() int64 {
 	if x != nil {
 		return x.SinceMillis
@@ -1234,27 +1221,6 @@ func (x *OutboxEntry) GetSinceMillis() int64 {
 func (x *OutboxEntry) GetAfter() *OpID {
 	if x != nil {
 		return x.After
-	}
-	return nil
-}
-
-func (x *OutboxEntry) GetValueStart() []byte {
-	if x != nil {
-		return x.ValueStart
-	}
-	return nil
-}
-
-func (x *OutboxEntry) GetValueShared() uint32 {
-	if x != nil {
-		return x.ValueShared
-	}
-	return 0
-}
-
-func (x *OutboxEntry) GetValueRest() []byte {
-	if x != nil {
-		return x.ValueRest
 	}
 	return nil
 }
@@ -3099,31 +3065,30 @@ func (x *Usage_Site) GetDroppingAt() int64 {
 	return 0
 }
 
-// Source is the author of a version and the epoch of its origin.
-type RecordRegisters_Source struct {
+// Origins is a run of consecutive positions.
+type RecordRegisters_Origins struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Site          string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`
-	Agent         string                 `protobuf:"bytes,2,opt,name=agent" json:"agent,omitempty"`
-	Incarnation   uint64                 `protobuf:"varint,3,opt,name=incarnation" json:"incarnation,omitempty"`
-	Epoch         uint64                 `protobuf:"varint,4,opt,name=epoch" json:"epoch,omitempty"`
+	Epoch         uint64                 `protobuf:"fixed64,1,opt,name=epoch" json:"epoch,omitempty"`
+	Offset        uint64                 `protobuf:"varint,2,opt,name=offset" json:"offset,omitempty"`
+	Following     uint32                 `protobuf:"varint,3,opt,name=following" json:"following,omitempty"` // the number of positions after the first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RecordRegisters_Source) Reset() {
-	*x = RecordRegisters_Source{}
+func (x *RecordRegisters_Origins) Reset() {
+	*x = RecordRegisters_Origins{}
 	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RecordRegisters_Source) String() string {
+func (x *RecordRegisters_Origins) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RecordRegisters_Source) ProtoMessage() {}
+func (*RecordRegisters_Origins) ProtoMessage() {}
 
-func (x *RecordRegisters_Source) ProtoReflect() protoreflect.Message {
+func (x *RecordRegisters_Origins) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3135,35 +3100,28 @@ func (x *RecordRegisters_Source) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RecordRegisters_Source.ProtoReflect.Descriptor instead.
-func (*RecordRegisters_Source) Descriptor() ([]byte, []int) {
+// Deprecated: Use RecordRegisters_Origins.ProtoReflect.Descriptor instead.
+func (*RecordRegisters_Origins) Descriptor() ([]byte, []int) {
 	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6, 0}
 }
 
-func (x *RecordRegisters_Source) GetSite() string {
+func (x *RecordRegisters_Origins) GetEpoch() uint64 {
 	if x != nil {
-		return x.Site
-	}
-	return ""
-}
-
-func (x *RecordRegisters_Source) GetAgent() string {
-	if x != nil {
-		return x.Agent
-	}
-	return ""
-}
-
-func (x *RecordRegisters_Source) GetIncarnation() uint64 {
-	if x != nil {
-		return x.Incarnation
+		return x.Epoch
 	}
 	return 0
 }
 
-func (x *RecordRegisters_Source) GetEpoch() uint64 {
+func (x *RecordRegisters_Origins) GetOffset() uint64 {
 	if x != nil {
-		return x.Epoch
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Origins) GetFollowing() uint32 {
+	if x != nil {
+		return x.Following
 	}
 	return 0
 }
@@ -3219,18 +3177,16 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x04head\x18\x03 \x01(\x04R\x04head\x129\n" +
 	"\fprev_lineage\x18\x04 \x03(\v2\x16.entente.agent.v1.ForkR\vprevLineage\x12\x1a\n" +
 	"\baccepted\x18\x05 \x01(\x04R\baccepted\x12\x18\n" +
-	"\arefused\x18\x06 \x01(\x04R\arefused\"\xa9\x02\n" +
-	"\x0fRecordRegisters\x12\x1c\n" +
-	"\tregisters\x18\x01 \x03(\fR\tregisters\x12\x18\n" +
-	"\aspilled\x18\x02 \x01(\bR\aspilled\x12B\n" +
-	"\asources\x18\x03 \x03(\v2(.entente.agent.v1.RecordRegisters.SourceR\asources\x12\x16\n" +
-	"\x06hashes\x18\x04 \x01(\fR\x06hashes\x12\x16\n" +
-	"\x06erased\x18\x05 \x01(\bR\x06erased\x1aj\n" +
-	"\x06Source\x12\x12\n" +
-	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
-	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
-	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x14\n" +
-	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\"#\n" +
+	"\arefused\x18\x06 \x01(\x04R\arefused\"\xf9\x01\n" +
+	"\x0fRecordRegisters\x12\x18\n" +
+	"\achanges\x18\x01 \x01(\fR\achanges\x12\x18\n" +
+	"\aspilled\x18\x02 \x01(\bR\aspilled\x12C\n" +
+	"\aorigins\x18\x03 \x03(\v2).entente.agent.v1.RecordRegisters.OriginsR\aorigins\x12\x16\n" +
+	"\x06erased\x18\x04 \x01(\bR\x06erased\x1aU\n" +
+	"\aOrigins\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\x06R\x05epoch\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x1c\n" +
+	"\tfollowing\x18\x03 \x01(\rR\tfollowing\"#\n" +
 	"\tKeyFields\x12\x16\n" +
 	"\x06fields\x18\x01 \x03(\tR\x06fields\"&\n" +
 	"\fHiddenScopes\x12\x16\n" +
@@ -3258,34 +3214,28 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x05first\x18\x06 \x01(\x04R\x05first\x12#\n" +
 	"\rfirst_unacked\x18\a \x01(\x04R\ffirstUnacked\x12\x18\n" +
 	"\aindexed\x18\b \x01(\x04R\aindexed\x12!\n" +
-	"\fapplied_from\x18\t \x01(\x04R\vappliedFrom\"E\n" +
+	"\fapplied_from\x18\t \x01(\x04R\vappliedFrom\"_\n" +
 	"\n" +
 	"OutboxPage\x127\n" +
-	"\aentries\x18\x01 \x03(\v2\x1d.entente.agent.v1.OutboxEntryR\aentries\"&\n" +
+	"\aentries\x18\x01 \x03(\v2\x1d.entente.agent.v1.OutboxEntryR\aentries\x12\x18\n" +
+	"\achanges\x18\x02 \x01(\fR\achanges\"&\n" +
 	"\n" +
 	"OutboxAcks\x12\x18\n" +
 	"\aoffsets\x18\x01 \x03(\x04R\aoffsets\" \n" +
 	"\n" +
 	"OutboxTags\x12\x12\n" +
-	"\x04tags\x18\x01 \x01(\fR\x04tags\"#\n" +
-	"\vOutboxValue\x12\x14\n" +
-	"\x05value\x18\x01 \x01(\fR\x05value\"\x85\x03\n" +
+	"\x04tags\x18\x01 \x01(\fR\x04tags\"\"\n" +
+	"\bOutboxOp\x12\x16\n" +
+	"\x06change\x18\x01 \x01(\fR\x06change\"\x92\x02\n" +
 	"\vOutboxEntry\x12\x1a\n" +
-	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x0e\n" +
-	"\x02op\x18\x02 \x01(\fR\x02op\x12!\n" +
-	"\fsince_millis\x18\x03 \x01(\x03R\vsinceMillis\x12,\n" +
-	"\x05after\x18\x04 \x01(\v2\x16.entente.agent.v1.OpIDR\x05after\x12\x1f\n" +
-	"\vvalue_start\x18\x05 \x01(\fR\n" +
-	"valueStart\x12!\n" +
-	"\fvalue_shared\x18\x06 \x01(\rR\vvalueShared\x12\x1d\n" +
-	"\n" +
-	"value_rest\x18\f \x01(\fR\tvalueRest\x12.\n" +
-	"\x06rebase\x18\a \x01(\v2\x16.entente.agent.v1.BaseR\x06rebase\x12\x18\n" +
-	"\aawaited\x18\b \x01(\bR\aawaited\x12\x18\n" +
-	"\aspilled\x18\t \x01(\bR\aspilled\x12\x18\n" +
-	"\aindexed\x18\n" +
-	" \x01(\bR\aindexed\x12\x18\n" +
-	"\aapplied\x18\v \x01(\bR\aapplied\"5\n" +
+	"\bposition\x18\x01 \x01(\x04R\bposition\x12!\n" +
+	"\fsince_millis\x18\x02 \x01(\x03R\vsinceMillis\x12,\n" +
+	"\x05after\x18\x03 \x01(\v2\x16.entente.agent.v1.OpIDR\x05after\x12.\n" +
+	"\x06rebase\x18\x04 \x01(\v2\x16.entente.agent.v1.BaseR\x06rebase\x12\x18\n" +
+	"\aawaited\x18\x05 \x01(\bR\aawaited\x12\x18\n" +
+	"\aspilled\x18\x06 \x01(\bR\aspilled\x12\x18\n" +
+	"\aindexed\x18\a \x01(\bR\aindexed\x12\x18\n" +
+	"\aapplied\x18\b \x01(\bR\aapplied\"5\n" +
 	"\fOutboxAuthor\x12%\n" +
 	"\x0efirst_position\x18\x01 \x01(\x04R\rfirstPosition\",\n" +
 	"\fOutboxRecord\x12\x1c\n" +
@@ -3445,55 +3395,55 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 
 var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_entente_agent_v1_store_proto_goTypes = []any{
-	(*Feed)(nil),                   // 0: entente.agent.v1.Feed
-	(*Buckets)(nil),                // 1: entente.agent.v1.Buckets
-	(*Bucket)(nil),                 // 2: entente.agent.v1.Bucket
-	(*Usage)(nil),                  // 3: entente.agent.v1.Usage
-	(*Fork)(nil),                   // 4: entente.agent.v1.Fork
-	(*Reseed)(nil),                 // 5: entente.agent.v1.Reseed
-	(*RecordRegisters)(nil),        // 6: entente.agent.v1.RecordRegisters
-	(*KeyFields)(nil),              // 7: entente.agent.v1.KeyFields
-	(*HiddenScopes)(nil),           // 8: entente.agent.v1.HiddenScopes
-	(*DisclosureScan)(nil),         // 9: entente.agent.v1.DisclosureScan
-	(*KeyWait)(nil),                // 10: entente.agent.v1.KeyWait
-	(*KeyWaitCounts)(nil),          // 11: entente.agent.v1.KeyWaitCounts
-	(*OutboxState)(nil),            // 12: entente.agent.v1.OutboxState
-	(*OutboxPage)(nil),             // 13: entente.agent.v1.OutboxPage
-	(*OutboxAcks)(nil),             // 14: entente.agent.v1.OutboxAcks
-	(*OutboxTags)(nil),             // 15: entente.agent.v1.OutboxTags
-	(*OutboxValue)(nil),            // 16: entente.agent.v1.OutboxValue
-	(*OutboxEntry)(nil),            // 17: entente.agent.v1.OutboxEntry
-	(*OutboxAuthor)(nil),           // 18: entente.agent.v1.OutboxAuthor
-	(*OutboxRecord)(nil),           // 19: entente.agent.v1.OutboxRecord
-	(*Shadow)(nil),                 // 20: entente.agent.v1.Shadow
-	(*ShadowField)(nil),            // 21: entente.agent.v1.ShadowField
-	(*OverwrittenValue)(nil),       // 22: entente.agent.v1.OverwrittenValue
-	(*Transition)(nil),             // 23: entente.agent.v1.Transition
-	(*Debounce)(nil),               // 24: entente.agent.v1.Debounce
-	(*Link)(nil),                   // 25: entente.agent.v1.Link
-	(*LinkCount)(nil),              // 26: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),              // 27: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),              // 28: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil),        // 29: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),         // 30: entente.agent.v1.UnlinkedRecord
-	(*JournalPage)(nil),            // 31: entente.agent.v1.JournalPage
-	(*JournalIndex)(nil),           // 32: entente.agent.v1.JournalIndex
-	(*JournalPart)(nil),            // 33: entente.agent.v1.JournalPart
-	(*JournalState)(nil),           // 34: entente.agent.v1.JournalState
-	(*JournalTemplate)(nil),        // 35: entente.agent.v1.JournalTemplate
-	(*BindingVersion)(nil),         // 36: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),          // 37: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),             // 38: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),            // 39: entente.agent.v1.BoundSystem
-	(*Undo)(nil),                   // 40: entente.agent.v1.Undo
-	(*UndoItem)(nil),               // 41: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),             // 42: entente.agent.v1.Usage.Site
-	(*RecordRegisters_Source)(nil), // 43: entente.agent.v1.RecordRegisters.Source
-	(*Position)(nil),               // 44: entente.agent.v1.Position
-	(*OpID)(nil),                   // 45: entente.agent.v1.OpID
-	(*Base)(nil),                   // 46: entente.agent.v1.Base
-	(*Version)(nil),                // 47: entente.agent.v1.Version
-	(*LocalValue)(nil),             // 48: entente.agent.v1.LocalValue
+	(*Feed)(nil),                    // 0: entente.agent.v1.Feed
+	(*Buckets)(nil),                 // 1: entente.agent.v1.Buckets
+	(*Bucket)(nil),                  // 2: entente.agent.v1.Bucket
+	(*Usage)(nil),                   // 3: entente.agent.v1.Usage
+	(*Fork)(nil),                    // 4: entente.agent.v1.Fork
+	(*Reseed)(nil),                  // 5: entente.agent.v1.Reseed
+	(*RecordRegisters)(nil),         // 6: entente.agent.v1.RecordRegisters
+	(*KeyFields)(nil),               // 7: entente.agent.v1.KeyFields
+	(*HiddenScopes)(nil),            // 8: entente.agent.v1.HiddenScopes
+	(*DisclosureScan)(nil),          // 9: entente.agent.v1.DisclosureScan
+	(*KeyWait)(nil),                 // 10: entente.agent.v1.KeyWait
+	(*KeyWaitCounts)(nil),           // 11: entente.agent.v1.KeyWaitCounts
+	(*OutboxState)(nil),             // 12: entente.agent.v1.OutboxState
+	(*OutboxPage)(nil),              // 13: entente.agent.v1.OutboxPage
+	(*OutboxAcks)(nil),              // 14: entente.agent.v1.OutboxAcks
+	(*OutboxTags)(nil),              // 15: entente.agent.v1.OutboxTags
+	(*OutboxOp)(nil),                // 16: entente.agent.v1.OutboxOp
+	(*OutboxEntry)(nil),             // 17: entente.agent.v1.OutboxEntry
+	(*OutboxAuthor)(nil),            // 18: entente.agent.v1.OutboxAuthor
+	(*OutboxRecord)(nil),            // 19: entente.agent.v1.OutboxRecord
+	(*Shadow)(nil),                  // 20: entente.agent.v1.Shadow
+	(*ShadowField)(nil),             // 21: entente.agent.v1.ShadowField
+	(*OverwrittenValue)(nil),        // 22: entente.agent.v1.OverwrittenValue
+	(*Transition)(nil),              // 23: entente.agent.v1.Transition
+	(*Debounce)(nil),                // 24: entente.agent.v1.Debounce
+	(*Link)(nil),                    // 25: entente.agent.v1.Link
+	(*LinkCount)(nil),               // 26: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),               // 27: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),               // 28: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil),         // 29: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),          // 30: entente.agent.v1.UnlinkedRecord
+	(*JournalPage)(nil),             // 31: entente.agent.v1.JournalPage
+	(*JournalIndex)(nil),            // 32: entente.agent.v1.JournalIndex
+	(*JournalPart)(nil),             // 33: entente.agent.v1.JournalPart
+	(*JournalState)(nil),            // 34: entente.agent.v1.JournalState
+	(*JournalTemplate)(nil),         // 35: entente.agent.v1.JournalTemplate
+	(*BindingVersion)(nil),          // 36: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),           // 37: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),              // 38: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),             // 39: entente.agent.v1.BoundSystem
+	(*Undo)(nil),                    // 40: entente.agent.v1.Undo
+	(*UndoItem)(nil),                // 41: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),              // 42: entente.agent.v1.Usage.Site
+	(*RecordRegisters_Origins)(nil), // 43: entente.agent.v1.RecordRegisters.Origins
+	(*Position)(nil),                // 44: entente.agent.v1.Position
+	(*OpID)(nil),                    // 45: entente.agent.v1.OpID
+	(*Base)(nil),                    // 46: entente.agent.v1.Base
+	(*Version)(nil),                 // 47: entente.agent.v1.Version
+	(*LocalValue)(nil),              // 48: entente.agent.v1.LocalValue
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	4,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
@@ -3502,7 +3452,7 @@ var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	2,  // 3: entente.agent.v1.Buckets.buckets:type_name -> entente.agent.v1.Bucket
 	42, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	4,  // 5: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
-	43, // 6: entente.agent.v1.RecordRegisters.sources:type_name -> entente.agent.v1.RecordRegisters.Source
+	43, // 6: entente.agent.v1.RecordRegisters.origins:type_name -> entente.agent.v1.RecordRegisters.Origins
 	45, // 7: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
 	45, // 8: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
 	17, // 9: entente.agent.v1.OutboxPage.entries:type_name -> entente.agent.v1.OutboxEntry

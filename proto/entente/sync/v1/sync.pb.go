@@ -14,6 +14,9 @@
 // ops by any other author. A message has at most 4 MiB, a connection has at most 64
 // streams, and each side may ping at most once every 10 s.
 //
+// Ops: a field named changes holds ops of one pact in the encoding that
+// docs/develop/formats.md specifies. Agents and hubs store the same encoding.
+//
 // Errors: the gRPC status of a failed call has one ErrorDetail with a stable reason
 // code. Package wire lists all codes and their effect on an op.
 //
@@ -36,66 +39,6 @@ const (
 	// Verify that runtime/protoimpl is sufficiently up-to-date.
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
-
-// EvidenceClass is the source of the time of an edit.
-type EvidenceClass int32
-
-const (
-	EvidenceClass_EVIDENCE_CLASS_UNSPECIFIED EvidenceClass = 0
-	// The system's per-field history.
-	EvidenceClass_EVIDENCE_CLASS_HISTORY EvidenceClass = 1
-	// The commit time of the record.
-	EvidenceClass_EVIDENCE_CLASS_COMMIT EvidenceClass = 2
-	// The arrival of a webhook.
-	EvidenceClass_EVIDENCE_CLASS_WEBHOOK EvidenceClass = 3
-	// The poll that found the edit.
-	EvidenceClass_EVIDENCE_CLASS_POLL EvidenceClass = 4
-)
-
-// Enum value maps for EvidenceClass.
-var (
-	EvidenceClass_name = map[int32]string{
-		0: "EVIDENCE_CLASS_UNSPECIFIED",
-		1: "EVIDENCE_CLASS_HISTORY",
-		2: "EVIDENCE_CLASS_COMMIT",
-		3: "EVIDENCE_CLASS_WEBHOOK",
-		4: "EVIDENCE_CLASS_POLL",
-	}
-	EvidenceClass_value = map[string]int32{
-		"EVIDENCE_CLASS_UNSPECIFIED": 0,
-		"EVIDENCE_CLASS_HISTORY":     1,
-		"EVIDENCE_CLASS_COMMIT":      2,
-		"EVIDENCE_CLASS_WEBHOOK":     3,
-		"EVIDENCE_CLASS_POLL":        4,
-	}
-)
-
-func (x EvidenceClass) Enum() *EvidenceClass {
-	p := new(EvidenceClass)
-	*p = x
-	return p
-}
-
-func (x EvidenceClass) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (EvidenceClass) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_sync_v1_sync_proto_enumTypes[0].Descriptor()
-}
-
-func (EvidenceClass) Type() protoreflect.EnumType {
-	return &file_entente_sync_v1_sync_proto_enumTypes[0]
-}
-
-func (x EvidenceClass) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use EvidenceClass.Descriptor instead.
-func (EvidenceClass) EnumDescriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{0}
-}
 
 // Outcome is the result of one op.
 type Outcome int32
@@ -141,11 +84,11 @@ func (x Outcome) String() string {
 }
 
 func (Outcome) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_sync_v1_sync_proto_enumTypes[1].Descriptor()
+	return file_entente_sync_v1_sync_proto_enumTypes[0].Descriptor()
 }
 
 func (Outcome) Type() protoreflect.EnumType {
-	return &file_entente_sync_v1_sync_proto_enumTypes[1]
+	return &file_entente_sync_v1_sync_proto_enumTypes[0]
 }
 
 func (x Outcome) Number() protoreflect.EnumNumber {
@@ -154,7 +97,7 @@ func (x Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Outcome.Descriptor instead.
 func (Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{1}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{0}
 }
 
 // ReportRequest has the state of the caller's pacts.
@@ -1233,203 +1176,6 @@ func (x *Position) GetOffset() uint64 {
 	return 0
 }
 
-// Base identifies the version that an edit was made on.
-type Base struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The op of that version.
-	Pred *OpID `protobuf:"bytes,1,opt,name=pred,proto3" json:"pred,omitempty"`
-	// Where that version first became current; unset if unknown.
-	Origin        *Position `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Base) Reset() {
-	*x = Base{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[16]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Base) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Base) ProtoMessage() {}
-
-func (x *Base) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[16]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Base.ProtoReflect.Descriptor instead.
-func (*Base) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{16}
-}
-
-func (x *Base) GetPred() *OpID {
-	if x != nil {
-		return x.Pred
-	}
-	return nil
-}
-
-func (x *Base) GetOrigin() *Position {
-	if x != nil {
-		return x.Origin
-	}
-	return nil
-}
-
-// Op assigns a value to one register of the batch's pact.
-type Op struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// Record type, 1 to 63 bytes.
-	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
-	// Record id, 16 bytes.
-	Record []byte `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
-	// Register within the record, 1 to 255 bytes.
-	Field string `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
-	// Hybrid logical clock: 48 bits of Unix milliseconds and a 16-bit counter.
-	Stamp  uint64  `protobuf:"fixed64,4,opt,name=stamp,proto3" json:"stamp,omitempty"`
-	Author *Author `protobuf:"bytes,5,opt,name=author,proto3" json:"author,omitempty"`
-	Seq    uint64  `protobuf:"varint,6,opt,name=seq,proto3" json:"seq,omitempty"`
-	Base   *Base   `protobuf:"bytes,7,opt,name=base,proto3" json:"base,omitempty"`
-	// Pact version under which the op was created.
-	PactVersion uint32 `protobuf:"varint,8,opt,name=pact_version,json=pactVersion,proto3" json:"pact_version,omitempty"`
-	// Revision of the author's binding that created it.
-	Binding  uint32        `protobuf:"varint,9,opt,name=binding,proto3" json:"binding,omitempty"`
-	Evidence EvidenceClass `protobuf:"varint,10,opt,name=evidence,proto3,enum=entente.sync.v1.EvidenceClass" json:"evidence,omitempty"`
-	// How much earlier than the stamp the edit may have happened.
-	UncertaintyMs uint32 `protobuf:"varint,11,opt,name=uncertainty_ms,json=uncertaintyMs,proto3" json:"uncertainty_ms,omitempty"`
-	// Envelope of format version, proof of authorship, key id and body, at most 64 KiB.
-	// The hub decodes only the values of reserved fields.
-	Value         []byte `protobuf:"bytes,12,opt,name=value,proto3" json:"value,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Op) Reset() {
-	*x = Op{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[17]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Op) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Op) ProtoMessage() {}
-
-func (x *Op) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[17]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Op.ProtoReflect.Descriptor instead.
-func (*Op) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{17}
-}
-
-func (x *Op) GetType() string {
-	if x != nil {
-		return x.Type
-	}
-	return ""
-}
-
-func (x *Op) GetRecord() []byte {
-	if x != nil {
-		return x.Record
-	}
-	return nil
-}
-
-func (x *Op) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *Op) GetStamp() uint64 {
-	if x != nil {
-		return x.Stamp
-	}
-	return 0
-}
-
-func (x *Op) GetAuthor() *Author {
-	if x != nil {
-		return x.Author
-	}
-	return nil
-}
-
-func (x *Op) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *Op) GetBase() *Base {
-	if x != nil {
-		return x.Base
-	}
-	return nil
-}
-
-func (x *Op) GetPactVersion() uint32 {
-	if x != nil {
-		return x.PactVersion
-	}
-	return 0
-}
-
-func (x *Op) GetBinding() uint32 {
-	if x != nil {
-		return x.Binding
-	}
-	return 0
-}
-
-func (x *Op) GetEvidence() EvidenceClass {
-	if x != nil {
-		return x.Evidence
-	}
-	return EvidenceClass_EVIDENCE_CLASS_UNSPECIFIED
-}
-
-func (x *Op) GetUncertaintyMs() uint32 {
-	if x != nil {
-		return x.UncertaintyMs
-	}
-	return 0
-}
-
-func (x *Op) GetValue() []byte {
-	if x != nil {
-		return x.Value
-	}
-	return nil
-}
-
 // PublishRequest is one batch of ops.
 type PublishRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1439,23 +1185,19 @@ type PublishRequest struct {
 	// The epoch from the handshake. If it is not current, the batch is rejected with
 	// "epoch.changed".
 	Epoch uint64 `protobuf:"fixed64,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// The op that precedes ops[0] in the agent's outbox, possibly from an earlier
+	// The op that precedes the first op in the agent's outbox, possibly from an earlier
 	// incarnation; unset for the agent's first op. If the hub has not processed it, the
 	// outcome is OUTCOME_GAP and the agent rewinds to its oldest unacknowledged op.
 	After *OpID `protobuf:"bytes,4,opt,name=after,proto3" json:"after,omitempty"`
-	// In outbox order.
-	Ops []*Op `protobuf:"bytes,5,rep,name=ops,proto3" json:"ops,omitempty"`
-	// Empty, or one byte for each op: the number of 32-byte blocks that its value omits at
-	// the end of its proof, because the previous proof in this message ends with the same
-	// blocks. Limits apply to the complete values.
-	SharedProofBlocks []byte `protobuf:"bytes,6,opt,name=shared_proof_blocks,json=sharedProofBlocks,proto3" json:"shared_proof_blocks,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The ops, in outbox order.
+	Changes       []byte `protobuf:"bytes,5,opt,name=changes,proto3" json:"changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[18]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1467,7 +1209,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[18]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1480,7 +1222,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{18}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PublishRequest) GetBatch() uint64 {
@@ -1511,16 +1253,9 @@ func (x *PublishRequest) GetAfter() *OpID {
 	return nil
 }
 
-func (x *PublishRequest) GetOps() []*Op {
+func (x *PublishRequest) GetChanges() []byte {
 	if x != nil {
-		return x.Ops
-	}
-	return nil
-}
-
-func (x *PublishRequest) GetSharedProofBlocks() []byte {
-	if x != nil {
-		return x.SharedProofBlocks
+		return x.Changes
 	}
 	return nil
 }
@@ -1543,7 +1278,7 @@ type OpResult struct {
 
 func (x *OpResult) Reset() {
 	*x = OpResult{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[19]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1555,7 +1290,7 @@ func (x *OpResult) String() string {
 func (*OpResult) ProtoMessage() {}
 
 func (x *OpResult) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[19]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1568,7 +1303,7 @@ func (x *OpResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpResult.ProtoReflect.Descriptor instead.
 func (*OpResult) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{19}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OpResult) GetOutcome() Outcome {
@@ -1616,7 +1351,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[20]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1628,7 +1363,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[20]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1641,7 +1376,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{20}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PublishResponse) GetBatch() uint64 {
@@ -1695,7 +1430,7 @@ type SubscribeRequest struct {
 
 func (x *SubscribeRequest) Reset() {
 	*x = SubscribeRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[21]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1707,7 +1442,7 @@ func (x *SubscribeRequest) String() string {
 func (*SubscribeRequest) ProtoMessage() {}
 
 func (x *SubscribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[21]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1720,7 +1455,7 @@ func (x *SubscribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeRequest.ProtoReflect.Descriptor instead.
 func (*SubscribeRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{21}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SubscribeRequest) GetPact() string {
@@ -1746,8 +1481,9 @@ func (x *SubscribeRequest) GetCredits() uint32 {
 
 // SubscribeResponse is one batch of the feed.
 type SubscribeResponse struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Entries []*Entry               `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ops of the entries, in ascending order of offset.
+	Changes []byte `protobuf:"bytes,1,opt,name=changes,proto3" json:"changes,omitempty"`
 	// Where to resume. Everything up to this position has been sent.
 	Cursor *Position `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// Newest offset at the time of this response. The subscriber has caught up if the
@@ -1762,16 +1498,15 @@ type SubscribeResponse struct {
 	// refused for a limit again. The hub then refuses them with "quota.freed", and the agent
 	// reissues them under new seqs.
 	Full []*FullMember `protobuf:"bytes,10,rep,name=full,proto3" json:"full,omitempty"`
-	// As in PublishRequest, for the ops of the entries. An op is encoded as if its shortened
-	// value were complete.
-	SharedProofBlocks []byte `protobuf:"bytes,11,opt,name=shared_proof_blocks,json=sharedProofBlocks,proto3" json:"shared_proof_blocks,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The offsets and origins of the ops in changes.
+	Runs          []*EntryRun `protobuf:"bytes,11,rep,name=runs,proto3" json:"runs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SubscribeResponse) Reset() {
 	*x = SubscribeResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[22]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +1518,7 @@ func (x *SubscribeResponse) String() string {
 func (*SubscribeResponse) ProtoMessage() {}
 
 func (x *SubscribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[22]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,12 +1531,12 @@ func (x *SubscribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeResponse.ProtoReflect.Descriptor instead.
 func (*SubscribeResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{22}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *SubscribeResponse) GetEntries() []*Entry {
+func (x *SubscribeResponse) GetChanges() []byte {
 	if x != nil {
-		return x.Entries
+		return x.Changes
 	}
 	return nil
 }
@@ -1841,11 +1576,75 @@ func (x *SubscribeResponse) GetFull() []*FullMember {
 	return nil
 }
 
-func (x *SubscribeResponse) GetSharedProofBlocks() []byte {
+func (x *SubscribeResponse) GetRuns() []*EntryRun {
 	if x != nil {
-		return x.SharedProofBlocks
+		return x.Runs
 	}
 	return nil
+}
+
+// EntryRun locates consecutive entries of a feed batch.
+type EntryRun struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The offset and origin of the first entry; see Entry.
+	Offset uint64    `protobuf:"varint,1,opt,name=offset,proto3" json:"offset,omitempty"`
+	Origin *Position `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
+	// Number of further entries. The offsets of each and of its origin are those of its
+	// predecessor plus 1.
+	Following     uint32 `protobuf:"varint,3,opt,name=following,proto3" json:"following,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EntryRun) Reset() {
+	*x = EntryRun{}
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EntryRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EntryRun) ProtoMessage() {}
+
+func (x *EntryRun) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EntryRun.ProtoReflect.Descriptor instead.
+func (*EntryRun) Descriptor() ([]byte, []int) {
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *EntryRun) GetOffset() uint64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *EntryRun) GetOrigin() *Position {
+	if x != nil {
+		return x.Origin
+	}
+	return nil
+}
+
+func (x *EntryRun) GetFollowing() uint32 {
+	if x != nil {
+		return x.Following
+	}
+	return 0
 }
 
 // FullMember is a member whose ops the hub refuses because of a storage limit.
@@ -1860,7 +1659,7 @@ type FullMember struct {
 
 func (x *FullMember) Reset() {
 	*x = FullMember{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[23]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1872,7 +1671,7 @@ func (x *FullMember) String() string {
 func (*FullMember) ProtoMessage() {}
 
 func (x *FullMember) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[23]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1885,7 +1684,7 @@ func (x *FullMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullMember.ProtoReflect.Descriptor instead.
 func (*FullMember) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{23}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FullMember) GetSite() string {
@@ -1909,15 +1708,15 @@ type Entry struct {
 	// Where this version first became current. For a reseeded version, this is in an
 	// earlier epoch.
 	Origin *Position `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
-	// Canonical encoding of the op (package crdt).
-	Op            []byte `protobuf:"bytes,3,opt,name=op,proto3" json:"op,omitempty"`
+	// Exactly one op.
+	Changes       []byte `protobuf:"bytes,3,opt,name=changes,proto3" json:"changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[24]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +1728,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[24]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +1741,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{24}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Entry) GetOffset() uint64 {
@@ -1959,30 +1758,28 @@ func (x *Entry) GetOrigin() *Position {
 	return nil
 }
 
-func (x *Entry) GetOp() []byte {
+func (x *Entry) GetChanges() []byte {
 	if x != nil {
-		return x.Op
+		return x.Changes
 	}
 	return nil
 }
 
-// ReseedRegister is a register as the agent read it from a feed.
+// ReseedRegister is where the agent read a register in a feed.
 type ReseedRegister struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The op of a conflict record has seq 0.
-	Op *Op `protobuf:"bytes,1,opt,name=op,proto3" json:"op,omitempty"`
 	// Where this version first became current. Required.
-	Origin *Position `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
+	Origin *Position `protobuf:"bytes,1,opt,name=origin,proto3" json:"origin,omitempty"`
 	// Where the agent read it; unset if that equals origin. They differ if the version
 	// had been reseeded before.
-	ReadAt        *Position `protobuf:"bytes,3,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
+	ReadAt        *Position `protobuf:"bytes,2,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReseedRegister) Reset() {
 	*x = ReseedRegister{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[25]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1994,7 +1791,7 @@ func (x *ReseedRegister) String() string {
 func (*ReseedRegister) ProtoMessage() {}
 
 func (x *ReseedRegister) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[25]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2007,14 +1804,7 @@ func (x *ReseedRegister) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReseedRegister.ProtoReflect.Descriptor instead.
 func (*ReseedRegister) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{25}
-}
-
-func (x *ReseedRegister) GetOp() *Op {
-	if x != nil {
-		return x.Op
-	}
-	return nil
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReseedRegister) GetOrigin() *Position {
@@ -2040,19 +1830,21 @@ type ReseedRequest struct {
 	// The epoch from the handshake. If it is not current, the results are OUTCOME_RETRY
 	// with "epoch.changed".
 	Epoch uint64 `protobuf:"fixed64,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// In any order.
+	// One for each op in changes.
 	Registers []*ReseedRegister `protobuf:"bytes,4,rep,name=registers,proto3" json:"registers,omitempty"`
 	// Set in the last batch, which may have no registers.
 	End *ReseedEnd `protobuf:"bytes,5,opt,name=end,proto3" json:"end,omitempty"`
 	// Set in the first batch: the ancestry of the epochs in which the registers were read.
-	Lineage       []*Fork `protobuf:"bytes,6,rep,name=lineage,proto3" json:"lineage,omitempty"`
+	Lineage []*Fork `protobuf:"bytes,6,rep,name=lineage,proto3" json:"lineage,omitempty"`
+	// The registers' ops, in any order. The op of a conflict record has seq 0.
+	Changes       []byte `protobuf:"bytes,7,opt,name=changes,proto3" json:"changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReseedRequest) Reset() {
 	*x = ReseedRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[26]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2064,7 +1856,7 @@ func (x *ReseedRequest) String() string {
 func (*ReseedRequest) ProtoMessage() {}
 
 func (x *ReseedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[26]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2077,7 +1869,7 @@ func (x *ReseedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReseedRequest.ProtoReflect.Descriptor instead.
 func (*ReseedRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{26}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReseedRequest) GetBatch() uint64 {
@@ -2122,6 +1914,13 @@ func (x *ReseedRequest) GetLineage() []*Fork {
 	return nil
 }
 
+func (x *ReseedRequest) GetChanges() []byte {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
 // ReseedEnd completes a reseed.
 type ReseedEnd struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2138,7 +1937,7 @@ type ReseedEnd struct {
 
 func (x *ReseedEnd) Reset() {
 	*x = ReseedEnd{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[27]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2150,7 +1949,7 @@ func (x *ReseedEnd) String() string {
 func (*ReseedEnd) ProtoMessage() {}
 
 func (x *ReseedEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[27]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2163,7 +1962,7 @@ func (x *ReseedEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReseedEnd.ProtoReflect.Descriptor instead.
 func (*ReseedEnd) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{27}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReseedEnd) GetAfter() *OpID {
@@ -2198,7 +1997,7 @@ type ReseedResponse struct {
 
 func (x *ReseedResponse) Reset() {
 	*x = ReseedResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[28]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2210,7 +2009,7 @@ func (x *ReseedResponse) String() string {
 func (*ReseedResponse) ProtoMessage() {}
 
 func (x *ReseedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[28]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2223,7 +2022,7 @@ func (x *ReseedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReseedResponse.ProtoReflect.Descriptor instead.
 func (*ReseedResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{28}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReseedResponse) GetBatch() uint64 {
@@ -2283,7 +2082,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[29]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2295,7 +2094,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[29]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2308,7 +2107,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{29}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HistoryRequest) GetPact() string {
@@ -2382,7 +2181,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[30]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2394,7 +2193,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[30]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2407,7 +2206,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{30}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Version) GetEntry() *Entry {
@@ -2445,7 +2244,7 @@ type HistoryBounds struct {
 
 func (x *HistoryBounds) Reset() {
 	*x = HistoryBounds{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[31]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2457,7 +2256,7 @@ func (x *HistoryBounds) String() string {
 func (*HistoryBounds) ProtoMessage() {}
 
 func (x *HistoryBounds) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[31]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2470,7 +2269,7 @@ func (x *HistoryBounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryBounds.ProtoReflect.Descriptor instead.
 func (*HistoryBounds) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{31}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HistoryBounds) GetHorizonMs() int64 {
@@ -2508,7 +2307,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[32]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2520,7 +2319,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[32]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2533,7 +2332,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{32}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HistoryResponse) GetVersions() []*Version {
@@ -2578,7 +2377,7 @@ type AsOfRequest struct {
 
 func (x *AsOfRequest) Reset() {
 	*x = AsOfRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[33]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2590,7 +2389,7 @@ func (x *AsOfRequest) String() string {
 func (*AsOfRequest) ProtoMessage() {}
 
 func (x *AsOfRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[33]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2603,7 +2402,7 @@ func (x *AsOfRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AsOfRequest.ProtoReflect.Descriptor instead.
 func (*AsOfRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{33}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AsOfRequest) GetPact() string {
@@ -2671,7 +2470,7 @@ type AsOfResponse struct {
 
 func (x *AsOfResponse) Reset() {
 	*x = AsOfResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[34]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2683,7 +2482,7 @@ func (x *AsOfResponse) String() string {
 func (*AsOfResponse) ProtoMessage() {}
 
 func (x *AsOfResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[34]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2696,7 +2495,7 @@ func (x *AsOfResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AsOfResponse.ProtoReflect.Descriptor instead.
 func (*AsOfResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{34}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AsOfResponse) GetVersions() []*Version {
@@ -2736,7 +2535,7 @@ type WatchRequestsRequest struct {
 
 func (x *WatchRequestsRequest) Reset() {
 	*x = WatchRequestsRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[35]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2748,7 +2547,7 @@ func (x *WatchRequestsRequest) String() string {
 func (*WatchRequestsRequest) ProtoMessage() {}
 
 func (x *WatchRequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[35]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2761,7 +2560,7 @@ func (x *WatchRequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequestsRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequestsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{35}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{34}
 }
 
 // WatchRequestsResponse is one blob request, or a heartbeat (every 10 s) if id is 0.
@@ -2778,7 +2577,7 @@ type WatchRequestsResponse struct {
 
 func (x *WatchRequestsResponse) Reset() {
 	*x = WatchRequestsResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[36]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +2589,7 @@ func (x *WatchRequestsResponse) String() string {
 func (*WatchRequestsResponse) ProtoMessage() {}
 
 func (x *WatchRequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[36]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +2602,7 @@ func (x *WatchRequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequestsResponse.ProtoReflect.Descriptor instead.
 func (*WatchRequestsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{36}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *WatchRequestsResponse) GetId() uint64 {
@@ -2841,7 +2640,7 @@ type PutRequest struct {
 
 func (x *PutRequest) Reset() {
 	*x = PutRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[37]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2853,7 +2652,7 @@ func (x *PutRequest) String() string {
 func (*PutRequest) ProtoMessage() {}
 
 func (x *PutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[37]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2866,7 +2665,7 @@ func (x *PutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRequest.ProtoReflect.Descriptor instead.
 func (*PutRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{37}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PutRequest) GetChunk() []byte {
@@ -2900,7 +2699,7 @@ type PutResponse struct {
 
 func (x *PutResponse) Reset() {
 	*x = PutResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[38]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2912,7 +2711,7 @@ func (x *PutResponse) String() string {
 func (*PutResponse) ProtoMessage() {}
 
 func (x *PutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[38]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2925,7 +2724,7 @@ func (x *PutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutResponse.ProtoReflect.Descriptor instead.
 func (*PutResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{38}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{37}
 }
 
 // GetRequest identifies a blob and the offset from which to send it.
@@ -2947,7 +2746,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[39]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2959,7 +2758,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[39]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2972,7 +2771,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{39}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *GetRequest) GetPact() string {
@@ -3027,7 +2826,7 @@ type GetResponse struct {
 
 func (x *GetResponse) Reset() {
 	*x = GetResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[40]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3039,7 +2838,7 @@ func (x *GetResponse) String() string {
 func (*GetResponse) ProtoMessage() {}
 
 func (x *GetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[40]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +2851,7 @@ func (x *GetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetResponse.ProtoReflect.Descriptor instead.
 func (*GetResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{40}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetResponse) GetChunk() []byte {
@@ -3071,7 +2870,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[41]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3083,7 +2882,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[41]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3096,7 +2895,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{41}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{40}
 }
 
 // WatchResponse is one part of an update. It has either a pact with entries, or an end.
@@ -3113,7 +2912,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[42]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3125,7 +2924,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[42]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3138,7 +2937,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{42}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WatchResponse) GetPact() string {
@@ -3179,7 +2978,7 @@ type WatchEnd struct {
 
 func (x *WatchEnd) Reset() {
 	*x = WatchEnd{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[43]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3191,7 +2990,7 @@ func (x *WatchEnd) String() string {
 func (*WatchEnd) ProtoMessage() {}
 
 func (x *WatchEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[43]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3204,7 +3003,7 @@ func (x *WatchEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEnd.ProtoReflect.Descriptor instead.
 func (*WatchEnd) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{43}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WatchEnd) GetRemoved() []string {
@@ -3257,7 +3056,7 @@ type Revocation struct {
 
 func (x *Revocation) Reset() {
 	*x = Revocation{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[44]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3269,7 +3068,7 @@ func (x *Revocation) String() string {
 func (*Revocation) ProtoMessage() {}
 
 func (x *Revocation) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[44]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3282,7 +3081,7 @@ func (x *Revocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revocation.ProtoReflect.Descriptor instead.
 func (*Revocation) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{44}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Revocation) GetSite() string {
@@ -3318,7 +3117,7 @@ type AppendRequest struct {
 
 func (x *AppendRequest) Reset() {
 	*x = AppendRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[45]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3330,7 +3129,7 @@ func (x *AppendRequest) String() string {
 func (*AppendRequest) ProtoMessage() {}
 
 func (x *AppendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[45]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3343,7 +3142,7 @@ func (x *AppendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendRequest.ProtoReflect.Descriptor instead.
 func (*AppendRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{45}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AppendRequest) GetPact() string {
@@ -3369,7 +3168,7 @@ type AppendResponse struct {
 
 func (x *AppendResponse) Reset() {
 	*x = AppendResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[46]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3381,7 +3180,7 @@ func (x *AppendResponse) String() string {
 func (*AppendResponse) ProtoMessage() {}
 
 func (x *AppendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[46]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3394,7 +3193,7 @@ func (x *AppendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendResponse.ProtoReflect.Descriptor instead.
 func (*AppendResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{46}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{45}
 }
 
 // FindInvitationRequest identifies an invitation.
@@ -3408,7 +3207,7 @@ type FindInvitationRequest struct {
 
 func (x *FindInvitationRequest) Reset() {
 	*x = FindInvitationRequest{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[47]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3420,7 +3219,7 @@ func (x *FindInvitationRequest) String() string {
 func (*FindInvitationRequest) ProtoMessage() {}
 
 func (x *FindInvitationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[47]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3433,7 +3232,7 @@ func (x *FindInvitationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindInvitationRequest.ProtoReflect.Descriptor instead.
 func (*FindInvitationRequest) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{47}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FindInvitationRequest) GetId() []byte {
@@ -3453,7 +3252,7 @@ type FindInvitationResponse struct {
 
 func (x *FindInvitationResponse) Reset() {
 	*x = FindInvitationResponse{}
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[48]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3465,7 +3264,7 @@ func (x *FindInvitationResponse) String() string {
 func (*FindInvitationResponse) ProtoMessage() {}
 
 func (x *FindInvitationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_sync_v1_sync_proto_msgTypes[48]
+	mi := &file_entente_sync_v1_sync_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3478,7 +3277,7 @@ func (x *FindInvitationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindInvitationResponse.ProtoReflect.Descriptor instead.
 func (*FindInvitationResponse) Descriptor() ([]byte, []int) {
-	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{48}
+	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *FindInvitationResponse) GetPact() string {
@@ -3570,31 +3369,13 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"8\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x06R\x05epoch\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x04R\x06offset\"d\n" +
-	"\x04Base\x12)\n" +
-	"\x04pred\x18\x01 \x01(\v2\x15.entente.sync.v1.OpIDR\x04pred\x121\n" +
-	"\x06origin\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06origin\"\x80\x03\n" +
-	"\x02Op\x12\x12\n" +
-	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
-	"\x06record\x18\x02 \x01(\fR\x06record\x12\x14\n" +
-	"\x05field\x18\x03 \x01(\tR\x05field\x12\x14\n" +
-	"\x05stamp\x18\x04 \x01(\x06R\x05stamp\x12/\n" +
-	"\x06author\x18\x05 \x01(\v2\x17.entente.sync.v1.AuthorR\x06author\x12\x10\n" +
-	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12)\n" +
-	"\x04base\x18\a \x01(\v2\x15.entente.sync.v1.BaseR\x04base\x12!\n" +
-	"\fpact_version\x18\b \x01(\rR\vpactVersion\x12\x18\n" +
-	"\abinding\x18\t \x01(\rR\abinding\x12:\n" +
-	"\bevidence\x18\n" +
-	" \x01(\x0e2\x1e.entente.sync.v1.EvidenceClassR\bevidence\x12%\n" +
-	"\x0euncertainty_ms\x18\v \x01(\rR\runcertaintyMs\x12\x14\n" +
-	"\x05value\x18\f \x01(\fR\x05value\"\xd4\x01\n" +
+	"\x06offset\x18\x02 \x01(\x04R\x06offset\"\x97\x01\n" +
 	"\x0ePublishRequest\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x06R\x05epoch\x12+\n" +
-	"\x05after\x18\x04 \x01(\v2\x15.entente.sync.v1.OpIDR\x05after\x12%\n" +
-	"\x03ops\x18\x05 \x03(\v2\x13.entente.sync.v1.OpR\x03ops\x12.\n" +
-	"\x13shared_proof_blocks\x18\x06 \x01(\fR\x11sharedProofBlocks\"\x8c\x01\n" +
+	"\x05after\x18\x04 \x01(\v2\x15.entente.sync.v1.OpIDR\x05after\x12\x18\n" +
+	"\achanges\x18\x05 \x01(\fR\achanges\"\x8c\x01\n" +
 	"\bOpResult\x122\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x18.entente.sync.v1.OutcomeR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x16\n" +
@@ -3609,35 +3390,39 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x10SubscribeRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x121\n" +
 	"\x06cursor\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06cursor\x12\x18\n" +
-	"\acredits\x18\x03 \x01(\rR\acredits\"\xc1\x02\n" +
-	"\x11SubscribeResponse\x120\n" +
-	"\aentries\x18\x01 \x03(\v2\x16.entente.sync.v1.EntryR\aentries\x121\n" +
+	"\acredits\x18\x03 \x01(\rR\acredits\"\xa8\x02\n" +
+	"\x11SubscribeResponse\x12\x18\n" +
+	"\achanges\x18\x01 \x01(\fR\achanges\x121\n" +
 	"\x06cursor\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06cursor\x12\x12\n" +
 	"\x04head\x18\x03 \x01(\x04R\x04head\x12!\n" +
 	"\fpact_version\x18\x04 \x01(\rR\vpactVersion\x12/\n" +
 	"\alineage\x18\x05 \x03(\v2\x15.entente.sync.v1.ForkR\alineage\x12/\n" +
 	"\x04full\x18\n" +
-	" \x03(\v2\x1b.entente.sync.v1.FullMemberR\x04full\x12.\n" +
-	"\x13shared_proof_blocks\x18\v \x01(\fR\x11sharedProofBlocks\"4\n" +
+	" \x03(\v2\x1b.entente.sync.v1.FullMemberR\x04full\x12-\n" +
+	"\x04runs\x18\v \x03(\v2\x19.entente.sync.v1.EntryRunR\x04runs\"s\n" +
+	"\bEntryRun\x12\x16\n" +
+	"\x06offset\x18\x01 \x01(\x04R\x06offset\x121\n" +
+	"\x06origin\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06origin\x12\x1c\n" +
+	"\tfollowing\x18\x03 \x01(\rR\tfollowing\"4\n" +
 	"\n" +
 	"FullMember\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
-	"\x04code\x18\x02 \x01(\tR\x04code\"b\n" +
+	"\x04code\x18\x02 \x01(\tR\x04code\"l\n" +
 	"\x05Entry\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x04R\x06offset\x121\n" +
-	"\x06origin\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06origin\x12\x0e\n" +
-	"\x02op\x18\x03 \x01(\fR\x02op\"\x9c\x01\n" +
-	"\x0eReseedRegister\x12#\n" +
-	"\x02op\x18\x01 \x01(\v2\x13.entente.sync.v1.OpR\x02op\x121\n" +
-	"\x06origin\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06origin\x122\n" +
-	"\aread_at\x18\x03 \x01(\v2\x19.entente.sync.v1.PositionR\x06readAt\"\xed\x01\n" +
+	"\x06origin\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06origin\x12\x18\n" +
+	"\achanges\x18\x03 \x01(\fR\achanges\"w\n" +
+	"\x0eReseedRegister\x121\n" +
+	"\x06origin\x18\x01 \x01(\v2\x19.entente.sync.v1.PositionR\x06origin\x122\n" +
+	"\aread_at\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06readAt\"\x87\x02\n" +
 	"\rReseedRequest\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x06R\x05epoch\x12=\n" +
 	"\tregisters\x18\x04 \x03(\v2\x1f.entente.sync.v1.ReseedRegisterR\tregisters\x12,\n" +
 	"\x03end\x18\x05 \x01(\v2\x1a.entente.sync.v1.ReseedEndR\x03end\x12/\n" +
-	"\alineage\x18\x06 \x03(\v2\x15.entente.sync.v1.ForkR\alineage\"m\n" +
+	"\alineage\x18\x06 \x03(\v2\x15.entente.sync.v1.ForkR\alineage\x12\x18\n" +
+	"\achanges\x18\a \x01(\fR\achanges\"m\n" +
 	"\tReseedEnd\x12+\n" +
 	"\x05after\x18\x01 \x01(\v2\x15.entente.sync.v1.OpIDR\x05after\x123\n" +
 	"\acursors\x18\x02 \x03(\v2\x19.entente.sync.v1.PositionR\acursors\"\xb2\x01\n" +
@@ -3727,13 +3512,7 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x15FindInvitationRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\",\n" +
 	"\x16FindInvitationResponse\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact*\x9b\x01\n" +
-	"\rEvidenceClass\x12\x1e\n" +
-	"\x1aEVIDENCE_CLASS_UNSPECIFIED\x10\x00\x12\x1a\n" +
-	"\x16EVIDENCE_CLASS_HISTORY\x10\x01\x12\x19\n" +
-	"\x15EVIDENCE_CLASS_COMMIT\x10\x02\x12\x1a\n" +
-	"\x16EVIDENCE_CLASS_WEBHOOK\x10\x03\x12\x17\n" +
-	"\x13EVIDENCE_CLASS_POLL\x10\x04*p\n" +
+	"\x04pact\x18\x01 \x01(\tR\x04pact*p\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fOUTCOME_APPLIED\x10\x01\x12\x13\n" +
@@ -3774,137 +3553,129 @@ func file_entente_sync_v1_sync_proto_rawDescGZIP() []byte {
 	return file_entente_sync_v1_sync_proto_rawDescData
 }
 
-var file_entente_sync_v1_sync_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_entente_sync_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_entente_sync_v1_sync_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_entente_sync_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_entente_sync_v1_sync_proto_goTypes = []any{
-	(EvidenceClass)(0),             // 0: entente.sync.v1.EvidenceClass
-	(Outcome)(0),                   // 1: entente.sync.v1.Outcome
-	(*ReportRequest)(nil),          // 2: entente.sync.v1.ReportRequest
-	(*ReportResponse)(nil),         // 3: entente.sync.v1.ReportResponse
-	(*Presence)(nil),               // 4: entente.sync.v1.Presence
-	(*LockRequest)(nil),            // 5: entente.sync.v1.LockRequest
-	(*LockResponse)(nil),           // 6: entente.sync.v1.LockResponse
-	(*ListenRequest)(nil),          // 7: entente.sync.v1.ListenRequest
-	(*ListenResponse)(nil),         // 8: entente.sync.v1.ListenResponse
-	(*ErrorDetail)(nil),            // 9: entente.sync.v1.ErrorDetail
-	(*HandshakeRequest)(nil),       // 10: entente.sync.v1.HandshakeRequest
-	(*HandshakeResponse)(nil),      // 11: entente.sync.v1.HandshakeResponse
-	(*PactState)(nil),              // 12: entente.sync.v1.PactState
-	(*Fork)(nil),                   // 13: entente.sync.v1.Fork
-	(*AuthorState)(nil),            // 14: entente.sync.v1.AuthorState
-	(*Author)(nil),                 // 15: entente.sync.v1.Author
-	(*OpID)(nil),                   // 16: entente.sync.v1.OpID
-	(*Position)(nil),               // 17: entente.sync.v1.Position
-	(*Base)(nil),                   // 18: entente.sync.v1.Base
-	(*Op)(nil),                     // 19: entente.sync.v1.Op
-	(*PublishRequest)(nil),         // 20: entente.sync.v1.PublishRequest
-	(*OpResult)(nil),               // 21: entente.sync.v1.OpResult
-	(*PublishResponse)(nil),        // 22: entente.sync.v1.PublishResponse
-	(*SubscribeRequest)(nil),       // 23: entente.sync.v1.SubscribeRequest
-	(*SubscribeResponse)(nil),      // 24: entente.sync.v1.SubscribeResponse
-	(*FullMember)(nil),             // 25: entente.sync.v1.FullMember
-	(*Entry)(nil),                  // 26: entente.sync.v1.Entry
-	(*ReseedRegister)(nil),         // 27: entente.sync.v1.ReseedRegister
-	(*ReseedRequest)(nil),          // 28: entente.sync.v1.ReseedRequest
-	(*ReseedEnd)(nil),              // 29: entente.sync.v1.ReseedEnd
-	(*ReseedResponse)(nil),         // 30: entente.sync.v1.ReseedResponse
-	(*HistoryRequest)(nil),         // 31: entente.sync.v1.HistoryRequest
-	(*Version)(nil),                // 32: entente.sync.v1.Version
-	(*HistoryBounds)(nil),          // 33: entente.sync.v1.HistoryBounds
-	(*HistoryResponse)(nil),        // 34: entente.sync.v1.HistoryResponse
-	(*AsOfRequest)(nil),            // 35: entente.sync.v1.AsOfRequest
-	(*AsOfResponse)(nil),           // 36: entente.sync.v1.AsOfResponse
-	(*WatchRequestsRequest)(nil),   // 37: entente.sync.v1.WatchRequestsRequest
-	(*WatchRequestsResponse)(nil),  // 38: entente.sync.v1.WatchRequestsResponse
-	(*PutRequest)(nil),             // 39: entente.sync.v1.PutRequest
-	(*PutResponse)(nil),            // 40: entente.sync.v1.PutResponse
-	(*GetRequest)(nil),             // 41: entente.sync.v1.GetRequest
-	(*GetResponse)(nil),            // 42: entente.sync.v1.GetResponse
-	(*WatchRequest)(nil),           // 43: entente.sync.v1.WatchRequest
-	(*WatchResponse)(nil),          // 44: entente.sync.v1.WatchResponse
-	(*WatchEnd)(nil),               // 45: entente.sync.v1.WatchEnd
-	(*Revocation)(nil),             // 46: entente.sync.v1.Revocation
-	(*AppendRequest)(nil),          // 47: entente.sync.v1.AppendRequest
-	(*AppendResponse)(nil),         // 48: entente.sync.v1.AppendResponse
-	(*FindInvitationRequest)(nil),  // 49: entente.sync.v1.FindInvitationRequest
-	(*FindInvitationResponse)(nil), // 50: entente.sync.v1.FindInvitationResponse
-	nil,                            // 51: entente.sync.v1.ReportRequest.SyncingEntry
+	(Outcome)(0),                   // 0: entente.sync.v1.Outcome
+	(*ReportRequest)(nil),          // 1: entente.sync.v1.ReportRequest
+	(*ReportResponse)(nil),         // 2: entente.sync.v1.ReportResponse
+	(*Presence)(nil),               // 3: entente.sync.v1.Presence
+	(*LockRequest)(nil),            // 4: entente.sync.v1.LockRequest
+	(*LockResponse)(nil),           // 5: entente.sync.v1.LockResponse
+	(*ListenRequest)(nil),          // 6: entente.sync.v1.ListenRequest
+	(*ListenResponse)(nil),         // 7: entente.sync.v1.ListenResponse
+	(*ErrorDetail)(nil),            // 8: entente.sync.v1.ErrorDetail
+	(*HandshakeRequest)(nil),       // 9: entente.sync.v1.HandshakeRequest
+	(*HandshakeResponse)(nil),      // 10: entente.sync.v1.HandshakeResponse
+	(*PactState)(nil),              // 11: entente.sync.v1.PactState
+	(*Fork)(nil),                   // 12: entente.sync.v1.Fork
+	(*AuthorState)(nil),            // 13: entente.sync.v1.AuthorState
+	(*Author)(nil),                 // 14: entente.sync.v1.Author
+	(*OpID)(nil),                   // 15: entente.sync.v1.OpID
+	(*Position)(nil),               // 16: entente.sync.v1.Position
+	(*PublishRequest)(nil),         // 17: entente.sync.v1.PublishRequest
+	(*OpResult)(nil),               // 18: entente.sync.v1.OpResult
+	(*PublishResponse)(nil),        // 19: entente.sync.v1.PublishResponse
+	(*SubscribeRequest)(nil),       // 20: entente.sync.v1.SubscribeRequest
+	(*SubscribeResponse)(nil),      // 21: entente.sync.v1.SubscribeResponse
+	(*EntryRun)(nil),               // 22: entente.sync.v1.EntryRun
+	(*FullMember)(nil),             // 23: entente.sync.v1.FullMember
+	(*Entry)(nil),                  // 24: entente.sync.v1.Entry
+	(*ReseedRegister)(nil),         // 25: entente.sync.v1.ReseedRegister
+	(*ReseedRequest)(nil),          // 26: entente.sync.v1.ReseedRequest
+	(*ReseedEnd)(nil),              // 27: entente.sync.v1.ReseedEnd
+	(*ReseedResponse)(nil),         // 28: entente.sync.v1.ReseedResponse
+	(*HistoryRequest)(nil),         // 29: entente.sync.v1.HistoryRequest
+	(*Version)(nil),                // 30: entente.sync.v1.Version
+	(*HistoryBounds)(nil),          // 31: entente.sync.v1.HistoryBounds
+	(*HistoryResponse)(nil),        // 32: entente.sync.v1.HistoryResponse
+	(*AsOfRequest)(nil),            // 33: entente.sync.v1.AsOfRequest
+	(*AsOfResponse)(nil),           // 34: entente.sync.v1.AsOfResponse
+	(*WatchRequestsRequest)(nil),   // 35: entente.sync.v1.WatchRequestsRequest
+	(*WatchRequestsResponse)(nil),  // 36: entente.sync.v1.WatchRequestsResponse
+	(*PutRequest)(nil),             // 37: entente.sync.v1.PutRequest
+	(*PutResponse)(nil),            // 38: entente.sync.v1.PutResponse
+	(*GetRequest)(nil),             // 39: entente.sync.v1.GetRequest
+	(*GetResponse)(nil),            // 40: entente.sync.v1.GetResponse
+	(*WatchRequest)(nil),           // 41: entente.sync.v1.WatchRequest
+	(*WatchResponse)(nil),          // 42: entente.sync.v1.WatchResponse
+	(*WatchEnd)(nil),               // 43: entente.sync.v1.WatchEnd
+	(*Revocation)(nil),             // 44: entente.sync.v1.Revocation
+	(*AppendRequest)(nil),          // 45: entente.sync.v1.AppendRequest
+	(*AppendResponse)(nil),         // 46: entente.sync.v1.AppendResponse
+	(*FindInvitationRequest)(nil),  // 47: entente.sync.v1.FindInvitationRequest
+	(*FindInvitationResponse)(nil), // 48: entente.sync.v1.FindInvitationResponse
+	nil,                            // 49: entente.sync.v1.ReportRequest.SyncingEntry
 }
 var file_entente_sync_v1_sync_proto_depIdxs = []int32{
-	51, // 0: entente.sync.v1.ReportRequest.syncing:type_name -> entente.sync.v1.ReportRequest.SyncingEntry
-	4,  // 1: entente.sync.v1.ReportResponse.partners:type_name -> entente.sync.v1.Presence
-	12, // 2: entente.sync.v1.HandshakeResponse.pacts:type_name -> entente.sync.v1.PactState
-	13, // 3: entente.sync.v1.PactState.lineage:type_name -> entente.sync.v1.Fork
-	14, // 4: entente.sync.v1.PactState.authors:type_name -> entente.sync.v1.AuthorState
-	15, // 5: entente.sync.v1.AuthorState.author:type_name -> entente.sync.v1.Author
-	15, // 6: entente.sync.v1.OpID.author:type_name -> entente.sync.v1.Author
-	16, // 7: entente.sync.v1.Base.pred:type_name -> entente.sync.v1.OpID
-	17, // 8: entente.sync.v1.Base.origin:type_name -> entente.sync.v1.Position
-	15, // 9: entente.sync.v1.Op.author:type_name -> entente.sync.v1.Author
-	18, // 10: entente.sync.v1.Op.base:type_name -> entente.sync.v1.Base
-	0,  // 11: entente.sync.v1.Op.evidence:type_name -> entente.sync.v1.EvidenceClass
-	16, // 12: entente.sync.v1.PublishRequest.after:type_name -> entente.sync.v1.OpID
-	19, // 13: entente.sync.v1.PublishRequest.ops:type_name -> entente.sync.v1.Op
-	1,  // 14: entente.sync.v1.OpResult.outcome:type_name -> entente.sync.v1.Outcome
-	21, // 15: entente.sync.v1.PublishResponse.results:type_name -> entente.sync.v1.OpResult
-	17, // 16: entente.sync.v1.SubscribeRequest.cursor:type_name -> entente.sync.v1.Position
-	26, // 17: entente.sync.v1.SubscribeResponse.entries:type_name -> entente.sync.v1.Entry
-	17, // 18: entente.sync.v1.SubscribeResponse.cursor:type_name -> entente.sync.v1.Position
-	13, // 19: entente.sync.v1.SubscribeResponse.lineage:type_name -> entente.sync.v1.Fork
-	25, // 20: entente.sync.v1.SubscribeResponse.full:type_name -> entente.sync.v1.FullMember
-	17, // 21: entente.sync.v1.Entry.origin:type_name -> entente.sync.v1.Position
-	19, // 22: entente.sync.v1.ReseedRegister.op:type_name -> entente.sync.v1.Op
-	17, // 23: entente.sync.v1.ReseedRegister.origin:type_name -> entente.sync.v1.Position
-	17, // 24: entente.sync.v1.ReseedRegister.read_at:type_name -> entente.sync.v1.Position
-	27, // 25: entente.sync.v1.ReseedRequest.registers:type_name -> entente.sync.v1.ReseedRegister
-	29, // 26: entente.sync.v1.ReseedRequest.end:type_name -> entente.sync.v1.ReseedEnd
-	13, // 27: entente.sync.v1.ReseedRequest.lineage:type_name -> entente.sync.v1.Fork
-	16, // 28: entente.sync.v1.ReseedEnd.after:type_name -> entente.sync.v1.OpID
-	17, // 29: entente.sync.v1.ReseedEnd.cursors:type_name -> entente.sync.v1.Position
-	21, // 30: entente.sync.v1.ReseedResponse.results:type_name -> entente.sync.v1.OpResult
-	26, // 31: entente.sync.v1.Version.entry:type_name -> entente.sync.v1.Entry
-	32, // 32: entente.sync.v1.HistoryResponse.versions:type_name -> entente.sync.v1.Version
-	33, // 33: entente.sync.v1.HistoryResponse.bounds:type_name -> entente.sync.v1.HistoryBounds
-	32, // 34: entente.sync.v1.AsOfResponse.versions:type_name -> entente.sync.v1.Version
-	33, // 35: entente.sync.v1.AsOfResponse.bounds:type_name -> entente.sync.v1.HistoryBounds
-	41, // 36: entente.sync.v1.WatchRequestsResponse.blob:type_name -> entente.sync.v1.GetRequest
-	45, // 37: entente.sync.v1.WatchResponse.end:type_name -> entente.sync.v1.WatchEnd
-	46, // 38: entente.sync.v1.WatchEnd.revoked:type_name -> entente.sync.v1.Revocation
-	10, // 39: entente.sync.v1.SyncService.Handshake:input_type -> entente.sync.v1.HandshakeRequest
-	20, // 40: entente.sync.v1.SyncService.Publish:input_type -> entente.sync.v1.PublishRequest
-	23, // 41: entente.sync.v1.SyncService.Subscribe:input_type -> entente.sync.v1.SubscribeRequest
-	28, // 42: entente.sync.v1.SyncService.Reseed:input_type -> entente.sync.v1.ReseedRequest
-	31, // 43: entente.sync.v1.SyncService.History:input_type -> entente.sync.v1.HistoryRequest
-	35, // 44: entente.sync.v1.SyncService.AsOf:input_type -> entente.sync.v1.AsOfRequest
-	43, // 45: entente.sync.v1.PactService.Watch:input_type -> entente.sync.v1.WatchRequest
-	47, // 46: entente.sync.v1.PactService.Append:input_type -> entente.sync.v1.AppendRequest
-	49, // 47: entente.sync.v1.PactService.FindInvitation:input_type -> entente.sync.v1.FindInvitationRequest
-	37, // 48: entente.sync.v1.BlobService.WatchRequests:input_type -> entente.sync.v1.WatchRequestsRequest
-	39, // 49: entente.sync.v1.BlobService.Put:input_type -> entente.sync.v1.PutRequest
-	41, // 50: entente.sync.v1.BlobService.Get:input_type -> entente.sync.v1.GetRequest
-	2,  // 51: entente.sync.v1.PresenceService.Report:input_type -> entente.sync.v1.ReportRequest
-	7,  // 52: entente.sync.v1.WebhookRelayService.Listen:input_type -> entente.sync.v1.ListenRequest
-	5,  // 53: entente.sync.v1.LockService.Lock:input_type -> entente.sync.v1.LockRequest
-	11, // 54: entente.sync.v1.SyncService.Handshake:output_type -> entente.sync.v1.HandshakeResponse
-	22, // 55: entente.sync.v1.SyncService.Publish:output_type -> entente.sync.v1.PublishResponse
-	24, // 56: entente.sync.v1.SyncService.Subscribe:output_type -> entente.sync.v1.SubscribeResponse
-	30, // 57: entente.sync.v1.SyncService.Reseed:output_type -> entente.sync.v1.ReseedResponse
-	34, // 58: entente.sync.v1.SyncService.History:output_type -> entente.sync.v1.HistoryResponse
-	36, // 59: entente.sync.v1.SyncService.AsOf:output_type -> entente.sync.v1.AsOfResponse
-	44, // 60: entente.sync.v1.PactService.Watch:output_type -> entente.sync.v1.WatchResponse
-	48, // 61: entente.sync.v1.PactService.Append:output_type -> entente.sync.v1.AppendResponse
-	50, // 62: entente.sync.v1.PactService.FindInvitation:output_type -> entente.sync.v1.FindInvitationResponse
-	38, // 63: entente.sync.v1.BlobService.WatchRequests:output_type -> entente.sync.v1.WatchRequestsResponse
-	40, // 64: entente.sync.v1.BlobService.Put:output_type -> entente.sync.v1.PutResponse
-	42, // 65: entente.sync.v1.BlobService.Get:output_type -> entente.sync.v1.GetResponse
-	3,  // 66: entente.sync.v1.PresenceService.Report:output_type -> entente.sync.v1.ReportResponse
-	8,  // 67: entente.sync.v1.WebhookRelayService.Listen:output_type -> entente.sync.v1.ListenResponse
-	6,  // 68: entente.sync.v1.LockService.Lock:output_type -> entente.sync.v1.LockResponse
-	54, // [54:69] is the sub-list for method output_type
-	39, // [39:54] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	49, // 0: entente.sync.v1.ReportRequest.syncing:type_name -> entente.sync.v1.ReportRequest.SyncingEntry
+	3,  // 1: entente.sync.v1.ReportResponse.partners:type_name -> entente.sync.v1.Presence
+	11, // 2: entente.sync.v1.HandshakeResponse.pacts:type_name -> entente.sync.v1.PactState
+	12, // 3: entente.sync.v1.PactState.lineage:type_name -> entente.sync.v1.Fork
+	13, // 4: entente.sync.v1.PactState.authors:type_name -> entente.sync.v1.AuthorState
+	14, // 5: entente.sync.v1.AuthorState.author:type_name -> entente.sync.v1.Author
+	14, // 6: entente.sync.v1.OpID.author:type_name -> entente.sync.v1.Author
+	15, // 7: entente.sync.v1.PublishRequest.after:type_name -> entente.sync.v1.OpID
+	0,  // 8: entente.sync.v1.OpResult.outcome:type_name -> entente.sync.v1.Outcome
+	18, // 9: entente.sync.v1.PublishResponse.results:type_name -> entente.sync.v1.OpResult
+	16, // 10: entente.sync.v1.SubscribeRequest.cursor:type_name -> entente.sync.v1.Position
+	16, // 11: entente.sync.v1.SubscribeResponse.cursor:type_name -> entente.sync.v1.Position
+	12, // 12: entente.sync.v1.SubscribeResponse.lineage:type_name -> entente.sync.v1.Fork
+	23, // 13: entente.sync.v1.SubscribeResponse.full:type_name -> entente.sync.v1.FullMember
+	22, // 14: entente.sync.v1.SubscribeResponse.runs:type_name -> entente.sync.v1.EntryRun
+	16, // 15: entente.sync.v1.EntryRun.origin:type_name -> entente.sync.v1.Position
+	16, // 16: entente.sync.v1.Entry.origin:type_name -> entente.sync.v1.Position
+	16, // 17: entente.sync.v1.ReseedRegister.origin:type_name -> entente.sync.v1.Position
+	16, // 18: entente.sync.v1.ReseedRegister.read_at:type_name -> entente.sync.v1.Position
+	25, // 19: entente.sync.v1.ReseedRequest.registers:type_name -> entente.sync.v1.ReseedRegister
+	27, // 20: entente.sync.v1.ReseedRequest.end:type_name -> entente.sync.v1.ReseedEnd
+	12, // 21: entente.sync.v1.ReseedRequest.lineage:type_name -> entente.sync.v1.Fork
+	15, // 22: entente.sync.v1.ReseedEnd.after:type_name -> entente.sync.v1.OpID
+	16, // 23: entente.sync.v1.ReseedEnd.cursors:type_name -> entente.sync.v1.Position
+	18, // 24: entente.sync.v1.ReseedResponse.results:type_name -> entente.sync.v1.OpResult
+	24, // 25: entente.sync.v1.Version.entry:type_name -> entente.sync.v1.Entry
+	30, // 26: entente.sync.v1.HistoryResponse.versions:type_name -> entente.sync.v1.Version
+	31, // 27: entente.sync.v1.HistoryResponse.bounds:type_name -> entente.sync.v1.HistoryBounds
+	30, // 28: entente.sync.v1.AsOfResponse.versions:type_name -> entente.sync.v1.Version
+	31, // 29: entente.sync.v1.AsOfResponse.bounds:type_name -> entente.sync.v1.HistoryBounds
+	39, // 30: entente.sync.v1.WatchRequestsResponse.blob:type_name -> entente.sync.v1.GetRequest
+	43, // 31: entente.sync.v1.WatchResponse.end:type_name -> entente.sync.v1.WatchEnd
+	44, // 32: entente.sync.v1.WatchEnd.revoked:type_name -> entente.sync.v1.Revocation
+	9,  // 33: entente.sync.v1.SyncService.Handshake:input_type -> entente.sync.v1.HandshakeRequest
+	17, // 34: entente.sync.v1.SyncService.Publish:input_type -> entente.sync.v1.PublishRequest
+	20, // 35: entente.sync.v1.SyncService.Subscribe:input_type -> entente.sync.v1.SubscribeRequest
+	26, // 36: entente.sync.v1.SyncService.Reseed:input_type -> entente.sync.v1.ReseedRequest
+	29, // 37: entente.sync.v1.SyncService.History:input_type -> entente.sync.v1.HistoryRequest
+	33, // 38: entente.sync.v1.SyncService.AsOf:input_type -> entente.sync.v1.AsOfRequest
+	41, // 39: entente.sync.v1.PactService.Watch:input_type -> entente.sync.v1.WatchRequest
+	45, // 40: entente.sync.v1.PactService.Append:input_type -> entente.sync.v1.AppendRequest
+	47, // 41: entente.sync.v1.PactService.FindInvitation:input_type -> entente.sync.v1.FindInvitationRequest
+	35, // 42: entente.sync.v1.BlobService.WatchRequests:input_type -> entente.sync.v1.WatchRequestsRequest
+	37, // 43: entente.sync.v1.BlobService.Put:input_type -> entente.sync.v1.PutRequest
+	39, // 44: entente.sync.v1.BlobService.Get:input_type -> entente.sync.v1.GetRequest
+	1,  // 45: entente.sync.v1.PresenceService.Report:input_type -> entente.sync.v1.ReportRequest
+	6,  // 46: entente.sync.v1.WebhookRelayService.Listen:input_type -> entente.sync.v1.ListenRequest
+	4,  // 47: entente.sync.v1.LockService.Lock:input_type -> entente.sync.v1.LockRequest
+	10, // 48: entente.sync.v1.SyncService.Handshake:output_type -> entente.sync.v1.HandshakeResponse
+	19, // 49: entente.sync.v1.SyncService.Publish:output_type -> entente.sync.v1.PublishResponse
+	21, // 50: entente.sync.v1.SyncService.Subscribe:output_type -> entente.sync.v1.SubscribeResponse
+	28, // 51: entente.sync.v1.SyncService.Reseed:output_type -> entente.sync.v1.ReseedResponse
+	32, // 52: entente.sync.v1.SyncService.History:output_type -> entente.sync.v1.HistoryResponse
+	34, // 53: entente.sync.v1.SyncService.AsOf:output_type -> entente.sync.v1.AsOfResponse
+	42, // 54: entente.sync.v1.PactService.Watch:output_type -> entente.sync.v1.WatchResponse
+	46, // 55: entente.sync.v1.PactService.Append:output_type -> entente.sync.v1.AppendResponse
+	48, // 56: entente.sync.v1.PactService.FindInvitation:output_type -> entente.sync.v1.FindInvitationResponse
+	36, // 57: entente.sync.v1.BlobService.WatchRequests:output_type -> entente.sync.v1.WatchRequestsResponse
+	38, // 58: entente.sync.v1.BlobService.Put:output_type -> entente.sync.v1.PutResponse
+	40, // 59: entente.sync.v1.BlobService.Get:output_type -> entente.sync.v1.GetResponse
+	2,  // 60: entente.sync.v1.PresenceService.Report:output_type -> entente.sync.v1.ReportResponse
+	7,  // 61: entente.sync.v1.WebhookRelayService.Listen:output_type -> entente.sync.v1.ListenResponse
+	5,  // 62: entente.sync.v1.LockService.Lock:output_type -> entente.sync.v1.LockResponse
+	48, // [48:63] is the sub-list for method output_type
+	33, // [33:48] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_entente_sync_v1_sync_proto_init() }
@@ -3917,8 +3688,8 @@ func file_entente_sync_v1_sync_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_sync_v1_sync_proto_rawDesc), len(file_entente_sync_v1_sync_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   50,
+			NumEnums:      1,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

@@ -14,6 +14,9 @@
 // ops by any other author. A message has at most 4 MiB, a connection has at most 64
 // streams, and each side may ping at most once every 10 s.
 //
+// Ops: a field named changes holds ops of one pact in the encoding that
+// docs/develop/formats.md specifies. Agents and hubs store the same encoding.
+//
 // Errors: the gRPC status of a failed call has one ErrorDetail with a stable reason
 // code. Package wire lists all codes and their effect on an op.
 //
