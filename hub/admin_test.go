@@ -11,7 +11,6 @@ import (
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -42,13 +41,6 @@ func TestAdminSocketOfFollower(t *testing.T) {
 	}
 	if _, err := client.RemoveMember(ctx, &adminv1.RemoveMemberRequest{Node: "n3"}); adminrpc.CodeOf(err) != replica.RefusedTolerance {
 		t.Errorf("removing one of three nodes: %v, want %s", err, replica.RefusedTolerance)
-	}
-	created, err := client.CreateJoinToken(ctx, &adminv1.CreateJoinTokenRequest{Node: "n4"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if token, err := enroll.ParseToken(created.Token); err != nil || token.Hub != c.ID() || token.Node != "n4" {
-		t.Errorf("parsed %v, %v", token, err)
 	}
 	if _, err := wire.ReportPresence(ctx, c.Dial(c.Leader(), acme), map[crdt.Pact]bool{"tickets": true}); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/backup/backuptest"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
@@ -85,10 +86,11 @@ func TestScheduledBackups(t *testing.T) {
 func TestFailingBackupDestination(t *testing.T) {
 	blocked := filepath.Join(t.TempDir(), "file")
 	writeFile(t, blocked)
-	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
-		cfg.Backup = &backup.Schedule{Interval: time.Hour, Destination: backup.NewDirectory(blocked)}
-		cfg.Timing.BackupCheckInterval = time.Millisecond
-	})
+	var schedule *backup.Schedule // nil at first, because a hub is not founded until it can list its backups
+	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) { cfg.Backup, cfg.Timing.BackupCheckInterval = schedule, time.Millisecond })
+	c.Leader().Kill()
+	schedule = &backup.Schedule{Interval: time.Hour, Destination: backup.NewDirectory(blocked)}
+	c.Restart(c.Nodes()[0])
 	h := c.Leader().Hub()
 	hubtest.Eventually(t, "failures", func() bool { return gauge(t, h, "entente_hub_backup_failures_total") >= 2 })
 	p := newPublisher(c, acme)
@@ -135,7 +137,9 @@ func TestBackupNeedsInitializedHubButNoMajority(t *testing.T) {
 		t.Errorf("a node without a majority: %v", err)
 	}
 	c.Nodes()[1].Kill()
-	uninitialized := hubtest.Start(t, 2, nil, func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = time.Hour })
+	uninitialized := hubtest.Start(t, 2, nil, func(cfg *hub.Config) {
+		cfg.Peers = append(cfg.Peers, cluster.Peer{Name: "absent", NodeAddress: "127.0.0.1:1", AgentAddress: "127.0.0.1:2"})
+	})
 	if err := uninitialized.Nodes()[0].Hub().Backup(t.Context(), &b); !errors.Is(err, &backup.Error{Code: backup.CodeUninitialized}) {
 		t.Errorf("an uninitialized hub: %v", err)
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/enroll"
-	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/proto/identity"
 )
 
@@ -39,37 +38,30 @@ type Config struct {
 	// plain HTTP, and the endpoint on the agent port uses the node's certificate.
 	WebSocketListener net.Listener
 	WebSocketTLS      *tls.Config
-	// Peers lists all founding nodes, including this one, and must be the same on each. Nil means a
-	// single node. After the bootstrap, membership is part of the replicated state and Peers only
-	// provides addresses.
+	// Peers lists all nodes, including this one, by their base names (see enroll.NewMemberName). It
+	// should be the same on each. Nil means only this node, without a node port.
+	//
+	// The first node founds the hub once all others have answered that they are empty, unless Backup's
+	// destination has backups of this hub. Later, the leader admits every empty node that has a
+	// certificate, in place of any node with the same base name.
 	Peers []cluster.Peer
-	// Join lists node ports of an existing hub that has admitted this node. It excludes Peers.
-	Join []string
-	// SelfForming changes the meaning of Peers: it lists all current nodes by their base names (see
-	// enroll.NewMemberName). The first one founds the hub once all others have answered that they are
-	// empty, unless Backup's destination has backups of this hub. The leader admits every empty node
-	// that has a certificate, in place of any node with the same base name. IssuerFile is then never
-	// written.
-	SelfForming bool
 	// PublicAddresses are the default addresses in agents' tokens, such as that of a load balancer.
 	PublicAddresses []string
-	// ClusterFile is a path outside Dir, or "". A node that founded its hub alone writes this file
-	// when a second node joins, and then refuses to start on an empty Dir.
+	// ClusterFile is a path outside Dir, or "". A node whose Peers lists no other node writes this file
+	// when one joins, and then refuses to start on an empty Dir.
 	ClusterFile string
-	// Advertise holds this node's own addresses. If it is nil, they come from Peers.
-	Advertise *cluster.Peer
 	// SoftwareVersion is shown to operators.
 	SoftwareVersion string
 	// IssuerFile is the path of the intermediate CA (see enroll.EncodeIssuer), with which the node
-	// enrolls nodes and agents. It is read at each use. If it is missing or another member has a newer
-	// one, the node fetches that. With "", the node issues no certificates.
+	// enrolls agents and renews its own certificate. It is read at each use. With "", the node issues
+	// no certificates.
 	IssuerFile string
 	// CertificateFile is the path to which the node writes its own renewed certificate, for
 	// TLS.GetCertificate to read. With "", the node does not renew it.
 	CertificateFile string
 	// KeyFile has the key of CertificateFile. The node replaces it when its intermediate CA is revoked.
 	KeyFile string
-	// CA is the certificate of the hub's root CA, as PEM. Join tokens include it.
+	// CA is the certificate of the hub's root CA, as PEM.
 	CA []byte
 	// AdminSocket is the path of the admin socket, or "" for none.
 	AdminSocket string
@@ -238,64 +230,36 @@ func (c *Config) Validate() error {
 	return c.validatePeers(self)
 }
 
-// advertised returns the node's own addresses, which are zero without a node port.
-func (c *Config) advertised(self string) cluster.Peer {
-	if c.NodeListener == nil {
-		return cluster.Peer{}
+// peers returns Peers, or only the named node if that is empty.
+func (c *Config) peers(self string) []cluster.Peer {
+	if len(c.Peers) == 0 {
+		return []cluster.Peer{{Name: enroll.BaseName(self)}}
 	}
-	if c.Advertise != nil {
-		return *c.Advertise
-	}
-	for _, p := range c.Peers {
-		if p.Name == c.peerName(self) {
-			return p
+	return c.Peers
+}
+
+// advertised returns the named node's entry in Peers, and whether it has one.
+func (c *Config) advertised(self string) (cluster.Peer, bool) {
+	for _, p := range c.peers(self) {
+		if p.Name == enroll.BaseName(self) {
+			return p, true
 		}
 	}
-	return cluster.Peer{}
-}
-
-// withRemedy adds the way to replace a node of a self-forming hub to an error that calls for it.
-func (c *Config) withRemedy(err error) error {
-	if c.SelfForming && (replica.IsUnrecoverable(err) || errors.Is(err, cluster.ErrRemoved)) {
-		return fmt.Errorf("%w\n  this hub forms by itself: to replace the node, start it on a new, empty volume; it then joins under a new name", err)
-	}
-	return err
-}
-
-// peerName returns the name under which Peers lists a node.
-func (c *Config) peerName(node string) string {
-	if c.SelfForming {
-		return enroll.BaseName(node)
-	}
-	return node
+	return cluster.Peer{}, false
 }
 
 func (c *Config) validatePeers(self identity.Node) error {
+	own, listed := c.advertised(self.Name)
 	switch {
-	case len(c.Peers) > 0 && len(c.Join) > 0:
-		return errors.New("hub config: peers and join are mutually exclusive")
-	case c.SelfForming && len(c.Peers) == 0:
-		return errors.New("hub config: a self-forming hub needs peers")
-	case len(c.Join) > 0 && c.Advertise == nil:
-		return errors.New("hub config: join needs advertise")
-	case len(c.Peers)+len(c.Join) > 0 && c.NodeListener == nil:
-		return errors.New("hub config: peers and join need a listener for nodes")
-	}
-	for _, address := range c.Join {
-		if err := command.CheckAddress(address); err != nil {
-			return fmt.Errorf("hub config: join: %w", err)
-		}
-	}
-	if c.Advertise != nil {
-		if err := errors.Join(command.CheckAddress(c.Advertise.NodeAddress), command.CheckAddress(c.Advertise.AgentAddress)); err != nil {
-			return fmt.Errorf("hub config: advertise: %w", err)
-		}
-	}
-	if len(c.Peers) == 0 {
+	case !listed:
+		return fmt.Errorf("hub config: this node, %s, is not among the peers", self.Name)
+	case c.NodeListener == nil && (len(c.Peers) > 1 || own.NodeAddress != ""):
+		return errors.New("hub config: an address for other nodes needs a listener for them")
+	case c.NodeListener == nil:
 		return nil
 	}
 	seen := map[string]bool{}
-	for _, p := range c.Peers {
+	for _, p := range c.peers(self.Name) {
 		if seen[p.Name] {
 			return fmt.Errorf("hub config: node %s is listed twice", p.Name)
 		}
@@ -305,9 +269,6 @@ func (c *Config) validatePeers(self identity.Node) error {
 				return fmt.Errorf("hub config: node %s: %w", p.Name, err)
 			}
 		}
-	}
-	if !seen[c.peerName(self.Name)] {
-		return fmt.Errorf("hub config: this node, %s, is not among the peers", self.Name)
 	}
 	return nil
 }

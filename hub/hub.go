@@ -74,7 +74,7 @@ type Hub struct {
 }
 
 // Open starts a node from its data directory. If the directory is empty, the node
-// bootstraps a hub with Config.Peers or joins one through Config.Join. Open returns
+// founds or joins a hub with the nodes of Config.Peers. Open returns
 // once the node accepts agents, which may be before the hub has a leader; see Readyz.
 // Canceling ctx afterwards does not stop the node.
 func Open(ctx context.Context, cfg Config) (*Hub, error) {
@@ -91,7 +91,7 @@ func Open(ctx context.Context, cfg Config) (*Hub, error) {
 	}
 	h := &Hub{cfg: cfg, self: self, metrics: metrics.New(cfg.Now), backupsDone: make(chan struct{})}
 	if err := h.open(id); err != nil {
-		return nil, fmt.Errorf("node %s: %w", self.Name, errors.Join(cfg.withRemedy(err), h.release()))
+		return nil, fmt.Errorf("node %s: %w", self.Name, errors.Join(err, h.release()))
 	}
 	ctx, h.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	h.start(ctx)
@@ -107,10 +107,11 @@ func (h *Hub) open(id command.HubID) (err error) {
 	if cfg.Backup != nil {
 		checkFounding = func(ctx context.Context) error { return cfg.Backup.CheckUnused(ctx, id) }
 	}
+	own, _ := cfg.advertised(h.self.Name) // Validate has found it
 	h.cluster = cluster.New(cluster.Config{
 		Self: h.self, HubID: id, Dir: cfg.Dir, ClusterFile: cfg.ClusterFile, CheckFounding: checkFounding,
-		Peers: cfg.Peers, Join: cfg.Join, SelfForming: cfg.SelfForming, PublicAddresses: cfg.PublicAddresses, Advertise: cfg.advertised(h.self.Name),
-		SoftwareVersion: cfg.SoftwareVersion, FeatureVersion: cfg.featureVersion, Certificate: leaf, CA: cfg.CA, Roots: cfg.TLS.RootCAs,
+		Peers: cfg.peers(h.self.Name), PublicAddresses: cfg.PublicAddresses, Advertise: own,
+		SoftwareVersion: cfg.SoftwareVersion, FeatureVersion: cfg.featureVersion, Certificate: leaf, Roots: cfg.TLS.RootCAs,
 		IssuerFile: cfg.IssuerFile, CertificateFile: cfg.CertificateFile, KeyFile: cfg.KeyFile,
 		AgentListenAddress: cfg.AgentListener.Addr().String(), AgentLifetime: cfg.Timing.AgentCertificateLifetime, Status: h.nodeStatus,
 		ReconcileInterval: cfg.Timing.ReconcileInterval, Now: cfg.Now, Random: cfg.Random, Log: cfg.Log,
@@ -179,21 +180,12 @@ func (f feedState) Feed(name crdt.Pact, after crdt.Position, maxEntries, maxByte
 
 func (h *Hub) replicaConfig() replica.Config {
 	cfg, t, s := &h.cfg, &h.cfg.Timing, &h.cfg.Sizes
-	var voters []string // empty for a joining node, and for all nodes of a self-forming hub
-	for _, p := range cfg.Peers {
-		if !cfg.SelfForming {
-			voters = append(voters, p.Name)
-		}
-	}
-	if len(cfg.Peers)+len(cfg.Join) == 0 {
-		voters = []string{h.self.Name}
-	}
 	listener := cfg.NodeListener
 	if listener == nil {
 		listener = cluster.IdleListener()
 	}
 	return replica.Config{
-		Hub: h.self.Hub, Node: h.self.Name, Dir: cfg.Dir, Listener: listener, Voters: voters,
+		Hub: h.self.Hub, Node: h.self.Name, Dir: cfg.Dir, Listener: listener,
 		AddressOf: h.cluster.NodeAddress, HandleProtocol: h.cluster.HandleConn, IsRemoved: h.cluster.IsRemoved,
 		FeatureVersion: command.MinFeatureVersion,
 		Security: &transport.Security{
@@ -202,7 +194,7 @@ func (h *Hub) replicaConfig() replica.Config {
 			Revocations: &h.cluster.Revocations.Revocations,
 		},
 		Now: cfg.Now, MaxDrift: cfg.MaxClockDrift, SiteStoredBytes: cfg.Limits.SiteStoredBytes, Log: cfg.Log,
-		Exit: func(err error) { cfg.OnFatal(cfg.withRemedy(err)) }, OnCommit: h.metrics.ObserveCommit, OnSync: h.metrics.ObserveSync,
+		Exit: cfg.OnFatal, OnCommit: h.metrics.ObserveCommit, OnSync: h.metrics.ObserveSync,
 		HeartbeatTimeout: t.HeartbeatTimeout, RPCTimeout: t.RPCTimeout, DiskStall: t.DiskStallTimeout,
 		AuditInterval: t.AuditInterval, ScrubInterval: t.ScrubInterval, CheckpointInterval: t.CheckpointInterval,
 		QueueBytes: cfg.Limits.QueueBytes, PactQueueBytes: cfg.Limits.PactQueueBytes,
@@ -300,10 +292,6 @@ func (h *Hub) Backup(ctx context.Context, w io.Writer) error { return h.backups.
 
 // TransferLeadership makes another node the leader, if this one is the leader.
 func (h *Hub) TransferLeadership() error { return h.replica.TransferLeadership() }
-
-// StartElection makes a node that has never had a leader start an election now. It
-// lets tests combine long timeouts with a quick start.
-func (h *Hub) StartElection() error { return h.replica.StartElection() }
 
 // Close shuts the node down gracefully. It transfers leadership, answers the admitted
 // ops, and waits at most Timing.DrainTimeout for agents to disconnect.

@@ -17,7 +17,7 @@ import (
 
 func TestInvalidMembershipRequestsAreRejected(t *testing.T) {
 	c := hubtest.StartStable(t, 1, tickets(), nil)
-	createToken(t, c, strings.Repeat("n", crdt.NameBytesMax), 0)
+	awaitEntry(t, c, "before")
 	m, ctx := c.Leader().Hub().Cluster(), adminrpc.WithCaller(t.Context(), adminrpc.Caller{Name: "n1"})
 	want := func(text string) func(any, error) {
 		return func(_ any, err error) {
@@ -28,15 +28,13 @@ func TestInvalidMembershipRequestsAreRejected(t *testing.T) {
 		}
 	}
 	long := strings.Repeat("n", crdt.NameBytesMax+1)
-	for _, name := range []string{long, "Node 2"} {
-		want("invalid node name")(m.CreateJoinToken(ctx, &adminv1.CreateJoinTokenRequest{Node: name}))
-		want("invalid node name")(m.ReplaceMember(ctx, &adminv1.ReplaceMemberRequest{Node: "n1", Replacement: name}))
-	}
 	want("software version")(m.Announce(ctx, &clusterv1.AnnounceRequest{
 		Node: "n1", NodeAddress: "localhost:7001", AgentAddress: "localhost:7002", SoftwareVersion: long + long, FeatureVersion: 1,
 	}))
-	want("limit of the log format")(nil, m.Admit(ctx, long, ""))
-	createToken(t, c, "n2", 0)
+	want("limit of the log format")(m.Announce(adminrpc.WithCaller(ctx, adminrpc.Caller{Name: long}), &clusterv1.AnnounceRequest{
+		Node: long, NodeAddress: "localhost:7001", AgentAddress: "localhost:7002", FeatureVersion: 1, Empty: true,
+	}))
+	awaitEntry(t, c, "after")
 }
 
 // The leader proposes ops without decoding them again, so package wire must reject every op that
@@ -70,7 +68,7 @@ func TestAdmittedOpsFitTheLogFormat(t *testing.T) {
 			}
 		}
 	}
-	createToken(t, c, "n2", 0) // the hub still commits
+	awaitEntry(t, c, "after") // the hub still commits
 }
 
 func reseedOneBatch(ctx context.Context, client *wire.Client, b wire.ReseedBatch) error {

@@ -48,7 +48,7 @@ func TestRoutineStartAndStopLogNoErrors(t *testing.T) {
 				t.Fatal(err)
 			}
 			if size > 1 {
-				c.Join("n4", "")
+				c.Join("n4")
 				awaitMembers(t, c, "four voters", func(m *adminv1.ListMembersResponse) bool { return strings.Count(roles(m), "=voter") == 4 })
 			}
 			for _, n := range c.Nodes() {

@@ -6,13 +6,16 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/replica/recovery"
+	"github.com/entente-sync/entente/hub/state"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -28,13 +31,18 @@ func awaitThreeVoters(t *testing.T, c *hubtest.Cluster) {
 	awaitEntry(t, c, "spare")
 }
 
-// awaitEntry adds an entry to the log, by admitting a node with the given name, and waits until
+// awaitEntry adds an entry to the log, by revoking a site with the given name, and waits until
 // every node has applied it.
 func awaitEntry(t *testing.T, c *hubtest.Cluster, name string) {
 	t.Helper()
-	hubtest.Eventually(t, "an entry", func() bool { return c.Leader().Hub().Cluster().Admit(t.Context(), name, "") == nil })
+	hubtest.Eventually(t, "an entry", func() bool {
+		_, err := c.Leader().Hub().Cluster().Agents().RevokeAgent(t.Context(), &adminv1.RevokeAgentRequest{Site: name, Reason: "a test"})
+		return err == nil
+	})
 	for _, n := range c.Nodes() {
-		hubtest.Eventually(t, "the entry at "+n.Name, func() bool { _, ok := n.Hub().State().Membership().Node(name); return ok })
+		hubtest.Eventually(t, "the entry at "+n.Name, func() bool {
+			return slices.ContainsFunc(n.Hub().State().Membership().Agents, func(a state.AgentState) bool { return string(a.Site) == name })
+		})
 	}
 }
 
@@ -48,7 +56,7 @@ func awaitRefusal(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) {
 		}
 		return n.FatalError() != nil
 	})
-	if err := n.FatalError(); !errors.Is(err, replica.ErrDirectoryLost) || !strings.Contains(err.Error(), "entente hub replace "+n.Name+" --by NEW") {
+	if err := n.FatalError(); !errors.Is(err, replica.ErrDirectoryLost) || !strings.Contains(err.Error(), "start the node with a new dir") {
 		t.Fatalf("%s stopped with: %v", n.Name, err)
 	}
 	awaitMembers(t, c, n.Name+" shown as down", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 0 })
@@ -68,7 +76,8 @@ func TestNodeOnAnEmptyDirectoryIsRefusedAndCanBeReplaced(t *testing.T) {
 	if err := c.TryRestart(n); !errors.Is(err, replica.ErrDirectoryLost) {
 		t.Errorf("second start: %v", err)
 	}
-	c.Join("n4", n.Name)
+	successor := c.Join(enroll.NewMemberName(n.Name))
+	hubtest.Eventually(t, "readiness of the successor", func() bool { return successor.Hub().Readyz() == nil })
 	awaitMembers(t, c, "three voters again", threeHealthyVoters)
 }
 
@@ -104,8 +113,8 @@ func TestFirstNodeDoesNotFoundItsHubAgain(t *testing.T) {
 	first := c.Nodes()[0]
 	first.Kill()
 	c.OpenNodePort(first)
-	c.Join("n2", "")
-	c.Join("n3", "")
+	c.Join("n2")
+	c.Join("n3")
 	awaitThreeVoters(t, c)
 	hubtest.Eventually(t, "the cluster file", func() bool { _, err := os.Stat(file); return err == nil })
 	first.Kill()

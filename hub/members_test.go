@@ -6,11 +6,13 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/cluster"
+	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -96,7 +98,7 @@ func TestJoinAndReplace(t *testing.T) {
 	if err := p.publish(ctx, 1, 50); err != nil {
 		t.Fatal(err)
 	}
-	n4 := c.Join("n4", "")
+	n4 := c.Join("n4")
 	awaitMembers(t, c, "four voters", func(m *adminv1.ListMembersResponse) bool {
 		return roles(m) == "n1=voter n2=voter n3=voter n4=voter" && allAnnounced(m)
 	})
@@ -108,9 +110,9 @@ func TestJoinAndReplace(t *testing.T) {
 	}
 	victim.Kill()
 	awaitMembers(t, c, "the failure to be detected", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 0 })
-	c.Join("n5", victim.Name)
+	successor := c.Join(enroll.NewMemberName(victim.Name))
 	awaitMembers(t, c, "a hub without "+victim.Name, func(m *adminv1.ListMembersResponse) bool {
-		return !strings.Contains(roles(m), victim.Name) && strings.Contains(roles(m), "n5=voter") && tolerance(m) == 1
+		return !strings.Contains(roles(m), victim.Name+"=") && strings.Contains(roles(m), successor.Name+"=voter") && tolerance(m) == 1
 	})
 	if err := p.publish(ctx, 51, 50); err != nil {
 		t.Fatal(err)
@@ -119,9 +121,6 @@ func TestJoinAndReplace(t *testing.T) {
 	hubtest.Eventually(t, "the removed node to stop", func() bool { return errors.Is(victim.FatalError(), cluster.ErrRemoved) })
 	victim.Kill()
 	awaitEqualDigests(t, c)
-	hubtest.Eventually(t, "refusal of the removed name", func() bool {
-		return adminrpc.CodeOf(c.Leader().Hub().Cluster().Admit(ctx, victim.Name, "")) == "node.removed"
-	})
 }
 
 // Removing one of three nodes needs force and a reason. A removal that loses the majority cannot be
@@ -145,7 +144,7 @@ func TestUnsafeRemovalsAreRefused(t *testing.T) {
 		t.Errorf("removing the leader: %v", err)
 	}
 	req := &adminv1.RemoveMemberRequest{Node: others[0].Name}
-	if err := remove(ctx, c.Leader(), req); adminrpc.CodeOf(err) != replica.RefusedTolerance || !strings.Contains(err.Error(), "hub replace") {
+	if err := remove(ctx, c.Leader(), req); adminrpc.CodeOf(err) != replica.RefusedTolerance || !strings.Contains(err.Error(), "add a node first") {
 		t.Errorf("removing one of three: %v", err)
 	}
 	req.Force = true
@@ -239,5 +238,33 @@ func TestHubWithoutLeaderReportsNoTolerance(t *testing.T) {
 	err := remove(t.Context(), survivor, &adminv1.RemoveMemberRequest{Node: "n1"})
 	if adminrpc.CodeOf(err) != "leader.none" || !strings.Contains(err.Error(), "entente hub recover --dry-run") {
 		t.Errorf("removal without a leader: %v", err)
+	}
+}
+
+// Only one of four voters may be removed, so concurrent removals must be checked one after the
+// other.
+func TestConcurrentRemovalsAreSerialized(t *testing.T) {
+	c := hubtest.StartStable(t, 4, tickets(), nil)
+	ctx := t.Context()
+	awaitMembers(t, c, "four live nodes", func(m *adminv1.ListMembersResponse) bool {
+		return tolerance(m) == 1 && len(m.Members) == 4 && allAnnounced(m)
+	})
+	leader := c.Leader()
+	var removals sync.WaitGroup
+	for _, n := range c.Nodes() {
+		if n == leader {
+			continue
+		}
+		removals.Go(func() { t.Log(n.Name, remove(ctx, leader, &adminv1.RemoveMemberRequest{Node: n.Name})) })
+	}
+	removals.Wait()
+	var removed []string
+	for _, n := range leader.Hub().State().Membership().Nodes {
+		if n.Removed {
+			removed = append(removed, n.Name)
+		}
+	}
+	if len(removed) > 1 {
+		t.Errorf("%v of four voters are removed", removed)
 	}
 }

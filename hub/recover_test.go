@@ -134,8 +134,8 @@ func checkDryRunAndRefusals(t *testing.T, c *hubtest.Cluster, survivor *hubtest.
 // checkNewNodesJoin grows the recovered hub to three nodes and checks that it accepts writes.
 func checkNewNodesJoin(t *testing.T, c *hubtest.Cluster) {
 	t.Helper()
-	c.Join("n4", "")
-	c.Join("n5", "")
+	c.Join("n4")
+	c.Join("n5")
 	awaitMembers(t, c, "three voters again", func(m *adminv1.ListMembersResponse) bool { return roles(m) == "n3=voter n4=voter n5=voter" })
 	if err := newPublisher(c, acme).publish(t.Context(), 201, 50); err != nil { // a new publisher picks up the new epoch
 		t.Fatal(err)
@@ -146,8 +146,8 @@ func checkNewNodesJoin(t *testing.T, c *hubtest.Cluster) {
 			return err == nil && got.Digest.Registers.Count() == 250
 		})
 	}
-	if err := c.Leader().Hub().Cluster().Admit(t.Context(), "n1", ""); err == nil {
-		t.Error("a lost node's name was reused")
+	if !c.Leader().Hub().Cluster().IsRemoved("n1") {
+		t.Error("a lost node's name can be reused")
 	}
 }
 

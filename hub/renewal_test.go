@@ -40,19 +40,20 @@ func TestRenewedCertificateIsServed(t *testing.T) {
 	}
 }
 
-// A node that joins fetches the intermediate, and renews its own certificate with it.
-func TestJoinedNodeFetchesIssuerAndRenewsItself(t *testing.T) {
+// A node renews its own certificate with the intermediate.
+func TestNodeRenewsItsCertificate(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "node.crt")
 	writeFile(t, file)
 	var old *x509.Certificate
 	c := hubtest.StartStable(t, 2, tickets(), func(cfg *hub.Config) {
-		if len(cfg.Join) > 0 {
+		if len(cfg.Peers) > 2 {
 			old, cfg.CertificateFile = cfg.TLS.Certificates[0].Leaf, file
 			cfg.Now = func() time.Time { return time.Now().Add(authority.LeafLifetime * 3 / 4) }
 		}
 	})
-	c.Join("n3", "")
+	c.Leader()
+	c.Join("n3")
 	var chain []*x509.Certificate
 	hubtest.Eventually(t, "the renewal", func() bool {
 		text, _ := os.ReadFile(file)

@@ -67,7 +67,7 @@ func TestRestoreDrill(t *testing.T) {
 	c.Restart(first)
 	for _, n := range c.Nodes() {
 		if n != first {
-			c.Rejoin(n)
+			c.Restart(n)
 		}
 	}
 	awaitMembers(t, c, "three voters again", func(m *adminv1.ListMembersResponse) bool { return len(m.Members) == 3 && tolerance(m) == 1 })

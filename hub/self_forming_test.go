@@ -83,7 +83,7 @@ func TestSelfFormingHub(t *testing.T) {
 		issuer, err := ca.Load()
 		check(err)
 		cfg := hub.Config{
-			Dir: s.DataDir(), Peers: peers, SelfForming: true, CA: rootPEM, Log: slog.New(slog.NewTextHandler(n, nil)),
+			Dir: s.DataDir(), Peers: peers, CA: rootPEM, Log: slog.New(slog.NewTextHandler(n, nil)),
 			TLS:     &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: issuer.Pool(), ClientCAs: issuer.Pool()},
 			Backup:  &backup.Schedule{Interval: time.Hour, Destination: backups},
 			OnFatal: func(err error) { t.Errorf("node %s stopped: %v", s.Name, err) },

@@ -61,7 +61,7 @@ func TestLearnerServesTheFeed(t *testing.T) {
 		return err == nil && slices.Contains(strings.Fields(roles(m)), name+"=learner")
 	}
 	for i := range 4 {
-		n := c.Join(fmt.Sprintf("n%d", 4+i), "")
+		n := c.Join(fmt.Sprintf("n%d", 4+i))
 		hubtest.Eventually(t, "the pact at "+n.Name, func() bool {
 			got, err := n.Hub().State().Pact("tickets")
 			return err == nil && got.Head >= info.Head

@@ -246,8 +246,8 @@ func immutableFiles(n *cluster.Node) []disk.File {
 }
 
 // flipBit stops a node and flips one bit on its disk. The node either refuses to start and gets an
-// empty disk, or starts and is checked like the others. The other two nodes have all acknowledged
-// ops, so it is safe for an empty node to vote.
+// empty disk, or starts and is checked like the others. On an empty disk, it joins under a
+// new name and replaces its predecessor.
 func (r *run) flipBit(ctx context.Context, f Fault, n *cluster.Node) error {
 	if err := n.Stop(); err != nil {
 		r.ledger.Violate(ledger.Fault, "node %s did not stop cleanly: %v\n%s", n.Name, err, n.Log(2000))

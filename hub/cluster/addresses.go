@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/proto/adminrpc"
 )
 
@@ -47,13 +48,8 @@ func (m *Manager) ResolveAgentPort(node string) (address string, self bool) {
 	for _, n := range m.membership().Nodes {
 		names = append(names, n.Name)
 	}
-	for _, p := range m.cfg.Peers {
-		if !m.cfg.SelfForming {
-			names = append(names, p.Name)
-		}
-	}
 	for _, name := range names {
-		if address := m.AgentAddress(name); (node == name || node == m.baseName(name) || node == address) && !m.IsRemoved(name) {
+		if address := m.AgentAddress(name); (node == name || node == enroll.BaseName(name) || node == address) && !m.IsRemoved(name) {
 			return address, name == m.cfg.Self.Name
 		}
 	}
@@ -65,7 +61,7 @@ func (m *Manager) IsRemoved(node string) bool { return m.membership().IsRemoved(
 
 func (m *Manager) peer(node string) (Peer, bool) {
 	for _, p := range m.cfg.Peers {
-		if p.Name == m.baseName(node) {
+		if p.Name == enroll.BaseName(node) {
 			return p, true
 		}
 	}
@@ -81,12 +77,9 @@ func (m *Manager) otherAddresses() []string {
 		}
 	}
 	for _, p := range m.cfg.Peers {
-		if p.Name != m.baseName(m.cfg.Self.Name) {
+		if p.Name != enroll.BaseName(m.cfg.Self.Name) {
 			all[p.NodeAddress] = true
 		}
-	}
-	for _, address := range m.cfg.Join {
-		all[address] = true
 	}
 	delete(all, m.cfg.Advertise.NodeAddress)
 	return slices.Sorted(maps.Keys(all))

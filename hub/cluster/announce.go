@@ -57,7 +57,7 @@ func (m *Manager) announceLoop(ctx context.Context) {
 			backoff.Reset()
 		case adminrpc.CodeOf(err) == string(state.ReasonNodeRemoved):
 			m.cfg.Log.Error("this node was removed from the hub; stopping", "node", m.cfg.Self.Name)
-			m.replica.Stop(ErrRemoved)
+			m.replica.Stop(fmt.Errorf("%w\n  next: to join again, start it with a new, empty dir", ErrRemoved))
 			return
 		default:
 			if text := ephemeralPort.ReplaceAllString(err.Error(), ""); text != lastLogged && ctx.Err() == nil {
@@ -74,8 +74,15 @@ func (m *Manager) announceLoop(ctx context.Context) {
 	}
 }
 
-// announce sends one announcement, unless the hub's record is current.
+// announce sends one announcement, unless the hub's record is current. If no node takes it, this
+// node may found the hub.
 func (m *Manager) announce(ctx context.Context) error {
+	if m.cfg.Advertise.NodeAddress == "" { // the only node, which has no node port
+		if !m.mayFound() {
+			return nil
+		}
+		return m.found(ctx)
+	}
 	req := &clusterv1.AnnounceRequest{
 		Node: m.cfg.Self.Name, NodeAddress: m.cfg.Advertise.NodeAddress, AgentAddress: m.cfg.Advertise.AgentAddress,
 		SoftwareVersion: m.cfg.SoftwareVersion, FeatureVersion: uint32(m.cfg.FeatureVersion),
@@ -132,15 +139,15 @@ func (m *Manager) Announce(ctx context.Context, req *clusterv1.AnnounceRequest) 
 	return nil, noLeaderError(m.cfg.Self.Name)
 }
 
-// recordAnnouncement commits an announcement on the leader, and adds an admitted node
+// recordAnnouncement commits an announcement on the leader, and adds an empty node
 // to the Raft configuration as a learner.
 func (m *Manager) recordAnnouncement(ctx context.Context, req *clusterv1.AnnounceRequest) error {
-	n, admitted := m.membership().Node(req.Node)
+	n, known := m.membership().Node(req.Node)
 	member, version := m.isMember(req.Node), command.FeatureVersion(req.FeatureVersion)
 	switch {
-	case admitted && n.Removed:
+	case n.Removed:
 		return reasonError(state.ReasonNodeRemoved, req.Node)
-	case !member && !admitted && (!m.cfg.SelfForming || !req.Empty):
+	case !member && !known && !req.Empty:
 		return notMemberError(req.Node)
 	case len(req.SoftwareVersion) > command.MaxSoftwareBytes:
 		return adminrpc.Invalidf("the software version of node %s has %d bytes, limit %d", req.Node, len(req.SoftwareVersion), command.MaxSoftwareBytes)
@@ -148,7 +155,7 @@ func (m *Manager) recordAnnouncement(ctx context.Context, req *clusterv1.Announc
 		return adminrpc.Errorf(adminrpc.Refused, codeOutdated, "node %s supports feature version %d, but the hub uses %d",
 			req.Node, version, m.replica.FeatureVersion()).WithHint("upgrade node %s", req.Node)
 	}
-	if m.cfg.SelfForming && !member && m.baseName(req.Node) != "" {
+	if !member {
 		if err := m.removePredecessors(ctx, req.Node); err != nil {
 			return err
 		}

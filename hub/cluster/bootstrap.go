@@ -44,9 +44,9 @@ func (m *Manager) bootstrap(ctx context.Context) error {
 
 // usesClusterFile reports whether this node needs Config.ClusterFile, a marker outside the data
 // directory which records that the hub has other nodes. It does if its configuration names no other
-// node: on an empty directory it would then found the hub again, unless a running peer stops it.
+// node: on an empty directory it would then found the hub again.
 func (m *Manager) usesClusterFile() bool {
-	return m.cfg.ClusterFile != "" && len(m.cfg.Peers) <= 1 && len(m.cfg.Join) == 0
+	return m.cfg.ClusterFile != "" && len(m.cfg.Peers) == 1
 }
 
 // CheckDirectory fails if the data directory is empty although the cluster file
@@ -58,9 +58,10 @@ func (m *Manager) CheckDirectory() error {
 	if _, err := os.Stat(m.cfg.ClusterFile); err != nil {
 		return nil //nolint:nilerr // without the file there is no record of other nodes
 	}
-	lost := fmt.Errorf("%w: %s is empty, but this node's hub has other nodes", replica.ErrDirectoryLost, m.cfg.Dir)
-	return fmt.Errorf("%w\n  only if every node is lost and there is no backup: delete %s to start an empty hub",
-		replica.ExplainDirectoryLost(m.cfg.Self.Name, lost), m.cfg.ClusterFile)
+	return fmt.Errorf("%w: %s is empty, but this node's hub has other nodes\n"+
+		"  next: list them in cluster.nodes, so that this node joins them\n"+
+		"  only if every node is lost and there is no backup: delete %s to start an empty hub",
+		replica.ErrDirectoryLost, m.cfg.Dir, m.cfg.ClusterFile)
 }
 
 // writeClusterFile writes the cluster file once the hub has a second member. It
@@ -75,9 +76,9 @@ func (m *Manager) writeClusterFile() (done bool) {
 	if _, err := os.Stat(m.cfg.ClusterFile); err == nil {
 		return true
 	}
-	text := fmt.Sprintf("Node %s belongs to a hub of several nodes. While this file exists, it does not start on an empty data directory.\n", m.cfg.Self.Name)
+	text := fmt.Sprintf("Node %s belongs to a hub of several nodes. While this file exists, it does not found a hub on an empty data directory.\n", m.cfg.Self.Name)
 	if err := atomicfile.WriteFile(m.cfg.ClusterFile, []byte(text)); err != nil {
-		m.cfg.Log.Warn("cannot write the cluster file; an empty data directory is detected only while another node runs", "error", err)
+		m.cfg.Log.Warn("the hub has nodes that cluster.nodes does not list; add them, or this node founds a second hub if it loses its directory", "error", err)
 	}
 	return true
 }

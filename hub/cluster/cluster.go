@@ -1,5 +1,5 @@
-// Package cluster manages the nodes of a hub on top of a Raft replica. It bootstraps
-// a new hub, enrolls and removes nodes, keeps their addresses and versions in the
+// Package cluster manages the nodes of a hub on top of a Raft replica. It founds
+// a new hub, admits and removes nodes, keeps their addresses and versions in the
 // replicated state, and serves the node-to-node protocol other than Raft. It also holds
 // the hub's intermediate CA, with which [Agents] enrolls agents.
 //
@@ -30,20 +30,17 @@ type Config struct {
 	Dir             string
 	ClusterFile     string
 	Peers           []Peer
-	Join            []string
-	SelfForming     bool
 	PublicAddresses []string
-	// CheckFounding returns an error if a self-forming hub must not be founded, although all of its
+	// CheckFounding returns an error if a hub must not be founded, although all of its
 	// nodes are empty. It may be nil.
 	CheckFounding func(context.Context) error
-	// Advertise holds this node's own addresses. It is zero if the node has no node port.
+	// Advertise holds this node's own addresses. NodeAddress is empty if the node has no node port.
 	Advertise Peer
 
 	SoftwareVersion string
 	FeatureVersion  command.FeatureVersion
 	// Certificate returns the node's current certificate.
 	Certificate                          func() *x509.Certificate
-	CA                                   []byte
 	Roots                                *x509.CertPool
 	IssuerFile, CertificateFile, KeyFile string
 	// AgentListenAddress is the local address of the agent port.
@@ -86,16 +83,15 @@ type Manager struct {
 	// whether it may propose the announcement itself.
 	versions map[string]command.FeatureVersion
 
-	nodeConns, anonymousConns *connQueue
-	enrollSlots               chan struct{}
-	agents                    *Agents
+	nodeConns *connQueue
+	agents    *Agents
 }
 
 // New returns a Manager that has no replica yet.
 func New(cfg Config) *Manager {
 	m := &Manager{
 		cfg: cfg, dials: map[string]int{}, versions: map[string]command.FeatureVersion{},
-		nodeConns: newConnQueue(maxConns), anonymousConns: newConnQueue(maxConns), enrollSlots: make(chan struct{}, maxConcurrentEnrollments),
+		nodeConns: newConnQueue(maxConns),
 	}
 	m.Revocations = &Revocations{cfg: &m.cfg, readIssuer: m.readIssuer}
 	m.agents = &Agents{m: m, conns: newConnQueue(maxEnrollmentConns), changed: make(chan struct{})}
@@ -112,16 +108,13 @@ func (m *Manager) Attach(r *replica.Replica) {
 func (m *Manager) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { m.serve(ctx, m.nodeConns, m.nodeHandler()) })
-	tasks.Go(func() { m.serve(ctx, m.anonymousConns, m.anonymousHandler()) })
 	tasks.Go(func() { m.serve(ctx, m.agents.conns, m.agents.handler()) })
 	tasks.Go(func() { m.agents.watch(ctx) })
 	tasks.Go(func() { m.Revocations.run(ctx) })
 	if m.cfg.IssuerFile != "" {
-		tasks.Go(func() { m.issuerLoop(ctx) })
+		tasks.Go(func() { m.renewLoop(ctx) })
 	}
-	if m.cfg.Advertise.NodeAddress != "" {
-		tasks.Go(func() { m.announceLoop(ctx) })
-	}
+	tasks.Go(func() { m.announceLoop(ctx) })
 	m.reconcileLoop(ctx)
 	tasks.Wait()
 }
@@ -140,7 +133,7 @@ func (m *Manager) reconcileLoop(ctx context.Context) {
 			m.cfg.Log.Debug("cannot read the members", "error", err)
 		}
 		if m.replica.Leading() {
-			if err := m.finishRemovals(ctx); err != nil {
+			if err := m.finishRemovals(); err != nil {
 				m.cfg.Log.Debug("membership change is still pending", "error", err)
 			}
 			if err := m.bootstrap(ctx); err != nil && ctx.Err() == nil && !isTemporary(err) {
@@ -155,7 +148,7 @@ func (m *Manager) reconcileLoop(ctx context.Context) {
 	}
 }
 
-// membership returns the replicated record of nodes and tokens, which is empty before Attach.
+// membership returns the replicated record of nodes and agents, which is empty before Attach.
 func (m *Manager) membership() *state.Membership {
 	if !m.attached.Load() {
 		return &state.Membership{}

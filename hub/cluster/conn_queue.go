@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// maxConns limits the connections of each protocol of the node port, both waiting and being served.
+// maxConns limits the connections of the node protocol, both waiting and being served.
 const maxConns = 64
 
 // connQueue is a net.Listener for connections that a port has already accepted.

@@ -3,7 +3,6 @@ package cluster
 import (
 	"errors"
 
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/replica/failstop"
@@ -13,7 +12,7 @@ import (
 )
 
 // ErrRemoved means that this node was permanently removed from the hub. To join
-// again, the machine needs a new name and an empty directory.
+// again, the machine needs an empty directory, which gives it a new name.
 var ErrRemoved = errors.New("this node was removed from the hub")
 
 const (
@@ -32,15 +31,7 @@ func noLeaderError(node string) error {
 
 func notMemberError(node string) error {
 	return adminrpc.Errorf(adminrpc.Denied, replica.RefusedUnknown, "node %s is not a member of this hub", node).
-		WithHint("to add it: entente hub token create %s", node)
-}
-
-// checkNodeName fails unless a new node may have the name.
-func checkNodeName(name string) error {
-	if _, err := crdt.ParseAgentName(name); err != nil {
-		return adminrpc.Invalidf("invalid node name %.80q: use 1 to %d lower-case letters, digits and inner hyphens", name, crdt.NameBytesMax)
-	}
-	return nil
+		WithHint("to add it, start it with a new, empty dir")
 }
 
 // refusalError converts a failed safety check.

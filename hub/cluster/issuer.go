@@ -10,17 +10,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/proto/adminrpc"
-	clusterv1 "github.com/entente-sync/entente/proto/entente/cluster/v1"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
-// issuerInterval is the time between a node's checks for a newer intermediate on other nodes, and of
-// the expiry of its own certificate.
-const issuerInterval = time.Minute
+// renewInterval is the time between a node's checks of the expiry of its own certificate.
+const renewInterval = time.Minute
 
 // issuer reads this node's intermediate. It reads the file at each call, so that a renewal needs no
 // restart. It fails with the code enroll.no_authority unless the intermediate can sign.
@@ -71,81 +68,17 @@ func (m *Manager) parseIssuer(text []byte) (*authority.Authority, error) {
 	return ca, nil
 }
 
-// GetIssuer implements clusterv1.NodeServiceHandler.
-func (m *Manager) GetIssuer(ctx context.Context, req *clusterv1.GetIssuerRequest) (*clusterv1.GetIssuerResponse, error) {
-	ca, err := m.issuer()
-	if err != nil {
-		return nil, err
-	}
-	if err := m.Revocations.checkCaller(ctx); err != nil { // ca may have just revoked the caller
-		return nil, err
-	}
-	if ca.Certificate().NotAfter.UnixMilli() <= req.ExpiresAfterMillis {
-		return &clusterv1.GetIssuerResponse{}, nil
-	}
-	m.cfg.Log.Info("sending the intermediate CA to a member", "node", adminrpc.CallerFrom(ctx).Name)
-	text, err := enroll.EncodeIssuer(ca)
-	return &clusterv1.GetIssuerResponse{Issuer: text}, err
-}
-
-// issuerLoop keeps this node's intermediate and its own certificate up to date until ctx ends.
-func (m *Manager) issuerLoop(ctx context.Context) {
-	backoff := retry.Backoff{Min: m.cfg.ReconcileInterval, Max: 5 * time.Second}
-	for ctx.Err() == nil {
+// renewLoop keeps this node's certificate up to date until ctx ends.
+func (m *Manager) renewLoop(ctx context.Context) {
+	for running := true; running; running = retry.Sleep(ctx, renewInterval) {
 		ca, err := m.readIssuer()
-		if err == nil && !m.Revocations.coversSelf() {
-			if err := m.renewCertificate(ca); err != nil {
-				m.cfg.Log.Error("cannot renew this node's certificate; retrying every minute", "file", m.cfg.CertificateFile, "error", err)
-			}
-		}
-		switch fetched := m.fetchIssuer(ctx, ca); {
-		case fetched:
-		case ca == nil:
-			retry.Sleep(ctx, backoff.Next())
-		default:
-			retry.Sleep(ctx, issuerInterval)
-		}
-	}
-}
-
-// fetchIssuer asks the other nodes for an intermediate that expires after current, which may be nil.
-// It reports whether it has stored one.
-func (m *Manager) fetchIssuer(ctx context.Context, current *authority.Authority) bool {
-	if m.cfg.SelfForming {
-		return false // all nodes share one read-only file
-	}
-	req := &clusterv1.GetIssuerRequest{}
-	if current != nil {
-		req.ExpiresAfterMillis = current.Certificate().NotAfter.UnixMilli()
-	}
-	members, err := m.replica.Members()
-	if err != nil {
-		return false
-	}
-	for _, member := range members {
-		n, _ := m.membership().Node(member.Node)
-		if member.Node == m.cfg.Self.Name || !n.Announced() {
+		if err != nil || m.Revocations.coversSelf() {
 			continue
 		}
-		resp, err := m.client(n.Name, n.NodeAddress, callTimeout).GetIssuer(ctx, req)
-		if err != nil || len(resp.Issuer) == 0 {
-			continue // the next round asks again
+		if err := m.renewCertificate(ca); err != nil {
+			m.cfg.Log.Error("cannot renew this node's certificate; retrying every minute", "file", m.cfg.CertificateFile, "error", err)
 		}
-		ca, err := m.parseIssuer(resp.Issuer)
-		if err == nil && ca.Certificate().NotAfter.UnixMilli() <= req.ExpiresAfterMillis {
-			err = errors.New("it is not newer than this node's")
-		}
-		if err == nil {
-			err = atomicfile.WriteFile(m.cfg.IssuerFile, resp.Issuer)
-		}
-		if err != nil {
-			m.cfg.Log.Error("cannot store another node's intermediate CA; retrying", "node", n.Name, "file", m.cfg.IssuerFile, "error", err)
-			continue
-		}
-		m.cfg.Log.Info("received the intermediate CA", "node", n.Name, "expires", ca.Certificate().NotAfter)
-		return true
 	}
-	return false
 }
 
 // renewCertificate replaces this node's certificate once less than a third of the usual lifetime is
@@ -174,4 +107,19 @@ func certificateHosts(leaf *x509.Certificate) []string {
 		hosts = append(hosts, ip.String())
 	}
 	return hosts
+}
+
+// parseRequest parses a PKCS #10 request, and checks that its sender holds a key that the CA can sign.
+func parseRequest(der []byte) (*x509.CertificateRequest, error) {
+	csr, err := x509.ParseCertificateRequest(der)
+	if err == nil {
+		err = authority.CheckPublicKey(csr.PublicKey)
+	}
+	if err == nil {
+		err = csr.CheckSignature()
+	}
+	if err != nil {
+		return nil, adminrpc.Invalidf("certificate request: %v", err)
+	}
+	return csr, nil
 }

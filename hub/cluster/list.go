@@ -49,7 +49,7 @@ func (m *Manager) ListMembers(ctx context.Context, req *adminv1.ListMembersReque
 			out.Alive, out.Lag = &member.Alive, &member.Lag
 		}
 		if n, ok := m.membership().Node(member.Node); ok {
-			out.NodeAddress, out.AgentAddress, out.SoftwareVersion, out.Replaces = n.NodeAddress, n.AgentAddress, n.Software, n.Replaces
+			out.NodeAddress, out.AgentAddress, out.SoftwareVersion = n.NodeAddress, n.AgentAddress, n.Software
 			if n.ExpiresMillis > 0 {
 				out.CertificateExpireTime = timestamppb.New(time.UnixMilli(n.ExpiresMillis))
 			}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -35,6 +36,7 @@ func (m *Manager) remove(ctx context.Context, req *adminv1.RemoveMemberRequest) 
 		return err
 	}
 	membership := m.membership()
+	req.Node = resolveName(view.Members, req.Node)
 	_, joined := findMember(view.Members, req.Node)
 	if membership.IsRemoved(req.Node) {
 		if !joined {
@@ -46,9 +48,9 @@ func (m *Manager) remove(ctx context.Context, req *adminv1.RemoveMemberRequest) 
 		return err
 	}
 	log := m.cfg.Log.With("node", req.Node, "reason", req.Reason, "caller", adminrpc.CallerFrom(ctx).String())
-	// Removing a node that was admitted but has not joined only revokes its certificate.
-	_, admitted := membership.Node(req.Node)
-	if refusal := view.CheckRemove(req.Node); refusal != nil && (joined || !admitted) {
+	// Removing a node that has announced itself but has not joined only retires its name.
+	_, announced := membership.Node(req.Node)
+	if refusal := view.CheckRemove(req.Node); refusal != nil && (joined || !announced) {
 		if !req.Force {
 			return refusalError(refusal)
 		}
@@ -72,77 +74,6 @@ func (m *Manager) remove(ctx context.Context, req *adminv1.RemoveMemberRequest) 
 	return m.removeFromRaft(req.Node)
 }
 
-// ReplaceMember implements adminv1.MemberServiceHandler.
-func (m *Manager) ReplaceMember(ctx context.Context, req *adminv1.ReplaceMemberRequest) (*adminv1.ReplaceMemberResponse, error) {
-	if !m.replica.Leading() {
-		return forward(ctx, m, peerClient.ReplaceMember, req)
-	}
-	m.changeMu.Lock()
-	defer m.changeMu.Unlock()
-	view, err := m.leaderView()
-	if err != nil {
-		return nil, err
-	}
-	old, found := findMember(view.Members, req.Node)
-	switch {
-	case !found:
-		return nil, refusalError(view.CheckRemove(req.Node))
-	case req.Cancel:
-		return m.cancelReplacement(ctx, req)
-	case req.Replacement == "" || req.Replacement == req.Node:
-		return nil, adminrpc.Invalidf("name a different node to replace %s", req.Node)
-	case m.IsRemoved(req.Replacement):
-		return nil, reasonError(state.ReasonNodeRemoved, req.Replacement)
-	}
-	if err := checkNodeName(req.Replacement); err != nil {
-		return nil, err
-	}
-	if refusal := view.CheckReplace(req.Node, req.Replacement); refusal != nil {
-		return nil, refusalError(refusal)
-	}
-	if err := checkNoPendingRemoval(view, m.membership()); err != nil {
-		return nil, err
-	}
-	replacement, joined := findMember(view.Members, req.Replacement)
-	resp := &adminv1.ReplaceMemberResponse{NeedsToken: !joined, NodeAlive: old.Alive}
-	if !joined {
-		addStep(resp, adminv1.ReplacementStep_ACTION_JOIN, req.Replacement)
-	}
-	if !replacement.Voter {
-		addStep(resp, adminv1.ReplacementStep_ACTION_PROMOTE, req.Replacement)
-	}
-	if req.Node == view.Leader {
-		addStep(resp, adminv1.ReplacementStep_ACTION_STEP_DOWN, req.Node)
-	}
-	addStep(resp, adminv1.ReplacementStep_ACTION_REMOVE, req.Node)
-	if req.DryRun || !joined {
-		return resp, nil
-	}
-	m.cfg.Log.Info("replacing node", "node", req.Node, "replacement", req.Replacement, "caller", adminrpc.CallerFrom(ctx).String())
-	return resp, m.propose(ctx, &command.Node{Action: command.NodeReplace, Name: req.Replacement, Replaces: req.Node})
-}
-
-func (m *Manager) cancelReplacement(ctx context.Context, req *adminv1.ReplaceMemberRequest) (*adminv1.ReplaceMemberResponse, error) {
-	resp := &adminv1.ReplaceMemberResponse{}
-	for _, n := range m.membership().Nodes {
-		if n.Replaces != req.Node || n.Removed {
-			continue
-		}
-		addStep(resp, adminv1.ReplacementStep_ACTION_CANCEL, n.Name)
-		if req.DryRun {
-			continue
-		}
-		if err := m.propose(ctx, &command.Node{Action: command.NodeReplace, Name: n.Name}); err != nil {
-			return nil, err
-		}
-	}
-	return resp, nil
-}
-
-func addStep(resp *adminv1.ReplaceMemberResponse, action adminv1.ReplacementStep_Action, node string) {
-	resp.Steps = append(resp.Steps, &adminv1.ReplacementStep{Action: action, Node: node})
-}
-
 // TransferLeadership implements adminv1.MemberServiceHandler.
 func (m *Manager) TransferLeadership(ctx context.Context, req *adminv1.TransferLeadershipRequest) (*adminv1.TransferLeadershipResponse, error) {
 	if !m.replica.Leading() {
@@ -152,7 +83,7 @@ func (m *Manager) TransferLeadership(ctx context.Context, req *adminv1.TransferL
 	if err != nil {
 		return nil, err
 	}
-	target := cmp.Or(req.Node, leastLagging(view))
+	target := cmp.Or(resolveName(view.Members, req.Node), leastLagging(view))
 	if target == "" {
 		return nil, adminrpc.Errorf(adminrpc.Refused, replica.RefusedBehind, "no other voter is alive and caught up").
 			WithHint("check the nodes: entente hub members")
@@ -168,6 +99,20 @@ func (m *Manager) TransferLeadership(ctx context.Context, req *adminv1.TransferL
 	return resp, replicaError(m.replica.TransferTo(target))
 }
 
+// resolveName returns the member whose base name is name, so that an operator may omit the suffix.
+// It returns other names unchanged.
+func resolveName(members []replica.Member, name string) string {
+	if _, found := findMember(members, name); found {
+		return name
+	}
+	for _, member := range members {
+		if enroll.BaseName(member.Node) == name {
+			return member.Node
+		}
+	}
+	return name
+}
+
 // leastLagging returns the follower that is best suited to lead, or "".
 func leastLagging(view *replica.ClusterView) (node string) {
 	var lag uint64
@@ -179,16 +124,9 @@ func leastLagging(view *replica.ClusterView) (node string) {
 	return node
 }
 
-// Admit allows a node that already has a certificate to join without a token,
-// optionally replacing another node. It works only on the leader.
-func (m *Manager) Admit(ctx context.Context, node, replaces string) error {
-	return m.propose(ctx, &command.Node{Action: command.NodeAdmit, Name: node, Replaces: replaces})
-}
-
-// finishRemovals takes one node out of the Raft configuration that was removed or
-// whose replacement has become a voter. Further nodes wait for the next call, which
-// sees the changed configuration.
-func (m *Manager) finishRemovals(ctx context.Context) error {
+// finishRemovals takes one node that was removed out of the Raft configuration. Further nodes wait
+// for the next call, which sees the changed configuration.
+func (m *Manager) finishRemovals() error {
 	m.changeMu.Lock()
 	defer m.changeMu.Unlock()
 	view, err := m.leaderView()
@@ -199,19 +137,6 @@ func (m *Manager) finishRemovals(ctx context.Context) error {
 		if m.IsRemoved(member.Node) {
 			return m.removeFromRaft(member.Node)
 		}
-	}
-	for old, replacement := range view.Successors {
-		if _, found := findMember(view.Members, old); !found || view.CheckReplaced(old, replacement) != nil {
-			continue
-		}
-		if old == view.Leader {
-			return m.replica.TransferTo(replacement)
-		}
-		m.cfg.Log.Info("removing replaced node", "node", old, "replacement", replacement)
-		if err := m.propose(ctx, &command.Node{Action: command.NodeRemove, Name: old, RemovalReason: "replaced by " + replacement}); err != nil {
-			return err
-		}
-		return m.removeFromRaft(old)
 	}
 	return nil
 }
@@ -234,13 +159,7 @@ func (m *Manager) leaderView() (*replica.ClusterView, error) {
 	if err != nil {
 		return nil, err
 	}
-	view := &replica.ClusterView{Leader: m.cfg.Self.Name, Members: members, Successors: map[string]string{}}
-	for _, n := range m.membership().Nodes {
-		if n.Replaces != "" && !n.Removed {
-			view.Successors[n.Replaces] = n.Name
-		}
-	}
-	return view, nil
+	return &replica.ClusterView{Leader: m.cfg.Self.Name, Members: members}, nil
 }
 
 // checkNoPendingRemoval fails while a removed node is still in the Raft configuration,

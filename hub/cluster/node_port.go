@@ -27,11 +27,7 @@ func isForwarded(ctx context.Context) bool { return adminrpc.CallerFrom(ctx).Via
 // Raft. It does not block.
 func (m *Manager) HandleConn(protocol string, conn *tls.Conn) {
 	chain := conn.ConnectionState().PeerCertificates
-	switch {
-	case protocol == transport.ProtocolEnroll:
-		m.anonymousConns.push(conn, func(ctx context.Context) context.Context { return ctx })
-		return
-	case protocol == transport.ProtocolNode && len(chain) > 0:
+	if protocol == transport.ProtocolNode && len(chain) > 0 {
 		if peer, err := identity.NodeFromCertificate(chain[0]); err == nil {
 			m.nodeConns.push(conn, func(ctx context.Context) context.Context {
 				ctx = context.WithValue(ctx, nodeCertificateKey{}, chain[0])
@@ -71,13 +67,6 @@ func (m *Manager) nodeHandler() http.Handler {
 		}
 		mux.ServeHTTP(w, r)
 	})
-}
-
-// anonymousHandler serves callers without a certificate, one request per connection.
-func (m *Manager) anonymousHandler() http.Handler {
-	mux, limiter := adminrpc.NewMux(), newAnonymousLimiter()
-	mux.Handle(clusterv1.NewEnrollServiceHandler(m, adminrpc.HandlerOptions()))
-	return limitRate(mux, func(r *http.Request) bool { return limiter.allow(remoteHost(r), time.Now()) })
 }
 
 // remoteHost returns the IP address of a caller. Unparsable addresses yield "" and share one limit.

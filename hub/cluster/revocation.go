@@ -80,10 +80,10 @@ func (r *Revocations) replaceRevokedCertificate() error {
 		return err
 	}
 	if err := atomicfile.Rewrite(r.cfg.KeyFile, pair.KeyPEM); err != nil {
-		return fmt.Errorf("write this node's new key: %w; make the file writable, or use entente hub cert node", err)
+		return fmt.Errorf("write this node's new key: %w; make the file writable", err)
 	}
 	if err := atomicfile.Rewrite(r.cfg.CertificateFile, pair.CertPEM); err != nil {
-		return fmt.Errorf("write this node's new certificate: %w; make the file writable, or use entente hub cert node", err)
+		return fmt.Errorf("write this node's new certificate: %w; make the file writable", err)
 	}
 	r.cfg.Log.Info("the intermediate CA was revoked; replaced this node's key and certificate", "file", r.cfg.CertificateFile)
 	return nil

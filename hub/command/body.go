@@ -43,8 +43,6 @@ func (d *Decoder) readCommand(r *codec.Reader) (Command, error) {
 		c = &Audit{}
 	case KindNode:
 		c, err = readNode(body)
-	case KindToken:
-		c, err = readToken(body)
 	case KindAgent:
 		c, err = readAgent(body)
 	case KindTally:

@@ -24,7 +24,6 @@ const (
 	KindReseed       Kind = 6
 	KindAppendLedger Kind = 7
 	KindNode         Kind = 8
-	KindToken        Kind = 9
 	KindTally        Kind = 10
 	KindAgent        Kind = 11
 )

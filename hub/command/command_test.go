@@ -51,23 +51,16 @@ func entry() command.Entry {
 	}
 }
 
-// nodeEntry returns an entry with every action of the Node and Token commands, and an Agent command.
+// nodeEntry returns an entry with every action of the Node command, and an Agent command.
 func nodeEntry() command.Entry {
 	return command.Entry{
 		TimeMillis: 1_800_000_000_123, MaxDriftMillis: 60_000,
 		Commands: []command.Command{
-			&command.Token{
-				Action: command.TokenIssue, ID: command.TokenID{1, 2}, Node: "n4", Replaces: "n2",
-				SecretHash: [32]byte{3}, ExpiresMillis: 1_800_000_900_000,
-			},
-			&command.Token{Action: command.TokenRedeem, ID: command.TokenID{1, 2}, KeyHash: [32]byte{4}},
 			&command.Agent{Action: command.AgentRevoke, Site: "acme", Name: "main", SecretHash: [32]byte{5}, KeyHash: [32]byte{6}, Fingerprint: [32]byte{8}, Millis: 7, Reason: "stolen"},
-			&command.Node{Action: command.NodeAdmit, Name: "n5"},
 			&command.Node{
 				Action: command.NodeAnnounce, Name: "n4", NodeAddress: "n4.hub.example:7444", AgentAddress: "n4.hub.example:7443",
 				Software: "v1.2.3", FeatureVersion: 1, ExpiresMillis: 1_830_000_000_000,
 			},
-			&command.Node{Action: command.NodeReplace, Name: "n5", Replaces: "n3"},
 			&command.Node{Action: command.NodeRemove, Name: "n2", RemovalReason: "its disk died"},
 		},
 	}
@@ -194,7 +187,7 @@ func checkRejections(t *testing.T, e command.Entry) {
 		{"command cut off", edited(func(b []byte) []byte { return b[:len(b)-1] }), command.ErrMalformed},
 		{"command too long", edited(func(b []byte) []byte { b[firstCommand+4]++; return b }), command.ErrMalformed},
 		{"newer body", entryWithBody(command.KindNode, 2, 1), command.ErrNewer},
-		{"body of format zero", entryWithBody(command.KindToken, 0, 1), command.ErrMalformed},
+		{"body of format zero", entryWithBody(command.KindNode, 0, 1), command.ErrMalformed},
 		{"node cut off", entryWithBody(command.KindNode, 1, 4, 2, 'n'), command.ErrMalformed},
 		{"long reason", entryWithBody(command.KindNode, append(make([]byte, 17), 0x81, 2)...), command.ErrMalformed},
 		{"trailing byte", edited(func(b []byte) []byte { return append(b, 1) }), command.ErrMalformed},

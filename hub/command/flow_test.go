@@ -16,7 +16,6 @@ func TestFlows(t *testing.T) {
 		command.KindErasePact: "from an operator",
 		command.KindNode:      "from an operator",
 		command.KindAgent:     "from an operator, or from an agent that enrolls",
-		command.KindToken:     "from an operator",
 		command.KindTally:     "from the leader",
 	}
 	flow := command.Flow{Pact: "tickets", Site: "acme"}

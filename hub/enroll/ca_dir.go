@@ -11,7 +11,6 @@ import (
 
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/proto/adminrpc"
-	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
@@ -120,19 +119,6 @@ func (d CADir) Load() (*authority.Authority, error) {
 		return nil, err
 	}
 	return authority.Load(authority.Pair{CertPEM: text, KeyPEM: text}, time.Now)
-}
-
-// Issue writes a new certificate and key to name.crt and name.key in the directory.
-func (d CADir) Issue(name string, id identity.Identity, hosts ...string) error {
-	ca, err := d.Load()
-	if err != nil {
-		return err
-	}
-	pair, err := ca.Issue(id, hosts...)
-	if err != nil {
-		return err
-	}
-	return createFiles(string(d), file{name + ".key", pair.KeyPEM, 0o600}, file{name + ".crt", pair.CertPEM, 0o644})
 }
 
 type file struct {

@@ -12,31 +12,47 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// suffixBytes is the length of the random part of a node name in a self-forming hub.
+// Files in a node's directory.
+const (
+	nodeKeyFile  = "node.key"
+	nodeCertFile = "node.crt"
+)
+
+// suffixBytes is the length of the random part of a node's name.
 const suffixBytes = 5
 
-// NewMemberName returns base with a random suffix, such as "hub-0-k3x7q". A node of a self-forming
-// hub chooses its name once for each directory. After the loss of that directory it is therefore a
-// new member, and not a voter that has forgotten its votes.
+// NewMemberName returns base with a random suffix, such as "hub-0-k3x7q". A node chooses its name
+// once for each directory. After the loss of that directory it is therefore a new member, and not a
+// voter that has forgotten its votes.
 func NewMemberName(base string) string {
 	return base + "-" + strings.ToLower(rand.Text()[:suffixBytes])
 }
 
-// BaseName is the inverse of NewMemberName. It returns "" if name has no such suffix.
+// BaseName is the inverse of NewMemberName. It returns a name without such a suffix unchanged.
 func BaseName(name string) string {
 	if cut := len(name) - suffixBytes - 1; cut > 0 && name[cut] == '-' {
 		return name[:cut]
 	}
-	return ""
+	return name
 }
 
-// SelfIssuer gives a node of a self-forming hub its credentials. It writes only to Dir.
+// CheckBaseName fails unless NewMemberName makes a valid node name of base.
+func CheckBaseName(base string) error {
+	const limit = crdt.NameBytesMax - suffixBytes - 1
+	if _, err := crdt.ParseAgentName(base); err != nil || len(base) > limit { // node names follow the rules for agent names
+		return fmt.Errorf("invalid node name %.80q: use 1 to %d lower-case letters, digits and inner hyphens", base, limit)
+	}
+	return nil
+}
+
+// SelfIssuer gives a node its credentials. It writes only to Dir.
 type SelfIssuer struct {
 	CA CADir
 	// Dir holds the node's key and certificate, and DataDir.

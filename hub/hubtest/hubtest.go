@@ -12,6 +12,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -52,14 +53,13 @@ type Cluster struct {
 
 // Node is one node of a Cluster, running or stopped.
 type Node struct {
-	Name            string
-	Dir             string
-	peer            cluster.Peer
-	tls             *tls.Config
-	joins           bool         // not a founding node
-	listensForNodes bool         // has a node port although it founded the hub alone
-	nodeListener    net.Listener // reserved until the first start, then nil
-	agentListener   net.Listener
+	Name          string
+	Dir           string
+	peer          cluster.Peer
+	alone         bool // lists no other node; see OpenNodePort
+	tls           *tls.Config
+	nodeListener  net.Listener // reserved until the first start, then nil
+	agentListener net.Listener
 
 	mu    sync.Mutex
 	hub   *hub.Hub // nil while stopped
@@ -80,13 +80,11 @@ func Start(tb testing.TB, size int, pacts []*pact.Pact, configure func(*hub.Conf
 	check(tb, err)
 	c := &Cluster{tb: tb, rootCA: root, authority: ca, id: id.String(), ledgers: map[crdt.Pact]*ledger.Ledger{}, configure: configure, log: newTestLog(tb)}
 	c.root = tb.TempDir()
-	issuer, err := enroll.EncodeIssuer(ca)
-	check(tb, err)
 	for _, p := range pacts {
 		c.Found(p)
 	}
 	for i := range size {
-		check(tb, os.WriteFile(c.add(fmt.Sprintf("n%d", i+1)).IssuerFile(), issuer, 0o600))
+		c.add(fmt.Sprintf("n%d", i+1))
 	}
 	for _, n := range c.nodes {
 		c.Restart(n)
@@ -99,24 +97,25 @@ func Start(tb testing.TB, size int, pacts []*pact.Pact, configure func(*hub.Conf
 	return c
 }
 
-// StartStable is like Start for tests that need a stable leader. It elects n1 immediately and sets
+// StartStable is like Start for tests that need a stable leader. The founder, n1, leads first. It sets
 // a ten-second heartbeat timeout, so that a busy machine causes no elections.
 func StartStable(tb testing.TB, size int, pacts []*pact.Pact, configure func(*hub.Config)) *Cluster {
 	tb.Helper()
-	c := Start(tb, size, pacts, func(cfg *hub.Config) {
+	return Start(tb, size, pacts, func(cfg *hub.Config) {
 		cfg.Timing.HeartbeatTimeout = 10 * time.Second
 		if configure != nil {
 			configure(cfg)
 		}
 	})
-	check(tb, c.nodes[0].Hub().StartElection())
-	return c
 }
 
 func (c *Cluster) add(name string) *Node {
 	n := &Node{Name: name, Dir: filepath.Join(c.root, name), nodeListener: listen(c.tb, ""), agentListener: listen(c.tb, "")}
-	n.peer = cluster.Peer{Name: name, NodeAddress: n.nodeListener.Addr().String(), AgentAddress: n.agentListener.Addr().String()}
+	n.peer = cluster.Peer{Name: enroll.BaseName(name), NodeAddress: n.nodeListener.Addr().String(), AgentAddress: n.agentListener.Addr().String()}
 	n.tls = c.TLS(identity.Node{Hub: c.id, Name: name})
+	issuer, err := enroll.EncodeIssuer(c.authority)
+	check(c.tb, err)
+	check(c.tb, os.WriteFile(n.IssuerFile(), issuer, 0o600))
 	c.nodes = append(c.nodes, n)
 	var uploader sync.WaitGroup
 	uploader.Go(func() { c.uploadLedgers(c.tb.Context(), n) })
@@ -124,27 +123,30 @@ func (c *Cluster) add(name string) *Node {
 	return n
 }
 
-// Join admits and starts a new node. If replaces is not empty, the new node replaces that one.
-func (c *Cluster) Join(name, replaces string) *Node {
+// Join starts a new node, which joins the hub. If name is the result of enroll.NewMemberName for a
+// stopped node, the new node replaces that one.
+func (c *Cluster) Join(name string) *Node {
 	c.tb.Helper()
-	Eventually(c.tb, "admission of "+name, func() bool {
-		return c.Leader().Hub().Cluster().Admit(context.Background(), name, replaces) == nil
-	})
 	n := c.add(name)
-	n.joins = true
 	c.Restart(n)
 	return n
 }
 
-// Rejoin admits and starts a node with an empty directory under its old name, after the hub was
-// restored on another node.
-func (c *Cluster) Rejoin(n *Node) {
-	c.tb.Helper()
-	Eventually(c.tb, "admission of "+n.Name, func() bool {
-		return c.Leader().Hub().Cluster().Admit(context.Background(), n.Name, "") == nil
-	})
-	n.joins = true
-	c.Restart(n)
+// peers returns the list of nodes in n's configuration. It has one entry for each base name.
+func (c *Cluster) peers(n *Node) []cluster.Peer {
+	if n.alone {
+		return []cluster.Peer{n.peer}
+	}
+	var peers []cluster.Peer
+	for _, m := range c.nodes {
+		switch i := slices.IndexFunc(peers, func(p cluster.Peer) bool { return p.Name == m.peer.Name }); {
+		case i < 0:
+			peers = append(peers, m.peer)
+		case m.peer.Name != n.peer.Name || m == n:
+			peers[i] = m.peer
+		}
+	}
+	return peers
 }
 
 // Move gives a stopped node new addresses.
@@ -167,7 +169,7 @@ func (c *Cluster) TLS(id identity.Identity) *tls.Config {
 // RootCA returns the cluster's root CA.
 func (c *Cluster) RootCA() *authority.Authority { return c.rootCA }
 
-// IssuerFile returns the path of the node's intermediate CA. A node that joins fetches it.
+// IssuerFile returns the path of the node's intermediate CA.
 func (n *Node) IssuerFile() string { return n.Dir + "-" + enroll.IssuerFile }
 
 // Authority returns the cluster's intermediate CA.
@@ -201,7 +203,7 @@ func (c *Cluster) Restart(n *Node) {
 // node made by "entente hub init", it has no other node in its configuration.
 func (c *Cluster) OpenNodePort(n *Node) {
 	c.tb.Helper()
-	n.listensForNodes = true
+	n.alone = true
 	c.Restart(n)
 }
 
@@ -219,19 +221,8 @@ func (c *Cluster) TryRestart(n *Node) error {
 		Sizes: hub.Sizes{Segment: 1 << 20, MemTable: 2 << 20, Reserve: -1, Ballast: -1}, // ignore the free space of the test machine
 	}
 	nodes := n.takeListener(c.tb, &n.nodeListener, n.peer.NodeAddress)
-	if len(c.nodes) > 1 || n.joins || n.listensForNodes {
-		cfg.NodeListener = nodes
-		for _, m := range c.nodes {
-			switch {
-			case n.joins && m != n:
-				cfg.Join = append(cfg.Join, m.peer.NodeAddress)
-			case !n.joins && !m.joins:
-				cfg.Peers = append(cfg.Peers, m.peer)
-			}
-		}
-		if advertised := n.peer; n.joins {
-			cfg.Advertise = &advertised
-		}
+	if len(c.nodes) > 1 || n.alone {
+		cfg.NodeListener, cfg.Peers = nodes, c.peers(n)
 		// A leader steps down after half of this without contact. With a shorter timeout, leaders
 		// on a busy machine step down before they can commit.
 		cfg.Timing.HeartbeatTimeout = 1500 * time.Millisecond

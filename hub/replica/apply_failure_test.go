@@ -71,7 +71,7 @@ func TestUnreadablePageStopsLeader(t *testing.T) {
 	}
 	eventually(t, "exit of the node", func() bool { return c.exited(old.cfg.Node) != nil }) // may be delayed if it lost leadership
 	err = c.exited(old.cfg.Node)
-	if !errors.Is(err, store.ErrDamaged) || !strings.Contains(err.Error(), "entente hub replace "+old.cfg.Node) {
+	if !errors.Is(err, store.ErrDamaged) || !strings.Contains(err.Error(), replaceHint) {
 		t.Fatalf("after %d ops the leader ended with %v", applied, err)
 	}
 	next := c.leaderOtherThan(old)

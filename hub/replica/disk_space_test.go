@@ -140,12 +140,10 @@ func TestStartFailsOnFullDisk(t *testing.T) {
 // They fail only when the disks are read-only.
 func TestMembershipCommandsOnLowDisks(t *testing.T) {
 	c, spaces := newClusterWithFakeSpace(t, newCluster)
-	issueToken := func(id byte) error {
+	remove := func(node string) error {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
-		_, err := c.leader().ProposeMembership(ctx, &command.Token{
-			Action: command.TokenIssue, ID: command.TokenID{id}, Node: "n4", SecretHash: [32]byte{1}, ExpiresMillis: time.Now().Add(time.Hour).UnixMilli(),
-		})
+		_, err := c.leader().ProposeMembership(ctx, &command.Node{Action: command.NodeRemove, Name: node})
 		return err
 	}
 	for _, s := range spaces {
@@ -158,9 +156,9 @@ func TestMembershipCommandsOnLowDisks(t *testing.T) {
 		_, err := c.leader().ProposeAsync(publishBatch(1, 1))
 		return errors.Is(err, disk.ErrLow)
 	})
-	eventually(t, "a membership command", func() bool { return issueToken(1) == nil })
+	eventually(t, "a membership command", func() bool { return remove("n4") == nil })
 	for _, s := range spaces {
 		s.free.Store(1 << 20)
 	}
-	eventually(t, "refusal of a membership command", func() bool { return errors.Is(issueToken(2), disk.ErrLow) })
+	eventually(t, "refusal of a membership command", func() bool { return errors.Is(remove("n5"), disk.ErrLow) })
 }

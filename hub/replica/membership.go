@@ -63,9 +63,13 @@ func (r *Replica) Members() ([]Member, error) {
 // IsEmpty reports whether this node has never had a log entry, and so belongs to no cluster yet.
 func (r *Replica) IsEmpty() bool { return r.raft.LastIndex() == 0 }
 
-// Found makes an empty node the only voter of a new cluster. It fails if the node is not empty.
-func (r *Replica) Found() error {
-	return r.await(r.raft.BootstrapCluster(transport.Voters(r.cfg.Node)))
+// Found starts a new cluster of the given voters, which include this node, and calls its first
+// election. The other voters must be empty too, and must not call Found.
+func (r *Replica) Found(voters []string) error {
+	if err := r.await(r.raft.BootstrapCluster(transport.Voters(voters...))); err != nil {
+		return err
+	}
+	return r.StartElection()
 }
 
 // servers returns the latest membership, committed or not.

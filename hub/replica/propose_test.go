@@ -16,10 +16,7 @@ func TestUndecodableCommandsAreNotProposed(t *testing.T) {
 	c.bootstrap()
 	long := strings.Repeat("x", 300)
 	for name, cmd := range map[string]command.Command{
-		"token node":     &command.Token{Node: long[:crdt.NameBytesMax+1]},
-		"token replaces": &command.Token{Replaces: long},
 		"node name":      &command.Node{Name: long},
-		"node replaces":  &command.Node{Replaces: long},
 		"node address":   &command.Node{NodeAddress: long},
 		"agent address":  &command.Node{AgentAddress: long},
 		"software":       &command.Node{Software: long},

@@ -3,7 +3,6 @@ package replica
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/replica/fsm"
@@ -17,17 +16,16 @@ import (
 // unrecoverableErrors are the errors after which a node's directory must not be used again.
 var unrecoverableErrors = []error{store.ErrDamaged, raftlog.ErrCorrupt, fsm.ErrSnapshotCorrupt, fsm.ErrStateLost, errDiverged}
 
-// IsUnrecoverable reports whether err means that the node's directory must not be used again.
-func IsUnrecoverable(err error) bool {
-	return errors.Is(err, ErrDirectoryLost) || slices.ContainsFunc(unrecoverableErrors, func(cause error) bool { return errors.Is(err, cause) })
-}
+// replaceHint describes how to replace a node.
+const replaceHint = "start the node with a new dir, so that it joins under a new name (a hub of one node needs: entente hub backup restore)"
 
 // withRemedy appends the operator's next step to err. A damaged directory must not be emptied and
 // reused: a voter that restarts empty under its old name has lost its vote and its acknowledged
 // entries, so two leaders could each win a majority in one term.
 func withRemedy(node string, err error) error {
 	if errors.Is(err, ErrDirectoryLost) {
-		return ExplainDirectoryLost(node, err)
+		return fmt.Errorf("%w\n  lost: nothing, as long as a majority of the other nodes is intact\n"+
+			"  next: mount the volume with the node's current directory and start it again; if that directory is gone, %s", err, replaceHint)
 	}
 	if errors.Is(err, disk.ErrLow) || errors.Is(err, badgerdir.ErrDiskFull) || atomicfile.IsNoSpace(err) {
 		return fmt.Errorf("%w\n  lost: nothing\n  next: free some space on the volume or enlarge it, then start %s again", err, node)
@@ -35,21 +33,13 @@ func withRemedy(node string, err error) error {
 	for _, cause := range unrecoverableErrors {
 		if errors.Is(err, cause) {
 			return fmt.Errorf("%w\n  lost: nothing, as long as a majority of the other nodes is intact\n"+
-				"  next: keep this directory and do not empty it, because %s would lose its votes; "+
-				"on another node run: entente hub replace %s --by NEW -f FILE", err, node, node)
+				"  next: keep this directory and do not empty it, because %s would lose its votes; %s", err, node, replaceHint)
 		}
 	}
 	if errors.Is(err, state.ErrPartialApply) {
 		return fmt.Errorf("%w\n  lost: nothing: the entry is in the log, and its effects were not stored\n"+
 			"  next: start %s again, which retries the entry; if it stops there again, keep this directory, report this error, "+
-			"and on another node run: entente hub replace %s --by NEW -f FILE", err, node, node)
+			"and %s", err, node, replaceHint)
 	}
 	return err
-}
-
-// ExplainDirectoryLost appends the operator's next step to an error that wraps ErrDirectoryLost.
-func ExplainDirectoryLost(node string, err error) error {
-	return fmt.Errorf("%w\n  lost: nothing, as long as a majority of the other nodes is intact\n"+
-		"  next: mount the volume with the node's current directory and start it again; if that directory is gone, "+
-		"on another node run: entente hub replace %s --by NEW -f FILE", err, node)
 }

@@ -13,16 +13,16 @@ import (
 	"github.com/entente-sync/entente/hub/replica/raftlog"
 )
 
-// An error about a damaged directory names the command that replaces the node, both when the node
+// An error about a damaged directory explains how to replace the node, both when the node
 // stops and when it fails to start.
 func TestDamageErrorsSuggestReplace(t *testing.T) {
-	const next = "entente hub replace n2 --by NEW"
+	const next = replaceHint
 	for _, cause := range unrecoverableErrors {
 		if got := withRemedy("n2", fmt.Errorf("deep: %w", cause)); !strings.Contains(got.Error(), next) || !errors.Is(got, cause) {
 			t.Errorf("%v: %v", cause, got)
 		}
 	}
-	if got := withRemedy("n2", fs.ErrPermission); !errors.Is(got, fs.ErrPermission) || strings.Contains(got.Error(), "replace") {
+	if got := withRemedy("n2", fs.ErrPermission); !errors.Is(got, fs.ErrPermission) || strings.Contains(got.Error(), next) {
 		t.Errorf("error that is not damage: %v", got)
 	}
 	scrubbed := withRemedy("n2", fmt.Errorf("%w: %w", errScrubFailed, raftlog.ErrCorrupt)).Error()

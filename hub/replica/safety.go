@@ -2,8 +2,6 @@ package replica
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 )
 
@@ -25,9 +23,8 @@ const (
 	RefusedLeader    = "member.leader"    // the node is the leader
 	RefusedQuorum    = "member.quorum"    // there is no quorum, or the change would lose it
 	RefusedTolerance = "member.tolerance" // the remaining nodes could not survive a failure
-	RefusedReplacing = "member.replacing" // a replacement is in progress
+	RefusedReplacing = "member.replacing" // the node that a new one would replace still responds
 	RefusedLearner   = "member.learner"   // the node is not a voter
-	RefusedVoter     = "member.voter"     // the node is already a voter
 	RefusedBehind    = "member.behind"    // the node is unreachable or lagging
 )
 
@@ -36,8 +33,6 @@ const (
 type ClusterView struct {
 	Leader  string
 	Members []Member
-	// Successors maps each member that is being replaced to its replacement.
-	Successors map[string]string
 }
 
 // FaultTolerance returns how many more voters may fail without losing the quorum. It is negative if
@@ -64,15 +59,6 @@ func (v *ClusterView) member(node string) (Member, bool) {
 	return Member{}, false
 }
 
-// withAlive returns a copy of v in which node is reachable.
-func (v *ClusterView) withAlive(node string) *ClusterView {
-	view := &ClusterView{Leader: v.Leader, Members: slices.Clone(v.Members)}
-	for i := range view.Members {
-		view.Members[i].Alive = view.Members[i].Alive || view.Members[i].Node == node
-	}
-	return view
-}
-
 func (v *ClusterView) without(node string) *ClusterView {
 	rest := &ClusterView{Leader: v.Leader}
 	for _, m := range v.Members {
@@ -84,44 +70,6 @@ func (v *ClusterView) without(node string) *ClusterView {
 }
 
 const quorumHint = "start the unreachable nodes; if they are permanently lost: entente hub recover --dry-run"
-
-// CheckReplace checks whether successor may start to replace node. The successor must not be a
-// voter yet, or the hub would end up with one voter fewer.
-func (v *ClusterView) CheckReplace(node, successor string) *Refusal {
-	candidate, _ := v.member(successor)
-	switch predecessor := v.predecessorOf(successor); {
-	case v.FaultTolerance() < 0:
-		return &Refusal{Code: RefusedQuorum, Message: "a majority of the voters is unreachable, so the membership cannot change", Next: quorumHint}
-	case predecessor == node:
-		return nil
-	case predecessor != "":
-		return &Refusal{
-			Code: RefusedReplacing, Message: fmt.Sprintf("%s is already replacing %s", successor, predecessor),
-			Next: "name another node, or cancel the replacement: entente hub replace " + predecessor + " --cancel",
-		}
-	case v.Successors[node] != "":
-		return &Refusal{
-			Code: RefusedReplacing, Message: fmt.Sprintf("%s is already replacing %s", v.Successors[node], node),
-			Next: "wait, or cancel the replacement: entente hub replace " + node + " --cancel",
-		}
-	case candidate.Voter:
-		return &Refusal{
-			Code: RefusedVoter, Message: successor + " is already a voter, so the hub would end up with one voter fewer",
-			Next: "name a node that is not a member yet; to reduce the number of voters: entente hub remove " + node,
-		}
-	}
-	return nil
-}
-
-// predecessorOf returns the first member, by name, that successor is replacing, or "".
-func (v *ClusterView) predecessorOf(successor string) string {
-	for _, node := range slices.Sorted(maps.Keys(v.Successors)) {
-		if v.Successors[node] == successor {
-			return node
-		}
-	}
-	return ""
-}
 
 // CheckRemove checks whether node may be removed now.
 func (v *ClusterView) CheckRemove(node string) *Refusal {
@@ -147,28 +95,8 @@ func (v *ClusterView) CheckRemove(node string) *Refusal {
 	case tolerance == 0:
 		return &Refusal{
 			Code: RefusedTolerance, Message: fmt.Sprintf("without %s the hub could not survive another node failure", node),
-			Next: "add a replacement first: entente hub replace " + node + " --by NEW", Forceable: true,
+			Next: "add a node first; to replace " + node + ", start a node with its cluster.name and an empty dir", Forceable: true,
 		}
-	}
-	if successor := v.Successors[node]; successor != "" {
-		return &Refusal{
-			Code: RefusedReplacing, Message: fmt.Sprintf("%s is replacing %s, which will then be removed automatically", successor, node),
-			Next: "wait, and check progress with: entente hub members", Forceable: true,
-		}
-	}
-	return nil
-}
-
-// CheckReplaced checks whether node may be removed now that its successor votes. The removal must
-// not reduce the fault tolerance. If the hub would survive a failure with node reachable, it must
-// also do so without node: a brief outage of node must not weaken the check.
-func (v *ClusterView) CheckReplaced(node, successor string) *Refusal {
-	member, ok := v.member(successor)
-	if !ok || successor == node || !member.Voter || !member.Alive || member.Lag > maxLagEntries {
-		return &Refusal{Code: RefusedBehind, Message: successor + " is not a voter yet, or is unreachable"}
-	}
-	if rest := v.without(node); rest.FaultTolerance() < max(0, v.FaultTolerance(), min(1, v.withAlive(node).FaultTolerance())) {
-		return &Refusal{Code: RefusedTolerance, Message: fmt.Sprintf("without %s the hub would survive fewer node failures", node)}
 	}
 	return nil
 }

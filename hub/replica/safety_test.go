@@ -9,9 +9,9 @@ import (
 )
 
 // drawView generates an arbitrary cluster, with unreachable, lagging and non-voting members,
-// possibly no leader, and valid or invalid successors.
+// and possibly no leader.
 func drawView(t *rapid.T) *ClusterView {
-	v := &ClusterView{Successors: map[string]string{}}
+	v := &ClusterView{}
 	for i := range rapid.IntRange(1, 7).Draw(t, "members") {
 		v.Members = append(v.Members, Member{
 			Node: fmt.Sprintf("n%d", i+1), Voter: rapid.IntRange(0, 3).Draw(t, "learner") > 0,
@@ -23,9 +23,6 @@ func drawView(t *rapid.T) *ClusterView {
 			v.Leader, m.Lag = m.Node, 0
 			break
 		}
-	}
-	for range rapid.IntRange(0, 2).Draw(t, "successors") {
-		v.Successors[drawNode(t, v)] = drawNode(t, v)
 	}
 	return v
 }
@@ -85,51 +82,6 @@ func TestRemoveKeepsQuorum(t *testing.T) {
 	})
 }
 
-// A replaced node is removed only if the hub keeps its quorum and its fault tolerance.
-func TestReplaceKeepsFaultTolerance(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		v := drawView(t)
-		node, by := drawNode(t, v), drawNode(t, v)
-		if v.CheckReplaced(node, by) != nil {
-			return
-		}
-		rest := membersWithout(v, node)
-		successor := slices.IndexFunc(rest, func(m Member) bool { return m.Node == by })
-		if successor < 0 || !rest[successor].Voter || !rest[successor].Alive {
-			t.Fatalf("%+v: %s is replaced by %s, which does not vote", v, node, by)
-		}
-		if !hasQuorum(rest) || survivesFailure(v.Members) && !survivesFailure(rest) {
-			t.Fatalf("%+v: without %s the fault tolerance is lower", v, node)
-		}
-		recovered := slices.Clone(v.Members)
-		for i := range recovered {
-			recovered[i].Alive = recovered[i].Alive || recovered[i].Node == node
-		}
-		if survivesFailure(recovered) && !survivesFailure(rest) {
-			t.Fatalf("%+v: the hub survives a failure with %s reachable, but not without it", v, node)
-		}
-	})
-}
-
-// A successor must add a vote, and replace only one node.
-func TestSuccessorAddsAVote(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		v := drawView(t)
-		node, by := drawNode(t, v), drawNode(t, v)
-		if v.CheckReplace(node, by) != nil {
-			return
-		}
-		for old, successor := range v.Successors {
-			if (old == node) != (successor == by) && v.Successors[node] != by {
-				t.Fatalf("%+v: %s may become the successor of %s", v, by, node)
-			}
-		}
-		if m, member := v.member(by); member && m.Voter && v.Successors[node] != by {
-			t.Fatalf("%+v: the voter %s may become the successor of %s", v, by, node)
-		}
-	})
-}
-
 // Leadership goes only to a voter that is caught up.
 func TestTransferGoesToAVoter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -160,7 +112,7 @@ func TestNoSequenceOfChangesLosesQuorum(t *testing.T) {
 			case change == "promote" && v.Members[i].promotable():
 				v.Members[i].Voter = true
 			case change == "remove" && v.CheckRemove(node) == nil,
-				change == "replace" && node != v.Leader && v.CheckReplaced(node, v.Successors[node]) == nil:
+				change == "replace" && !v.Members[i].Alive: // as when a successor joins
 				v.Members = membersWithout(v, node)
 			case change == "force" && node != v.Leader:
 				if refusal := v.CheckRemove(node); refusal == nil || refusal.Forceable {

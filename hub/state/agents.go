@@ -109,7 +109,7 @@ func (ms *Membership) findAgent(site crdt.Site, name crdt.AgentName) (int, bool)
 }
 
 // AfterRestore returns the part of the membership that a restored hub keeps, or nil if there is none,
-// and its digest. Nodes are dropped, so that they can rejoin under their old names. Tokens are
+// and its digest. Nodes are dropped, because the restored node is the only member. Tokens are
 // dropped, because they may have been used since the backup. So are fingerprints, which would make
 // any newer keys count as replaced.
 func (ms *Membership) AfterRestore() (*Membership, [sha256.Size]byte) {

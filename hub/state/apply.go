@@ -65,8 +65,6 @@ func (m *Machine) applyCommand(c command.Command, e *command.Entry, res *Result)
 		return CommandResult{}
 	case *command.Node:
 		return CommandResult{Reason: m.applyNode(c, e.TimeMillis)}
-	case *command.Token:
-		return CommandResult{Reason: m.applyToken(c, e.TimeMillis)}
 	case *command.Agent:
 		return CommandResult{Reason: m.applyAgent(c, e.TimeMillis)}
 	case *command.Reseed:

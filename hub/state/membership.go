@@ -15,16 +15,13 @@ const (
 	MaxNodes = 64
 	// maxRemovedNodes limits the removed nodes that are remembered.
 	maxRemovedNodes = 1024
-	// MaxTokens limits the unexpired join tokens.
-	MaxTokens = 64
 )
 
-// Membership is the replicated information about hub nodes that Raft does not have: who may join,
-// addresses, pending replacements and removals. Raft alone determines who votes. It also lists the
-// agents. A Membership is immutable; Apply replaces it.
+// Membership is the replicated information about hub nodes that Raft does not have: addresses,
+// versions and removals. Raft alone determines who votes. It also lists the agents.
+// A Membership is immutable; Apply replaces it.
 type Membership struct {
 	Nodes  []NodeState  // sorted by name
-	Tokens []TokenState // sorted by id
 	Agents []AgentState // sorted by site and name
 }
 
@@ -39,9 +36,6 @@ type NodeState struct {
 	FeatureVersion            command.FeatureVersion
 	ExpiresMillis             int64 // of its certificate
 
-	// Replaces is the node to remove once this one becomes a voter.
-	Replaces string
-
 	Removed       bool
 	RemovalReason string
 	// UpdatedMillis is the log time of the last change by an operator.
@@ -51,31 +45,12 @@ type NodeState struct {
 // Announced reports whether the node has announced its addresses.
 func (n *NodeState) Announced() bool { return n.NodeAddress != "" }
 
-// TokenState is one join token.
-type TokenState struct {
-	ID            command.TokenID
-	Node          string
-	Replaces      string
-	SecretHash    [32]byte // SHA-256 of the secret
-	ExpiresMillis int64
-	KeyHash       [32]byte // SHA-256 of the key that redeemed the token, or zero
-}
-
 // Node looks up a node by name.
 func (ms *Membership) Node(name string) (NodeState, bool) {
 	if i, ok := ms.find(name); ok {
 		return ms.Nodes[i], true
 	}
 	return NodeState{}, false
-}
-
-// Token looks up a token by id. The caller must check whether it has expired.
-func (ms *Membership) Token(id command.TokenID) (TokenState, bool) {
-	i, ok := ms.findToken(id)
-	if !ok {
-		return TokenState{}, false
-	}
-	return ms.Tokens[i], true
 }
 
 // IsRemoved reports whether the named node was removed.
@@ -88,11 +63,7 @@ func (ms *Membership) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(ms.Nodes, name, func(n NodeState, name string) int { return cmp.Compare(n.Name, name) })
 }
 
-func (ms *Membership) findToken(id command.TokenID) (int, bool) {
-	return slices.BinarySearchFunc(ms.Tokens, id, func(t TokenState, id command.TokenID) int { return slices.Compare(t.ID[:], id[:]) })
-}
-
-func (ms *Membership) isEmpty() bool { return len(ms.Nodes)+len(ms.Tokens)+len(ms.Agents) == 0 }
+func (ms *Membership) isEmpty() bool { return len(ms.Nodes)+len(ms.Agents) == 0 }
 
 // sum returns the digest that verifies a loaded membership, or zero if it is empty.
 func (ms *Membership) sum() (sum [sha256.Size]byte) {
@@ -102,19 +73,13 @@ func (ms *Membership) sum() (sum [sha256.Size]byte) {
 	var b []byte
 	for i := range ms.Nodes {
 		n := &ms.Nodes[i]
-		for _, s := range []string{n.Name, n.NodeAddress, n.AgentAddress, n.Software, n.Replaces, n.RemovalReason} {
+		for _, s := range []string{n.Name, n.NodeAddress, n.AgentAddress, n.Software, n.RemovalReason} {
 			b = codec.AppendBytes(b, s)
 		}
 		b = codec.AppendFixed64(append(b, byte(n.FeatureVersion), boolByte(n.Removed)), uint64(n.ExpiresMillis))
 		b = codec.AppendFixed64(b, uint64(n.UpdatedMillis))
 	}
 	b = append(b, 0) // separator; names are never empty
-	for i := range ms.Tokens {
-		t := &ms.Tokens[i]
-		b = append(append(append(b, t.ID[:]...), t.SecretHash[:]...), t.KeyHash[:]...)
-		b = codec.AppendBytes(codec.AppendBytes(b, t.Node), t.Replaces)
-		b = codec.AppendFixed64(b, uint64(t.ExpiresMillis))
-	}
 	for i := range ms.Agents {
 		b = ms.Agents[i].appendSum(b)
 	}
@@ -132,11 +97,6 @@ func boolByte(b bool) byte {
 func (ms *Membership) valid() bool {
 	for i := range ms.Nodes {
 		if !validNode(ms.Nodes[i].Name) || i > 0 && ms.Nodes[i-1].Name >= ms.Nodes[i].Name {
-			return false
-		}
-	}
-	for i := 1; i < len(ms.Tokens); i++ {
-		if slices.Compare(ms.Tokens[i-1].ID[:], ms.Tokens[i].ID[:]) >= 0 {
 			return false
 		}
 	}
@@ -172,32 +132,11 @@ func (m *Machine) applyNode(c *command.Node, nowMillis int64) Reason {
 	return reason
 }
 
-func (m *Machine) applyToken(c *command.Token, nowMillis int64) Reason {
-	if m.hub.IsZero() {
-		return ReasonNotBootstrapped
-	}
-	next := m.membership.clone()
-	next.Tokens = slices.DeleteFunc(next.Tokens, func(t TokenState) bool { return t.ExpiresMillis <= nowMillis })
-	var reason Reason
-	switch c.Action {
-	case command.TokenIssue:
-		reason = next.issue(c, nowMillis)
-	case command.TokenRedeem:
-		reason = next.redeem(c, nowMillis)
-	default:
-		reason = ReasonMalformed
-	}
-	if reason == "" {
-		m.setMembership(next)
-	}
-	return reason
-}
-
 func (m *Machine) setMembership(ms *Membership) {
 	m.membership = ms
 	m.dirty.membership = true
 }
 
 func (ms *Membership) clone() *Membership {
-	return &Membership{Nodes: slices.Clone(ms.Nodes), Tokens: slices.Clone(ms.Tokens), Agents: slices.Clone(ms.Agents)}
+	return &Membership{Nodes: slices.Clone(ms.Nodes), Agents: slices.Clone(ms.Agents)}
 }

@@ -56,16 +56,13 @@ const (
 	ReasonQuotaLedger    Reason = "quota.ledger"
 	ReasonReseedUnneeded Reason = "reseed.unneeded"
 
-	// Reasons for Node and Token commands.
+	// Reasons for Node commands.
 	ReasonNodeMalformed Reason = "node.malformed"
-	ReasonNodeUnknown   Reason = "node.unknown"
-	ReasonNodeExists    Reason = "node.exists"  // a node with this name has joined
 	ReasonNodeRemoved   Reason = "node.removed" // names of removed nodes cannot be reused
 	ReasonQuotaNodes    Reason = "quota.nodes"  // MaxNodes reached
-	ReasonTokenInvalid  Reason = "token.invalid"
-	ReasonQuotaTokens   Reason = "quota.tokens" // MaxTokens reached
 
-	// Reasons for Agent commands, besides ReasonTokenInvalid.
+	// Reasons for Agent commands.
+	ReasonTokenInvalid Reason = "token.invalid"
 	ReasonTokenUsed    Reason = "token.used" // by another key
 	ReasonAgentRevoked Reason = "agent.revoked"
 	ReasonQuotaAgents  Reason = "quota.agents" // MaxAgents reached

@@ -79,21 +79,16 @@ func (h *testHub) edit(t testing.TB, site crdt.Site, record int, title string) {
 	}
 }
 
-// addMembership adds an announced node, a removed node, an open join token, a redeemed one, and an
+// addMembership adds an announced node, a removed node, and an
 // agent that enrolled after its site was revoked.
 func (h *testHub) addMembership(t testing.TB) {
 	t.Helper()
 	res := h.apply(
-		&command.Node{Action: command.NodeAdmit, Name: "n1"},
 		&command.Node{
 			Action: command.NodeAnnounce, Name: "n1", NodeAddress: "n1.hub.example:7444", AgentAddress: "n1.hub.example:7443",
 			Software: "v1", FeatureVersion: 9, ExpiresMillis: now + 1e10,
 		},
-		&command.Node{Action: command.NodeReplace, Name: "n1", Replaces: "n0"},
 		&command.Node{Action: command.NodeRemove, Name: "n2", RemovalReason: "its disk died"},
-		&command.Token{Action: command.TokenIssue, ID: command.TokenID{1}, Node: "n3", Replaces: "n9", SecretHash: [32]byte{2}, ExpiresMillis: now + 1000},
-		&command.Token{Action: command.TokenIssue, ID: command.TokenID{2}, Node: "n4", SecretHash: [32]byte{3}, ExpiresMillis: now + 1000},
-		&command.Token{Action: command.TokenRedeem, ID: command.TokenID{2}, KeyHash: [32]byte{4}},
 		&command.Agent{Action: command.AgentRevoke, Site: "acme", Reason: "stolen"},
 		&command.Agent{Action: command.AgentIssueToken, Site: "acme", Name: "main", SecretHash: [32]byte{5}, Millis: now + 1000},
 		&command.Agent{Action: command.AgentRedeemToken, Site: "acme", Name: "main", SecretHash: [32]byte{5}, KeyHash: [32]byte{6}, Fingerprint: [32]byte{7}},

@@ -15,12 +15,7 @@ func appendMembership(b []byte, r *state.Membership) []byte {
 	for _, n := range r.Nodes {
 		m.Nodes = append(m.Nodes, &storagev1.MembershipNode{
 			Name: n.Name, NodeAddress: n.NodeAddress, AgentAddress: n.AgentAddress, Software: n.Software, FeatureVersion: uint32(n.FeatureVersion),
-			ExpiresMs: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMs: n.UpdatedMillis,
-		})
-	}
-	for _, t := range r.Tokens {
-		m.Tokens = append(m.Tokens, &storagev1.MembershipToken{
-			Id: t.ID[:], Node: t.Node, Replaces: t.Replaces, SecretHash: t.SecretHash[:], ExpiresMs: t.ExpiresMillis, KeyHash: omitZero(t.KeyHash[:]),
+			ExpiresMs: n.ExpiresMillis, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMs: n.UpdatedMillis,
 		})
 	}
 	for _, a := range r.Agents {
@@ -45,15 +40,8 @@ func readMembership(b []byte) (*state.Membership, error) {
 		}
 		out.Nodes = append(out.Nodes, state.NodeState{
 			Name: n.Name, NodeAddress: n.NodeAddress, AgentAddress: n.AgentAddress, Software: n.Software, FeatureVersion: command.FeatureVersion(n.FeatureVersion),
-			ExpiresMillis: n.ExpiresMs, Replaces: n.Replaces, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMillis: n.UpdatedMs,
+			ExpiresMillis: n.ExpiresMs, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMillis: n.UpdatedMs,
 		})
-	}
-	for _, t := range m.Tokens {
-		token := state.TokenState{Node: t.Node, Replaces: t.Replaces, ExpiresMillis: t.ExpiresMs}
-		if !copyExact(token.ID[:], t.Id) || !copyExact(token.SecretHash[:], t.SecretHash) || !copyOptional(token.KeyHash[:], t.KeyHash) {
-			return nil, fmt.Errorf("%w: the id or a hash of a join token has the wrong length", ErrDamaged)
-		}
-		out.Tokens = append(out.Tokens, token)
 	}
 	for _, a := range m.Agents {
 		agent := state.AgentState{

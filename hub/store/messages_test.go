@@ -40,12 +40,8 @@ func storedExamples() (state.AuthorRow, state.PactRow, state.Meta) {
 func membershipExample() state.Membership {
 	return state.Membership{
 		Nodes: []state.NodeState{{
-			Name: "n1", NodeAddress: "n1:1", AgentAddress: "n1:2", Software: "v1", FeatureVersion: 9, ExpiresMillis: 5, Replaces: "n0", UpdatedMillis: 6,
+			Name: "n1", NodeAddress: "n1:1", AgentAddress: "n1:2", Software: "v1", FeatureVersion: 9, ExpiresMillis: 5, UpdatedMillis: 6,
 		}, {Name: "n2", Removed: true, RemovalReason: "dead", UpdatedMillis: 7}},
-		Tokens: []state.TokenState{
-			{ID: [8]byte{1}, Node: "n3", Replaces: "n1", SecretHash: [32]byte{2}, ExpiresMillis: 8},
-			{ID: [8]byte{2}, Node: "n4", SecretHash: [32]byte{3}, ExpiresMillis: 9, KeyHash: [32]byte{4}},
-		},
 	}
 }
 
@@ -127,9 +123,6 @@ func TestDamagedRows(t *testing.T) {
 		"membership digest": {second(readMeta(marshal(nil, &storagev1.StateMeta{MembershipDigest: []byte{1}}))), ErrDamaged},
 		"feature version 256": {
 			second(readMembership(marshal(nil, &storagev1.Membership{Nodes: []*storagev1.MembershipNode{{FeatureVersion: 256}}}))), ErrDamaged,
-		},
-		"token without id": {
-			second(readMembership(marshal(nil, &storagev1.Membership{Tokens: []*storagev1.MembershipToken{{SecretHash: make([]byte, 32)}}}))), ErrDamaged,
 		},
 		"truncated document": {second(readPact([]byte{0x12, 9, 1})), ErrDamaged},
 	}

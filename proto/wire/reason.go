@@ -91,12 +91,9 @@ const (
 	ReasonVersionOlder Reason = "version.older"
 
 	ReasonNodeMalformed Reason = "node.malformed"
-	ReasonNodeUnknown   Reason = "node.unknown"
-	ReasonNodeExists    Reason = "node.exists"
 	ReasonNodeRemoved   Reason = "node.removed"
 	ReasonQuotaNodes    Reason = "quota.nodes"
 	ReasonTokenInvalid  Reason = "token.invalid"
-	ReasonQuotaTokens   Reason = "quota.tokens"
 
 	ReasonTokenUsed    Reason = "token.used"
 	ReasonAgentRevoked Reason = "agent.revoked"
@@ -256,12 +253,9 @@ var reasons = []Description{
 	{ReasonVersionOlder, "The peer uses an older protocol than this version of Entente supports.", false, DispositionNone, codes.FailedPrecondition},
 
 	{ReasonNodeMalformed, "The node's name, address or version is invalid.", false, DispositionNone, codes.InvalidArgument},
-	{ReasonNodeUnknown, "The hub has no node with this name.", false, DispositionNone, codes.NotFound},
-	{ReasonNodeExists, "A node with this name has already joined the hub.", false, DispositionNone, codes.AlreadyExists},
 	{ReasonNodeRemoved, "The node was removed from the hub, and its name cannot be reused.", false, DispositionNone, codes.FailedPrecondition},
 	{ReasonQuotaNodes, "The hub has reached its limit of nodes.", false, DispositionNone, codes.ResourceExhausted},
 	{ReasonTokenInvalid, "The token is unknown, has expired, or was used.", false, DispositionNone, codes.PermissionDenied},
-	{ReasonQuotaTokens, "The hub has reached its limit of unexpired join tokens.", false, DispositionNone, codes.ResourceExhausted},
 
 	{ReasonTokenUsed, "The token was already used, with another key.", false, DispositionNone, codes.PermissionDenied},
 	{ReasonAgentRevoked, "The agent's key was revoked, or another key has enrolled under its name.", false, DispositionResend, codes.PermissionDenied},

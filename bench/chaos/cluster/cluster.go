@@ -4,11 +4,9 @@ package cluster
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -20,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/bench/chaos/load"
 	"github.com/entente-sync/entente/bench/chaos/tcpproxy"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
@@ -37,23 +35,19 @@ type Cluster struct {
 	dir       string
 	binary    string
 	authority *authority.Authority
-	hub       string
 }
 
 // Start creates and starts a hub of size nodes in dir.
 func Start(dir, binary string, size int) (*Cluster, error) {
-	ca, err := authority.New("crash", time.Now)
+	caDir := enroll.CADir(filepath.Join(dir, "ca"))
+	if _, err := caDir.Create(func(string) error { return nil }); err != nil {
+		return nil, err
+	}
+	ca, err := caDir.Load()
 	if err != nil {
 		return nil, err
 	}
-	id, err := hub.NewID(rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	c := &Cluster{dir: dir, binary: binary, authority: ca, hub: id.String()}
-	if err := os.WriteFile(filepath.Join(dir, "ca.crt"), ca.CertPEM(), 0o600); err != nil {
-		return nil, err
-	}
+	c := &Cluster{dir: dir, binary: binary, authority: ca}
 	for i := range size {
 		n := &Node{cluster: c, index: i, Name: fmt.Sprintf("n%d", i+1), disk: disk.New()}
 		c.Nodes = append(c.Nodes, n)

@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/bench/chaos/load"
 	"github.com/entente-sync/entente/bench/chaos/tcpproxy"
 	"github.com/entente-sync/entente/bench/process"
-	"github.com/entente-sync/entente/proto/identity"
 )
 
 // Node is a hub node with its disk and proxies. Its process may or may not be running.
@@ -51,13 +50,7 @@ const (
 
 func (n *Node) prepare() error {
 	n.mount = filepath.Join(n.cluster.dir, n.Name+".disk")
-	pair, err := n.cluster.authority.Issue(identity.Node{Hub: n.cluster.hub, Name: n.Name}, "127.0.0.1")
-	if err != nil {
-		return err
-	}
-	err = errors.Join(os.Mkdir(n.mount, 0o700),
-		os.WriteFile(filepath.Join(n.cluster.dir, n.Name+".crt"), pair.CertPEM, 0o600),
-		os.WriteFile(filepath.Join(n.cluster.dir, n.Name+".key"), pair.KeyPEM, 0o600))
+	err := os.Mkdir(n.mount, 0o700)
 	if err != nil {
 		return err
 	}
@@ -84,18 +77,17 @@ func (n *Node) configure() error {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("apiVersion: entente/v1\nkind: Hub")
-	line("dir: %s", filepath.Join(n.mount, "data"))
-	line("tls: {cert: %s.crt, key: %s.key, ca: ca.crt}", n.Name, n.Name)
+	line("dir: %s", n.mount)
 	line("listen: {agents: %q, nodes: %q}", n.address(portAgents), n.address(portNodes))
 	line("admin: %s.sock", n.Name)
 	line("metrics: %q", n.address(portMetrics))
-	line("peers:")
+	line("cluster:\n  ca: ca\n  name: %s\n  nodes:", n.Name)
 	for _, other := range n.cluster.Nodes {
 		nodes := other.address(portNodes)
 		if l := n.peerProxies[other.index]; l != nil {
 			nodes = l.Address()
 		}
-		line("  %s: {agents: %q, nodes: %q}", other.Name, other.agentProxy.Address(), nodes)
+		line("    %s: {agents: %q, nodes: %q}", other.Name, other.agentProxy.Address(), nodes)
 	}
 	line("timing: {heartbeat_timeout: %s, rpc_timeout: 1s, audit_interval: 400ms, checkpoint_interval: 700ms, feed_heartbeat: 400ms, drain_timeout: 500ms}", Heartbeat)
 	line("storage: {checkpoint_bytes: 98304, trailing_log_bytes: 196608, segment_bytes: 65536, memtable_bytes: 2097152}")

@@ -148,7 +148,7 @@ func TestHubRestoredFromOldBackup(t *testing.T) {
 	c.Restart(first)
 	for _, n := range c.Nodes() {
 		if n != first {
-			c.Rejoin(n)
+			c.Restart(n)
 		}
 	}
 	company.Eventually(t, "three voters", func() bool {

@@ -108,17 +108,12 @@ func (p *Pair) configure(ctx context.Context, example string) error {
 	if err != nil {
 		return err
 	}
-	for _, args := range [][]string{
-		{"hub", "cert", "init"},
-		{"hub", "cert", "node", "n1", "127.0.0.1"},
-	} {
-		cmd := exec.CommandContext(ctx, p.Binary, args...)
-		cmd.Dir = p.Dir
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("entente %s: %w: %s", strings.Join(args, " "), err, out)
-		}
+	cmd := exec.CommandContext(ctx, p.Binary, "hub", "cert", "init")
+	cmd.Dir = p.Dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("entente hub cert init: %w: %s", err, out)
 	}
-	ca, err := enroll.CADir(filepath.Join(p.Dir, "certs")).Load()
+	ca, err := enroll.CADir(filepath.Join(p.Dir, "ca")).Load()
 	if err != nil {
 		return err
 	}

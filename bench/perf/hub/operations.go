@@ -207,7 +207,7 @@ func measureSnapshot(ctx context.Context, r *report.Run, b *testbed) error {
 	}
 	dir := b.follower.Dir()
 	file := filepath.Join(dir, "snapshot")
-	from, err := store.Open(filepath.Join(dir, "store", "state"), store.Options{})
+	from, err := store.Open(filepath.Join(dir, "data", "state"), store.Options{})
 	if err != nil {
 		return err
 	}

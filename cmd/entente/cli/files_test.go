@@ -29,7 +29,7 @@ const (
 	hubText = `apiVersion: entente/v1
 kind: Hub
 dir: hub
-tls: {cert: certs/n1.crt, key: certs/n1.key, ca: certs/ca.crt}
+cluster: {ca: certs, name: n1, nodes: {n1: {agents: "127.0.0.1:1"}}}
 listen: {agents: "127.0.0.1:0"}
 `
 	agentText = `apiVersion: entente/v1
@@ -54,10 +54,8 @@ func TestFromFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	certs := filepath.Join(dir, "certs")
-	for _, args := range [][]string{{"init"}, {"node", "n1", "127.0.0.1"}} {
-		if code := Run(t.Context(), append([]string{"hub", "cert", "--dir", certs}, args...), quiet()); code != render.ExitDone {
-			t.Fatalf("cert %v: exit code %d", args, code)
-		}
+	if code := Run(t.Context(), []string{"hub", "cert", "init", "--dir", certs}, quiet()); code != render.ExitDone {
+		t.Fatalf("cert init: exit code %d", code)
 	}
 	write(t, filepath.Join(dir, "token"), token+"\n")
 	write(t, filepath.Join(dir, "hub.yaml"), hubText)

@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/agent/atrest"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
 
@@ -146,15 +145,6 @@ func (f tlsFiles) reloadOnChange(r *reader, settings *tls.Config, log *slog.Logg
 		key, keyErr := os.ReadFile(keyFile)
 		return authority.Pair{CertPEM: cert, KeyPEM: key}, errors.Join(certErr, keyErr)
 	}, cmp.Or(log, slog.New(slog.DiscardHandler)).With("file", certFile))
-}
-
-// identityOf returns the identity in a certificate, after checking that the key matches.
-func identityOf(pair authority.Pair) (identity.Identity, error) {
-	cert, err := tls.X509KeyPair(pair.CertPEM, pair.KeyPEM)
-	if err != nil {
-		return nil, err
-	}
-	return identity.FromCertificate(cert.Leaf)
 }
 
 // secretFile refers to a file that holds a credential. Secrets never appear in the configuration

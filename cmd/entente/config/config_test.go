@@ -27,6 +27,7 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
@@ -77,11 +78,21 @@ func unpack(t *testing.T, a *txtar.Archive) *authority.Authority {
 	for _, f := range a.Files {
 		put(f.Name, f.Data)
 	}
-	ca, err := authority.New("test", time.Now)
+	root, err := authority.New("test", time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ca, err := root.NewIntermediate()
+	if err != nil {
+		t.Fatal(err)
+	}
+	issuer, err := enroll.EncodeIssuer(ca)
 	if err != nil {
 		t.Fatal(err)
 	}
 	put("certs/ca.crt", ca.CertPEM())
+	put("certs/"+enroll.IssuerFile, issuer)
+	put("certs/hub.id", []byte(strings.Repeat("a", 32)))
 	for name, id := range map[string]identity.Identity{
 		"agent": identity.Agent{Site: "acme", Name: "main"},
 		"node":  identity.Node{Hub: strings.Repeat("a", 32), Name: "n1"},
@@ -224,8 +235,11 @@ func TestLoadHub(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if err := h.IssueCertificate(); err != nil {
+		t.Fatal(err)
+	}
 	c := h.Config
-	if c.Dir != "store" || len(c.Peers) != 2 || c.Peers[1].Name != "n2" || c.Peers[1].NodeAddress != "b:2" || c.Limits.OpsPerSecond != 100 || c.TLS == nil {
+	if c.Dir != filepath.Join("store", "data") || len(c.Peers) != 2 || c.Peers[1].Name != "n2" || c.Peers[1].NodeAddress != "b:2" || c.Limits.OpsPerSecond != 100 || c.TLS == nil {
 		t.Errorf("loaded %+v", c)
 	}
 	if c.Timing.HeartbeatTimeout != time.Second || c.Timing.RPCTimeout != 5*time.Second || c.Timing.AuditInterval != 30*time.Second || c.Timing.ScrubInterval != 6*time.Hour ||
@@ -276,7 +290,10 @@ func TestCertificatesAreReloaded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		checkReload(t, h.Config.TLS, ca, "certs/node")
+		if err := h.IssueCertificate(); err != nil {
+			t.Fatal(err)
+		}
+		checkReload(t, h.Config.TLS, ca, "store/node")
 	})
 }
 

@@ -11,25 +11,22 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/proto/hubdial"
-	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/identity/authority"
 )
 
-// clusterFile is the section that makes a hub form by itself, from a file that all nodes share.
+// clusterFile is the section that all nodes of a hub share, and from which the hub forms by itself.
 type clusterFile struct {
-	CA     string              `yaml:"ca,required" doc:"directory that entente hub cert init wrote; may be read-only"`
-	Name   string              `yaml:"name" doc:"this node's key in nodes, usually set with ENTENTE_CLUSTER_NAME; default: the host name"`
+	CA     string              `yaml:"ca,required" doc:"directory that entente hub init or entente hub cert init wrote; may be read-only"`
+	Name   string              `yaml:"name" doc:"this node's key in nodes, which ENTENTE_CLUSTER_NAME can set for a shared file; default: the host name"`
 	Nodes  map[string]peerFile `yaml:"nodes,required" doc:"all nodes by name; a new hub forms once all of them run"`
 	Public []string            `yaml:"public_addresses" doc:"HOST:PORT or wss:// URL of load balancers, for the tokens of agents; default: the nodes' addresses"`
 }
 
 // load validates the section and fills in cfg, except for its TLS. It writes nothing.
-func (f *clusterFile) load(r *reader, in *hubFile, cfg *hub.Config) enroll.SelfIssuer {
-	if in.TLS != nil || len(in.Peers)+len(in.Join) > 0 || in.Advertise != nil || in.Issuer != "" {
-		r.doc.Fail("config.cluster", "/cluster", "remove them, or remove cluster", "excludes tls, peers, join, advertise and issuer")
-	}
+func (f *clusterFile) load(r *reader, hasNodePort bool, cfg *hub.Config) enroll.SelfIssuer {
 	s := enroll.SelfIssuer{CA: enroll.CADir(r.path(f.CA)), Dir: cfg.Dir, Name: f.Name}
 	if s.Name == "" {
 		host, _ := os.Hostname() // without one, the next check fails
@@ -37,16 +34,10 @@ func (f *clusterFile) load(r *reader, in *hubFile, cfg *hub.Config) enroll.SelfI
 	}
 	self, listed := f.Nodes[s.Name]
 	if !listed {
-		r.doc.Fail("config.cluster", "/cluster/nodes", "set ENTENTE_CLUSTER_NAME to one of: "+strings.Join(sortedKeys(f.Nodes), ", "),
+		r.doc.Fail("config.cluster", "/cluster/nodes", "set cluster.name or ENTENTE_CLUSTER_NAME to one of: "+strings.Join(sortedKeys(f.Nodes), ", "),
 			"has no entry for this node, %q", s.Name)
 	}
-	cfg.Peers = loadPeers(r, "/cluster/nodes", f.Nodes)
-	for _, p := range cfg.Peers {
-		at := "/cluster/nodes/" + p.Name
-		if (identity.Node{Hub: command.HubID{1}.String(), Name: enroll.NewMemberName(p.Name)}).Validate() != nil {
-			r.doc.Fail("config.cluster", at, "use at most 57 lower-case letters, digits and inner hyphens", "is not a valid node name")
-		}
-	}
+	cfg.Peers = f.loadPeers(r, hasNodePort)
 	s.Hosts = enroll.Hosts(self.Nodes, self.Agents)
 	for i, address := range f.Public {
 		if err := hubdial.CheckAddress(address); err != nil {
@@ -67,10 +58,32 @@ func (f *clusterFile) load(r *reader, in *hubFile, cfg *hub.Config) enroll.SelfI
 			cfg.CA = text
 		}
 	}
-	cfg.SelfForming, cfg.PublicAddresses, cfg.ClusterFile = true, f.Public, ""
+	cfg.PublicAddresses = f.Public
 	cfg.Dir, cfg.CertificateFile, cfg.IssuerFile = s.DataDir(), s.CertFile(), filepath.Join(string(s.CA), enroll.IssuerFile)
 	cfg.KeyFile = s.KeyFile()
 	return s
+}
+
+// loadPeers returns the nodes in the order of their names. Only a single node may lack a node port.
+func (f *clusterFile) loadPeers(r *reader, hasNodePort bool) (peers []cluster.Peer) {
+	needsNodePort := len(f.Nodes) > 1
+	for _, name := range sortedKeys(f.Nodes) {
+		p, at := f.Nodes[name], "/cluster/nodes/"+name
+		if err := enroll.CheckBaseName(name); err != nil {
+			r.doc.Fail("config.cluster", at, "", "%v", err)
+		}
+		r.address(at+"/agents", p.Agents)
+		r.address(at+"/nodes", p.Nodes)
+		if hasNodePort && p.Nodes == "" {
+			r.doc.Fail("config.cluster", at, "add nodes: HOST:PORT", "has no address for other nodes")
+		}
+		needsNodePort = needsNodePort || p.Nodes != ""
+		peers = append(peers, cluster.Peer{Name: name, NodeAddress: p.Nodes, AgentAddress: p.Agents})
+	}
+	if needsNodePort && !hasNodePort {
+		r.doc.Fail("config.listen", "/listen", "", "needs nodes, the address on which other nodes connect")
+	}
+	return peers
 }
 
 // selfIssue creates or renews the node's certificate, and loads it.
@@ -91,5 +104,11 @@ func selfIssue(r *reader, s enroll.SelfIssuer, log *slog.Logger) (*tls.Config, e
 	if err := r.err(); err != nil {
 		return nil, err
 	}
-	return files.nodeTLS(r, pair, root, log)
+	settings, err := authority.TLSConfig(pair, root)
+	if err != nil {
+		r.doc.Fail("config.tls", "/cluster/ca", "", "%v", err)
+		return nil, r.err()
+	}
+	files.reloadOnChange(r, settings, log)
+	return settings, nil
 }

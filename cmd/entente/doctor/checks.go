@@ -221,7 +221,7 @@ func (d *doctor) checkFreeSpace(dir string) {
 // checkHubNode runs the checks for a hub node.
 func (d *doctor) checkHubNode(ctx context.Context, h *config.Hub) {
 	var self identity.Node
-	// A node of a self-forming hub has no certificate before its first start.
+	// A node has no certificate before its first start.
 	text, _ := os.ReadFile(h.Config.CertificateFile)
 	if chain, err := authority.ParseCertificates(text); err == nil {
 		self, _ = identity.NodeFromCertificate(chain[0]) // without a name, all peers are checked
@@ -229,18 +229,12 @@ func (d *doctor) checkHubNode(ctx context.Context, h *config.Hub) {
 			d.checkExpiry("this node", chain[0], whoHub, "start the node, which renews it; if the intermediate CA expires too, run: entente hub cert renew")
 		}
 	}
-	if h.Config.SelfForming {
-		self.Name = enroll.BaseName(self.Name)
-	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(h.Config.CA)
 	for _, p := range h.Config.Peers {
-		if p.Name != self.Name {
+		if p.Name != enroll.BaseName(self.Name) && p.NodeAddress != "" {
 			d.checkEndpoint(ctx, &endpoint{subject: "node " + p.Name, address: p.NodeAddress, who: whoHub, roots: roots, nodePort: true})
 		}
-	}
-	for _, address := range h.Config.Join {
-		d.checkEndpoint(ctx, &endpoint{subject: "hub " + address, address: address, who: whoHub, roots: roots, nodePort: true})
 	}
 	members, err := hubadmin.NewClient(h.Config.AdminSocket).Members(ctx)
 	if d.wants("store") {

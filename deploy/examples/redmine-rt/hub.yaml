@@ -2,6 +2,10 @@
 apiVersion: entente/v1
 kind: Hub
 dir: data/hub
-tls: {cert: certs/n1.crt, key: certs/n1.key, ca: certs/ca.crt}
 listen: {agents: 127.0.0.1:7443}
+cluster:
+  ca: ca
+  name: n1
+  nodes:
+    n1: {agents: 127.0.0.1:7443}
 metrics: 127.0.0.1:7490

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"slices"
 	"sync"
 	"time"
 
@@ -230,23 +229,11 @@ func (s *streamLayer) isRemoved(node string) bool {
 // hasLeft reports whether a node was removed and is no longer in the Raft configuration.
 func (s *streamLayer) hasLeft(node string) bool { return s.isRemoved(node) && !s.cfg.IsMember(node) }
 
-// serverConfig requires a node certificate from every client, except one that offers
-// only ProtocolEnroll and therefore never reaches Raft.
+// serverConfig requires a node certificate from every client.
 func (s *streamLayer) serverConfig() *tls.Config {
 	config := s.cfg.Security.TLSConfig(s.cfg.Hub, "")
-	if s.cfg.HandleProtocol == nil {
-		return config
-	}
-	config.NextProtos = []string{ProtocolNode}
-	enroll := &tls.Config{
-		MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true, NextProtos: []string{ProtocolEnroll},
-		GetCertificate: config.GetCertificate,
-	}
-	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		if slices.Equal(hello.SupportedProtos, []string{ProtocolEnroll}) {
-			return enroll, nil
-		}
-		return nil, nil
+	if s.cfg.HandleProtocol != nil {
+		config.NextProtos = []string{ProtocolNode}
 	}
 	return config
 }

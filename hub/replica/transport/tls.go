@@ -12,11 +12,8 @@ import (
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
 
-// ALPN protocols of the node port. A Raft connection negotiates no protocol.
-const (
-	ProtocolNode   = "entente-node/1"   // between nodes; both present a certificate
-	ProtocolEnroll = "entente-enroll/1" // from a joining node that has no certificate yet
-)
+// ProtocolNode is the ALPN protocol of calls between nodes. A Raft connection negotiates no protocol.
+const ProtocolNode = "entente-node/1"
 
 // errProtocol reports that the peer did not accept the requested ALPN protocol.
 var errProtocol = errors.New("the node does not support this protocol; it may run an older version")
@@ -114,27 +111,14 @@ func (c *revocableConn) Write(b []byte) (int, error) {
 // DialNode opens a ProtocolNode connection to a node of hub. An empty node accepts
 // any node of the hub.
 func (s *Security) DialNode(ctx context.Context, hostPort, hub, node string) (net.Conn, error) {
-	return dialProtocol(ctx, hostPort, ProtocolNode, s.TLSConfig(hub, node))
-}
-
-// DialEnroll opens a ProtocolEnroll connection to any node of hub. The node's
-// certificate must chain to roots through an intermediate of at least minGeneration; the caller presents none.
-func DialEnroll(ctx context.Context, hostPort, hub string, roots *x509.CertPool, minGeneration uint64) (net.Conn, error) {
-	s := &Security{Roots: roots, Revocations: &authority.Revocations{}}
-	s.Revocations.Raise(minGeneration)
-	config := s.TLSConfig(hub, "")
-	config.GetClientCertificate, config.GetCertificate = nil, nil
-	return dialProtocol(ctx, hostPort, ProtocolEnroll, config)
-}
-
-func dialProtocol(ctx context.Context, hostPort, protocol string, config *tls.Config) (net.Conn, error) {
-	config.NextProtos = []string{protocol}
+	config := s.TLSConfig(hub, node)
+	config.NextProtos = []string{ProtocolNode}
 	dialer := tls.Dialer{Config: config}
 	conn, err := dialer.DialContext(ctx, "tcp", hostPort)
 	if err != nil {
 		return nil, fmt.Errorf("node at %s: %w", hostPort, err)
 	}
-	if secure, ok := conn.(*tls.Conn); !ok || secure.ConnectionState().NegotiatedProtocol != protocol {
+	if secure, ok := conn.(*tls.Conn); !ok || secure.ConnectionState().NegotiatedProtocol != ProtocolNode {
 		conn.Close()
 		return nil, fmt.Errorf("node at %s: %w", hostPort, errProtocol)
 	}

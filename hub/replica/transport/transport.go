@@ -49,8 +49,8 @@ type Config struct {
 
 	// The remaining fields are optional.
 
-	// HandleProtocol receives the connections that negotiate ProtocolNode or
-	// ProtocolEnroll. It owns the connection and must not block.
+	// HandleProtocol receives the connections that negotiate ProtocolNode.
+	// It owns the connection and must not block.
 	HandleProtocol func(protocol string, conn *tls.Conn)
 	// IsRemoved reports whether a node was removed from the hub. Such a node cannot
 	// open Raft connections. Its open ones work as long as IsMember is true, so that

@@ -91,6 +91,9 @@ func ceilingNode(ctx context.Context, file string) error {
 	if err := loaded.Listen(); err != nil {
 		return err
 	}
+	if err := loaded.IssueCertificate(); err != nil {
+		return err
+	}
 	failed := make(chan error, 1)
 	cfg, err := ceilingConfig(loaded)
 	if err != nil {

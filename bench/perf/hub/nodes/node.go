@@ -36,7 +36,7 @@ type process struct {
 }
 
 // Dir returns the directory with the node's configuration, its certificates and its data (in
-// "store").
+// "data").
 func (n *Node) Dir() string { return filepath.Join(n.cluster.dir, n.Name) }
 
 func (n *Node) logFile() string { return filepath.Join(n.cluster.dir, n.Name+".log") }
@@ -205,7 +205,7 @@ func (n *Node) Profile(ctx context.Context, kind string, d time.Duration, file s
 // StateBytes returns the disk space that the node's checkpoints take. It excludes the log, whose size
 // does not depend on the state.
 func (n *Node) StateBytes() (int64, error) {
-	return DiskBytes(filepath.Join(n.Dir(), "store", "state"))
+	return DiskBytes(filepath.Join(n.Dir(), "data", "state"))
 }
 
 // DiskBytes returns the space that the files in dir occupy, which a running process may change.

@@ -7,7 +7,6 @@ package nodes
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,7 +22,7 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
@@ -62,11 +61,12 @@ func NewShared(dir string, size int) (*Cluster, error) {
 }
 
 func createFiles(c *Cluster, size int) (*Cluster, error) {
-	ca, err := authority.New("bench", time.Now)
+	caDir := enroll.CADir(filepath.Join(c.dir, "ca"))
+	id, err := caDir.Create(func(string) error { return nil })
 	if err != nil {
 		return nil, err
 	}
-	id, err := hub.NewID(rand.Reader)
+	ca, err := caDir.Load()
 	if err != nil {
 		return nil, err
 	}
@@ -74,15 +74,12 @@ func createFiles(c *Cluster, size int) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.id, c.ca = id.String(), ca
+	c.id, c.ca = id, ca
 	for i := range size {
 		c.Nodes = append(c.Nodes, &Node{
 			Name: fmt.Sprintf("n%d", i+1), cluster: c,
 			Agents: ports[4*i], nodes: ports[4*i+1], metrics: ports[4*i+2], pprof: ports[4*i+3],
 		})
-	}
-	if err := os.MkdirAll(c.dir, 0o700); err != nil {
-		return nil, err
 	}
 	for _, n := range c.Nodes {
 		if err := c.writeNode(n); err != nil {
@@ -106,21 +103,23 @@ func pactText(name string, members []string) string {
 // opsPerSecond is a quota so high that admission control runs but rejects nothing.
 const opsPerSecond = 100_000_000
 
+// writeNode writes a node's files. It issues the certificate, so that the name has no random suffix and
+// a ceiling node knows the names of its peers.
 func (c *Cluster) writeNode(n *Node) error {
 	pair, err := c.ca.Issue(identity.Node{Hub: c.id, Name: n.Name}, "127.0.0.1")
 	if err != nil {
 		return err
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Hub\ndir: store\ntls: {cert: node.crt, key: node.key, ca: ca.crt}\n"+
+	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Hub\ndir: .\n"+
 		"listen: {agents: %q, nodes: %q}\nmetrics: %q\n", n.Agents, n.nodes, n.metrics)
 	if !c.shared {
 		fmt.Fprintf(&b, "limits: {ops_per_second: %[1]d, bytes_per_second: %[2]d, pact_ops_per_second: %[1]d, pact_bytes_per_second: %[2]d}\n",
 			opsPerSecond, opsPerSecond*wire.MaxBatchBytes/wire.MaxBatchOps)
 	}
-	b.WriteString("peers:\n")
+	fmt.Fprintf(&b, "cluster:\n  ca: ../ca\n  name: %s\n  nodes:\n", n.Name)
 	for _, p := range c.Nodes {
-		fmt.Fprintf(&b, "  %s: {agents: %q, nodes: %q}\n", p.Name, p.Agents, p.nodes)
+		fmt.Fprintf(&b, "    %s: {agents: %q, nodes: %q}\n", p.Name, p.Agents, p.nodes)
 	}
 	if c.checkpoint > 0 {
 		fmt.Fprintf(&b, "timing: {checkpoint_interval: %s}\n", c.checkpoint)
@@ -129,7 +128,7 @@ func (c *Cluster) writeNode(n *Node) error {
 		return err
 	}
 	for name, text := range map[string][]byte{
-		"hub.yaml": []byte(b.String()), "node.crt": pair.CertPEM, "node.key": pair.KeyPEM, "ca.crt": c.ca.CertPEM(),
+		"hub.yaml": []byte(b.String()), "node.crt": pair.CertPEM, "node.key": pair.KeyPEM,
 	} {
 		if err := os.WriteFile(filepath.Join(n.Dir(), name), text, 0o600); err != nil {
 			return err

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,18 +15,17 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/hub/enroll"
-	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // NewCert returns "entente hub cert".
 func NewCert() *cobra.Command {
 	c := cmdutil.NewGroup("cert", "Manage the hub's certificate authority",
-		`Manage the hub's certificate authority (CA). "entente hub init" and "entente hub join" issue the
-certificates of nodes, and "entente agent init" those of agents. Both kinds renew themselves.`,
-		newCertInit(), newCertNode(), newCertRenew(), newCertRevoke())
+		`Manage the hub's certificate authority (CA). With it, each node issues its own certificate
+and those of agents. Both kinds renew themselves.`,
+		newCertInit(), newCertRenew(), newCertRevoke())
 	for _, sub := range c.Commands() {
-		sub.Flags().String("dir", "certs", "directory of the CA, or of a node")
+		sub.Flags().String("dir", "ca", "directory of the CA")
 	}
 	return c
 }
@@ -80,9 +78,8 @@ func newCertInit() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init",
 		Short: "Create a certificate authority and a hub ID",
-		Long: `Create a hub ID, a root certificate and an intermediate CA, for a hub that forms by itself: give
-every node the directory as cluster.ca. For nodes whose certificates you issue yourself, each needs
-ca.crt, and at least one needs issuer.pem. That file is a secret.
+		Long: `Create a hub ID, a root certificate and an intermediate CA, for a hub whose config file you write
+yourself. Give every node the directory as cluster.ca. Its file issuer.pem is a secret.
 
 The root key is printed once and not stored. Keep it offline.`,
 		Args: cobra.NoArgs,
@@ -99,11 +96,7 @@ The root key is printed once and not stored. Keep it offline.`,
 			if err != nil {
 				return err
 			}
-			next := "entente hub cert node n1 127.0.0.1"
-			if c.Flag("dir").Changed {
-				next += " --dir " + render.Quote(string(dir))
-			}
-			return render.Done(c, fmt.Sprintf("hub id %s\nwrote %s\n%s", id, strings.Join(dir.Files(), ", "), root.advice()), next, nil)
+			return render.Done(c, fmt.Sprintf("hub id %s\nwrote %s\n%s", id, strings.Join(dir.Files(), ", "), root.advice()), "", nil)
 		},
 	}
 	root.addFlag(c)
@@ -115,9 +108,8 @@ func newCertRenew() *cobra.Command {
 	return withNewIssuer(false, &cobra.Command{
 		Use:   "renew --root-key-file FILE",
 		Short: "Renew the intermediate CA with the root key",
-		Long: `Replace issuer.pem in --dir with a new intermediate CA, which is valid for two years. One node needs the
-new file. It uses it without a restart, and the other nodes fetch it within a minute. In a hub that
-forms by itself, replace the file in cluster.ca on every node.
+		Long: `Replace issuer.pem in --dir with a new intermediate CA, which is valid for two years. Copy it to
+cluster.ca on every node. The nodes use it without a restart.
 
 To keep the root key off the node, run this on another machine, in a directory with a copy of ca.crt.`,
 	})
@@ -128,7 +120,7 @@ func newCertRevoke() *cobra.Command {
 		Use:   "revoke --root-key-file FILE",
 		Short: "Revoke the intermediate CA after a theft, and create a new one",
 		Long: `Replace issuer.pem in --dir with a new intermediate CA that revokes all earlier ones. Copy it to every
-node at once: nodes do not fetch it, because a thief could pose as one, and a node without it is refused.
+node at once, because a node without it is refused.
 Within seconds, each node replaces its own key and certificate, and the agents renew theirs. Nodes and
 agents remember the revocation, and it cannot be undone.
 
@@ -159,36 +151,4 @@ func withNewIssuer(revoke bool, c *cobra.Command) *cobra.Command {
 	c.Flags().StringVar(&file, "root-key-file", "", "file with the root key, or - for standard input")
 	cmdutil.RequireFlag(c, "root-key-file")
 	return c
-}
-
-func newCertNode() *cobra.Command {
-	return &cobra.Command{
-		Use:   "node NAME HOST...",
-		Short: "Issue a node certificate",
-		Long:  "Issue a node's certificate and key, valid for the given DNS names and IP addresses. Existing files are never overwritten.",
-		Args:  cobra.MinimumNArgs(2),
-		RunE: func(c *cobra.Command, args []string) error {
-			hubID, err := caDirOf(c).HubID()
-			if err != nil {
-				return err
-			}
-			id := identity.Node{Hub: hubID, Name: args[0]}
-			if err := id.Validate(); err != nil {
-				return render.UsageError(err)
-			}
-			return issue(c, args[0], id, args[1:]...)
-		},
-	}
-}
-
-func issue(c *cobra.Command, name string, id identity.Identity, hosts ...string) error {
-	base := filepath.Join(string(caDirOf(c)), name)
-	err := caDirOf(c).Issue(name, id, hosts...)
-	if errors.Is(err, fs.ErrExist) {
-		return render.Usagef("%s already has a certificate or key, which is never overwritten; to issue a new one, move %s.crt and %s.key away first", name, base, base)
-	}
-	if err != nil {
-		return err
-	}
-	return render.Done(c, fmt.Sprintf("wrote %s.crt and %s.key: %s", base, base, id), "", nil)
 }

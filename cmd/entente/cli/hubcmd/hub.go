@@ -25,7 +25,7 @@ distributes them to agents.
 
 Most commands call a running node through its admin socket. They use hub.yaml in the current
 directory, unless you select a node with -f, --socket or --context.`,
-		newInit(), newRun(), newConsole(), newJoin(), newToken(), newAgents(), newRevoke(), newMembers(), newRemove(), newReplace(), newTransfer(),
+		newInit(), newRun(), newConsole(), newToken(), newAgents(), newRevoke(), newMembers(), newRemove(), newTransfer(),
 		newPacts(), newErase(), newDigest(), newBackup(), newRecover())
 }
 
@@ -62,7 +62,8 @@ that its state differs from the other nodes', it prints the cause and exits.`,
 			loaded.Config.OnFatal = func(err error) { fatal <- err }
 			server := newConsoleServer(loaded.Console.Config, log)
 			loaded.Config.AdminServices = server.Handle
-			h, err := hub.Open(c.Context(), loaded.Config)
+			// A signal during the start takes effect afterward, as an ordinary shutdown.
+			h, err := hub.Open(context.WithoutCancel(c.Context()), loaded.Config)
 			if err != nil {
 				return err
 			}

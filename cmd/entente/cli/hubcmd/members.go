@@ -38,7 +38,7 @@ is still catching up). LAG is the number of log entries that a node is behind th
 // writeMembers prints the member table and the hub's health. It suggests
 // recoverCommand if there is no leader.
 func writeMembers(w io.Writer, resp *adminv1.ListMembersResponse, recoverCommand string) error {
-	t := render.NewTable(w, "NODE", "ROLE", "ALIVE", "LAG", "VERSION", "CERT EXPIRES", "AGENT ADDRESS", "REPLACES")
+	t := render.NewTable(w, "NODE", "ROLE", "ALIVE", "LAG", "VERSION", "CERT EXPIRES", "AGENT ADDRESS")
 	for _, m := range resp.Members {
 		alive, lag, expires := "-", "-", "-"
 		if m.Alive != nil {
@@ -48,7 +48,7 @@ func writeMembers(w io.Writer, resp *adminv1.ListMembersResponse, recoverCommand
 			expires = m.CertificateExpireTime.AsTime().Format(time.DateOnly)
 		}
 		role := strings.ToLower(strings.TrimPrefix(m.Role.String(), "MEMBER_ROLE_"))
-		t.Row(m.Name, role, alive, lag, render.OrDash(m.SoftwareVersion), expires, render.OrDash(m.AgentAddress), render.OrDash(m.Replaces))
+		t.Row(m.Name, role, alive, lag, render.OrDash(m.SoftwareVersion), expires, render.OrDash(m.AgentAddress))
 	}
 	switch resp.Health {
 	case adminv1.HubHealth_HUB_HEALTH_OK:

@@ -22,13 +22,3 @@ func TestMembersShowsHealth(t *testing.T) {
 		}
 	}
 }
-
-func TestMembersShowsReplacement(t *testing.T) {
-	var out strings.Builder
-	resp := &adminv1.ListMembersResponse{Members: []*adminv1.Member{{Name: "n4", Role: adminv1.MemberRole_MEMBER_ROLE_LEARNER, Replaces: "n2"}}}
-	err := writeMembers(&out, resp, "")
-	row := strings.Join(strings.Fields(strings.Split(out.String(), "\n")[1]), " ")
-	if want := "n4 learner - - - - - n2"; err != nil || row != want {
-		t.Errorf("row %q, error %v; want %q", row, err, want)
-	}
-}

@@ -40,15 +40,9 @@ const (
 	// MemberServiceRemoveMemberProcedure is the fully-qualified name of the MemberService's
 	// RemoveMember RPC.
 	MemberServiceRemoveMemberProcedure = "/entente.admin.v1.MemberService/RemoveMember"
-	// MemberServiceReplaceMemberProcedure is the fully-qualified name of the MemberService's
-	// ReplaceMember RPC.
-	MemberServiceReplaceMemberProcedure = "/entente.admin.v1.MemberService/ReplaceMember"
 	// MemberServiceTransferLeadershipProcedure is the fully-qualified name of the MemberService's
 	// TransferLeadership RPC.
 	MemberServiceTransferLeadershipProcedure = "/entente.admin.v1.MemberService/TransferLeadership"
-	// MemberServiceCreateJoinTokenProcedure is the fully-qualified name of the MemberService's
-	// CreateJoinToken RPC.
-	MemberServiceCreateJoinTokenProcedure = "/entente.admin.v1.MemberService/CreateJoinToken"
 	// HubStateServiceListPactDigestsProcedure is the fully-qualified name of the HubStateService's
 	// ListPactDigests RPC.
 	HubStateServiceListPactDigestsProcedure = "/entente.admin.v1.HubStateService/ListPactDigests"
@@ -64,12 +58,8 @@ type MemberServiceClient interface {
 	ListMembers(context.Context, *ListMembersRequest) (*ListMembersResponse, error)
 	// RemoveMember removes a node permanently. Its name cannot be used again.
 	RemoveMember(context.Context, *RemoveMemberRequest) (*RemoveMemberResponse, error)
-	// ReplaceMember removes a node once its replacement has become a voter.
-	ReplaceMember(context.Context, *ReplaceMemberRequest) (*ReplaceMemberResponse, error)
 	// TransferLeadership makes another voter the leader.
 	TransferLeadership(context.Context, *TransferLeadershipRequest) (*TransferLeadershipResponse, error)
-	// CreateJoinToken returns a single-use token with which a new node enrolls.
-	CreateJoinToken(context.Context, *CreateJoinTokenRequest) (*CreateJoinTokenResponse, error)
 }
 
 // NewMemberServiceClient constructs a client for the entente.admin.v1.MemberService service. By
@@ -96,22 +86,10 @@ func NewMemberServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(memberServiceMethods.ByName("RemoveMember")),
 			connect.WithClientOptions(opts...),
 		),
-		replaceMember: connect.NewClient[ReplaceMemberRequest, ReplaceMemberResponse](
-			httpClient,
-			baseURL+MemberServiceReplaceMemberProcedure,
-			connect.WithSchema(memberServiceMethods.ByName("ReplaceMember")),
-			connect.WithClientOptions(opts...),
-		),
 		transferLeadership: connect.NewClient[TransferLeadershipRequest, TransferLeadershipResponse](
 			httpClient,
 			baseURL+MemberServiceTransferLeadershipProcedure,
 			connect.WithSchema(memberServiceMethods.ByName("TransferLeadership")),
-			connect.WithClientOptions(opts...),
-		),
-		createJoinToken: connect.NewClient[CreateJoinTokenRequest, CreateJoinTokenResponse](
-			httpClient,
-			baseURL+MemberServiceCreateJoinTokenProcedure,
-			connect.WithSchema(memberServiceMethods.ByName("CreateJoinToken")),
 			connect.WithClientOptions(opts...),
 		),
 	}
@@ -121,9 +99,7 @@ func NewMemberServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 type memberServiceClient struct {
 	listMembers        *connect.Client[ListMembersRequest, ListMembersResponse]
 	removeMember       *connect.Client[RemoveMemberRequest, RemoveMemberResponse]
-	replaceMember      *connect.Client[ReplaceMemberRequest, ReplaceMemberResponse]
 	transferLeadership *connect.Client[TransferLeadershipRequest, TransferLeadershipResponse]
-	createJoinToken    *connect.Client[CreateJoinTokenRequest, CreateJoinTokenResponse]
 }
 
 // ListMembers calls entente.admin.v1.MemberService.ListMembers.
@@ -144,27 +120,9 @@ func (c *memberServiceClient) RemoveMember(ctx context.Context, req *RemoveMembe
 	return nil, err
 }
 
-// ReplaceMember calls entente.admin.v1.MemberService.ReplaceMember.
-func (c *memberServiceClient) ReplaceMember(ctx context.Context, req *ReplaceMemberRequest) (*ReplaceMemberResponse, error) {
-	response, err := c.replaceMember.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // TransferLeadership calls entente.admin.v1.MemberService.TransferLeadership.
 func (c *memberServiceClient) TransferLeadership(ctx context.Context, req *TransferLeadershipRequest) (*TransferLeadershipResponse, error) {
 	response, err := c.transferLeadership.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// CreateJoinToken calls entente.admin.v1.MemberService.CreateJoinToken.
-func (c *memberServiceClient) CreateJoinToken(ctx context.Context, req *CreateJoinTokenRequest) (*CreateJoinTokenResponse, error) {
-	response, err := c.createJoinToken.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -178,12 +136,8 @@ type MemberServiceHandler interface {
 	ListMembers(context.Context, *ListMembersRequest) (*ListMembersResponse, error)
 	// RemoveMember removes a node permanently. Its name cannot be used again.
 	RemoveMember(context.Context, *RemoveMemberRequest) (*RemoveMemberResponse, error)
-	// ReplaceMember removes a node once its replacement has become a voter.
-	ReplaceMember(context.Context, *ReplaceMemberRequest) (*ReplaceMemberResponse, error)
 	// TransferLeadership makes another voter the leader.
 	TransferLeadership(context.Context, *TransferLeadershipRequest) (*TransferLeadershipResponse, error)
-	// CreateJoinToken returns a single-use token with which a new node enrolls.
-	CreateJoinToken(context.Context, *CreateJoinTokenRequest) (*CreateJoinTokenResponse, error)
 }
 
 // NewMemberServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -206,22 +160,10 @@ func NewMemberServiceHandler(svc MemberServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(memberServiceMethods.ByName("RemoveMember")),
 		connect.WithHandlerOptions(opts...),
 	)
-	memberServiceReplaceMemberHandler := connect.NewUnaryHandlerSimple(
-		MemberServiceReplaceMemberProcedure,
-		svc.ReplaceMember,
-		connect.WithSchema(memberServiceMethods.ByName("ReplaceMember")),
-		connect.WithHandlerOptions(opts...),
-	)
 	memberServiceTransferLeadershipHandler := connect.NewUnaryHandlerSimple(
 		MemberServiceTransferLeadershipProcedure,
 		svc.TransferLeadership,
 		connect.WithSchema(memberServiceMethods.ByName("TransferLeadership")),
-		connect.WithHandlerOptions(opts...),
-	)
-	memberServiceCreateJoinTokenHandler := connect.NewUnaryHandlerSimple(
-		MemberServiceCreateJoinTokenProcedure,
-		svc.CreateJoinToken,
-		connect.WithSchema(memberServiceMethods.ByName("CreateJoinToken")),
 		connect.WithHandlerOptions(opts...),
 	)
 	return "/entente.admin.v1.MemberService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -230,12 +172,8 @@ func NewMemberServiceHandler(svc MemberServiceHandler, opts ...connect.HandlerOp
 			memberServiceListMembersHandler.ServeHTTP(w, r)
 		case MemberServiceRemoveMemberProcedure:
 			memberServiceRemoveMemberHandler.ServeHTTP(w, r)
-		case MemberServiceReplaceMemberProcedure:
-			memberServiceReplaceMemberHandler.ServeHTTP(w, r)
 		case MemberServiceTransferLeadershipProcedure:
 			memberServiceTransferLeadershipHandler.ServeHTTP(w, r)
-		case MemberServiceCreateJoinTokenProcedure:
-			memberServiceCreateJoinTokenHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -253,16 +191,8 @@ func (UnimplementedMemberServiceHandler) RemoveMember(context.Context, *RemoveMe
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MemberService.RemoveMember is not implemented"))
 }
 
-func (UnimplementedMemberServiceHandler) ReplaceMember(context.Context, *ReplaceMemberRequest) (*ReplaceMemberResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MemberService.ReplaceMember is not implemented"))
-}
-
 func (UnimplementedMemberServiceHandler) TransferLeadership(context.Context, *TransferLeadershipRequest) (*TransferLeadershipResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MemberService.TransferLeadership is not implemented"))
-}
-
-func (UnimplementedMemberServiceHandler) CreateJoinToken(context.Context, *CreateJoinTokenRequest) (*CreateJoinTokenResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.MemberService.CreateJoinToken is not implemented"))
 }
 
 // HubStateServiceClient is a client for the entente.admin.v1.HubStateService service.

@@ -9,7 +9,6 @@ package adminv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
@@ -133,69 +132,6 @@ func (HubHealth) EnumDescriptor() ([]byte, []int) {
 	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{1}
 }
 
-type ReplacementStep_Action int32
-
-const (
-	ReplacementStep_ACTION_UNSPECIFIED ReplacementStep_Action = 0
-	// The node enrolls and joins as a learner.
-	ReplacementStep_ACTION_JOIN ReplacementStep_Action = 1
-	// The node becomes a voter.
-	ReplacementStep_ACTION_PROMOTE ReplacementStep_Action = 2
-	// The node gives up leadership.
-	ReplacementStep_ACTION_STEP_DOWN ReplacementStep_Action = 3
-	// The node is removed.
-	ReplacementStep_ACTION_REMOVE ReplacementStep_Action = 4
-	// The node stops being a replacement.
-	ReplacementStep_ACTION_CANCEL ReplacementStep_Action = 5
-)
-
-// Enum value maps for ReplacementStep_Action.
-var (
-	ReplacementStep_Action_name = map[int32]string{
-		0: "ACTION_UNSPECIFIED",
-		1: "ACTION_JOIN",
-		2: "ACTION_PROMOTE",
-		3: "ACTION_STEP_DOWN",
-		4: "ACTION_REMOVE",
-		5: "ACTION_CANCEL",
-	}
-	ReplacementStep_Action_value = map[string]int32{
-		"ACTION_UNSPECIFIED": 0,
-		"ACTION_JOIN":        1,
-		"ACTION_PROMOTE":     2,
-		"ACTION_STEP_DOWN":   3,
-		"ACTION_REMOVE":      4,
-		"ACTION_CANCEL":      5,
-	}
-)
-
-func (x ReplacementStep_Action) Enum() *ReplacementStep_Action {
-	p := new(ReplacementStep_Action)
-	*p = x
-	return p
-}
-
-func (x ReplacementStep_Action) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (ReplacementStep_Action) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_hub_proto_enumTypes[2].Descriptor()
-}
-
-func (ReplacementStep_Action) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_hub_proto_enumTypes[2]
-}
-
-func (x ReplacementStep_Action) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use ReplacementStep_Action.Descriptor instead.
-func (ReplacementStep_Action) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{7, 0}
-}
-
 // Member is one node of a hub.
 type Member struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -211,10 +147,8 @@ type Member struct {
 	AgentAddress          string                 `protobuf:"bytes,6,opt,name=agent_address,json=agentAddress,proto3" json:"agent_address,omitempty"`
 	SoftwareVersion       string                 `protobuf:"bytes,7,opt,name=software_version,json=softwareVersion,proto3" json:"software_version,omitempty"`
 	CertificateExpireTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=certificate_expire_time,json=certificateExpireTime,proto3" json:"certificate_expire_time,omitempty"`
-	// The node that is removed once this one is a voter.
-	Replaces      string `protobuf:"bytes,9,opt,name=replaces,proto3" json:"replaces,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	unknownFields         protoimpl.UnknownFields
+	sizeCache             protoimpl.SizeCache
 }
 
 func (x *Member) Reset() {
@@ -301,13 +235,6 @@ func (x *Member) GetCertificateExpireTime() *timestamppb.Timestamp {
 		return x.CertificateExpireTime
 	}
 	return nil
-}
-
-func (x *Member) GetReplaces() string {
-	if x != nil {
-		return x.Replaces
-	}
-	return ""
 }
 
 type ListMembersRequest struct {
@@ -557,195 +484,6 @@ func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
 	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{4}
 }
 
-type ReplaceMemberRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node to replace.
-	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// The new node. Ignored with cancel.
-	Replacement string `protobuf:"bytes,2,opt,name=replacement,proto3" json:"replacement,omitempty"`
-	// Cancels the pending replacement of node.
-	Cancel bool `protobuf:"varint,3,opt,name=cancel,proto3" json:"cancel,omitempty"`
-	// Returns the steps without changing anything.
-	DryRun        bool `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReplaceMemberRequest) Reset() {
-	*x = ReplaceMemberRequest{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReplaceMemberRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReplaceMemberRequest) ProtoMessage() {}
-
-func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
-func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *ReplaceMemberRequest) GetNode() string {
-	if x != nil {
-		return x.Node
-	}
-	return ""
-}
-
-func (x *ReplaceMemberRequest) GetReplacement() string {
-	if x != nil {
-		return x.Replacement
-	}
-	return ""
-}
-
-func (x *ReplaceMemberRequest) GetCancel() bool {
-	if x != nil {
-		return x.Cancel
-	}
-	return false
-}
-
-func (x *ReplaceMemberRequest) GetDryRun() bool {
-	if x != nil {
-		return x.DryRun
-	}
-	return false
-}
-
-type ReplaceMemberResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The remaining steps, in order.
-	Steps []*ReplacementStep `protobuf:"bytes,1,rep,name=steps,proto3" json:"steps,omitempty"`
-	// The replacement has not joined, so nothing was changed. A join token created
-	// with `replaces` starts the replacement.
-	NeedsToken bool `protobuf:"varint,2,opt,name=needs_token,json=needsToken,proto3" json:"needs_token,omitempty"`
-	// Whether the node to replace is responding.
-	NodeAlive     bool `protobuf:"varint,3,opt,name=node_alive,json=nodeAlive,proto3" json:"node_alive,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReplaceMemberResponse) Reset() {
-	*x = ReplaceMemberResponse{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReplaceMemberResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReplaceMemberResponse) ProtoMessage() {}
-
-func (x *ReplaceMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[6]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReplaceMemberResponse.ProtoReflect.Descriptor instead.
-func (*ReplaceMemberResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *ReplaceMemberResponse) GetSteps() []*ReplacementStep {
-	if x != nil {
-		return x.Steps
-	}
-	return nil
-}
-
-func (x *ReplaceMemberResponse) GetNeedsToken() bool {
-	if x != nil {
-		return x.NeedsToken
-	}
-	return false
-}
-
-func (x *ReplaceMemberResponse) GetNodeAlive() bool {
-	if x != nil {
-		return x.NodeAlive
-	}
-	return false
-}
-
-// ReplacementStep is one step in replacing a node.
-type ReplacementStep struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Action        ReplacementStep_Action `protobuf:"varint,1,opt,name=action,proto3,enum=entente.admin.v1.ReplacementStep_Action" json:"action,omitempty"`
-	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReplacementStep) Reset() {
-	*x = ReplacementStep{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReplacementStep) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReplacementStep) ProtoMessage() {}
-
-func (x *ReplacementStep) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReplacementStep.ProtoReflect.Descriptor instead.
-func (*ReplacementStep) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *ReplacementStep) GetAction() ReplacementStep_Action {
-	if x != nil {
-		return x.Action
-	}
-	return ReplacementStep_ACTION_UNSPECIFIED
-}
-
-func (x *ReplacementStep) GetNode() string {
-	if x != nil {
-		return x.Node
-	}
-	return ""
-}
-
 type TransferLeadershipRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty selects the voter with the least lag.
@@ -756,7 +494,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +506,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +519,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{8}
+	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TransferLeadershipRequest) GetNode() string {
@@ -801,7 +539,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -813,7 +551,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -826,7 +564,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{9}
+	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TransferLeadershipResponse) GetOldLeader() string {
@@ -843,131 +581,6 @@ func (x *TransferLeadershipResponse) GetNewLeader() string {
 	return ""
 }
 
-type CreateJoinTokenRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The name of the new node.
-	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// A member to remove once the new node is a voter. Optional.
-	Replaces string `protobuf:"bytes,2,opt,name=replaces,proto3" json:"replaces,omitempty"`
-	// At most 24 hours. The default is 15 minutes.
-	Ttl           *durationpb.Duration `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *CreateJoinTokenRequest) Reset() {
-	*x = CreateJoinTokenRequest{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[10]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *CreateJoinTokenRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*CreateJoinTokenRequest) ProtoMessage() {}
-
-func (x *CreateJoinTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[10]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use CreateJoinTokenRequest.ProtoReflect.Descriptor instead.
-func (*CreateJoinTokenRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{10}
-}
-
-func (x *CreateJoinTokenRequest) GetNode() string {
-	if x != nil {
-		return x.Node
-	}
-	return ""
-}
-
-func (x *CreateJoinTokenRequest) GetReplaces() string {
-	if x != nil {
-		return x.Replaces
-	}
-	return ""
-}
-
-func (x *CreateJoinTokenRequest) GetTtl() *durationpb.Duration {
-	if x != nil {
-		return x.Ttl
-	}
-	return nil
-}
-
-type CreateJoinTokenResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// A secret. The hub stores only a hash.
-	Token      string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
-	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
-	// The called node's node port, if that node has an intermediate CA and can enroll the new node.
-	EnrollAddress string `protobuf:"bytes,3,opt,name=enroll_address,json=enrollAddress,proto3" json:"enroll_address,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *CreateJoinTokenResponse) Reset() {
-	*x = CreateJoinTokenResponse{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *CreateJoinTokenResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*CreateJoinTokenResponse) ProtoMessage() {}
-
-func (x *CreateJoinTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use CreateJoinTokenResponse.ProtoReflect.Descriptor instead.
-func (*CreateJoinTokenResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *CreateJoinTokenResponse) GetToken() string {
-	if x != nil {
-		return x.Token
-	}
-	return ""
-}
-
-func (x *CreateJoinTokenResponse) GetExpireTime() *timestamppb.Timestamp {
-	if x != nil {
-		return x.ExpireTime
-	}
-	return nil
-}
-
-func (x *CreateJoinTokenResponse) GetEnrollAddress() string {
-	if x != nil {
-		return x.EnrollAddress
-	}
-	return ""
-}
-
 type ListPactDigestsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	PageSize      int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -978,7 +591,7 @@ type ListPactDigestsRequest struct {
 
 func (x *ListPactDigestsRequest) Reset() {
 	*x = ListPactDigestsRequest{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -990,7 +603,7 @@ func (x *ListPactDigestsRequest) String() string {
 func (*ListPactDigestsRequest) ProtoMessage() {}
 
 func (x *ListPactDigestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1003,7 +616,7 @@ func (x *ListPactDigestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPactDigestsRequest.ProtoReflect.Descriptor instead.
 func (*ListPactDigestsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{12}
+	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListPactDigestsRequest) GetPageSize() int32 {
@@ -1036,7 +649,7 @@ type ListPactDigestsResponse struct {
 
 func (x *ListPactDigestsResponse) Reset() {
 	*x = ListPactDigestsResponse{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1048,7 +661,7 @@ func (x *ListPactDigestsResponse) String() string {
 func (*ListPactDigestsResponse) ProtoMessage() {}
 
 func (x *ListPactDigestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1061,7 +674,7 @@ func (x *ListPactDigestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPactDigestsResponse.ProtoReflect.Descriptor instead.
 func (*ListPactDigestsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{13}
+	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListPactDigestsResponse) GetPacts() []*HubPactDigest {
@@ -1123,7 +736,7 @@ type HubPactDigest struct {
 
 func (x *HubPactDigest) Reset() {
 	*x = HubPactDigest{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1135,7 +748,7 @@ func (x *HubPactDigest) String() string {
 func (*HubPactDigest) ProtoMessage() {}
 
 func (x *HubPactDigest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1148,7 +761,7 @@ func (x *HubPactDigest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HubPactDigest.ProtoReflect.Descriptor instead.
 func (*HubPactDigest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{14}
+	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *HubPactDigest) GetPact() string {
@@ -1194,7 +807,7 @@ type StreamBackupRequest struct {
 
 func (x *StreamBackupRequest) Reset() {
 	*x = StreamBackupRequest{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1206,7 +819,7 @@ func (x *StreamBackupRequest) String() string {
 func (*StreamBackupRequest) ProtoMessage() {}
 
 func (x *StreamBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1219,7 +832,7 @@ func (x *StreamBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamBackupRequest.ProtoReflect.Descriptor instead.
 func (*StreamBackupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{15}
+	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{10}
 }
 
 type StreamBackupResponse struct {
@@ -1232,7 +845,7 @@ type StreamBackupResponse struct {
 
 func (x *StreamBackupResponse) Reset() {
 	*x = StreamBackupResponse{}
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1244,7 +857,7 @@ func (x *StreamBackupResponse) String() string {
 func (*StreamBackupResponse) ProtoMessage() {}
 
 func (x *StreamBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_hub_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +870,7 @@ func (x *StreamBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamBackupResponse.ProtoReflect.Descriptor instead.
 func (*StreamBackupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{16}
+	return file_entente_admin_v1_hub_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StreamBackupResponse) GetChunk() []byte {
@@ -1271,7 +884,7 @@ var File_entente_admin_v1_hub_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_hub_proto_rawDesc = "" +
 	"\n" +
-	"\x1aentente/admin/v1/hub.proto\x12\x10entente.admin.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf5\x02\n" +
+	"\x1aentente/admin/v1/hub.proto\x12\x10entente.admin.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd9\x02\n" +
 	"\x06Member\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x1c.entente.admin.v1.MemberRoleR\x04role\x12\x19\n" +
@@ -1280,8 +893,7 @@ const file_entente_admin_v1_hub_proto_rawDesc = "" +
 	"\fnode_address\x18\x05 \x01(\tR\vnodeAddress\x12#\n" +
 	"\ragent_address\x18\x06 \x01(\tR\fagentAddress\x12)\n" +
 	"\x10software_version\x18\a \x01(\tR\x0fsoftwareVersion\x12R\n" +
-	"\x17certificate_expire_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x15certificateExpireTime\x12\x1a\n" +
-	"\breplaces\x18\t \x01(\tR\breplacesB\b\n" +
+	"\x17certificate_expire_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x15certificateExpireTimeB\b\n" +
 	"\x06_aliveB\x06\n" +
 	"\x04_lag\"P\n" +
 	"\x12ListMembersRequest\x12\x1b\n" +
@@ -1301,44 +913,14 @@ const file_entente_admin_v1_hub_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05force\x18\x02 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x16\n" +
-	"\x14RemoveMemberResponse\"}\n" +
-	"\x14ReplaceMemberRequest\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
-	"\vreplacement\x18\x02 \x01(\tR\vreplacement\x12\x16\n" +
-	"\x06cancel\x18\x03 \x01(\bR\x06cancel\x12\x17\n" +
-	"\adry_run\x18\x04 \x01(\bR\x06dryRun\"\x90\x01\n" +
-	"\x15ReplaceMemberResponse\x127\n" +
-	"\x05steps\x18\x01 \x03(\v2!.entente.admin.v1.ReplacementStepR\x05steps\x12\x1f\n" +
-	"\vneeds_token\x18\x02 \x01(\bR\n" +
-	"needsToken\x12\x1d\n" +
-	"\n" +
-	"node_alive\x18\x03 \x01(\bR\tnodeAlive\"\xeb\x01\n" +
-	"\x0fReplacementStep\x12@\n" +
-	"\x06action\x18\x01 \x01(\x0e2(.entente.admin.v1.ReplacementStep.ActionR\x06action\x12\x12\n" +
-	"\x04node\x18\x02 \x01(\tR\x04node\"\x81\x01\n" +
-	"\x06Action\x12\x16\n" +
-	"\x12ACTION_UNSPECIFIED\x10\x00\x12\x0f\n" +
-	"\vACTION_JOIN\x10\x01\x12\x12\n" +
-	"\x0eACTION_PROMOTE\x10\x02\x12\x14\n" +
-	"\x10ACTION_STEP_DOWN\x10\x03\x12\x11\n" +
-	"\rACTION_REMOVE\x10\x04\x12\x11\n" +
-	"\rACTION_CANCEL\x10\x05\"/\n" +
+	"\x14RemoveMemberResponse\"/\n" +
 	"\x19TransferLeadershipRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"Z\n" +
 	"\x1aTransferLeadershipResponse\x12\x1d\n" +
 	"\n" +
 	"old_leader\x18\x01 \x01(\tR\toldLeader\x12\x1d\n" +
 	"\n" +
-	"new_leader\x18\x02 \x01(\tR\tnewLeader\"u\n" +
-	"\x16CreateJoinTokenRequest\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
-	"\breplaces\x18\x02 \x01(\tR\breplaces\x12+\n" +
-	"\x03ttl\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\"\x93\x01\n" +
-	"\x17CreateJoinTokenResponse\x12\x14\n" +
-	"\x05token\x18\x01 \x01(\tR\x05token\x12;\n" +
-	"\vexpire_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\x12%\n" +
-	"\x0eenroll_address\x18\x03 \x01(\tR\renrollAddress\"T\n" +
+	"new_leader\x18\x02 \x01(\tR\tnewLeader\"T\n" +
 	"\x16ListPactDigestsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -1369,13 +951,11 @@ const file_entente_admin_v1_hub_proto_rawDesc = "" +
 	"\x16HUB_HEALTH_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rHUB_HEALTH_OK\x10\x01\x12\x18\n" +
 	"\x14HUB_HEALTH_NO_LEADER\x10\x02\x12!\n" +
-	"\x1dHUB_HEALTH_LEADER_UNREACHABLE\x10\x032\x8a\x04\n" +
+	"\x1dHUB_HEALTH_LEADER_UNREACHABLE\x10\x032\xc0\x02\n" +
 	"\rMemberService\x12_\n" +
 	"\vListMembers\x12$.entente.admin.v1.ListMembersRequest\x1a%.entente.admin.v1.ListMembersResponse\"\x03\x90\x02\x01\x12]\n" +
-	"\fRemoveMember\x12%.entente.admin.v1.RemoveMemberRequest\x1a&.entente.admin.v1.RemoveMemberResponse\x12`\n" +
-	"\rReplaceMember\x12&.entente.admin.v1.ReplaceMemberRequest\x1a'.entente.admin.v1.ReplaceMemberResponse\x12o\n" +
-	"\x12TransferLeadership\x12+.entente.admin.v1.TransferLeadershipRequest\x1a,.entente.admin.v1.TransferLeadershipResponse\x12f\n" +
-	"\x0fCreateJoinToken\x12(.entente.admin.v1.CreateJoinTokenRequest\x1a).entente.admin.v1.CreateJoinTokenResponse2\xdf\x01\n" +
+	"\fRemoveMember\x12%.entente.admin.v1.RemoveMemberRequest\x1a&.entente.admin.v1.RemoveMemberResponse\x12o\n" +
+	"\x12TransferLeadership\x12+.entente.admin.v1.TransferLeadershipRequest\x1a,.entente.admin.v1.TransferLeadershipResponse2\xdf\x01\n" +
 	"\x0fHubStateService\x12k\n" +
 	"\x0fListPactDigests\x12(.entente.admin.v1.ListPactDigestsRequest\x1a).entente.admin.v1.ListPactDigestsResponse\"\x03\x90\x02\x01\x12_\n" +
 	"\fStreamBackup\x12%.entente.admin.v1.StreamBackupRequest\x1a&.entente.admin.v1.StreamBackupResponse0\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
@@ -1392,61 +972,46 @@ func file_entente_admin_v1_hub_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_hub_proto_rawDescData
 }
 
-var file_entente_admin_v1_hub_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_hub_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_entente_admin_v1_hub_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_entente_admin_v1_hub_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_entente_admin_v1_hub_proto_goTypes = []any{
 	(MemberRole)(0),                    // 0: entente.admin.v1.MemberRole
 	(HubHealth)(0),                     // 1: entente.admin.v1.HubHealth
-	(ReplacementStep_Action)(0),        // 2: entente.admin.v1.ReplacementStep.Action
-	(*Member)(nil),                     // 3: entente.admin.v1.Member
-	(*ListMembersRequest)(nil),         // 4: entente.admin.v1.ListMembersRequest
-	(*ListMembersResponse)(nil),        // 5: entente.admin.v1.ListMembersResponse
-	(*RemoveMemberRequest)(nil),        // 6: entente.admin.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),       // 7: entente.admin.v1.RemoveMemberResponse
-	(*ReplaceMemberRequest)(nil),       // 8: entente.admin.v1.ReplaceMemberRequest
-	(*ReplaceMemberResponse)(nil),      // 9: entente.admin.v1.ReplaceMemberResponse
-	(*ReplacementStep)(nil),            // 10: entente.admin.v1.ReplacementStep
-	(*TransferLeadershipRequest)(nil),  // 11: entente.admin.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 12: entente.admin.v1.TransferLeadershipResponse
-	(*CreateJoinTokenRequest)(nil),     // 13: entente.admin.v1.CreateJoinTokenRequest
-	(*CreateJoinTokenResponse)(nil),    // 14: entente.admin.v1.CreateJoinTokenResponse
-	(*ListPactDigestsRequest)(nil),     // 15: entente.admin.v1.ListPactDigestsRequest
-	(*ListPactDigestsResponse)(nil),    // 16: entente.admin.v1.ListPactDigestsResponse
-	(*HubPactDigest)(nil),              // 17: entente.admin.v1.HubPactDigest
-	(*StreamBackupRequest)(nil),        // 18: entente.admin.v1.StreamBackupRequest
-	(*StreamBackupResponse)(nil),       // 19: entente.admin.v1.StreamBackupResponse
-	(*timestamppb.Timestamp)(nil),      // 20: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 21: google.protobuf.Duration
+	(*Member)(nil),                     // 2: entente.admin.v1.Member
+	(*ListMembersRequest)(nil),         // 3: entente.admin.v1.ListMembersRequest
+	(*ListMembersResponse)(nil),        // 4: entente.admin.v1.ListMembersResponse
+	(*RemoveMemberRequest)(nil),        // 5: entente.admin.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),       // 6: entente.admin.v1.RemoveMemberResponse
+	(*TransferLeadershipRequest)(nil),  // 7: entente.admin.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 8: entente.admin.v1.TransferLeadershipResponse
+	(*ListPactDigestsRequest)(nil),     // 9: entente.admin.v1.ListPactDigestsRequest
+	(*ListPactDigestsResponse)(nil),    // 10: entente.admin.v1.ListPactDigestsResponse
+	(*HubPactDigest)(nil),              // 11: entente.admin.v1.HubPactDigest
+	(*StreamBackupRequest)(nil),        // 12: entente.admin.v1.StreamBackupRequest
+	(*StreamBackupResponse)(nil),       // 13: entente.admin.v1.StreamBackupResponse
+	(*timestamppb.Timestamp)(nil),      // 14: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_hub_proto_depIdxs = []int32{
 	0,  // 0: entente.admin.v1.Member.role:type_name -> entente.admin.v1.MemberRole
-	20, // 1: entente.admin.v1.Member.certificate_expire_time:type_name -> google.protobuf.Timestamp
-	3,  // 2: entente.admin.v1.ListMembersResponse.members:type_name -> entente.admin.v1.Member
+	14, // 1: entente.admin.v1.Member.certificate_expire_time:type_name -> google.protobuf.Timestamp
+	2,  // 2: entente.admin.v1.ListMembersResponse.members:type_name -> entente.admin.v1.Member
 	1,  // 3: entente.admin.v1.ListMembersResponse.health:type_name -> entente.admin.v1.HubHealth
-	10, // 4: entente.admin.v1.ReplaceMemberResponse.steps:type_name -> entente.admin.v1.ReplacementStep
-	2,  // 5: entente.admin.v1.ReplacementStep.action:type_name -> entente.admin.v1.ReplacementStep.Action
-	21, // 6: entente.admin.v1.CreateJoinTokenRequest.ttl:type_name -> google.protobuf.Duration
-	20, // 7: entente.admin.v1.CreateJoinTokenResponse.expire_time:type_name -> google.protobuf.Timestamp
-	17, // 8: entente.admin.v1.ListPactDigestsResponse.pacts:type_name -> entente.admin.v1.HubPactDigest
-	4,  // 9: entente.admin.v1.MemberService.ListMembers:input_type -> entente.admin.v1.ListMembersRequest
-	6,  // 10: entente.admin.v1.MemberService.RemoveMember:input_type -> entente.admin.v1.RemoveMemberRequest
-	8,  // 11: entente.admin.v1.MemberService.ReplaceMember:input_type -> entente.admin.v1.ReplaceMemberRequest
-	11, // 12: entente.admin.v1.MemberService.TransferLeadership:input_type -> entente.admin.v1.TransferLeadershipRequest
-	13, // 13: entente.admin.v1.MemberService.CreateJoinToken:input_type -> entente.admin.v1.CreateJoinTokenRequest
-	15, // 14: entente.admin.v1.HubStateService.ListPactDigests:input_type -> entente.admin.v1.ListPactDigestsRequest
-	18, // 15: entente.admin.v1.HubStateService.StreamBackup:input_type -> entente.admin.v1.StreamBackupRequest
-	5,  // 16: entente.admin.v1.MemberService.ListMembers:output_type -> entente.admin.v1.ListMembersResponse
-	7,  // 17: entente.admin.v1.MemberService.RemoveMember:output_type -> entente.admin.v1.RemoveMemberResponse
-	9,  // 18: entente.admin.v1.MemberService.ReplaceMember:output_type -> entente.admin.v1.ReplaceMemberResponse
-	12, // 19: entente.admin.v1.MemberService.TransferLeadership:output_type -> entente.admin.v1.TransferLeadershipResponse
-	14, // 20: entente.admin.v1.MemberService.CreateJoinToken:output_type -> entente.admin.v1.CreateJoinTokenResponse
-	16, // 21: entente.admin.v1.HubStateService.ListPactDigests:output_type -> entente.admin.v1.ListPactDigestsResponse
-	19, // 22: entente.admin.v1.HubStateService.StreamBackup:output_type -> entente.admin.v1.StreamBackupResponse
-	16, // [16:23] is the sub-list for method output_type
-	9,  // [9:16] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	11, // 4: entente.admin.v1.ListPactDigestsResponse.pacts:type_name -> entente.admin.v1.HubPactDigest
+	3,  // 5: entente.admin.v1.MemberService.ListMembers:input_type -> entente.admin.v1.ListMembersRequest
+	5,  // 6: entente.admin.v1.MemberService.RemoveMember:input_type -> entente.admin.v1.RemoveMemberRequest
+	7,  // 7: entente.admin.v1.MemberService.TransferLeadership:input_type -> entente.admin.v1.TransferLeadershipRequest
+	9,  // 8: entente.admin.v1.HubStateService.ListPactDigests:input_type -> entente.admin.v1.ListPactDigestsRequest
+	12, // 9: entente.admin.v1.HubStateService.StreamBackup:input_type -> entente.admin.v1.StreamBackupRequest
+	4,  // 10: entente.admin.v1.MemberService.ListMembers:output_type -> entente.admin.v1.ListMembersResponse
+	6,  // 11: entente.admin.v1.MemberService.RemoveMember:output_type -> entente.admin.v1.RemoveMemberResponse
+	8,  // 12: entente.admin.v1.MemberService.TransferLeadership:output_type -> entente.admin.v1.TransferLeadershipResponse
+	10, // 13: entente.admin.v1.HubStateService.ListPactDigests:output_type -> entente.admin.v1.ListPactDigestsResponse
+	13, // 14: entente.admin.v1.HubStateService.StreamBackup:output_type -> entente.admin.v1.StreamBackupResponse
+	10, // [10:15] is the sub-list for method output_type
+	5,  // [5:10] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_hub_proto_init() }
@@ -1461,8 +1026,8 @@ func file_entente_admin_v1_hub_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_hub_proto_rawDesc), len(file_entente_admin_v1_hub_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   17,
+			NumEnums:      2,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -24,8 +24,6 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// NodeServiceName is the fully-qualified name of the NodeService service.
 	NodeServiceName = "entente.cluster.v1.NodeService"
-	// EnrollServiceName is the fully-qualified name of the EnrollService service.
-	EnrollServiceName = "entente.cluster.v1.EnrollService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -40,32 +38,20 @@ const (
 	NodeServiceAnnounceProcedure = "/entente.cluster.v1.NodeService/Announce"
 	// NodeServiceProbeProcedure is the fully-qualified name of the NodeService's Probe RPC.
 	NodeServiceProbeProcedure = "/entente.cluster.v1.NodeService/Probe"
-	// NodeServiceRedeemTokenProcedure is the fully-qualified name of the NodeService's RedeemToken RPC.
-	NodeServiceRedeemTokenProcedure = "/entente.cluster.v1.NodeService/RedeemToken"
 	// NodeServiceRecordAgentProcedure is the fully-qualified name of the NodeService's RecordAgent RPC.
 	NodeServiceRecordAgentProcedure = "/entente.cluster.v1.NodeService/RecordAgent"
-	// NodeServiceGetIssuerProcedure is the fully-qualified name of the NodeService's GetIssuer RPC.
-	NodeServiceGetIssuerProcedure = "/entente.cluster.v1.NodeService/GetIssuer"
-	// EnrollServiceEnrollProcedure is the fully-qualified name of the EnrollService's Enroll RPC.
-	EnrollServiceEnrollProcedure = "/entente.cluster.v1.EnrollService/Enroll"
 )
 
 // NodeServiceClient is a client for the entente.cluster.v1.NodeService service.
 type NodeServiceClient interface {
-	// Announce records a node's addresses and version. An admitted node joins the hub
+	// Announce records a node's addresses and version. An empty node joins the hub
 	// with its first announcement.
 	Announce(context.Context, *AnnounceRequest) (*AnnounceResponse, error)
-	// Probe reports whether the node has any state. The founder of a self-forming hub asks
-	// all other nodes.
+	// Probe reports whether the node has any state. The founder of a hub asks all others.
 	Probe(context.Context, *ProbeRequest) (*ProbeResponse, error)
-	// RedeemToken binds a join token to a key. Only members may call it.
-	RedeemToken(context.Context, *RedeemTokenRequest) (*RedeemTokenResponse, error)
 	// RecordAgent records an agent's key: it redeems a token, or restores an enrollment
 	// that the hub has lost. Only members may call it.
 	RecordAgent(context.Context, *RecordAgentRequest) (*RecordAgentResponse, error)
-	// GetIssuer returns the node's intermediate CA with its private key. Only members may
-	// call it.
-	GetIssuer(context.Context, *GetIssuerRequest) (*GetIssuerResponse, error)
 }
 
 // NewNodeServiceClient constructs a client for the entente.cluster.v1.NodeService service. By
@@ -91,22 +77,10 @@ func NewNodeServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithSchema(nodeServiceMethods.ByName("Probe")),
 			connect.WithClientOptions(opts...),
 		),
-		redeemToken: connect.NewClient[RedeemTokenRequest, RedeemTokenResponse](
-			httpClient,
-			baseURL+NodeServiceRedeemTokenProcedure,
-			connect.WithSchema(nodeServiceMethods.ByName("RedeemToken")),
-			connect.WithClientOptions(opts...),
-		),
 		recordAgent: connect.NewClient[RecordAgentRequest, RecordAgentResponse](
 			httpClient,
 			baseURL+NodeServiceRecordAgentProcedure,
 			connect.WithSchema(nodeServiceMethods.ByName("RecordAgent")),
-			connect.WithClientOptions(opts...),
-		),
-		getIssuer: connect.NewClient[GetIssuerRequest, GetIssuerResponse](
-			httpClient,
-			baseURL+NodeServiceGetIssuerProcedure,
-			connect.WithSchema(nodeServiceMethods.ByName("GetIssuer")),
 			connect.WithClientOptions(opts...),
 		),
 	}
@@ -116,9 +90,7 @@ func NewNodeServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 type nodeServiceClient struct {
 	announce    *connect.Client[AnnounceRequest, AnnounceResponse]
 	probe       *connect.Client[ProbeRequest, ProbeResponse]
-	redeemToken *connect.Client[RedeemTokenRequest, RedeemTokenResponse]
 	recordAgent *connect.Client[RecordAgentRequest, RecordAgentResponse]
-	getIssuer   *connect.Client[GetIssuerRequest, GetIssuerResponse]
 }
 
 // Announce calls entente.cluster.v1.NodeService.Announce.
@@ -139,15 +111,6 @@ func (c *nodeServiceClient) Probe(ctx context.Context, req *ProbeRequest) (*Prob
 	return nil, err
 }
 
-// RedeemToken calls entente.cluster.v1.NodeService.RedeemToken.
-func (c *nodeServiceClient) RedeemToken(ctx context.Context, req *RedeemTokenRequest) (*RedeemTokenResponse, error) {
-	response, err := c.redeemToken.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // RecordAgent calls entente.cluster.v1.NodeService.RecordAgent.
 func (c *nodeServiceClient) RecordAgent(ctx context.Context, req *RecordAgentRequest) (*RecordAgentResponse, error) {
 	response, err := c.recordAgent.CallUnary(ctx, connect.NewRequest(req))
@@ -157,31 +120,16 @@ func (c *nodeServiceClient) RecordAgent(ctx context.Context, req *RecordAgentReq
 	return nil, err
 }
 
-// GetIssuer calls entente.cluster.v1.NodeService.GetIssuer.
-func (c *nodeServiceClient) GetIssuer(ctx context.Context, req *GetIssuerRequest) (*GetIssuerResponse, error) {
-	response, err := c.getIssuer.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // NodeServiceHandler is an implementation of the entente.cluster.v1.NodeService service.
 type NodeServiceHandler interface {
-	// Announce records a node's addresses and version. An admitted node joins the hub
+	// Announce records a node's addresses and version. An empty node joins the hub
 	// with its first announcement.
 	Announce(context.Context, *AnnounceRequest) (*AnnounceResponse, error)
-	// Probe reports whether the node has any state. The founder of a self-forming hub asks
-	// all other nodes.
+	// Probe reports whether the node has any state. The founder of a hub asks all others.
 	Probe(context.Context, *ProbeRequest) (*ProbeResponse, error)
-	// RedeemToken binds a join token to a key. Only members may call it.
-	RedeemToken(context.Context, *RedeemTokenRequest) (*RedeemTokenResponse, error)
 	// RecordAgent records an agent's key: it redeems a token, or restores an enrollment
 	// that the hub has lost. Only members may call it.
 	RecordAgent(context.Context, *RecordAgentRequest) (*RecordAgentResponse, error)
-	// GetIssuer returns the node's intermediate CA with its private key. Only members may
-	// call it.
-	GetIssuer(context.Context, *GetIssuerRequest) (*GetIssuerResponse, error)
 }
 
 // NewNodeServiceHandler builds an HTTP handler from the service implementation. It returns the path
@@ -203,22 +151,10 @@ func NewNodeServiceHandler(svc NodeServiceHandler, opts ...connect.HandlerOption
 		connect.WithSchema(nodeServiceMethods.ByName("Probe")),
 		connect.WithHandlerOptions(opts...),
 	)
-	nodeServiceRedeemTokenHandler := connect.NewUnaryHandlerSimple(
-		NodeServiceRedeemTokenProcedure,
-		svc.RedeemToken,
-		connect.WithSchema(nodeServiceMethods.ByName("RedeemToken")),
-		connect.WithHandlerOptions(opts...),
-	)
 	nodeServiceRecordAgentHandler := connect.NewUnaryHandlerSimple(
 		NodeServiceRecordAgentProcedure,
 		svc.RecordAgent,
 		connect.WithSchema(nodeServiceMethods.ByName("RecordAgent")),
-		connect.WithHandlerOptions(opts...),
-	)
-	nodeServiceGetIssuerHandler := connect.NewUnaryHandlerSimple(
-		NodeServiceGetIssuerProcedure,
-		svc.GetIssuer,
-		connect.WithSchema(nodeServiceMethods.ByName("GetIssuer")),
 		connect.WithHandlerOptions(opts...),
 	)
 	return "/entente.cluster.v1.NodeService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -227,12 +163,8 @@ func NewNodeServiceHandler(svc NodeServiceHandler, opts ...connect.HandlerOption
 			nodeServiceAnnounceHandler.ServeHTTP(w, r)
 		case NodeServiceProbeProcedure:
 			nodeServiceProbeHandler.ServeHTTP(w, r)
-		case NodeServiceRedeemTokenProcedure:
-			nodeServiceRedeemTokenHandler.ServeHTTP(w, r)
 		case NodeServiceRecordAgentProcedure:
 			nodeServiceRecordAgentHandler.ServeHTTP(w, r)
-		case NodeServiceGetIssuerProcedure:
-			nodeServiceGetIssuerHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -250,92 +182,6 @@ func (UnimplementedNodeServiceHandler) Probe(context.Context, *ProbeRequest) (*P
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.cluster.v1.NodeService.Probe is not implemented"))
 }
 
-func (UnimplementedNodeServiceHandler) RedeemToken(context.Context, *RedeemTokenRequest) (*RedeemTokenResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.cluster.v1.NodeService.RedeemToken is not implemented"))
-}
-
 func (UnimplementedNodeServiceHandler) RecordAgent(context.Context, *RecordAgentRequest) (*RecordAgentResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.cluster.v1.NodeService.RecordAgent is not implemented"))
-}
-
-func (UnimplementedNodeServiceHandler) GetIssuer(context.Context, *GetIssuerRequest) (*GetIssuerResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.cluster.v1.NodeService.GetIssuer is not implemented"))
-}
-
-// EnrollServiceClient is a client for the entente.cluster.v1.EnrollService service.
-type EnrollServiceClient interface {
-	// Enroll exchanges a join token for a node certificate. It may be retried with the
-	// same key.
-	Enroll(context.Context, *EnrollRequest) (*EnrollResponse, error)
-}
-
-// NewEnrollServiceClient constructs a client for the entente.cluster.v1.EnrollService service. By
-// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
-// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
-// connect.WithGRPC() or connect.WithGRPCWeb() options.
-//
-// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
-// http://api.acme.com or https://acme.com/grpc).
-func NewEnrollServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) EnrollServiceClient {
-	baseURL = strings.TrimRight(baseURL, "/")
-	enrollServiceMethods := File_entente_cluster_v1_cluster_proto.Services().ByName("EnrollService").Methods()
-	return &enrollServiceClient{
-		enroll: connect.NewClient[EnrollRequest, EnrollResponse](
-			httpClient,
-			baseURL+EnrollServiceEnrollProcedure,
-			connect.WithSchema(enrollServiceMethods.ByName("Enroll")),
-			connect.WithClientOptions(opts...),
-		),
-	}
-}
-
-// enrollServiceClient implements EnrollServiceClient.
-type enrollServiceClient struct {
-	enroll *connect.Client[EnrollRequest, EnrollResponse]
-}
-
-// Enroll calls entente.cluster.v1.EnrollService.Enroll.
-func (c *enrollServiceClient) Enroll(ctx context.Context, req *EnrollRequest) (*EnrollResponse, error) {
-	response, err := c.enroll.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// EnrollServiceHandler is an implementation of the entente.cluster.v1.EnrollService service.
-type EnrollServiceHandler interface {
-	// Enroll exchanges a join token for a node certificate. It may be retried with the
-	// same key.
-	Enroll(context.Context, *EnrollRequest) (*EnrollResponse, error)
-}
-
-// NewEnrollServiceHandler builds an HTTP handler from the service implementation. It returns the
-// path on which to mount the handler and the handler itself.
-//
-// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
-// and JSON codecs. They also support gzip compression.
-func NewEnrollServiceHandler(svc EnrollServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
-	enrollServiceMethods := File_entente_cluster_v1_cluster_proto.Services().ByName("EnrollService").Methods()
-	enrollServiceEnrollHandler := connect.NewUnaryHandlerSimple(
-		EnrollServiceEnrollProcedure,
-		svc.Enroll,
-		connect.WithSchema(enrollServiceMethods.ByName("Enroll")),
-		connect.WithHandlerOptions(opts...),
-	)
-	return "/entente.cluster.v1.EnrollService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case EnrollServiceEnrollProcedure:
-			enrollServiceEnrollHandler.ServeHTTP(w, r)
-		default:
-			http.NotFound(w, r)
-		}
-	})
-}
-
-// UnimplementedEnrollServiceHandler returns CodeUnimplemented from all methods.
-type UnimplementedEnrollServiceHandler struct{}
-
-func (UnimplementedEnrollServiceHandler) Enroll(context.Context, *EnrollRequest) (*EnrollResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.cluster.v1.EnrollService.Enroll is not implemented"))
 }

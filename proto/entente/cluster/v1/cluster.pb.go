@@ -36,7 +36,7 @@ type AnnounceRequest struct {
 	FeatureVersion uint32 `protobuf:"varint,5,opt,name=feature_version,json=featureVersion,proto3" json:"feature_version,omitempty"`
 	// Unix time in milliseconds.
 	CertificateExpiresMillis int64 `protobuf:"varint,6,opt,name=certificate_expires_millis,json=certificateExpiresMillis,proto3" json:"certificate_expires_millis,omitempty"`
-	// The node's log is empty. A self-forming hub admits such a node without a token.
+	// The node's log is empty. The leader admits only such a node.
 	Empty         bool `protobuf:"varint,7,opt,name=empty,proto3" json:"empty,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -246,95 +246,6 @@ func (x *ProbeResponse) GetEmpty() bool {
 	return false
 }
 
-type RedeemTokenRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	TokenId []byte                 `protobuf:"bytes,1,opt,name=token_id,json=tokenId,proto3" json:"token_id,omitempty"`
-	// The SHA-256 hash of the new node's public key.
-	KeyHash       []byte `protobuf:"bytes,2,opt,name=key_hash,json=keyHash,proto3" json:"key_hash,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RedeemTokenRequest) Reset() {
-	*x = RedeemTokenRequest{}
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[4]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RedeemTokenRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RedeemTokenRequest) ProtoMessage() {}
-
-func (x *RedeemTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[4]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RedeemTokenRequest.ProtoReflect.Descriptor instead.
-func (*RedeemTokenRequest) Descriptor() ([]byte, []int) {
-	return file_entente_cluster_v1_cluster_proto_rawDescGZIP(), []int{4}
-}
-
-func (x *RedeemTokenRequest) GetTokenId() []byte {
-	if x != nil {
-		return x.TokenId
-	}
-	return nil
-}
-
-func (x *RedeemTokenRequest) GetKeyHash() []byte {
-	if x != nil {
-		return x.KeyHash
-	}
-	return nil
-}
-
-type RedeemTokenResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RedeemTokenResponse) Reset() {
-	*x = RedeemTokenResponse{}
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RedeemTokenResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RedeemTokenResponse) ProtoMessage() {}
-
-func (x *RedeemTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RedeemTokenResponse.ProtoReflect.Descriptor instead.
-func (*RedeemTokenResponse) Descriptor() ([]byte, []int) {
-	return file_entente_cluster_v1_cluster_proto_rawDescGZIP(), []int{5}
-}
-
 type RecordAgentRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Site  string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
@@ -355,7 +266,7 @@ type RecordAgentRequest struct {
 
 func (x *RecordAgentRequest) Reset() {
 	*x = RecordAgentRequest{}
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[6]
+	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -367,7 +278,7 @@ func (x *RecordAgentRequest) String() string {
 func (*RecordAgentRequest) ProtoMessage() {}
 
 func (x *RecordAgentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[6]
+	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -380,7 +291,7 @@ func (x *RecordAgentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordAgentRequest.ProtoReflect.Descriptor instead.
 func (*RecordAgentRequest) Descriptor() ([]byte, []int) {
-	return file_entente_cluster_v1_cluster_proto_rawDescGZIP(), []int{6}
+	return file_entente_cluster_v1_cluster_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RecordAgentRequest) GetSite() string {
@@ -442,7 +353,7 @@ type RecordAgentResponse struct {
 
 func (x *RecordAgentResponse) Reset() {
 	*x = RecordAgentResponse{}
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[7]
+	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -454,7 +365,7 @@ func (x *RecordAgentResponse) String() string {
 func (*RecordAgentResponse) ProtoMessage() {}
 
 func (x *RecordAgentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[7]
+	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -467,7 +378,7 @@ func (x *RecordAgentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordAgentResponse.ProtoReflect.Descriptor instead.
 func (*RecordAgentResponse) Descriptor() ([]byte, []int) {
-	return file_entente_cluster_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_entente_cluster_v1_cluster_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RecordAgentResponse) GetEnrolledMillis() int64 {
@@ -475,236 +386,6 @@ func (x *RecordAgentResponse) GetEnrolledMillis() int64 {
 		return x.EnrolledMillis
 	}
 	return 0
-}
-
-type GetIssuerRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The expiry of the caller's own intermediate in Unix milliseconds, or 0.
-	ExpiresAfterMillis int64 `protobuf:"varint,1,opt,name=expires_after_millis,json=expiresAfterMillis,proto3" json:"expires_after_millis,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
-}
-
-func (x *GetIssuerRequest) Reset() {
-	*x = GetIssuerRequest{}
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetIssuerRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetIssuerRequest) ProtoMessage() {}
-
-func (x *GetIssuerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetIssuerRequest.ProtoReflect.Descriptor instead.
-func (*GetIssuerRequest) Descriptor() ([]byte, []int) {
-	return file_entente_cluster_v1_cluster_proto_rawDescGZIP(), []int{8}
-}
-
-func (x *GetIssuerRequest) GetExpiresAfterMillis() int64 {
-	if x != nil {
-		return x.ExpiresAfterMillis
-	}
-	return 0
-}
-
-type GetIssuerResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// A secret: the intermediate, the root and the intermediate's key, as PEM. Empty unless
-	// the intermediate expires after expires_after_millis.
-	Issuer        []byte `protobuf:"bytes,1,opt,name=issuer,proto3" json:"issuer,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetIssuerResponse) Reset() {
-	*x = GetIssuerResponse{}
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetIssuerResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetIssuerResponse) ProtoMessage() {}
-
-func (x *GetIssuerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetIssuerResponse.ProtoReflect.Descriptor instead.
-func (*GetIssuerResponse) Descriptor() ([]byte, []int) {
-	return file_entente_cluster_v1_cluster_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *GetIssuerResponse) GetIssuer() []byte {
-	if x != nil {
-		return x.Issuer
-	}
-	return nil
-}
-
-type EnrollRequest struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	TokenId      []byte                 `protobuf:"bytes,1,opt,name=token_id,json=tokenId,proto3" json:"token_id,omitempty"`
-	TokenSecret  []byte                 `protobuf:"bytes,2,opt,name=token_secret,json=tokenSecret,proto3" json:"token_secret,omitempty"`
-	Node         string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
-	NodeAddress  string                 `protobuf:"bytes,4,opt,name=node_address,json=nodeAddress,proto3" json:"node_address,omitempty"`
-	AgentAddress string                 `protobuf:"bytes,5,opt,name=agent_address,json=agentAddress,proto3" json:"agent_address,omitempty"`
-	// A PKCS #10 request in DER, which proves that the caller has the key.
-	CertificateRequest []byte `protobuf:"bytes,6,opt,name=certificate_request,json=certificateRequest,proto3" json:"certificate_request,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
-}
-
-func (x *EnrollRequest) Reset() {
-	*x = EnrollRequest{}
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[10]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EnrollRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EnrollRequest) ProtoMessage() {}
-
-func (x *EnrollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[10]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EnrollRequest.ProtoReflect.Descriptor instead.
-func (*EnrollRequest) Descriptor() ([]byte, []int) {
-	return file_entente_cluster_v1_cluster_proto_rawDescGZIP(), []int{10}
-}
-
-func (x *EnrollRequest) GetTokenId() []byte {
-	if x != nil {
-		return x.TokenId
-	}
-	return nil
-}
-
-func (x *EnrollRequest) GetTokenSecret() []byte {
-	if x != nil {
-		return x.TokenSecret
-	}
-	return nil
-}
-
-func (x *EnrollRequest) GetNode() string {
-	if x != nil {
-		return x.Node
-	}
-	return ""
-}
-
-func (x *EnrollRequest) GetNodeAddress() string {
-	if x != nil {
-		return x.NodeAddress
-	}
-	return ""
-}
-
-func (x *EnrollRequest) GetAgentAddress() string {
-	if x != nil {
-		return x.AgentAddress
-	}
-	return ""
-}
-
-func (x *EnrollRequest) GetCertificateRequest() []byte {
-	if x != nil {
-		return x.CertificateRequest
-	}
-	return nil
-}
-
-type EnrollResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The certificate and its intermediate, as PEM.
-	Certificate []byte `protobuf:"bytes,1,opt,name=certificate,proto3" json:"certificate,omitempty"`
-	// The node ports of the current members.
-	NodeAddresses []string `protobuf:"bytes,2,rep,name=node_addresses,json=nodeAddresses,proto3" json:"node_addresses,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *EnrollResponse) Reset() {
-	*x = EnrollResponse{}
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EnrollResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EnrollResponse) ProtoMessage() {}
-
-func (x *EnrollResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_cluster_v1_cluster_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EnrollResponse.ProtoReflect.Descriptor instead.
-func (*EnrollResponse) Descriptor() ([]byte, []int) {
-	return file_entente_cluster_v1_cluster_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *EnrollResponse) GetCertificate() []byte {
-	if x != nil {
-		return x.Certificate
-	}
-	return nil
-}
-
-func (x *EnrollResponse) GetNodeAddresses() []string {
-	if x != nil {
-		return x.NodeAddresses
-	}
-	return nil
 }
 
 var File_entente_cluster_v1_cluster_proto protoreflect.FileDescriptor
@@ -724,11 +405,7 @@ const file_entente_cluster_v1_cluster_proto_rawDesc = "" +
 	"\fProbeRequest\"9\n" +
 	"\rProbeResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
-	"\x05empty\x18\x02 \x01(\bR\x05empty\"J\n" +
-	"\x12RedeemTokenRequest\x12\x19\n" +
-	"\btoken_id\x18\x01 \x01(\fR\atokenId\x12\x19\n" +
-	"\bkey_hash\x18\x02 \x01(\fR\akeyHash\"\x15\n" +
-	"\x13RedeemTokenResponse\"\xe8\x01\n" +
+	"\x05empty\x18\x02 \x01(\bR\x05empty\"\xe8\x01\n" +
 	"\x12RecordAgentRequest\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12\x19\n" +
@@ -739,29 +416,11 @@ const file_entente_cluster_v1_cluster_proto_rawDesc = "" +
 	"\vfingerprint\x18\x06 \x01(\fR\vfingerprint\x12!\n" +
 	"\freplace_keys\x18\a \x01(\bR\vreplaceKeys\">\n" +
 	"\x13RecordAgentResponse\x12'\n" +
-	"\x0fenrolled_millis\x18\x01 \x01(\x03R\x0eenrolledMillis\"D\n" +
-	"\x10GetIssuerRequest\x120\n" +
-	"\x14expires_after_millis\x18\x01 \x01(\x03R\x12expiresAfterMillis\"+\n" +
-	"\x11GetIssuerResponse\x12\x16\n" +
-	"\x06issuer\x18\x01 \x01(\fR\x06issuer\"\xda\x01\n" +
-	"\rEnrollRequest\x12\x19\n" +
-	"\btoken_id\x18\x01 \x01(\fR\atokenId\x12!\n" +
-	"\ftoken_secret\x18\x02 \x01(\fR\vtokenSecret\x12\x12\n" +
-	"\x04node\x18\x03 \x01(\tR\x04node\x12!\n" +
-	"\fnode_address\x18\x04 \x01(\tR\vnodeAddress\x12#\n" +
-	"\ragent_address\x18\x05 \x01(\tR\fagentAddress\x12/\n" +
-	"\x13certificate_request\x18\x06 \x01(\fR\x12certificateRequest\"Y\n" +
-	"\x0eEnrollResponse\x12 \n" +
-	"\vcertificate\x18\x01 \x01(\fR\vcertificate\x12%\n" +
-	"\x0enode_addresses\x18\x02 \x03(\tR\rnodeAddresses2\xcc\x03\n" +
+	"\x0fenrolled_millis\x18\x01 \x01(\x03R\x0eenrolledMillis2\x92\x02\n" +
 	"\vNodeService\x12U\n" +
 	"\bAnnounce\x12#.entente.cluster.v1.AnnounceRequest\x1a$.entente.cluster.v1.AnnounceResponse\x12L\n" +
 	"\x05Probe\x12 .entente.cluster.v1.ProbeRequest\x1a!.entente.cluster.v1.ProbeResponse\x12^\n" +
-	"\vRedeemToken\x12&.entente.cluster.v1.RedeemTokenRequest\x1a'.entente.cluster.v1.RedeemTokenResponse\x12^\n" +
-	"\vRecordAgent\x12&.entente.cluster.v1.RecordAgentRequest\x1a'.entente.cluster.v1.RecordAgentResponse\x12X\n" +
-	"\tGetIssuer\x12$.entente.cluster.v1.GetIssuerRequest\x1a%.entente.cluster.v1.GetIssuerResponse2`\n" +
-	"\rEnrollService\x12O\n" +
-	"\x06Enroll\x12!.entente.cluster.v1.EnrollRequest\x1a\".entente.cluster.v1.EnrollResponseBDZBgithub.com/entente-sync/entente/proto/entente/cluster/v1;clusterv1b\x06proto3"
+	"\vRecordAgent\x12&.entente.cluster.v1.RecordAgentRequest\x1a'.entente.cluster.v1.RecordAgentResponseBDZBgithub.com/entente-sync/entente/proto/entente/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_entente_cluster_v1_cluster_proto_rawDescOnce sync.Once
@@ -775,39 +434,27 @@ func file_entente_cluster_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_entente_cluster_v1_cluster_proto_rawDescData
 }
 
-var file_entente_cluster_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_entente_cluster_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_entente_cluster_v1_cluster_proto_goTypes = []any{
 	(*AnnounceRequest)(nil),     // 0: entente.cluster.v1.AnnounceRequest
 	(*AnnounceResponse)(nil),    // 1: entente.cluster.v1.AnnounceResponse
 	(*ProbeRequest)(nil),        // 2: entente.cluster.v1.ProbeRequest
 	(*ProbeResponse)(nil),       // 3: entente.cluster.v1.ProbeResponse
-	(*RedeemTokenRequest)(nil),  // 4: entente.cluster.v1.RedeemTokenRequest
-	(*RedeemTokenResponse)(nil), // 5: entente.cluster.v1.RedeemTokenResponse
-	(*RecordAgentRequest)(nil),  // 6: entente.cluster.v1.RecordAgentRequest
-	(*RecordAgentResponse)(nil), // 7: entente.cluster.v1.RecordAgentResponse
-	(*GetIssuerRequest)(nil),    // 8: entente.cluster.v1.GetIssuerRequest
-	(*GetIssuerResponse)(nil),   // 9: entente.cluster.v1.GetIssuerResponse
-	(*EnrollRequest)(nil),       // 10: entente.cluster.v1.EnrollRequest
-	(*EnrollResponse)(nil),      // 11: entente.cluster.v1.EnrollResponse
+	(*RecordAgentRequest)(nil),  // 4: entente.cluster.v1.RecordAgentRequest
+	(*RecordAgentResponse)(nil), // 5: entente.cluster.v1.RecordAgentResponse
 }
 var file_entente_cluster_v1_cluster_proto_depIdxs = []int32{
-	0,  // 0: entente.cluster.v1.NodeService.Announce:input_type -> entente.cluster.v1.AnnounceRequest
-	2,  // 1: entente.cluster.v1.NodeService.Probe:input_type -> entente.cluster.v1.ProbeRequest
-	4,  // 2: entente.cluster.v1.NodeService.RedeemToken:input_type -> entente.cluster.v1.RedeemTokenRequest
-	6,  // 3: entente.cluster.v1.NodeService.RecordAgent:input_type -> entente.cluster.v1.RecordAgentRequest
-	8,  // 4: entente.cluster.v1.NodeService.GetIssuer:input_type -> entente.cluster.v1.GetIssuerRequest
-	10, // 5: entente.cluster.v1.EnrollService.Enroll:input_type -> entente.cluster.v1.EnrollRequest
-	1,  // 6: entente.cluster.v1.NodeService.Announce:output_type -> entente.cluster.v1.AnnounceResponse
-	3,  // 7: entente.cluster.v1.NodeService.Probe:output_type -> entente.cluster.v1.ProbeResponse
-	5,  // 8: entente.cluster.v1.NodeService.RedeemToken:output_type -> entente.cluster.v1.RedeemTokenResponse
-	7,  // 9: entente.cluster.v1.NodeService.RecordAgent:output_type -> entente.cluster.v1.RecordAgentResponse
-	9,  // 10: entente.cluster.v1.NodeService.GetIssuer:output_type -> entente.cluster.v1.GetIssuerResponse
-	11, // 11: entente.cluster.v1.EnrollService.Enroll:output_type -> entente.cluster.v1.EnrollResponse
-	6,  // [6:12] is the sub-list for method output_type
-	0,  // [0:6] is the sub-list for method input_type
-	0,  // [0:0] is the sub-list for extension type_name
-	0,  // [0:0] is the sub-list for extension extendee
-	0,  // [0:0] is the sub-list for field type_name
+	0, // 0: entente.cluster.v1.NodeService.Announce:input_type -> entente.cluster.v1.AnnounceRequest
+	2, // 1: entente.cluster.v1.NodeService.Probe:input_type -> entente.cluster.v1.ProbeRequest
+	4, // 2: entente.cluster.v1.NodeService.RecordAgent:input_type -> entente.cluster.v1.RecordAgentRequest
+	1, // 3: entente.cluster.v1.NodeService.Announce:output_type -> entente.cluster.v1.AnnounceResponse
+	3, // 4: entente.cluster.v1.NodeService.Probe:output_type -> entente.cluster.v1.ProbeResponse
+	5, // 5: entente.cluster.v1.NodeService.RecordAgent:output_type -> entente.cluster.v1.RecordAgentResponse
+	3, // [3:6] is the sub-list for method output_type
+	0, // [0:3] is the sub-list for method input_type
+	0, // [0:0] is the sub-list for extension type_name
+	0, // [0:0] is the sub-list for extension extendee
+	0, // [0:0] is the sub-list for field type_name
 }
 
 func init() { file_entente_cluster_v1_cluster_proto_init() }
@@ -821,9 +468,9 @@ func file_entente_cluster_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_cluster_v1_cluster_proto_rawDesc), len(file_entente_cluster_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   6,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   1,
 		},
 		GoTypes:           file_entente_cluster_v1_cluster_proto_goTypes,
 		DependencyIndexes: file_entente_cluster_v1_cluster_proto_depIdxs,

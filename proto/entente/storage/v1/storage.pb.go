@@ -772,8 +772,6 @@ type Membership struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sorted by name.
 	Nodes []*MembershipNode `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	// Sorted by id.
-	Tokens []*MembershipToken `protobuf:"bytes,2,rep,name=tokens,proto3" json:"tokens,omitempty"`
 	// Sorted by site and name.
 	Agents        []*MembershipAgent `protobuf:"bytes,3,rep,name=agents,proto3" json:"agents,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -813,13 +811,6 @@ func (*Membership) Descriptor() ([]byte, []int) {
 func (x *Membership) GetNodes() []*MembershipNode {
 	if x != nil {
 		return x.Nodes
-	}
-	return nil
-}
-
-func (x *Membership) GetTokens() []*MembershipToken {
-	if x != nil {
-		return x.Tokens
 	}
 	return nil
 }
@@ -953,7 +944,7 @@ func (x *MembershipAgent) GetFingerprint() []byte {
 	return nil
 }
 
-// MembershipNode is an admitted, current or removed node.
+// MembershipNode is a current or removed node.
 type MembershipNode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -967,9 +958,7 @@ type MembershipNode struct {
 	FeatureVersion uint32 `protobuf:"varint,5,opt,name=feature_version,json=featureVersion,proto3" json:"feature_version,omitempty"`
 	// Expiry of its certificate, in Unix milliseconds.
 	ExpiresMs int64 `protobuf:"varint,6,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
-	// The node to remove once this one becomes a voter.
-	Replaces string `protobuf:"bytes,7,opt,name=replaces,proto3" json:"replaces,omitempty"`
-	Removed  bool   `protobuf:"varint,8,opt,name=removed,proto3" json:"removed,omitempty"`
+	Removed   bool  `protobuf:"varint,8,opt,name=removed,proto3" json:"removed,omitempty"`
 	// The operator's reason for removing it.
 	RemovalReason string `protobuf:"bytes,9,opt,name=removal_reason,json=removalReason,proto3" json:"removal_reason,omitempty"`
 	// Time of the last change by an operator, in Unix milliseconds.
@@ -1050,13 +1039,6 @@ func (x *MembershipNode) GetExpiresMs() int64 {
 	return 0
 }
 
-func (x *MembershipNode) GetReplaces() string {
-	if x != nil {
-		return x.Replaces
-	}
-	return ""
-}
-
 func (x *MembershipNode) GetRemoved() bool {
 	if x != nil {
 		return x.Removed
@@ -1076,94 +1058,6 @@ func (x *MembershipNode) GetUpdatedMs() int64 {
 		return x.UpdatedMs
 	}
 	return 0
-}
-
-// MembershipToken is a join token, without its secret.
-type MembershipToken struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// 8 bytes.
-	Id       []byte `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Node     string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	Replaces string `protobuf:"bytes,3,opt,name=replaces,proto3" json:"replaces,omitempty"`
-	// SHA-256 of the secret, 32 bytes.
-	SecretHash []byte `protobuf:"bytes,4,opt,name=secret_hash,json=secretHash,proto3" json:"secret_hash,omitempty"`
-	ExpiresMs  int64  `protobuf:"varint,5,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
-	// SHA-256 of the public key that redeemed the token, 32 bytes; empty if unused.
-	KeyHash       []byte `protobuf:"bytes,6,opt,name=key_hash,json=keyHash,proto3" json:"key_hash,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *MembershipToken) Reset() {
-	*x = MembershipToken{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[12]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *MembershipToken) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*MembershipToken) ProtoMessage() {}
-
-func (x *MembershipToken) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[12]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use MembershipToken.ProtoReflect.Descriptor instead.
-func (*MembershipToken) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{12}
-}
-
-func (x *MembershipToken) GetId() []byte {
-	if x != nil {
-		return x.Id
-	}
-	return nil
-}
-
-func (x *MembershipToken) GetNode() string {
-	if x != nil {
-		return x.Node
-	}
-	return ""
-}
-
-func (x *MembershipToken) GetReplaces() string {
-	if x != nil {
-		return x.Replaces
-	}
-	return ""
-}
-
-func (x *MembershipToken) GetSecretHash() []byte {
-	if x != nil {
-		return x.SecretHash
-	}
-	return nil
-}
-
-func (x *MembershipToken) GetExpiresMs() int64 {
-	if x != nil {
-		return x.ExpiresMs
-	}
-	return 0
-}
-
-func (x *MembershipToken) GetKeyHash() []byte {
-	if x != nil {
-		return x.KeyHash
-	}
-	return nil
 }
 
 // PactDigest summarizes one pact at one log index.
@@ -1188,7 +1082,7 @@ type PactDigest struct {
 
 func (x *PactDigest) Reset() {
 	*x = PactDigest{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[13]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1200,7 +1094,7 @@ func (x *PactDigest) String() string {
 func (*PactDigest) ProtoMessage() {}
 
 func (x *PactDigest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[13]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1213,7 +1107,7 @@ func (x *PactDigest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactDigest.ProtoReflect.Descriptor instead.
 func (*PactDigest) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{13}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PactDigest) GetPact() string {
@@ -1285,7 +1179,7 @@ type SnapshotTrailer struct {
 
 func (x *SnapshotTrailer) Reset() {
 	*x = SnapshotTrailer{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[14]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1191,7 @@ func (x *SnapshotTrailer) String() string {
 func (*SnapshotTrailer) ProtoMessage() {}
 
 func (x *SnapshotTrailer) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[14]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1204,7 @@ func (x *SnapshotTrailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTrailer.ProtoReflect.Descriptor instead.
 func (*SnapshotTrailer) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{14}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SnapshotTrailer) GetRecords() uint64 {
@@ -1351,7 +1245,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[15]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1363,7 +1257,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[15]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1376,7 +1270,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{15}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BackupHeader) GetHub() []byte {
@@ -1454,7 +1348,7 @@ type Account_Day struct {
 
 func (x *Account_Day) Reset() {
 	*x = Account_Day{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[16]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1466,7 +1360,7 @@ func (x *Account_Day) String() string {
 func (*Account_Day) ProtoMessage() {}
 
 func (x *Account_Day) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[16]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1564,11 +1458,10 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\vhistory_sum\x18\v \x01(\x06R\n" +
 	"historySum\x12\x19\n" +
 	"\bclock_ms\x18\f \x01(\x04R\aclockMs\x12\x1a\n" +
-	"\berasures\x18\r \x01(\x04R\berasures\"\xc0\x01\n" +
+	"\berasures\x18\r \x01(\x04R\berasures\"\x83\x01\n" +
 	"\n" +
 	"Membership\x128\n" +
 	"\x05nodes\x18\x01 \x03(\v2\".entente.storage.v1.MembershipNodeR\x05nodes\x12;\n" +
-	"\x06tokens\x18\x02 \x03(\v2#.entente.storage.v1.MembershipTokenR\x06tokens\x12;\n" +
 	"\x06agents\x18\x03 \x03(\v2#.entente.storage.v1.MembershipAgentR\x06agents\"\xc3\x02\n" +
 	"\x0fMembershipAgent\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
@@ -1585,7 +1478,7 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\n" +
 	"token_used\x18\t \x01(\bR\ttokenUsed\x12 \n" +
 	"\vfingerprint\x18\n" +
-	" \x01(\fR\vfingerprint\"\xcc\x02\n" +
+	" \x01(\fR\vfingerprint\"\xb0\x02\n" +
 	"\x0eMembershipNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12!\n" +
 	"\fnode_address\x18\x02 \x01(\tR\vnodeAddress\x12#\n" +
@@ -1593,22 +1486,12 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\bsoftware\x18\x04 \x01(\tR\bsoftware\x12'\n" +
 	"\x0ffeature_version\x18\x05 \x01(\rR\x0efeatureVersion\x12\x1d\n" +
 	"\n" +
-	"expires_ms\x18\x06 \x01(\x03R\texpiresMs\x12\x1a\n" +
-	"\breplaces\x18\a \x01(\tR\breplaces\x12\x18\n" +
+	"expires_ms\x18\x06 \x01(\x03R\texpiresMs\x12\x18\n" +
 	"\aremoved\x18\b \x01(\bR\aremoved\x12%\n" +
 	"\x0eremoval_reason\x18\t \x01(\tR\rremovalReason\x12\x1d\n" +
 	"\n" +
 	"updated_ms\x18\n" +
-	" \x01(\x03R\tupdatedMs\"\xac\x01\n" +
-	"\x0fMembershipToken\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
-	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
-	"\breplaces\x18\x03 \x01(\tR\breplaces\x12\x1f\n" +
-	"\vsecret_hash\x18\x04 \x01(\fR\n" +
-	"secretHash\x12\x1d\n" +
-	"\n" +
-	"expires_ms\x18\x05 \x01(\x03R\texpiresMs\x12\x19\n" +
-	"\bkey_hash\x18\x06 \x01(\fR\akeyHash\"\xea\x01\n" +
+	" \x01(\x03R\tupdatedMs\"\xea\x01\n" +
 	"\n" +
 	"PactDigest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x18\n" +
@@ -1646,7 +1529,7 @@ func file_entente_storage_v1_storage_proto_rawDescGZIP() []byte {
 	return file_entente_storage_v1_storage_proto_rawDescData
 }
 
-var file_entente_storage_v1_storage_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_entente_storage_v1_storage_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_entente_storage_v1_storage_proto_goTypes = []any{
 	(*StoredRegister)(nil),  // 0: entente.storage.v1.StoredRegister
 	(*RegisterPage)(nil),    // 1: entente.storage.v1.RegisterPage
@@ -1660,11 +1543,10 @@ var file_entente_storage_v1_storage_proto_goTypes = []any{
 	(*Membership)(nil),      // 9: entente.storage.v1.Membership
 	(*MembershipAgent)(nil), // 10: entente.storage.v1.MembershipAgent
 	(*MembershipNode)(nil),  // 11: entente.storage.v1.MembershipNode
-	(*MembershipToken)(nil), // 12: entente.storage.v1.MembershipToken
-	(*PactDigest)(nil),      // 13: entente.storage.v1.PactDigest
-	(*SnapshotTrailer)(nil), // 14: entente.storage.v1.SnapshotTrailer
-	(*BackupHeader)(nil),    // 15: entente.storage.v1.BackupHeader
-	(*Account_Day)(nil),     // 16: entente.storage.v1.Account.Day
+	(*PactDigest)(nil),      // 12: entente.storage.v1.PactDigest
+	(*SnapshotTrailer)(nil), // 13: entente.storage.v1.SnapshotTrailer
+	(*BackupHeader)(nil),    // 14: entente.storage.v1.BackupHeader
+	(*Account_Day)(nil),     // 15: entente.storage.v1.Account.Day
 }
 var file_entente_storage_v1_storage_proto_depIdxs = []int32{
 	0,  // 0: entente.storage.v1.RegisterPage.registers:type_name -> entente.storage.v1.StoredRegister
@@ -1672,17 +1554,16 @@ var file_entente_storage_v1_storage_proto_depIdxs = []int32{
 	4,  // 2: entente.storage.v1.AuthorState.refused:type_name -> entente.storage.v1.RefusedRange
 	7,  // 3: entente.storage.v1.StoredPact.lineage:type_name -> entente.storage.v1.Fork
 	6,  // 4: entente.storage.v1.StoredPact.accounts:type_name -> entente.storage.v1.Account
-	16, // 5: entente.storage.v1.Account.history:type_name -> entente.storage.v1.Account.Day
-	13, // 6: entente.storage.v1.StateMeta.pacts:type_name -> entente.storage.v1.PactDigest
-	13, // 7: entente.storage.v1.StateMeta.audit_pacts:type_name -> entente.storage.v1.PactDigest
+	15, // 5: entente.storage.v1.Account.history:type_name -> entente.storage.v1.Account.Day
+	12, // 6: entente.storage.v1.StateMeta.pacts:type_name -> entente.storage.v1.PactDigest
+	12, // 7: entente.storage.v1.StateMeta.audit_pacts:type_name -> entente.storage.v1.PactDigest
 	11, // 8: entente.storage.v1.Membership.nodes:type_name -> entente.storage.v1.MembershipNode
-	12, // 9: entente.storage.v1.Membership.tokens:type_name -> entente.storage.v1.MembershipToken
-	10, // 10: entente.storage.v1.Membership.agents:type_name -> entente.storage.v1.MembershipAgent
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	10, // 9: entente.storage.v1.Membership.agents:type_name -> entente.storage.v1.MembershipAgent
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_entente_storage_v1_storage_proto_init() }
@@ -1696,7 +1577,7 @@ func file_entente_storage_v1_storage_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_storage_v1_storage_proto_rawDesc), len(file_entente_storage_v1_storage_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

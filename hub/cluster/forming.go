@@ -12,11 +12,11 @@ import (
 	clusterv1 "github.com/entente-sync/entente/proto/entente/cluster/v1"
 )
 
-// In a self-forming hub, all nodes have the same list of peers and sign their own certificates. A
-// node with an empty directory asks the others to admit it. Only the first node of the list founds
-// the hub, and only if every other node answers that it is empty too. Silence never counts as an
-// answer, so a node that has lost its volume cannot found a second hub during an outage. If all
-// nodes have lost theirs, only the backups show that the hub has existed; see Config.CheckFounding.
+// All nodes have the same list of peers and sign their own certificates. A node with an empty
+// directory asks the others to admit it. Only the first node of the list founds the hub, and only if
+// every other node answers that it is empty too. Silence never counts as an answer, so a node that has
+// lost its volume cannot found a second hub during an outage. If all nodes have lost theirs, only the
+// backups show that the hub has existed; see Config.CheckFounding.
 
 const foundingCheckTimeout = time.Minute
 
@@ -29,32 +29,26 @@ func (m *Manager) Probe(context.Context, *clusterv1.ProbeRequest) (*clusterv1.Pr
 	return &clusterv1.ProbeResponse{Node: m.cfg.Self.Name, Empty: m.replica.IsEmpty()}, nil
 }
 
-// baseName returns the name under which Config.Peers lists a node.
-func (m *Manager) baseName(node string) string {
-	if m.cfg.SelfForming {
-		return enroll.BaseName(node)
-	}
-	return node
-}
-
-// mayFound reports whether this node is the one that would found a self-forming hub.
+// mayFound reports whether this node is the one that would found the hub.
 func (m *Manager) mayFound() bool {
-	return m.cfg.SelfForming && m.cfg.Peers[0].Name == m.baseName(m.cfg.Self.Name) && m.replica.IsEmpty()
+	return m.cfg.Peers[0].Name == enroll.BaseName(m.cfg.Self.Name) && m.replica.IsEmpty()
 }
 
-// found makes this node the only voter of a new hub, if all other nodes are empty. Otherwise the
-// error names the node or backup that prevents it.
+// found starts a new hub in which all listed nodes vote, if they are all empty. Otherwise the error
+// names the node or backup that prevents it.
 func (m *Manager) found(ctx context.Context) error {
+	voters := []string{m.cfg.Self.Name}
 	for _, p := range m.cfg.Peers[1:] {
 		resp, err := m.client("", p.NodeAddress, callTimeout).Probe(ctx, &clusterv1.ProbeRequest{})
 		switch {
 		case err != nil:
 			return fmt.Errorf("a new hub needs all of its nodes, and %s does not answer: %w", p.Name, err)
-		case m.baseName(resp.Node) != p.Name: // for example, from an outdated DNS record
+		case enroll.BaseName(resp.Node) != p.Name: // for example, from an outdated DNS record
 			return fmt.Errorf("the address of %s leads to node %s", p.Name, resp.Node)
 		case !resp.Empty:
 			return fmt.Errorf("node %s already belongs to the hub, whose leader must admit this node", resp.Node)
 		}
+		voters = append(voters, resp.Node)
 	}
 	if m.cfg.CheckFounding != nil {
 		ctx, cancel := context.WithTimeout(ctx, foundingCheckTimeout)
@@ -63,8 +57,8 @@ func (m *Manager) found(ctx context.Context) error {
 			return foundingError{err}
 		}
 	}
-	m.cfg.Log.Info("founding a new hub, because all nodes are empty", "nodes", len(m.cfg.Peers))
-	return m.replica.Found()
+	m.cfg.Log.Info("founding a new hub, because all nodes are empty", "nodes", len(voters))
+	return m.replica.Found(voters)
 }
 
 // removePredecessors removes the nodes that had the base name of a new node, and have therefore lost
@@ -84,7 +78,7 @@ func (m *Manager) removePredecessors(ctx context.Context, node string) error {
 		names[n.Name] = names[n.Name] || !n.Removed
 	}
 	for old, current := range names {
-		if !current || old == node || m.baseName(old) != m.baseName(node) {
+		if !current || old == node || enroll.BaseName(old) != enroll.BaseName(node) {
 			continue
 		}
 		member, joined := findMember(view.Members, old)
