@@ -106,9 +106,6 @@ type Limits struct {
 	QueueBytes, PactQueueBytes int
 	// AttachmentBytesPerSecond limits the attachment downloads of each site.
 	AttachmentBytesPerSecond int
-	// FloodPercent is the share of the log's time that pacts may use while they send far more than
-	// another pact. 100 disables the limit.
-	FloodPercent int
 	// SiteStoredBytes limits the bytes that each site stores in all pacts together, whatever the
 	// pacts allow. The leader's value applies.
 	SiteStoredBytes int64
@@ -122,13 +119,12 @@ func (l Limits) withDefaults() Limits {
 	setDefault(&l.QueueBytes, 64<<20)
 	setDefault(&l.PactQueueBytes, l.QueueBytes/4)
 	setDefault(&l.AttachmentBytesPerSecond, 32<<20)
-	setDefault(&l.FloodPercent, 20)
 	setDefault(&l.SiteStoredBytes, 64<<30)
 	return l
 }
 
 func (l Limits) hasNegative() bool {
-	return min(l.OpsPerSecond, l.BytesPerSecond, l.PactOpsPerSecond, l.PactBytesPerSecond, l.QueueBytes, l.PactQueueBytes, l.AttachmentBytesPerSecond, l.FloodPercent) < 0 ||
+	return min(l.OpsPerSecond, l.BytesPerSecond, l.PactOpsPerSecond, l.PactBytesPerSecond, l.QueueBytes, l.PactQueueBytes, l.AttachmentBytesPerSecond) < 0 ||
 		l.SiteStoredBytes < 0
 }
 

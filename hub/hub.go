@@ -208,7 +208,7 @@ func (h *Hub) newAgentServer() *rpc.Server {
 	return rpc.New(rpc.Config{
 		Admission: admission.New(admission.Config{
 			Log: h.replica, State: h.State(), Now: h.cfg.Now, Self: h.self.Name, AgentAddress: h.cluster.AgentAddress,
-			OnPublishResult: h.metrics.ObservePublish, OnReseedResult: h.metrics.ObserveReseed, FloodPercent: limits.FloodPercent,
+			OnPublishResult: h.metrics.ObservePublish, OnReseedResult: h.metrics.ObserveReseed,
 			OnStorageFull: func(pact crdt.Pact, site crdt.Site, code string) {
 				h.cfg.Log.Warn("a site has reached a storage limit; refusing its ops", "pact", pact, "site", site, "code", code)
 			},

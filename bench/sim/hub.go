@@ -165,12 +165,12 @@ func (h *hub) handshake(a *agent) (state.PactInfo, []state.AuthorState) {
 
 // publish admits a batch and returns the result.
 func (h *hub) publish(site crdt.Site, b wire.Batch) wire.BatchResult {
-	return h.admission.Admit(context.Background(), identity.Agent{Site: site, Name: agentName}, b).Wait(context.Background())
+	return h.admission.Admit(identity.Agent{Site: site, Name: agentName}, b).Wait(context.Background())
 }
 
 // reseed admits a reseed batch and returns the result.
 func (h *hub) reseed(site crdt.Site, o wire.ReseedBatch) wire.BatchResult {
-	return h.admission.AdmitReseed(context.Background(), identity.Agent{Site: site, Name: agentName}, o).Wait(context.Background())
+	return h.admission.AdmitReseed(identity.Agent{Site: site, Name: agentName}, o).Wait(context.Background())
 }
 
 // feed reads a feed batch and checks that its entries are ordered, unique and current.

@@ -46,7 +46,7 @@ func (s *secondPact) write() {
 	}
 	b := wire.Batch{Pact: scenario.SecondPactName, Epoch: info.Epoch, After: after, Ops: []crdt.Op{op}}
 	for {
-		got := s.w.hub.admission.Admit(context.Background(), identity.Agent{Site: s.author.Site, Name: s.author.Agent}, b).Wait(context.Background()).Results[0]
+		got := s.w.hub.admission.Admit(identity.Agent{Site: s.author.Site, Name: s.author.Agent}, b).Wait(context.Background()).Results[0]
 		if got.Outcome == wire.OutcomeRetry {
 			continue
 		}

@@ -1,7 +1,6 @@
 // Package admission turns agents' requests into log commands on the leader. It makes the decisions
 // that the deterministic state machine cannot: it attaches the caller's identity, enforces rate
-// limits, splits large batches, and paces floods. A flood is the traffic of a pact that sends far
-// more than another active pact; pacing slows it down so that the other pact keeps a low latency.
+// limits, and splits large batches. The fair queue of package replica shares the log among pacts.
 //
 // Call [Admission.Admit] or [Admission.AdmitReseed] for each batch of a stream, and [Pending.Wait]
 // for its result. A batch that admission rejects consumes no sequence number, so the agent can
@@ -65,9 +64,6 @@ type Config struct {
 	// SiteRate limits each site in a pact that sets no limit itself. PactRate limits each pact as a
 	// whole.
 	SiteRate, PactRate Rate
-	// FloodPercent is the share of the log's time, from 1 to 100, that floods may use while another
-	// pact is active. 100 disables pacing.
-	FloodPercent int
 	// OnPublishResult is called with the result of each published batch. It must not block.
 	OnPublishResult func(wire.BatchResult)
 	// OnReseedResult is called with the results for the registers of each reseed batch. completed
@@ -80,8 +76,6 @@ type Config struct {
 type Admission struct {
 	cfg        Config
 	quotas     *quotas
-	floods     *floodDetector
-	pacer      *pacer
 	rejections rejections
 	signatures sign.Cache
 }
@@ -89,8 +83,7 @@ type Admission struct {
 // New returns an Admission. On a follower, it redirects agents to the leader.
 func New(cfg Config) *Admission {
 	return &Admission{
-		cfg: cfg, quotas: newQuotas(),
-		floods: newFloodDetector(), pacer: newPacer(cfg.Log, cfg.FloodPercent), rejections: rejections{byAgent: map[identity.Agent]*rate.Limiter{}},
+		cfg: cfg, quotas: newQuotas(), rejections: rejections{byAgent: map[identity.Agent]*rate.Limiter{}},
 	}
 }
 
@@ -112,13 +105,12 @@ type Pending struct {
 // part is a range of the batch's ops that was proposed as one command.
 type part struct {
 	from int
-	wait waitFunc
+	wait func(context.Context) (state.CommandResult, error)
 }
 
-// Admit proposes a batch or rejects it. It returns immediately unless the batch is part of a flood;
-// then it blocks while the batch is paced, which keeps the caller from reading the stream. A
-// stream's batches must be admitted in order by one goroutine. Admit does not retain b.
-func (a *Admission) Admit(ctx context.Context, agent identity.Agent, b wire.Batch) *Pending {
+// Admit proposes a batch or rejects it, and returns immediately. A stream's batches must be admitted
+// in order by one goroutine. Admit does not retain b.
+func (a *Admission) Admit(agent identity.Agent, b wire.Batch) *Pending {
 	p := &Pending{admission: a, batch: b.ID, flow: quotaKey{b.Pact, agent.Site}, results: make([]wire.OpResult, len(b.Ops))}
 	bytes := 0
 	for i := range b.Ops {
@@ -139,29 +131,14 @@ func (a *Admission) Admit(ctx context.Context, agent identity.Agent, b wire.Batc
 	whole := command.Publish{
 		Site: agent.Site, Agent: agent.Name, Pact: b.Pact, Epoch: b.Epoch, After: b.After, Ops: b.Ops,
 	}
-	route, err := a.route(ctx, quotaKey{b.Pact, agent.Site}, bytes)
-	if err != nil {
-		p.rejectForError(0, err)
-		return p
-	}
-	defer route.release()
 	from := 0
-	for _, c := range whole.Split(route.maxBytes) {
-		if !p.propose(route, c, from) {
+	for _, c := range whole.Split(replica.MaxCommandBytes) {
+		if !p.propose(c, from) {
 			return p
 		}
 		from += len(c.Ops)
 	}
 	return p
-}
-
-// route counts a batch toward flood detection and chooses how to propose it. Like Throttle, it uses
-// the real clock instead of Config.Now, because it really waits.
-func (a *Admission) route(ctx context.Context, key quotaKey, bytes int) (route, error) {
-	if a.cfg.FloodPercent < 100 && a.floods.observe(time.Now(), key, bytes) {
-		return a.pacer.acquire(ctx, key.pact)
-	}
-	return directRoute(a.cfg.Log), nil
 }
 
 // countIfRejected counts a batch against its sender if none of it was proposed.
@@ -173,8 +150,8 @@ func (p *Pending) countIfRejected(agent identity.Agent, bytes int) {
 
 // propose proposes the command for the ops starting at index from, and reports whether it was
 // queued.
-func (p *Pending) propose(via route, c command.Command, from int) bool {
-	wait, err := via.propose(c)
+func (p *Pending) propose(c command.Command, from int) bool {
+	wait, err := p.admission.cfg.Log.ProposeAsync(c)
 	if err != nil {
 		p.rejectForError(from, err)
 		return false

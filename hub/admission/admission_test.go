@@ -65,7 +65,7 @@ func (fakeState) Pact(name crdt.Pact) (state.PactInfo, error) {
 func testConfig(log *fakeLog) Config {
 	return Config{
 		Log: log, State: fakeState{}, Self: "n1",
-		Now: func() time.Time { return time.Unix(1000, 0) }, SiteRate: Rate{100, 1 << 21}, PactRate: Rate{1000, 1 << 24}, FloodPercent: 25,
+		Now: func() time.Time { return time.Unix(1000, 0) }, SiteRate: Rate{100, 1 << 21}, PactRate: Rate{1000, 1 << 24},
 		AgentAddress: func(node string) string {
 			if node == "" {
 				return ""
@@ -77,7 +77,7 @@ func testConfig(log *fakeLog) Config {
 }
 
 func admit(log *fakeLog, b wire.Batch) wire.BatchResult {
-	return New(testConfig(log)).Admit(context.Background(), caller, b).Wait(context.Background())
+	return New(testConfig(log)).Admit(caller, b).Wait(context.Background())
 }
 
 // batchOf returns n ops of 60 kB each, so that four fill an entry.

@@ -135,13 +135,13 @@ func TestQuotaMemoryIsBounded(t *testing.T) {
 	b := batchOf(1)
 	for i := range 100_000 {
 		b.Pact = crdt.Pact(fmt.Sprint("pact-", i))
-		if r := a.Admit(context.Background(), caller, b).Wait(context.Background()).Results[0]; r.Reason != wire.ReasonPactUnknown {
+		if r := a.Admit(caller, b).Wait(context.Background()).Results[0]; r.Reason != wire.ReasonPactUnknown {
 			t.Fatalf("%s: %+v", b.Pact, r)
 		}
 		nonMember := identity.Agent{Site: crdt.Site(fmt.Sprint("site-", i)), Name: "main"}
 		mine := wire.Batch{Pact: "tickets", Epoch: 7, Ops: []crdt.Op{b.Ops[0]}}
 		mine.Ops[0].Author.Site = nonMember.Site
-		if r := a.Admit(context.Background(), nonMember, mine).Wait(context.Background()).Results[0]; r.Reason != wire.ReasonPactNotMember {
+		if r := a.Admit(nonMember, mine).Wait(context.Background()).Results[0]; r.Reason != wire.ReasonPactNotMember {
 			t.Fatalf("%s: %+v", nonMember.Site, r)
 		}
 	}

@@ -1,9 +1,8 @@
 package admission
 
 import (
-	"context"
-
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -11,7 +10,7 @@ import (
 // AdmitReseed is like Admit for a reseed batch. If the batch is split, the command with b.End is
 // left for Pending.Wait to propose. Registers without a valid proof are refused here, and
 // state.Machine.Apply checks the others against the pact.
-func (a *Admission) AdmitReseed(ctx context.Context, agent identity.Agent, b wire.ReseedBatch) *Pending {
+func (a *Admission) AdmitReseed(agent identity.Agent, b wire.ReseedBatch) *Pending {
 	results := len(b.Registers)
 	if b.End != nil {
 		results++
@@ -42,20 +41,14 @@ func (a *Admission) AdmitReseed(ctx context.Context, agent identity.Agent, b wir
 		return p
 	}
 	p.removeForged(info.Ledger, &whole)
-	route, err := a.route(ctx, quotaKey{b.Pact, agent.Site}, bytes)
-	if err != nil {
-		p.rejectForError(0, err)
-		return p
-	}
-	defer route.release()
 	from := 0
-	for _, c := range whole.Split(route.maxBytes) {
+	for _, c := range whole.Split(replica.MaxCommandBytes) {
 		if c.End != nil && from > 0 {
-			p.proposeEnd = func() bool { return p.propose(directRoute(a.cfg.Log), c, from) }
+			p.proposeEnd = func() bool { return p.propose(c, from) }
 			p.reject(from, wire.ReasonHubBusy, 0) // the default result; replaced if Wait proposes the command
 			return p
 		}
-		if !p.propose(route, c, from) {
+		if !p.propose(c, from) {
 			return p
 		}
 		from += len(c.Registers)

@@ -86,7 +86,7 @@ func newReseedAdmission(log Log) (a *Admission, completions *[]bool) {
 func TestLargeReseedIsSplit(t *testing.T) {
 	log := &reseedLog{result: applyAll}
 	a, completions := newReseedAdmission(log)
-	result := a.AdmitReseed(context.Background(), caller, reseedOf(17, 60_000)).Wait(t.Context())
+	result := a.AdmitReseed(caller, reseedOf(17, 60_000)).Wait(t.Context())
 	next, endAt := crdt.Seq(1), 0
 	for i, c := range log.proposed {
 		reseed := c.(*command.Reseed)
@@ -130,7 +130,7 @@ func (l *waitLog) ProposeAsync(c command.Command) (func(context.Context) (state.
 func TestReseedEndWaitsForEarlierParts(t *testing.T) {
 	log := &waitLog{reseedLog: reseedLog{result: applyAll}, fail: 2, err: replica.ErrBusy}
 	a, completions := newReseedAdmission(log)
-	result := a.AdmitReseed(context.Background(), caller, reseedOf(17, 60_000)).Wait(t.Context())
+	result := a.AdmitReseed(caller, reseedOf(17, 60_000)).Wait(t.Context())
 	for i, c := range log.proposed {
 		if c.(*command.Reseed).End != nil {
 			t.Errorf("command %d has the end", i)
@@ -168,7 +168,7 @@ func TestRejectedReseedIsNotProposed(t *testing.T) {
 			a, completions := newReseedAdmission(tc.log)
 			reseed := reseedOf(3, 10)
 			tc.change(&reseed)
-			result := a.AdmitReseed(context.Background(), tc.who, reseed).Wait(t.Context())
+			result := a.AdmitReseed(tc.who, reseed).Wait(t.Context())
 			if len(tc.log.proposed) != 0 || len(result.Results) != 4 || result.Leader != tc.leader || !slices.Equal(*completions, []bool{false}) {
 				t.Fatalf("%d commands, response %+v, completions %v", len(tc.log.proposed), result, *completions)
 			}
@@ -186,7 +186,7 @@ func TestReseedTakesQuota(t *testing.T) {
 	log := &reseedLog{result: applyAll}
 	a, _ := newReseedAdmission(log)
 	for i := 0; ; i++ {
-		result := a.AdmitReseed(context.Background(), caller, reseedOf(1000, 10)).Wait(t.Context())
+		result := a.AdmitReseed(caller, reseedOf(1000, 10)).Wait(t.Context())
 		if r := result.Results[0]; r.Outcome == wire.OutcomeRetry {
 			if r.Reason != wire.ReasonQuotaOps || result.RetryAfter <= 0 || i == 0 {
 				t.Errorf("rejected at batch %d: %+v, wait %s", i, r, result.RetryAfter)
@@ -201,7 +201,7 @@ func TestReseedTakesQuota(t *testing.T) {
 	for i := range ops.Ops {
 		ops.Ops[i].Value = nil
 	}
-	if result := a.Admit(context.Background(), caller, ops).Wait(t.Context()); result.Results[0].Reason != wire.ReasonQuotaOps {
+	if result := a.Admit(caller, ops).Wait(t.Context()); result.Results[0].Reason != wire.ReasonQuotaOps {
 		t.Errorf("publish after the reseed: %+v", result.Results[0])
 	}
 }
@@ -216,7 +216,7 @@ func TestReseedRefusedByApply(t *testing.T) {
 		return out
 	}}
 	a, completions := newReseedAdmission(log)
-	result := a.AdmitReseed(context.Background(), caller, reseedOf(3, 10)).Wait(t.Context())
+	result := a.AdmitReseed(caller, reseedOf(3, 10)).Wait(t.Context())
 	var got []wire.Reason
 	for _, r := range result.Results {
 		got = append(got, r.Reason)

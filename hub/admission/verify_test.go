@@ -54,7 +54,7 @@ func TestHostileReseedOfForgedOps(t *testing.T) {
 		}
 		var got []wire.Reason
 		applied := 0
-		for _, r := range a.AdmitReseed(t.Context(), caller, batch).Wait(t.Context()).Results {
+		for _, r := range a.AdmitReseed(caller, batch).Wait(t.Context()).Results {
 			if got = append(got, r.Reason); r.Outcome == wire.OutcomeApplied {
 				applied++
 			} else if r.Outcome != wire.OutcomeRefused {

@@ -24,7 +24,7 @@ func newNodeCollector(src Sources, lastCommit *atomic.Int64) nodeCollector {
 	return nodeCollector{
 		src: src, lastCommit: lastCommit,
 		buildInfo:    newDesc("build_info", "Always 1. The labels give the role and version of the process.", "role", "version"),
-		portRefusals: newDesc("hub_node_port_refusals_total", "Node port connections closed because an authenticated node sent an invalid message.", "code"),
+		portRefusals: newDesc("hub_node_port_refusals_total", "Node port connections closed because an authenticated node was removed, or sent a forged, oversized or incomplete message.", "code"),
 	}
 }
 

@@ -41,10 +41,6 @@ func headerOf(node string) raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(node), Addr: []byte(node)}
 }
 
-func appendEntries(term uint64, entries ...*raft.Log) []byte {
-	return encodeMessage(rpcAppendEntries, raft.AppendEntriesRequest{RPCHeader: headerOf(hostile), Term: term, Entries: entries})
-}
-
 func installSnapshot(change func(*raft.InstallSnapshotRequest)) []byte {
 	req := raft.InstallSnapshotRequest{
 		RPCHeader: headerOf(hostile), SnapshotVersion: 1, Term: 1, LastLogIndex: 9, LastLogTerm: 1, Size: 10,
@@ -103,7 +99,7 @@ func (c *cluster) dialAs(ca *authority.Authority, name, to string) net.Conn {
 	return conn
 }
 
-// Messages that would crash Raft or poison the log leave term, leader and state unchanged.
+// Messages with a forged sender or a broken encoding leave term, leader and state unchanged.
 // The transport package tests the full list.
 func TestInvalidMessagesDoNotDisturbCluster(t *testing.T) {
 	c, ca := newTLSCluster(t, 3, nil)
@@ -112,9 +108,8 @@ func TestInvalidMessagesDoNotDisturbCluster(t *testing.T) {
 	leader := c.leader()
 	term := leader.Status().Term
 	for _, message := range [][]byte{
-		appendEntries(term, nil),
-		appendEntries(term, &raft.Log{Index: 1, Term: 1, Type: raft.LogCommand, Data: []byte("garbage")}),
-		appendEntries(1 << 63),
+		encodeMessage(rpcAppendEntries, raft.AppendEntriesRequest{RPCHeader: headerOf("n2"), Term: term + 1}),
+		{rpcAppendEntries, 0xc1},
 	} {
 		for _, victim := range c.running() {
 			conn := c.dialAs(ca, hostile, victim.cfg.Node)

@@ -151,7 +151,7 @@ func (m *peerMarks) get(node string) nodeMark {
 // reports from any node.
 func (m *peerMarks) update(node string, reported nodeMark) {
 	joining := len(m.raft.Load().GetConfiguration().Configuration().Servers) == 0
-	if !joining && !m.isMember(node) || reported.Term >= transport.MaxTerm {
+	if !joining && !m.isMember(node) {
 		return
 	}
 	m.mu.Lock()

@@ -169,7 +169,7 @@ func (r *Replica) startRaft() error {
 	cfg := &r.cfg
 	r.transport = transport.New(transport.Config{
 		Hub: cfg.Hub, Node: cfg.Node, Listener: cfg.Listener, AddressOf: cfg.AddressOf, Security: cfg.Security,
-		RPCTimeout: cfg.RPCTimeout, FrameTimeout: cfg.frameTimeout, ValidateCommands: true,
+		RPCTimeout: cfg.RPCTimeout, FrameTimeout: cfg.frameTimeout,
 		Log: cfg.Log, RaftLog: newLogger(cfg.Log, "raft-net"),
 		HandleProtocol: cfg.HandleProtocol, IsRemoved: cfg.IsRemoved, IsMember: r.marks.isMember,
 		Handshaker: r.marks, AuditDigest: r.auditDigest, OnReplicated: r.marks.recordReplicated, Muted: r.diskStalled.Load,

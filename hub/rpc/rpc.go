@@ -26,8 +26,8 @@ import (
 // Admission processes published batches and reseed batches.
 type Admission interface {
 	Throttle(ctx context.Context, agent identity.Agent)
-	Admit(ctx context.Context, agent identity.Agent, b wire.Batch) *admission.Pending
-	AdmitReseed(ctx context.Context, agent identity.Agent, o wire.ReseedBatch) *admission.Pending
+	Admit(agent identity.Agent, b wire.Batch) *admission.Pending
+	AdmitReseed(agent identity.Agent, o wire.ReseedBatch) *admission.Pending
 }
 
 // Feeds serves subscribers.
@@ -137,9 +137,7 @@ func (s *Server) Publish(ctx context.Context, stream wire.PublishStream) error {
 		return err
 	}
 	defer release()
-	return serveBatches(ctx, s, agent, stream, func(ctx context.Context, agent identity.Agent, b wire.Batch) *admission.Pending {
-		return s.cfg.Admission.Admit(ctx, agent, b)
-	})
+	return serveBatches(ctx, s, agent, stream, s.cfg.Admission.Admit)
 }
 
 // Reseed implements wire.Server. Its streams share the limit for Publish.
@@ -171,7 +169,7 @@ type batchStream[M any] interface {
 // serveBatches admits incoming batches while it responds to earlier ones, until the stream ends or
 // the server drains.
 func serveBatches[M any](ctx context.Context, s *Server, agent identity.Agent, stream batchStream[M],
-	admit func(context.Context, identity.Agent, M) *admission.Pending,
+	admit func(identity.Agent, M) *admission.Pending,
 ) error {
 	admitted := make(chan *admission.Pending, wire.MaxInFlight)
 	ended := make(chan error, 1)
@@ -191,7 +189,7 @@ func serveBatches[M any](ctx context.Context, s *Server, agent identity.Agent, s
 			default:
 			}
 			select {
-			case admitted <- admit(ctx, agent, message):
+			case admitted <- admit(agent, message):
 			case <-ctx.Done():
 				ended <- context.Cause(ctx)
 				return

@@ -89,7 +89,7 @@ func TestHubChartAsProcesses(t *testing.T) {
 	agents := h.startAgents()
 
 	underLoad(t, agents, "rolling restart with new IP addresses", func(load *deploytest.Load) {
-		h.upgrade("--set=config.limits.flood_percent=50")
+		h.upgrade("--set=config.limits.pact_ops_per_second=500000")
 		for _, name := range []string{"hub-2", "hub-1", "hub-0"} {
 			h.exec(name, "hub", "transfer", founders[name]) // the worst case: each pod is the leader when it stops
 			h.stop(name)

@@ -38,7 +38,7 @@ func TestHubChartRejectsBadValues(t *testing.T) {
 		"persistence.sise=1Gi":                      "sise",
 		"persistence.size=20":                       "/persistence/size",
 		"config.peers.a=b":                          "peers",
-		"config.limits.flood_percnt=50":             "flood_percnt",
+		"config.limits.ops_per_secnd=50":             "ops_per_secnd",
 		"config.timing.rpc_timeout=10":              "/config/timing/rpc_timeout",
 		"backup.recipients={age1xx}":                "/backup/recipients/0",
 		s3 + ",backup.every=59s":                    "from 1m to 744h",
@@ -108,7 +108,7 @@ func TestHubChartRestartsPodsForNewConfig(t *testing.T) {
 	checksum := func(args ...string) any {
 		return renderHub(t, args...).Find(t, "StatefulSet", "hub").Get("spec", "template", "metadata", "annotations", "checksum/config")
 	}
-	if base := checksum(); base == checksum("--set=config.limits.flood_percent=50") || base != checksum("--set=metrics.dashboard.enabled=true") {
+	if base := checksum(); base == checksum("--set=config.limits.pact_ops_per_second=500000") || base != checksum("--set=metrics.dashboard.enabled=true") {
 		t.Error("the checksum must change with hub.yaml, and only with it")
 	}
 }

@@ -131,7 +131,7 @@ func (p *partner) admit(site crdt.Site, after crdt.OpID, ops []crdt.Op) wire.Bat
 		}
 	}
 	batch := wire.Batch{Pact: p.pact.Name, Epoch: must(p.hub.Pact(p.pact.Name)).Epoch, After: after, Ops: ops}
-	return p.admission.Admit(context.Background(), agentOf(site), batch).Wait(context.Background())
+	return p.admission.Admit(agentOf(site), batch).Wait(context.Background())
 }
 
 func (p *partner) key(id crdt.RecordID, field crdt.Field) crdt.Key {

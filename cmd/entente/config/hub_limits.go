@@ -15,7 +15,6 @@ type limitsFile struct {
 	QueueBytes               int64 `yaml:"queue_bytes" doc:"size of the queue of commands that wait for the Raft log; default 64 MiB"`
 	PactQueueBytes           int64 `yaml:"pact_queue_bytes" doc:"one pact's share of that queue; default 1/4"`
 	AttachmentBytesPerSecond int64 `yaml:"attachment_bytes_per_second" doc:"attachment download rate of each site; default 32 MiB"`
-	FloodPercent             int64 `yaml:"flood_percent" doc:"share of the Raft log's time for pacts that send far more than the others; 100 disables the limit; default 20"`
 	SiteStoredBytes          int64 `yaml:"site_stored_bytes" doc:"bytes that each site may store in all of its pacts together, whatever the pacts allow; default 64 GiB; see docs/operate/storage-limits.md"`
 }
 
@@ -33,7 +32,6 @@ func (f *limitsFile) load(r *reader) hub.Limits {
 		{"/limits/queue_bytes", f.QueueBytes, mib, 16 * gib},
 		{"/limits/pact_queue_bytes", f.PactQueueBytes, 512 * kib, 16 * gib},
 		{"/limits/attachment_bytes_per_second", f.AttachmentBytesPerSecond, 64 * kib, 1024 * gib},
-		{"/limits/flood_percent", f.FloodPercent, 1, 100},
 		{"/limits/site_stored_bytes", f.SiteStoredBytes, mib, pact.StoredBytesMax},
 	} {
 		if s.got != 0 && (s.got < s.min || s.got > s.max) {
@@ -44,6 +42,6 @@ func (f *limitsFile) load(r *reader) hub.Limits {
 		OpsPerSecond: int(f.OpsPerSecond), BytesPerSecond: int(f.BytesPerSecond),
 		PactOpsPerSecond: int(f.PactOpsPerSecond), PactBytesPerSecond: int(f.PactBytesPerSecond),
 		QueueBytes: int(f.QueueBytes), PactQueueBytes: int(f.PactQueueBytes),
-		AttachmentBytesPerSecond: int(f.AttachmentBytesPerSecond), FloodPercent: int(f.FloodPercent), SiteStoredBytes: f.SiteStoredBytes,
+		AttachmentBytesPerSecond: int(f.AttachmentBytesPerSecond), SiteStoredBytes: f.SiteStoredBytes,
 	}
 }

@@ -81,7 +81,7 @@ func (in *hubFile) setDefaults(r *reader) {
 	in.Limits = limitsFile{
 		OpsPerSecond: int64(l.OpsPerSecond), BytesPerSecond: int64(l.BytesPerSecond), PactOpsPerSecond: int64(l.PactOpsPerSecond),
 		PactBytesPerSecond: int64(l.PactBytesPerSecond), QueueBytes: int64(l.QueueBytes), PactQueueBytes: int64(l.PactQueueBytes),
-		AttachmentBytesPerSecond: int64(l.AttachmentBytesPerSecond), FloodPercent: int64(l.FloodPercent),
+		AttachmentBytesPerSecond: int64(l.AttachmentBytesPerSecond),
 	}
 	in.Timing = timingFile{
 		HeartbeatTimeout: t.HeartbeatTimeout, RPCTimeout: t.RPCTimeout, AuditInterval: t.AuditInterval, ScrubInterval: t.ScrubInterval,

@@ -92,7 +92,7 @@ maintenance:
   # A Secret to mount at /etc/entente/maintenance, such as the key that decrypts a backup.
   existingSecret: ""
 
-# Further settings of hub.yaml, such as {limits: {flood_percent: 50}}. "entente config schema hub" lists them.
+# Further settings of hub.yaml, such as {limits: {ops_per_second: 50000}}. "entente config schema hub" lists them.
 config: {}
 
 log:

@@ -4,23 +4,17 @@ import (
 	"cmp"
 	"errors"
 	"os"
-	"path/filepath"
 	"syscall"
 
 	"github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/types"
-
-	"github.com/entente-sync/entente/hub/unlink"
 )
 
 // prepareFiles returns the file system for the log in dir.
 func prepareFiles(string) types.VFS { return linuxFS{fs.New()} }
 
-// linuxFS shortens the two calls for which an append waits: syncing and deleting.
+// linuxFS shortens the sync for which an append waits.
 type linuxFS struct{ *fs.FS }
-
-// Delete returns before the blocks are free, because raft-wal holds its write lock meanwhile.
-func (linuxFS) Delete(dir, name string) error { return unlink.Gradually(filepath.Join(dir, name)) }
 
 func (l linuxFS) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	f, err := l.FS.Create(dir, name, size)

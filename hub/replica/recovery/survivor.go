@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/hub/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/raftlog"
-	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
 )
@@ -96,9 +95,6 @@ func (s *Survivor) open(memTableBytes int64) (err error) {
 	err = s.scanLog(1, func(entry *raft.Log) error {
 		s.LastIndex, s.LastTerm = entry.Index, entry.Term
 		if entry.Type == raft.LogConfiguration {
-			if err := transport.ValidateMembership(entry.Data); err != nil {
-				return fmt.Errorf("entry %d: %w", entry.Index, err)
-			}
 			s.setMembers(raft.DecodeConfiguration(entry.Data))
 		}
 		return nil

@@ -28,7 +28,7 @@ func TestHostileOpenConnectionEndsWithItsIntermediate(t *testing.T) {
 	defer out.Close()
 	_, err = out.Write([]byte{0})
 	check(err)
-	in, err := server.Accept()
+	in, err := accept(server)
 	check(err)
 	defer in.Close()
 

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -31,19 +32,17 @@ type Handshaker interface {
 	AcceptHandshake(conn net.Conn, certified string) error
 }
 
-// streamLayer implements raft.StreamLayer.
+// streamLayer dials and authenticates the connections of the node port.
 type streamLayer struct {
-	cfg   *Config
-	guard *guard
+	cfg *Config
 
-	accepted  chan net.Conn
+	accepted  chan peerConn
 	done      chan struct{}
 	closeOnce sync.Once
 }
 
 func newStreamLayer(cfg *Config) *streamLayer {
-	s := &streamLayer{cfg: cfg, guard: newGuard(cfg), accepted: make(chan net.Conn), done: make(chan struct{})}
-	s.guard.hasLeft = s.hasLeft
+	s := &streamLayer{cfg: cfg, accepted: make(chan peerConn), done: make(chan struct{})}
 	go s.acceptLoop()
 	return s
 }
@@ -96,23 +95,45 @@ func (s *streamLayer) connect(ctx context.Context, node string) (net.Conn, error
 	return &outboundConn{Conn: s.cfg.Security.untilRevoked(secure), left: maxResponseBytes}, nil
 }
 
-// Accept returns the next authenticated Raft connection.
-func (s *streamLayer) Accept() (net.Conn, error) {
-	select {
-	case conn := <-s.accepted:
-		return conn, nil
-	case <-s.done:
-		return nil, net.ErrClosed
-	}
+// Close closes the listener. It may be called more than once.
+func (s *streamLayer) Close() (err error) {
+	s.closeOnce.Do(func() {
+		close(s.done)
+		err = s.cfg.Listener.Close()
+	})
+	return err
 }
 
-func (s *streamLayer) Close() error {
-	s.closeOnce.Do(func() { close(s.done) })
-	return s.cfg.Listener.Close()
+// peerConn is an authenticated Raft connection that another node dialed.
+type peerConn struct {
+	net.Conn
+	peer string    // name in the certificate; empty without TLS
+	in   io.Reader // Conn, after the byte that was read from it already
+}
+
+func (c peerConn) Read(b []byte) (int, error) { return c.in.Read(b) }
+
+// raftLayer is the raft.StreamLayer of one NetworkTransport, which closes it once. It dials through
+// the streamLayer, but accepts only the connections in conns.
+type raftLayer struct {
+	*streamLayer
+	conns chan net.Conn
+}
+
+func (s *raftLayer) Accept() (net.Conn, error) {
+	if conn, ok := <-s.conns; ok {
+		return conn, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (s *raftLayer) Close() error {
+	close(s.conns)
+	return nil
 }
 
 // Addr returns the node's name, which Raft advertises as its address.
-func (s *streamLayer) Addr() net.Addr { return nodeAddr(s.cfg.Node) }
+func (s *raftLayer) Addr() net.Addr { return nodeAddr(s.cfg.Node) }
 
 type nodeAddr string
 
@@ -191,14 +212,10 @@ func (s *streamLayer) serve(peer string, conn net.Conn) {
 		conn.Close()
 		return
 	}
-	guarded, ok := s.guard.admit(peer, conn, []byte{first})
-	if !ok {
-		return
-	}
 	select {
-	case s.accepted <- guarded:
+	case s.accepted <- peerConn{conn, peer, io.MultiReader(bytes.NewReader([]byte{first}), conn)}:
 	case <-s.done:
-		guarded.Close()
+		conn.Close()
 	}
 }
 

@@ -57,6 +57,16 @@ func newTestLayer(t *testing.T, node, address string, sec *Security) *streamLaye
 	return s
 }
 
+// accept returns the next authenticated connection of s.
+func accept(s *streamLayer) (net.Conn, error) {
+	select {
+	case conn := <-s.accepted:
+		return conn, nil
+	case <-s.done:
+		return nil, net.ErrClosed
+	}
+}
+
 // Both ends of a connection must present the expected node certificate.
 func TestOnlyExpectedNodesConnect(t *testing.T) {
 	ca, otherCA := newAuthority(t), newAuthority(t)
@@ -77,7 +87,7 @@ func TestOnlyExpectedNodesConnect(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			server := newTestLayer(t, "n1", "", tc.server)
 			go func() { // sends one byte to an accepted client
-				if conn, err := server.Accept(); err == nil {
+				if conn, err := accept(server); err == nil {
 					defer conn.Close()
 					_, _ = conn.Write([]byte{1}) // the client checks that it arrives
 				}
@@ -121,7 +131,7 @@ func TestSilentPeerDoesNotBlockOthers(t *testing.T) {
 	}
 	defer silent.Close()
 	go func() {
-		if conn, err := server.Accept(); err == nil {
+		if conn, err := accept(server); err == nil {
 			defer conn.Close()
 			_, _ = conn.Write([]byte{1}) // the client checks that it arrives
 		}

@@ -4,20 +4,22 @@
 //
 //   - Authentication by mutual TLS. A node's Raft address is its name, which is
 //     resolved at each dial, so network addresses never enter the log.
-//   - Size limits and validation of every inbound message before Raft decodes it.
+//   - A size limit for every message, and a check that its sender is the node in the certificate.
 //   - A handshake before the first message, and the query that audits use.
 //   - Other protocols on the same port, selected by ALPN.
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -38,11 +40,9 @@ type Config struct {
 	Security *Security
 	// RPCTimeout limits one request and its response.
 	RPCTimeout time.Duration
-	// FrameTimeout limits the time from the first to the last byte of an inbound
-	// message. Zero means RPCTimeout.
+	// FrameTimeout limits the time between the bytes of an inbound message.
+	// Zero means RPCTimeout.
 	FrameTimeout time.Duration
-	// ValidateCommands refuses command entries that hub/command cannot decode.
-	ValidateCommands bool
 
 	Log     *slog.Logger
 	RaftLog hclog.Logger
@@ -69,27 +69,51 @@ type Config struct {
 
 // Transport implements raft.Transport. It is safe for concurrent use.
 type Transport struct {
-	*raft.NetworkTransport
-	cfg    *Config
-	stream *streamLayer
+	*raft.NetworkTransport // sends requests; see serve for those that arrive
+
+	cfg          *Config
+	stream       *streamLayer
+	requests     chan raft.RPC
+	leaderCommit atomic.Uint64
 
 	mu        sync.Mutex
 	followers map[string]Follower
+	refusals  map[string]uint64 // by code
 }
 
 // New returns a Transport that accepts connections at once.
 func New(cfg Config) *Transport {
-	t := &Transport{cfg: &cfg, stream: newStreamLayer(&cfg), followers: map[string]Follower{}}
-	t.NetworkTransport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:                  t.stream,
-		MaxPool:                 3,
-		MaxRPCsInFlight:         1, // pipelining wedges a follower after a disk stall (raft#612)
-		Timeout:                 cfg.RPCTimeout,
-		Logger:                  cfg.RaftLog,
-		MsgpackUseNewTimeFormat: true,
-	})
+	cfg.FrameTimeout = cmp.Or(cfg.FrameTimeout, cfg.RPCTimeout)
+	t := &Transport{
+		cfg: &cfg, stream: newStreamLayer(&cfg), requests: make(chan raft.RPC), followers: map[string]Follower{},
+		refusals: map[string]uint64{refusedSize: 0, refusedSender: 0, refusedSlow: 0, refusedRemoved: 0},
+	}
+	t.NetworkTransport = t.newNetworkTransport()
+	go t.acceptLoop()
 	return t
 }
+
+// newNetworkTransport returns a transport of the library that serves only the given connections.
+func (t *Transport) newNetworkTransport(conns ...net.Conn) *raft.NetworkTransport {
+	layer := &raftLayer{t.stream, make(chan net.Conn, len(conns))}
+	for _, conn := range conns {
+		layer.conns <- conn
+	}
+	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+		Stream:                  layer,
+		MaxPool:                 3,
+		MaxRPCsInFlight:         1, // pipelining wedges a follower after a disk stall (raft#612)
+		Timeout:                 t.cfg.RPCTimeout,
+		Logger:                  t.cfg.RaftLog,
+		MsgpackUseNewTimeFormat: true,
+	})
+}
+
+// Consumer implements raft.Transport.
+func (t *Transport) Consumer() <-chan raft.RPC { return t.requests }
+
+// Close closes the listener and the connections. It may be called more than once.
+func (t *Transport) Close() error { return errors.Join(t.NetworkTransport.Close(), t.stream.Close()) }
 
 // Voters returns the Raft configuration in which all the given nodes vote.
 func Voters(nodes ...string) raft.Configuration {
@@ -116,7 +140,7 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if t.cfg.Muted != nil && t.cfg.Muted() {
 		return errMuted
 	}
-	if err := checkResponse(t.NetworkTransport.AppendEntries(id, target, args, resp), &resp.Term); err != nil {
+	if err := t.NetworkTransport.AppendEntries(id, target, args, resp); err != nil {
 		return err
 	}
 	var match uint64
@@ -137,35 +161,10 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest,
 	resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
-	err := checkResponse(t.NetworkTransport.InstallSnapshot(id, target, args, resp, data), &resp.Term)
+	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
 	if err == nil && resp.Success {
 		t.recordResponse(string(id), args.Term, args.LastLogIndex)
 	}
-	return err
-}
-
-// RequestVote implements raft.Transport.
-func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest,
-	resp *raft.RequestVoteResponse,
-) error {
-	return checkResponse(t.NetworkTransport.RequestVote(id, target, args, resp), &resp.Term)
-}
-
-// RequestPreVote implements raft.WithPreVote.
-func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
-	resp *raft.RequestPreVoteResponse,
-) error {
-	return checkResponse(t.NetworkTransport.RequestPreVote(id, target, args, resp), &resp.Term)
-}
-
-// checkResponse returns err, unless the response's term is out of range. Then it
-// clears the term, which Raft would otherwise adopt, and returns an error about it.
-func checkResponse(err error, term *uint64) error {
-	if *term < MaxTerm {
-		return err
-	}
-	err = fmt.Errorf("response has invalid term %d", *term)
-	*term = 0
 	return err
 }
 
@@ -199,10 +198,14 @@ func (t *Transport) recordResponse(node string, term, match uint64) {
 
 // LeaderCommit returns the commit index in the latest message from a leader. Raft's own
 // commit index never exceeds the end of the local log, so it does not show the lag.
-func (t *Transport) LeaderCommit() uint64 { return t.stream.guard.leaderCommit.Load() }
+func (t *Transport) LeaderCommit() uint64 { return t.leaderCommit.Load() }
 
 // Refusals returns the number of refused messages and connections for every refusal code.
-func (t *Transport) Refusals() map[string]uint64 { return t.stream.guard.refusals() }
+func (t *Transport) Refusals() map[string]uint64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return maps.Clone(t.refusals)
+}
 
 // Handshake connects to node only to run the Handshaker.
 func (t *Transport) Handshake(ctx context.Context, node string, timeout time.Duration) error {

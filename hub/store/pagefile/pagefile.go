@@ -21,7 +21,7 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/hub/codec"
-	"github.com/entente-sync/entente/hub/unlink"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // A file consists of magic, the format byte, and the pages.
@@ -230,7 +230,7 @@ func (s *Set) Remove(n uint64) error {
 		delete(s.open, n)
 	}
 	delete(s.full, n)
-	return errors.Join(closeErr, unlink.Gradually(s.path(n)))
+	return errors.Join(closeErr, os.Remove(s.path(n)), atomicfile.SyncDir(filepath.Dir(s.path(n))))
 }
 
 // Close closes all files, without syncing.

@@ -9,7 +9,7 @@ backup:
   plain: true
   s3: {bucket: backups, prefix: hub, region: eu-west-1, endpoint: "https://s3.example", pathStyle: true, existingSecret: hub-s3}
 config:
-  limits: {flood_percent: 50, ops_per_second: 2000000}
+  limits: {ops_per_second: 2000000}
 metrics:
   serviceMonitor: {enabled: true, labels: {release: prometheus}}
   prometheusRule: {enabled: true}
