@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
-	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	clusterv1 "github.com/entente-sync/entente/proto/entente/cluster/v1"
 	"github.com/entente-sync/entente/proto/wire"
 )

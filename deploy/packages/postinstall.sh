@@ -15,7 +15,7 @@ for role in agent hub; do
 		[ -d "$parent" ] || install -d -m 755 "$parent"
 		[ -d "$parent/$role" ] || install -d -m 700 -o "$user" -g "$user" "$parent/$role"
 	done
-	# entente agent init, hub init and hub join keep the data in "data" beside the configuration.
+	# entente agent init and hub init keep the data in "data" beside the configuration.
 	link=/etc/entente/$role/data
 	[ -e "$link" ] || [ -L "$link" ] || ln -sT "/var/lib/entente/$role" "$link"
 done

@@ -2,6 +2,7 @@ package enroll
 
 import (
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -73,8 +74,8 @@ func (s SelfIssuer) CertFile() string { return filepath.Join(s.Dir, nodeCertFile
 func (s SelfIssuer) KeyFile() string { return filepath.Join(s.Dir, nodeKeyFile) }
 
 // Ensure creates the key and the certificate on the first start. Later it replaces the certificate
-// if that has expired or lacks one of Hosts. It fails if Dir belongs to another node, or has data
-// of another hub.
+// if that has expired, lacks one of Hosts or is for another key. It fails if Dir belongs to another
+// node, or has data of another hub.
 func (s SelfIssuer) Ensure() error {
 	hubID, err := s.CA.HubID()
 	if err != nil {
@@ -96,10 +97,18 @@ func (s SelfIssuer) Ensure() error {
 		return fmt.Errorf("%s belongs to node %s, but this node is %s", s.Dir, id.Name, s.Name)
 	case id.Hub != hubID:
 		id.Hub = hubID
-	case time.Now().Before(leaf.NotAfter) && !slices.ContainsFunc(s.Hosts, func(host string) bool { return leaf.VerifyHostname(host) != nil }):
+	case s.isUsable(leaf):
 		return nil
 	}
 	return s.sign(id)
+}
+
+// isUsable reports whether the node can keep its certificate. The key differs after a crash in the
+// middle of a revocation, which replaces both files.
+func (s SelfIssuer) isUsable(leaf *x509.Certificate) bool {
+	_, err := tls.LoadX509KeyPair(s.CertFile(), s.KeyFile())
+	lacksHost := slices.ContainsFunc(s.Hosts, func(host string) bool { return leaf.VerifyHostname(host) != nil })
+	return err == nil && !lacksHost && time.Now().Before(leaf.NotAfter)
 }
 
 // neverJoined reports whether the node has certainly neither stored a log entry nor voted.

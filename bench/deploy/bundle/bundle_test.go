@@ -102,7 +102,7 @@ func await(t *testing.T, s *deploytest.Server, want string, args ...string) {
 // keyLines returns the long lines of the key files below dir.
 func keyLines(t *testing.T, dir string) (lines []string) {
 	t.Helper()
-	for _, pattern := range []string{"*.key", "issuer.pem", "data/credentials/*.key"} {
+	for _, pattern := range []string{"*.key", "data/*.key", "ca/issuer.pem", "data/credentials/*.key"} {
 		files, _ := filepath.Glob(filepath.Join(dir, pattern))
 		for _, file := range files {
 			text, err := os.ReadFile(file)

@@ -54,7 +54,7 @@ func TestImage(t *testing.T) {
 			entente("hub", "init", "n1", "--nodes", "hub.example:7444", "--agents", "hub.example:7443", "--dir", "hub")
 
 			root := buildah(t, "mount", container)
-			wantText(t, deploytest.Run(t, root, "stat", "-c", "owner %u:%g", "var/lib/entente/hub/node.key"), "owner 65532:65532")
+			wantText(t, deploytest.Run(t, root, "stat", "-c", "owner %u:%g", "var/lib/entente/hub/ca/issuer.pem"), "owner 65532:65532")
 			if programs := deploytest.Run(t, root, "find", ".", "-type", "f", "-perm", "/111", "-size", "+0"); programs != "./usr/bin/entente\n" {
 				t.Errorf("programs in the image:\n%s", programs)
 			}

@@ -41,31 +41,30 @@ const (
 
 // In these tables, BUSY is a port in use, SOCKET a socket in use, and TOKEN an unused token.
 var badHubStarts = []badStart{
-	{name: "agents port", pattern: `agents: "[^"]+"`, text: "agents: BUSY", exit: 3, want: `hub.yaml:5:\d+: start.listen: /listen/agents` + inUse},
+	{name: "agents port", pattern: `agents: "[^"]+"`, text: "agents: BUSY", exit: 3, want: `hub.yaml:4:\d+: start.listen: /listen/agents` + inUse},
 	{name: "nodes port", pattern: `nodes: "[^"]+"`, text: "nodes: BUSY", exit: 3, want: "/listen/nodes" + inUse},
 	{name: "WebSocket port", pattern: `listen: \{`, text: "listen: {websocket: BUSY, ", exit: 3, want: "/listen/websocket" + inUse},
 	{name: "relay port", text: `webhook_relay: {listen: BUSY, public_url: "https://hub.example"}`, exit: 3, want: "/webhook_relay/listen" + inUse},
 	{name: "metrics port", pattern: `(?m)^metrics: .*`, text: "metrics: BUSY", exit: 3, want: "/metrics" + inUse},
 	{name: "foreign address", pattern: `(?m)^metrics: .*`, text: "metrics: 192.0.2.1:9443", exit: 3, want: "/metrics: .*use an address of this machine"},
 	{name: "socket", text: "admin: SOCKET", exit: 3, want: "hub.yaml.*/admin: another hub node is listening on .*stop it"},
-	{name: "socket directory", text: "admin: ca.crt/admin.sock", exit: 3, want: "/admin" + unwritable},
-	{name: "below a file", pattern: "dir: data", text: "dir: ca.crt/data", exit: 3, want: `hub.yaml:3:\d+: start.directory: /dir` + unwritable},
+	{name: "socket directory", text: "admin: ca/ca.crt/admin.sock", exit: 3, want: "/admin" + unwritable},
+	{name: "below a file", pattern: "dir: data", text: "dir: ca/ca.crt/data", exit: 3, want: `hub.yaml:3:\d+: start.directory: /dir` + unwritable},
 	{name: "read-only", readOnly: "data", exit: 3, want: "/dir" + unwritable},
-	{name: "read-only state", readOnly: "data/state", exit: 3, want: "/dir" + unwritable},
-	{name: "backup directory", text: "backup: {plain: true, every: 1h, to: ca.crt/backups}", exit: 3, want: "/backup/to" + unwritable},
-	{name: "key", remove: "node.key", exit: 2, want: "hub.yaml.*config.file: /tls/key" + unreadable},
+	{name: "read-only state", readOnly: "data/data/state", exit: 3, want: "/dir" + unwritable},
+	{name: "backup directory", text: "backup: {plain: true, every: 1h, to: ca/ca.crt/backups}", exit: 3, want: "/backup/to" + unwritable},
+	{name: "key", remove: "data/node.key", exit: 2, want: "hub.yaml.*config.cluster: /cluster: .*node.key: no such file.*dir must be writable"},
+	{name: "CA", remove: "ca/issuer.pem", exit: 2, want: "hub.yaml.*config.file: /cluster/ca: .*no such file.*create the files"},
 	{
 		name: "S3 secret", text: `backup: {plain: true, every: 1h, to: "s3://b", s3: {region: r, access_key: {file: a}, secret_key: {file: s}}}`,
 		exit: 2, want: "/backup/s3/secret_key/file" + unreadable,
 	},
 	{name: "newer file", pattern: "entente/v1", text: "entente/v2", exit: 2, want: "hub.yaml:1:.*/apiVersion"},
-	{name: "newer store", file: "data/state/CURRENT", pattern: "^1", text: "2", exit: 3, want: newer},
-	{name: "newer log", file: "data/log/FORMAT", pattern: "^1", text: "2", exit: 3, want: newer},
-	{name: "recover a newer log", command: "hub recover --dry-run", file: "data/log/FORMAT", pattern: "^1", text: "2", exit: 1, want: newer},
-	{name: "newer backup", command: "hub backup restore saved", remove: "data", file: "saved", pattern: "backup\n\x01", text: "backup\n\x02", exit: 2, want: "newer"},
-	{name: "init", command: "hub init n2 --dir ca.crt/n2" + addresses, exit: 3, want: "start.directory: --dir" + unwritable},
-	{name: "join", command: "hub join 127.0.0.1:1 --token-file t --dir ca.crt/n2" + addresses, exit: 3, want: "--dir" + unwritable},
-	{name: "join token", command: "hub join 127.0.0.1:1 --token-file t --dir n2" + addresses, exit: 2, want: "--token-file: .*no such file.*give the name"},
+	{name: "newer store", file: "data/data/state/CURRENT", pattern: "^1", text: "2", exit: 3, want: newer},
+	{name: "newer log", file: "data/data/log/FORMAT", pattern: "^1", text: "2", exit: 3, want: newer},
+	{name: "recover a newer log", command: "hub recover --dry-run", file: "data/data/log/FORMAT", pattern: "^1", text: "2", exit: 1, want: newer},
+	{name: "newer backup", command: "hub backup restore saved", remove: "data/data", file: "saved", pattern: "backup\n\x01", text: "backup\n\x02", exit: 2, want: "newer"},
+	{name: "init", command: "hub init n2 --dir ca/ca.crt/n2" + addresses, exit: 3, want: "start.directory: --dir" + unwritable},
 }
 
 var badAgentStarts = []badStart{

@@ -5,6 +5,7 @@ package sharing
 import (
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -24,6 +25,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
+const issuerFile = "ca/" + enroll.IssuerFile
+
 // hubNode is a node of a hub with several.
 type hubNode struct {
 	*site         // only for its files and commands
@@ -32,19 +35,22 @@ type hubNode struct {
 
 // startNodes starts a hub of three nodes, and writes its root key to a file.
 func (w *world) startNodes(rootKey string) (all []hubNode) {
+	ca, list := filepath.Join(w.TempDir(), "ca"), ""
 	for _, name := range []string{"n1", "n2", "n3"} {
 		n := hubNode{&site{Server: deploytest.NewServer(w, binary, "hub"), w: w, name: name}, deploytest.FreeAddress(w), deploytest.FreeAddress(w)}
-		if w.hub == nil {
-			w.hub = n.Server
-			n.Entente("hub", "init", name, "--agents", n.agents, "--nodes", n.nodes, "--root-key-file", rootKey)
-		} else {
-			w.hub.Entente("hub", "token", "create", name, "--save", rootKey+name)
-			n.Entente("hub", "join", all[0].nodes, "--token-file", rootKey+name, "--agents", n.agents, "--nodes", n.nodes)
-		}
-		n.AppendConfig("metrics: " + n.Metrics)
-		n.Start()
-		n.Await("/readyz")
+		list += fmt.Sprintf("    %s: {agents: %q, nodes: %q}\n", name, n.agents, n.nodes)
 		all = append(all, n)
+	}
+	w.hub = all[0].Server
+	w.hub.Entente("hub", "cert", "init", "--dir", ca, "--root-key-file", rootKey)
+	for _, n := range all {
+		w.must(os.CopyFS(filepath.Join(n.Dir, "ca"), os.DirFS(ca)))
+		n.write("hub.yaml", fmt.Sprintf("apiVersion: entente/v1\nkind: Hub\ndir: data\nlisten: {agents: %q, nodes: %q}\nmetrics: %s\n"+
+			"cluster:\n  ca: ca\n  name: %s\n  nodes:\n%s", n.agents, n.nodes, n.Metrics, n.name, list))
+		n.Start()
+	}
+	for _, n := range all {
+		n.Await("/readyz")
 	}
 	return all
 }
@@ -60,10 +66,10 @@ func TestHostileThiefOfTheIntermediateCAIsLockedOut(t *testing.T) {
 	globex.stop() // it misses the revocation
 
 	n1 := nodes[0]
-	stolen, err := enroll.CADir(n1.Dir).Load()
+	stolen, err := enroll.CADir(filepath.Join(n1.Dir, "ca")).Load()
 	w.must(err)
-	stolenFile, stolenKey := n1.read(enroll.IssuerFile), n1.read("node.key")
-	asNode, err := authority.TLSConfig(authority.Pair{CertPEM: []byte(n1.read("node.crt")), KeyPEM: []byte(stolenKey)}, stolen.CertPEM())
+	stolenFile, stolenKey := n1.read(issuerFile), n1.read("data/node.key")
+	asNode, err := authority.TLSConfig(authority.Pair{CertPEM: []byte(n1.read("data/node.crt")), KeyPEM: []byte(stolenKey)}, stolen.CertPEM())
 	w.must(err)
 	asAgent, err := credentials.Issue(t.TempDir(), stolen, identity.Agent{Site: "initech", Name: "main"}, credentials.NewRecovery())
 	w.must(err)
@@ -86,16 +92,16 @@ func TestHostileThiefOfTheIntermediateCAIsLockedOut(t *testing.T) {
 	}
 	w.await("the thief's access before the revocation", func() bool { return admitsAgent(n1) && admitsNode(nodes[1]) })
 
-	n1.Entente("hub", "cert", "revoke", "--dir", ".", "--root-key-file", rootKey)
-	nodes[1].write(enroll.IssuerFile, n1.read(enroll.IssuerFile))
+	n1.Entente("hub", "cert", "revoke", "--root-key-file", rootKey)
+	nodes[1].write(issuerFile, n1.read(issuerFile))
 	w.await("the third node to learn of the revocation", func() bool { return !admitsNode(nodes[2]) })
-	nodes[2].write(enroll.IssuerFile, n1.read(enroll.IssuerFile))
+	nodes[2].write(issuerFile, n1.read(issuerFile))
 	globex.start()
 	acme.flush(ticket, globex)
 	if err := asAgent.Renew(t.Context(), credentials.Hub{Addresses: []string{n1.agents}, Dialer: &hubdial.Dialer{}}); err == nil || !strings.Contains(err.Error(), "no record of this key") {
 		t.Errorf("the renewal of a forged certificate: %v", err)
 	}
-	if n1.read("node.key") == stolenKey {
+	if n1.read("data/node.key") == stolenKey {
 		t.Error("the node still uses its stolen key")
 	}
 
@@ -111,16 +117,16 @@ func TestHostileThiefOfTheIntermediateCAIsLockedOut(t *testing.T) {
 	for _, n := range nodes {
 		w.must(n.Kill())
 	}
-	n1.write(enroll.IssuerFile, stolenFile)
+	n1.write(issuerFile, stolenFile)
 	if n1.Start(); admitsNode(n1) {
 		t.Error("the node has forgotten the revocation")
 	}
 	w.must(n1.Kill())
 
 	// The thief poses as the hub, to a restarted agent and to a new one.
-	n1.write("node.key", stolenKey)
-	n1.write("node.crt", string(authority.EncodeCertificate(asNode.Certificates[0].Leaf))+string(authority.EncodeCertificate(stolen.Certificate())))
-	w.must(os.Remove(filepath.Join(n1.Dir, "data", authority.RevocationsFile)))
+	n1.write("data/node.key", stolenKey)
+	n1.write("data/node.crt", string(authority.EncodeCertificate(asNode.Certificates[0].Leaf))+string(authority.EncodeCertificate(stolen.Certificate())))
+	w.must(os.Remove(filepath.Join(n1.Dir, "data", "data", authority.RevocationsFile)))
 	n1.Start()
 	acme.mustRefuse("ca.revoked", "agent", "check")
 	acme.mustRefuse("ca.revoked", "agent", "init", token, "--dir", t.TempDir())

@@ -28,7 +28,7 @@ func (h *Hub) Listen() error {
 	if err := recovery.CheckFormat(c.Dir); err != nil {
 		return err
 	}
-	if s.checkDir("/dir", c.Dir, disk.LogDir, disk.StateDir, disk.SnapshotsDir) {
+	if s.checkDir("/dir", filepath.Dir(c.KeyFile)) && s.checkDir("/dir", c.Dir, disk.LogDir, disk.StateDir, disk.SnapshotsDir) {
 		s.checkSocket(c.AdminSocket, "hub node")
 	}
 	if h.backupDir != "" {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -23,7 +24,7 @@ func TestBackupPage(t *testing.T) {
 	p := page.New(t, "docs/operate/backup.md")
 	identity, err := age.GenerateX25519Identity()
 	must(t, err)
-	h := &hub{t: t, page: p, addresses: map[string]string{}, nodePort: freeAddress(t)}
+	h := &hub{t: t, page: p, addresses: map[string]string{}}
 	n1, destination := p.Terminal("n1"), t.TempDir()
 	var (
 		systems   pair
@@ -46,14 +47,15 @@ func TestBackupPage(t *testing.T) {
 	}
 	p.Run(page.Hooks{
 		"the first node's files": func() {
-			useFastElections(p, "n1", "n2", "n3", "n5")
-			n1.Run("entente hub init n1 --nodes " + h.nodePort + " --agents " + freeAddress(t))
+			useFastElections(p, "n1", "n2", "n3")
+			n1.Run("entente hub init n1 --nodes " + freeAddress(t) + " --agents " + freeAddress(t))
 			n1.Write("identity.txt", identity.String()+"\n")
 			p.Set("age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p", identity.Recipient().String())
 			p.Set("every: 1h", "every: 1m") // a shorter interval is checked more often
 			setPath(p, "/mnt/backups", destination)
 		},
 		"a hub with a pact and a backup": func() {
+			h.list("n2", "n3")
 			n1.Run("cp -r . ../safe-copy")
 			n1.Start("entente hub run")
 			h.addNodes("n2", "n3")
@@ -84,7 +86,7 @@ func TestBackupPage(t *testing.T) {
 		"the other nodes join": func() { h.addNodes("n2", "n3") },
 		"the agents reseed": func() {
 			// A backup lists a new voter only after the promotion is committed.
-			n1.Await("rm -f restored.backup; entente hub backup save restored.backup", `voters +n\d n\d n\d`)
+			n1.Await("rm -f restored.backup; entente hub backup save restored.backup", `voters +n\d-\w+ n\d-\w+ n\d-\w+`)
 			checkRestored(t, identity, filepath.Join(n1.Dir, "today.backup"), filepath.Join(n1.Dir, "restored.backup"))
 			agents((*page.Process).Start)
 			awaitReseeds(1)
@@ -104,8 +106,8 @@ func TestBackupPage(t *testing.T) {
 			systems.syncFromGlobex("Phone")
 		},
 		"a new node joins": func() {
-			h.join("n5")
-			n1.Await("entente hub members", `n5 +(voter|leader) +yes`)
+			h.join("n2")
+			n1.Await("entente hub members", `n2-\w+ +(voter|leader) +yes`)
 		},
 	})
 }
@@ -129,19 +131,24 @@ func checkRestored(t *testing.T, identity age.Identity, savedPath, restoredPath 
 type hub struct {
 	t         *testing.T
 	page      *page.Page
-	nodePort  string            // the address at which nodes join n1
-	addresses map[string]string // the flags for a node's addresses, which it keeps when it joins again
+	addresses map[string]string // of each further node, as a YAML mapping
 }
 
-// join starts a node with the backup section of n1.
-func (h *hub) join(name string) {
-	n1, node := h.page.Terminal("n1"), h.page.Terminal(name)
-	if h.addresses[name] == "" {
-		h.addresses[name] = " --nodes " + freeAddress(h.t) + " --agents " + freeAddress(h.t)
+// list adds nodes to the hub.yaml of n1.
+func (h *hub) list(names ...string) {
+	n1 := h.page.Terminal("n1")
+	for _, name := range names {
+		h.addresses[name] = fmt.Sprintf("{agents: %q, nodes: %q}", freeAddress(h.t), freeAddress(h.t))
+		n1.Write("hub.yaml", strings.Replace(n1.Read("hub.yaml"), "\n  nodes:\n", "\n  nodes:\n    "+name+": "+h.addresses[name]+"\n", 1))
 	}
-	node.Write("token", find(h.t, n1.Run("entente hub token create "+name), `entente-join-\S+`))
-	node.Run("entente hub join " + h.nodePort + " --token-file token" + h.addresses[name])
-	node.Write("hub.yaml", node.Read("hub.yaml")+find(h.t, n1.Read("hub.yaml"), `(?ms)^backup:.*`))
+}
+
+// join starts a listed node with the files of n1.
+func (h *hub) join(name string) {
+	copyHubFiles(h.page, name)
+	node := h.page.Terminal(name)
+	text := regexp.MustCompile(`(?m)^listen: .*`).ReplaceAllLiteralString(node.Read("hub.yaml"), "listen: "+h.addresses[name])
+	node.Write("hub.yaml", strings.Replace(text, "name: n1", "name: "+name, 1))
 	node.Start("entente hub run")
 }
 

@@ -124,6 +124,15 @@ func agentToken(p *page.Page, site string) string {
 
 var agentTokenPattern = regexp.MustCompile(`entente-agent-1\.\S+`)
 
+// copyHubFiles copies hub.yaml and the CA from the terminal n1 to others.
+func copyHubFiles(p *page.Page, nodes ...string) {
+	for _, name := range nodes {
+		for _, file := range []string{"hub.yaml", "ca/ca.crt", "ca/issuer.pem", "ca/hub.id"} {
+			p.Terminal(name).Write(file, p.Terminal("n1").Read(file))
+		}
+	}
+}
+
 // useFastElections shortens the heartbeat timeout of the nodes in these terminals.
 func useFastElections(p *page.Page, nodes ...string) {
 	for _, name := range nodes {

@@ -209,7 +209,7 @@ var (
 	question    = regexp.MustCompile(`(?m)^.*\[y/N\] y\n`)
 	longRunning = regexp.MustCompile(`&$|^entente ((hub|agent) run|dev)\b`)
 	siteFlag    = regexp.MustCompile(`--site (\S+)`)
-	token       = regexp.MustCompile(`entente-(?:agent|join)-1\.\S+`)
+	token       = regexp.MustCompile(`entente-agent-1\.\S+`)
 	invitation  = regexp.MustCompile(`entente-invite-\w+`)
 )
 

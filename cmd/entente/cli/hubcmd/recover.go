@@ -108,7 +108,7 @@ func (v *recoveryView) write(w io.Writer, file string) error {
 	}
 	t.Row("new epoch", fmt.Sprintf("%s (was %s), from log entry %d", v.Epoch, v.OldEpoch, v.Index))
 	t.Row("old data", filepath.Join(v.Dir, v.ArchiveDir)+"; delete it once the hub works")
-	fmt.Fprintln(t, "recovered: start this node, then add new nodes with new names")
+	fmt.Fprintln(t, "recovered: start this node, then start the others with empty directories")
 	render.Next(t, runCommand(file))
 	return t.Flush()
 }
