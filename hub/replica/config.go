@@ -29,8 +29,8 @@ type Config struct {
 	AddressOf func(node string) (string, error)
 	// Security configures TLS on the node port. Nil means plain TCP.
 	Security *transport.Security
-	// HandleProtocol, if set, receives the connections that negotiate transport.ProtocolNode or
-	// transport.ProtocolEnroll. It owns the connection and must not block.
+	// HandleProtocol, if set, receives the connections that negotiate transport.ProtocolNode.
+	// It owns the connection and must not block.
 	HandleProtocol func(protocol string, conn *tls.Conn)
 	// FeatureVersion is the initial limit of SetFeatureVersion. Zero allows all commands.
 	FeatureVersion command.FeatureVersion

@@ -143,7 +143,7 @@ func (d *doctor) checkTLS(ctx context.Context, e *endpoint, host string, conn ne
 	if e.agentPort {
 		protocols = protocols[:1]
 	} else if e.nodePort {
-		protocols = []string{transport.ProtocolEnroll} // the only one that needs no client certificate
+		protocols = []string{transport.ProtocolNode} // in TLS 1.3, the handshake completes before the node refuses this client
 	}
 	client := tls.Client(conn, &tls.Config{ServerName: host, InsecureSkipVerify: true, NextProtos: protocols}) //nolint:gosec // verified below; no data is sent
 	if err := client.HandshakeContext(ctx); err != nil {
