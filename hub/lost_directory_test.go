@@ -31,12 +31,12 @@ func awaitThreeVoters(t *testing.T, c *hubtest.Cluster) {
 	awaitEntry(t, c, "spare")
 }
 
-// awaitEntry adds an entry to the log, by revoking a site with the given name, and waits until
+// awaitEntry adds an entry to the log, by creating a token for the named site, and waits until
 // every node has applied it.
 func awaitEntry(t *testing.T, c *hubtest.Cluster, name string) {
 	t.Helper()
 	hubtest.Eventually(t, "an entry", func() bool {
-		_, err := c.Leader().Hub().Cluster().Agents().RevokeAgent(t.Context(), &adminv1.RevokeAgentRequest{Site: name, Reason: "a test"})
+		_, err := c.Leader().Hub().Cluster().Agents().CreateAgentToken(t.Context(), &adminv1.CreateAgentTokenRequest{Site: name, Agent: "main"})
 		return err == nil
 	})
 	for _, n := range c.Nodes() {
