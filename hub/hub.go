@@ -250,7 +250,7 @@ func (h *Hub) start(ctx context.Context) {
 		h.startWebhookRelay(ctx)
 	}
 	h.tasks.Go(func() {
-		if err := h.grpc.Serve(port); err != nil && !errors.Is(err, net.ErrClosed) {
+		if err := h.grpc.Serve(port); err != nil && ctx.Err() == nil {
 			h.cfg.Log.Error("stopped serving agents", "error", err)
 		}
 	})

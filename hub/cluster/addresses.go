@@ -44,16 +44,25 @@ func (m *Manager) AgentAddress(node string) string {
 // ResolveAgentPort finds a current node by its name or its address for agents. It returns self for
 // this node, the address of another node's agent port, or neither if there is no such node.
 func (m *Manager) ResolveAgentPort(node string) (address string, self bool) {
-	names := []string{m.cfg.Self.Name}
-	for _, n := range m.membership().Nodes {
-		names = append(names, n.Name)
-	}
-	for _, name := range names {
-		if address := m.AgentAddress(name); (node == name || node == enroll.BaseName(name) || node == address) && !m.IsRemoved(name) {
+	for _, name := range m.nodeNames() {
+		if address := m.AgentAddress(name); node == name || node == enroll.BaseName(name) || node == address {
 			return address, name == m.cfg.Self.Name
 		}
 	}
 	return "", false
+}
+
+// nodeNames returns this node and the other current members, also those that have not announced
+// themselves yet.
+func (m *Manager) nodeNames() []string {
+	names := []string{m.cfg.Self.Name}
+	members, _ := m.replica.Members() // fails only during shutdown
+	for _, member := range members {
+		if member.Node != m.cfg.Self.Name && !m.IsRemoved(member.Node) {
+			names = append(names, member.Node)
+		}
+	}
+	return names
 }
 
 // IsRemoved reports whether a node was permanently removed.

@@ -120,10 +120,8 @@ func (a *Agents) addresses() []string {
 		return m.cfg.PublicAddresses
 	}
 	all := []string{m.cfg.Advertise.AgentAddress}
-	for _, n := range m.membership().Nodes {
-		if n.Name != m.cfg.Self.Name {
-			all = append(all, n.AgentAddress) // empty for a removed node
-		}
+	for _, name := range m.nodeNames()[1:] {
+		all = append(all, m.AgentAddress(name))
 	}
 	if all = slices.DeleteFunc(all, func(address string) bool { return address == "" }); len(all) > 0 {
 		slices.Sort(all)

@@ -121,6 +121,34 @@ func TestStartAndStop(t *testing.T) {
 	}
 }
 
+// A hub that gets SIGTERM while it starts shuts down as usual. Its config file is a pipe, which holds
+// the process at the beginning of its start.
+func TestSignalDuringStart(t *testing.T) {
+	hub := deploytest.NewServer(t, deploytest.Binary(t), "hub")
+	hub.Entente("hub", "init", "n1", "--agents", deploytest.FreeAddress(t), "--nodes", deploytest.FreeAddress(t))
+	hub.AppendConfig("storage: {ballast_bytes: 0, segment_bytes: 1048576}")
+	path := filepath.Join(hub.Dir, "hub.yaml")
+	text, err := os.ReadFile(path)
+	must(t, err)
+	must(t, os.Rename(path, path+".saved"))
+	must(t, syscall.Mkfifo(path, 0o600))
+
+	var output strings.Builder
+	cmd := exec.CommandContext(t.Context(), hub.Command[0], "hub", "run")
+	cmd.Dir, cmd.Stderr = hub.Dir, &output
+	must(t, cmd.Start())
+	pipe, err := os.OpenFile(path, os.O_WRONLY, 0) // returns once the process reads
+	must(t, err)
+	must(t, cmd.Process.Signal(syscall.SIGTERM))
+	must(t, os.Rename(path+".saved", path)) // for further reads
+	_, err = pipe.Write(text)
+	must(t, err)
+	must(t, pipe.Close())
+	if err := cmd.Wait(); err != nil || strings.Contains(output.String(), "level=ERROR") {
+		t.Errorf("got %v, want a clean exit:\n%s", err, &output)
+	}
+}
+
 // run makes the mistake in a copy of a stopped server's directory, and checks that no file changes.
 func (c badStart) run(t *testing.T, binary, original, role string, values *strings.Replacer) {
 	t.Parallel()
