@@ -24,7 +24,7 @@ import (
 // then appended in the new term, giving two different entries with the same index and term.
 //
 // The test forces this interleaving by filtering messages. The two runs differ only in whether they
-// use transport.Transport or the library transport that it wraps.
+// use transport.Transport as it is, or with the fast path of the library added.
 func TestHeartbeatFastPathDivergesLogs(t *testing.T) {
 	const rounds, tries = 3, 10
 	t.Run("without the fast path", func(t *testing.T) {
@@ -36,13 +36,46 @@ func TestHeartbeatFastPathDivergesLogs(t *testing.T) {
 	})
 	t.Run("with the fast path", func(t *testing.T) {
 		for range tries {
-			if found := deposeOldLeader(t, func(tr *transport.Transport) peerTransport { return tr.NetworkTransport }); len(found) > 0 {
+			wrap := func(tr *transport.Transport) peerTransport { return fastPath{tr, make(chan raft.RPC), t.Context().Done()} }
+			if found := deposeOldLeader(t, wrap); len(found) > 0 {
 				t.Logf("found as expected: %v", found)
 				return
 			}
 		}
 		t.Fatalf("raft#695 was not found in %d rounds: this test no longer reproduces it", tries)
 	})
+}
+
+// fastPath handles heartbeats outside Raft's main loop, as raft.NetworkTransport does.
+type fastPath struct {
+	*transport.Transport
+	others chan raft.RPC
+	done   <-chan struct{}
+}
+
+func (f fastPath) Consumer() <-chan raft.RPC { return f.others }
+
+func (f fastPath) SetHeartbeatHandler(handle func(raft.RPC)) {
+	dispatch := func(rpc raft.RPC) {
+		if req, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && req.PrevLogEntry == 0 && len(req.Entries) == 0 && req.LeaderCommitIndex == 0 {
+			handle(rpc)
+			return
+		}
+		select {
+		case f.others <- rpc:
+		case <-f.done:
+		}
+	}
+	go func() {
+		for {
+			select {
+			case rpc := <-f.Transport.Consumer():
+				go dispatch(rpc)
+			case <-f.done:
+				return
+			}
+		}
+	}()
 }
 
 // deposeOldLeader runs the scenario once. The leader is partitioned, receives only heartbeats from
