@@ -29,23 +29,16 @@ type duplicate struct {
 	Deleted bool
 }
 
-var duplicates = table.ConvertWire(table.Duplicates,
-	func(e *table.Encoder, d *duplicate) {
-		start := e.Begin(1)
-		intents.Encode(e, d.Create)
-		e.End(start)
-		e.Uint(2, uint64(d.CreatedMillis))
-		e.Bool(3, d.Deleted)
+var duplicates = table.Convert(table.Duplicates,
+	func(d *duplicate) *agentv1.Duplicate {
+		return &agentv1.Duplicate{Create: intents.Encode(d.Create), CreatedMillis: d.CreatedMillis, Deleted: d.Deleted}
 	},
-	func(d *table.Decoder, b []byte) *duplicate {
-		var create []byte
-		for f := range d.Fields(b) {
-			if f.Number == 1 {
-				create = f.Bytes
-			}
+	func(d *table.Decoder, m *agentv1.Duplicate) *duplicate {
+		if m.Create == nil {
+			d.Fail("a duplicate without its write")
+			return nil
 		}
-		m := table.Unmarshal(d, b, new(agentv1.Duplicate))
-		return &duplicate{Create: intents.Decode(d, create), CreatedMillis: m.CreatedMillis, Deleted: m.Deleted}
+		return &duplicate{Create: intents.Decode(d, m.Create), CreatedMillis: m.CreatedMillis, Deleted: m.Deleted}
 	})
 
 // HandleKnownDuplicate handles an unlinked record that is a known duplicate, and reports whether it is one.

@@ -33,20 +33,13 @@ func Erase(tx store.Tx, pact crdt.Pact, record crdt.RecordID) error {
 
 // without returns a page that has neither the lines of a record nor the templates that only they use.
 func (p *page) without(record crdt.RecordID) (*page, error) {
-	b := pageBuilder{page: page{atMillis: p.atMillis}}
-	for i := range p.len() {
-		id := p.record(i)
-		if id == record {
-			continue
-		}
-		b.records, b.counts = append(b.records, id[:]...), append(b.counts, 0) // so that add never finds the page full
-		err := p.scan(id, func(l Line) error {
-			b.add(id, &l)
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
+	var b pageBuilder
+	err := p.scan(func(id crdt.RecordID) bool { return id != record }, func(id crdt.RecordID, l Line) error {
+		b.add(id, &l)
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
-	return &b.page, nil
+	return b.finish(p.atMillis)
 }

@@ -48,12 +48,11 @@ func storeIndex(tx store.Tx, pact crdt.Pact, state *agentv1.JournalState) error 
 		prefixBytes = 1
 	}
 	part, shift := &agentv1.JournalPart{}, 64-8*prefixBytes
-	for row := (&agentv1.JournalIndex{}); len(entries) > 0; row.Entries = row.Entries[:0] {
+	for row := (&agentv1.JournalIndex{}); len(entries) > 0; row.Hashes, row.Distances = row.Hashes[:0], row.Distances[:0] {
 		for first := entries[0]; len(entries) > 0 && entries[0]>>shift == first>>shift; entries = entries[1:] {
-			row.Entries = binary.BigEndian.AppendUint32(row.Entries, uint32(entries[0]>>32))
-			row.Entries = binary.AppendUvarint(row.Entries, uint64(uint32(entries[0])))
+			row.Hashes, row.Distances = append(row.Hashes, uint32(entries[0]>>32)), append(row.Distances, uint64(uint32(entries[0])))
 		}
-		prefix := slices.Clone(row.Entries[:prefixBytes])
+		prefix := binary.BigEndian.AppendUint32(nil, row.Hashes[0])[:prefixBytes]
 		size, err := table.JournalIndexes.At(string(pact), string(prefix), table.Number(state.Parts)).Write(tx, row)
 		if err != nil {
 			return err
@@ -68,18 +67,17 @@ func storeIndex(tx store.Tx, pact crdt.Pact, state *agentv1.JournalState) error 
 // findPages returns the numbers of the pages that may have lines of a record, in order. Some may have
 // been pruned.
 func findPages(tx store.Tx, pact crdt.Pact, record crdt.RecordID) (numbers []uint64, err error) {
-	hash := string(binary.BigEndian.AppendUint32(nil, crc32.Checksum(record[:], castagnoli)))
-	for _, prefix := range []string{hash[:1], hash} {
+	hash := crc32.Checksum(record[:], castagnoli)
+	full := string(binary.BigEndian.AppendUint32(nil, hash))
+	for _, prefix := range []string{full[:1], full} {
 		err := table.JournalIndexes.Range(string(pact), prefix).Scan(tx, func(key table.Key, row *agentv1.JournalIndex) error {
-			for rest := row.Entries; len(rest) > 0; {
-				distance, n := binary.Uvarint(rest[min(hashBytes, len(rest)):])
-				if n <= 0 {
-					return fmt.Errorf("%w: invalid journal index", table.ErrCorrupt)
+			if len(row.Hashes) != len(row.Distances) {
+				return fmt.Errorf("%w: invalid journal index", table.ErrCorrupt)
+			}
+			for i, other := range row.Hashes {
+				if other == hash {
+					numbers = append(numbers, key.Number(2)-row.Distances[i])
 				}
-				if string(rest[:hashBytes]) == hash {
-					numbers = append(numbers, key.Number(2)-distance)
-				}
-				rest = rest[hashBytes+n:]
 			}
 			return nil
 		})

@@ -85,7 +85,7 @@ type RecordLine struct {
 }
 
 var (
-	pages  = table.ConvertWire(table.JournalPages, encodePage, decodePage)
+	pages  = table.Convert(table.JournalPages, encodePage, decodePage)
 	states = table.JournalStates.Buffered()
 )
 
@@ -98,7 +98,8 @@ type Batch struct {
 func (b *Batch) Add(pact crdt.Pact, record crdt.RecordID, l *Line) {
 	for _, p := range slices.Backward(b.pages) {
 		if p.pact == pact {
-			if p.add(record, l) {
+			if !p.isFull() || p.find(record) >= 0 {
+				p.add(record, l)
 				return
 			}
 			break
@@ -111,9 +112,12 @@ func (b *Batch) Add(pact crdt.Pact, record crdt.RecordID, l *Line) {
 
 // Store writes the lines, which happened at atMillis.
 func (b *Batch) Store(tx store.Tx, atMillis int64) error {
-	for _, p := range b.pages {
-		p.atMillis = max(atMillis, 0)
-		if err := storePage(tx, p.pact, &p.page); err != nil {
+	for _, builder := range b.pages {
+		p, err := builder.finish(max(atMillis, 0))
+		if err != nil {
+			return err
+		}
+		if err := storePage(tx, builder.pact, p); err != nil {
 			return err
 		}
 	}
@@ -174,12 +178,14 @@ func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, 
 		if err != nil {
 			return err
 		}
-		if !ok || p.atMillis < sinceMillis {
+		if !ok || p.atMillis < sinceMillis || p.find(record) < 0 {
 			continue
 		}
-		if err := p.scan(record, fn); errors.Is(err, store.ErrStop) {
+		err = p.scan(func(id crdt.RecordID) bool { return id == record }, func(_ crdt.RecordID, l Line) error { return fn(l) })
+		if errors.Is(err, store.ErrStop) {
 			return nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 	}

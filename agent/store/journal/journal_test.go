@@ -32,9 +32,13 @@ func TestRowsRoundTrip(t *testing.T) {
 	for _, l := range sample() {
 		b.Add("p", crdt.RecordID{1}, &l)
 	}
-	tabletest.Check(t, pages, &b.pages[0].page)
+	p, err := b.pages[0].finish(5)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tabletest.Check(t, pages, p)
 	var got []Line
-	err := store.NewMemory().Update(func(tx store.Tx) error {
+	err = store.NewMemory().Update(func(tx store.Tx) error {
 		return errors.Join(b.Store(tx, 5), Scan(tx, "p", crdt.RecordID{1}, 0, func(l Line) error { got = append(got, l); return nil }))
 	})
 	if err != nil || !reflect.DeepEqual(got, sample()) {

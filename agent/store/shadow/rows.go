@@ -7,10 +7,10 @@ import (
 )
 
 var (
-	records       = table.ConvertWire(table.Shadows, encodeRecord, decodeRecord)
+	records       = table.Convert(table.Shadows, encodeRecord, decodeRecord)
 	sharedRecords = records.Retained(2 << 20)
-	suspended     = table.ConvertWire(table.SuspendedShadows, encodeRecord, decodeRecord)
-	links         = table.ConvertWire(table.Links, encodeLink, decodeLink)
+	suspended     = table.Convert(table.SuspendedShadows, encodeRecord, decodeRecord)
+	links         = table.Convert(table.Links, encodeLink, decodeLink)
 	entryLinks    = table.Convert(table.EntryLinks, encodeEntryLink, decodeEntryLink)
 )
 
@@ -20,23 +20,12 @@ type link struct {
 	inactive bool
 }
 
-func encodeLink(e *table.Encoder, l link) {
-	e.Bytes(1, l.record[:])
-	e.Bool(2, l.inactive)
+func encodeLink(l link) *agentv1.Link {
+	return &agentv1.Link{Record: l.record[:], Inactive: l.inactive}
 }
 
-func decodeLink(d *table.Decoder, b []byte) (l link) {
-	var id []byte
-	for m := range d.Fields(b) {
-		switch m.Number {
-		case 1:
-			id = m.Bytes
-		case 2:
-			l.inactive = m.Uint != 0
-		}
-	}
-	l.record = d.ID(id)
-	return l
+func decodeLink(d *table.Decoder, m *agentv1.Link) link {
+	return link{record: d.ID(m.Record), inactive: m.Inactive}
 }
 
 // encodeEntryLink omits Collection and Key, which are in the row's key.

@@ -46,6 +46,9 @@ func TestRowsRoundTrip(t *testing.T) {
 		Unshared:   UnsharedOneWay,
 		Reverting:  "r",
 	})
+	r.Rules, r.Carrier, r.Partial = "\xff", crdt.RecordID{3}, true
+	r.Fields.Set("owner", Field{Observed: "\x01\xff", Person: PersonKept, PartnerHasOwn: true})
+	r.Fields.Set("with another source", Field{Version: Version{Origin: crdt.Position{Epoch: 6}}})
 	r.Fields.Set("with the same source", Field{Version: r.Fields.Get("title").Version})
 	r.Fields.Set("without a source", Field{Version: Version{Stamp: 1}})
 	tabletest.Check(t, records, r)
@@ -62,15 +65,16 @@ func TestRowsMatchSchema(t *testing.T) {
 	tabletest.CheckSchema(t, records, r, table.Shadows, &agentv1.Shadow{
 		Record: r.ID[:], Key: "12", Number: "INC12", Revision: "r1", HistoryId: "7", UpdatedMillis: -5, CreatedMillis: 8, Generation: 2,
 		State: uint32(OutOfScope), Exempt: true, SplitWrites: true, Binding: 9, KeySpace: "space", FieldSerial: 3, Partial: true,
+		Sources: []*agentv1.Shadow_Source{{Site: "acme", Agent: "main", Incarnation: 1, Epoch: 4}},
 		Fields: []*agentv1.ShadowField{
 			{Name: "never"},
-			{Name: "none", Observed: []byte{1}},
+			{Name: "none", Observed: "\x01"},
 			{
-				Name: "title", Observed: []byte("\x01\x05empty\x01\x00\x07subject\x03\x04\x01a"),
-				Version:     &agentv1.Version{Site: "acme", Agent: "main", Incarnation: 1, Seq: 2, Stamp: 3, OriginEpoch: 4, OriginOffset: 5},
-				WroteMillis: 6, EchoWritten: "w", EchoObserved: "s",
+				Name: "title", Observed: "\x01\x05empty\x01\x00\x07subject\x03\x04\x01a",
+				Source: 1, Seq: 2, Stamp: 3, OriginOffset: 5,
+				WroteMillis: 6, Details: &agentv1.ShadowFieldDetails{EchoWritten: "w", EchoObserved: "s"},
 			},
-			{Name: "url", SameSource: true, Version: &agentv1.Version{Seq: 2, Stamp: 3, OriginOffset: 5}, Reverts: 1},
+			{Name: "url", Source: 1, Seq: 2, Stamp: 3, OriginOffset: 5, Details: &agentv1.ShadowFieldDetails{Reverts: 1}},
 		},
 	})
 	tabletest.CheckSchema(t, links, link{record: r.ID, inactive: true}, table.Links, &agentv1.Link{Record: r.ID[:], Inactive: true})

@@ -12,7 +12,8 @@ import (
 )
 
 // Values holds local values by name, in their stored form. Most are only compared with a later read,
-// which needs no decoding. Equal values have equal forms, and "" stands for a nil map.
+// which needs no decoding. Checkpoints hash the form, so it is canonical and not protobuf: equal values
+// have equal forms. "" stands for a nil map.
 //
 // The form is a 1, followed by each name and its [table.EncodeValue] in the order of the names. Each
 // is preceded by its length as a varint.

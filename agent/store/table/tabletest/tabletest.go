@@ -63,8 +63,7 @@ func Check[R any](t *testing.T, tbl *table.Table[R], sample R) {
 	}
 }
 
-// CheckSchema verifies that tbl, a result of [table.ConvertWire], stores sample as the message want of
-// the table plain.
+// CheckSchema verifies that tbl, a converted view of the table plain, stores sample as the message want.
 func CheckSchema[R any, M proto.Message](t *testing.T, tbl *table.Table[R], sample R, plain *table.Table[M], want M) {
 	t.Helper()
 	err := store.NewMemory().Update(func(tx store.Tx) error {

@@ -286,8 +286,7 @@ func (x *Base) GetOrigin() *Position {
 	return nil
 }
 
-// Version identifies a register version by the ID, stamp and origin of its op. It is flat because
-// every field of every shadow has one.
+// Version identifies a register version by the ID, stamp and origin of its op.
 type Version struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Site          string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`

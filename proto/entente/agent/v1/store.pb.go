@@ -1370,7 +1370,8 @@ type Shadow struct {
 	Fields        []*ShadowField         `protobuf:"bytes,15,rep,name=fields" json:"fields,omitempty"`                                    // sorted by name
 	Partial       bool                   `protobuf:"varint,16,opt,name=partial" json:"partial,omitempty"`                                 // the last read lacked a field that was synced before
 	Carrier       []byte                 `protobuf:"bytes,17,opt,name=carrier" json:"carrier,omitempty"`                                  // the record whose register has the amendment to this record's checkpoint
-	Rules         []byte                 `protobuf:"bytes,20,opt,name=rules" json:"rules,omitempty"`                                      // digests of the rules of that binding revision
+	Rules         string                 `protobuf:"bytes,18,opt,name=rules" json:"rules,omitempty"`                                      // digests of the rules of that binding revision
+	Sources       []*Shadow_Source       `protobuf:"bytes,19,rep,name=sources" json:"sources,omitempty"`                                  // of the fields' versions
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1524,9 +1525,16 @@ func (x *Shadow) GetCarrier() []byte {
 	return nil
 }
 
-func (x *Shadow) GetRules() []byte {
+func (x *Shadow) GetRules() string {
 	if x != nil {
 		return x.Rules
+	}
+	return ""
+}
+
+func (x *Shadow) GetSources() []*Shadow_Source {
+	if x != nil {
+		return x.Sources
 	}
 	return nil
 }
@@ -1535,21 +1543,14 @@ func (x *Shadow) GetRules() []byte {
 type ShadowField struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Name     string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
-	Observed []byte                 `protobuf:"bytes,2,opt,name=observed" json:"observed,omitempty"` // a shadow.Values; empty if the field was never compared
-	// The site, agent, incarnation and origin_epoch of version are omitted, and are those of the
-	// previous field that has a version.
-	SameSource    bool        `protobuf:"varint,3,opt,name=same_source,json=sameSource" json:"same_source,omitempty"`
-	Version       *Version    `protobuf:"bytes,4,opt,name=version" json:"version,omitempty"`                               // the version that observed represents
-	WroteMillis   int64       `protobuf:"varint,5,opt,name=wrote_millis,json=wroteMillis" json:"wrote_millis,omitempty"`   // when the agent's write produced observed, on the system's clock
-	EchoWritten   string      `protobuf:"bytes,6,opt,name=echo_written,json=echoWritten" json:"echo_written,omitempty"`    // digest of the last written value, if its read-back differed
-	EchoObserved  string      `protobuf:"bytes,7,opt,name=echo_observed,json=echoObserved" json:"echo_observed,omitempty"` // digest of that read-back
-	Transition    *Transition `protobuf:"bytes,8,opt,name=transition" json:"transition,omitempty"`
-	Debounce      *Debounce   `protobuf:"bytes,9,opt,name=debounce" json:"debounce,omitempty"`
-	Reverts       uint64      `protobuf:"varint,10,opt,name=reverts" json:"reverts,omitempty"`                                    // changes by automations undone since the record's last other write
-	Unshared      string      `protobuf:"bytes,11,opt,name=unshared" json:"unshared,omitempty"`                                   // why observed is not shared: a shadow.Unshared; empty if it is
-	Reverting     string      `protobuf:"bytes,12,opt,name=reverting" json:"reverting,omitempty"`                                 // digest of the local values over which observed is to be written
-	Person        uint32      `protobuf:"varint,20,opt,name=person" json:"person,omitempty"`                                      // a shadow.PersonState
-	PartnerHasOwn bool        `protobuf:"varint,21,opt,name=partner_has_own,json=partnerHasOwn" json:"partner_has_own,omitempty"` // the last person that was received is unknown to the system
+	Observed string                 `protobuf:"bytes,2,opt,name=observed" json:"observed,omitempty"` // a shadow.Values; empty if the field was never compared
+	// The version that observed represents. It is not a message, which would cost an allocation.
+	Source        uint32              `protobuf:"varint,3,opt,name=source" json:"source,omitempty"` // position in Shadow.sources, counted from 1; 0 for none
+	Seq           uint64              `protobuf:"varint,4,opt,name=seq" json:"seq,omitempty"`
+	Stamp         uint64              `protobuf:"fixed64,5,opt,name=stamp" json:"stamp,omitempty"`
+	OriginOffset  uint64              `protobuf:"varint,6,opt,name=origin_offset,json=originOffset" json:"origin_offset,omitempty"`
+	WroteMillis   int64               `protobuf:"varint,7,opt,name=wrote_millis,json=wroteMillis" json:"wrote_millis,omitempty"` // when the agent's write produced observed, on the system's clock
+	Details       *ShadowFieldDetails `protobuf:"bytes,8,opt,name=details" json:"details,omitempty"`                             // absent if empty
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1591,25 +1592,39 @@ func (x *ShadowField) GetName() string {
 	return ""
 }
 
-func (x *ShadowField) GetObserved() []byte {
+func (x *ShadowField) GetObserved() string {
 	if x != nil {
 		return x.Observed
 	}
-	return nil
+	return ""
 }
 
-func (x *ShadowField) GetSameSource() bool {
+func (x *ShadowField) GetSource() uint32 {
 	if x != nil {
-		return x.SameSource
+		return x.Source
 	}
-	return false
+	return 0
 }
 
-func (x *ShadowField) GetVersion() *Version {
+func (x *ShadowField) GetSeq() uint64 {
 	if x != nil {
-		return x.Version
+		return x.Seq
 	}
-	return nil
+	return 0
+}
+
+func (x *ShadowField) GetStamp() uint64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
+func (x *ShadowField) GetOriginOffset() uint64 {
+	if x != nil {
+		return x.OriginOffset
+	}
+	return 0
 }
 
 func (x *ShadowField) GetWroteMillis() int64 {
@@ -1619,63 +1634,117 @@ func (x *ShadowField) GetWroteMillis() int64 {
 	return 0
 }
 
-func (x *ShadowField) GetEchoWritten() string {
+func (x *ShadowField) GetDetails() *ShadowFieldDetails {
+	if x != nil {
+		return x.Details
+	}
+	return nil
+}
+
+// ShadowFieldDetails is the state that few fields have. Generated code spends time on every field of a
+// message, even an unset one.
+type ShadowFieldDetails struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	EchoWritten   string                 `protobuf:"bytes,1,opt,name=echo_written,json=echoWritten" json:"echo_written,omitempty"`    // digest of the last written value, if its read-back differed
+	EchoObserved  string                 `protobuf:"bytes,2,opt,name=echo_observed,json=echoObserved" json:"echo_observed,omitempty"` // digest of that read-back
+	Transition    *Transition            `protobuf:"bytes,3,opt,name=transition" json:"transition,omitempty"`
+	Debounce      *Debounce              `protobuf:"bytes,4,opt,name=debounce" json:"debounce,omitempty"`
+	Reverts       uint64                 `protobuf:"varint,5,opt,name=reverts" json:"reverts,omitempty"`                                    // changes by automations undone since the record's last other write
+	Unshared      string                 `protobuf:"bytes,6,opt,name=unshared" json:"unshared,omitempty"`                                   // why observed is not shared: a shadow.Unshared; empty if it is
+	Reverting     string                 `protobuf:"bytes,7,opt,name=reverting" json:"reverting,omitempty"`                                 // digest of the local values over which observed is to be written
+	Person        uint32                 `protobuf:"varint,8,opt,name=person" json:"person,omitempty"`                                      // a shadow.PersonState
+	PartnerHasOwn bool                   `protobuf:"varint,9,opt,name=partner_has_own,json=partnerHasOwn" json:"partner_has_own,omitempty"` // the last person that was received is unknown to the system
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShadowFieldDetails) Reset() {
+	*x = ShadowFieldDetails{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShadowFieldDetails) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShadowFieldDetails) ProtoMessage() {}
+
+func (x *ShadowFieldDetails) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShadowFieldDetails.ProtoReflect.Descriptor instead.
+func (*ShadowFieldDetails) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ShadowFieldDetails) GetEchoWritten() string {
 	if x != nil {
 		return x.EchoWritten
 	}
 	return ""
 }
 
-func (x *ShadowField) GetEchoObserved() string {
+func (x *ShadowFieldDetails) GetEchoObserved() string {
 	if x != nil {
 		return x.EchoObserved
 	}
 	return ""
 }
 
-func (x *ShadowField) GetTransition() *Transition {
+func (x *ShadowFieldDetails) GetTransition() *Transition {
 	if x != nil {
 		return x.Transition
 	}
 	return nil
 }
 
-func (x *ShadowField) GetDebounce() *Debounce {
+func (x *ShadowFieldDetails) GetDebounce() *Debounce {
 	if x != nil {
 		return x.Debounce
 	}
 	return nil
 }
 
-func (x *ShadowField) GetReverts() uint64 {
+func (x *ShadowFieldDetails) GetReverts() uint64 {
 	if x != nil {
 		return x.Reverts
 	}
 	return 0
 }
 
-func (x *ShadowField) GetUnshared() string {
+func (x *ShadowFieldDetails) GetUnshared() string {
 	if x != nil {
 		return x.Unshared
 	}
 	return ""
 }
 
-func (x *ShadowField) GetReverting() string {
+func (x *ShadowFieldDetails) GetReverting() string {
 	if x != nil {
 		return x.Reverting
 	}
 	return ""
 }
 
-func (x *ShadowField) GetPerson() uint32 {
+func (x *ShadowFieldDetails) GetPerson() uint32 {
 	if x != nil {
 		return x.Person
 	}
 	return 0
 }
 
-func (x *ShadowField) GetPartnerHasOwn() bool {
+func (x *ShadowFieldDetails) GetPartnerHasOwn() bool {
 	if x != nil {
 		return x.PartnerHasOwn
 	}
@@ -1696,7 +1765,7 @@ type OverwrittenValue struct {
 
 func (x *OverwrittenValue) Reset() {
 	*x = OverwrittenValue{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1708,7 +1777,7 @@ func (x *OverwrittenValue) String() string {
 func (*OverwrittenValue) ProtoMessage() {}
 
 func (x *OverwrittenValue) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +1790,7 @@ func (x *OverwrittenValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverwrittenValue.ProtoReflect.Descriptor instead.
 func (*OverwrittenValue) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OverwrittenValue) GetReason() string {
@@ -1772,7 +1841,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1784,7 +1853,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1797,7 +1866,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Transition) GetTarget() *OpID {
@@ -1834,7 +1903,7 @@ type Debounce struct {
 
 func (x *Debounce) Reset() {
 	*x = Debounce{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1846,7 +1915,7 @@ func (x *Debounce) String() string {
 func (*Debounce) ProtoMessage() {}
 
 func (x *Debounce) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1859,7 +1928,7 @@ func (x *Debounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Debounce.ProtoReflect.Descriptor instead.
 func (*Debounce) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Debounce) GetDigest() string {
@@ -1901,7 +1970,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1913,7 +1982,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1926,7 +1995,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Link) GetRecord() []byte {
@@ -1954,7 +2023,7 @@ type LinkCount struct {
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1966,7 +2035,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1979,7 +2048,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -2013,7 +2082,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2025,7 +2094,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2038,7 +2107,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -2107,7 +2176,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2119,7 +2188,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2132,7 +2201,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -2152,7 +2221,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2164,7 +2233,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2177,7 +2246,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -2197,7 +2266,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2209,7 +2278,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2222,7 +2291,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -2234,20 +2303,17 @@ func (x *UnlinkedRecord) GetOutOfScope() bool {
 
 // JournalPage holds the lines that one step added for up to 256 records of a pact.
 type JournalPage struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	AtMillis  int64                  `protobuf:"varint,1,opt,name=at_millis,json=atMillis" json:"at_millis,omitempty"`
-	Records   []byte                 `protobuf:"bytes,2,opt,name=records" json:"records,omitempty"` // their IDs, 16 bytes each
-	Templates []*JournalTemplate     `protobuf:"bytes,3,rep,name=templates" json:"templates,omitempty"`
-	// Seven varints for each line: the positions of its record and its template, the seqs of its op
-	// and its base, the op's stamp and uncertainty in milliseconds, and the write concerned.
-	Lines         []byte `protobuf:"bytes,4,opt,name=lines" json:"lines,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AtMillis      int64                  `protobuf:"varint,1,opt,name=at_millis,json=atMillis" json:"at_millis,omitempty"`
+	Records       []byte                 `protobuf:"bytes,2,opt,name=records" json:"records,omitempty"` // their IDs, 16 bytes each
+	Lines         []byte                 `protobuf:"bytes,3,opt,name=lines" json:"lines,omitempty"`     // an encoded JournalLines, which most readers need not decode
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JournalPage) Reset() {
 	*x = JournalPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2259,7 +2325,7 @@ func (x *JournalPage) String() string {
 func (*JournalPage) ProtoMessage() {}
 
 func (x *JournalPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2272,7 +2338,7 @@ func (x *JournalPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
 func (*JournalPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JournalPage) GetAtMillis() int64 {
@@ -2289,13 +2355,6 @@ func (x *JournalPage) GetRecords() []byte {
 	return nil
 }
 
-func (x *JournalPage) GetTemplates() []*JournalTemplate {
-	if x != nil {
-		return x.Templates
-	}
-	return nil
-}
-
 func (x *JournalPage) GetLines() []byte {
 	if x != nil {
 		return x.Lines
@@ -2303,19 +2362,73 @@ func (x *JournalPage) GetLines() []byte {
 	return nil
 }
 
+// JournalLines holds the lines of a JournalPage.
+type JournalLines struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Templates []*JournalTemplate     `protobuf:"bytes,1,rep,name=templates" json:"templates,omitempty"`
+	// Seven numbers for each line: the positions of its record and its template, the seqs of its op
+	// and its base, the op's stamp and uncertainty in milliseconds, and the write concerned.
+	Numbers       []uint64 `protobuf:"varint,2,rep,packed,name=numbers" json:"numbers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalLines) Reset() {
+	*x = JournalLines{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalLines) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalLines) ProtoMessage() {}
+
+func (x *JournalLines) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
+func (*JournalLines) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *JournalLines) GetTemplates() []*JournalTemplate {
+	if x != nil {
+		return x.Templates
+	}
+	return nil
+}
+
+func (x *JournalLines) GetNumbers() []uint64 {
+	if x != nil {
+		return x.Numbers
+	}
+	return nil
+}
+
 // JournalIndex lists the pages that may have lines of the records whose hashes share a prefix.
 type JournalIndex struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// For each record of a page: the CRC-32C of its ID in 4 bytes, and as a varint the difference
-	// between the number of this index and that of the page.
-	Entries       []byte `protobuf:"bytes,1,opt,name=entries" json:"entries,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Hashes        []uint32               `protobuf:"fixed32,1,rep,packed,name=hashes" json:"hashes,omitempty"`      // for each record of a page: the CRC-32C of its ID
+	Distances     []uint64               `protobuf:"varint,2,rep,packed,name=distances" json:"distances,omitempty"` // for each hash: the number of this index minus that of the page
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JournalIndex) Reset() {
 	*x = JournalIndex{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2327,7 +2440,7 @@ func (x *JournalIndex) String() string {
 func (*JournalIndex) ProtoMessage() {}
 
 func (x *JournalIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2340,12 +2453,19 @@ func (x *JournalIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalIndex.ProtoReflect.Descriptor instead.
 func (*JournalIndex) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
-func (x *JournalIndex) GetEntries() []byte {
+func (x *JournalIndex) GetHashes() []uint32 {
 	if x != nil {
-		return x.Entries
+		return x.Hashes
+	}
+	return nil
+}
+
+func (x *JournalIndex) GetDistances() []uint64 {
+	if x != nil {
+		return x.Distances
 	}
 	return nil
 }
@@ -2361,7 +2481,7 @@ type JournalPart struct {
 
 func (x *JournalPart) Reset() {
 	*x = JournalPart{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2373,7 +2493,7 @@ func (x *JournalPart) String() string {
 func (*JournalPart) ProtoMessage() {}
 
 func (x *JournalPart) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2386,7 +2506,7 @@ func (x *JournalPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPart.ProtoReflect.Descriptor instead.
 func (*JournalPart) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *JournalPart) GetBytes() int64 {
@@ -2416,7 +2536,7 @@ type JournalState struct {
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2428,7 +2548,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2441,7 +2561,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *JournalState) GetBytes() int64 {
@@ -2491,7 +2611,7 @@ type JournalTemplate struct {
 
 func (x *JournalTemplate) Reset() {
 	*x = JournalTemplate{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2503,7 +2623,7 @@ func (x *JournalTemplate) String() string {
 func (*JournalTemplate) ProtoMessage() {}
 
 func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2516,7 +2636,7 @@ func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalTemplate.ProtoReflect.Descriptor instead.
 func (*JournalTemplate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *JournalTemplate) GetKind() string {
@@ -2606,7 +2726,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2618,7 +2738,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2631,7 +2751,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2703,7 +2823,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2715,7 +2835,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2728,7 +2848,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2755,7 +2875,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +2887,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +2900,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{38}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2801,7 +2921,7 @@ type BoundSystem struct {
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2813,7 +2933,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2826,7 +2946,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{39}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2859,7 +2979,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2871,7 +2991,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2884,7 +3004,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{40}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -2949,7 +3069,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2961,7 +3081,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2974,7 +3094,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{41}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -3016,7 +3136,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3028,7 +3148,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3077,7 +3197,7 @@ type RecordRegisters_Origins struct {
 
 func (x *RecordRegisters_Origins) Reset() {
 	*x = RecordRegisters_Origins{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3089,7 +3209,7 @@ func (x *RecordRegisters_Origins) String() string {
 func (*RecordRegisters_Origins) ProtoMessage() {}
 
 func (x *RecordRegisters_Origins) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3122,6 +3242,75 @@ func (x *RecordRegisters_Origins) GetOffset() uint64 {
 func (x *RecordRegisters_Origins) GetFollowing() uint32 {
 	if x != nil {
 		return x.Following
+	}
+	return 0
+}
+
+// Source is the author of a version and the epoch of its origin.
+type Shadow_Source struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Site          string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`
+	Agent         string                 `protobuf:"bytes,2,opt,name=agent" json:"agent,omitempty"`
+	Incarnation   uint64                 `protobuf:"varint,3,opt,name=incarnation" json:"incarnation,omitempty"`
+	Epoch         uint64                 `protobuf:"fixed64,4,opt,name=epoch" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Shadow_Source) Reset() {
+	*x = Shadow_Source{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Shadow_Source) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Shadow_Source) ProtoMessage() {}
+
+func (x *Shadow_Source) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Shadow_Source.ProtoReflect.Descriptor instead.
+func (*Shadow_Source) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20, 0}
+}
+
+func (x *Shadow_Source) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *Shadow_Source) GetAgent() string {
+	if x != nil {
+		return x.Agent
+	}
+	return ""
+}
+
+func (x *Shadow_Source) GetIncarnation() uint64 {
+	if x != nil {
+		return x.Incarnation
+	}
+	return 0
+}
+
+func (x *Shadow_Source) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
 	}
 	return 0
 }
@@ -3239,7 +3428,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\fOutboxAuthor\x12%\n" +
 	"\x0efirst_position\x18\x01 \x01(\x04R\rfirstPosition\",\n" +
 	"\fOutboxRecord\x12\x1c\n" +
-	"\tpositions\x18\x01 \x03(\x04R\tpositions\"\x9f\x04\n" +
+	"\tpositions\x18\x01 \x03(\x04R\tpositions\"\xc6\x05\n" +
 	"\x06Shadow\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\tR\brevision\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\fR\x06record\x12\x10\n" +
@@ -3262,26 +3451,34 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x06fields\x18\x0f \x03(\v2\x1d.entente.agent.v1.ShadowFieldR\x06fields\x12\x18\n" +
 	"\apartial\x18\x10 \x01(\bR\apartial\x12\x18\n" +
 	"\acarrier\x18\x11 \x01(\fR\acarrier\x12\x14\n" +
-	"\x05rules\x18\x14 \x01(\fR\x05rules\"\x88\x04\n" +
+	"\x05rules\x18\x12 \x01(\tR\x05rules\x129\n" +
+	"\asources\x18\x13 \x03(\v2\x1f.entente.agent.v1.Shadow.SourceR\asources\x1aj\n" +
+	"\x06Source\x12\x12\n" +
+	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
+	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
+	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x14\n" +
+	"\x05epoch\x18\x04 \x01(\x06R\x05epoch\"\x85\x02\n" +
 	"\vShadowField\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
-	"\bobserved\x18\x02 \x01(\fR\bobserved\x12\x1f\n" +
-	"\vsame_source\x18\x03 \x01(\bR\n" +
-	"sameSource\x123\n" +
-	"\aversion\x18\x04 \x01(\v2\x19.entente.agent.v1.VersionR\aversion\x12!\n" +
-	"\fwrote_millis\x18\x05 \x01(\x03R\vwroteMillis\x12!\n" +
-	"\fecho_written\x18\x06 \x01(\tR\vechoWritten\x12#\n" +
-	"\recho_observed\x18\a \x01(\tR\fechoObserved\x12<\n" +
+	"\bobserved\x18\x02 \x01(\tR\bobserved\x12\x16\n" +
+	"\x06source\x18\x03 \x01(\rR\x06source\x12\x10\n" +
+	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05stamp\x18\x05 \x01(\x06R\x05stamp\x12#\n" +
+	"\rorigin_offset\x18\x06 \x01(\x04R\foriginOffset\x12!\n" +
+	"\fwrote_millis\x18\a \x01(\x03R\vwroteMillis\x12>\n" +
+	"\adetails\x18\b \x01(\v2$.entente.agent.v1.ShadowFieldDetailsR\adetails\"\xe6\x02\n" +
+	"\x12ShadowFieldDetails\x12!\n" +
+	"\fecho_written\x18\x01 \x01(\tR\vechoWritten\x12#\n" +
+	"\recho_observed\x18\x02 \x01(\tR\fechoObserved\x12<\n" +
 	"\n" +
-	"transition\x18\b \x01(\v2\x1c.entente.agent.v1.TransitionR\n" +
+	"transition\x18\x03 \x01(\v2\x1c.entente.agent.v1.TransitionR\n" +
 	"transition\x126\n" +
-	"\bdebounce\x18\t \x01(\v2\x1a.entente.agent.v1.DebounceR\bdebounce\x12\x18\n" +
-	"\areverts\x18\n" +
-	" \x01(\x04R\areverts\x12\x1a\n" +
-	"\bunshared\x18\v \x01(\tR\bunshared\x12\x1c\n" +
-	"\treverting\x18\f \x01(\tR\treverting\x12\x16\n" +
-	"\x06person\x18\x14 \x01(\rR\x06person\x12&\n" +
-	"\x0fpartner_has_own\x18\x15 \x01(\bR\rpartnerHasOwn\"\xa7\x01\n" +
+	"\bdebounce\x18\x04 \x01(\v2\x1a.entente.agent.v1.DebounceR\bdebounce\x12\x18\n" +
+	"\areverts\x18\x05 \x01(\x04R\areverts\x12\x1a\n" +
+	"\bunshared\x18\x06 \x01(\tR\bunshared\x12\x1c\n" +
+	"\treverting\x18\a \x01(\tR\treverting\x12\x16\n" +
+	"\x06person\x18\b \x01(\rR\x06person\x12&\n" +
+	"\x0fpartner_has_own\x18\t \x01(\bR\rpartnerHasOwn\"\xa7\x01\n" +
 	"\x10OverwrittenValue\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x1b\n" +
 	"\tat_millis\x18\x02 \x01(\x03R\batMillis\x124\n" +
@@ -3321,14 +3518,17 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\"2\n" +
 	"\x0eUnlinkedRecord\x12 \n" +
 	"\fout_of_scope\x18\x01 \x01(\bR\n" +
-	"outOfScope\"\x9b\x01\n" +
+	"outOfScope\"Z\n" +
 	"\vJournalPage\x12\x1b\n" +
 	"\tat_millis\x18\x01 \x01(\x03R\batMillis\x12\x18\n" +
-	"\arecords\x18\x02 \x01(\fR\arecords\x12?\n" +
-	"\ttemplates\x18\x03 \x03(\v2!.entente.agent.v1.JournalTemplateR\ttemplates\x12\x14\n" +
-	"\x05lines\x18\x04 \x01(\fR\x05lines\"(\n" +
-	"\fJournalIndex\x12\x18\n" +
-	"\aentries\x18\x01 \x01(\fR\aentries\"?\n" +
+	"\arecords\x18\x02 \x01(\fR\arecords\x12\x14\n" +
+	"\x05lines\x18\x03 \x01(\fR\x05lines\"i\n" +
+	"\fJournalLines\x12?\n" +
+	"\ttemplates\x18\x01 \x03(\v2!.entente.agent.v1.JournalTemplateR\ttemplates\x12\x18\n" +
+	"\anumbers\x18\x02 \x03(\x04R\anumbers\"D\n" +
+	"\fJournalIndex\x12\x16\n" +
+	"\x06hashes\x18\x01 \x03(\aR\x06hashes\x12\x1c\n" +
+	"\tdistances\x18\x02 \x03(\x04R\tdistances\"?\n" +
 	"\vJournalPart\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1a\n" +
 	"\bprefixes\x18\x02 \x03(\fR\bprefixes\"\x90\x01\n" +
@@ -3393,7 +3593,7 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Feed)(nil),                    // 0: entente.agent.v1.Feed
 	(*Buckets)(nil),                 // 1: entente.agent.v1.Buckets
@@ -3417,64 +3617,67 @@ var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*OutboxRecord)(nil),            // 19: entente.agent.v1.OutboxRecord
 	(*Shadow)(nil),                  // 20: entente.agent.v1.Shadow
 	(*ShadowField)(nil),             // 21: entente.agent.v1.ShadowField
-	(*OverwrittenValue)(nil),        // 22: entente.agent.v1.OverwrittenValue
-	(*Transition)(nil),              // 23: entente.agent.v1.Transition
-	(*Debounce)(nil),                // 24: entente.agent.v1.Debounce
-	(*Link)(nil),                    // 25: entente.agent.v1.Link
-	(*LinkCount)(nil),               // 26: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),               // 27: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),               // 28: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil),         // 29: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),          // 30: entente.agent.v1.UnlinkedRecord
-	(*JournalPage)(nil),             // 31: entente.agent.v1.JournalPage
-	(*JournalIndex)(nil),            // 32: entente.agent.v1.JournalIndex
-	(*JournalPart)(nil),             // 33: entente.agent.v1.JournalPart
-	(*JournalState)(nil),            // 34: entente.agent.v1.JournalState
-	(*JournalTemplate)(nil),         // 35: entente.agent.v1.JournalTemplate
-	(*BindingVersion)(nil),          // 36: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),           // 37: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),              // 38: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),             // 39: entente.agent.v1.BoundSystem
-	(*Undo)(nil),                    // 40: entente.agent.v1.Undo
-	(*UndoItem)(nil),                // 41: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),              // 42: entente.agent.v1.Usage.Site
-	(*RecordRegisters_Origins)(nil), // 43: entente.agent.v1.RecordRegisters.Origins
-	(*Position)(nil),                // 44: entente.agent.v1.Position
-	(*OpID)(nil),                    // 45: entente.agent.v1.OpID
-	(*Base)(nil),                    // 46: entente.agent.v1.Base
-	(*Version)(nil),                 // 47: entente.agent.v1.Version
-	(*LocalValue)(nil),              // 48: entente.agent.v1.LocalValue
+	(*ShadowFieldDetails)(nil),      // 22: entente.agent.v1.ShadowFieldDetails
+	(*OverwrittenValue)(nil),        // 23: entente.agent.v1.OverwrittenValue
+	(*Transition)(nil),              // 24: entente.agent.v1.Transition
+	(*Debounce)(nil),                // 25: entente.agent.v1.Debounce
+	(*Link)(nil),                    // 26: entente.agent.v1.Link
+	(*LinkCount)(nil),               // 27: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),               // 28: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),               // 29: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil),         // 30: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),          // 31: entente.agent.v1.UnlinkedRecord
+	(*JournalPage)(nil),             // 32: entente.agent.v1.JournalPage
+	(*JournalLines)(nil),            // 33: entente.agent.v1.JournalLines
+	(*JournalIndex)(nil),            // 34: entente.agent.v1.JournalIndex
+	(*JournalPart)(nil),             // 35: entente.agent.v1.JournalPart
+	(*JournalState)(nil),            // 36: entente.agent.v1.JournalState
+	(*JournalTemplate)(nil),         // 37: entente.agent.v1.JournalTemplate
+	(*BindingVersion)(nil),          // 38: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),           // 39: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),              // 40: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),             // 41: entente.agent.v1.BoundSystem
+	(*Undo)(nil),                    // 42: entente.agent.v1.Undo
+	(*UndoItem)(nil),                // 43: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),              // 44: entente.agent.v1.Usage.Site
+	(*RecordRegisters_Origins)(nil), // 45: entente.agent.v1.RecordRegisters.Origins
+	(*Shadow_Source)(nil),           // 46: entente.agent.v1.Shadow.Source
+	(*Position)(nil),                // 47: entente.agent.v1.Position
+	(*OpID)(nil),                    // 48: entente.agent.v1.OpID
+	(*Base)(nil),                    // 49: entente.agent.v1.Base
+	(*LocalValue)(nil),              // 50: entente.agent.v1.LocalValue
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	4,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	44, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	47, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	5,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
 	2,  // 3: entente.agent.v1.Buckets.buckets:type_name -> entente.agent.v1.Bucket
-	42, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	44, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	4,  // 5: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
-	43, // 6: entente.agent.v1.RecordRegisters.origins:type_name -> entente.agent.v1.RecordRegisters.Origins
-	45, // 7: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	45, // 8: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	45, // 6: entente.agent.v1.RecordRegisters.origins:type_name -> entente.agent.v1.RecordRegisters.Origins
+	48, // 7: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	48, // 8: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
 	17, // 9: entente.agent.v1.OutboxPage.entries:type_name -> entente.agent.v1.OutboxEntry
-	45, // 10: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
-	46, // 11: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
+	48, // 10: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
+	49, // 11: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
 	21, // 12: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
-	47, // 13: entente.agent.v1.ShadowField.version:type_name -> entente.agent.v1.Version
-	23, // 14: entente.agent.v1.ShadowField.transition:type_name -> entente.agent.v1.Transition
-	24, // 15: entente.agent.v1.ShadowField.debounce:type_name -> entente.agent.v1.Debounce
-	48, // 16: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
-	45, // 17: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	35, // 18: entente.agent.v1.JournalPage.templates:type_name -> entente.agent.v1.JournalTemplate
-	45, // 19: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
-	45, // 20: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
-	41, // 21: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	45, // 22: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	45, // 23: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	46, // 13: entente.agent.v1.Shadow.sources:type_name -> entente.agent.v1.Shadow.Source
+	22, // 14: entente.agent.v1.ShadowField.details:type_name -> entente.agent.v1.ShadowFieldDetails
+	24, // 15: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
+	25, // 16: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
+	50, // 17: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
+	48, // 18: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	37, // 19: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
+	48, // 20: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
+	48, // 21: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
+	43, // 22: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	48, // 23: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	48, // 24: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }
@@ -3489,7 +3692,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   44,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
