@@ -56,18 +56,18 @@ type pair struct {
 
 // lockResult is the outcome of a request for the lock.
 type lockResult struct {
-	wire.LockResponse
-	err error
+	resp *wire.LockResponse // nil if there was none
+	err  error
 }
 
 func newPair(s *Supervisor, c failover.Config) *pair {
 	p := &pair{hub: failover.Client{Nodes: s.Hub}, config: s.current.Load, log: s.log()}
-	p.lock = failover.Lock{Config: c, Now: time.Now, Send: func(ctx context.Context, r wire.LockRequest) (wire.LockResponse, error) {
+	p.lock = failover.Lock{Config: c, Now: time.Now, Send: func(ctx context.Context, r *wire.LockRequest) (*wire.LockResponse, error) {
 		// An agent that started without its pacts would lack the keys that they have now.
 		select {
 		case <-s.config.Pacts.Synced(""):
 		case <-time.After(c.Interval()):
-			return wire.LockResponse{}, errNoPacts
+			return nil, errNoPacts
 		}
 		return p.hub.Send(ctx, r)
 	}}
@@ -90,7 +90,7 @@ func (p *pair) isAlone() bool {
 }
 
 // record keeps a result for the status, and logs the first of a series of failures.
-func (p *pair) record(ctx context.Context, resp wire.LockResponse, err error) {
+func (p *pair) record(ctx context.Context, resp *wire.LockResponse, err error) {
 	if ctx.Err() == nil && p.last.Swap(&lockResult{resp, err}).err == nil && err != nil {
 		p.log.Warn("a request for the lock at the hub failed; retrying", "error", err)
 	}
@@ -99,7 +99,7 @@ func (p *pair) record(ctx context.Context, resp wire.LockResponse, err error) {
 // acquire asks for the lock once. It fails only if the active copy's state cannot be stored.
 func (p *pair) acquire(ctx context.Context) (*failover.Tenure, error) {
 	tenure, resp, err := p.lock.Acquire(ctx)
-	if err := p.file.Receive(resp.State); err != nil {
+	if err := p.file.Receive(resp.GetState()); err != nil {
 		return nil, err
 	}
 	p.record(ctx, resp, err)
@@ -275,13 +275,13 @@ func (p *pair) status() *adminv1.FailoverStatus {
 		return nil
 	}
 	last := p.last.Load()
-	return &adminv1.FailoverStatus{Copy: p.lock.Copy, Standby: !p.isActive(), ActiveCopy: last.Active, StandbyCopy: last.Standby}
+	return &adminv1.FailoverStatus{Copy: p.lock.Copy, Standby: !p.isActive(), ActiveCopy: last.resp.GetActive(), StandbyCopy: last.resp.GetStandby()}
 }
 
 // refusal returns the error for a command that a standby does not serve.
 func (p *pair) refusal() error {
 	err := adminrpc.Errorf(adminrpc.Refused, admin.CodeStandby, "this copy of the agent is a standby")
-	if active := p.last.Load().Active; active != "" {
+	if active := p.last.Load().resp.GetActive(); active != "" {
 		return err.WithHint("run the command on the active copy, %s", active)
 	}
 	return err.WithHint("run the command on the active copy; see entente status")

@@ -42,7 +42,7 @@ func (p *pair) startChecks() (stop func()) {
 		running.Go(func() {
 			for retry.Sleep(ctx, min(p.lock.Interval(), time.Second)) {
 				// Every copy stands by for a moment at its start, which needs no check.
-				if p.last.Load().Active == "" || !check.isDue(time.Now()) {
+				if p.last.Load().resp.GetActive() == "" || !check.isDue(time.Now()) {
 					continue
 				}
 				if err := check.run(ctx, time.Now()); ctx.Err() == nil && checks.record(conn.Name, err) {

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/identity"
@@ -16,8 +18,9 @@ func TestLockStaysWithItsHolderWhenTheLeaderFails(t *testing.T) {
 	t.Parallel()
 	// Needless elections on a busy machine change no result.
 	c := hubtest.Start(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = 500 * time.Millisecond })
-	lock := func(agent identity.Agent, r wire.LockRequest) (resp wire.LockResponse) {
-		r.Timeout = wire.MaxLockTimeout
+	lock := func(agent identity.Agent, r *wire.LockRequest) (resp *wire.LockResponse) {
+		r = proto.CloneOf(r)
+		r.TimeoutMs = uint32(wire.MaxLockTimeout.Milliseconds())
 		hubtest.Eventually(t, "a response from the leader", func() bool {
 			var err error
 			resp, err = wire.Lock(t.Context(), c.Dial(c.Leader(), agent), r)
@@ -25,7 +28,7 @@ func TestLockStaysWithItsHolderWhenTheLeaderFails(t *testing.T) {
 		})
 		return resp
 	}
-	holder, standby := wire.LockRequest{ID: wire.LockID{1}, Copy: "a", Held: true, State: []byte("state")}, wire.LockRequest{ID: wire.LockID{2}, Copy: "b"}
+	holder, standby := &wire.LockRequest{Id: []byte("id of the holder"), Copy: "a", Held: true, State: []byte("state")}, &wire.LockRequest{Id: []byte("id of the other."), Copy: "b"}
 	for round := range 2 {
 		if round > 0 {
 			c.Leader().Kill()

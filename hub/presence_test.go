@@ -24,7 +24,7 @@ func TestOnlyMembersLearnOfEachOthersPresence(t *testing.T) {
 		t.Errorf("an outsider learns %+v, error %v", got, err)
 	}
 	got, err := wire.ReportPresence(ctx, c.Dial(leader, acme), map[crdt.Pact]bool{"tickets": true})
-	if err != nil || len(got) != 1 || got[0].Site != "globex" || got[0].Seen == wire.Never || got[0].Syncing != wire.Never {
+	if err != nil || len(got) != 1 || got[0].Site != "globex" || got[0].SeenMs == wire.Never || got[0].SyncingMs != wire.Never {
 		t.Errorf("got %+v, error %v; want globex, seen but not syncing", got, err)
 	}
 }

@@ -24,15 +24,16 @@ type Client struct {
 
 // Send tries one node, and follows its redirect. After an error, the next call tries another node.
 // Each attempt may take a fifth of the lock's timeout, so that a holder has time for several.
-func (c *Client) Send(ctx context.Context, r wire.LockRequest) (wire.LockResponse, error) {
-	resp, err := c.attempt(ctx, r, r.Timeout/5)
+func (c *Client) Send(ctx context.Context, r *wire.LockRequest) (*wire.LockResponse, error) {
+	timeout := wire.LockTimeout(r) / 5
+	resp, err := c.attempt(ctx, r, timeout)
 	if c.leader != "" {
-		return c.attempt(ctx, r, r.Timeout/5)
+		return c.attempt(ctx, r, timeout)
 	}
 	return resp, err
 }
 
-func (c *Client) attempt(ctx context.Context, r wire.LockRequest, timeout time.Duration) (resp wire.LockResponse, err error) {
+func (c *Client) attempt(ctx context.Context, r *wire.LockRequest, timeout time.Duration) (resp *wire.LockResponse, err error) {
 	if c.conn == nil {
 		addresses, dial := c.Nodes()
 		address := c.leader

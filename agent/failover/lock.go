@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"math"
 	"sync"
 	"time"
 
@@ -34,33 +35,37 @@ func (c Config) Interval() time.Duration { return c.Timeout / 10 }
 type Lock struct {
 	Config
 	// Send sends a request to the hub's leader.
-	Send func(context.Context, wire.LockRequest) (wire.LockResponse, error)
+	Send func(context.Context, *wire.LockRequest) (*wire.LockResponse, error)
 	Now  func() time.Time
 	// Alone reports whether the operator has declared that no other copy runs. It may be nil.
 	Alone func() bool
 
-	next wire.LockID // kept until it is granted, so that a lost response does not block the lock
+	next []byte // kept until it is granted, so that a lost response does not block the lock
 }
 
 // Acquire asks for the lock once. The Tenure is nil unless this copy now holds it.
-func (l *Lock) Acquire(ctx context.Context) (*Tenure, wire.LockResponse, error) {
-	if l.next == (wire.LockID{}) {
-		_, _ = rand.Read(l.next[:]) // never fails
+func (l *Lock) Acquire(ctx context.Context) (*Tenure, *wire.LockResponse, error) {
+	if l.next == nil {
+		l.next = make([]byte, wire.LockIDBytes)
+		_, _ = rand.Read(l.next) // never fails
 	}
 	t := &Tenure{lock: l, id: l.next, sent: l.Now()}
-	resp, err := l.Send(ctx, wire.LockRequest{ID: t.id, Copy: l.Copy, Timeout: l.Timeout})
-	t.standby = resp.Standby != ""
-	if err != nil || !resp.Granted || t.Check() != nil {
-		return nil, resp, err
+	resp, err := l.Send(ctx, t.request())
+	if err != nil {
+		return nil, nil, err
 	}
-	l.next = wire.LockID{}
+	t.standby = resp.Standby != ""
+	if held := resp.Granted && t.Check() == nil; !held {
+		return nil, resp, nil
+	}
+	l.next = nil
 	return t, resp, nil
 }
 
 // Tenure is one period in which a copy holds the lock. It is safe for concurrent use.
 type Tenure struct {
 	lock *Lock
-	id   wire.LockID
+	id   []byte
 
 	mu      sync.Mutex
 	sent    time.Time // when the last granted request was sent
@@ -94,12 +99,14 @@ func (t *Tenure) Check() error {
 
 // Renew extends the tenure, and stores a sealed State at the hub. After an error other than ErrLost,
 // the tenure still lasts as long as before.
-func (t *Tenure) Renew(ctx context.Context, state []byte) (wire.LockResponse, error) {
+func (t *Tenure) Renew(ctx context.Context, state []byte) (*wire.LockResponse, error) {
 	sent := t.lock.Now()
 	if err := t.Check(); err != nil {
-		return wire.LockResponse{}, err
+		return nil, err
 	}
-	resp, err := t.lock.Send(ctx, t.request(state))
+	r := t.request()
+	r.Held, r.State = true, state
+	resp, err := t.lock.Send(ctx, r)
 	if err != nil {
 		return resp, err
 	}
@@ -121,12 +128,13 @@ func (t *Tenure) Release(ctx context.Context, state []byte) error {
 	t.mu.Lock()
 	t.lost = true
 	t.mu.Unlock()
-	r := t.request(state)
-	r.Release = true
+	r := t.request()
+	r.Held, r.Release, r.State = true, true, state
 	_, err := t.lock.Send(ctx, r)
 	return err
 }
 
-func (t *Tenure) request(state []byte) wire.LockRequest {
-	return wire.LockRequest{ID: t.id, Copy: t.lock.Copy, Timeout: t.lock.Timeout, Held: true, State: state}
+func (t *Tenure) request() *wire.LockRequest {
+	millis := min(t.lock.Timeout.Milliseconds(), math.MaxUint32) // the hub refuses a timeout that long
+	return &wire.LockRequest{Id: t.id, Copy: t.lock.Copy, TimeoutMs: uint32(millis)}
 }

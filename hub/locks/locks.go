@@ -7,6 +7,7 @@
 package locks
 
 import (
+	"bytes"
 	"sync"
 	"time"
 
@@ -24,7 +25,7 @@ type lock struct {
 	// term is the start of the leadership in which the holder was last seen. Other leaders may have
 	// granted the lock since an earlier one.
 	term            time.Time
-	id              wire.LockID
+	id              []byte
 	active, standby claim
 	state           []byte
 }
@@ -45,7 +46,7 @@ func (c claim) nameAt(now time.Time) string {
 // Lock applies a request. term is when this node became the leader. Both times must be from a
 // monotonic clock. The response is valid only if the node is still the leader of that term after it has
 // received the request.
-func (t *Table) Lock(agent identity.Agent, r wire.LockRequest, term, now time.Time) wire.LockResponse {
+func (t *Table) Lock(agent identity.Agent, r *wire.LockRequest, term, now time.Time) *wire.LockResponse {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	l := t.locks[agent]
@@ -57,12 +58,12 @@ func (t *Table) Lock(agent identity.Agent, r wire.LockRequest, term, now time.Ti
 		t.locks[agent] = l
 	}
 	if term.Before(l.term) { // the request has waited here during a change of leaders
-		return wire.LockResponse{}
+		return &wire.LockResponse{}
 	}
 	granted := l.isAvailable(r, term, now)
-	switch own := (claim{r.Copy, now.Add(r.Timeout)}); {
+	switch own := (claim{r.Copy, now.Add(wire.LockTimeout(r))}); {
 	case granted:
-		l.term, l.id, l.active = term, r.ID, own
+		l.term, l.id, l.active = term, r.Id, own
 		if r.Held && len(r.State) > 0 {
 			l.state = r.State
 		}
@@ -75,7 +76,7 @@ func (t *Table) Lock(agent identity.Agent, r wire.LockRequest, term, now time.Ti
 	case !r.Release:
 		l.standby = own
 	}
-	resp := wire.LockResponse{Granted: granted && !r.Release, Standby: l.standby.nameAt(now)}
+	resp := &wire.LockResponse{Granted: granted && !r.Release, Standby: l.standby.nameAt(now)}
 	if l.term.Equal(term) {
 		resp.Active = l.active.nameAt(now)
 	}
@@ -86,10 +87,10 @@ func (t *Table) Lock(agent identity.Agent, r wire.LockRequest, term, now time.Ti
 }
 
 // isAvailable reports whether no copy other than the caller can be holding the lock.
-func (l *lock) isAvailable(r wire.LockRequest, term, now time.Time) bool {
+func (l *lock) isAvailable(r *wire.LockRequest, term, now time.Time) bool {
 	if l.term.Equal(term) {
-		return l.id == r.ID || !now.Before(l.active.until)
+		return bytes.Equal(l.id, r.Id) || !now.Before(l.active.until)
 	}
 	// A delayed release says nothing about who holds the lock now.
-	return r.Held && !r.Release || now.Sub(term) >= r.Timeout
+	return r.Held && !r.Release || now.Sub(term) >= wire.LockTimeout(r)
 }

@@ -49,18 +49,18 @@ type certificate struct{ expiry, reported time.Time }
 // Record stores a report, and returns the activity of the other members of its pacts. term is when
 // this node's leadership began. Reports of earlier terms are dropped, because another leader may have
 // had newer ones.
-func (t *Table) Record(r Report, term, now time.Time) (partners []wire.Presence) {
+func (t *Table) Record(r Report, term, now time.Time) (partners []*wire.Presence) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.pacts == nil || term.After(t.term) {
 		t.term, t.pacts, t.certificates = term, map[crdt.Pact]*pactActivity{}, map[identity.Agent]certificate{}
 	}
 	t.certificates[r.Agent] = certificate{r.Expiry, now}
-	age := func(at time.Time) time.Duration {
+	age := func(at time.Time) int64 {
 		if at.IsZero() {
 			return wire.Never
 		}
-		return max(now.Sub(at), 0)
+		return max(now.Sub(at).Milliseconds(), 0)
 	}
 	for _, p := range r.Pacts {
 		a := t.pacts[p.Name]
@@ -74,7 +74,9 @@ func (t *Table) Record(r Report, term, now time.Time) (partners []wire.Presence)
 		}
 		for _, site := range p.Members {
 			if site != r.Agent.Site {
-				partners = append(partners, wire.Presence{Pact: p.Name, Site: site, Observed: age(a.first), Seen: age(a.seen[site]), Syncing: age(a.syncing[site])})
+				partners = append(partners, &wire.Presence{
+					Pact: string(p.Name), Site: string(site), ObservedMs: age(a.first), SeenMs: age(a.seen[site]), SyncingMs: age(a.syncing[site]),
+				})
 			}
 		}
 	}

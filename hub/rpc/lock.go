@@ -21,17 +21,17 @@ type lockServer struct {
 	table         locks.Table
 }
 
-func (l *lockServer) Lock(ctx context.Context, r wire.LockRequest) (wire.LockResponse, error) {
+func (l *lockServer) Lock(ctx context.Context, r *wire.LockRequest) (*wire.LockResponse, error) {
 	agent, release, err := l.server.openStream(ctx, l.calls)
 	if err != nil {
-		return wire.LockResponse{}, err
+		return nil, err
 	}
 	defer release()
 	// The clock is read first: a later time could be past the end of this node's term.
 	now := time.Now()
 	term, notLeader := l.confirmLeader()
 	if notLeader != nil {
-		return wire.LockResponse{}, notLeader
+		return nil, notLeader
 	}
 	return l.table.Lock(agent, r, term, now), nil
 }

@@ -22,7 +22,7 @@ type presenceServer struct {
 	calls         *streams
 }
 
-func (p *presenceServer) ReportPresence(ctx context.Context, syncing map[crdt.Pact]bool) ([]wire.Presence, error) {
+func (p *presenceServer) ReportPresence(ctx context.Context, syncing map[crdt.Pact]bool) ([]*wire.Presence, error) {
 	agent, release, err := p.server.openStream(ctx, p.calls)
 	if err != nil {
 		return nil, err

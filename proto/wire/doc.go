@@ -1,5 +1,7 @@
-// Package wire converts between the generated protobuf messages and Entente's own types, so that no
-// other package depends on the generated sync code.
+// Package wire is the protocol between agents and hubs. It is the only user of the generated gRPC
+// clients and servers, so that no message escapes its checks. A message that has only plain fields,
+// such as [LockRequest], is passed on as generated. One with names, keys or ops is parsed into the
+// types of package crdt.
 //
 // A hub implements [Server] and serves it with [RegisterServer] and [ServerOptions]. An agent dials
 // with [DialOptions] and calls a [Client]. Their errors are an [*Error] with a [Reason], a context

@@ -18,31 +18,19 @@ const (
 	MaxLockStateBytes = 64 << 10
 )
 
-// LockID identifies one period in which a copy of an agent holds its lock. It is random.
-type LockID [16]byte
+// LockIDBytes is the length of LockRequest.Id.
+const LockIDBytes = 16
 
-// LockRequest acquires, renews or releases the lock that makes one copy of an agent the active one.
-// LockService in sync.proto specifies the rules.
-type LockRequest struct {
-	ID      LockID
-	Copy    string // for display
-	Timeout time.Duration
-	Held    bool // the caller holds the lock under ID
-	Release bool
-	State   []byte // with Held: encrypted data for the next holder
-}
-
-// LockResponse is the state of a lock after a request.
-type LockResponse struct {
-	Granted         bool
-	Active, Standby string // names of copies; empty if the hub knows none
-	State           []byte // the last that a holder has sent, unless the request set Held
-}
+// The messages of LockService in sync.proto, which specifies the rules.
+type (
+	LockRequest  = syncv1.LockRequest
+	LockResponse = syncv1.LockResponse
+)
 
 // LockServer is the hub's side of the locks. Errors are as for Server.
 type LockServer interface {
 	// Lock is called only with requests that are within the limits.
-	Lock(context.Context, LockRequest) (LockResponse, error)
+	Lock(context.Context, *LockRequest) (*LockResponse, error)
 }
 
 // RegisterLockServer serves s on r.
@@ -55,32 +43,28 @@ type lockAdapter struct {
 	server LockServer
 }
 
-func (a *lockAdapter) Lock(ctx context.Context, m *syncv1.LockRequest) (*syncv1.LockResponse, error) {
-	timeout := time.Duration(m.GetTimeoutMs()) * time.Millisecond
-	if len(m.GetId()) != len(LockID{}) || timeout < MinLockTimeout || timeout > MaxLockTimeout || !fitsLock(m.GetState(), m.GetCopy()) {
+func (a *lockAdapter) Lock(ctx context.Context, r *LockRequest) (*LockResponse, error) {
+	timeout := LockTimeout(r)
+	if len(r.Id) != LockIDBytes || timeout < MinLockTimeout || timeout > MaxLockTimeout || !fitsLock(r.State, r.Copy) {
 		return nil, toStatus(Errorf(ReasonMalformed, "the id, timeout, name or state of a lock request is out of range"))
 	}
-	r, err := a.server.Lock(ctx, LockRequest{
-		ID: LockID(m.GetId()), Copy: m.GetCopy(), Timeout: timeout, Held: m.GetHeld(), Release: m.GetRelease(), State: m.GetState(),
-	})
-	if err != nil {
-		return nil, toStatus(err)
-	}
-	return &syncv1.LockResponse{Granted: r.Granted, Active: r.Active, Standby: r.Standby, State: r.State}, nil
+	resp, err := a.server.Lock(ctx, r)
+	return resp, toStatus(err)
 }
 
+// LockTimeout returns the timeout of r.
+func LockTimeout(r *LockRequest) time.Duration { return time.Duration(r.TimeoutMs) * time.Millisecond }
+
 // Lock sends a lock request to the hub's leader. Other nodes fail with ReasonLeaderMoved.
-func Lock(ctx context.Context, c grpc.ClientConnInterface, r LockRequest) (LockResponse, error) {
-	m, err := syncv1.NewLockServiceClient(c).Lock(ctx, &syncv1.LockRequest{
-		Id: r.ID[:], Copy: r.Copy, TimeoutMs: ceilMillis(r.Timeout), Held: r.Held, Release: r.Release, State: r.State,
-	})
+func Lock(ctx context.Context, c grpc.ClientConnInterface, r *LockRequest) (*LockResponse, error) {
+	resp, err := syncv1.NewLockServiceClient(c).Lock(ctx, r)
 	if err != nil {
-		return LockResponse{}, fromStatus(err)
+		return nil, fromStatus(err)
 	}
-	if !fitsLock(m.GetState(), m.GetActive(), m.GetStandby()) {
-		return LockResponse{}, Errorf(ReasonMalformed, "a name or the state of a lock response is too long")
+	if !fitsLock(resp.State, resp.Active, resp.Standby) {
+		return nil, Errorf(ReasonMalformed, "a name or the state of a lock response is too long")
 	}
-	return LockResponse{Granted: m.GetGranted(), Active: m.GetActive(), Standby: m.GetStandby(), State: m.GetState()}, nil
+	return resp, nil
 }
 
 func fitsLock(state []byte, names ...string) bool {

@@ -2,7 +2,6 @@ package wire
 
 import (
 	"context"
-	"time"
 
 	"google.golang.org/grpc"
 
@@ -10,24 +9,19 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// Never is the value of a duration in a Presence if the event has not happened.
-const Never = -time.Millisecond
+// Never is the value of an age in a Presence if the event has not happened.
+const Never = -1
 
-// Presence is the activity of one site in one pact. PresenceService in sync.proto specifies it.
-type Presence struct {
-	Pact crdt.Pact
-	Site crdt.Site
-	// Observed is how long the leader has had reports about the pact.
-	Observed time.Duration
-	// Seen is the time since the site's last report, and Syncing since the last in which it could
-	// sync. Each is Never if there was none.
-	Seen, Syncing time.Duration
-}
+// maxAgeMillis is ten years.
+const maxAgeMillis = 10 * 365 * 24 * 3600 * 1000
+
+// Presence is the activity of one site in one pact; see PresenceService in sync.proto.
+type Presence = syncv1.Presence
 
 // PresenceServer is the hub's side of the presence service. Errors are as for Server.
 type PresenceServer interface {
 	// ReportPresence gets at most MaxPacts valid names, each with whether the caller can sync that pact.
-	ReportPresence(ctx context.Context, syncing map[crdt.Pact]bool) ([]Presence, error)
+	ReportPresence(ctx context.Context, syncing map[crdt.Pact]bool) ([]*Presence, error)
 }
 
 // RegisterPresenceServer serves s on r.
@@ -53,20 +47,13 @@ func (a *presenceAdapter) Report(ctx context.Context, m *syncv1.ReportRequest) (
 		syncing[name] = ok
 	}
 	partners, err := a.server.ReportPresence(ctx, syncing)
-	response := &syncv1.ReportResponse{}
-	for _, p := range partners {
-		response.Partners = append(response.Partners, &syncv1.Presence{
-			Pact: string(p.Pact), Site: string(p.Site),
-			ObservedMs: p.Observed.Milliseconds(), SeenMs: p.Seen.Milliseconds(), SyncingMs: p.Syncing.Milliseconds(),
-		})
-	}
-	return response, toStatus(err)
+	return &syncv1.ReportResponse{Partners: partners}, toStatus(err)
 }
 
 // ReportPresence tells the leader which pacts the caller runs and whether it can sync them, and
 // returns the activity of their other members. The names in the result are not validated. Its
-// durations are Never, or between 0 and ten years.
-func ReportPresence(ctx context.Context, c grpc.ClientConnInterface, syncing map[crdt.Pact]bool) ([]Presence, error) {
+// ages are Never, or between 0 and ten years.
+func ReportPresence(ctx context.Context, c grpc.ClientConnInterface, syncing map[crdt.Pact]bool) ([]*Presence, error) {
 	request := &syncv1.ReportRequest{Syncing: map[string]bool{}}
 	for name, ok := range syncing {
 		request.Syncing[string(name)] = ok
@@ -75,16 +62,9 @@ func ReportPresence(ctx context.Context, c grpc.ClientConnInterface, syncing map
 	if err != nil {
 		return nil, fromStatus(err)
 	}
-	age := func(millis int64) time.Duration {
-		const limit = 10 * 365 * 24 * time.Hour
-		return time.Duration(min(max(millis, Never.Milliseconds()), limit.Milliseconds())) * time.Millisecond
+	clamp := func(millis, lowest int64) int64 { return min(max(millis, lowest), maxAgeMillis) }
+	for _, p := range response.Partners {
+		p.ObservedMs, p.SeenMs, p.SyncingMs = clamp(p.ObservedMs, 0), clamp(p.SeenMs, Never), clamp(p.SyncingMs, Never)
 	}
-	var partners []Presence
-	for _, m := range response.GetPartners() {
-		partners = append(partners, Presence{
-			Pact: crdt.Pact(m.GetPact()), Site: crdt.Site(m.GetSite()),
-			Observed: max(age(m.GetObservedMs()), 0), Seen: age(m.GetSeenMs()), Syncing: age(m.GetSyncingMs()),
-		})
-	}
-	return partners, nil
+	return response.Partners, nil
 }

@@ -144,14 +144,15 @@ func (l *Loop) disconnect() {
 	}
 }
 
-func (l *Loop) record(answer []wire.Presence) {
-	byMember := make(map[member]wire.Presence, len(answer))
+func (l *Loop) record(answer []*wire.Presence) {
+	byMember := make(map[member]*wire.Presence, len(answer))
 	for _, p := range answer {
-		byMember[member{p.Pact, p.Site}] = p
+		byMember[member{crdt.Pact(p.Pact), crdt.Site(p.Site)}] = p
 	}
 	now := l.config.Now()
-	advance := func(t *time.Time, age time.Duration) {
-		if at := now.Add(-age); age != wire.Never && at.After(*t) {
+	ago := func(millis int64) time.Time { return now.Add(-time.Duration(millis) * time.Millisecond) }
+	advance := func(t *time.Time, age int64) {
+		if at := ago(age); age != wire.Never && at.After(*t) {
 			*t = at
 		}
 	}
@@ -165,11 +166,11 @@ func (l *Loop) record(answer []wire.Presence) {
 			}
 			a := l.activity[member{pact, site}]
 			if !l.isCurrent(a, now) {
-				a.observed = now.Add(-p.Observed)
+				a.observed = ago(p.ObservedMs)
 			}
 			a.answered = now
-			advance(&a.seen, p.Seen)
-			advance(&a.syncing, p.Syncing)
+			advance(&a.seen, p.SeenMs)
+			advance(&a.syncing, p.SyncingMs)
 			l.activity[member{pact, site}] = a
 		}
 	}

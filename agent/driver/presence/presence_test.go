@@ -12,7 +12,7 @@ func TestPartnerStateFollowsTheHubsAnswers(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	config := Config{Partners: map[crdt.Pact][]crdt.Site{"tickets": {"globex"}}, Now: func() time.Time { return now }}
 	l := New(config)
-	const s, never = time.Second, wire.Never
+	const s, never = time.Second, wire.Never * time.Millisecond
 	for _, step := range []struct {
 		name                          string
 		after, observed, seen, synced time.Duration
@@ -28,8 +28,8 @@ func TestPartnerStateFollowsTheHubsAnswers(t *testing.T) {
 		{"everybody returns from an outage of the hub", time.Hour, 0, never, never, true, true},
 	} {
 		now = now.Add(step.after)
-		l.record([]wire.Presence{
-			{Pact: "tickets", Site: "globex", Observed: step.observed, Seen: step.seen, Syncing: step.synced},
+		l.record([]*wire.Presence{
+			{Pact: "tickets", Site: "globex", ObservedMs: step.observed.Milliseconds(), SeenMs: step.seen.Milliseconds(), SyncingMs: step.synced.Milliseconds()},
 			{Pact: "tickets", Site: "invented"},
 		})
 		reloaded := New(config)

@@ -34,18 +34,18 @@ func newWorld(t *testing.T) *world {
 func (w *world) newCopy(name string) *failover.Lock {
 	return &failover.Lock{
 		Config: failover.Config{Copy: name, Timeout: lockTimeout}, Now: func() time.Time { return w.now },
-		Send: func(_ context.Context, r wire.LockRequest) (wire.LockResponse, error) {
+		Send: func(_ context.Context, r *wire.LockRequest) (*wire.LockResponse, error) {
 			if w.transit() {
 				if resp := w.table.Lock(identity.Agent{Site: "acme", Name: "main"}, r, w.term, w.now); w.transit() {
 					return resp, nil
 				}
 			}
-			return wire.LockResponse{}, context.DeadlineExceeded
+			return nil, context.DeadlineExceeded
 		},
 	}
 }
 
-func (w *world) acquire(l *failover.Lock) (*failover.Tenure, wire.LockResponse) {
+func (w *world) acquire(l *failover.Lock) (*failover.Tenure, *wire.LockResponse) {
 	tenure, resp, _ := l.Acquire(w.t.Context())
 	if tenure != nil {
 		w.tenures = append(w.tenures, tenure)
